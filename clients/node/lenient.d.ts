@@ -2081,6 +2081,10 @@ export type ListRestoresResponse = Answer<{
   get entries(): List<exact.Bytes>; set entries(value: any);
   /** Where to continue; 0 at the end. */
   next: any;
+  /** One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0. */
+  get has_receipts(): exact.Bytes; set has_receipts(value: any);
+  /** True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
+  get repeats_protections(): boolean; set repeats_protections(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2106,12 +2110,14 @@ export type RecoveryTask = Answer<{
   get kind(): exact.RecoveryTaskKind; set kind(value: any);
   /** The number of the lost entry. */
   entry: any;
-  /** The gallery. */
+  /** The gallery; empty for a protection that is about nobody. */
   get gallery(): string; set gallery(value: any);
   /** The subject's pseudonym; empty if the task is about the gallery. */
   get pseudonym(): exact.Bytes; set pseudonym(value: any);
   /** Its id, if the store has the subject and the purpose allows `read` or `hold`. */
   get subject_id(): string; set subject_id(value: any);
+  /** Of PROTECTION_LOST: its kind, such as "referral" or "revocation list". */
+  get protection(): string; set protection(value: any);
 }>;
 
 export type RepeatErasuresResponse = Answer<{
@@ -2123,6 +2129,8 @@ export type RepeatErasuresResponse = Answer<{
   get galleries(): number; set galleries(value: any);
   /** What is left to a person. */
   get tasks(): List<RecoveryTask>; set tasks(value: any);
+  /** Protections repeated, including deactivations. */
+  get protections(): number; set protections(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2654,7 +2662,7 @@ export interface Methods {
   FindPseudonyms<Own = unknown, Extra extends never[] = any>(request: Fields<exact.FindPseudonymsRequest, Extra>, options?: exact.CallOptions): Promise<Answers['FindPseudonyms'] & Own>;
   FindPseudonyms<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   FindPseudonyms<Own = unknown, Extra extends never[] = any>(request: Fields<exact.FindPseudonymsRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Erases what lost entries had erased, and reports their legal holds. */
+  /** Erases what lost entries had erased, repeats their protections, and reports their legal holds. */
   RepeatErasures<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RepeatErasuresRequest, Extra>, options?: exact.CallOptions): Promise<Answers['RepeatErasures'] & Own>;
   RepeatErasures<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   RepeatErasures<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RepeatErasuresRequest, Extra>, options?: exact.CallOptions): Promise<any>;

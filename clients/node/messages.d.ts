@@ -404,7 +404,10 @@ export type LostAction =
   | 'LOST_ACTION_MOVE'
   | 'LOST_ACTION_PLACE'
   | 'LOST_ACTION_HOLD'
-  | 'LOST_ACTION_RELEASE';
+  | 'LOST_ACTION_RELEASE'
+  | 'LOST_ACTION_DEACTIVATE'
+  | 'LOST_ACTION_ACTIVATE'
+  | 'LOST_ACTION_PROTECT';
 
 /** What a person has to do about a lost entry. */
 export type RecoveryTaskKind =
@@ -413,7 +416,8 @@ export type RecoveryTaskKind =
   | 'RECOVERY_TASK_KIND_RELEASE_LOST'
   | 'RECOVERY_TASK_KIND_HELD'
   | 'RECOVERY_TASK_KIND_UNCLEAR'
-  | 'RECOVERY_TASK_KIND_DAMAGED';
+  | 'RECOVERY_TASK_KIND_DAMAGED'
+  | 'RECOVERY_TASK_KIND_PROTECTION_LOST';
 
 /**
  * A picture of a face: JPEG, PNG, JPEG 2000, WebP, HEIF (HEIC), AVIF, TIFF, BMP or GIF, or the whole face data
@@ -2147,6 +2151,8 @@ export interface ListRestoresRequest {
   purpose?: string | null | undefined;
   /** `next` of the page before; 0 for the first page. */
   first?: Int64Input | null | undefined;
+  /** Asks instead whether the log has these entries; at most 500. */
+  receipts?: readonly ReceiptInput[] | null | undefined;
 }
 
 /** Asks for subjects by their pseudonyms in the audit log. */
@@ -2189,6 +2195,13 @@ export interface LostEntryInput {
   /** True if the store is known to have the change. */
   is_kept?: boolean | null | undefined;
   isKept?: boolean | null | undefined;
+  /** As in AuditReplay. */
+  record?: BytesInput | null | undefined;
+  /** As in AuditReplay. */
+  sealed?: string | null | undefined;
+  /** As in AuditReplay; also true if the encounter had expired. */
+  subject_stays?: boolean | null | undefined;
+  subjectStays?: boolean | null | undefined;
 }
 
 /**
@@ -4390,6 +4403,10 @@ export interface ListRestoresResponse {
   entries: Bytes[];
   /** Where to continue; 0 at the end. */
   next: string;
+  /** One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0. */
+  has_receipts: Bytes;
+  /** True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
+  repeats_protections: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4418,12 +4435,14 @@ export interface RecoveryTask {
   kind: RecoveryTaskKind;
   /** The number of the lost entry. */
   entry: string;
-  /** The gallery. */
+  /** The gallery; empty for a protection that is about nobody. */
   gallery: string;
   /** The subject's pseudonym; empty if the task is about the gallery. */
   pseudonym: Bytes;
   /** Its id, if the store has the subject and the purpose allows `read` or `hold`. */
   subject_id: string;
+  /** Of PROTECTION_LOST: its kind, such as "referral" or "revocation list". */
+  protection: string;
 }
 
 /** What was erased, and what is left to do. */
@@ -4436,6 +4455,8 @@ export interface RepeatErasuresResponse {
   galleries: number;
   /** What is left to a person. */
   tasks: RecoveryTask[];
+  /** Protections repeated, including deactivations. */
+  protections: number;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4688,7 +4709,7 @@ export interface Calls {
   ListRestores(request: ListRestoresRequest, options?: CallOptions): Promise<ListRestoresResponse>;
   /** Reads a part of a gallery, and returns a handle for each subject with a wanted pseudonym. */
   FindPseudonyms(request: FindPseudonymsRequest, options?: CallOptions): Promise<FindPseudonymsResponse>;
-  /** Erases what lost entries had erased, and reports their legal holds. */
+  /** Erases what lost entries had erased, repeats their protections, and reports their legal holds. */
   RepeatErasures(request: RepeatErasuresRequest, options?: CallOptions): Promise<RepeatErasuresResponse>;
 }
 

@@ -1,10 +1,15 @@
 """Operations and the options of a purpose: their tables, and their list in the shipped policy."""
+import pathlib
+import re
 from collections.abc import Iterator
 
 from text import Files, Row, SourceError, c_block, c_struct, c_text, c_texts, check, listed, load, seconds, series, wrap
 
 OPERATIONS = "src/policy/operations.yaml"
 PURPOSE = "src/policy/purpose.yaml"
+REPLAYS = ("nothing", "repeated", "tasks", "protections", "case", "listed")
+# Finds the operation of an entry that the daemon writes by itself.
+OWN_ENTRY = re.compile(r'(?:entry\.operation = |_entry_leave\(|_leave_entry\()[^;"{]*"([a-z_]+)"')
 
 
 def select(words: str | list[str], operations: Row) -> list[str]:
@@ -78,9 +83,43 @@ def comments(options: Row, operations: Row) -> Iterator[str]:
     yield "#"
 
 
+def audited() -> dict[str, str]:
+    """The operations of audit entries that the protos and the sources show, by their short names."""
+    found = {name: name for path in pathlib.Path("src").rglob("*.c") for name in OWN_ENTRY.findall(path.read_text(encoding="utf-8"))}
+    for path in pathlib.Path("proto/biomatch").rglob("*.proto"):
+        for service, body in re.findall(r"^service (\w+) \{(.*?)^\}", path.read_text(encoding="utf-8"), re.M | re.S):
+            found |= {name: f"{'.'.join(path.parts[1:-1])}.{service}/{name}" for name in re.findall(r"^ +rpc (\w+)", body, re.M)}
+    return found
+
+
+def replay_cells(operations: Row) -> Iterator[tuple[str, Row]]:
+    for key, operation in operations.items():
+        if not isinstance(operation["replay"], dict) or set(operation["replay"]) - set(REPLAYS):
+            raise SourceError(f"{OPERATIONS}: replay of {key} must name its RPCs under {series(REPLAYS, 'or')}")
+        for how, cell in operation["replay"].items():
+            if isinstance(cell, dict) != (how == "listed"):
+                raise SourceError(f"{OPERATIONS}: in replay of {key}, what is listed needs advice, and nothing else has any")
+            for names, advice in (cell if how == "listed" else dict.fromkeys(listed(cell))).items():
+                for name in names.split():
+                    yield name, {"how": "POLICY_REPLAY_" + how.upper(), "under": "POLICY_" + key.upper(), "advice": c_text(advice)}
+
+
+def replay_rows(operations: Row) -> list[str]:
+    """Sorted for a binary search."""
+    known = audited()
+    rows: Row = {}
+    for name, row in replay_cells(operations):
+        if known.get(name, name) in rows or (name[0].isupper() and name not in known):
+            raise SourceError(f"{OPERATIONS}: replay names {name} twice, or no proto has that RPC")
+        rows[known.get(name, name)] = row
+    if missing := sorted(name for name in known if known[name] not in rows):
+        raise SourceError(f"{OPERATIONS}: no operation says under replay what becomes of a lost {series(missing, 'or')}")
+    return [c_struct({"operation": c_text(name), **rows[name]}) for name in sorted(rows)]
+
+
 def generate(files: Files) -> None:
     operations, options = load(OPERATIONS), load(PURPOSE)
-    check(OPERATIONS, operations, "text", "traits")
+    check(OPERATIONS, operations, "text replay", "traits")
     check(PURPOSE, options, "kind text", "words quiet field range choices default unset constants for required")
     for key, option in options.items():
         if key != "name" and "words" not in option:
@@ -90,6 +129,9 @@ def generate(files: Files) -> None:
     files.put_c("src/policy/operations.gen.c", OPERATIONS,
                 ['#include "loaded.h"', "", '_Static_assert(POLICY_OPERATIONS <= 32, "a set of operations is a uint32_t");',
                  *c_block("const char *const policy_operation_names[POLICY_OPERATIONS] =", map(c_text, operations))])
+    files.put_c("src/policy/replay.gen.c", OPERATIONS,
+                ['#include "replay.h"', *c_block("const struct policy_replay policy_replays[] =", replay_rows(operations)),
+                 "const size_t policy_n_replays = sizeof(policy_replays) / sizeof(*policy_replays);"])
     files.put_c("src/policy/purpose.gen.h", PURPOSE,
                 ["", *(f"#define {name} {option['range'][1] if which == 'most' else option[which]}"
                        for option in options.values() for which, name in option.get("constants", {}).items())])

@@ -1302,7 +1302,7 @@ commands:
   audit replay:
     usage: FILE...
     arguments: [1, CLI_MAX_EXPECTED]
-    summary: Repeat the erasures that a restore has undone, and name the lost holds
+    summary: Repeat the erasures and protections that a restore has undone
     run: run_audit_replay
     options:
       - public-key
@@ -1318,14 +1318,18 @@ commands:
       command can be repeated. The purpose needs `admin` and `delete` for all these galleries. Subjects are named by
       their ids if it also has `read` or `hold`, and otherwise by their pseudonyms.
 
+      It also repeats deactivations, standing referrals, barred ids, look-alikes, liveness thresholds, revocation lists
+      and ended sign-ins, unless they were changed again later. It lists all other lost writes.
+
       A FILE is an export, or a folder or file of `audit archive`; these are checked against `--public-key`. Or it has
       the lines of `audit follow`, which are not signed: plain or compressed by gzip, behind a syslog header, inside
-      other JSON, or in a cell of CSV. Files may overlap, and may come in any order and from several nodes.
+      other JSON, or in a cell of CSV. Files may overlap, and may come in any order and from several nodes. A line
+      whose fields were changed counts as damaged, and is not used.
 
-      The exit status is 3 if something is left to a person. That is a hold to place or to release, a subject whose
-      erasure is held or unclear, or entries that the files lack. An erasure is unclear if the subject was merged or
-      moved after the restore, for example. Nothing else is repeated: an encounter that a lost enrolment had superseded
-      stays until that enrolment is sent again.
+      The exit status is 3 if something is left to a person. That is a lost write that is not repeated, a hold to place
+      or to release, a subject whose erasure is held or unclear, or entries that are damaged or missing in the files.
+      An erasure is unclear if the subject was merged or moved after the restore, for example. An encounter that a lost
+      enrolment had superseded stays until that enrolment is sent again.
 
   audit show:
     usage: FILE [SEQUENCE]

@@ -41,10 +41,11 @@ recovery = _Module("biomatch/v1/recovery_service.proto")
 node = _Module("biomatch/node/v1/node_service.proto")
 
 
-def methods():
-    """The path, the request and the response of each RPC of biomatch.v1, by its name."""
+def methods(*more):
+    """The path, the request and the response of each RPC of biomatch.v1, by its name. `more` names further files, as "v1/liveness_service"."""
     factory = message_factory.MessageFactory(_pool)
     files = [_pool.FindFileByName(name) for name in (*_FILES, "biomatch/v1/lane_service.proto") if name.startswith("biomatch/")]
+    files += [_pool.FindFileByName("biomatch/%s.proto" % name) for name in more]
     return {method.name: ("/%s/%s" % (service.full_name, method.name), *map(factory.GetPrototype, (method.input_type, method.output_type)))
             for file in files for service in file.services_by_name.values() for method in service.methods}
 

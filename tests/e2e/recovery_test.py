@@ -2,97 +2,19 @@
 """Life after a restore: the fork of the audit log, repeated erasures, lost holds, and damaged entries."""
 import gzip
 import json
-import os
 import re
 import shutil
 import unittest
 
 import grpc
 
-from audit_place import AuditPlace, text_of
-from messages import audit, common, methods, recovery
+from audit_place import text_of
+from messages import audit, recovery
+from restored import Restored
 from served import PEOPLE, picture, read, refused
 
-METHODS = methods()
-KEEPER = """  - name: keeper
-    legal_basis: test
-    classes: [admin]
-    operations: [admin, audit, read, delete, hold, enrol, update, list, cases]
-    galleries: ["*"]
-    target_fpir: 0.1
-    gallery_size: 100
-    max_candidates: 5
-    priority: bulk
-  - name: narrow
-    legal_basis: test
-    classes: [admin]
-    operations: [admin, delete]
-    galleries: [people]
-    priority: bulk
-"""
 
-
-class Recovery(AuditPlace):
-    policy = AuditPlace.policy + KEEPER
-
-    def setUp(self):
-        super().setUp()
-        self.key_pair("backup")
-        self.do("CreateGallery", name="people")
-        self.face = common.Probe(template=self.lane.extract(read(PEOPLE + "/ada/01.jpg")))
-
-    def do(self, method, subject=None, **fields):
-        path, request, response = METHODS[method]
-        usual = {"purpose": "keeper", "request_id": os.urandom(8).hex(), "gallery": "people", "subject_id": subject}
-        usual = {name: value for name, value in usual.items() if name in request.DESCRIPTOR.fields_by_name}
-        return self.office.call(path, request(**{**usual, **fields}), response)
-
-    def enrol(self, names, gallery="people"):
-        """Enrols each SUBJECT/ENCOUNTER."""
-        for name in names.split():
-            subject, encounter = name.split("/")
-            self.do("Enrol", subject, gallery=gallery, reference=self.face, encounter={"encounter_id": encounter})
-
-    def stored(self, gallery="people"):
-        return " ".join(sorted(one.subject_id + "/" + encounter
-                               for one in self.do("ListSubjects", gallery=gallery).subjects for encounter in one.encounter_ids))
-
-    def backup(self, name="night", *more):
-        self.good(self.biomatchd("--backup=" + self.path(name), "--key=" + self.path("backup.pub"), *more))
-
-    def unpack(self, name, *more):
-        return self.biomatchd("--restore=" + self.path(name), "--key=" + self.path("backup.key"), *more)
-
-    def lose_disk(self):
-        self.end()
-        self.empty_store()
-
-    def restore(self, name="night"):
-        self.lose_disk()
-        self.assertRegex(self.good(self.unpack(name)), r"the store returns to 20\d\d-\d\d-\d\dT")
-        self.begin()
-
-    def export(self, name):
-        self.good(self.online("audit", "export", self.path(name)))
-        return self.path(name)
-
-    def feed(self):
-        done = self.online("audit", "follow", "--once", "--cursor=" + self.path("cursor"), "--out=" + self.path("lines"))
-        self.good(done)
-        return done.stderr
-
-    def lines(self):
-        return read(self.path("lines")).decode().splitlines()
-
-    def replay(self, *words, purpose="keeper"):
-        done = self.online("audit", "replay", "--json", "--public-key=" + self.path("audit.pem"), *words, purpose=purpose, cwd=self.dir)
-        result = json.loads(done.stdout)
-        if "error" in result:
-            return result["error"]
-        self.assertEqual(done.returncode, 3 if result["tasks"] or result["warnings"] else 0)
-        result["tasks"] = sorted(task["kind"].replace("RECOVERY_TASK_KIND_", "") + " " + task["subject_id"] for task in result["tasks"])
-        return result
-
+class Recovery(Restored):
     def test_erasures_are_repeated_and_holds_named(self):
         for gallery in ("others", "gone", "reused"):
             self.do("CreateGallery", name=gallery)
@@ -206,8 +128,9 @@ class Recovery(AuditPlace):
                 file.write("another program's line\n" + "\n".join(shape(line) for line in reversed(lines)))
             result = self.replay("--dry-run", "saved")
             self.assertEqual((result["encounters"], result["tasks"], result["warnings"]), (1, ["HOLD_LOST bea"], []), shape(lines[0]))
-        entry = json.loads(lines[erasure])
-        withdrawn = json.dumps({**json.loads(lines[-1]), "operation": "withdrawn", "inputs": [entry["hash"]]})
+        # Without digest and salt, nothing shows that a line was changed.
+        entry, last = ({key: value for key, value in json.loads(lines[at]).items() if key not in ("digest", "salt")} for at in (erasure, -1))
+        withdrawn = json.dumps({**last, "operation": "withdrawn", "inputs": [entry["hash"]]})
         for line, warning in ((lines[erasure][:200], "cut off.*missing"), (json.dumps({**entry, "subject": ""}), "lacks a field"),
                               (lines[erasure] + "\n" + withdrawn, "^$")):
             self.write("saved", "\n".join(lines).replace(lines[erasure], line))

@@ -1055,6 +1055,7 @@ class Calls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         first: _checks.Lenient[int | None] = ...,
+        receipts: _checks.Lenient[_t.Iterable[_common.Receipt | _types.ReceiptDict] | None] = ...,
     ) -> _recovery_service.ListRestoresResponse:
         """Returns the restores in this node's audit log."""
 
@@ -1079,7 +1080,7 @@ class Calls:
         restore_entry: _checks.Lenient[int | None] = ...,
         dry_run: _checks.Lenient[bool | None] = ...,
     ) -> _recovery_service.RepeatErasuresResponse:
-        """Erases what lost entries had erased, and reports their legal holds."""
+        """Erases what lost entries had erased, repeats their protections, and reports their legal holds."""
 
 class AsyncCalls:
     async def AwaitCase(
@@ -2121,6 +2122,7 @@ class AsyncCalls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         first: _checks.Lenient[int | None] = ...,
+        receipts: _checks.Lenient[_t.Iterable[_common.Receipt | _types.ReceiptDict] | None] = ...,
     ) -> _recovery_service.ListRestoresResponse:
         """Returns the restores in this node's audit log."""
 
@@ -2145,4 +2147,4 @@ class AsyncCalls:
         restore_entry: _checks.Lenient[int | None] = ...,
         dry_run: _checks.Lenient[bool | None] = ...,
     ) -> _recovery_service.RepeatErasuresResponse:
-        """Erases what lost entries had erased, and reports their legal holds."""
+        """Erases what lost entries had erased, repeats their protections, and reports their legal holds."""

@@ -70,9 +70,22 @@ int audit_restores_add(struct cli *cli, const ProtobufCBinaryData *entries, size
 int audit_restores_query(struct cli *cli, struct audit_restores *restores,
 			 struct biomatch_status *status) BM_MUST_CHECK;
 
+/* audit_line.c: these return 0 or a BM_E* code, and print nothing. */
+/* Completes the JSON of an entry that has its `hash`. */
+int audit_line_add_digest(json_t *object, struct arena *arena) BM_MUST_CHECK;
+/* Begin with all zeros, and use one for all lines of a file. */
+struct audit_line {
+	const Biomatch__V1__AuditEntry *entry; /* points into the arena and the JSON */
+	uint8_t hash[AUDIT_HASH_LEN];
+	int32_t ms; /* the millisecond that is tried first if a line has no digest */
+};
+/* Returns BM_EAUDIT if the object is no line, or was changed. */
+int audit_line_read(const json_t *object, struct arena *arena,
+		    struct audit_line *line) BM_MUST_CHECK;
+
 /* audit_lines.c */
 struct audit_lines {
-	/* Gets the fields that `audit replay` needs. Anything but EXIT_DONE ends the reading. */
+	/* Gets an entry with whole seconds. Anything but EXIT_DONE ends the reading. */
 	int (*take)(void *ctx, const Biomatch__V1__AuditEntry *entry, const uint8_t *hash);
 	void *ctx;
 	uint64_t entries, unreadable;

@@ -234,7 +234,7 @@ static int follow_write_page(struct follower *f, const char *text, size_t len)
 }
 
 static int follow_print_entry(FILE *out, const Biomatch__V1__AuditEntry *entry,
-			      const uint8_t hash[AUDIT_HASH_LEN])
+			      const uint8_t hash[AUDIT_HASH_LEN], struct arena *arena)
 {
 	json_t *root = message_json(&entry->base);
 	char hex[2 * AUDIT_HASH_LEN + 1];
@@ -242,6 +242,7 @@ static int follow_print_entry(FILE *out, const Biomatch__V1__AuditEntry *entry,
 
 	bytes_to_hex(hash, AUDIT_HASH_LEN, hex);
 	failed = json_object_set_new(root, "hash", json_string(hex)) ||
+		 audit_line_add_digest(root, arena) ||
 		 json_dumpf(root, out, JSON_COMPACT | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(9)) ||
 		 putc('\n', out) == EOF;
 	json_decref(root);
@@ -279,7 +280,7 @@ static int follow_print_page(struct follower *f, const Biomatch__V1__FollowAudit
 			chain, (struct bytes){page->entries[i].data, page->entries[i].len},
 			&f->entry, &entry);
 		if (!error)
-			error = follow_print_entry(out, entry, chain->head.hash);
+			error = follow_print_entry(out, entry, chain->head.hash, &f->entry);
 		if (!error)
 			follow_note_entry(f, entry, chain->head.hash);
 	}

@@ -7,7 +7,6 @@
 #include <zlib.h>
 
 #include "audit.h"
-#include "base/text/date.h"
 
 #define LINES_RECORD_MAX ((size_t)64 << 20)
 /* Every entry has this key near its beginning. */
@@ -19,101 +18,40 @@
 struct lines {
 	struct audit_lines *taker;
 	struct arena arena;
-	bool is_bad; /* the current entry */
+	struct audit_line line;
+	const struct cli *cli;
 	int result;
 };
 
-static void *lines_alloc(struct lines *lines, size_t size)
+static uint64_t lines_count(const struct lines *lines)
 {
-	void *memory = arena_alloc(&lines->arena, size + 1);
-
-	lines->is_bad |= !memory;
-	return memory;
-}
-
-static char *lines_text(const json_t *value)
-{
-	return (char *)(uintptr_t)(json_is_string(value) ? json_string_value(value) : "");
-}
-
-static uint64_t lines_number(const json_t *value)
-{
-	return json_is_string(value) ? strtoull(json_string_value(value), NULL, 10)
-				     : (uint64_t)json_integer_value(value);
-}
-
-static ProtobufCBinaryData lines_hash(struct lines *lines, const json_t *value)
-{
-	const char *hex = lines_text(value);
-	uint8_t *hash = *hex ? lines_alloc(lines, AUDIT_HASH_LEN) : NULL;
-
-	if (!hash)
-		return (ProtobufCBinaryData){0};
-	lines->is_bad |=
-		strlen(hex) != 2 * AUDIT_HASH_LEN || bytes_from_hex(hex, hash, AUDIT_HASH_LEN);
-	return (ProtobufCBinaryData){AUDIT_HASH_LEN, hash};
-}
-
-static ProtobufCBinaryData *lines_hashes(struct lines *lines, const json_t *array, size_t *n)
-{
-	ProtobufCBinaryData *all = lines_alloc(lines, json_array_size(array) * sizeof(*all));
-
-	for (*n = 0; all && *n < json_array_size(array); ++*n)
-		all[*n] = lines_hash(lines, json_array_get(array, *n));
-	return all;
-}
-
-static char **lines_texts(struct lines *lines, const json_t *array, size_t *n)
-{
-	char **all = lines_alloc(lines, json_array_size(array) * sizeof(*all));
-
-	for (*n = 0; all && *n < json_array_size(array); ++*n)
-		all[*n] = lines_text(json_array_get(array, *n));
-	return all;
-}
-
-static void lines_fill_entry(struct lines *lines, const json_t *from, Biomatch__V1__AuditEntry *to)
-{
-	to->sequence = lines_number(json_object_get(from, "sequence"));
-	to->erased = (uint32_t)lines_number(json_object_get(from, "erased"));
-	to->operation = lines_text(json_object_get(from, "operation"));
-	to->outcome = lines_text(json_object_get(from, "outcome"));
-	to->previous = lines_hash(lines, json_object_get(from, "previous"));
-	to->subject = lines_hash(lines, json_object_get(from, "subject"));
-	to->encounter = lines_hash(lines, json_object_get(from, "encounter"));
-	to->inputs = lines_hashes(lines, json_object_get(from, "inputs"), &to->n_inputs);
-	to->named_subjects =
-		lines_hashes(lines, json_object_get(from, "named_subjects"), &to->n_named_subjects);
-	to->galleries = lines_texts(lines, json_object_get(from, "galleries"), &to->n_galleries);
-	to->left_galleries =
-		lines_texts(lines, json_object_get(from, "left_galleries"), &to->n_left_galleries);
-	if (date_parse(lines_text(json_object_get(from, "time")), DATE_UNKNOWN, &to->time->seconds))
-		lines->is_bad |= strcmp(to->operation, AUDIT_DAMAGED) != 0;
+	return lines->taker->entries + lines->taker->unreadable;
 }
 
 static bool lines_take_entry(struct lines *lines, const json_t *object)
 {
-	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
-	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
-	ProtobufCBinaryData hash;
+	int error;
 
 	arena_reset(&lines->arena);
-	lines->is_bad = false;
-	entry.time = &time;
-	hash = lines_hash(lines, json_object_get(object, "hash"));
-	lines_fill_entry(lines, object, &entry);
-	if (lines->is_bad || !hash.len || !entry.sequence || !*entry.operation)
+	error = audit_line_read(object, &lines->arena, &lines->line);
+	if (error == BM_EAUDIT)
 		return false;
 	lines->taker->entries++;
-	lines->result = lines->taker->take(lines->taker->ctx, &entry, hash.data);
+	lines->result =
+		error ? cli_fail_file(lines->cli, "read the lines", error)
+		      : lines->taker->take(lines->taker->ctx, lines->line.entry, lines->line.hash);
 	return true;
 }
 
 static void lines_scan_text(struct lines *lines, const char *text, unsigned depth);
 
+/* A collector may keep the line as it came among the fields that it has rewritten. */
 static void lines_scan_value(struct lines *lines, json_t *value, unsigned depth)
 {
-	if (lines->result || (json_object_get(value, LINES_MARK) && lines_take_entry(lines, value)))
+	const uint64_t before = lines_count(lines);
+	const bool is_marked = json_object_get(value, LINES_MARK) && json_object_get(value, "hash");
+
+	if (lines->result || (is_marked && lines_take_entry(lines, value)))
 		return;
 	if (json_is_string(value) && depth < LINES_DEPTH)
 		lines_scan_text(lines, json_string_value(value), depth + 1);
@@ -121,6 +59,7 @@ static void lines_scan_value(struct lines *lines, json_t *value, unsigned depth)
 		lines_scan_value(lines, json_array_get(value, i), depth);
 	for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at))
 		lines_scan_value(lines, json_object_iter_value(at), depth);
+	lines->taker->unreadable += is_marked && lines_count(lines) == before;
 }
 
 static void lines_scan_text(struct lines *lines, const char *text, unsigned depth)
@@ -151,16 +90,16 @@ static void lines_unquote(char *text)
 
 static void lines_scan_record(struct lines *lines, char *text)
 {
-	const uint64_t before = lines->taker->entries;
+	const uint64_t before = lines_count(lines);
 
 	if (!strstr(text, LINES_MARK "\"") && !strstr(text, LINES_MARK "\\"))
 		return;
 	lines_scan_text(lines, text, 0);
-	if (lines->taker->entries == before) {
+	if (lines_count(lines) == before) {
 		lines_unquote(text);
 		lines_scan_text(lines, text, 0);
 	}
-	lines->taker->unreadable += lines->taker->entries == before;
+	lines->taker->unreadable += lines_count(lines) == before;
 }
 
 /* Reads a line, or all lines of an indented JSON object. Returns false at the end of the file. */
@@ -183,7 +122,7 @@ static bool lines_read_record(gzFile file, char *text)
 
 int audit_lines_read(const struct cli *cli, const char *path, struct audit_lines *taker)
 {
-	struct lines lines = {.taker = taker};
+	struct lines lines = {.taker = taker, .cli = cli};
 	char *text = malloc(LINES_RECORD_MAX);
 	gzFile file = text ? gzopen(path, "rbe") : NULL;
 	int status = Z_ERRNO;

@@ -1,11 +1,13 @@
-/* The two halves of `audit replay`. Functions that return an int return an exit code. */
+/* The parts of `audit replay`. Functions that return an int return an exit code. */
 #ifndef CLI_AUDIT_REPLAY_H
 #define CLI_AUDIT_REPLAY_H
 
 #include "audit.h"
 #include "biomatch/v1/recovery_service.pb-c.h"
 
-/* An entry that erased, moved or held. Its message points into it and into the arena. */
+#define ACTION(name) BIOMATCH__V1__LOST_ACTION__LOST_ACTION_##name
+
+/* An entry for the service. Its message points into it and into the arena. */
 struct replay_event {
 	Biomatch__V1__LostEntry message;
 	Biomatch__V1__Receipt receipt;
@@ -27,12 +29,16 @@ struct replay {
 	struct cli *cli;
 	struct audit_restores restores;
 	struct arena arena;
-	/* Pointers to events, oldest first: those of subjects, and those of whole galleries. */
+	/* Pointers to events, oldest first: those of whole galleries are kept apart. */
 	struct replay_array events, gallery_events;
+	struct replay_array withdrawn; /* hashes */
+	struct replay_array writes;    /* that are listed if they are lost */
+	json_t *groups, *listed; /* of those writes: all by a key, and those with a lost one */
+	bool service_protects;
 	bool is_same_log;   /* the files join the service's log where it was last restored */
 	int64_t reaches_ms; /* the last lost entry of the files; 0 if they have none */
 	json_t *warnings, *tasks;
-	uint64_t encounters, subjects, galleries;
+	uint64_t encounters, subjects, galleries, protections;
 };
 
 /* Copies an element to the end of an array. */
@@ -48,8 +54,28 @@ int replay_warn(struct replay *replay, const char *format, ...)
 int replay_count(struct replay *replay,
 		 const Biomatch__V1__RepeatErasuresResponse *response) BM_MUST_CHECK;
 
+/* audit_replay.c: the page is in the arena of cli. */
+int replay_ask_restores(struct replay *replay, Biomatch__V1__ListRestoresRequest *request,
+			const Biomatch__V1__ListRestoresResponse **page) BM_MUST_CHECK;
+
+/* audit_replay_kinds.c */
+struct replay_plan {
+	const char *name; /* of the operation; NULL if the entry makes no event */
+	Biomatch__V1__LostAction action;
+	bool is_complete;
+	const char *advice; /* NULL if the entry is not listed */
+};
+struct replay_plan replay_plan_for(const struct replay *replay,
+				   const Biomatch__V1__AuditEntry *entry);
+
+/* audit_replay_list.c: notes a write that is not repeated, and later lists those that are lost. */
+int replay_note_write(struct replay *replay, const Biomatch__V1__AuditEntry *entry,
+		      const uint8_t *hash, const char *advice) BM_MUST_CHECK;
+int replay_list(struct replay *replay) BM_MUST_CHECK;
+
 /* audit_replay_read.c: collects the events of the files that the arguments name. */
 int replay_read(struct replay *replay) BM_MUST_CHECK;
+bool replay_is_withdrawn(const struct replay *replay, const uint8_t *hash);
 /* audit_replay_send.c: has the service find their subjects and repeat them. */
 int replay_send(struct replay *replay) BM_MUST_CHECK;
 

@@ -67,6 +67,7 @@ static void replay_print_task(const Biomatch__V1__RecoveryTask *task)
 		{"held", "not erased; release the hold, and repeat this command"},
 		{"unclear", "may have data that was erased; look at it, and delete that by hand"},
 		{"damaged", "its record is damaged; erase it by hand"},
+		{"unprotected", " not repeated; make it again if it still applies"},
 	};
 	const char *const *text =
 		texts[(size_t)task->kind < sizeof(texts) / sizeof(*texts) ? task->kind : 0];
@@ -74,8 +75,14 @@ static void replay_print_task(const Biomatch__V1__RecoveryTask *task)
 
 	if (task->pseudonym.len == KEYS_PSEUDONYM_LEN)
 		bytes_to_hex(task->pseudonym.data, KEYS_PSEUDONYM_LEN, hex);
-	print_fact(text[0], "%s %s, entry %" PRIu64 ": %s", text_id(task->gallery, gallery),
-		   *task->subject_id ? text_id(task->subject_id, id) : hex, task->entry, text[1]);
+	if (!*task->gallery)
+		print_fact(text[0], "entry %" PRIu64 ": %s%s", task->entry, task->protection,
+			   text[1]);
+	else
+		print_fact(text[0], "%s %s, entry %" PRIu64 ": %s%s",
+			   text_id(task->gallery, gallery),
+			   *task->subject_id ? text_id(task->subject_id, id) : hex, task->entry,
+			   task->protection, text[1]);
 }
 
 int replay_count(struct replay *replay, const Biomatch__V1__RepeatErasuresResponse *response)
@@ -83,6 +90,7 @@ int replay_count(struct replay *replay, const Biomatch__V1__RepeatErasuresRespon
 	replay->encounters += response->encounters;
 	replay->subjects += response->subjects;
 	replay->galleries += response->galleries;
+	replay->protections += response->protections;
 	for (size_t i = 0; i < response->n_tasks; i++) {
 		if (!replay->cli->options.json)
 			replay_print_task(response->tasks[i]);

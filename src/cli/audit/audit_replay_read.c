@@ -1,6 +1,6 @@
 /*
- * Collects the lost entries that erased, moved or held, from files in any order. The lost time of a
- * restore begins with the backup's last change, so the files may also be another node's.
+ * Collects the lost entries from files in any order. The lost time of a restore begins with the
+ * backup's last change, so the files may also be another node's.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -9,29 +9,8 @@
 #include "audit_replay.h"
 #include "net/wire/wire.h"
 
-#define ACTION(name) BIOMATCH__V1__LOST_ACTION__LOST_ACTION_##name
 /* If a backup's last change is not known, the lost time begins this much before the backup. */
 #define REPLAY_MARGIN_MS 60000
-
-enum replay_scope { OF_GALLERY, OF_SUBJECT, OF_ENCOUNTER, OF_ANY };
-
-static const struct replay_kind {
-	const char *operation;
-	Biomatch__V1__LostAction action;
-	enum replay_scope scope;
-} replay_kinds[] = {
-	{"DeleteSubject", ACTION(ERASE), OF_SUBJECT},
-	{"DeleteEncounter", ACTION(ERASE), OF_ENCOUNTER},
-	{"DeleteGallery", ACTION(ERASE), OF_GALLERY},
-	{"CreateGallery", ACTION(UNSPECIFIED), OF_GALLERY},
-	{"retention", ACTION(ERASE), OF_ENCOUNTER},
-	{AUDIT_ERASURE, ACTION(ERASE), OF_ANY},
-	{"MergeSubjects", ACTION(MOVE), OF_SUBJECT},
-	{"MoveEncounter", ACTION(MOVE), OF_ENCOUNTER},
-	{"UpdateEncounterGalleries", ACTION(PLACE), OF_ENCOUNTER},
-	{"PlaceLegalHold", ACTION(HOLD), OF_SUBJECT},
-	{"ReleaseLegalHold", ACTION(RELEASE), OF_SUBJECT},
-};
 
 /* Entries with consecutive numbers. */
 struct replay_run {
@@ -44,9 +23,8 @@ struct replay_reading {
 	const struct audit_restored *newest; /* NULL with --from */
 	bool has_whole_seconds;              /* the current file */
 	bool has_older;                      /* the files begin before the newest lost time */
-	uint8_t kept[AUDIT_HASH_LEN];  /* the last entry that follows from the newest restore */
-	struct replay_array runs;      /* of the newest lost time */
-	struct replay_array withdrawn; /* hashes */
+	uint8_t kept[AUDIT_HASH_LEN]; /* the last entry that follows from the newest restore */
+	struct replay_array runs;     /* of the newest lost time */
 };
 
 static int64_t replay_since_ms(const struct replay *replay, const struct audit_restored *restore)
@@ -75,38 +53,6 @@ static bool replay_is_before(const struct replay_reading *r, int64_t ms,
 	return ms + (r->has_whole_seconds ? 999 : 0) < replay_since_ms(r->replay, restore);
 }
 
-static const struct replay_kind *replay_kind_of(const Biomatch__V1__AuditEntry *entry)
-{
-	const char *slash = strrchr(entry->operation, '/');
-
-	for (size_t i = 0;
-	     !strcmp(entry->outcome, "DONE") && i < sizeof(replay_kinds) / sizeof(*replay_kinds);
-	     i++) {
-		if (!strcmp(slash ? slash + 1 : entry->operation, replay_kinds[i].operation))
-			return &replay_kinds[i];
-	}
-	return NULL;
-}
-
-/* An entry that has lost a field must not erase more than it did. */
-static bool replay_is_complete(const struct replay_kind *kind,
-			       const Biomatch__V1__AuditEntry *entry)
-{
-	const enum replay_scope scope = !entry->subject.len    ? OF_GALLERY
-					: entry->encounter.len ? OF_ENCOUNTER
-							       : OF_SUBJECT;
-	const bool moves = kind->action == ACTION(MOVE) || kind->action == ACTION(PLACE);
-
-	for (size_t i = 0; i < entry->n_named_subjects; i++) {
-		if (entry->named_subjects[i].len != KEYS_PSEUDONYM_LEN)
-			return false;
-	}
-	return entry->n_galleries && entry->n_named_subjects == (moves ? entry->n_galleries : 0) &&
-	       (scope == OF_GALLERY || entry->subject.len == KEYS_PSEUDONYM_LEN) &&
-	       (kind->scope == OF_ANY ? !entry->erased || scope == OF_ENCOUNTER
-				      : scope == kind->scope);
-}
-
 /* Copies the fields that the service needs into the arena. */
 static int replay_copy_fields(struct arena *arena, const Biomatch__V1__AuditEntry *from,
 			      Biomatch__V1__LostEntry *to)
@@ -126,6 +72,12 @@ static int replay_copy_fields(struct arena *arena, const Biomatch__V1__AuditEntr
 	to->left_galleries = from->left_galleries;
 	to->n_left_galleries = from->n_left_galleries;
 	to->erased = from->erased;
+	if (from->replay) {
+		to->record = from->replay->record;
+		to->sealed = from->replay->sealed;
+		to->subject_stays = from->replay->subject_stays;
+	}
+	to->subject_stays |= !strcmp(from->operation, "retention");
 	error = wire_pack(&to->base, &packed, &len);
 	if (!error)
 		error = wire_unpack(to->base.descriptor, arena, (struct bytes){packed, len}, &copy);
@@ -155,7 +107,10 @@ static int replay_add_event(struct replay_reading *r, const Biomatch__V1__AuditE
 	event->time_ms = audit_time_ms(entry->time);
 	event->has_whole_seconds = r->has_whole_seconds;
 	event->restore = replay_restore_after(r, event->time_ms);
-	return replay_push(replay, entry->subject.len ? &replay->events : &replay->gallery_events,
+	return replay_push(replay,
+			   entry->subject.len || action == ACTION(PROTECT)
+				   ? &replay->events
+				   : &replay->gallery_events,
 			   &event, sizeof(struct replay_event *));
 }
 
@@ -202,8 +157,8 @@ static int replay_note_withdrawn(struct replay_reading *r, const Biomatch__V1__A
 
 	for (size_t i = 0; !result && i < entry->n_inputs; i++) {
 		if (entry->inputs[i].len == AUDIT_HASH_LEN)
-			result = replay_push(r->replay, &r->withdrawn, entry->inputs[i].data,
-					     AUDIT_HASH_LEN);
+			result = replay_push(r->replay, &r->replay->withdrawn,
+					     entry->inputs[i].data, AUDIT_HASH_LEN);
 	}
 	return result;
 }
@@ -213,23 +168,25 @@ static int replay_take_entry(void *ctx, const Biomatch__V1__AuditEntry *entry, c
 {
 	struct replay_reading *r = ctx;
 	const int64_t ms = audit_time_ms(entry->time);
-	const struct replay_kind *kind = replay_kind_of(entry);
+	const struct replay_plan plan = replay_plan_for(r->replay, entry);
 	const bool is_newer = replay_note_branch(r, entry, hash);
 	const bool is_kept = is_newer || replay_is_before(r, ms, replay_restore_after(r, ms));
 	int result = is_newer || !ms ? EXIT_DONE : replay_note_number(r, entry->sequence, ms);
 
 	if (!result && !strcmp(entry->operation, "withdrawn"))
 		result = replay_note_withdrawn(r, entry);
-	if (result || !kind || replay_is_before(r, ms, r->replay->restores.at) ||
-	    (is_kept && !entry->n_named_subjects))
+	if (!result && plan.advice && !is_kept && (!r->newest || ms <= r->newest->time_ms))
+		result = replay_note_write(r->replay, entry, hash, plan.advice);
+	if (result || !plan.name || replay_is_before(r, ms, r->replay->restores.at) ||
+	    (is_kept && plan.action != ACTION(MOVE) && plan.action != ACTION(PLACE)))
 		return result;
-	if (replay_is_complete(kind, entry))
-		return replay_add_event(r, entry, hash, kind->action, is_kept);
+	if (plan.is_complete)
+		return replay_add_event(r, entry, hash, plan.action, is_kept);
 	/* Cases and lists expire again by themselves. */
 	if (!strcmp(entry->operation, "retention"))
 		return EXIT_DONE;
 	return replay_warn(r->replay, "entry %" PRIu64 " (%s) lacks a field, and is not repeated",
-			   entry->sequence, kind->operation);
+			   entry->sequence, plan.name);
 }
 
 static int replay_read_lines(struct replay_reading *r, const char *path)
@@ -239,12 +196,14 @@ static int replay_read_lines(struct replay_reading *r, const char *path)
 
 	if (result || (lines.entries && !lines.unreadable))
 		return result;
-	if (!lines.entries)
+	if (!lines.unreadable)
 		return replay_warn(r->replay,
 				   "%s is no export or archive, and has no line of `audit follow`",
 				   path);
-	return replay_warn(r->replay, "%s has lines that are cut off or damaged: %" PRIu64, path,
-			   lines.unreadable);
+	return replay_warn(r->replay,
+			   "%s has lines that are cut off or damaged: %" PRIu64
+			   "; they are not used, so give the lines as `audit follow` wrote them",
+			   path, lines.unreadable);
 }
 
 /* A pipe can be read only once, so it counts as lines. */
@@ -341,6 +300,12 @@ static int replay_compare_hashes(const void *a, const void *b)
 	return memcmp(a, b, AUDIT_HASH_LEN);
 }
 
+bool replay_is_withdrawn(const struct replay *replay, const uint8_t *hash)
+{
+	return replay->withdrawn.n && bsearch(hash, replay->withdrawn.at, replay->withdrawn.n,
+					      AUDIT_HASH_LEN, replay_compare_hashes);
+}
+
 /* Sorts events, and drops those that came twice or were withdrawn. */
 static void replay_settle(const struct replay_reading *r, struct replay_array *array)
 {
@@ -350,8 +315,7 @@ static void replay_settle(const struct replay_reading *r, struct replay_array *a
 	replay_sort(array, sizeof(struct replay_event *), replay_compare_times);
 	for (size_t i = 0; i < array->n; i++) {
 		if ((kept && !replay_compare_times(&events[kept - 1], &events[i])) ||
-		    (r->withdrawn.n && bsearch(events[i]->hash, r->withdrawn.at, r->withdrawn.n,
-					       AUDIT_HASH_LEN, replay_compare_hashes)))
+		    replay_is_withdrawn(r->replay, events[i]->hash))
 			continue;
 		replay_set_times(r->replay, events[i]);
 		events[kept++] = events[i];
@@ -370,10 +334,9 @@ int replay_read(struct replay *replay)
 		result = replay_read_file(&r, replay->cli->options.args[i]);
 	if (!result)
 		result = replay_check_runs(&r);
-	replay_sort(&r.withdrawn, AUDIT_HASH_LEN, replay_compare_hashes);
+	replay_sort(&replay->withdrawn, AUDIT_HASH_LEN, replay_compare_hashes);
 	replay_settle(&r, &replay->events);
 	replay_settle(&r, &replay->gallery_events);
 	free(r.runs.at);
-	free(r.withdrawn.at);
 	return result;
 }

@@ -44,14 +44,28 @@ static int replay_compare_subjects(const void *a, const void *b)
 	return order ? order : memcmp(x->pseudonym, y->pseudonym, KEYS_PSEUDONYM_LEN);
 }
 
-/* Returns an event's own subject for 0, and its named subjects from 1 on. */
+/*
+ * Returns an event's own subject for 0, and its named subjects from 1 on. A protection's record
+ * comes last, as a subject of no gallery, so that all its changes are in one group.
+ */
 static struct replay_subject replay_subject_of(const struct replay_event *event, size_t i)
 {
 	const Biomatch__V1__LostEntry *entry = &event->message;
 
+	if (!entry->subject.len || i > entry->n_named_subjects)
+		return (struct replay_subject){.gallery = (char *)"",
+					       .pseudonym = entry->record.data};
 	return (struct replay_subject){.gallery = entry->galleries[i ? i - 1 : 0],
 				       .pseudonym = i ? entry->named_subjects[i - 1].data
 						      : entry->subject.data};
+}
+
+static size_t replay_count_subjects(const struct replay_event *event)
+{
+	const Biomatch__V1__LostEntry *entry = &event->message;
+
+	return entry->n_named_subjects +
+	       (entry->subject.len && entry->action == ACTION(PROTECT) ? 2 : 1);
 }
 
 static struct replay_subject *replay_look_up(const struct replay_sending *s,
@@ -81,7 +95,7 @@ static int replay_list_subjects(struct replay_sending *s)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->replay->events.n; i++) {
-		for (size_t j = 0; !result && j <= events[i]->message.n_named_subjects; j++) {
+		for (size_t j = 0; !result && j < replay_count_subjects(events[i]); j++) {
 			const struct replay_subject one = replay_subject_of(events[i], j);
 
 			result = replay_push(s->replay, &s->subjects, &one, sizeof(one));
@@ -125,7 +139,7 @@ static void replay_form_groups(const struct replay_sending *s)
 	for (size_t i = 0; i < s->replay->events.n; i++) {
 		const size_t group = replay_group_of(s, events[i], 0);
 
-		for (size_t j = 1; j <= events[i]->message.n_named_subjects; j++)
+		for (size_t j = 1; j < replay_count_subjects(events[i]); j++)
 			all[replay_group_of(s, events[i], j)].parent = group;
 	}
 	for (size_t i = 0; i < s->replay->events.n; i++)
@@ -241,6 +255,8 @@ static int replay_find_subjects(struct replay_sending *s)
 	if (!prefixes)
 		return cli_fail_file(s->replay->cli, "keep the subjects", BM_ENOMEM);
 	for (size_t i = 0; !result && i < s->subjects.n; i++) {
+		if (!*all[i].gallery)
+			continue;
 		memcpy(prefixes + PREFIX_LEN * n++, all[i].pseudonym, PREFIX_LEN);
 		if (n < REPLAY_WANTED && i + 1 < s->subjects.n &&
 		    !strcmp(all[i].gallery, all[i + 1].gallery))
@@ -290,7 +306,7 @@ static int replay_add_with_handles(struct replay_sending *s, struct replay_event
 {
 	int result = replay_add_to_call(s, event);
 
-	for (size_t i = 0; !result && i <= event->message.n_named_subjects; i++) {
+	for (size_t i = 0; !result && i < replay_count_subjects(event); i++) {
 		ProtobufCBinaryData *handle = &replay_listed(s, event, i)->handle;
 
 		if (handle->len)

@@ -5,6 +5,7 @@
 #include "base/names.h"
 #include "base/text/spelling.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "policy/replay.h"
 #include "service/core/audit_entry.h"
 #include "service/core/call.h"
 #include "service/core/feature.h"
@@ -47,21 +48,15 @@ static int query_check_subject(struct service_call *call,
 					  &query->filter);
 }
 
-/* Of entries that no call has left. */
-static const char *const query_events[] = {
-	"camera",  "checkpoint", "closing",   "denials", "liveness", "load",    "policy",
-	"renewal", "retention",  "withdrawn", "restore", "mend",     "damaged", "erasure"};
-static const char *const query_outcomes[] = {
-	"MATCH",     "NO_MATCH",  "REFER",  "CREATED",     "DUPLICATE", "SAME",
-	"DIFFERENT", "UNDECIDED", "ENROL",  "TURNED_AWAY", "ACTIVE",    "INACTIVE",
-	"REHEARSED", "DRY_RUN",   "DENIED", "REFUSED",     "DONE",      NULL};
-
 /* Each method by its name and with its service's, and the events; ending with NULL. */
 static void query_list_operations(const struct service *service, const char *out[QUERY_MAX_NAMES])
 {
-	size_t n = sizeof(query_events) / sizeof(query_events[0]);
+	size_t n = 0;
 
-	memcpy(out, query_events, sizeof(query_events));
+	for (size_t i = 0; i < policy_n_replays; i++) {
+		if (!strchr(policy_replays[i].operation, '/'))
+			out[n++] = policy_replays[i].operation;
+	}
 	for (const struct feature *const *feature = service->features; *feature; feature++) {
 		for (const struct rpc *const *rpc = (*feature)->rpcs; *rpc; rpc++) {
 			assert(n + 2 < QUERY_MAX_NAMES);
@@ -110,7 +105,7 @@ static int query_check_names(struct service_call *call,
 				      request->n_operations, operations);
 	return error ? error
 		     : query_resolve(call, "outcomes", request->outcomes, request->n_outcomes,
-				     query_outcomes);
+				     policy_outcomes);
 }
 
 /* A deleted gallery still has entries. So its absence is an error only where the log has none. */

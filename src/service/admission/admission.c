@@ -359,6 +359,8 @@ static int admission_admit(struct service_call *call, struct db_txn *txn)
 			error = admission_check(call, txn, &write->targets[i]);
 	}
 	call->outcome.verdict = write->verdict;
+	if (!error && write->kind == WRITE_KIND(UPDATE) && !write->verdict)
+		call->outcome.encounter_status = write->encounter.inactive ? "INACTIVE" : "ACTIVE";
 	return error ?: write_make(call, txn);
 }
 

@@ -6,10 +6,12 @@
 #include "service/core/items.h"
 #include "service/core/names.h"
 #include "service/core/officer.h"
+#include "service/core/protections.h"
 #include "service/core/times.h"
 #include "store/gallery/lookalikes.h"
 
 struct pair {
+	struct protection_people people;
 	uint8_t owners[2][REQUESTS_OWNER_LEN];
 	char name[ITEM_NAME_LEN];
 };
@@ -24,6 +26,7 @@ static int pairs_find(const struct service_call *call, struct db_txn *txn, const
 		error = gallery_owner(store, txn, gallery, other, out->owners[1]);
 	if (!error)
 		lookalikes_name(out->owners[0], out->owners[1], out->name);
+	out->people = (struct protection_people){gallery, {one, other}};
 	return error;
 }
 
@@ -42,8 +45,17 @@ static int pairs_put(struct service_call *call, struct db_txn *txn, const struct
 	finding.decided_at = time_to_wire(call, clock_wall_ms());
 	if (!finding.decided_at)
 		return BM_ENOMEM;
-	return items_put_message(call->service, txn, pair->name, (const uint8_t *)pair->owners, 2,
-				 &finding.base);
+	return protections_leave_message(call->service, txn, pair->name, pair->people,
+					 &finding.base)
+		       ?: items_put_message(call->service, txn, pair->name,
+					    (const uint8_t *)pair->owners, 2, &finding.base);
+}
+
+static int pairs_remove(const struct service_call *call, struct db_txn *txn,
+			const struct pair *pair)
+{
+	return protections_leave_message(call->service, txn, pair->name, pair->people, NULL)
+		       ?: items_remove(call->service, txn, pair->name);
 }
 
 /* A review withdraws what its own case has stored, and with SAME also what another has. */
@@ -59,7 +71,7 @@ static int pairs_withdraw(struct service_call *call, struct db_txn *txn, const s
 	if (finding != FINDING(SAME) &&
 	    strcmp(((Biomatch__V1__LookAlikes *)stored)->case_id, case_id) != 0)
 		return 0;
-	return items_remove(call->service, txn, pair->name);
+	return pairs_remove(call, txn, pair);
 }
 
 int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
@@ -142,7 +154,7 @@ static int set_look_alikes_change(struct service_call *call, struct db_txn *txn,
 	error = is_of_case && policy_standing(call->policy->policy, request->gallery)
 			? case_check_senior(call, 0)
 			: 0;
-	return error ?: items_remove(call->service, txn, pair->name);
+	return error ?: pairs_remove(call, txn, pair);
 }
 
 static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct outcome *outcome)

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/common.pb-c.h"
 #include "face/pack/pack.h"
+#include "policy/replay.h"
 #include "store/audit/search.h"
 #include "times.h"
 
@@ -234,6 +235,25 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 	return audit_entry_add_scores(call, outcome, entry);
 }
 
+static int audit_entry_add_replay(struct service_call *call, Biomatch__V1__AuditEntry *entry)
+{
+	const struct policy_replay *row =
+		call->rpc->shared ? policy_replay_of(entry->operation) : NULL;
+	const bool has_protections = row && row->how == POLICY_REPLAY_PROTECTIONS;
+	const struct outcome *outcome = &call->outcome;
+
+	if (!has_protections && !outcome->encounter_status && !outcome->subject_stays)
+		return 0;
+	entry->replay = call_message(call, &biomatch__v1__audit_replay__descriptor);
+	if (!entry->replay)
+		return BM_ENOMEM;
+	entry->replay->has_protections = has_protections;
+	entry->replay->subject_stays = outcome->subject_stays;
+	if (outcome->encounter_status)
+		entry->replay->encounter_status = (char *)(uintptr_t)outcome->encounter_status;
+	return 0;
+}
+
 int audit_entry_make(struct service_call *call)
 {
 	const struct call_request *request = &call->request;
@@ -268,6 +288,8 @@ int audit_entry_make(struct service_call *call)
 		error = audit_entry_add_inputs(call, entry);
 	if (!error)
 		error = audit_entry_add_outcome(call, entry);
+	if (!error)
+		error = audit_entry_add_replay(call, entry);
 	call->entry = entry;
 	return error;
 }

@@ -6,12 +6,13 @@
 #include <sys/random.h>
 
 #include "base/clock.h"
+#include "protections.h"
 #include "store/db/db.h"
 
 #define ITEMS_ERASED_AT_ONCE 8
 
-int items_put(const struct service *service, struct db_txn *txn, const char *name,
-	      const uint8_t *owners, size_t n, struct bytes content)
+int items_put_unlogged(const struct service *service, struct db_txn *txn, const char *name,
+		       const uint8_t *owners, size_t n, struct bytes content)
 {
 	const struct gallery_change change = {.kind = GALLERY_ITEM,
 					      .matter = name,
@@ -22,6 +23,18 @@ int items_put(const struct service *service, struct db_txn *txn, const char *nam
 	struct gallery_outcome outcome;
 
 	return gallery_apply(service->options.store, txn, &change, &outcome);
+}
+
+int items_put(const struct service *service, struct db_txn *txn, const char *name,
+	      const uint8_t *owners, size_t n, struct bytes content)
+{
+	const struct protection_kind *kind = protections_kind(name);
+	int error = 0;
+
+	if (kind && !kind->n_people)
+		error = protections_leave(service, txn, name, (struct protection_people){0},
+					  content);
+	return error ? error : items_put_unlogged(service, txn, name, owners, n, content);
 }
 
 int items_put_message(const struct service *service, struct db_txn *txn, const char *name,

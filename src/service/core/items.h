@@ -22,6 +22,9 @@ int items_put(const struct service *service, struct db_txn *txn, const char *nam
 int items_put_message(const struct service *service, struct db_txn *txn, const char *name,
 		      const uint8_t *owners, size_t n,
 		      const ProtobufCMessage *message) BM_MUST_CHECK;
+/* As items_put, but without the audit entry of a protection (protections.h). */
+int items_put_unlogged(const struct service *service, struct db_txn *txn, const char *name,
+		       const uint8_t *owners, size_t n, struct bytes content) BM_MUST_CHECK;
 int items_remove(const struct service *service, struct db_txn *txn, const char *name) BM_MUST_CHECK;
 /* *out is NULL where there is none. */
 int items_get(const struct service *service, struct db_txn *txn, const char *name,

@@ -42,9 +42,11 @@ struct outcome {
 	uint64_t compared;
 	struct outcome_score *scores; /* in the call's arena */
 	size_t n_scores;
-	const char *encounter; /* that was made; NULL for the one that the request names */
-	uint32_t erased;       /* encounters, or entries of the audit log */
-	char **left_galleries; /* that an encounter has left */
+	const char *encounter;        /* that was made; NULL for the one that the request names */
+	uint32_t erased;              /* encounters, or entries of the audit log */
+	const char *encounter_status; /* static: as an update has left it; NULL for other calls */
+	bool subject_stays;           /* after one of its encounters was deleted */
+	char **left_galleries;        /* that an encounter has left */
 	size_t n_left_galleries;
 	/* The extent of a list: how much, after which subject or NULL, from which entry on. */
 	uint64_t listed, listed_from;

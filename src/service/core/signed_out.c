@@ -3,8 +3,10 @@
 #include <endian.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
+#include "items.h"
 #include "officer.h"
 #include "store/keys/keys.h"
 
@@ -87,17 +89,6 @@ int signed_out_read(struct service_call *call, const Biomatch__V1__OfficerSessio
 	return error;
 }
 
-/* Empty content erases the item. */
-static int signed_out_write(struct service_call *call, struct db_txn *txn, const char *name,
-			    struct bytes content)
-{
-	struct gallery_change change = {
-		.kind = GALLERY_ITEM, .matter = name, .image = content, .now_ms = clock_wall_ms()};
-	struct gallery_outcome made;
-
-	return gallery_apply(call->service->options.store, txn, &change, &made);
-}
-
 static int signed_out_erase_old(struct service_call *call, struct db_txn *txn)
 {
 	char name[GALLERY_ITEM_MAX + 1] = SIGNED_OUT_SESSION, limit[GALLERY_ITEM_MAX + 1];
@@ -109,7 +100,7 @@ static int signed_out_erase_old(struct service_call *call, struct db_txn *txn)
 		if (!gallery_next_item(txn, SIGNED_OUT_SESSION, name, &is_held) ||
 		    strcmp(name, limit) > 0)
 			break;
-		error = signed_out_write(call, txn, name, (struct bytes){0});
+		error = items_put_unlogged(call->service, txn, name, NULL, 0, (struct bytes){0});
 	}
 	return error;
 }
@@ -122,17 +113,19 @@ int signed_out_add_session(struct service_call *call, struct db_txn *txn,
 
 	if (!error)
 		error = signed_out_erase_old(call, txn);
-	return error ? error : signed_out_write(call, txn, name, bytes_of_text("1"));
+	return error ? error : items_put(call->service, txn, name, NULL, 0, bytes_of_text("1"));
 }
 
 int signed_out_add_officer(struct service_call *call, struct db_txn *txn, const char *officer)
 {
 	char name[GALLERY_ITEM_MAX + 1];
+	const uint64_t now_ms = (uint64_t)clock_wall_ms();
 	uint64_t count = 1;
 	int error = signed_out_count(call, txn, officer, name, &count);
 
-	count = htobe64(count);
+	/* After a restore, a plain count would return to a value that sessions already have. */
+	count = htobe64(MAX(count, now_ms));
 	return error ? error
-		     : signed_out_write(call, txn, name,
-					(struct bytes){(const uint8_t *)&count, sizeof(count)});
+		     : items_put(call->service, txn, name, NULL, 0,
+				 (struct bytes){(const uint8_t *)&count, sizeof(count)});
 }

@@ -3,7 +3,7 @@
  * of a shared log all have them.
  *
  *   "sign-out/", the session's end, a pseudonym -> one byte; erased a day after that end
- *   "sign-in-ended/", a pseudonym               -> how often an officer's sessions were ended
+ *   "sign-in-ended/", a pseudonym               -> a count that grows with each EndSignIn
  *
  * A session carries that count from its beginning, so no two clocks are compared.
  *

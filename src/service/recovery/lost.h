@@ -7,18 +7,32 @@
 #define SERVICE_RECOVERY_LOST_H
 
 #include "recovery.h"
+#include "service/core/protections.h"
 
 #define LOST_MAX        500
 #define LOST_ACTION(x)  BIOMATCH__V1__LOST_ACTION__LOST_ACTION_##x
 #define LOST_TASK(x)    BIOMATCH__V1__RECOVERY_TASK_KIND__RECOVERY_TASK_KIND_##x
-#define LOST_TASK_KINDS (LOST_TASK(DAMAGED) + 1)
+#define LOST_TASK_KINDS (LOST_TASK(PROTECTION_LOST) + 1)
+
+/* What is known about a lost change of a protection. */
+struct lost_protection {
+	Biomatch__V1__AuditReplay replay;
+	Biomatch__V1__ProtectionChange *change;
+	const struct protection_kind *kind;       /* NULL if this service cannot read the change */
+	Biomatch__V1__StandingReferral *referral; /* the content, if it is one */
+	bool is_over; /* it has been repeated, changed again, or erased with its person */
+	bool is_doubtful;
+	/* When an encounter left each person; 0 for never. The protection may have gone with it. */
+	int64_t left_ms[PROTECTION_PEOPLE];
+};
 
 struct lost_event {
 	const Biomatch__V1__LostEntry *entry;
 	int64_t earliest_ms, latest_ms;
-	struct lost_person *person;                    /* NULL if a gallery was deleted */
+	struct lost_person *person;                    /* NULL if it names no subject */
 	struct lost_person *named[CALL_MAX_GALLERIES]; /* one for each of named_subjects */
 	bool is_lost;
+	struct lost_protection *protection; /* NULL unless the action is PROTECT */
 };
 
 /* A subject in one gallery. */
@@ -27,7 +41,7 @@ struct lost_person {
 	char *gallery, *id; /* id is NULL if the store does not have the subject */
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 
-	/* What the store has. A time is 0 if there is no such thing. */
+	/* What the store has. A time is 0 if there is no such thing. Referrals count as cases. */
 	size_t n_encounters, n_holds;
 	int64_t holds_ms[GALLERY_MAX_HOLDS];
 	int64_t first_case_ms, newest_ms; /* newest_ms is that of a case or an encounter */
@@ -45,7 +59,7 @@ struct lost_encounter {
 	const struct gallery_encounter *facts;
 	struct lost_person *home, *at; /* in the store, and in the lost time */
 	const char *at_id;             /* the id of `at`; NULL if it is not known */
-	const struct lost_event *erased_by;
+	const struct lost_event *erased_by, *deactivated_by;
 };
 
 struct lost {
@@ -61,5 +75,37 @@ int lost_parse(struct service_call *call, struct lost *lost) BM_MUST_CHECK;
 /* Reads what the store and its audit log have about them. */
 int lost_load(struct lost *lost, struct gallery_snapshot *snapshot) BM_MUST_CHECK;
 int lost_play(struct lost *lost) BM_MUST_CHECK;
+/* After that: drops the protections and deactivations that something later has overtaken. */
+int lost_weigh(struct lost *lost, struct db_txn *txn) BM_MUST_CHECK;
+
+/* Returns the first or the second person of a protection. */
+static inline struct lost_person *lost_person_of(const struct lost_event *event, size_t i)
+{
+	return i ? event->named[0] : event->person;
+}
+
+static inline bool lost_same_name(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+	return a.len && a.len == b.len && !memcmp(a.data, b.data, a.len);
+}
+
+/* Returns whether an event has erased a person with all that was held about them. */
+static inline bool lost_erases_person(const struct lost_event *event,
+				      const struct lost_person *person)
+{
+	return event->entry->action == LOST_ACTION(ERASE) && !event->entry->subject_stays &&
+	       (event->person ? event->person == person
+			      : !strcmp(event->entry->galleries[0], person->gallery));
+}
+
+/* Returns an entry that names the caller and the lost entry. */
+Biomatch__V1__AuditEntry lost_entry_of(const struct service_call *call,
+				       const struct lost_event *event);
+/* The same with the people and the sealed change of a protection. */
+Biomatch__V1__AuditEntry lost_protection_entry(const struct service_call *call,
+					       const struct lost_event *event);
+/* The writer: repeats a protection and counts it, unless it is over or turns out to be doubtful. */
+int lost_protect(const struct lost *lost, struct db_txn *txn, const struct lost_event *event,
+		 uint32_t *repeated) BM_MUST_CHECK;
 
 #endif

@@ -12,12 +12,10 @@ static void lost_raise(int64_t *ms, int64_t to)
 static int lost_load_event(struct db_txn *txn, struct lost_event *event)
 {
 	const Biomatch__V1__LostEntry *entry = event->entry;
-	struct audit_receipt receipt = {.sequence = entry->receipt->sequence};
-	int error;
+	bool is_logged;
+	const int error = recovery_log_has(txn, entry->receipt, &is_logged);
 
-	memcpy(receipt.hash, entry->receipt->hash.data, AUDIT_HASH_LEN);
-	error = audit_continues(txn, &receipt);
-	if (error != BM_EAUDITOTHER && error != BM_EAUDITPRUNED)
+	if (error || is_logged)
 		return error;
 	event->is_lost = !entry->is_kept;
 	for (size_t i = 0; entry->is_kept && event->person && i < entry->n_named_subjects; i++) {
@@ -64,21 +62,19 @@ static int lost_load_moves(const struct lost *lost, struct db_txn *txn, struct l
 
 static int lost_load_cases(const struct lost *lost, struct db_txn *txn, struct lost_person *person)
 {
-	char item[GALLERY_ITEM_MAX + 1] = RECOVERY_CASES;
+	char item[GALLERY_ITEM_MAX + 1] = RECOVERY_FIRST_ITEM;
 	uint8_t owner[REQUESTS_OWNER_LEN];
-	const Biomatch__V1__Case *found;
+	struct recovery_item found;
 	struct arena arena = {0};
-	int64_t ms;
 	int error = gallery_owner(lost->call->service->options.store, txn, person->gallery,
 				  person->id, owner);
 
-	while (!error && gallery_next_item_of(txn, owner, RECOVERY_CASES, item)) {
-		error = recovery_read_case(lost->call, txn, item, &arena, &found);
-		if (found && found->opened_at && !wire_time_ms(found->opened_at, &ms)) {
-			lost_raise(&person->newest_ms, ms);
-			if (!person->first_case_ms || ms < person->first_case_ms)
-				person->first_case_ms = ms;
-		}
+	while (!error && recovery_next_item(txn, owner, item)) {
+		error = recovery_read_item(lost->call, txn, item, &arena, &found);
+		lost_raise(&person->newest_ms, found.made_ms);
+		if (found.made_ms &&
+		    (!person->first_case_ms || found.made_ms < person->first_case_ms))
+			person->first_case_ms = found.made_ms;
 		arena_reset(&arena);
 	}
 	return error ? error : txn->error;

@@ -36,6 +36,13 @@ static bool lost_fits_action(const Biomatch__V1__LostEntry *entry)
 	case LOST_ACTION(HOLD):
 	case LOST_ACTION(RELEASE):
 		return has_subject;
+	case LOST_ACTION(DEACTIVATE):
+	case LOST_ACTION(ACTIVATE):
+		return has_subject && entry->encounter.len;
+	case LOST_ACTION(PROTECT):
+		return entry->record.len == KEYS_PSEUDONYM_LEN &&
+		       (has_subject || !entry->subject.len) &&
+		       entry->n_galleries == (has_subject ? 1 : 0);
 	default:
 		return false;
 	}
@@ -49,11 +56,75 @@ static bool lost_is_complete(const Biomatch__V1__LostEntry *entry)
 	}
 	return entry->receipt && entry->receipt->sequence &&
 	       entry->receipt->hash.len == AUDIT_HASH_LEN && entry->earliest && entry->latest &&
-	       entry->n_galleries && entry->n_galleries <= CALL_MAX_GALLERIES &&
+	       (entry->n_galleries || entry->action == LOST_ACTION(PROTECT)) &&
+	       entry->n_galleries <= CALL_MAX_GALLERIES &&
 	       entry->n_named_subjects <= entry->n_galleries &&
 	       entry->n_left_galleries <= entry->n_galleries &&
 	       (!entry->encounter.len || entry->encounter.len == KEYS_PSEUDONYM_LEN) &&
 	       lost_fits_action(entry);
+}
+
+Biomatch__V1__AuditEntry lost_entry_of(const struct service_call *call,
+				       const struct lost_event *event)
+{
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+
+	entry.endpoint = call->client.uri;
+	entry.purpose = (char *)(uintptr_t)call->request.purpose;
+	entry.inputs = &event->entry->receipt->hash;
+	entry.n_inputs = 1;
+	return entry;
+}
+
+Biomatch__V1__AuditEntry lost_protection_entry(const struct service_call *call,
+					       const struct lost_event *event)
+{
+	Biomatch__V1__AuditEntry entry = lost_entry_of(call, event);
+
+	entry.subject = event->entry->subject;
+	entry.named_subjects = event->entry->named_subjects;
+	entry.n_named_subjects = event->entry->n_named_subjects;
+	entry.replay = &event->protection->replay;
+	return entry;
+}
+
+static int lost_parse_change(struct service_call *call, const struct lost_event *event)
+{
+	struct lost_protection *protection = event->protection;
+	const ProtobufCBinaryData content = protection->change->content;
+	const struct protection_kind *kind = protections_kind(protection->change->name);
+	ProtobufCMessage *referral = NULL;
+	int error = 0;
+
+	if (!kind || kind->n_people != event->entry->n_galleries + event->entry->n_named_subjects ||
+	    protection->change->owners.len != kind->n_people * REQUESTS_OWNER_LEN)
+		return 0;
+	if (kind->n_people == 1 && content.len)
+		error = wire_unpack(&biomatch__v1__standing_referral__descriptor, &call->arena,
+				    (struct bytes){content.data, content.len}, &referral);
+	protection->kind = kind;
+	protection->referral = (Biomatch__V1__StandingReferral *)referral;
+	return error;
+}
+
+/* A change that was sealed under another key is no error. It becomes a task. */
+static int lost_parse_protection(struct service_call *call, struct lost_event *event)
+{
+	struct lost_protection *protection = call_alloc(call, sizeof(*protection));
+	Biomatch__V1__AuditEntry entry;
+	int error;
+
+	if (!protection)
+		return BM_ENOMEM;
+	event->protection = protection;
+	biomatch__v1__audit_replay__init(&protection->replay);
+	protection->replay.record = event->entry->record;
+	protection->replay.sealed = event->entry->sealed;
+	entry = lost_protection_entry(call, event);
+	error = protections_unseal(call->service, &entry, &call->arena, &protection->change);
+	if (error)
+		return error == BM_ETEMPLATE ? 0 : error;
+	return lost_parse_change(call, event);
 }
 
 static int lost_parse_entry(struct lost *lost, const Biomatch__V1__LostEntry *entry,
@@ -81,6 +152,8 @@ static int lost_parse_entry(struct lost *lost, const Biomatch__V1__LostEntry *en
 	for (size_t i = 0; !error && i < entry->n_named_subjects; i++)
 		error = lost_add_person(lost, entry->galleries[i], entry->named_subjects[i].data,
 					&event->named[i]);
+	if (!error && entry->action == LOST_ACTION(PROTECT))
+		error = lost_parse_protection(call, event);
 	return error;
 }
 

@@ -234,8 +234,41 @@ static void lost_name_holds(const struct lost *lost, struct lost_person *held)
 		lost_ask_for_holds(held, held);
 }
 
+/* Returns whether a later entry erases the encounter of an event, or activates it. */
+static bool lost_is_overtaken(const struct lost *lost, const struct lost_event *event)
+{
+	for (const struct lost_event *later = event; ++later < lost->events + lost->n_events;) {
+		const Biomatch__V1__LostEntry *entry = later->entry;
+
+		if (lost_erases_person(later, event->person) ||
+		    (lost_same_name(entry->encounter, event->entry->encounter) &&
+		     (entry->action == LOST_ACTION(ERASE) ||
+		      entry->action == LOST_ACTION(ACTIVATE))))
+			return true;
+	}
+	return false;
+}
+
+/* The store may lack the encounter, because its enrolment was lost or it has been moved since. */
+static int lost_set_status(const struct lost *lost, const struct lost_event *event)
+{
+	const bool deactivates = event->entry->action == LOST_ACTION(DEACTIVATE);
+	struct lost_encounter *one;
+	const int error = lost_find(lost, event, event->person, &one);
+
+	if (error)
+		return error;
+	if (one && (!deactivates || one->facts->enrolled_ms <= event->earliest_ms))
+		one->deactivated_by = deactivates ? event : NULL;
+	else if (deactivates && !lost_is_overtaken(lost, event))
+		event->person->tasks[LOST_TASK(PROTECTION_LOST)] = event;
+	return 0;
+}
+
 static int lost_play_event(const struct lost *lost, const struct lost_event *event)
 {
+	if (event->protection)
+		return 0;
 	if (!event->person)
 		return lost_erase(lost, event);
 	if (event->person->is_damaged)
@@ -251,6 +284,9 @@ static int lost_play_event(const struct lost *lost, const struct lost_event *eve
 	case LOST_ACTION(RELEASE):
 		lost_release(lost, event);
 		return 0;
+	case LOST_ACTION(DEACTIVATE):
+	case LOST_ACTION(ACTIVATE):
+		return lost_set_status(lost, event);
 	default:
 		return lost_erase(lost, event);
 	}

@@ -1,6 +1,6 @@
 /*
  * FindPseudonyms. A pseudonym cannot be reversed, so the call computes that of every subject: first
- * of those who are enrolled, then of those who have a case.
+ * of those who are enrolled, then of those who have a case or a referral.
  */
 #include <stdlib.h>
 
@@ -106,25 +106,24 @@ static int pseudonyms_try_subjects(struct service_call *call, struct gallery_sna
 	if (!error && n)
 		strcpy(walk->subject, listed[n - 1].id);
 	else
-		strcpy(walk->item, RECOVERY_CASES);
+		strcpy(walk->item, RECOVERY_FIRST_ITEM);
 	return error;
 }
 
-static int pseudonyms_try_case(struct service_call *call, struct db_txn *txn)
+static int pseudonyms_try_item(struct service_call *call, struct db_txn *txn)
 {
 	struct pseudonyms *walk = call->state;
-	const Biomatch__V1__Case *found;
-	bool is_held;
+	struct recovery_item found;
 	int error;
 
-	walk->is_over = !gallery_next_item(txn, RECOVERY_CASES, walk->item, &is_held);
+	walk->is_over = !recovery_next_item(txn, NULL, walk->item);
 	if (walk->is_over)
 		return txn->error;
-	error = recovery_read_case(call, txn, walk->item, &walk->batch, &found);
-	if (error || !found || !*found->subject_id ||
-	    strcmp(found->gallery, call->request.galleries[0]) != 0)
+	error = recovery_read_item(call, txn, walk->item, &walk->batch, &found);
+	if (error || !found.subject || !*found.subject ||
+	    strcmp(found.gallery, call->request.galleries[0]) != 0)
 		return error;
-	return pseudonyms_try(call, found->subject_id);
+	return pseudonyms_try(call, found.subject);
 }
 
 static int pseudonyms_fill(struct service_call *call, struct gallery_snapshot *snapshot)
@@ -137,7 +136,7 @@ static int pseudonyms_fill(struct service_call *call, struct gallery_snapshot *s
 	if (error)
 		return error == BM_ENOGALLERY ? 0 : error;
 	do {
-		error = *walk->item ? pseudonyms_try_case(call, gallery_snapshot_txn(snapshot))
+		error = *walk->item ? pseudonyms_try_item(call, gallery_snapshot_txn(snapshot))
 				    : pseudonyms_try_subjects(call, snapshot, &gallery);
 		arena_reset(&walk->batch);
 		if (error || walk->is_over)

@@ -1,10 +1,9 @@
 #include "recovery.h"
 
 #include "service/core/allow.h"
-#include "service/core/items.h"
+#include "service/standing/history.h"
 
-#define OPEN_PREFIX    RECOVERY_CASES "/"
-#define DECIDED_PREFIX RECOVERY_CASES "-decided/"
+#define RECOVERY_CASES "case"
 
 int recovery_allow(struct service_call *call, const char *gallery)
 {
@@ -24,16 +23,54 @@ int recovery_unseal(struct service_call *call, const char *field, ProtobufCBinar
 	return call_fail(call, BM_EINVAL, field, "FindPseudonyms has not returned this value");
 }
 
-int recovery_read_case(const struct service_call *call, struct db_txn *txn, const char *item,
-		       struct arena *arena, const Biomatch__V1__Case **out)
+int recovery_log_has(struct db_txn *txn, const Biomatch__V1__Receipt *receipt, bool *out)
 {
-	ProtobufCMessage *message = NULL;
-	int error = 0;
+	struct audit_receipt wanted = {.sequence = receipt->sequence};
+	int error;
 
-	if (!strncmp(item, OPEN_PREFIX, strlen(OPEN_PREFIX)) ||
-	    !strncmp(item, DECIDED_PREFIX, strlen(DECIDED_PREFIX)))
-		error = items_get(call->service, txn, item, &biomatch__v1__case__descriptor, arena,
-				  &message);
-	*out = error ? NULL : (const Biomatch__V1__Case *)message;
+	memcpy(wanted.hash, receipt->hash.data, AUDIT_HASH_LEN);
+	error = audit_continues(txn, &wanted);
+	*out = !error;
+	return error == BM_EAUDITOTHER || error == BM_EAUDITPRUNED ? 0 : error;
+}
+
+bool recovery_next_item(struct db_txn *txn, const uint8_t *owner, char name[ITEM_NAME_LEN])
+{
+	/* In the order of their names. */
+	static const char *const prefixes[] = {BARRED_PREFIX, RECOVERY_CASES "-decided/",
+					       RECOVERY_CASES "/", REFERRALS_PREFIX, NULL};
+
+	for (const char *const *prefix = prefixes; *prefix; prefix++) {
+		const int order = strncmp(name, *prefix, strlen(*prefix));
+
+		if (order < 0)
+			strcpy(name, *prefix);
+		if (order <= 0 && (owner ? gallery_next_item_of(txn, owner, *prefix, name)
+					 : items_next(txn, *prefix, name)))
+			return true;
+	}
+	return false;
+}
+
+int recovery_read_item(const struct service_call *call, struct db_txn *txn, const char *name,
+		       struct arena *arena, struct recovery_item *out)
+{
+	const bool is_case = !strncmp(name, RECOVERY_CASES, strlen(RECOVERY_CASES));
+	ProtobufCMessage *message;
+	const int error = items_get(call->service, txn, name,
+				    is_case ? &biomatch__v1__case__descriptor
+					    : &biomatch__v1__standing_referral__descriptor,
+				    arena, &message);
+	const Biomatch__V1__StandingReferral *referral = (const void *)message;
+	const Biomatch__V1__Case *found = (const void *)message;
+
+	if (error || !message)
+		*out = (struct recovery_item){0};
+	else if (is_case)
+		*out = (struct recovery_item){found->gallery, found->subject_id,
+					      case_ms(found->opened_at)};
+	else
+		*out = (struct recovery_item){referral->gallery, referral->subject_id,
+					      case_ms(referral->since)};
 	return error == BM_ECORRUPT ? txn->error : error;
 }

@@ -1,9 +1,10 @@
 /*
- * Recovery: repeats the erasures that a restore has undone. The caller brings the lost entries of
- * the audit log, which name subjects only by pseudonyms. The patrol finds damaged records.
+ * Recovery: repeats the erasures and protections that a restore has undone. The caller brings the
+ * lost entries of the audit log, which name subjects only by pseudonyms. The patrol finds damaged
+ * records.
  *
  * Page: docs/recovery.md
- * Tests: e2e/recovery_test
+ * Tests: e2e/recovery_test e2e/protections_test
  */
 #include "service/core/feature.h"
 #include "store/gallery/patrol.h"

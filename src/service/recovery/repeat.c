@@ -1,16 +1,20 @@
 /*
- * RepeatErasures: erases what lost.h has marked. The response is not remembered under a request id,
- * because it names subjects, and a repetition finds nothing more to erase.
+ * RepeatErasures: erases and protects what lost.h has marked. The response is not remembered under
+ * a request id, because it names subjects, and a repetition finds nothing more to do.
  */
 #include "base/clock.h"
 #include "lost.h"
 #include "service/core/audit_entry.h"
 #include "service/core/times.h"
+#include "service/revocations/stored_lists.h"
+#include "service/standing/referrals.h"
 
 static int repeat_prepare(struct service_call *call)
 {
-	const int error = call_allow(call, call_text(call, "purpose"), NULL);
+	int error = call_allow(call, call_text(call, "purpose"), NULL);
 
+	if (!error)
+		error = recovery_allow(call, NULL);
 	return error ? error : lost_parse(call, call->state);
 }
 
@@ -23,29 +27,22 @@ static int repeat_read(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	error = lost_load(call->state, snapshot);
+	if (!error)
+		error = lost_play(call->state);
+	if (!error)
+		error = lost_weigh(call->state, gallery_snapshot_txn(snapshot));
 	gallery_snapshot_close(snapshot);
-	return error ? error : lost_play(call->state);
+	return error;
 }
 
-/* Returns an entry that names the caller and the lost entry. */
-static Biomatch__V1__AuditEntry repeat_entry(const struct service_call *call,
-					     const struct lost_event *event)
-{
-	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
-
-	entry.endpoint = call->client.uri;
-	entry.purpose = (char *)(uintptr_t)call->request.purpose;
-	entry.inputs = &event->entry->receipt->hash;
-	entry.n_inputs = 1;
-	return entry;
-}
-
-static int repeat_leave_erasure(const struct service_call *call, struct db_txn *txn,
-				const struct lost_event *event, const struct gallery_change *change)
+static int repeat_leave_entry(const struct service_call *call, struct db_txn *txn,
+			      const struct lost_event *event, const struct gallery_change *change)
 {
 	const struct service *service = call->service;
 	Google__Protobuf__Timestamp final = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
-	Biomatch__V1__AuditEntry entry = repeat_entry(call, event);
+	Biomatch__V1__AuditEntry entry = lost_entry_of(call, event);
+	Biomatch__V1__AuditReplay replay = BIOMATCH__V1__AUDIT_REPLAY__INIT;
+	const bool erases = change->kind != GALLERY_REVISE;
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	int error = 0;
 
@@ -53,13 +50,15 @@ static int repeat_leave_erasure(const struct service_call *call, struct db_txn *
 		error = audit_pseudonym(service->options.keys, change->gallery, change->subject,
 					change->encounter.id, name);
 		entry.encounter = (ProtobufCBinaryData){sizeof(name), name};
-		entry.erased = 1;
+		entry.erased = erases;
 	}
+	replay.subject_stays = event->entry->subject_stays;
+	entry.replay = replay.subject_stays ? &replay : NULL;
 	wire_set_time(&final, change->now_ms + service->options.final_ms);
-	entry.final_at = service->options.final_ms ? &final : NULL;
+	entry.final_at = erases && service->options.final_ms ? &final : NULL;
 	return error ? error
-		     : audit_entry_leave(service, txn, AUDIT_ERASURE, change->gallery,
-					 change->subject, entry);
+		     : audit_entry_leave(service, txn, erases ? AUDIT_ERASURE : AUDIT_DEACTIVATION,
+					 change->gallery, change->subject, entry);
 }
 
 /* A change that is refused, or only tried, is undone alone. */
@@ -76,7 +75,7 @@ static int repeat_change(const struct service_call *call, struct db_txn *txn,
 	change->now_ms = clock_wall_ms();
 	error = gallery_apply(call->service->options.store, &nested, change, &made);
 	if (!error)
-		error = repeat_leave_erasure(call, &nested, event, change);
+		error = repeat_leave_entry(call, &nested, event, change);
 	if (!error && !request->dry_run)
 		error = db_commit(&nested);
 	db_abort(&nested);
@@ -113,9 +112,66 @@ static int repeat_erase(const struct service_call *call, struct db_txn *txn,
 	return txn->error;
 }
 
-/* The audit log has an entry for each subject whose id is revealed. */
+static int repeat_deactivation(const struct service_call *call, struct db_txn *txn,
+			       const struct lost_encounter *one, uint32_t *repeated)
+{
+	struct gallery_change change = {
+		.kind = GALLERY_REVISE, .gallery = one->home->gallery, .subject = one->home->id};
+	int error = gallery_encounter_in(call->service->options.store, txn, change.gallery,
+					 change.subject, one->facts->id, &change.encounter);
+
+	if (!error && !change.encounter.inactive &&
+	    change.encounter.enrolled_ms == one->facts->enrolled_ms) {
+		change.encounter.inactive = true;
+		error = repeat_change(call, txn, one->deactivated_by, &change);
+		*repeated += !error;
+	}
+	if (error == BM_ECORRUPT)
+		one->home->tasks[LOST_TASK(DAMAGED)] = one->deactivated_by;
+	else if (error != BM_ENOGALLERY && error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
+		return error;
+	return txn->error;
+}
+
+static int repeat_count_referrals(struct service_call *call, struct db_txn *txn,
+				  const struct lost_person *person, size_t *n)
+{
+	struct referrals_walk walk = referrals_of(call, txn, person->gallery, person->id);
+
+	for (*n = 0; referrals_next(&walk);)
+		++*n;
+	return walk.error;
+}
+
+/* If the subject's other encounter was lost, this one is the last, and takes the referrals along.
+ */
+static int repeat_erase_part(struct service_call *call, struct db_txn *txn,
+			     const struct lost_encounter *one, uint32_t *erased)
+{
+	size_t before, after;
+	int error = repeat_count_referrals(call, txn, one->home, &before);
+
+	if (!error)
+		error = repeat_erase(call, txn, one->home, one, erased);
+	if (!error)
+		error = repeat_count_referrals(call, txn, one->home, &after);
+	if (!error && after < before)
+		one->home->tasks[LOST_TASK(PROTECTION_LOST)] = one->erased_by;
+	return error;
+}
+
+static const char *repeat_name_protection(const struct lost_event *event)
+{
+	if (event->protection)
+		return event->protection->kind ? event->protection->kind->name
+					       : "unreadable protection";
+	return event->entry->action == LOST_ACTION(DEACTIVATE) ? AUDIT_DEACTIVATION : "referral";
+}
+
+/* The audit log has an entry for each subject whose id is revealed. person may be NULL. */
 static int repeat_add_task(struct service_call *call, struct db_txn *txn,
-			   struct lost_person *person, Biomatch__V1__RecoveryTaskKind kind,
+			   const struct lost_event *event, struct lost_person *person,
+			   Biomatch__V1__RecoveryTaskKind kind,
 			   Biomatch__V1__RepeatErasuresResponse *out)
 {
 	Biomatch__V1__RecoveryTask *task =
@@ -125,14 +181,19 @@ static int repeat_add_task(struct service_call *call, struct db_txn *txn,
 		return BM_ENOMEM;
 	out->tasks[out->n_tasks++] = task;
 	task->kind = kind;
-	task->entry = person->tasks[kind]->entry->receipt->sequence;
-	task->gallery = person->gallery;
+	task->entry = event->entry->receipt->sequence;
+	if (kind == LOST_TASK(PROTECTION_LOST))
+		task->protection = (char *)(uintptr_t)repeat_name_protection(event);
+	if (event->entry->n_galleries)
+		task->gallery = person ? person->gallery : event->entry->galleries[0];
+	if (!person)
+		return 0;
 	task->pseudonym = (ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, person->pseudonym};
 	if (!person->id || !(call->purpose->operations & (1u << POLICY_READ | 1u << POLICY_HOLD)))
 		return 0;
 	task->subject_id = person->id;
 	return audit_entry_leave(call->service, txn, call->rpc->path + 1, person->gallery,
-				 person->id, repeat_entry(call, person->tasks[kind]));
+				 person->id, lost_entry_of(call, event));
 }
 
 static int repeat_for_person(struct service_call *call, struct db_txn *txn,
@@ -143,17 +204,36 @@ static int repeat_for_person(struct service_call *call, struct db_txn *txn,
 	int error = person->erased_by ? repeat_erase(call, txn, person, NULL, &cases) : 0;
 
 	for (const struct lost_encounter *one = lost->encounters; !error && one; one = one->next) {
-		if (one->home == person && one->erased_by)
-			error = repeat_erase(call, txn, person, one, &encounters);
+		const uint32_t before = encounters;
+
+		if (one->home != person)
+			continue;
+		if (one->erased_by)
+			error = one->erased_by->entry->subject_stays
+					? repeat_erase_part(call, txn, one, &encounters)
+					: repeat_erase(call, txn, person, one, &encounters);
+		if (!error && one->deactivated_by && encounters == before)
+			error = repeat_deactivation(call, txn, one, &out->protections);
 	}
 	out->encounters += encounters;
 	out->subjects += cases || encounters;
 	for (unsigned kind = 0; !error && kind < LOST_TASK_KINDS; kind++) {
 		if (person->tasks[kind])
-			error = repeat_add_task(call, txn, person,
+			error = repeat_add_task(call, txn, person->tasks[kind], person,
 						(Biomatch__V1__RecoveryTaskKind)kind, out);
 	}
 	return error;
+}
+
+static int repeat_for_protection(struct service_call *call, struct db_txn *txn,
+				 const struct lost_event *event,
+				 Biomatch__V1__RepeatErasuresResponse *out)
+{
+	const int error = lost_protect(call->state, txn, event, &out->protections);
+
+	if (error || !event->protection->is_doubtful)
+		return error;
+	return repeat_add_task(call, txn, event, event->person, LOST_TASK(PROTECTION_LOST), out);
 }
 
 static int repeat_for_gallery(struct service_call *call, struct db_txn *txn,
@@ -163,7 +243,6 @@ static int repeat_for_gallery(struct service_call *call, struct db_txn *txn,
 	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
 	struct gallery_change change = {.kind = GALLERY_DROP,
 					.gallery = event->entry->galleries[0]};
-	Biomatch__V1__RecoveryTask *task;
 	struct gallery_info gallery;
 	int error = gallery_find_in(txn, change.gallery, &gallery);
 
@@ -174,14 +253,8 @@ static int repeat_for_gallery(struct service_call *call, struct db_txn *txn,
 	out->galleries += !error;
 	if (error != BM_ENOTEMPTY && error != BM_EHELD)
 		return error;
-	out->tasks[out->n_tasks++] = task =
-		call_message(call, &biomatch__v1__recovery_task__descriptor);
-	if (!task)
-		return BM_ENOMEM;
-	task->kind = error == BM_EHELD ? LOST_TASK(HELD) : LOST_TASK(UNCLEAR);
-	task->entry = event->entry->receipt->sequence;
-	task->gallery = event->entry->galleries[0];
-	return 0;
+	return repeat_add_task(call, txn, event, NULL,
+			       error == BM_EHELD ? LOST_TASK(HELD) : LOST_TASK(UNCLEAR), out);
 }
 
 static int repeat_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -200,14 +273,24 @@ static int repeat_apply(struct service_call *call, struct db_txn *txn, struct ou
 		return BM_ENOMEM;
 	for (struct lost_person *person = lost->people; !error && person; person = person->next)
 		error = repeat_for_person(call, txn, person, out);
-	for (size_t i = 0; !error && !lost->people && i < lost->n_events; i++)
-		error = lost->events[i].is_lost
-				? repeat_for_gallery(call, txn, &lost->events[i], out)
-				: 0;
+	for (size_t i = 0; !error && i < lost->n_events; i++) {
+		const struct lost_event *event = &lost->events[i];
+
+		if (event->protection && !event->protection->is_over)
+			error = repeat_for_protection(call, txn, event, out);
+		else if (!event->protection && event->is_lost && !lost->people)
+			error = repeat_for_gallery(call, txn, event, out);
+	}
 	outcome->response = &out->base;
 	outcome->verdict = request->dry_run ? "DRY_RUN" : NULL;
 	outcome->listed = out->n_tasks;
 	return error;
+}
+
+/* A repeated revocation holds before the answer. After a failure, the next tick tries again. */
+static void repeat_settle(struct service_call *call)
+{
+	(void)!stored_lists_load(call->service);
 }
 
 const struct rpc repeat_erasures_rpc = {
@@ -220,4 +303,5 @@ const struct rpc repeat_erasures_rpc = {
 	.prepare = repeat_prepare,
 	.read = repeat_read,
 	.apply = repeat_apply,
+	.settle = repeat_settle,
 };

@@ -3,8 +3,9 @@
 #include "recovery.h"
 #include "store/audit/search.h"
 
-#define RESTORES_PAGE 100
-#define RESTORES_NS   (500 * CLOCK_NS_PER_MS)
+#define RESTORES_PAGE     100
+#define RESTORES_RECEIPTS 500
+#define RESTORES_NS       (500 * CLOCK_NS_PER_MS)
 
 static int restores_prepare(struct service_call *call)
 {
@@ -24,6 +25,29 @@ static int restores_take(void *ctx, struct bytes entry)
 	copy = (uint8_t *)arena_strndup(&call->arena, (const char *)entry.data, entry.len);
 	out->entries[out->n_entries++] = (ProtobufCBinaryData){entry.len, copy};
 	return copy ? 0 : BM_ENOMEM;
+}
+
+static int restores_look_up(struct service_call *call, struct db_txn *txn, ProtobufCBinaryData *out)
+{
+	const Biomatch__V1__ListRestoresRequest *request = (const void *)call->request.message;
+	int error;
+
+	if (request->n_receipts > RESTORES_RECEIPTS)
+		return call_failf(call, BM_EINVAL, "receipts", "at most %d receipts a call",
+				  RESTORES_RECEIPTS);
+	*out = (ProtobufCBinaryData){request->n_receipts, call_alloc(call, request->n_receipts)};
+	error = out->data ? 0 : BM_ENOMEM;
+	for (size_t i = 0; !error && i < out->len; i++) {
+		const Biomatch__V1__Receipt *receipt = request->receipts[i];
+		bool is_logged;
+
+		if (!receipt->sequence || receipt->hash.len != AUDIT_HASH_LEN)
+			return call_fail(call, BM_EINVAL, "receipts",
+					 "a receipt has a number and a hash of 32 bytes");
+		error = recovery_log_has(txn, receipt, &is_logged);
+		out->data[i] = is_logged;
+	}
+	return error;
 }
 
 static int restores_read(struct service_call *call, struct outcome *outcome)
@@ -49,8 +73,10 @@ static int restores_read(struct service_call *call, struct outcome *outcome)
 	error = out->entries ? db_begin_read(call->service->options.db, &txn) : BM_ENOMEM;
 	if (error)
 		return error;
-	error = audit_search(&txn, &search);
+	error = request->n_receipts ? restores_look_up(call, &txn, &out->has_receipts)
+				    : audit_search(&txn, &search);
 	db_abort(&txn);
+	out->repeats_protections = true;
 	out->next = search.next;
 	outcome->response = &out->base;
 	outcome->listed = out->n_entries;

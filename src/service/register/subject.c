@@ -178,12 +178,15 @@ static int delete_encounter(struct service_call *call, struct db_txn *txn, struc
 {
 	Biomatch__V1__DeleteEncounterResponse *out =
 		call_message(call, &biomatch__v1__delete_encounter_response__descriptor);
+	int error;
 
 	if (!out)
 		return BM_ENOMEM;
 	outcome->erased = 1;
 	outcome->response = &out->base;
-	return subject_delete(call, txn, GALLERY_DELETE_ENCOUNTER, &out->encounters_left);
+	error = subject_delete(call, txn, GALLERY_DELETE_ENCOUNTER, &out->encounters_left);
+	outcome->subject_stays = out->encounters_left;
+	return error;
 }
 
 const struct rpc delete_encounter_rpc = {

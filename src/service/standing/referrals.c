@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "service/core/ids.h"
+#include "service/core/protections.h"
 
 struct referrals_walk referrals_of(struct service_call *call, struct db_txn *txn,
 				   const char *gallery, const char *subject)
@@ -19,16 +20,14 @@ struct referrals_walk referrals_barring(struct service_call *call, struct db_txn
 
 static bool referrals_next_gallery(struct referrals_walk *walk)
 {
-	struct gallery_target place;
-
 	if (walk->at && !walk->is_shared)
 		return false;
 	if (!ids_next_sharing(walk->call, walk->txn, walk->gallery, walk->subject, &walk->at,
-			      &place, &walk->error))
+			      &walk->place, &walk->error))
 		return false;
 	items_name_timed(walk->prefix, clock_wall_ms(), "", walk->name);
-	walk->error = gallery_owner(walk->call->service->options.store, walk->txn, place.gallery,
-				    place.subject, walk->owner);
+	walk->error = gallery_owner(walk->call->service->options.store, walk->txn,
+				    walk->place.gallery, walk->place.subject, walk->owner);
 	return !walk->error;
 }
 
@@ -56,9 +55,13 @@ Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk)
 	const int error = items_get(walk->call->service, walk->txn, walk->name,
 				    &biomatch__v1__standing_referral__descriptor,
 				    &walk->call->arena, &message);
+	Biomatch__V1__StandingReferral *referral = error ? NULL : (void *)message;
 
 	walk->error = error == BM_ECORRUPT ? walk->txn->error : error;
-	return error ? NULL : (Biomatch__V1__StandingReferral *)message;
+	/* Recovery repeats a referral without its id if the store has lost that. */
+	if (referral && !*referral->subject_id && walk->place.subject)
+		referral->subject_id = (char *)(uintptr_t)walk->place.subject;
+	return referral;
 }
 
 /* A referral's name ends as the id of its case does. */
@@ -69,6 +72,11 @@ bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id
 
 void referrals_remove(struct referrals_walk *walk)
 {
+	const struct protection_people people = {walk->place.gallery, {walk->place.subject}};
+
+	if (!walk->error)
+		walk->error = protections_leave_message(walk->call->service, walk->txn, walk->name,
+							people, NULL);
 	if (!walk->error)
 		walk->error = items_remove(walk->call->service, walk->txn, walk->name);
 }
@@ -80,6 +88,15 @@ int referrals_end(struct referrals_walk walk, const char *case_id)
 			referrals_remove(&walk);
 	}
 	return walk.error;
+}
+
+static int referrals_leave_entry(const struct service *service, struct db_txn *txn,
+				 const char *name, Biomatch__V1__StandingReferral referral)
+{
+	const struct protection_people people = {referral.gallery, {referral.subject_id}};
+
+	referral.subject_id = (char *)(uintptr_t) "";
+	return protections_leave_message(service, txn, name, people, &referral.base);
 }
 
 int referrals_begin(const struct service *service, struct db_txn *txn,
@@ -102,5 +119,6 @@ int referrals_begin(const struct service *service, struct db_txn *txn,
 	referral.until = &until;
 	items_name_timed(bars ? BARRED_PREFIX : REFERRALS_PREFIX, until_ms,
 			 *referral.case_id ? referral.case_id + ITEM_TIME_LEN : random, name);
-	return items_put_message(service, txn, name, owner, 1, &referral.base);
+	error = referrals_leave_entry(service, txn, name, referral);
+	return error ? error : items_put_message(service, txn, name, owner, 1, &referral.base);
 }

@@ -25,6 +25,7 @@ struct referrals_walk {
 
 	int error;
 	size_t at;
+	struct gallery_target place; /* the subject, as the gallery at hand writes it */
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	char name[ITEM_NAME_LEN];
 };
@@ -41,7 +42,7 @@ bool referrals_next(struct referrals_walk *walk);
 Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk);
 bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id);
 
-/* The writer's thread: removes the referral at hand. */
+/* The writer's thread: removes the referral at hand. The walk must have a subject. */
 void referrals_remove(struct referrals_walk *walk);
 /* The same for all that a case has begun, or with NULL for all. */
 int referrals_end(struct referrals_walk walk, const char *case_id) BM_MUST_CHECK;

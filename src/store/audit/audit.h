@@ -42,6 +42,9 @@
 #define AUDIT_DAMAGED "damaged"
 #define AUDIT_RESTORE "restore"
 #define AUDIT_ERASURE "erasure"
+/* The operations of a repeated deactivation, and of a change of a protecting record. */
+#define AUDIT_DEACTIVATION "deactivation"
+#define AUDIT_PROTECTION   "protection"
 
 /* SHA-256, as of entries and of what they name. BM_ENOMEM. */
 int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN]) BM_MUST_CHECK;

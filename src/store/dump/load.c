@@ -478,18 +478,17 @@ static int load_put_subject_aside(struct loader *loader, const Biomatch__V1__Dum
 				  &loader->packed, 1);
 }
 
-static int load_item(struct loader *loader, const Biomatch__V1__DumpItem *from)
+static int load_item(struct loader *loader, const char *gallery, const Biomatch__V1__DumpItem *from)
 {
 	const struct carried item = {from->name,
 				     from->list,
 				     from->subject_ids,
 				     from->n_subject_ids,
 				     {from->content.data, from->content.len}};
-	int error = *loader->gallery.name && !loader->ended ? load_begin(loader) : BM_EDUMP;
+	int error = (!gallery || *gallery) && !loader->ended ? load_begin(loader) : BM_EDUMP;
 
 	if (!error)
-		error = carry_put(loader->store, &loader->txn, loader->gallery.name, &item,
-				  loader->now_ms);
+		error = carry_put(loader->store, &loader->txn, gallery, &item, loader->now_ms);
 	load_count_bytes(loader, item.content.len);
 	return error == BM_EINVAL ? BM_EDUMP : error ? error : end_batch(loader);
 }
@@ -500,10 +499,16 @@ static int load_items(struct loader *loader, const Biomatch__V1__DumpRecord *rec
 
 	loader->stream.counts.items += record->n_items;
 	for (size_t i = 0; !error && i < record->n_items; i++)
-		error = load_item(loader, record->items[i]);
+		error = load_item(loader, loader->gallery.name, record->items[i]);
 	for (size_t i = 0; !error && i < record->n_optional_items; i++) {
 		if (kind_of(bytes_of_text(record->optional_items[i]->name)))
-			error = load_item(loader, record->optional_items[i]);
+			error = load_item(loader, loader->gallery.name, record->optional_items[i]);
+	}
+	for (size_t i = 0; !error && i < record->n_store_items; i++) {
+		const struct kind *kind = kind_of(bytes_of_text(record->store_items[i]->name));
+
+		if (kind && kind->dump != DUMP_NO)
+			error = load_item(loader, NULL, record->store_items[i]);
 	}
 	return error;
 }
@@ -572,7 +577,9 @@ static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *re
 	case BIOMATCH__V1__DUMP_RECORD__KIND_END:
 		return load_end(loader, record->end);
 	default:
-		return record->n_items || record->n_optional_items ? 0 : BM_EDUMP;
+		return record->n_items || record->n_optional_items || record->n_store_items
+			       ? 0
+			       : BM_EDUMP;
 	}
 }
 

@@ -26,7 +26,13 @@ struct carry_place {
 /* The next item of the walk. BM_ENOREFERENCE at its end. */
 int carry_next(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 	       struct carry_place *place, struct arena *arena, struct carried *out) BM_MUST_CHECK;
-/* The writer's thread: stores one. BM_EINVAL for what carry_next cannot have returned. */
+/* The same for the items that belong to no gallery. */
+int carry_next_unowned(struct gallery_snapshot *snapshot, struct carry_place *place,
+		       struct arena *arena, struct carried *out) BM_MUST_CHECK;
+/*
+ * The writer's thread: stores one. The gallery is NULL for an unowned item. BM_EINVAL for what
+ * these walks cannot have returned.
+ */
 int carry_put(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 	      const struct carried *from, int64_t now_ms) BM_MUST_CHECK;
 

@@ -85,6 +85,72 @@ class AuditPicture(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["faces", "turned"]]) -> None: ...
 
+class AuditReplay(_protobuf.Message, _checks.Base):
+    """What `biomatch audit replay` needs to repeat a change after a restore."""
+    RECORD_FIELD_NUMBER: _t.ClassVar[int]
+    SEALED_FIELD_NUMBER: _t.ClassVar[int]
+    HAS_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_STATUS_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_STAYS_FIELD_NUMBER: _t.ClassVar[int]
+    record: bytes
+    """Of "protection": a pseudonym of the stored record. All changes of one record have the same."""
+    sealed: str
+    """Of "protection": a ProtectionChange in hexadecimal, encrypted under the store key."""
+    has_protections: bool
+    """True if the entries "protection" before this one have every change of the call."""
+    encounter_status: str
+    """Of UpdateEncounter: ACTIVE or INACTIVE, as the encounter is from then on."""
+    subject_stays: bool
+    """Of DeleteEncounter and "erasure": true if the subject had a further encounter, and so kept its findings."""
+    def __init__(
+        self,
+        *,
+        record: _checks.Lenient[bytes | None] = ...,
+        sealed: _checks.Lenient[str | None] = ...,
+        has_protections: _checks.Lenient[bool | None] = ...,
+        encounter_status: _checks.Lenient[str | None] = ...,
+        subject_stays: _checks.Lenient[bool | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["record", "sealed", "has_protections", "encounter_status", "subject_stays"]]) -> None: ...
+
+class ProtectionChange(_protobuf.Message, _checks.Base):
+    """The content of AuditReplay.sealed. Only the service can read it, and it holds no subject id."""
+    NAME_FIELD_NUMBER: _t.ClassVar[int]
+    MADE_MS_FIELD_NUMBER: _t.ClassVar[int]
+    MADE_AFTER_FIELD_NUMBER: _t.ClassVar[int]
+    OWNERS_FIELD_NUMBER: _t.ClassVar[int]
+    CONTENT_FIELD_NUMBER: _t.ClassVar[int]
+    CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
+    FORMER_CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
+    name: str
+    """The name of the stored record."""
+    made_ms: int
+    """When the change was first made, in milliseconds since 1970."""
+    made_after: int
+    """The number of the log's last entry then, which orders the changes of one millisecond."""
+    owners: bytes
+    """The store's pseudonyms of the people whom the record is about."""
+    content: bytes
+    """The record's new content. It is left out if it is longer than 64 KiB."""
+    checksum: int
+    """A checksum of the new content; 0 if the record was removed."""
+    former_checksum: int
+    """A checksum of the former content, if the record is about nobody; 0 if there was none."""
+    def __init__(
+        self,
+        *,
+        name: _checks.Lenient[str | None] = ...,
+        made_ms: _checks.Lenient[int | None] = ...,
+        made_after: _checks.Lenient[int | None] = ...,
+        owners: _checks.Lenient[bytes | None] = ...,
+        content: _checks.Lenient[bytes | None] = ...,
+        checksum: _checks.Lenient[int | None] = ...,
+        former_checksum: _checks.Lenient[int | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["name", "made_ms", "made_after", "owners", "content", "checksum", "former_checksum"]]) -> None: ...
+
 class AuditEntry(_protobuf.Message, _checks.Base):
     """One entry of the audit log. The hash of an entry is the SHA-256 of its packed bytes, as stored and as
     exported. Never pack an entry again. A signed entry is a checkpoint or a substitute."""
@@ -134,6 +200,7 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     STANDS_FOR_FIELD_NUMBER: _t.ClassVar[int]
     REMAINS_FIELD_NUMBER: _t.ClassVar[int]
     LEFT_GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
+    REPLAY_FIELD_NUMBER: _t.ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """1 for the first entry, one more for each that follows."""
@@ -155,8 +222,9 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     list of those who need a new reference, "camera" for one whose pictures differ from its siblings' (reasons
     has its name and the measure), "liveness" for a threshold that was accepted or withdrawn (reasons says
     which), "restore" for a store that was made from a backup, "erasure" for one that was repeated after that
-    (the input is the lost entry's hash), "damaged" for a signed substitute of a damaged entry, or "policy"
-    for a version of the policy that came into force, which policy_version names."""
+    (the input is the lost entry's hash), "deactivation" likewise, "protection" for a change of a protecting
+    record (reasons has its kind, and "set" or "ended"), "damaged" for a signed substitute of a damaged entry,
+    or "policy" for a version of the policy that came into force, which policy_version names."""
     policy_version: str
     """The version of the policy that allowed or denied it."""
     @property
@@ -259,6 +327,9 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     @property
     def left_galleries(self) -> _protobuf.Scalars[str]:
         """Of UpdateEncounterGalleries: the galleries that the encounter left."""
+    @property
+    def replay(self) -> AuditReplay:
+        """Set if `biomatch audit replay` needs more than the other fields."""
     checksum: bytes
     """The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage to an
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""
@@ -311,10 +382,11 @@ class AuditEntry(_protobuf.Message, _checks.Base):
         stands_for: _checks.Lenient[bytes | None] = ...,
         remains: _checks.Lenient[bytes | None] = ...,
         left_galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        replay: _checks.Lenient[AuditReplay | _types.AuditReplayDict | None] = ...,
         checksum: _checks.Lenient[bytes | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "checksum"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change", "replay"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "checksum"]]) -> None: ...
 
 class AuditExport(_protobuf.Message, _checks.Base):
     """An exported log. The file is this message, written in field order."""

@@ -16,7 +16,7 @@ from biomatch.v1 import enrolment_service_pb2 as biomatch_dot_v1_dot_enrolment__
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16\x62iomatch/v1/dump.proto\x12\x0b\x62iomatch.v1\x1a\x1f\x62iomatch/v1/admin_service.proto\x1a#biomatch/v1/enrolment_service.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbc\x02\n\nDumpRecord\x12)\n\x06header\x18\x01 \x01(\x0b\x32\x17.biomatch.v1.DumpHeaderH\x00\x12+\n\x07gallery\x18\x02 \x01(\x0b\x32\x18.biomatch.v1.DumpGalleryH\x00\x12+\n\x07subject\x18\x03 \x01(\x0b\x32\x18.biomatch.v1.DumpSubjectH\x00\x12#\n\x03\x65nd\x18\x04 \x01(\x0b\x32\x14.biomatch.v1.DumpEndH\x00\x12\'\n\x05image\x18\x05 \x01(\x0b\x32\x16.biomatch.v1.DumpImageH\x00\x12$\n\x05items\x18\x06 \x03(\x0b\x32\x15.biomatch.v1.DumpItem\x12-\n\x0eoptional_items\x18\x07 \x03(\x0b\x32\x15.biomatch.v1.DumpItemB\x06\n\x04kind\"[\n\nDumpHeader\x12\x0e\n\x06\x66ormat\x18\x01 \x01(\t\x12+\n\x07made_at\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08software\x18\x03 \x01(\t\"\xa9\x01\n\x0b\x44umpGallery\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05model\x18\x02 \x01(\t\x12\x14\n\x0cmodel_digest\x18\x03 \x01(\x0c\x12\x11\n\tdimension\x18\x04 \x01(\r\x12.\n\ncreated_at\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12$\n\x07id_rule\x18\n \x01(\x0b\x32\x13.biomatch.v1.IdRule\"x\n\x0b\x44umpSubject\x12\x12\n\nsubject_id\x18\x01 \x01(\t\x12.\n\nencounters\x18\x02 \x03(\x0b\x32\x1a.biomatch.v1.DumpEncounter\x12%\n\x05holds\x18\x03 \x03(\x0b\x32\x16.biomatch.v1.LegalHold\"H\n\rDumpEncounter\x12%\n\x05\x66\x61\x63ts\x18\x01 \x01(\x0b\x32\x16.biomatch.v1.Encounter\x12\x10\n\x08template\x18\x02 \x01(\x0c\"/\n\tDumpImage\x12\x14\n\x0c\x65ncounter_id\x18\x01 \x01(\t\x12\x0c\n\x04\x64\x61ta\x18\x02 \x01(\x0c\"L\n\x08\x44umpItem\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04list\x18\x02 \x01(\t\x12\x13\n\x0bsubject_ids\x18\x03 \x03(\t\x12\x0f\n\x07\x63ontent\x18\x04 \x01(\x0c\"\xa0\x01\n\x07\x44umpEnd\x12\x11\n\tgalleries\x18\x01 \x01(\x04\x12\x10\n\x08subjects\x18\x02 \x01(\x04\x12\x12\n\nencounters\x18\x03 \x01(\x04\x12\x0e\n\x06sha256\x18\x04 \x01(\x0c\x12\x0e\n\x06images\x18\x05 \x01(\x04\x12\r\n\x05items\x18\x06 \x01(\x04\x12-\n\x0eoptional_items\x18\x07 \x03(\x0b\x32\x15.biomatch.v1.DumpItemB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16\x62iomatch/v1/dump.proto\x12\x0b\x62iomatch.v1\x1a\x1f\x62iomatch/v1/admin_service.proto\x1a#biomatch/v1/enrolment_service.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe8\x02\n\nDumpRecord\x12)\n\x06header\x18\x01 \x01(\x0b\x32\x17.biomatch.v1.DumpHeaderH\x00\x12+\n\x07gallery\x18\x02 \x01(\x0b\x32\x18.biomatch.v1.DumpGalleryH\x00\x12+\n\x07subject\x18\x03 \x01(\x0b\x32\x18.biomatch.v1.DumpSubjectH\x00\x12#\n\x03\x65nd\x18\x04 \x01(\x0b\x32\x14.biomatch.v1.DumpEndH\x00\x12\'\n\x05image\x18\x05 \x01(\x0b\x32\x16.biomatch.v1.DumpImageH\x00\x12$\n\x05items\x18\x06 \x03(\x0b\x32\x15.biomatch.v1.DumpItem\x12-\n\x0eoptional_items\x18\x07 \x03(\x0b\x32\x15.biomatch.v1.DumpItem\x12*\n\x0bstore_items\x18\x08 \x03(\x0b\x32\x15.biomatch.v1.DumpItemB\x06\n\x04kind\"[\n\nDumpHeader\x12\x0e\n\x06\x66ormat\x18\x01 \x01(\t\x12+\n\x07made_at\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08software\x18\x03 \x01(\t\"\xa9\x01\n\x0b\x44umpGallery\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05model\x18\x02 \x01(\t\x12\x14\n\x0cmodel_digest\x18\x03 \x01(\x0c\x12\x11\n\tdimension\x18\x04 \x01(\r\x12.\n\ncreated_at\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12$\n\x07id_rule\x18\n \x01(\x0b\x32\x13.biomatch.v1.IdRule\"x\n\x0b\x44umpSubject\x12\x12\n\nsubject_id\x18\x01 \x01(\t\x12.\n\nencounters\x18\x02 \x03(\x0b\x32\x1a.biomatch.v1.DumpEncounter\x12%\n\x05holds\x18\x03 \x03(\x0b\x32\x16.biomatch.v1.LegalHold\"H\n\rDumpEncounter\x12%\n\x05\x66\x61\x63ts\x18\x01 \x01(\x0b\x32\x16.biomatch.v1.Encounter\x12\x10\n\x08template\x18\x02 \x01(\x0c\"/\n\tDumpImage\x12\x14\n\x0c\x65ncounter_id\x18\x01 \x01(\t\x12\x0c\n\x04\x64\x61ta\x18\x02 \x01(\x0c\"L\n\x08\x44umpItem\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04list\x18\x02 \x01(\t\x12\x13\n\x0bsubject_ids\x18\x03 \x03(\t\x12\x0f\n\x07\x63ontent\x18\x04 \x01(\x0c\"\xa0\x01\n\x07\x44umpEnd\x12\x11\n\tgalleries\x18\x01 \x01(\x04\x12\x10\n\x08subjects\x18\x02 \x01(\x04\x12\x12\n\nencounters\x18\x03 \x01(\x04\x12\x0e\n\x06sha256\x18\x04 \x01(\x0c\x12\x0e\n\x06images\x18\x05 \x01(\x04\x12\r\n\x05items\x18\x06 \x01(\x04\x12-\n\x0eoptional_items\x18\x07 \x03(\x0b\x32\x15.biomatch.v1.DumpItemB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.dump_pb2', globals())
@@ -25,19 +25,19 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z4git.example.org/biomatchd.git/clients/go/biomatch/v1'
   _DUMPRECORD._serialized_start=143
-  _DUMPRECORD._serialized_end=459
-  _DUMPHEADER._serialized_start=461
-  _DUMPHEADER._serialized_end=552
-  _DUMPGALLERY._serialized_start=555
-  _DUMPGALLERY._serialized_end=724
-  _DUMPSUBJECT._serialized_start=726
-  _DUMPSUBJECT._serialized_end=846
-  _DUMPENCOUNTER._serialized_start=848
-  _DUMPENCOUNTER._serialized_end=920
-  _DUMPIMAGE._serialized_start=922
-  _DUMPIMAGE._serialized_end=969
-  _DUMPITEM._serialized_start=971
-  _DUMPITEM._serialized_end=1047
-  _DUMPEND._serialized_start=1050
-  _DUMPEND._serialized_end=1210
+  _DUMPRECORD._serialized_end=503
+  _DUMPHEADER._serialized_start=505
+  _DUMPHEADER._serialized_end=596
+  _DUMPGALLERY._serialized_start=599
+  _DUMPGALLERY._serialized_end=768
+  _DUMPSUBJECT._serialized_start=770
+  _DUMPSUBJECT._serialized_end=890
+  _DUMPENCOUNTER._serialized_start=892
+  _DUMPENCOUNTER._serialized_end=964
+  _DUMPIMAGE._serialized_start=966
+  _DUMPIMAGE._serialized_end=1013
+  _DUMPITEM._serialized_start=1015
+  _DUMPITEM._serialized_end=1091
+  _DUMPEND._serialized_start=1094
+  _DUMPEND._serialized_end=1254
 # @@protoc_insertion_point(module_scope)

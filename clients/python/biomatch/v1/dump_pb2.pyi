@@ -17,6 +17,7 @@ class DumpRecord(_protobuf.Message, _checks.Base):
     IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     ITEMS_FIELD_NUMBER: _t.ClassVar[int]
     OPTIONAL_ITEMS_FIELD_NUMBER: _t.ClassVar[int]
+    STORE_ITEMS_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def header(self) -> DumpHeader:
         """The first record."""
@@ -39,6 +40,10 @@ class DumpRecord(_protobuf.Message, _checks.Base):
     def optional_items(self) -> _protobuf.Messages[DumpItem]:
         """More such items, which a loader skips if it does not know their kind, and which DumpEnd does not count.
         "barred" has a StandingReferral as its content, "case-face" a case's templates and waiting write."""
+    @property
+    def store_items(self) -> _protobuf.Messages[DumpItem]:
+        """Items of no gallery, which are skipped and left uncounted in the same way. "liveness" has accepted
+        thresholds, "crl" a part of a revocation list, and "sign-out" and "sign-in-ended" an ended sign-in."""
     def __init__(
         self,
         *,
@@ -49,9 +54,10 @@ class DumpRecord(_protobuf.Message, _checks.Base):
         image: _checks.Lenient[DumpImage | _types.DumpImageDict | None] = ...,
         items: _checks.Lenient[_t.Iterable[DumpItem | _types.DumpItemDict] | None] = ...,
         optional_items: _checks.Lenient[_t.Iterable[DumpItem | _types.DumpItemDict] | None] = ...,
+        store_items: _checks.Lenient[_t.Iterable[DumpItem | _types.DumpItemDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["header", "gallery", "subject", "end", "image", "kind"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["header", "gallery", "subject", "end", "image", "items", "optional_items", "kind"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["header", "gallery", "subject", "end", "image", "items", "optional_items", "store_items", "kind"]]) -> None: ...
     def WhichOneof(self, oneof_group: _checks.Lenient[_t.Literal["kind"]]) -> _checks.OrNone[_t.Literal["header", "gallery", "subject", "end", "image"]]: ...
 
 class DumpHeader(_protobuf.Message, _checks.Base):

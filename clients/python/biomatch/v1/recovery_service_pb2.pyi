@@ -15,6 +15,9 @@ class LostAction(_protobuf.Enum[_types.LostActionName]):
     LOST_ACTION_PLACE: _t.ClassVar[LostAction]
     LOST_ACTION_HOLD: _t.ClassVar[LostAction]
     LOST_ACTION_RELEASE: _t.ClassVar[LostAction]
+    LOST_ACTION_DEACTIVATE: _t.ClassVar[LostAction]
+    LOST_ACTION_ACTIVATE: _t.ClassVar[LostAction]
+    LOST_ACTION_PROTECT: _t.ClassVar[LostAction]
 
 LOST_ACTION_UNSPECIFIED: LostAction
 """Invalid."""
@@ -28,6 +31,12 @@ LOST_ACTION_HOLD: LostAction
 """It placed a legal hold."""
 LOST_ACTION_RELEASE: LostAction
 """It released a legal hold."""
+LOST_ACTION_DEACTIVATE: LostAction
+"""It took its encounter out of use."""
+LOST_ACTION_ACTIVATE: LostAction
+"""It put its encounter into use. That only cancels an earlier lost deactivation."""
+LOST_ACTION_PROTECT: LostAction
+"""It changed a protecting record. All lost changes of one record belong into one call."""
 
 class RecoveryTaskKind(_protobuf.Enum[_types.RecoveryTaskKindName]):
     """What a person has to do about a lost entry."""
@@ -37,6 +46,7 @@ class RecoveryTaskKind(_protobuf.Enum[_types.RecoveryTaskKindName]):
     RECOVERY_TASK_KIND_HELD: _t.ClassVar[RecoveryTaskKind]
     RECOVERY_TASK_KIND_UNCLEAR: _t.ClassVar[RecoveryTaskKind]
     RECOVERY_TASK_KIND_DAMAGED: _t.ClassVar[RecoveryTaskKind]
+    RECOVERY_TASK_KIND_PROTECTION_LOST: _t.ClassVar[RecoveryTaskKind]
 
 RECOVERY_TASK_KIND_UNSPECIFIED: RecoveryTaskKind
 """Never sent."""
@@ -50,34 +60,47 @@ RECOVERY_TASK_KIND_UNCLEAR: RecoveryTaskKind
 """The log does not show which encounters the erasure means, so they stay."""
 RECOVERY_TASK_KIND_DAMAGED: RecoveryTaskKind
 """The subject's record is damaged."""
+RECOVERY_TASK_KIND_PROTECTION_LOST: RecoveryTaskKind
+"""A protection could not be repeated. Make it again if it still applies."""
 
 class ListRestoresRequest(_protobuf.Message, _checks.Base):
     """Asks for the restores."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     FIRST_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPTS_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks."""
     first: int
     """`next` of the page before; 0 for the first page."""
+    @property
+    def receipts(self) -> _protobuf.Messages[_common.Receipt]:
+        """Asks instead whether the log has these entries; at most 500."""
     def __init__(
         self,
         *,
         purpose: _checks.Lenient[str | None] = ...,
         first: _checks.Lenient[int | None] = ...,
+        receipts: _checks.Lenient[_t.Iterable[_common.Receipt | _types.ReceiptDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "first"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "first", "receipts"]]) -> None: ...
 
 class ListRestoresResponse(_protobuf.Message, _checks.Base):
     """A page of restores, which may be empty."""
     ENTRIES_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
+    HAS_RECEIPTS_FIELD_NUMBER: _t.ClassVar[int]
+    REPEATS_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def entries(self) -> _protobuf.Scalars[bytes]:
         """Packed AuditEntry messages, oldest first."""
     next: int
     """Where to continue; 0 at the end."""
+    has_receipts: bytes
+    """One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0."""
+    repeats_protections: bool
+    """True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -86,10 +109,12 @@ class ListRestoresResponse(_protobuf.Message, _checks.Base):
         *,
         entries: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
         next: _checks.Lenient[int | None] = ...,
+        has_receipts: _checks.Lenient[bytes | None] = ...,
+        repeats_protections: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "has_receipts", "repeats_protections", "receipt"]]) -> None: ...
 
 class FindPseudonymsRequest(_protobuf.Message, _checks.Base):
     """Asks for subjects by their pseudonyms in the audit log."""
@@ -190,6 +215,9 @@ class LostEntry(_protobuf.Message, _checks.Base):
     LEFT_GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     ERASED_FIELD_NUMBER: _t.ClassVar[int]
     IS_KEPT_FIELD_NUMBER: _t.ClassVar[int]
+    RECORD_FIELD_NUMBER: _t.ClassVar[int]
+    SEALED_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_STAYS_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def receipt(self) -> _common.Receipt:
         """Its number and hash."""
@@ -218,6 +246,12 @@ class LostEntry(_protobuf.Message, _checks.Base):
     """As in AuditEntry."""
     is_kept: bool
     """True if the store is known to have the change."""
+    record: bytes
+    """As in AuditReplay."""
+    sealed: str
+    """As in AuditReplay."""
+    subject_stays: bool
+    """As in AuditReplay; also true if the encounter had expired."""
     def __init__(
         self,
         *,
@@ -232,9 +266,12 @@ class LostEntry(_protobuf.Message, _checks.Base):
         left_galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         erased: _checks.Lenient[int | None] = ...,
         is_kept: _checks.Lenient[bool | None] = ...,
+        record: _checks.Lenient[bytes | None] = ...,
+        sealed: _checks.Lenient[str | None] = ...,
+        subject_stays: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt", "earliest", "latest"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt", "action", "earliest", "latest", "galleries", "subject", "encounter", "named_subjects", "left_galleries", "erased", "is_kept"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt", "action", "earliest", "latest", "galleries", "subject", "encounter", "named_subjects", "left_galleries", "erased", "is_kept", "record", "sealed", "subject_stays"]]) -> None: ...
 
 class RepeatErasuresRequest(_protobuf.Message, _checks.Base):
     """Asks to repeat erasures. A gallery that was deleted is deleted again once it is empty. The call can be
@@ -275,16 +312,19 @@ class RecoveryTask(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     PSEUDONYM_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    PROTECTION_FIELD_NUMBER: _t.ClassVar[int]
     kind: RecoveryTaskKind
     """What to do."""
     entry: int
     """The number of the lost entry."""
     gallery: str
-    """The gallery."""
+    """The gallery; empty for a protection that is about nobody."""
     pseudonym: bytes
     """The subject's pseudonym; empty if the task is about the gallery."""
     subject_id: str
     """Its id, if the store has the subject and the purpose allows `read` or `hold`."""
+    protection: str
+    """Of PROTECTION_LOST: its kind, such as "referral" or "revocation list"."""
     def __init__(
         self,
         *,
@@ -293,9 +333,10 @@ class RecoveryTask(_protobuf.Message, _checks.Base):
         gallery: _checks.Lenient[str | None] = ...,
         pseudonym: _checks.Lenient[bytes | None] = ...,
         subject_id: _checks.Lenient[str | None] = ...,
+        protection: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["kind", "entry", "gallery", "pseudonym", "subject_id"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["kind", "entry", "gallery", "pseudonym", "subject_id", "protection"]]) -> None: ...
 
 class RepeatErasuresResponse(_protobuf.Message, _checks.Base):
     """What was erased, and what is left to do."""
@@ -303,6 +344,7 @@ class RepeatErasuresResponse(_protobuf.Message, _checks.Base):
     SUBJECTS_FIELD_NUMBER: _t.ClassVar[int]
     GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     TASKS_FIELD_NUMBER: _t.ClassVar[int]
+    PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     encounters: int
     """Encounters erased."""
@@ -313,6 +355,8 @@ class RepeatErasuresResponse(_protobuf.Message, _checks.Base):
     @property
     def tasks(self) -> _protobuf.Messages[RecoveryTask]:
         """What is left to a person."""
+    protections: int
+    """Protections repeated, including deactivations."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -323,7 +367,8 @@ class RepeatErasuresResponse(_protobuf.Message, _checks.Base):
         subjects: _checks.Lenient[int | None] = ...,
         galleries: _checks.Lenient[int | None] = ...,
         tasks: _checks.Lenient[_t.Iterable[RecoveryTask | _types.RecoveryTaskDict] | None] = ...,
+        protections: _checks.Lenient[int | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["encounters", "subjects", "galleries", "tasks", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["encounters", "subjects", "galleries", "tasks", "protections", "receipt"]]) -> None: ...

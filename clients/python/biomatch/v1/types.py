@@ -408,6 +408,9 @@ LostActionName = _t.Literal[
     "LOST_ACTION_PLACE",
     "LOST_ACTION_HOLD",
     "LOST_ACTION_RELEASE",
+    "LOST_ACTION_DEACTIVATE",
+    "LOST_ACTION_ACTIVATE",
+    "LOST_ACTION_PROTECT",
 ]
 
 RecoveryTaskKindName = _t.Literal[
@@ -417,6 +420,7 @@ RecoveryTaskKindName = _t.Literal[
     "RECOVERY_TASK_KIND_HELD",
     "RECOVERY_TASK_KIND_UNCLEAR",
     "RECOVERY_TASK_KIND_DAMAGED",
+    "RECOVERY_TASK_KIND_PROTECTION_LOST",
 ]
 
 ImageDict = _t.TypedDict("ImageDict", {
@@ -2110,6 +2114,24 @@ AuditPictureDict = _t.TypedDict("AuditPictureDict", {
     "turned": "_checks.Lenient[int | None]",
 }, total=False)
 
+AuditReplayDict = _t.TypedDict("AuditReplayDict", {
+    "record": "_checks.Lenient[bytes | None]",
+    "sealed": "_checks.Lenient[str | None]",
+    "has_protections": "_checks.Lenient[bool | None]",
+    "encounter_status": "_checks.Lenient[str | None]",
+    "subject_stays": "_checks.Lenient[bool | None]",
+}, total=False)
+
+ProtectionChangeDict = _t.TypedDict("ProtectionChangeDict", {
+    "name": "_checks.Lenient[str | None]",
+    "made_ms": "_checks.Lenient[int | None]",
+    "made_after": "_checks.Lenient[int | None]",
+    "owners": "_checks.Lenient[bytes | None]",
+    "content": "_checks.Lenient[bytes | None]",
+    "checksum": "_checks.Lenient[int | None]",
+    "former_checksum": "_checks.Lenient[int | None]",
+}, total=False)
+
 AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "sequence": "_checks.Lenient[int | None]",
     "previous": "_checks.Lenient[bytes | None]",
@@ -2157,6 +2179,7 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "stands_for": "_checks.Lenient[bytes | None]",
     "remains": "_checks.Lenient[bytes | None]",
     "left_galleries": "_checks.Lenient[_t.Iterable[str] | None]",
+    "replay": "_checks.Lenient[_audit.AuditReplay | AuditReplayDict | None]",
     "checksum": "_checks.Lenient[bytes | None]",
 }, total=False)
 
@@ -2181,6 +2204,7 @@ DumpRecordDict = _t.TypedDict("DumpRecordDict", {
     "image": "_checks.Lenient[_dump.DumpImage | DumpImageDict | None]",
     "items": "_checks.Lenient[_t.Iterable[_dump.DumpItem | DumpItemDict] | None]",
     "optional_items": "_checks.Lenient[_t.Iterable[_dump.DumpItem | DumpItemDict] | None]",
+    "store_items": "_checks.Lenient[_t.Iterable[_dump.DumpItem | DumpItemDict] | None]",
 }, total=False)
 
 DumpHeaderDict = _t.TypedDict("DumpHeaderDict", {
@@ -2462,11 +2486,14 @@ ListPoliciesResponseDict = _t.TypedDict("ListPoliciesResponseDict", {
 ListRestoresRequestDict = _t.TypedDict("ListRestoresRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "first": "_checks.Lenient[int | None]",
+    "receipts": "_checks.Lenient[_t.Iterable[_common.Receipt | ReceiptDict] | None]",
 }, total=False)
 
 ListRestoresResponseDict = _t.TypedDict("ListRestoresResponseDict", {
     "entries": "_checks.Lenient[_t.Iterable[bytes] | None]",
     "next": "_checks.Lenient[int | None]",
+    "has_receipts": "_checks.Lenient[bytes | None]",
+    "repeats_protections": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2506,6 +2533,9 @@ LostEntryDict = _t.TypedDict("LostEntryDict", {
     "left_galleries": "_checks.Lenient[_t.Iterable[str] | None]",
     "erased": "_checks.Lenient[int | None]",
     "is_kept": "_checks.Lenient[bool | None]",
+    "record": "_checks.Lenient[bytes | None]",
+    "sealed": "_checks.Lenient[str | None]",
+    "subject_stays": "_checks.Lenient[bool | None]",
 }, total=False)
 
 RepeatErasuresRequestDict = _t.TypedDict("RepeatErasuresRequestDict", {
@@ -2522,6 +2552,7 @@ RecoveryTaskDict = _t.TypedDict("RecoveryTaskDict", {
     "gallery": "_checks.Lenient[str | None]",
     "pseudonym": "_checks.Lenient[bytes | None]",
     "subject_id": "_checks.Lenient[str | None]",
+    "protection": "_checks.Lenient[str | None]",
 }, total=False)
 
 RepeatErasuresResponseDict = _t.TypedDict("RepeatErasuresResponseDict", {
@@ -2529,5 +2560,6 @@ RepeatErasuresResponseDict = _t.TypedDict("RepeatErasuresResponseDict", {
     "subjects": "_checks.Lenient[int | None]",
     "galleries": "_checks.Lenient[int | None]",
     "tasks": "_checks.Lenient[_t.Iterable[_recovery_service.RecoveryTask | RecoveryTaskDict] | None]",
+    "protections": "_checks.Lenient[int | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)

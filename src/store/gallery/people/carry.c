@@ -208,6 +208,44 @@ int carry_next(struct gallery_snapshot *snapshot, const struct gallery_info *gal
 	return carry.txn->error ? carry.txn->error : error;
 }
 
+/* The place holds the name of the last item. The kinds are walked in the order of their table. */
+static bool carry_step_unowned(struct db_txn *txn, struct carry_place *place)
+{
+	char prefix[GALLERY_ITEM_MAX + 1], *name = (char *)place->key;
+	const struct kind *kind = *name ? kind_of(bytes_of_text(name)) : kind_next(NULL);
+	bool is_held;
+
+	for (; kind; kind = kind_next(kind)) {
+		if (kind->owners != OWNERS_NOBODY || kind->dump == DUMP_NO)
+			continue;
+		kind_prefix(kind, prefix);
+		if (strncmp(name, prefix, strlen(prefix)) != 0)
+			strcpy(name, prefix);
+		if (gallery_next_item(txn, prefix, name, &is_held))
+			return true;
+	}
+	return false;
+}
+
+int carry_next_unowned(struct gallery_snapshot *snapshot, struct carry_place *place,
+		       struct arena *arena, struct carried *out)
+{
+	const char *name = (const char *)place->key;
+	int error = BM_ENOREFERENCE;
+
+	while (error == BM_ENOREFERENCE && carry_step_unowned(&snapshot->txn, place)) {
+		arena_reset(arena);
+		*out = (struct carried){.name = arena_strndup(arena, name, strlen(name)),
+					.list = (char *)(uintptr_t) ""};
+		error = out->name ? gallery_item(snapshot->store, &snapshot->txn, name, arena,
+						 &out->content)
+				  : BM_ENOMEM;
+		if (error == BM_ECORRUPT && snapshot->store->salvages)
+			error = BM_ENOREFERENCE;
+	}
+	return snapshot->txn.error ? snapshot->txn.error : error;
+}
+
 static int carry_put_owners(const struct gallery_store *store, struct db_txn *txn,
 			    const char *gallery, const struct carried *from, struct item_copy *item)
 {
@@ -245,8 +283,9 @@ static bool carry_is_valid(const struct kind *kind, const struct carried *from)
 {
 	return kind && kind->dump != DUMP_NO && strlen(from->name) <= GALLERY_ITEM_MAX &&
 	       from->n_subjects <= GALLERY_ITEM_OWNERS &&
-	       (kind->owners == OWNERS_GALLERY) == !from->n_subjects && from->content.len &&
-	       (!kind->message || !wire_scan(kind->message, from->content));
+	       (kind->owners == OWNERS_GALLERY || kind->owners == OWNERS_NOBODY) ==
+		       !from->n_subjects &&
+	       from->content.len && (!kind->message || !wire_scan(kind->message, from->content));
 }
 
 int carry_put(struct gallery_store *store, struct db_txn *txn, const char *gallery,
@@ -257,9 +296,11 @@ int carry_put(struct gallery_store *store, struct db_txn *txn, const char *galle
 	char *list;
 	int error;
 
-	if (!carry_is_valid(kind, from))
+	if (!carry_is_valid(kind, from) || (kind->owners == OWNERS_NOBODY) != !gallery)
 		return BM_EINVAL;
 	strcpy(item.name, from->name);
+	if (!gallery)
+		return item_copy_write(store, txn, &item, now_ms);
 	list = kind_part(kind, item.name, KIND_LIST);
 	error = carry_put_owners(store, txn, gallery, from, &item);
 	if (!error)

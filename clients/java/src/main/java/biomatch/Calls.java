@@ -2291,7 +2291,10 @@ public abstract sealed class Calls permits Client {
     return findPseudonymsAsync(request.build());
   }
 
-  /** Erases what lost entries had erased, and reports their legal holds. */
+  /**
+   * Erases what lost entries had erased, repeats their protections, and reports their legal
+   * holds.
+   */
   public RepeatErasuresResponse repeatErasures(RepeatErasuresRequest request) {
     return Tasks.await(repeatErasuresAsync(request));
   }

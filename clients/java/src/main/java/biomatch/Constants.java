@@ -667,6 +667,15 @@ public final class Constants {
   /** It released a legal hold. */
   public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_RELEASE =
       biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_RELEASE;
+  /** It took its encounter out of use. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_DEACTIVATE =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_DEACTIVATE;
+  /** It put its encounter into use. That only cancels an earlier lost deactivation. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_ACTIVATE =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_ACTIVATE;
+  /** It changed a protecting record. All lost changes of one record belong into one call. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_PROTECT =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_PROTECT;
   /** Never sent. */
   public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_UNSPECIFIED =
       biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_UNSPECIFIED;
@@ -685,6 +694,9 @@ public final class Constants {
   /** The subject's record is damaged. */
   public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_DAMAGED =
       biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_DAMAGED;
+  /** A protection could not be repeated. Make it again if it still applies. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_PROTECTION_LOST =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_PROTECTION_LOST;
 
   private Constants() {}
 }
