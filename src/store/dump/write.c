@@ -21,8 +21,10 @@ struct writer {
 	struct gallery_info gallery; /* whose subjects are written */
 	struct dump_stream stream;
 	struct arena arena;
-	struct carry_place items;  /* of the gallery */
-	bool has_items;            /* that are still to be written; never for the digest */
+	struct carry_place items;   /* of the gallery */
+	bool has_items;             /* that are still to be written; never for the digest */
+	struct carry_place unowned; /* the same for the items of no gallery */
+	bool has_unowned;
 	struct arena item, record; /* one item; those of one record */
 };
 
@@ -50,7 +52,7 @@ static bool write_is_optional(const struct carried *item)
 
 static size_t write_count_items(const Biomatch__V1__DumpRecord *record)
 {
-	return record->n_items + record->n_optional_items;
+	return record->n_items + record->n_optional_items + record->n_store_items;
 }
 
 /* Copies an item into the record's arena, unless it is larger than the room. */
@@ -79,7 +81,9 @@ static int add_item(struct writer *writer, const struct carried *from, size_t *r
 	protobuf_c_message_pack(&item.base, packed);
 	error = wire_unpack(item.base.descriptor, &writer->record, (struct bytes){packed, len},
 			    &copy);
-	if (!error && write_is_optional(from))
+	if (!error && kind_of(bytes_of_text(from->name))->owners == OWNERS_NOBODY)
+		record->store_items[record->n_store_items++] = (Biomatch__V1__DumpItem *)copy;
+	else if (!error && write_is_optional(from))
 		record->optional_items[record->n_optional_items++] = (Biomatch__V1__DumpItem *)copy;
 	else if (!error)
 		record->items[record->n_items++] = (Biomatch__V1__DumpItem *)copy;
@@ -107,6 +111,24 @@ static int write_lead_item(struct writer *writer, size_t *room, Biomatch__V1__Du
 	return add_item(writer, &item, room, record);
 }
 
+/* Adds as many items of no gallery as fit. */
+static int write_add_unowned(struct writer *writer, size_t *room, Biomatch__V1__DumpRecord *record)
+{
+	struct carry_place next = writer->unowned;
+	struct carried item;
+	int error = 0;
+
+	while (!error && writer->has_unowned && write_count_items(record) < ITEMS_AT_ONCE) {
+		error = carry_next_unowned(writer->snapshot, &next, &writer->item, &item);
+		writer->has_unowned = error != BM_ENOREFERENCE;
+		if (!error)
+			error = add_item(writer, &item, room, record);
+		if (!error)
+			writer->unowned = next;
+	}
+	return error == BM_ENOREFERENCE || error == BM_ETOOBIG ? 0 : error;
+}
+
 /*
  * Writes a record with as many of the gallery's items as fit. Earlier versions skip a field that
  * they do not know, but refuse such a record, so items get records of their own only at the end.
@@ -114,15 +136,19 @@ static int write_lead_item(struct writer *writer, size_t *room, Biomatch__V1__Du
 static int write_with_items(struct writer *writer, Biomatch__V1__DumpRecord *record)
 {
 	size_t room = DUMP_RECORD_MAX - protobuf_c_message_get_packed_size(&record->base);
-	Biomatch__V1__DumpItem *items[ITEMS_AT_ONCE], *optional[ITEMS_AT_ONCE];
+	Biomatch__V1__DumpItem *items[ITEMS_AT_ONCE], *optional[ITEMS_AT_ONCE],
+		*unowned[ITEMS_AT_ONCE];
 	struct carry_place next = writer->items;
 	struct carried item;
 	int error = 0;
 
 	record->items = items;
 	record->optional_items = optional;
-	if (!record->kind_case)
+	record->store_items = unowned;
+	if (!record->kind_case && writer->has_items)
 		error = write_lead_item(writer, &room, record);
+	else
+		error = write_add_unowned(writer, &room, record);
 	while (!error && writer->has_items && write_count_items(record) < ITEMS_AT_ONCE) {
 		error = carry_next(writer->snapshot, &writer->gallery, &next, &writer->item, &item);
 		writer->has_items = error != BM_ENOREFERENCE;
@@ -136,17 +162,17 @@ static int write_with_items(struct writer *writer, Biomatch__V1__DumpRecord *rec
 		error = record->kind_case || write_count_items(record)
 				? write_record(&writer->stream, record)
 				: 0;
-	record->items = record->optional_items = NULL;
+	record->items = record->optional_items = record->store_items = NULL;
 	arena_reset(&writer->item);
 	arena_reset(&writer->record);
 	return error;
 }
 
-static int write_items_left(struct writer *writer)
+static int write_items_left(struct writer *writer, const bool *are_left)
 {
 	int error = 0;
 
-	while (!error && writer->has_items) {
+	while (!error && *are_left) {
 		Biomatch__V1__DumpRecord record = BIOMATCH__V1__DUMP_RECORD__INIT;
 
 		error = write_with_items(writer, &record);
@@ -169,7 +195,7 @@ static Google__Protobuf__Timestamp *new_time(struct arena *arena, int64_t ms)
 	return out;
 }
 
-static int write_header(struct dump_stream *stream, int64_t now_ms)
+static int write_header(struct writer *writer, int64_t now_ms)
 {
 	Biomatch__V1__DumpRecord record = BIOMATCH__V1__DUMP_RECORD__INIT;
 	Biomatch__V1__DumpHeader header = BIOMATCH__V1__DUMP_HEADER__INIT;
@@ -181,7 +207,8 @@ static int write_header(struct dump_stream *stream, int64_t now_ms)
 	header.software = (char *)(uintptr_t)bm_version;
 	record.kind_case = BIOMATCH__V1__DUMP_RECORD__KIND_HEADER;
 	record.header = &header;
-	return write_record(stream, &record);
+	writer->has_unowned = true;
+	return write_with_items(writer, &record);
 }
 
 static int write_gallery(struct writer *writer)
@@ -351,7 +378,7 @@ static int dump_galleries(struct writer *writer)
 		if (!error)
 			error = gallery_dump(writer->snapshot, gallery, write_subject, writer);
 		if (!error)
-			error = write_items_left(writer);
+			error = write_items_left(writer, &writer->has_items);
 	}
 	return error;
 }
@@ -366,9 +393,11 @@ int dump_write(struct gallery_store *store, int64_t now_ms, int fd, struct dump_
 	arena_init(&writer.arena, DUMP_MEMORY);
 	error = stream_open(&writer.stream, fd);
 	if (!error)
-		error = write_header(&writer.stream, now_ms);
+		error = write_header(&writer, now_ms);
 	if (!error)
 		error = dump_galleries(&writer);
+	if (!error)
+		error = write_items_left(&writer, &writer.has_unowned);
 	if (!error)
 		error = write_end(&writer.stream);
 	if (!error)
