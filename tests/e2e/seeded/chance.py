@@ -13,12 +13,14 @@ WEIGHTS = {
     "intrude": 1, "bring_morph": 4, "pass_time": 2, "rotate": 1.5, "end_moves": 1, "search_audit": 0.5, "prune_audit": 1,
     "stage": 1, "cut_over": 1, "roll_back": 0.5, "drop_second": 1, "drop_first": 0.5, "hold_second": 1, "await_second": 1,
     "cut": 1, "heal": 2, "change_node": 1, "end_backup": 2, "fill_disk": 1, "starve": 0.5,
+    "set_id_rule": 1, "walk": 1, "show_passport": 0.5, "revoke": 0.5, "change_policy": 0.4, "withdraw_threshold": 0.2,
 }
 # These start daemons or programs, or write much. In one process, each costs as much as ten other steps or more.
 COSTLY = {
     "pause": 3, "kill": 3, "promote": 2.5, "upgrade": 1, "expect_many": 1, "dump_and_load": 0.5,
     "back_up": 1.5, "copy_file": 0.5, "spoil_backup": 0.7, "restore": 0.4, "restore_follower": 0.8, "restore_leader": 0.7, "rebuild": 0.5,
     "change_pages": 0.3, "crowd_out_backup": 0.3, "scatter_pictures": 0.1, "flip": 1.5, "ruin": 0.3,
+    "accept_threshold": 1.5, "calibrate": 0.5, "lose_and_replay": 1.2,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
 SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "waiting": 10, "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
@@ -127,7 +129,16 @@ class Chance(random.Random):
             while self.planned:
                 yield self.step(game.model)
 
+    def lost_write(self, model):
+        """A write that erases or protects."""
+        name = self.choice(("erase", "delete", "set_status", "look_alikes", "come_to_gate") * 2
+                           + ("lift", "end_sign_in", "revoke", "accept_threshold", "withdraw_threshold"))
+        step = self.single(name, model)
+        return {"set_status": (*step[:4], False, "plain"), "come_to_gate": ("find_impostor", *step[1:3])}.get(name, step)
+
     def single(self, name, model):
+        if name == "lose_and_replay":
+            return name, [self.lost_write(model) for _ in range(self.randint(3, 9))]
         gallery, of_leader, age = self.gallery(), self.random() < 0.6, self.randint(1, 3)
         held, people = model.galleries[gallery], model.galleries[GALLERIES[0]]
         anybody, subject, person = self.subject(gallery), self.subject(gallery, held.subjects), self.subject(GALLERIES[0], people.subjects)
@@ -164,6 +175,12 @@ class Chance(random.Random):
             "wear": (person, self.choice((0, 0, self.score()))),
             "export": (gallery, anybody),
             "search_audit": (gallery, anybody),
+            "set_id_rule": (gallery, not held.ignores_hyphens),
+            "walk": (gallery, self.randrange(PERSONS), self.choice(("", *sorted(set(held.lists) & set(LISTS))))),
+            "show_passport": (self.randrange(2), self.choice(("P1", "P3")), self.random() < 0.3),
+            "accept_threshold": (self.choice(sorted(PICTURES)),),
+            "revoke": (self.random() < 0.2,),
+            "change_policy": (self.choice(("admin", "second", "second")),),
             "renew_gallery": (GALLERIES[1],),
             "drop_gallery": (self.choice(GALLERIES),),
             **dict.fromkeys(("upgrade", "fill_disk", "starve", "resume_survey"), (of_leader,)),

@@ -14,6 +14,7 @@ from served import PEOPLE, pack_with, picture, read
 PERSONS = 3
 # The person and the file of each photograph. The first three are the probes.
 PICTURES = {"P0": (0, "ada/01.jpg"), "P1": (1, "hana/01.jpg"), "P2": (2, "lena/01.jpg"), "P3": (0, "ada/02.jpg")}
+CUT = "P1"  # only a portrait of this one is kept
 
 
 class Faces:
@@ -42,6 +43,10 @@ class Faces:
         """A face always has the same bytes, by which a case knows it."""
         return picture(self.pictures[name]) if name in PICTURES else self.sealed.setdefault(name, self.seal.probe(self.vector(name)))
 
+    def name_kept(self, data):
+        """Returns the photograph from which a stored picture was made."""
+        return next((name for name, whole in self.pictures.items() if data == whole and name != CUT), self.is_portrait(data) and CUT)
+
     def stranger(self, number, score):
         """A probe with this score against one of a crowd, whose faces have something in common."""
         face = self.near(self.vectors["P2"], 0.3, (9, number))
@@ -64,6 +69,9 @@ class Photographs(Faces):
         with unittest.mock.patch("turned.PACK", pack_with(place)):
             turned.make_pack(place.path("turned"))
 
+    def is_portrait(self, data):
+        return data[:2] + data[-2:] == b"\xff\xd8\xff\xd9" and len(data) <= 24400 and data != self.pictures[CUT]
+
     def take_pictures(self):
         return {name: read("%s/%s" % (PEOPLE, file)) for name, (_, file) in PICTURES.items()}
 
@@ -76,11 +84,14 @@ class Drawings(Faces):
     def make_packs(cls, place):
         whole = yaml.load(read(ROOT + "/config/packs/sface/manifest.yaml"), yaml.CBaseLoader)
         for folder, name, digit in (("pack", "drawn", "a"), ("turned", "turned", "b")):
-            manifest = {key: whole[key] for key in ("licence", "detector", "landmarks", "embedding", "remainders", "calibration")}
+            manifest = {key: whole[key] for key in ("licence", "detector", "landmarks", "embedding", "liveness", "remainders", "calibration")}
             manifest["embedding"]["sha256"] = digit * 64
             os.mkdir(place.path(folder))
             text = yaml.dump({**manifest, "name": name, "version": 2.0, "dimension": cls.dimension}, sort_keys=False)
             place.write(folder + "/manifest.yaml", text.replace("'", ""))
+
+    def is_portrait(self, data):
+        return data == self.pictures[CUT][:4 + 4 * self.dimension].ljust(9000, b"\0")
 
     def take_pictures(self):
         axes = np.linalg.qr(np.random.default_rng(1).normal(size=(self.dimension, len(PICTURES))))[0].T

@@ -12,10 +12,13 @@ from seeded.crowds import Crowds
 from seeded.damage import Damage
 from seeded.dials import ENDLESS, dials
 from seeded.disks import Disks
-from seeded.faces import PICTURES
+from seeded.faces import CUT, PICTURES
+from seeded.lanes import Lanes
+from seeded.losses import Losses
 from seeded.officers import Officers
 from seeded.plain import Encounter, Gallery, Refused, Write
 from seeded.reads import GALLERIES, decision
+from seeded.settings import Settings
 from seeded.table import ID_RULE, PERIOD, Table
 from served import read
 
@@ -32,7 +35,7 @@ class Writes(Table):
         return self.ask(rpc, gallery=gallery, subject_id=self.spell(subject), **fields)
 
     def facts(self, encounter, face, purpose, captured, **more):
-        return {"purpose": purpose + "-kept" * (face in PICTURES), "reference": self.faces.reference(face),
+        return {"purpose": purpose + ("-cut" if face == CUT else "-kept") * (face in PICTURES), "reference": self.faces.reference(face),
                 "encounter": {"encounter_id": encounter, "captured_at": {"seconds": self.captured(captured)}, **more}}
 
     def enrol(self, gallery, subject, encounter, face, kind, captured, periods, purpose, unique, rpc):
@@ -170,6 +173,10 @@ class Writes(Table):
                           sorted(one.name for one in held.expected), len(held.look_alikes), held.HasField("renewal"),
                           sorted(one.case_id for one in held.referrals)))
         self.agree(answer, shown)
+
+    def set_id_rule(self, gallery, ignores_hyphens):
+        self.agree(self.ask("SetIdRule", name=gallery, id_rule={**ID_RULE, "ignored": ID_RULE["ignored"] + "-" * ignores_hyphens}),
+                   lambda model: setattr(model.galleries[gallery], "ignores_hyphens", ignores_hyphens))
 
     def renew_gallery(self, gallery):
         def delete(model):
@@ -311,5 +318,5 @@ class Audits(Table):
         self.need("PruneAudit", checkpoint=head, page_size=300)
 
 
-class Game(Writes, Officers, Upkeep, Backups, Disks, Damage, Crowds, Audits):
+class Game(Settings, Losses, Lanes, Writes, Officers, Upkeep, Backups, Disks, Damage, Crowds, Audits):
     pass

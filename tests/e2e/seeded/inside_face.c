@@ -1,7 +1,10 @@
 /*
  * A face worker without a process or a network. Its pictures have the first bytes of a JPEG file,
- * and then their template. The pack "turned" reads that backwards.
+ * and then their template. The pack "turned" reads that backwards. A picture may be inside a
+ * passport's data group, and a longer one looks more live.
  */
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,10 +13,12 @@
 #include "face/worker/faceworker.h"
 
 #define PICTURE_HEAD 4
+#define PORTRAIT_LEN 9000
 
 struct faceworker {
 	uint32_t dim;
 	bool is_turned;
+	char pack_dir[PATH_MAX];
 };
 
 int faceworker_open(const struct faceworker_options *options, struct faceworker **out)
@@ -21,7 +26,9 @@ int faceworker_open(const struct faceworker_options *options, struct faceworker 
 	*out = malloc(sizeof(**out));
 	if (!*out)
 		return BM_ENOMEM;
-	**out = (struct faceworker){options->dim, !strcmp(basename(options->pack_dir), "turned")};
+	**out = (struct faceworker){options->dim, !strcmp(basename(options->pack_dir), "turned"),
+				    ""};
+	snprintf((*out)->pack_dir, PATH_MAX, "%s", options->pack_dir);
 	return 0;
 }
 
@@ -42,12 +49,31 @@ pid_t faceworker_template(const struct faceworker *worker)
 	return getpid();
 }
 
+static int inside_judge_liveness(const struct faceworker *worker, size_t len,
+				 struct face_report *report)
+{
+	char message[PACK_MESSAGE_LEN];
+	struct pack *pack;
+	const int error = pack_open(worker->pack_dir, false, &pack, message);
+
+	if (error)
+		return error;
+	memcpy(report->liveness_id, pack->liveness_id, PACK_LIVENESS_ID_LEN);
+	pack_close(pack);
+	report->measured |= FACE_LIVENESS;
+	report->liveness = 1 - 100 / (float)len;
+	report->room = 3;
+	report->colour = 2 * FACE_MIN_COLOUR;
+	return 0;
+}
+
 int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
 		   int64_t deadline_ns, struct face_report *report)
 {
-	(void)wanted;
+	const uint8_t *picture = memmem(data, len, "\xff\xd8\xff\xe0", PICTURE_HEAD);
+
 	(void)deadline_ns;
-	if (len < PICTURE_HEAD + worker->dim * sizeof(float))
+	if (!picture || len - (size_t)(picture - data) < PICTURE_HEAD + worker->dim * sizeof(float))
 		return BM_EWORKER;
 	*report = (struct face_report){
 		.width = 400,
@@ -60,8 +86,10 @@ int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, u
 	};
 	for (uint32_t i = 0; i < worker->dim; i++)
 		memcpy(&report->embedding[worker->is_turned ? worker->dim - 1 - i : i],
-		       data + PICTURE_HEAD + i * sizeof(float), sizeof(float));
-	return 0;
+		       picture + PICTURE_HEAD + i * sizeof(float), sizeof(float));
+	if (wanted & FACE_EACH)
+		report[1].n_faces = 0;
+	return wanted & FACE_LIVENESS ? inside_judge_liveness(worker, len, report) : 0;
 }
 
 int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
@@ -71,16 +99,17 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 	return faceworker_run(worker, data, len, wanted, deadline_ns, report);
 }
 
-/* Such a picture has no pixels to draw. */
+/* A portrait has the template, and then zeros for some pages. */
 int faceworker_draw(struct faceworker *worker, struct bytes picture,
 		    const struct face_drawing *drawing, int64_t deadline_ns, struct arena *arena,
 		    struct bytes *out)
 {
-	(void)worker;
-	(void)picture;
-	(void)drawing;
+	const size_t len = PICTURE_HEAD + worker->dim * sizeof(float);
+	uint8_t *portrait = arena_alloc(arena, PORTRAIT_LEN);
+
 	(void)deadline_ns;
-	(void)arena;
-	(void)out;
-	return BM_EWORKER;
+	if (!portrait || picture.len < len || drawing->kind != FACE_DRAW_PORTRAIT)
+		return BM_EWORKER;
+	*out = (struct bytes){memcpy(portrait, picture.data, len), PORTRAIT_LEN};
+	return 0;
 }

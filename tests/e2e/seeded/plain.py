@@ -92,6 +92,7 @@ class Gallery:
         self.renewals = {}  # id: Encounter
         self.cases = []
         self.referrals = {}  # case: (id, the first period without it)
+        self.ignores_hyphens = False  # in ids
 
     def copy(self):
         other = Gallery()
@@ -99,7 +100,7 @@ class Gallery:
         other.subjects = {subject: dict(encounters) for subject, encounters in self.subjects.items()}
         other.holds = {subject: set(matters) for subject, matters in self.holds.items()}
         other.cases = [Case(**vars(case)) for case in self.cases]
-        other.referrals = dict(self.referrals)
+        other.referrals, other.ignores_hyphens = dict(self.referrals), self.ignores_hyphens
         return other
 
     def is_due(self, encounter):
@@ -523,12 +524,19 @@ class Gallery:
         decision = self.name(person, max(found, key=lambda subject: self.score(person, subject)))
         return decision if isinstance(decision, Anything) or decision != "MATCH" else found
 
+    def walk(self, person, name):
+        """A lane names only the best candidate."""
+        found = self.identify(person, name)
+        return max(found, key=lambda subject: self.score(person, subject)) if isinstance(found, list) else found
+
 
 class Register:
     def __init__(self, names):
         self.galleries = {name: Gallery() for name in names}
         self.second_model = ""  # or staged, decides, alone
-        self.has_crowd = False
+        self.has_crowd = self.has_measured = self.is_calibrated = False
+        self.policy = "test"  # the version in force
+        self.threshold = self.revoked = 0  # of liveness; the number of the revocation list
 
     def copy(self):
         other = Register(())

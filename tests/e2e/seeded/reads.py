@@ -30,7 +30,7 @@ def subject_reads(game, name, gallery, subject):
         yield "ListLegalHolds", whose, lambda response: {one.matter for one in response.holds}, gallery.holds[subject]
     for one in held:
         if one.face.has_picture:
-            yield "GetImage", {**whose, "encounter_id": one.id}, lambda response: hash(response.data), hash(game.faces.pictures[one.face.name])
+            yield "GetImage", {**whose, "encounter_id": one.id}, lambda response: game.faces.name_kept(response.data), one.face.name
     for person in range(PERSONS if held else 1):
         yield "Verify", {**whose, "probe": person}, decision, gallery.verify(person, subject)
 
@@ -46,6 +46,7 @@ def gallery_reads(game, name, gallery):
            {title: (game.end(ends), len(ids)) for title, (ends, ids) in gallery.lists.items() if ends > gallery.now})
     yield ("ListRenewals", here, lambda response: {one.subject_id: one.encounter_id for one in response.renewals},
            {subject: one.id for subject, one in gallery.renewals.items()})
+    yield "Verify", {**here, "subject_id": "a-1", "probe": 0}, decision, gallery.verify(0, "A1") if gallery.ignores_hyphens else "ID_PATTERN"
     for subject in sorted({*SUBJECTS[name], *gallery.subjects, *gallery.marks}):
         yield from subject_reads(game, name, gallery, subject)
     for person in range(PERSONS):

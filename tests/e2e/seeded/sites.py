@@ -17,10 +17,10 @@ from seeded.dials import dials
 from seeded.faces import Photographs
 from served import read, told
 
-METHODS = methods()
+METHODS = methods("v1/liveness_service", "node/v1/revocation_service")
 LINKS = itertools.count(1)
 PROGRAMS = os.environ.get("SEEDED_PROGRAMS", BUILD + "/tests/e2e/seeded")
-CALLERS = {"admin": "biomatch://example/test/admin/1", "second": "biomatch://example/test/admin/2"}
+CALLERS = {who: "biomatch://example/test/" + name for who, name in dict(admin="admin/1", second="admin/2", standby="standby/1", camera="camera/1").items()}
 State = collections.namedtuple("State", "changes lag is_connected records_differ largest_commit")
 
 
@@ -103,10 +103,16 @@ class Player(Site):
         found = re.search(r"^change (\d+): ([0-9a-f]{64})$", self.fsck(), re.M)
         return int(found[1]), None if is_moving else found[2]
 
+    def connect(self, who):
+        keys = grpc.ssl_channel_credentials(*(read(self.path("pki/" + name)) for name in ("ca.pem", who + ".key", who + ".pem")))
+        return grpc.secure_channel("127.0.0.1:%d" % self.port, keys, [("grpc.use_local_subchannel_pool", 1)])
+
     def send(self, name, /, who="admin", **fields):
         """Begins a call. The function that is returned gives its response, or the reason of its failure."""
         path, request, response = METHODS[name]
-        sent = self.transmit(who, path, request(**{"purpose": "plain", **fields}).SerializeToString())
+        if hasattr(request, "purpose"):
+            fields.setdefault("purpose", "plain")
+        sent = self.transmit(who, path, request(**fields).SerializeToString())
 
         def answer():
             found = sent()
@@ -135,10 +141,7 @@ class Program(Player):
     first_pause = 0.01  # seconds between the first two looks at a condition
 
     def open(self):
-        daemon, self.channels = Daemon(self, build=PROGRAMS), {}
-        for who in CALLERS:
-            keys = grpc.ssl_channel_credentials(*(read(self.path("pki/" + name)) for name in ("ca.pem", who + ".key", who + ".pem")))
-            self.channels[who] = grpc.secure_channel("127.0.0.1:%d" % self.port, keys, [("grpc.use_local_subchannel_pool", 1)])
+        daemon, self.channels = Daemon(self, build=PROGRAMS), {who: self.connect(who) for who in CALLERS}
         return daemon
 
     def close(self, daemon, how):

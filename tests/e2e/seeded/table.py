@@ -10,6 +10,7 @@ import tempfile
 import time
 
 import harness
+from country import Country
 from harness import Place
 from seeded.dials import ENDLESS, dials
 from seeded.plain import CASE_PERIODS, REFERRAL_PERIODS, TIE, Gallery, Refused, Register
@@ -39,12 +40,19 @@ PURPOSES = {
     "application": "refer_fmr: 0.01, cases: {open: [uncertain], keep: %ds}, morphs: {gallery: people, bpcer: 0.01, gallery_size: 20}" % KEPT,
 }
 ENROLLING = ("plain", "newest", "strict", "careful", "searched")
+KEEPS = {"": "false", "-kept": "true", "-cut": "portrait"}
+RARE = ", calibrate, read_policy, propose_policy, approve_policy, verify_document, walk"
 POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(
     "  - {name: %s, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.01,\n"
-    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup],\n"
+    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup%s],\n"
     "     gallery_size: 20, max_candidates: 8, max_references: 16, list_retention: 366d, keep_image: %s, %s}\n"
-    % (name + kept, str(bool(kept)).lower(), more) for name, more in PURPOSES.items() for kept in ("", "-kept")[:1 + (name in ENROLLING)]
-) + "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
+    % (name + kept, RARE * (name + kept == "plain"), KEEPS[kept], more) for name, more in PURPOSES.items() for kept in KEEPS if name in ENROLLING or not kept
+) + "".join("  - {name: %s, legal_basis: test, priority: bulk, %s}\n" % purpose for purpose in {
+    "standby": "classes: [standby], operations: [follow]",
+    "spare-test": "classes: [admin], galleries: ['*'], operations: [admin]",
+    "learning": "classes: [camera], galleries: ['*'], operations: [verify], target_fmr: 0.001, pad: record, pad_bpcer: 0.2, pad_room: 1, raw_scores: true",
+}.items())
+REVOCATIONS = 4
 ID_RULE = {"pattern": "[A-Z][0-9]+", "letter_case": "LETTER_CASE_UPPER", "ignored": "() "}
 
 
@@ -54,11 +62,18 @@ def furnish(faces):
     place = Place()
     place.setUp()
     atexit.register(place.doCleanups)
-    for name, uri in (("second", "admin/2"), ("standby", "standby/1")):
+    for name, uri in (("second", "admin/2"), ("standby", "standby/1"), ("camera", "camera/1")):
         place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://example/test/" + uri)
     for name in "ab":
         place.cert("audit", place.path("pki/audit-" + name))
     place.key_pair("pki/seal")
+    place.country = Country(place.path("pki/country"))
+    for number in range(1, REVOCATIONS + 1):
+        name = place.path("pki/revoked-%d" % number)
+        place.cert("endpoint", place.path("pki/ca"), name, "biomatch://example/test/stolen/%d" % number)
+        place.cert("revoke", place.path("pki/ca"), name + ".pem")
+        place.country.openssl("crl", "-in", place.path("pki/ca.crl"), "-outform", "DER", "-out", name + ".der")
+    os.unlink(place.path("pki/ca.crl"))
     faces.make_packs(place)
     return place
 
