@@ -20,11 +20,11 @@ class Lanes(Table):
         self.heal()
         frame = lanes.WalkRequest(purpose="plain", gallery=gallery, expected_list=title, camera="front", image={"data": self.faces.pictures["P%d" % person]})
         expected = self.model.galleries[gallery].walk(person, title)
-        for site in self.pair.running() if expected != "LIST_UNKNOWN" else ():
+        for site in self.pair.running() if not title or title in self.model.galleries[gallery].lists else ():
             with site.connect("admin") as channel:
                 stream = channel.stream_stream("/biomatch.v1.LaneService/Walk", lanes.WalkRequest.SerializeToString, lanes.WalkResponse.FromString)
                 (passage,) = [news.passage for news in stream(iter([frame]), timeout=WAIT) if news.HasField("passage")]
-            self.assertEqual(expected, passage.known.subject_id or passage.error.reason or decision(passage))
+            self.assertIn(passage.known.subject_id or passage.error.reason or decision(passage), expected)
 
     def show_passport(self, person, photograph, is_forged):
         """A forged chip has the signature of another picture. Its face is compared all the same."""

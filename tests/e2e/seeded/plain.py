@@ -11,6 +11,7 @@ CASE_PERIODS = 3  # for which a case is kept
 REFERRAL_PERIODS = 2  # for which an adverse finding refers its subject
 GATES = ("gate", "guarded")  # purposes; the second needs two officers
 TIE = 1e-4  # scores that are closer than this may come in either order
+CLEARANCE = 0.03, 0.2  # the pack says where in this range one score becomes clearly better than another
 
 REFERRING = ("strict", "careful")  # purposes that refer a further face; the second opens cases
 CLOCK = itertools.count(1)  # orders enrolments and verdicts
@@ -525,9 +526,12 @@ class Gallery:
         return decision if isinstance(decision, Anything) or decision != "MATCH" else found
 
     def walk(self, person, name):
-        """A lane names only the best candidate."""
+        """The answers that a lane may give. It names the best candidate only if the second is clearly worse."""
         found = self.identify(person, name)
-        return max(found, key=lambda subject: self.score(person, subject)) if isinstance(found, list) else found
+        if found in ("LIST_UNKNOWN", "NO_MATCH") and isinstance(found, str):
+            return [found]
+        *_, (second, _), (best, subject) = sorted([(0, ""), *((self.score(person, one), one) for one in (self.lists[name][1] if name else self.subjects))])
+        return ["UNCERTAIN"] * (best - second < CLEARANCE[1]) + [subject if isinstance(found, list) else found] * (best - second > CLEARANCE[0])
 
 
 class Register:
