@@ -36,7 +36,8 @@ static int repeat_read(struct service_call *call, struct outcome *outcome)
 }
 
 static int repeat_leave_entry(const struct service_call *call, struct db_txn *txn,
-			      const struct lost_event *event, const struct gallery_change *change)
+			      const struct lost_event *event, const struct gallery_change *change,
+			      uint32_t encounters_left)
 {
 	const struct service *service = call->service;
 	Google__Protobuf__Timestamp final = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
@@ -52,7 +53,7 @@ static int repeat_leave_entry(const struct service_call *call, struct db_txn *tx
 		entry.encounter = (ProtobufCBinaryData){sizeof(name), name};
 		entry.erased = erases;
 	}
-	replay.subject_stays = event->entry->subject_stays;
+	replay.subject_stays = erases && (event->entry->subject_stays || encounters_left);
 	entry.replay = replay.subject_stays ? &replay : NULL;
 	wire_set_time(&final, change->now_ms + service->options.final_ms);
 	entry.final_at = erases && service->options.final_ms ? &final : NULL;
@@ -66,7 +67,7 @@ static int repeat_change(const struct service_call *call, struct db_txn *txn,
 			 const struct lost_event *event, struct gallery_change *change)
 {
 	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
-	struct gallery_outcome made;
+	struct gallery_outcome made = {0};
 	struct db_txn nested;
 	int error = db_begin_nested(txn, &nested);
 
@@ -75,7 +76,7 @@ static int repeat_change(const struct service_call *call, struct db_txn *txn,
 	change->now_ms = clock_wall_ms();
 	error = gallery_apply(call->service->options.store, &nested, change, &made);
 	if (!error)
-		error = repeat_leave_entry(call, &nested, event, change);
+		error = repeat_leave_entry(call, &nested, event, change, made.encounters);
 	if (!error && !request->dry_run)
 		error = db_commit(&nested);
 	db_abort(&nested);
