@@ -10,10 +10,11 @@
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/image.h"
 #include "store/gallery/records/sealing.h"
+#include "store/gallery/templates/move.h"
 #include "store/gallery/templates/reencode.h"
 
-/* The bytes of one step. While decisions wait, it takes about as long as one of their commits. */
-#define RESEAL_BYTES        ((size_t)2 << 20)
+/* The bytes of one step. It is small whenever the steps of the templates are. */
+#define RESEAL_BYTES        ((size_t)1 << 20)
 #define RESEAL_BYTES_GENTLE ((size_t)96 << 10)
 
 struct reseal_table {
@@ -131,7 +132,8 @@ static int reseal_next(struct resealing *r, size_t *bytes)
 static int reseal_some(struct resealing *r, const struct reseal_table *of, const char *kind,
 		       uint32_t number)
 {
-	const size_t most = r->store->is_gentle ? RESEAL_BYTES_GENTLE : RESEAL_BYTES;
+	const size_t most =
+		move_step_rows(r->store) < STEP_ROWS ? RESEAL_BYTES_GENTLE : RESEAL_BYTES;
 	int error = 0;
 
 	r->of = of;
