@@ -109,7 +109,7 @@ DEPS_metrics := base
 LIBS_metrics := -lm
 
 DEPS_db    := base
-HEADERS_db := db.h damage.h dirty.h job.h reorder.h stow.h watch.h
+HEADERS_db := db.h damage.h dirty.h job.h pages.h reorder.h stow.h watch.h
 LIBS_db    := -llmdb
 
 DEPS_keys    := base

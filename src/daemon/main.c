@@ -27,6 +27,7 @@
 #include "process.h"
 #include "reload.h"
 #include "store/backup/nightly.h"
+#include "store/db/pages.h"
 
 #define DEFAULT_CONFIG "/etc/biomatchd/biomatchd.yaml"
 /* Stands for an exit status if the daemon has to be opened again, with another pack. */
@@ -234,6 +235,17 @@ static int main_fail(int error, const char *message)
 	return process_exit_status(error);
 }
 
+/* Whatever has stumbled over a damaged page, the operator needs its table and the next step. */
+static int main_fail_with_store(const struct conf *conf, int error,
+				char message[DAEMON_MESSAGE_LEN])
+{
+	char advice[PAGES_ADVICE_LEN];
+
+	if (error == BM_ECORRUPT && pages_advise(advice))
+		snprintf(message, DAEMON_MESSAGE_LEN, "%.300s: %s", conf->store.path, advice);
+	return main_fail(error, message);
+}
+
 /* Whoever waits for the file must find the number in it, so it comes by rename. */
 static int main_write_port(const char *path, uint16_t port)
 {
@@ -291,7 +303,7 @@ static int main_run_once(const struct arguments *a, struct choice *choice, const
 	error = daemon_open(conf, *socket ? socket : NULL, &daemon, message);
 	/* The token may come up later, so systemd has to try again. */
 	if (error)
-		return main_fail(error == BM_ETOKEN ? BM_ENET : error, message);
+		return main_fail_with_store(conf, error == BM_ETOKEN ? BM_ENET : error, message);
 	if (a->port_file)
 		error = main_write_port(a->port_file, daemon_port(daemon));
 	if (!error)
@@ -329,7 +341,7 @@ static int main_check(const struct arguments *a, const struct conf *conf)
 	unfinished_end_on_signals();
 	error = daemon_check(conf, message);
 	if (error)
-		return main_fail(error, message);
+		return main_fail_with_store(conf, error, message);
 	if (*message)
 		printf("%s: usable, but %s\n", a->config, message);
 	else
@@ -375,7 +387,10 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_dump(conf, a->dump, a->key, a->salvage, message);
 	else
 		error = offline_load(conf, a->load, a->key, message);
-	return error ? main_fail(error, message) : EX_OK;
+	if (!error)
+		return EX_OK;
+	return a->dump && a->salvage ? main_fail(error, message)
+				     : main_fail_with_store(conf, error, message);
 }
 
 /*
@@ -424,6 +439,7 @@ int main(int argc, char **argv)
 	argp_err_exit_status = EX_USAGE;
 	crypto_init();
 	process_harden();
+	pages_exit_on_faults(process_exit_status(BM_ECORRUPT));
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
 	error = conf_open(a.config, &conf, message);
 	if (error)

@@ -24,7 +24,9 @@ static void offline_tell_fault(void *ctx, const char *text)
 
 int offline_check(struct offline_store *offline, const char *dir)
 {
-	struct fsck fsck = {.trust = offline->trust, .report = offline_tell_fault};
+	struct fsck fsck = {.trust = offline->trust,
+			    .report = offline_tell_fault,
+			    .is_for_copy = !offline->checks_all_pages};
 	const int error = fsck_store(offline->store, offline->keys, &fsck);
 
 	offline->faults = fsck.faults;
@@ -32,11 +34,19 @@ int offline_check(struct offline_store *offline, const char *dir)
 	if (error || offline->salvage ||
 	    !(offline->is_for_dump ? fsck.gallery_faults : fsck.faults))
 		return offline_fail(offline, error, dir);
-	snprintf(offline->message, DAEMON_MESSAGE_LEN,
-		 "%.300s: a stored record fails its checksum (%" PRIu64
-		 " fault%s); --mend mends a store, and with --salvage a backup, restore or dump "
-		 "carries what is intact",
-		 dir, fsck.faults, fsck.faults == 1 ? "" : "s");
+	if (fsck.has_leak && fsck.faults == 1)
+		snprintf(offline->message, DAEMON_MESSAGE_LEN,
+			 "%.300s: table free lacks pages, which may hold erased data; all records "
+			 "are "
+			 "intact, so make a --backup and --restore it",
+			 dir);
+	else
+		snprintf(offline->message, DAEMON_MESSAGE_LEN,
+			 "%.300s: a stored record fails its checksum (%" PRIu64
+			 " fault%s); --mend mends a store, and with --salvage a backup, restore or "
+			 "dump "
+			 "carries what is intact",
+			 dir, fsck.faults, fsck.faults == 1 ? "" : "s");
 	return BM_ECORRUPT;
 }
 
@@ -157,7 +167,8 @@ int offline_fsck(const struct conf *conf, const struct offline_trust *files, boo
 {
 	uint8_t keys[OFFLINE_MAX_KEYS][AUDIT_KEY_LEN];
 	const struct audit_trust trust = {(const uint8_t(*)[AUDIT_KEY_LEN])keys, files->n};
-	struct offline_store offline = {.message = message, .trust = files->n ? &trust : NULL};
+	struct offline_store offline = {
+		.message = message, .trust = files->n ? &trust : NULL, .checks_all_pages = true};
 	int error = offline_read_trust(files, keys, message);
 
 	if (!error)

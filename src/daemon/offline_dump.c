@@ -8,9 +8,8 @@
 #include "base/clock.h"
 #include "base/unfinished.h"
 #include "choice.h"
-#include "offline_store.h"
+#include "offline_salvage.h"
 #include "store/dump/dump.h"
-#include "store/gallery/mend.h"
 
 /* The source of a dump. The second thread closes its end of the pipe. */
 struct feed {
@@ -74,23 +73,27 @@ int offline_dump(const struct conf *conf, const char *file, const char *public_k
 		.message = message, .salvage = salvage, .is_for_dump = true};
 	struct feed feed = {.offline = &offline};
 	struct envelope_key *key = NULL;
+	struct dump_loss loss = {0};
 	int fd = -1, error = offline_fail_file(&offline, unfinished_open(file, &fd), file);
 
 	if (!error)
 		error = offline_open_recipient(&offline, public_key, false, &key);
 	feed.key = key;
 	if (!error)
-		error = offline_open_snapshot(&offline, conf, conf->store.path);
-	if (!error)
+		error = salvage ? offline_open_to_salvage(&offline, conf, &loss)
+				: offline_open_snapshot(&offline, conf, conf->store.path);
+	if (!error && !salvage)
 		error = offline_check(&offline, conf->store.path);
-	if (!error && salvage && offline.faults)
-		gallery_salvage(offline.store);
 	if (!error)
 		error = offline_write_dump(&feed, fd, file);
+	if (salvage)
+		error = offline_end_salvage(&offline, error, &feed.counts, &loss);
 	if (!error)
 		error = offline_fail_file(&offline, unfinished_keep(file, fd), file);
 	if (!error)
 		offline_tell_counts(file, "dump of", &feed.counts);
+	if (!error && offline.faults && salvage)
+		offline_tell_loss(&loss);
 	unfinished_remove();
 	if (fd >= 0)
 		close(fd);

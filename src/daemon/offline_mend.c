@@ -75,7 +75,8 @@ int offline_mend(const struct conf *conf, bool erases, char message[DAEMON_MESSA
 {
 	struct mend mend = {
 		.erases = erases, .now_ms = clock_wall_ms(), .report = offline_tell_mended};
-	struct offline_store offline = {.message = message, .salvage = true};
+	struct offline_store offline = {
+		.message = message, .salvage = true, .checks_all_pages = true};
 	int error = offline_open_to_mend(&offline, conf);
 
 	if (!error)

@@ -17,8 +17,9 @@ struct offline_store {
 	struct db *live, *db;       /* if db is a snapshot, live is its store */
 	struct gallery_store *store;
 	uint64_t faults, entries;
-	bool salvage;     /* faults are listed, and do not stop the command */
-	bool is_for_dump; /* nor do those in the logs, which a dump does not hold */
+	bool salvage;          /* faults are listed, and do not stop the command */
+	bool is_for_dump;      /* nor do those in the logs, which a dump does not hold */
+	bool checks_all_pages; /* even for faults that a copy of the records leaves behind */
 	char *message;
 	const struct audit_trust *trust; /* NULL if signatures are not checked */
 };

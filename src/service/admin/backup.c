@@ -166,7 +166,7 @@ static int backup_find_faults(struct backup *backup, struct db *snapshot, struct
 static int backup_check(struct backup *backup, struct db *snapshot, bool salvage)
 {
 	Biomatch__V1__BackupResponse *out = backup_last_response(backup->call);
-	struct fsck fsck = {.report = backup_list_fault, .ctx = backup->call};
+	struct fsck fsck = {.report = backup_list_fault, .ctx = backup->call, .is_for_copy = true};
 	const int error = backup_find_faults(backup, snapshot, &fsck);
 
 	/* The writer has packed this response with its receipt, and call_end packs it anew. */

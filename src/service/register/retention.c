@@ -4,6 +4,8 @@
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
+#include "store/db/pages.h"
+#include "store/gallery/mend.h"
 
 /* Each erasure rewrites some pages, while decisions wait for the writer. */
 #define ERASED_AT_ONCE 8
@@ -54,6 +56,23 @@ static int retention_erase(struct service *service, struct db_txn *txn,
 	return error ? error : retention_leave_entry(service, txn, expired, now_ms);
 }
 
+/* In a store with a damaged page, an erasure that meets it is undone alone, and skipped. */
+static int retention_try(struct service *service, struct db_txn *txn,
+			 const struct gallery_expired *expired, int64_t now_ms, unsigned *erased)
+{
+	struct db_txn trial;
+	int error = db_begin_nested(txn, &trial);
+
+	if (!error)
+		error = retention_erase(service, &trial, expired, now_ms);
+	if (!error)
+		error = db_commit(&trial);
+	db_abort(&trial);
+	*erased += !error;
+	return error == BM_ECORRUPT ? gallery_skip_expired(service->options.store, txn, now_ms)
+				    : error;
+}
+
 /* Erases what has expired, up to max encounters; *more tells that there may be others. */
 static int retention_erase_due(struct service *service, struct db_txn *txn, unsigned max,
 			       unsigned *erased, bool *more)
@@ -63,15 +82,18 @@ static int retention_erase_due(struct service *service, struct db_txn *txn, unsi
 	int error = 0;
 
 	*more = true;
-	for (*erased = 0; !error && *erased < max; *erased += !error) {
+	*erased = 0;
+	for (unsigned tried = 0; !error && tried < max; tried++) {
 		error = gallery_next_expired(service->options.store, txn, now_ms, &expired);
 		if (error == BM_ENOREFERENCE || error == BM_EBUSY) {
 			*more = error == BM_EBUSY;
 			error = 0;
 			break;
 		}
-		if (!error)
-			error = retention_erase(service, txn, &expired, now_ms);
+		if (!error && pages_damaged(txn->db))
+			error = retention_try(service, txn, &expired, now_ms, erased);
+		else if (!error && !(error = retention_erase(service, txn, &expired, now_ms)))
+			++*erased;
 		/* The table of expiry names a subject that does not exist. */
 		if (error == BM_ENOREFERENCE)
 			error = BM_ECORRUPT;

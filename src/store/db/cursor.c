@@ -2,6 +2,8 @@
 #include "env.h"
 
 #include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A longer value has pages of its own, which a walk through the keys does not touch. */
@@ -9,23 +11,17 @@
 
 void db_cursor_open(struct db_txn *txn, enum db_table table, struct db_cursor *cursor)
 {
-	MDB_cursor *handle;
-	int rc;
-
 	*cursor = (struct db_cursor){.txn = txn, .table = table};
 	if (txn->error || txn->db->tables[table] == DB_NO_TABLE)
 		return;
-	rc = mdb_cursor_open(txn->handle, txn->db->tables[table], &handle);
-	if (rc)
-		txn_fail(txn, rc, "cursor");
-	else
-		cursor->handle = handle;
+	cursor->handle = malloc(sizeof(struct tree_cursor));
+	if (!cursor->handle)
+		txn_fail(txn, ENOMEM, "cursor");
 }
 
 void db_cursor_close(struct db_cursor *cursor)
 {
-	if (cursor->handle)
-		mdb_cursor_close(cursor->handle);
+	free(cursor->handle);
 	cursor->handle = NULL;
 }
 
@@ -47,9 +43,8 @@ static int cursor_move_front(struct db_cursor *cursor, MDB_cursor_op op, MDB_val
 
 static bool cursor_front_is_nearer(const struct db_cursor *cursor, MDB_cursor_op op, MDB_val key)
 {
-	const MDB_val front = env_val(cursor->front_key);
-	const int order =
-		mdb_cmp(cursor->txn->handle, mdb_cursor_dbi(cursor->handle), &front, &key);
+	const struct tree_cursor *table = cursor->handle;
+	const int order = tree_compare(&table->tree, cursor->front_key, env_bytes(key));
 
 	return op == MDB_LAST ? order > 0 : order < 0;
 }
@@ -65,8 +60,9 @@ static int cursor_move_both(struct db_cursor *cursor, MDB_cursor_op op, MDB_val 
 	int rc = is_in_place ? 0 : cursor_move_front(cursor, op, *key);
 
 	if (!rc)
-		rc = is_in_place ? mdb_cursor_get(cursor->handle, key, value, op)
-				 : env_seek(cursor->handle, op, key, value);
+		rc = is_in_place ? env_step(cursor->txn, cursor->handle, op, key, value)
+				 : env_seek(cursor->txn, cursor->txn->db->tables[cursor->table],
+					    cursor->handle, op, key, value);
 	if (rc && (rc != MDB_NOTFOUND || !cursor->front_key.len))
 		return rc;
 	cursor->is_in_front =
@@ -77,7 +73,7 @@ static int cursor_move_both(struct db_cursor *cursor, MDB_cursor_op op, MDB_val 
 	}
 	if (op == MDB_LAST)
 		cursor->front_key.len = 0;
-	return key->mv_size > DB_KEY_MAX ? MDB_CORRUPTED : 0;
+	return 0;
 }
 
 static bool cursor_read(struct db_cursor *cursor, struct bytes *value)

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "pages.h"
 
 #define DAMAGE_LIST_MAX 1024
 #define DAMAGE_KEY_MAX  128
@@ -187,7 +188,7 @@ int damage_count(struct db *db, uint64_t *out)
 	struct db_txn txn;
 	int error;
 
-	*out = 0;
+	*out = pages_damaged(db);
 	if (!damage_end)
 		return 0;
 	error = db_begin_read(db, &txn);

@@ -16,9 +16,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "census.h"
 #include "env.h"
+#include "guard.h"
+#include "internals.h"
 #include "keeper.h"
 #include "room.h"
+#include "wreck.h"
 
 /* How long new transactions wait for the old ones to end, so that the map can grow. */
 #define GROW_WAIT_MS 1000
@@ -184,12 +188,20 @@ static int keep_to_ourselves(MDB_env *env)
 	return rc;
 }
 
-static struct db *new_db(bool writes)
+static struct db *new_db(const char *dir, bool writes)
 {
 	struct db *db = calloc(1, sizeof(*db));
 
 	if (!db)
 		return NULL;
+	db->path = strdup(dir);
+	if (!db->path) {
+		free(db);
+		return NULL;
+	}
+	db->writes = writes;
+	db->trees[FREE_TABLE].name = TREE_FREE;
+	db->trees[MAIN_TABLE].name = TREE_MAIN;
 	db->lock_fd = -1;
 	db->dir_fd = -1;
 	db->room.can_write = true;
@@ -204,10 +216,7 @@ static struct db *new_db(bool writes)
 
 const char *db_path(const struct db *db)
 {
-	const char *path = "";
-
-	(void)mdb_env_get_path(db->env, &path);
-	return path;
+	return db->path;
 }
 
 const char *db_table_name(enum db_table table)
@@ -220,8 +229,10 @@ void db_close(struct db *db)
 	if (!db)
 		return;
 	keeper_close(db->keeper);
-	if (db->frozen)
-		mdb_txn_abort(db->frozen);
+	fault_watch(db, (struct bytes){0}, false);
+	if (db->is_snapshot && db->committed.map)
+		munmap((void *)(uintptr_t)db->committed.map,
+		       db->committed.in_file * db->committed.page_size);
 	if (db->live)
 		db_leave(db->live);
 	scrub_close(db->scrub);
@@ -231,9 +242,30 @@ void db_close(struct db *db)
 		close(db->lock_fd);
 	if (db->dir_fd >= 0)
 		close(db->dir_fd);
+	for (size_t i = 0; i < ENV_TREES; i++)
+		free(db->trees[i].leaves);
 	pthread_cond_destroy(&db->changed);
 	pthread_mutex_destroy(&db->lock);
+	free(db->path);
 	free(db);
+}
+
+static void db_watch_map(struct db *db)
+{
+	MDB_envinfo info;
+
+	if (!mdb_env_info(db->env, &info))
+		fault_watch(db, (struct bytes){internals_map(db->env), info.me_mapsize}, false);
+}
+
+/* If this fails, readers measure the file themselves. */
+static void db_measure_file(struct db *db)
+{
+	struct stat file;
+	int fd;
+
+	if (!mdb_env_get_fd(db->env, &fd) && !fstat(fd, &file))
+		atomic_store(&db->in_file, (size_t)file.st_size / db->page_size);
 }
 
 /* With new users kept out: true once the old ones have left. */
@@ -260,6 +292,8 @@ int db_grow(struct db *db, uint64_t map_size)
 		rc = MDB_READERS_FULL;
 	else if (!(rc = mdb_env_info(db->env, &info)) && map_size > info.me_mapsize)
 		rc = mdb_env_set_mapsize(db->env, map_size);
+	if (!rc)
+		db_watch_map(db);
 	db->growing = false;
 	pthread_cond_broadcast(&db->changed);
 	pthread_mutex_unlock(&db->lock);
@@ -268,7 +302,7 @@ int db_grow(struct db *db, uint64_t map_size)
 
 bool db_is_read_only(const struct db *db)
 {
-	return atomic_load(&db->read_only);
+	return atomic_load(&db->read_only) || atomic_load(&db->is_unsafe);
 }
 
 int db_stat(struct db *db, struct db_stat *out)
@@ -328,7 +362,7 @@ void db_measure(struct db *db)
 	db_enter(db);
 	rc = clear_dead_readers(db);
 	if (!rc)
-		rc = room_measure(db->env, db->dir_fd, &room);
+		rc = room_measure(db, &room);
 	db_leave(db);
 	if (rc) {
 		log_error("room_unknown", "error=%s", mdb_strerror(rc));
@@ -421,8 +455,8 @@ static int txn_begin(struct db *db, MDB_txn *parent, unsigned flags, struct db_t
 
 int db_begin_read(struct db *db, struct db_txn *txn)
 {
-	if (db->frozen) {
-		*txn = (struct db_txn){.db = db, .top = txn, .handle = db->frozen};
+	if (db->is_snapshot) {
+		*txn = (struct db_txn){.db = db, .top = txn};
 		return 0;
 	}
 	db_enter(db);
@@ -434,7 +468,7 @@ int db_begin_beside(const struct db_txn *view, struct db_txn *txn)
 	struct db *db = view->db;
 	int error;
 
-	if (db->frozen)
+	if (db->is_snapshot)
 		return BM_EBUSY;
 	/* While the other is open the map stays where it is, so this need not wait as others do. */
 	pthread_mutex_lock(&db->lock);
@@ -452,6 +486,7 @@ static int scrub_failed(struct db *db, int rc)
 {
 	int error = env_error(rc);
 
+	fault_of_result(db, rc);
 	log_error("scrub_failed", "error=%s", mdb_strerror(rc));
 	/* Whether the disk holds what was to go is not known, nor what it takes next. */
 	if (error == BM_EIO || error == BM_EFULL)
@@ -471,17 +506,31 @@ static int clear_commit(struct db *db, size_t txn)
 	return rc ? scrub_failed(db, rc) : 0;
 }
 
+static int txn_begin_guarded(struct db *db, struct db_txn *txn)
+{
+	const int error = txn_begin(db, NULL, 0, txn);
+	const int rc = error ? 0 : guard_begin(txn);
+
+	if (rc) {
+		txn_fail(txn, rc, "begin");
+		db_abort(txn);
+	}
+	return txn->error;
+}
+
 int db_begin_write(struct db *db, struct db_txn *txn)
 {
 	int error;
 
 	*txn = (struct db_txn){.db = db, .top = txn, .error = BM_EREADONLY};
+	if (db->writes && atomic_load(&db->is_unsafe))
+		txn->error = BM_ECORRUPT;
 	if (db_is_read_only(db))
-		return BM_EREADONLY;
+		return txn->error;
 	db_enter(db);
 	error = clear_commit(db, db->unclean);
 	if (!error)
-		return txn_begin(db, NULL, 0, txn);
+		return txn_begin_guarded(db, txn);
 	db_leave(db);
 	txn->error = error;
 	return error;
@@ -558,27 +607,41 @@ static bool disk_is_full(const struct db *db)
 	return !fstatvfs(db->dir_fd, &fs) && fs.f_bavail == 0;
 }
 
+static int txn_commit_to_disk(struct db *db, MDB_txn *handle)
+{
+	const size_t id = mdb_txn_id(handle), pages = internals_count_dirty(handle);
+	int rc;
+
+	/* The commit takes a few more pages, for the free list and the main table. */
+	db->free_checked -= MIN(db->free_checked, pages ? pages + 8 : 0);
+	if (db->scrub) {
+		/* Otherwise scrub_commit would write nearly every page a second time. */
+		internals_clear_dirty(handle);
+		scrub_expect_commit(db->scrub);
+	}
+	fault_enter(TREE_FREE);
+	rc = mdb_txn_commit(handle);
+	if (rc)
+		return rc;
+	db_measure_file(db);
+	(void)clear_commit(db, id);
+	return 0;
+}
+
 int db_commit(struct db_txn *txn)
 {
 	MDB_txn *handle = txn->handle;
-	size_t id;
 	int rc;
 
 	pieces_flush(txn);
 	pieces_end(txn);
-	if (txn->error || !handle || txn->db->frozen) {
+	if (txn->error || !handle) {
 		db_abort(txn);
 		return txn->error;
 	}
 	txn->handle = NULL;
-	id = mdb_txn_id(handle);
-	if (txn->writes && !txn->parent && txn->db->scrub) {
-		scrub_dirty_pages(txn->db->scrub, handle);
-		scrub_expect_commit(txn->db->scrub);
-	}
-	rc = mdb_txn_commit(handle);
-	if (!rc && txn->writes && !txn->parent)
-		(void)clear_commit(txn->db, id);
+	rc = txn->writes && !txn->parent ? txn_commit_to_disk(txn->db, handle)
+					 : mdb_txn_commit(handle);
 	if (!txn->parent)
 		db_leave(txn->db);
 	if (!rc)
@@ -602,8 +665,6 @@ int db_commit(struct db_txn *txn)
 void db_abort(struct db_txn *txn)
 {
 	pieces_end(txn);
-	if (txn->handle && txn->db->frozen)
-		txn->handle = NULL;
 	if (!txn->handle)
 		return;
 	mdb_txn_abort(txn->handle);
@@ -612,14 +673,28 @@ void db_abort(struct db_txn *txn)
 		db_leave(txn->db);
 }
 
+/* LMDB accepts most wrong bits in a meta page. It judges a file without a valid one itself. */
+static bool db_lacks_a_meta_page(const struct db *db)
+{
+	struct page_meta metas[META_PAGES];
+	const int fd = openat(db->dir_fd, "data.mdb", O_RDONLY | O_CLOEXEC);
+	const unsigned valid = fd < 0 ? 0 : page_read_metas(fd, metas);
+
+	if (fd >= 0)
+		close(fd);
+	return valid && valid != META_BOTH;
+}
+
 /*
  * Pages that follow each other in a table are anywhere in the file, so the kernel reads nothing
  * ahead. Readers of long values call db_prefetch.
  */
 static int open_env(struct db *db, const char *dir, const struct db_options *options, bool writes)
 {
-	int rc = mdb_env_create(&db->env);
+	int rc = db_lacks_a_meta_page(db) ? MDB_INVALID : mdb_env_create(&db->env);
 
+	if (!rc)
+		rc = mdb_env_set_assert(db->env, fault_on_assertion);
 	if (!rc)
 		rc = mdb_env_set_mapsize(db->env, options->map_size);
 	if (!rc)
@@ -636,15 +711,63 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 	/* A new data file outlives a power cut only once its name is on disk. */
 	if (!rc && writes && fsync(db->dir_fd))
 		rc = errno;
-	return rc;
+	return rc == MDB_INVALID ? fault_note(db, FAULT_UNSAFE, TREE_MAIN " (meta page)", PAGE_NONE)
+				 : rc;
+}
+
+static int db_inspect_env(struct db *db, char message[256])
+{
+	struct db_txn txn;
+	const int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	if (internals_are_known(txn.handle)) {
+		db->page_size = internals_forest(txn.handle).page_size;
+		db_measure_file(db);
+		db_watch_map(db);
+	} else {
+		snprintf(message, 256,
+			 "%.100s has unknown structures; install LMDB 0.9.24 to 0.9.33",
+			 mdb_version(NULL, NULL, NULL));
+		txn.error = BM_ESTOREVER;
+	}
+	db_abort(&txn);
+	return txn.error;
+}
+
+/* A snapshot numbers its tables itself. One that it lacks is empty. */
+static MDB_dbi open_kept_table(struct db *db, const char *name)
+{
+	MDB_dbi dbi = MAIN_TABLE + 1;
+	struct tree *tree;
+
+	while (db->trees[dbi].name)
+		dbi++;
+	tree = &db->trees[dbi];
+	tree->is_lost =
+		tree_of_table(&db->committed, name, tree) == MDB_CORRUPTED && !tree->table.depth;
+	if (tree->is_lost)
+		tree->table = (struct page_table){.depth = 1};
+	return dbi;
 }
 
 static MDB_dbi open_table(struct db_txn *txn, const char *name)
 {
-	MDB_dbi dbi;
-	const int rc = mdb_dbi_open(txn->handle, name, txn->writes ? MDB_CREATE : 0, &dbi);
+	const struct forest state = env_forest(txn->db, txn->handle);
+	MDB_dbi dbi = DB_NO_TABLE;
+	struct tree tree;
+	int rc;
 
-	if (rc && rc != MDB_NOTFOUND)
+	if (txn->db->is_snapshot)
+		return open_kept_table(txn->db, name);
+	if (!txn->writes && tree_of_table(&state, name, &tree) == MDB_CORRUPTED)
+		rc = fault_note(txn->db, FAULT_UNSAFE, TREE_MAIN, state.main.root);
+	else
+		rc = mdb_dbi_open(txn->handle, name, txn->writes ? MDB_CREATE : 0, &dbi);
+	if (!rc)
+		txn->db->trees[dbi].name = name;
+	else if (rc != MDB_NOTFOUND)
 		txn_fail(txn, rc, "open_table");
 	return rc ? DB_NO_TABLE : dbi;
 }
@@ -662,7 +785,6 @@ static int open_tables(struct db *db, bool create)
 	for (int i = 0; i < FRONTS; i++)
 		db->fronts[i] = open_table(&txn, front_names[i]);
 	db->pieces = open_table(&txn, PIECES_TABLE);
-	db->page_size = env_stat_table(&txn, 0).ms_psize;
 	return db_commit(&txn);
 }
 
@@ -701,7 +823,7 @@ static int mark_unscrubbed(struct db *db, bool unscrubbed)
 }
 
 static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscrubbed,
-		      char message[256])
+		      bool is_proven)
 {
 	/*
 	 * The keys of these tables name no subject, and an erasure removes no value of the first
@@ -722,31 +844,41 @@ static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscr
 		{0},
 	};
 	const struct scrub_options options = {.all = was_unscrubbed || scrubbing == DB_SCRUB_ALL,
+					      .is_proven = is_proven,
 					      .note_fd = db->lock_fd,
 					      .spared = spared};
-	int rc;
 
 	if (scrubbing == DB_NO_SCRUB)
 		return 0;
 	if (was_unscrubbed)
 		log_notice("scrub_all", "reason=%s",
 			   "the store was written without a scrub, so every page is read once");
-	rc = scrub_open(db->env, &options, &db->scrub);
-	if (rc == MDB_VERSION_MISMATCH)
-		snprintf(message, 256,
-			 "the store has a page format in which deleted data cannot be overwritten; "
-			 "store.scrub: false leaves them in the file");
-	return env_error(rc);
+	return env_error(scrub_open(db, &options, &db->scrub));
+}
+
+/* A page that is both used and free would be overwritten by one of the first commits. */
+static int db_take_census(struct db *db, bool *is_taken)
+{
+	struct db_txn txn;
+	int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	error = env_error(census_take_if_small(&txn, is_taken));
+	db_abort(&txn);
+	return atomic_load(&db->is_unsafe) ? BM_ECORRUPT : error;
 }
 
 /* The pages of the last commit are cleared before the next one, which may make tables. */
-static int open_to_write(struct db *db, enum db_scrubbing scrubbing, char message[256])
+static int open_to_write(struct db *db, enum db_scrubbing scrubbing)
 {
-	bool unscrubbed = false;
-	int error = is_unscrubbed(db, &unscrubbed);
+	bool unscrubbed = false, is_proven = false;
+	int error = db_take_census(db, &is_proven);
 
 	if (!error)
-		error = open_scrub(db, scrubbing, unscrubbed, message);
+		error = is_unscrubbed(db, &unscrubbed);
+	if (!error)
+		error = open_scrub(db, scrubbing, unscrubbed, is_proven);
 	if (!error)
 		error = open_tables(db, true);
 	if (!error && unscrubbed != (scrubbing == DB_NO_SCRUB))
@@ -771,9 +903,11 @@ static int open_db(struct db *db, const char *dir, const struct db_options *opti
 	if (rc)
 		snprintf(message, 256, "%.160s: %s", dir, mdb_strerror(rc));
 	if (!error)
+		error = db_inspect_env(db, message);
+	if (!error)
 		error = open_tables(db, false);
 	if (!error && writes)
-		error = open_to_write(db, options->scrubbing, message);
+		error = open_to_write(db, options->scrubbing);
 	if (error && !*message)
 		snprintf(message, 256, "%.160s: %s", dir, bm_error_text(error));
 	return error;
@@ -782,7 +916,7 @@ static int open_db(struct db *db, const char *dir, const struct db_options *opti
 static int new_open_db(const char *dir, const struct db_options *options, bool writes,
 		       struct db **out, char message[256])
 {
-	struct db *db = new_db(writes);
+	struct db *db = new_db(dir, writes);
 	int error;
 
 	*message = '\0';
@@ -809,36 +943,14 @@ int db_open_reader(const char *dir, uint64_t map_size, struct db **out, char mes
 	return new_open_db(dir, &options, false, out, message);
 }
 
-/* The snapshot's environment leaves the lock file alone, so a process may have it beside live. */
-static int db_open_view(struct db *db)
+/* Completes a snapshot whose state is mapped, or closes it after an error. */
+static int db_finish_snapshot(struct db *db, int error, struct db **out)
 {
-	const unsigned flags = MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD;
-	MDB_envinfo info;
-	int rc = mdb_env_info(db->live->env, &info);
+	const struct forest *state = &db->committed;
 
-	if (!rc)
-		rc = mdb_env_create(&db->env);
-	if (!rc)
-		rc = mdb_env_set_mapsize(db->env, info.me_mapsize);
-	if (!rc)
-		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS + 1);
-	if (!rc)
-		rc = mdb_env_open(db->env, db_path(db->live), flags, 0600);
-	if (!rc)
-		rc = keep_to_ourselves(db->env);
-	return rc ? rc : keeper_open(db->live, db->env, &db->frozen, &db->keeper);
-}
-
-int db_snapshot_open(struct db *live, struct db **out)
-{
-	struct db *db = new_db(false);
-	int error;
-
-	if (!db)
-		return BM_ENOMEM;
-	db_enter(live);
-	db->live = live;
-	error = env_error(db_open_view(db));
+	db->is_snapshot = true;
+	db->page_size = state->page_size;
+	fault_watch(db, (struct bytes){state->map, state->in_file * state->page_size}, !db->live);
 	if (!error)
 		error = open_tables(db, false);
 	if (error)
@@ -846,4 +958,34 @@ int db_snapshot_open(struct db *live, struct db **out)
 	else
 		*out = db;
 	return error;
+}
+
+int db_snapshot_open(struct db *live, struct db **out)
+{
+	struct db *db = new_db(live->path, false);
+
+	if (!db)
+		return BM_ENOMEM;
+	db_enter(live);
+	db->live = live;
+	return db_finish_snapshot(db, env_error(keeper_open(live, &db->committed, &db->keeper)),
+				  out);
+}
+
+int pages_open_wreck(const char *dir, struct db **out, char message[256])
+{
+	struct db *db = new_db(dir, false);
+	int error;
+
+	*message = '\0';
+	if (!db)
+		return BM_ENOMEM;
+	error = db_open_dir(dir, &db->dir_fd, message);
+	if (!error)
+		error = lock_dir(dir, &db->lock_fd, message);
+	if (error == BM_ELOCKED)
+		snprintf(message, 256,
+			 "%.160s: stop the daemon first; this damage cannot be read beside it",
+			 dir);
+	return db_finish_snapshot(db, error ? error : env_error(wreck_open(db)), out);
 }

@@ -8,10 +8,7 @@
 
 #include "db.h"
 
-/*
- * Counts the pages that the transaction and its parents have changed. Returns 0 with a version of
- * LMDB that dirty.c does not know.
- */
+/* Counts the pages that the transaction and its parents have changed. */
 uint64_t db_dirty_pages(const struct db_txn *txn);
 /*
  * Returns whether work that can continue in the next transaction should do so. A commit stores the

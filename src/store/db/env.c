@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "guard.h"
+#include "internals.h"
 
 /* LMDB's largest page, and what it adds to the key and value of an entry at most. */
 #define ENV_PAGE_MAX 32768
@@ -46,19 +48,64 @@ uint64_t db_reader_lag(struct db_txn *txn)
 		       : 0;
 }
 
+struct forest env_forest(const struct db *db, MDB_txn *handle)
+{
+	struct forest forest;
+
+	if (db->is_snapshot)
+		return db->committed;
+	forest = internals_forest(handle);
+	forest.in_file = atomic_load_explicit(&db->in_file, memory_order_relaxed);
+	return forest;
+}
+
+/* mdb_stat fails if the transaction cannot be used, and otherwise loads the table's record. */
+static int env_find_tree(struct db_txn *txn, MDB_dbi dbi, struct tree *out)
+{
+	MDB_stat stat;
+	int rc;
+
+	*out = txn->db->trees[dbi];
+	if (txn->db->is_snapshot)
+		return 0;
+	fault_enter(TREE_MAIN);
+	rc = mdb_stat(txn->handle, dbi, &stat);
+	if (!rc)
+		out->table = internals_table(txn->handle, dbi);
+	return rc;
+}
+
+int env_open_tree(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor)
+{
+	const int rc = dbi == DB_NO_TABLE ? MDB_NOTFOUND : env_find_tree(txn, dbi, &cursor->tree);
+
+	cursor->depth = 0;
+	if (rc)
+		return rc;
+	fault_enter(cursor->tree.name);
+	cursor->forest = env_forest(txn->db, txn->handle);
+	cursor->forest.writer = txn->writes ? txn->handle : NULL;
+	return 0;
+}
+
 MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi)
 {
-	MDB_stat stat = {0};
-	const int rc = txn->error || dbi == DB_NO_TABLE ? 0 : mdb_stat(txn->handle, dbi, &stat);
+	struct tree tree = {0};
+	const int rc = txn->error || dbi == DB_NO_TABLE ? 0 : env_find_tree(txn, dbi, &tree);
 
 	if (rc)
 		txn_fail(txn, rc, "count");
-	return stat;
+	return (MDB_stat){.ms_psize = (unsigned)txn->db->page_size,
+			  .ms_depth = tree.table.depth,
+			  .ms_branch_pages = tree.table.branches,
+			  .ms_leaf_pages = tree.table.leaves,
+			  .ms_overflow_pages = tree.table.run_pages,
+			  .ms_entries = tree.table.entries};
 }
 
 bool env_has_long_free_list(struct db_txn *txn)
 {
-	const MDB_stat list = env_stat_table(txn, 0);
+	const MDB_stat list = env_stat_table(txn, FREE_TABLE);
 
 	return list.ms_leaf_pages + list.ms_overflow_pages > ENV_SHORT_FREE_LIST;
 }
@@ -106,28 +153,65 @@ static int env_insert(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *va
 
 int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value, unsigned flags)
 {
-	const int rc =
-		flags & MDB_APPEND ? mdb_put(txn->handle, dbi, key, value, flags) : MDB_KEYEXIST;
+	bool is_last = false;
+	const int rc = guard_put(txn, dbi, env_bytes(*key), &is_last);
 
-	return rc == MDB_KEYEXIST ? env_insert(txn, dbi, key, value, flags & ~(unsigned)MDB_APPEND)
-				  : rc;
+	if (rc)
+		return rc;
+	return flags & MDB_APPEND && is_last
+		       ? mdb_put(txn->handle, dbi, key, value, flags)
+		       : env_insert(txn, dbi, key, value, flags & ~(unsigned)MDB_APPEND);
 }
 
 int env_delete(struct db_txn *txn, MDB_dbi dbi, MDB_val *key)
 {
-	return mdb_del(txn->handle, dbi, key, NULL);
+	const int rc = guard_delete(txn, dbi, env_bytes(*key));
+
+	return rc ? rc : mdb_del(txn->handle, dbi, key, NULL);
 }
 
-int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value)
+static int env_found(struct db_txn *txn, const struct tree_cursor *cursor, int rc, MDB_val *key,
+		     MDB_val *value)
 {
-	const MDB_val from = *key;
-	int rc = mdb_cursor_get(cursor, key, value, op == MDB_NEXT ? MDB_SET_RANGE : op);
+	if (rc)
+		return fault_of_cursor(txn->db, cursor, rc);
+	*key = env_val(cursor->node.key);
+	*value = env_val(cursor->node.value);
+	return 0;
+}
 
+int env_get(struct db_txn *txn, MDB_dbi dbi, const MDB_val *key, MDB_val *value)
+{
+	struct tree_cursor cursor;
+	MDB_val found;
+	const int rc = key->mv_size ? env_open_tree(txn, dbi, &cursor) : MDB_BAD_VALSIZE;
+
+	return rc ? rc
+		  : env_found(txn, &cursor, tree_find(&cursor, env_bytes(*key)), &found, value);
+}
+
+int env_seek(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor, MDB_cursor_op op,
+	     MDB_val *key, MDB_val *value)
+{
+	const struct bytes from = env_bytes(*key);
+	int rc = env_open_tree(txn, dbi, cursor);
+
+	if (rc)
+		return rc;
+	rc = op == MDB_LAST ? tree_last(cursor) : tree_seek(cursor, from);
 	/* A damaged key may be out of order, and must not lead a walk in circles. */
-	while (!rc && op == MDB_NEXT &&
-	       mdb_cmp(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), key, &from) <= 0)
-		rc = mdb_cursor_get(cursor, key, value, MDB_NEXT);
-	return rc;
+	while (!rc && (op == MDB_NEXT || cursor->forest.is_lax) &&
+	       tree_compare(&cursor->tree, cursor->node.key, from) < (op == MDB_NEXT))
+		rc = tree_next(cursor);
+	return env_found(txn, cursor, rc, key, value);
+}
+
+int env_step(struct db_txn *txn, struct tree_cursor *cursor, MDB_cursor_op op, MDB_val *key,
+	     MDB_val *value)
+{
+	fault_enter(cursor->tree.name);
+	return env_found(txn, cursor, op == MDB_NEXT ? tree_next(cursor) : tree_previous(cursor),
+			 key, value);
 }
 
 int env_error(int rc)
@@ -162,5 +246,6 @@ void txn_fail(struct db_txn *txn, int rc, const char *what)
 	if (txn->error)
 		return;
 	txn->error = env_error(rc);
+	fault_of_result(txn->db, rc);
 	log_error("store_failed", "operation=%s error=%s", what, mdb_strerror(rc));
 }

@@ -10,15 +10,28 @@
 #include <stdatomic.h>
 
 #include "db.h"
+#include "fault.h"
 #include "front.h"
 #include "pieces.h"
 #include "rest.h"
 #include "scrub.h"
 
+/* LMDB's own two tables, the store's, their fronts, and the pieces. */
+#define ENV_TREES (MAIN_TABLE + 1 + DB_TABLES + FRONTS + 1)
+
 struct db {
-	MDB_env *env;
+	MDB_env *env; /* NULL in a snapshot */
+	char *path;
+	bool writes;
 	MDB_dbi tables[DB_TABLES], fronts[FRONTS], pieces;
 	size_t page_size;
+	struct tree trees[ENV_TREES]; /* by MDB_dbi; only a snapshot has more than their names */
+	struct forest
+		committed; /* of a snapshot, or the state that the writer's transaction began at */
+	atomic_size_t in_file; /* pages, as last measured */
+	size_t free_checked;   /* the writer's: pages at the head of the free list (guard.c) */
+	struct faults faults;
+	atomic_bool is_unsafe; /* FAULT_UNSAFE was noted */
 	int lock_fd, dir_fd;
 	atomic_bool read_only;
 	struct scrub *scrub; /* the writer's; NULL where deleted data stay in the file */
@@ -36,10 +49,10 @@ struct db {
 	size_t outlasted;     /* the writer's: the last reader that it has waited for in vain */
 	struct db_room room;  /* as last measured */
 
-	/* Snapshots only: the live store, and the one transaction that all readers share. */
+	/* Snapshots only. A wreck has neither a live store nor a keeper. */
+	bool is_snapshot;
 	struct db *live;
 	struct keeper *keeper;
-	MDB_txn *frozen;
 	struct rest rest;
 	int (*watch)(void *ctx); /* watch.h */
 	void *watch_ctx;
@@ -69,6 +82,10 @@ static inline struct bytes env_bytes(MDB_val v)
 	return (struct bytes){v.mv_data, v.mv_size};
 }
 
+/* Returns the committed state that a transaction has begun at. A snapshot needs no handle. */
+struct forest env_forest(const struct db *db, MDB_txn *handle);
+/* Prepares a cursor for a table as it is now. After a write it has to be prepared again. */
+int env_open_tree(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor) BM_MUST_CHECK;
 /* Returns zeros for DB_NO_TABLE, and after an error, which sticks to the transaction. */
 MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi);
 /* Returns whether so many pages are free that the search for a run of them may take long. */
@@ -77,8 +94,14 @@ bool env_has_long_free_list(struct db_txn *txn);
 int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value,
 	    unsigned flags) BM_MUST_CHECK;
 int env_delete(struct db_txn *txn, MDB_dbi dbi, MDB_val *key) BM_MUST_CHECK;
-/* Like mdb_cursor_get, but MDB_NEXT finds the entry after *key, wherever the cursor is. */
-int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value) BM_MUST_CHECK;
+/* These three read as LMDB's calls do, but with the checked reader. They note damaged pages. */
+int env_get(struct db_txn *txn, MDB_dbi dbi, const MDB_val *key, MDB_val *value) BM_MUST_CHECK;
+/* Takes MDB_SET_RANGE, MDB_LAST, or MDB_NEXT for the entry after *key. It prepares the cursor. */
+int env_seek(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor, MDB_cursor_op op,
+	     MDB_val *key, MDB_val *value) BM_MUST_CHECK;
+/* Takes MDB_NEXT or MDB_PREV. */
+int env_step(struct db_txn *txn, struct tree_cursor *cursor, MDB_cursor_op op, MDB_val *key,
+	     MDB_val *value) BM_MUST_CHECK;
 
 /* The error for an errno or an MDB code. */
 int env_error(int rc) BM_MUST_CHECK;

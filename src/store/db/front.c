@@ -76,11 +76,11 @@ int front_find(struct db_txn *txn, enum db_table table, struct bytes key, struct
 	int rc;
 
 	front_slot_behind(txn, table, key, slot);
-	rc = mdb_get(txn->handle, slot->dbi, &slot->key, value);
+	rc = env_get(txn, slot->dbi, &slot->key, value);
 	if (rc != MDB_NOTFOUND || key.len >= DB_KEY_MAX || !front_is_used(txn, table))
 		return rc;
 	front_slot_inside(txn, table, key, slot);
-	return mdb_get(txn->handle, slot->dbi, &slot->key, value);
+	return env_get(txn, slot->dbi, &slot->key, value);
 }
 
 /* Takes the table's number off a front's key. Returns DB_TABLES for a key that has no more. */
@@ -94,12 +94,14 @@ static unsigned front_split_key(MDB_val *key)
 	return bytes[0];
 }
 
-static int front_measure(MDB_cursor *cursor, size_t *used)
+/* It also checks the front's page, which front_empty then gives to LMDB's own cursor. */
+static int front_measure(struct db_txn *txn, MDB_dbi dbi, size_t *used)
 {
-	MDB_val key, value;
-	int rc;
+	struct tree_cursor cursor;
+	MDB_val key = {0}, value;
+	int rc = env_seek(txn, dbi, &cursor, MDB_SET_RANGE, &key, &value);
 
-	for (*used = 0; !(rc = mdb_cursor_get(cursor, &key, &value, MDB_NEXT));)
+	for (*used = 0; !rc; rc = env_step(txn, &cursor, MDB_NEXT, &key, &value))
 		*used += FRONT_OVERHEAD + key.mv_size + value.mv_size;
 	return rc == MDB_NOTFOUND ? 0 : rc;
 }
@@ -126,14 +128,15 @@ static int front_admit(struct db_txn *txn, enum db_table table, size_t size, boo
 {
 	MDB_cursor *cursor;
 	size_t used;
-	int rc = mdb_cursor_open(txn->handle, front_dbi(txn, table), &cursor);
+	int rc = front_measure(txn, front_dbi(txn, table), &used);
 
+	*admits = *admits && size <= FRONT_ENTRY_MAX && used + size <= FRONT_ROOM;
+	if (rc || *admits)
+		return rc;
+	rc = mdb_cursor_open(txn->handle, front_dbi(txn, table), &cursor);
 	if (rc)
 		return rc;
-	rc = front_measure(cursor, &used);
-	*admits = *admits && size <= FRONT_ENTRY_MAX && used + size <= FRONT_ROOM;
-	if (!rc && !*admits)
-		rc = front_empty(txn, cursor);
+	rc = front_empty(txn, cursor);
 	mdb_cursor_close(cursor);
 	return rc;
 }
@@ -152,7 +155,7 @@ int front_place(struct db_txn *txn, enum db_table table, struct bytes key, size_
 	/* A table of one page costs no more than a front. */
 	if (!front_is_used(txn, table) && (!admits || env_stat_table(txn, slot->dbi).ms_depth < 2))
 		return 0;
-	rc = mdb_get(txn->handle, slot->dbi, &slot->key, &value);
+	rc = env_get(txn, slot->dbi, &slot->key, &value);
 	if (rc != MDB_NOTFOUND)
 		return rc;
 	rc = front_admit(txn, table, FRONT_OVERHEAD + 1 + key.len + len, &admits);
@@ -165,32 +168,30 @@ int front_place(struct db_txn *txn, enum db_table table, struct bytes key, size_
 }
 
 /* Moves to the last entry before those of the next table. */
-static int front_seek_last(MDB_cursor *cursor, enum db_table table, MDB_val *key, MDB_val *value)
+static int front_seek_last(struct db_txn *txn, enum db_table table, MDB_val *key, MDB_val *value)
 {
+	const MDB_dbi dbi = front_dbi(txn, table);
 	uint8_t next = (uint8_t)(table + 1);
-	const int rc = mdb_cursor_get(cursor, &(MDB_val){1, &next}, value, MDB_SET_RANGE);
+	struct tree_cursor cursor;
+	const int rc = env_seek(txn, dbi, &cursor, MDB_SET_RANGE, &(MDB_val){1, &next}, value);
 
-	return rc && rc != MDB_NOTFOUND
-		       ? rc
-		       : mdb_cursor_get(cursor, key, value, rc ? MDB_LAST : MDB_PREV);
+	if (rc == MDB_NOTFOUND)
+		return env_seek(txn, dbi, &cursor, MDB_LAST, key, value);
+	return rc ? rc : env_step(txn, &cursor, MDB_PREV, key, value);
 }
 
 int front_seek(struct db_txn *txn, enum db_table table, MDB_cursor_op op, MDB_val *key,
 	       MDB_val *value)
 {
+	struct tree_cursor cursor;
 	struct front_slot slot;
-	MDB_cursor *cursor;
 	int rc;
 
 	if (key->mv_size > DB_KEY_MAX)
 		return MDB_BAD_VALSIZE;
 	front_slot_inside(txn, table, env_bytes(*key), &slot);
-	rc = mdb_cursor_open(txn->handle, slot.dbi, &cursor);
-	if (rc)
-		return rc;
-	rc = op == MDB_LAST ? front_seek_last(cursor, table, &slot.key, value)
-			    : env_seek(cursor, op, &slot.key, value);
-	mdb_cursor_close(cursor);
+	rc = op == MDB_LAST ? front_seek_last(txn, table, &slot.key, value)
+			    : env_seek(txn, slot.dbi, &cursor, op, &slot.key, value);
 	if (rc)
 		return rc;
 	*key = slot.key;

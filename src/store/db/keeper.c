@@ -15,11 +15,10 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "free_list.h"
+#include "internals.h"
 
-/* LMDB's table of free pages: transaction -> count, page numbers. */
-#define FREE_TABLE 0
-#define PAGE_HEAD  16
-#define STEP_NS    2000000
+#define STEP_NS 2000000
 /* The map spills to the file in parts. Each part is a mapping, and Linux allows 65,530 of them. */
 #define MOST_PARTS       8192
 #define LEAST_PART_PAGES 256
@@ -41,7 +40,6 @@
 struct keeper {
 	/* Two read transactions of the live store take turns; one is always open. */
 	MDB_txn *pins[2];
-	MDB_cursor *cursor;
 	unsigned open;
 	size_t done; /* the pages that were freed up to this transaction are safe */
 
@@ -121,28 +119,19 @@ static int keeper_copy(struct keeper *k, size_t page)
 	return ++k->all_copies > k->most_copies ? keeper_spill(k) : 0;
 }
 
-/* Protects the pages that were freed by transaction `first` or a later one. */
-static int keeper_secure(struct keeper *k, MDB_cursor *cursor, size_t first, bool copy)
+/* Pages that are free in the kept state never need a copy. */
+static int keeper_secure(void *ctx, const struct free_entry *entry)
 {
-	MDB_val key = {sizeof(first), &first}, list;
-	int rc = mdb_cursor_get(cursor, &key, &list, MDB_SET_RANGE);
+	struct keeper *k = ctx;
+	int rc = 0;
 
-	while (!rc) {
-		const uint8_t *numbers = list.mv_data;
-		size_t n, page;
+	for (size_t i = 0; !rc && i < entry->n; i++) {
+		const size_t page = free_entry_page(entry, i);
 
-		memcpy(&n, numbers, sizeof(n));
-		if (n >= list.mv_size / sizeof(n))
-			return MDB_CORRUPTED;
-		for (size_t i = 1; !rc && i <= n; i++) {
-			memcpy(&page, numbers + i * sizeof(page), sizeof(page));
-			if (page < k->pages && !keeper_mark(k, page) && copy)
-				rc = keeper_copy(k, page);
-		}
-		if (!rc)
-			rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT);
+		if (page < k->pages && !keeper_mark(k, page) && entry->txn > k->done)
+			rc = keeper_copy(k, page);
 	}
-	return rc == MDB_NOTFOUND ? 0 : rc;
+	return rc;
 }
 
 /* It allocates nothing and takes no lock: the threads that could hold one may be stopped. */
@@ -154,9 +143,11 @@ static int keeper_step(struct keeper *k)
 	if (rc)
 		return rc;
 	if (mdb_txn_id(next) > k->done) {
-		rc = mdb_cursor_renew(next, k->cursor);
-		if (!rc)
-			rc = keeper_secure(k, k->cursor, k->done + 1, true);
+		struct forest state = internals_forest(next);
+
+		/* The keeper's process has no descriptor to measure the file with. */
+		state.in_file = state.end;
+		rc = free_list_each(&state, k->done + 1, FREE_NEWEST_FIRST, keeper_secure, k);
 	}
 	if (!rc && mdb_txn_id(next) >= k->done) {
 		k->done = mdb_txn_id(next);
@@ -235,134 +226,56 @@ static int keeper_start(struct keeper *k)
 	return TEMP_FAILURE_RETRY(sem_wait(&k->started)) ? errno : 0;
 }
 
-/* Begins the frozen transaction at the commit that the open pin holds. */
-static int keeper_pin(struct keeper *k, MDB_env *live, MDB_env *view, MDB_txn **frozen)
+static int keeper_pin(struct keeper *k, MDB_env *live)
 {
 	int rc = mdb_txn_begin(live, NULL, MDB_RDONLY, &k->pins[1]);
 
+	if (rc)
+		return rc;
+	mdb_txn_reset(k->pins[1]);
+	rc = mdb_txn_begin(live, NULL, MDB_RDONLY, &k->pins[0]);
 	if (!rc)
-		rc = mdb_cursor_open(k->pins[1], FREE_TABLE, &k->cursor);
-	if (!rc) {
-		mdb_txn_reset(k->pins[1]);
-		rc = mdb_txn_begin(live, NULL, MDB_RDONLY, &k->pins[0]);
-	}
-	if (!rc)
-		rc = mdb_txn_begin(view, NULL, MDB_RDONLY, frozen);
-	/* The view knows a commit while it is still being synced, or after its writer was killed.
-	 */
-	for (int i = 0; !rc && i < 100 && mdb_txn_id(*frozen) != mdb_txn_id(k->pins[0]); i++) {
-		(void)nanosleep(&(struct timespec){0, STEP_NS}, NULL);
-		mdb_txn_reset(*frozen);
-		mdb_txn_reset(k->pins[0]);
-		rc = mdb_txn_renew(k->pins[0]);
-		if (!rc)
-			rc = mdb_txn_renew(*frozen);
-	}
-	if (!rc)
-		k->done = mdb_txn_id(*frozen);
+		k->done = mdb_txn_id(k->pins[0]);
 	return rc;
 }
 
-/* Compares bytes of the map with the file. A damaged number would lead out of the map. */
-static bool keeper_is_at(int fd, size_t offset, const MDB_val *name)
+/* The state gets no descriptor, since its map does not grow with the file. */
+static int keeper_map(struct keeper *k, struct forest *state)
 {
-	uint8_t stored[512];
-
-	return name->mv_size <= sizeof(stored) &&
-	       pread(fd, stored, name->mv_size, (off_t)offset) == (ssize_t)name->mv_size &&
-	       !memcmp(stored, name->mv_data, name->mv_size);
-}
-
-/*
- * Each page begins with its own number. The map is aligned to the kernel's pages, which may be
- * smaller than those of a file from another machine.
- */
-static int keeper_find_page(struct keeper *k, int fd, const MDB_val *name)
-{
-	const size_t kernel = (size_t)getpagesize(),
-		     step = kernel < k->page_size ? kernel : k->page_size;
-
-	for (size_t into = (uintptr_t)name->mv_data % step; into < k->page_size; into += step) {
-		uint8_t *page = (uint8_t *)name->mv_data - into;
-		size_t number;
-
-		memcpy(&number, page, sizeof(number));
-		if (number < k->pages &&
-		    keeper_is_at(fd, number * k->page_size, &(MDB_val){PAGE_HEAD, page}) &&
-		    keeper_is_at(fd, number * k->page_size + into, name)) {
-			k->map = page - number * k->page_size;
-			return 0;
-		}
-	}
-	return MDB_CORRUPTED;
-}
-
-/* LMDB does not say where its map is. */
-static int keeper_find_map(struct keeper *k, int fd, MDB_txn *frozen)
-{
-	MDB_cursor *cursor;
-	MDB_val name, table;
-	MDB_dbi tables;
-	int rc = mdb_dbi_open(frozen, NULL, 0, &tables);
-
-	if (!rc)
-		rc = mdb_cursor_open(frozen, tables, &cursor);
-	if (rc)
-		return rc;
-	rc = mdb_cursor_get(cursor, &name, &table, MDB_FIRST);
-	mdb_cursor_close(cursor);
-	return rc ? rc : keeper_find_page(k, fd, &name);
-}
-
-/* Replaces LMDB's shared map by a private one of the same file. */
-static int keeper_remap(struct keeper *k, MDB_env *view, MDB_txn *frozen)
-{
-	MDB_envinfo info;
+	const struct forest live = internals_forest(k->pins[0]);
 	struct stat file;
-	MDB_stat stat;
-	int fd, rc = mdb_env_get_fd(view, &fd);
 
-	if (!rc)
-		rc = mdb_env_info(view, &info);
-	if (!rc)
-		rc = mdb_env_stat(view, &stat);
-	if (!rc && fstat(fd, &file))
-		rc = errno;
-	if (rc)
-		return rc;
-	k->page_size = stat.ms_psize;
-	k->pages = (size_t)file.st_size / k->page_size;
-	if (k->pages > info.me_mapsize / k->page_size)
-		k->pages = info.me_mapsize / k->page_size;
-	rc = keeper_find_map(k, fd, frozen);
-	if (rc)
-		return rc;
-	if (mmap(k->map, k->pages * k->page_size, PROT_READ | PROT_WRITE,
-		 MAP_PRIVATE | MAP_FIXED | MAP_NORESERVE, fd, 0) == MAP_FAILED)
+	if (fstat(live.fd, &file))
 		return errno;
+	k->page_size = live.page_size;
+	k->pages = (size_t)file.st_size / k->page_size;
+	k->map = mmap(NULL, k->pages * k->page_size, PROT_READ | PROT_WRITE,
+		      MAP_PRIVATE | MAP_NORESERVE, live.fd, 0);
+	if (k->map == MAP_FAILED)
+		return errno;
+	*state = live;
+	state->map = k->map;
+	state->in_file = k->pages;
+	state->fd = -1;
 	return madvise(k->map, k->pages * k->page_size, MADV_RANDOM) ? errno : 0;
 }
 
-/* Pages that are free in the frozen state never need a copy. */
-static int keeper_plan(struct keeper *k, MDB_txn *frozen)
+static int keeper_plan(struct keeper *k, const struct forest *state)
 {
 	const size_t share = k->pages / MEMORY_SHARE, least = LEAST_MEMORY / k->page_size;
-	MDB_cursor *cursor;
 	int rc;
 
 	k->most_copies = share > least ? share : least;
 	k->part_pages = (k->pages / MOST_PARTS / LEAST_PART_PAGES + 1) * LEAST_PART_PAGES;
 	k->is_safe = calloc(k->pages / 8 + 1, 1);
-	rc = k->is_safe ? mdb_cursor_open(frozen, FREE_TABLE, &cursor) : ENOMEM;
-	if (rc)
-		return rc;
+	if (!k->is_safe)
+		return ENOMEM;
+	rc = free_list_each(state, 0, FREE_OLDEST_FIRST, keeper_secure, k);
 	/* A damaged free list does not keep the records from being read. */
-	(void)keeper_secure(k, cursor, 0, false);
-	mdb_cursor_close(cursor);
-	return 0;
+	return rc == MDB_CORRUPTED ? 0 : rc;
 }
 
-int keeper_open(struct db *live, MDB_env *view, MDB_txn **frozen, struct keeper **out)
+int keeper_open(struct db *live, struct forest *state, struct keeper **out)
 {
 	struct keeper *k = calloc(1, sizeof(*k));
 	int rc;
@@ -375,14 +288,11 @@ int keeper_open(struct db *live, MDB_env *view, MDB_txn **frozen, struct keeper 
 	k->parent = getpid();
 	k->wants_process = KEEPER_MAY_CLONE && live->lock_fd < 0;
 	k->spill_fd = openat(live->dir_fd, ".", O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600);
-	rc = keeper_pin(k, live->env, view, frozen);
+	rc = keeper_pin(k, live->env);
 	if (!rc)
-		rc = keeper_remap(k, view, *frozen);
-	/* A store without tables has nothing to keep. */
-	if (rc == MDB_NOTFOUND)
-		return 0;
+		rc = keeper_map(k, state);
 	if (!rc)
-		rc = keeper_plan(k, *frozen);
+		rc = keeper_plan(k, state);
 	return rc ? rc : keeper_start(k);
 }
 
@@ -393,8 +303,6 @@ void keeper_close(struct keeper *k)
 	atomic_store(&k->stop, true);
 	if (k->has_thread)
 		pthread_join(k->thread, NULL);
-	if (k->cursor)
-		mdb_cursor_close(k->cursor);
 	for (size_t i = 0; i < 2; i++) {
 		if (k->pins[i])
 			mdb_txn_abort(k->pins[i]);

@@ -20,11 +20,10 @@
 struct keeper;
 
 /*
- * Begins *frozen in view, an environment without locks on the file of live, and keeps its state
- * until keeper_close. *out is to be closed after an error, too.
+ * Maps the last commit of live as *state, and keeps that until keeper_close. The caller ends the
+ * map afterwards. Both are to be done after an error, too.
  */
-int keeper_open(struct db *live, MDB_env *view, MDB_txn **frozen,
-		struct keeper **out) BM_MUST_CHECK;
+int keeper_open(struct db *live, struct forest *state, struct keeper **out) BM_MUST_CHECK;
 void keeper_close(struct keeper *keeper);
 
 #endif

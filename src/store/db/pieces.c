@@ -7,8 +7,8 @@
 #include "damage.h"
 #include "env.h"
 
-#define PIECES_MARK        UINT64_C(0xff00c1a5fe00c05a)
-#define PIECES_PAGE_HEADER 16
+#define PIECES_MARK    UINT64_C(0xff00c1a5fe00c05a)
+#define PIECES_KEY_LEN sizeof(uint64_t)
 /* A block of a segment has at most this many bytes. */
 #define PIECES_BLOCK_MAX ((size_t)32 << 10)
 /* A value of fewer pieces is read from disk without a hint, which would cost a system call. */
@@ -31,7 +31,7 @@ bool pieces_find_stub(struct bytes stored, struct pieces_stub *out)
 
 static size_t pieces_room(const struct db_txn *txn)
 {
-	return txn->db->page_size - PIECES_PAGE_HEADER;
+	return txn->db->page_size - PAGE_HEADER;
 }
 
 /*
@@ -64,18 +64,17 @@ static MDB_val pieces_key(const struct pieces_stub *stub, uint32_t i, uint8_t ro
 /* It reads the last two keys, so that a wrong bit in one cannot lead to a number that is in use. */
 static uint64_t pieces_next_number(struct db_txn *txn)
 {
-	MDB_cursor *cursor = NULL;
+	struct tree_cursor cursor;
+	MDB_val key = {0}, piece;
 	uint64_t next = 0;
-	MDB_val key;
-	int rc = mdb_cursor_open(txn->handle, txn->db->pieces, &cursor);
+	int rc = 0;
 
 	for (uint64_t back = 1; !rc && back <= 2; back++) {
-		rc = mdb_cursor_get(cursor, &key, NULL, MDB_PREV);
+		rc = back == 1 ? env_seek(txn, txn->db->pieces, &cursor, MDB_LAST, &key, &piece)
+			       : env_step(txn, &cursor, MDB_PREV, &key, &piece);
 		if (!rc && key.mv_size == sizeof(next) && bytes_get_be64(key.mv_data) + back > next)
 			next = bytes_get_be64(key.mv_data) + back;
 	}
-	if (cursor)
-		mdb_cursor_close(cursor);
 	if (rc && rc != MDB_NOTFOUND)
 		txn_fail(txn, rc, "put");
 	return next;
@@ -83,10 +82,11 @@ static uint64_t pieces_next_number(struct db_txn *txn)
 
 static struct pieces_stub pieces_new_stub(struct db_txn *txn, size_t len)
 {
-	struct pieces_stub stub = {.mark = PIECES_MARK,
-				   .first = pieces_next_number(txn),
-				   .n = (uint32_t)((len - 1) / pieces_room(txn) + 1),
-				   .len = (uint32_t)len};
+	struct pieces_stub stub = {
+		.mark = PIECES_MARK,
+		.first = pieces_next_number(txn),
+		.n = (uint32_t)((len - 1) / (pieces_room(txn) - PIECES_KEY_LEN) + 1),
+		.len = (uint32_t)len};
 
 	if (stub.len != len)
 		txn_fail(txn, MDB_BAD_VALSIZE, "put");
@@ -99,12 +99,15 @@ static void pieces_write(struct db_txn *txn, const struct pieces_stub *stub, con
 	for (uint32_t i = 0; i < stub->n && !txn->error; i++) {
 		uint8_t room[8];
 		MDB_val key = pieces_key(stub, i, room);
-		MDB_val piece =
-			env_val((struct bytes){data + pieces_offset(stub, i), pieces_len(stub, i)});
-		const int rc = env_put(txn, txn->db->pieces, &key, &piece, MDB_APPEND);
+		MDB_val piece = {PIECES_KEY_LEN + pieces_len(stub, i), NULL};
+		const int rc =
+			env_put(txn, txn->db->pieces, &key, &piece, MDB_APPEND | MDB_RESERVE);
 
 		if (rc)
 			txn_fail(txn, rc, "put");
+		else
+			memcpy(mempcpy(piece.mv_data, room, PIECES_KEY_LEN),
+			       data + pieces_offset(stub, i), pieces_len(stub, i));
 	}
 }
 
@@ -156,13 +159,13 @@ static struct bytes pieces_find(struct db_txn *txn, const struct pieces_stub *st
 {
 	uint8_t room[8];
 	MDB_val key = pieces_key(stub, i, room), piece = {0};
-	const int rc = txn->error || txn->db->pieces == DB_NO_TABLE
-			       ? MDB_NOTFOUND
-			       : mdb_get(txn->handle, txn->db->pieces, &key, &piece);
+	const int rc = txn->error ? MDB_NOTFOUND : env_get(txn, txn->db->pieces, &key, &piece);
 
 	if (rc && rc != MDB_NOTFOUND)
 		txn_fail(txn, rc, "get");
-	return !rc && piece.mv_size == pieces_len(stub, i) ? env_bytes(piece) : (struct bytes){0};
+	if (rc || piece.mv_size != PIECES_KEY_LEN + pieces_len(stub, i))
+		return (struct bytes){0};
+	return (struct bytes){env_bytes(piece).data + PIECES_KEY_LEN, pieces_len(stub, i)};
 }
 
 void pieces_fetch(struct db_txn *txn, const struct pieces_stub *stub, struct db_fetch *fetch)

@@ -3,7 +3,9 @@
  * for such a run takes quadratic time. So a value that is longer than a page is cut into pieces of
  * nearly equal length, each with a page of its own. Its table holds a stub in its place.
  *
- *   pieces  running number, 8 bytes -> a piece
+ *   pieces  running number, 8 bytes -> that number again, a piece
+ *
+ * By the second number, a wrong page number in a leaf cannot free another value's piece (guard.c).
  *
  * Stores before version 14 have runs. They are read as they are, and cut when they are replaced.
  *

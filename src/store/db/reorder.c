@@ -4,24 +4,34 @@
 #include <stdlib.h>
 
 #include "env.h"
+#include "guard.h"
 
 /* More keys than this are out of order only if the tree itself is damaged. */
 #define REORDER_MAX 1024
 
-/* Leaves the cursor on the first key that is not above the one before it. */
-static int reorder_find(MDB_cursor *cursor, uint64_t max)
+/*
+ * Finds the position of the first key that is not above the one before it, and checks that both can
+ * be deleted. The search ends at a damaged page, which is for its readers to report.
+ */
+static int reorder_find(struct db_txn *txn, MDB_dbi dbi, uint64_t max, uint64_t *position)
 {
-	MDB_val before, key;
-	int rc = mdb_cursor_get(cursor, &before, NULL, MDB_FIRST);
+	struct tree_cursor cursor;
+	struct bytes before = {0};
+	int rc = env_open_tree(txn, dbi, &cursor);
 
-	for (uint64_t i = 1; !rc && i < max; i++) {
-		rc = mdb_cursor_get(cursor, &key, NULL, MDB_NEXT);
-		if (rc ||
-		    mdb_cmp(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), &before, &key) >= 0)
-			return rc;
-		before = key;
+	if (rc)
+		return rc;
+	rc = tree_seek(&cursor, before);
+	for (*position = 0; !rc && tree_compare(&cursor.tree, before, cursor.node.key) < 0;) {
+		before = cursor.node.key;
+		rc = ++*position < max ? tree_next(&cursor) : MDB_NOTFOUND;
 	}
-	return rc ? rc : MDB_NOTFOUND;
+	if (rc)
+		return MDB_NOTFOUND;
+	rc = guard_entry(txn, &cursor, GUARD_DELETE);
+	if (!rc)
+		rc = tree_previous(&cursor);
+	return rc ? rc : guard_entry(txn, &cursor, GUARD_DELETE);
 }
 
 /* Deletes the cursor's entry. The copies of its key and value are one allocation. */
@@ -62,19 +72,32 @@ static int reorder_pair(struct db_txn *txn, MDB_cursor *cursor)
 	return rc == MDB_NOTFOUND || rc == MDB_KEYEXIST ? MDB_CORRUPTED : rc;
 }
 
+/* No search finds such a key, so LMDB's cursor has to walk there. */
+static int reorder_at(struct db_txn *txn, MDB_dbi dbi, uint64_t position)
+{
+	MDB_cursor *cursor;
+	MDB_val key;
+	int rc = mdb_cursor_open(txn->handle, dbi, &cursor);
+
+	if (rc)
+		return rc;
+	for (uint64_t i = 0; !rc && i <= position; i++)
+		rc = mdb_cursor_get(cursor, &key, NULL, MDB_NEXT);
+	if (!rc)
+		rc = reorder_pair(txn, cursor);
+	mdb_cursor_close(cursor);
+	return rc;
+}
+
 static uint64_t reorder_tree(struct db_txn *txn, MDB_dbi dbi, uint64_t max)
 {
-	MDB_cursor *cursor = NULL;
-	uint64_t n = 0;
-	int rc;
+	uint64_t n = 0, position = 0;
+	int rc = 0;
 
 	if (txn->error || dbi == DB_NO_TABLE)
 		return 0;
-	rc = mdb_cursor_open(txn->handle, dbi, &cursor);
-	while (!rc && !(rc = reorder_find(cursor, max)))
-		rc = ++n > REORDER_MAX ? MDB_CORRUPTED : reorder_pair(txn, cursor);
-	if (cursor)
-		mdb_cursor_close(cursor);
+	while (!rc && !(rc = reorder_find(txn, dbi, max, &position)))
+		rc = ++n > REORDER_MAX ? MDB_CORRUPTED : reorder_at(txn, dbi, position);
 	if (rc != MDB_NOTFOUND)
 		txn_fail(txn, rc, "reorder");
 	return n;

@@ -1,15 +1,12 @@
 #include "room.h"
 
 #include <errno.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 
 #include "base/disk.h"
 #include "env.h"
-
-/* LMDB's table of free pages: transaction -> count, page numbers. */
-#define FREE_TABLE 0
+#include "free_list.h"
 
 /* Free pages are counted up to twice the reserve, so a long free list does not slow a commit. */
 #define MOST_COUNTED (2 * DISK_MOST_RESERVED / 4096)
@@ -29,49 +26,37 @@ static struct db_space space_of(uint64_t size, uint64_t left)
 		.left = left, .reserve = reserve, .last = least(reserve / 2, MOST_LAST)};
 }
 
-/* A list has its length, and then page numbers. */
-static uint64_t room_count_list(const MDB_val *list)
-{
-	size_t n;
+struct room_count {
+	struct env_readers readers;
+	uint64_t *pages;
+};
 
-	memcpy(&n, list->mv_data, sizeof(n));
-	return least(n, list->mv_size / sizeof(n) - 1);
+static int room_count_entry(void *ctx, const struct free_entry *entry)
+{
+	const struct room_count *count = ctx;
+
+	if (entry->txn >= count->readers.oldest)
+		return FREE_LIST_ENOUGH;
+	*count->pages += entry->n;
+	return *count->pages < MOST_COUNTED ? 0 : FREE_LIST_ENOUGH;
 }
 
 /* Counts the pages that can be used again, because no reader still sees what was on them. */
-static int count_free_in(MDB_txn *txn, size_t oldest_reader, uint64_t *pages)
+static int count_free(struct db *db, uint64_t *pages)
 {
-	MDB_cursor *cursor;
-	MDB_val key, list;
-	int rc = mdb_cursor_open(txn, FREE_TABLE, &cursor);
-
-	if (rc)
-		return rc;
-	while (*pages < MOST_COUNTED && !(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
-		size_t freed_by;
-
-		memcpy(&freed_by, key.mv_data, sizeof(freed_by));
-		if (freed_by >= oldest_reader)
-			break;
-		*pages += room_count_list(&list);
-	}
-	mdb_cursor_close(cursor);
-	return rc == MDB_NOTFOUND ? 0 : rc;
-}
-
-static int count_free(MDB_env *env, uint64_t *pages)
-{
-	struct env_readers readers;
+	struct room_count count = {.pages = pages};
+	struct forest state;
 	MDB_txn *txn;
-	int rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
+	int rc = mdb_txn_begin(db->env, NULL, MDB_RDONLY, &txn);
 
 	if (rc)
 		return rc;
-	rc = env_list_readers(env, &readers);
+	state = env_forest(db, txn);
+	rc = env_list_readers(db->env, &count.readers);
 	if (!rc)
-		rc = count_free_in(txn, readers.oldest, pages);
+		rc = free_list_each(&state, 0, FREE_ONLY_COUNTS, room_count_entry, &count);
 	mdb_txn_abort(txn);
-	return rc;
+	return fault_of_free_list(db, rc);
 }
 
 /* A limit on the size of files ends a file as a full disk does. */
@@ -96,7 +81,7 @@ static int measure_disk(int dir_fd, uint64_t used, uint64_t *size, uint64_t *lef
  * make the file grow in spite of them. Galleries stop growing a margin before the disk's reserve,
  * and free pages replace only that margin, so that enrolments continue after deletions.
  */
-static int room_add_free_pages(MDB_env *env, size_t page_size, struct db_room *room)
+static int room_add_free_pages(struct db *db, size_t page_size, struct db_room *room)
 {
 	const uint64_t margin = room->disk.reserve / 8;
 	uint64_t pages = 0;
@@ -104,30 +89,30 @@ static int room_add_free_pages(MDB_env *env, size_t page_size, struct db_room *r
 
 	if (room->map.left >= room->map.reserve && room->disk.left >= room->disk.reserve + margin)
 		return 0;
-	rc = count_free(env, &pages);
+	rc = count_free(db, &pages);
 	room->disk.reserve += margin - least(margin, pages * page_size);
 	room->map.left += pages * page_size;
 	return rc;
 }
 
-int room_measure(MDB_env *env, int dir_fd, struct db_room *out)
+int room_measure(struct db *db, struct db_room *out)
 {
 	uint64_t used, disk = 0, left = 0;
 	MDB_envinfo info;
 	MDB_stat stat;
-	int rc = mdb_env_info(env, &info);
+	int rc = mdb_env_info(db->env, &info);
 
 	if (!rc)
-		rc = mdb_env_stat(env, &stat);
+		rc = mdb_env_stat(db->env, &stat);
 	if (rc)
 		return rc;
 	used = (uint64_t)(info.me_last_pgno + 1) * stat.ms_psize;
-	rc = measure_disk(dir_fd, used, &disk, &left);
+	rc = measure_disk(db->dir_fd, used, &disk, &left);
 	if (rc)
 		return rc;
 	out->map = space_of(info.me_mapsize, info.me_mapsize > used ? info.me_mapsize - used : 0);
 	out->disk = space_of(disk, left);
 	/* A file as large as the map needs no more of its disk. */
 	out->can_write = left >= out->disk.last || info.me_mapsize <= used;
-	return room_add_free_pages(env, stat.ms_psize, out);
+	return room_add_free_pages(db, stat.ms_psize, out);
 }

@@ -6,10 +6,11 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "env.h"
+#include "free_list.h"
 #include "scrub_state.h"
+#include "tour.h"
 
-/* The free list is LMDB's table of this number: transaction -> count, page numbers. */
-#define FREE_TABLE 0
 /* Free pages that one step clears at most. */
 #define STEP_PAGES 256
 /*
@@ -29,8 +30,6 @@
 #define SPILL_PAGES 65536
 /* After a commit, this many of LMDB's buffers are zeroed at most. */
 #define BUFFERS_MAX 128
-/* A scrub_taker returns this once it has found all the pages that it looks for. */
-#define TAKEN_ALL MDB_NOTFOUND
 
 /* Measures the file, and makes room for its pages in the sets. */
 static int scrub_measure(struct scrub *s, MDB_envinfo *info)
@@ -60,51 +59,45 @@ static int scrub_measure(struct scrub *s, MDB_envinfo *info)
 
 typedef int scrub_taker(struct scrub *s, size_t page, void *ctx);
 
-static int scrub_each_listed(struct scrub *s, MDB_val list, scrub_taker *take, void *ctx)
+struct scrub_taking {
+	struct scrub *s;
+	scrub_taker *take;
+	void *ctx;
+};
+
+static int scrub_each_listed(void *ctx, const struct free_entry *entry)
 {
-	const uint8_t *ids = list.mv_data;
-	size_t n = 0, page;
+	const struct scrub_taking *taking = ctx;
 	int rc = 0;
 
-	if (list.mv_size >= sizeof(n))
-		memcpy(&n, ids, sizeof(n));
-	if (list.mv_size / sizeof(n) <= n)
-		return MDB_CORRUPTED;
-	for (size_t i = 1; !rc && i <= n; i++) {
-		memcpy(&page, ids + i * sizeof(page), sizeof(page));
-		rc = page >= META_PAGES && page < s->pages ? take(s, page, ctx) : MDB_CORRUPTED;
-	}
+	for (size_t i = 0; !rc && i < entry->n; i++)
+		rc = taking->take(taking->s, free_entry_page(entry, i), taking->ctx);
 	return rc;
 }
 
-/*
- * Calls take for the pages freed by transaction `first` or later, newest first. LMDB shows its free
- * list only to read transactions, so this uses one that sees the last commit.
- */
-static int scrub_each_free(struct scrub *s, size_t first, scrub_taker *take, void *ctx)
+/* Returns the last commit. Only this thread writes, so that state needs no open transaction. */
+static int scrub_last_state(const struct scrub *s, struct forest *out)
 {
-	MDB_cursor *cursor;
-	MDB_val key, list;
 	MDB_txn *txn;
-	int rc = mdb_txn_begin(s->env, NULL, MDB_RDONLY, &txn);
+	const int rc = mdb_txn_begin(s->env, NULL, MDB_RDONLY, &txn);
 
 	if (rc)
 		return rc;
-	rc = mdb_cursor_open(txn, FREE_TABLE, &cursor);
-	if (rc) {
-		mdb_txn_abort(txn);
-		return rc;
-	}
-	for (MDB_cursor_op op = MDB_LAST; !rc && !(rc = mdb_cursor_get(cursor, &key, &list, op));
-	     op = MDB_PREV) {
-		size_t freed_by;
-
-		memcpy(&freed_by, key.mv_data, sizeof(freed_by));
-		rc = freed_by < first ? TAKEN_ALL : scrub_each_listed(s, list, take, ctx);
-	}
-	mdb_cursor_close(cursor);
+	*out = env_forest(s->db, txn);
 	mdb_txn_abort(txn);
-	return rc == TAKEN_ALL ? 0 : rc;
+	return 0;
+}
+
+/* Calls take for the pages freed by transaction `first` or later, newest first. */
+static int scrub_each_free(struct scrub *s, size_t first, scrub_taker *take, void *ctx)
+{
+	struct scrub_taking taking = {s, take, ctx};
+	struct forest state;
+	int rc = scrub_last_state(s, &state);
+
+	if (!rc)
+		rc = free_list_each(&state, first, FREE_NEWEST_FIRST, scrub_each_listed, &taking);
+	return fault_of_free_list(s->db, rc);
 }
 
 static int scrub_take_freed(struct scrub *s, size_t page, void *ctx)
@@ -133,8 +126,10 @@ static int scrub_take_unclean(struct scrub *s, size_t page, void *ctx)
 		page_set_add(&s->sets[SET_DIRTY], page);
 	} else if (page >= unclean->from) {
 		page_set_add(&s->sets[SET_SWEEP], page);
+		s->needs_proof = !s->options.is_proven;
+		s->proof.tree = s->proof.key_len = 0;
 	}
-	return listed->count || unclean->from != PAGE_NONE ? 0 : TAKEN_ALL;
+	return listed->count || unclean->from != PAGE_NONE ? 0 : FREE_LIST_ENOUGH;
 }
 
 /* Finds pages in the free list. If there are none to find, the list is not read. */
@@ -306,6 +301,35 @@ static int scrub_clear_set(struct scrub *s, enum scrub_set set, size_t *left)
 	return 0;
 }
 
+static int scrub_prove_stop(struct tour *tour, const struct tour_stop *stop)
+{
+	const struct scrub *s = tour->ctx;
+
+	for (size_t i = 0; stop->kind != TOUR_LOST && i < stop->n; i++) {
+		if (page_set_has(&s->sets[SET_SWEEP], stop->first + i))
+			return fault_note(s->db, FAULT_UNSAFE, TREE_FREE, stop->first + i);
+	}
+	return 0;
+}
+
+/* Reads at most *left pages of the tour, and subtracts their number from *left. */
+static int scrub_prove(struct scrub *s, size_t *left)
+{
+	struct tour tour = {.visit = scrub_prove_stop,
+			    .ctx = s,
+			    .skips_plain_leaves = true,
+			    .budget = *left,
+			    .place = s->proof};
+	int rc = scrub_last_state(s, &tour.forest);
+
+	if (!rc)
+		rc = tour_forest(&tour);
+	s->proof = tour.place;
+	s->needs_proof = rc != 0;
+	*left = tour.budget;
+	return rc == TOUR_PAUSED ? 0 : rc;
+}
+
 static int scrub_clear_some(struct scrub *s, bool gently)
 {
 	const size_t backlog = s->sets[SET_DIRTY].count + (gently ? 0 : s->sets[SET_SWEEP].count);
@@ -318,7 +342,7 @@ static int scrub_clear_some(struct scrub *s, bool gently)
 		left = s->sweep_left;
 	s->sweep_left -= left;
 	if (!rc)
-		rc = scrub_clear_set(s, SET_SWEEP, &left);
+		rc = s->needs_proof ? scrub_prove(s, &left) : scrub_clear_set(s, SET_SWEEP, &left);
 	s->sweep_left += left;
 	return rc;
 }
@@ -369,6 +393,7 @@ int scrub_step(struct scrub *s, size_t oldest, bool gently, bool *more)
 static int scrub_clear_last_commit(struct scrub *s)
 {
 	bool has_before = false;
+	struct forest state;
 	int rc = s->txn ? scrub_has_state(s, s->txn - 1, &has_before) : 0;
 
 	if (!rc && has_before && !s->options.all) {
@@ -376,7 +401,14 @@ static int scrub_clear_last_commit(struct scrub *s)
 		if (rc == MDB_CORRUPTED)
 			return 0;
 	}
-	return rc ? rc : scrub_walk_written(s, s->txn);
+	if (!rc)
+		rc = scrub_last_state(s, &state);
+	if (rc)
+		return rc;
+	s->opening = &state;
+	rc = scrub_walk_written(s, s->txn);
+	s->opening = NULL;
+	return rc;
 }
 
 static int scrub_begin(struct scrub *s)
@@ -399,8 +431,9 @@ static int scrub_begin(struct scrub *s)
 	return rc;
 }
 
-int scrub_open(MDB_env *env, const struct scrub_options *options, struct scrub **out)
+int scrub_open(struct db *db, const struct scrub_options *options, struct scrub **out)
 {
+	MDB_env *env = db->env;
 	struct scrub *s = calloc(1, sizeof(*s));
 	MDB_stat stat;
 	int rc = s ? mdb_env_get_fd(env, &s->fd) : ENOMEM;
@@ -408,6 +441,7 @@ int scrub_open(MDB_env *env, const struct scrub_options *options, struct scrub *
 	if (!rc)
 		rc = mdb_env_stat(env, &stat);
 	if (!rc) {
+		s->db = db;
 		s->env = env;
 		s->options = *options;
 		s->page_size = stat.ms_psize;

@@ -2,14 +2,14 @@
  * Clears what LMDB leaves behind: it frees pages without clearing them, and the unused
  * part of a page may hold bytes of other entries, since LMDB uses its buffers again as
  * they are. This module reads and writes the data file itself, so it depends on LMDB's
- * page format, and refuses a file of another one.
+ * page format (page.h).
  *
  * The work follows the changes, not the size of the file or of its free space. The unused part
  * of every page in use is zero: scrub_commit clears it in the pages that a transaction has
  * written. Hence only free pages can hold deleted data. scrub_commit also records the pages that
  * the transaction has freed, and scrub_step clears some of them at a time. A note beside the
  * store passes that record on to the next start. Without a valid note, every free page is read
- * once.
+ * once. Before such pages are cleared, a tour of the trees proves that none of them is in use.
  *
  * Thread: the one that writes.
  * Errors: all functions return an errno or an MDB code.
@@ -20,6 +20,7 @@
 #include <lmdb.h>
 #include <stdbool.h>
 
+struct db;
 struct scrub;
 
 /* Pages that never hold erasable data. Once freed, they are cleared only after scrub_want_all. */
@@ -33,20 +34,18 @@ struct scrub_spared {
 };
 
 struct scrub_options {
-	bool all;    /* the file was written without this module, so every page is read */
-	int note_fd; /* the file of the note; -1 for none */
+	bool all;       /* the file was written without this module, so every page is read */
+	bool is_proven; /* a census has just found no page both used and free */
+	int note_fd;    /* the file of the note; -1 for none */
 	const struct scrub_spared *spared; /* ends with a table of NULL; or is NULL */
 };
 /*
  * Call this before anything is written to the environment. A daemon that ended at any moment has
  * left at most the pages of its last commit unclean: they are cleared here, and no others are read.
- * Returns MDB_VERSION_MISMATCH if the page format is not known.
  */
-int scrub_open(MDB_env *env, const struct scrub_options *options, struct scrub **out);
+int scrub_open(struct db *db, const struct scrub_options *options, struct scrub **out);
 void scrub_close(struct scrub *scrub);
 
-/* Before a commit: clears the pages of the write transaction in memory, if that is possible. */
-void scrub_dirty_pages(const struct scrub *scrub, MDB_txn *txn);
 /* Call this before each commit, because a commit may write to free pages and then fail. */
 void scrub_expect_commit(struct scrub *scrub);
 /*

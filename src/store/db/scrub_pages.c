@@ -4,46 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
+#include "guard.h"
 #include "scrub_state.h"
-
-/*
- * The page format of LMDB 0.9, which has not changed since 0.9.0: a header of 16
- * bytes, with the page's number in 8, padding in 2, flags
- * in 2, then where the unused bytes begin and end in 2 each, or the number of pages
- * of an overflow run in 4. Behind the header stands the offset of each node, in 2
- * bytes. A leaf's node has the value's length in 4, flags in 2, the key's length in 2, the
- * key, and the value or the number of the overflow page where that begins; a
- * branch's node the child's number in 6, the key's length and the key. A table is 48
- * bytes that end with the number of its root. Pages 0 and 1 take turns as the head of
- * the file: behind the header a magic number and the format's version in 4 each, 16 more
- * bytes, the tables of free pages and of tables, the last page, and the transaction that
- * wrote it all.
- */
-_Static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9, "the page format of LMDB 0.9");
-
-#define NODE_HEADER 8
-#define IS_BRANCH   0x01
-#define IS_LEAF     0x02
-#define IS_OVERFLOW 0x04
-#define IS_BIG_DATA 0x01
-#define IS_TABLE    0x02
-#define TABLE_LEN   48
-#define TABLE_ROOT  40
-#define MAGIC       0xBEEFC0DE
-#define FORMAT      1
-#define META_TABLES (PAGE_HEADER + 24)
-#define META_LAST   (META_TABLES + 2 * TABLE_LEN)
-#define META_TXN    (META_LAST + 8)
-#define NO_ROOT     SIZE_MAX
-
-static size_t page_get(const uint8_t *from, size_t len)
-{
-	size_t value = 0;
-
-	memcpy(&value, from, len); /* LMDB stores as the machine does: little-endian */
-	return value;
-}
 
 static int scrub_read(struct scrub *s, size_t number, uint8_t *page)
 {
@@ -86,24 +48,13 @@ static int read_run(struct scrub *s, size_t first, size_t len, size_t *run)
 
 	if (rc)
 		return rc;
-	*run = page_get(s->value + 12, 4);
-	return page_get(s->value, sizeof(size_t)) != first ||
-			       page_get(s->value + 10, 2) != IS_OVERFLOW ||
-			       *run > s->pages - first || PAGE_HEADER + len > *run * s->page_size
-		       ? MDB_CORRUPTED
-		       : 0;
+	*run = page_run(s->value, first);
+	return *run > s->pages - first || *run < page_run_for(len, s->page_size) ? MDB_CORRUPTED
+										 : 0;
 }
 
-/* A page of a tree. */
-struct node_page {
-	const uint8_t *bytes;
-	size_t lower, upper; /* where the unused part begins and ends */
-	bool branch;
-};
-
-static int read_node_page(struct scrub *s, size_t number, unsigned depth, struct node_page *out)
+static int read_node_page(struct scrub *s, size_t number, unsigned depth, struct page *out)
 {
-	size_t flags;
 	uint8_t *page;
 	int rc;
 
@@ -115,52 +66,34 @@ static int read_node_page(struct scrub *s, size_t number, unsigned depth, struct
 	rc = scrub_read(s, number, page);
 	if (rc)
 		return rc;
-	flags = page_get(page + 10, 2);
-	*out = (struct node_page){page, page_get(page + 12, 2), page_get(page + 14, 2),
-				  flags == IS_BRANCH};
-	if (page_get(page, sizeof(size_t)) != number || (flags != IS_LEAF && flags != IS_BRANCH) ||
-	    out->lower < PAGE_HEADER || out->lower > out->upper || out->upper > s->page_size)
-		return MDB_CORRUPTED;
-	return 0;
+	*out = (struct page){.bytes = page, .number = number, .size = s->page_size};
+	return page_parse(out, page_header(page)) ? 0 : MDB_CORRUPTED;
 }
 
 /* The page that a node points to. */
 struct node_link {
-	size_t page;        /* NO_ROOT for nothing */
+	size_t page;        /* PAGE_NONE for nothing */
 	bool is_run;        /* overflow pages, and not a page of a tree */
 	size_t len;         /* the length of the value in a run */
 	struct bytes table; /* the name, if the page is the root of a table */
 };
 
-static int read_link(const struct scrub *s, const struct node_page *page, size_t at,
-		     struct node_link *out)
+static int read_link(const struct page *page, size_t i, struct node_link *out)
 {
-	const size_t node = page_get(page->bytes + at, 2);
-	size_t flags, key, data;
+	struct page_table table;
+	struct page_node node;
 
-	*out = (struct node_link){.page = NO_ROOT};
-	if (node < page->upper || node + NODE_HEADER > s->page_size)
+	if (!page_node(page, i, &node))
 		return MDB_CORRUPTED;
-	flags = page_get(page->bytes + node + 4, 2);
-	key = page_get(page->bytes + node + 6, 2);
-	data = node + NODE_HEADER + key;
-	if (page->branch) {
-		out->page = page_get(page->bytes + node, 6);
-	} else if (!key ||
-		   (flags & (IS_BIG_DATA | IS_TABLE) &&
-		    data + (flags & IS_TABLE ? TABLE_LEN : sizeof(size_t)) > s->page_size)) {
-		return MDB_CORRUPTED;
-	} else if (flags & IS_TABLE) {
-		out->page = page_get(page->bytes + data + TABLE_ROOT, sizeof(size_t));
-		out->table = (struct bytes){page->bytes + node + NODE_HEADER, key};
-	} else if (flags & IS_BIG_DATA) {
-		out->page = page_get(page->bytes + data, sizeof(size_t));
-		out->is_run = true;
-		out->len = page_get(page->bytes + node, 4);
+	*out = (struct node_link){node.page, !page->is_branch, node.value.len, {0}};
+	if (node.is_table) {
+		memcpy(&table, node.value.data, sizeof(table));
+		*out = (struct node_link){.page = table.root, .table = node.key};
 	}
 	return 0;
 }
 
+/* A link that leads out of the file is damage for its readers to report. It stops no commit. */
 static bool is_page(const struct scrub *s, size_t number)
 {
 	return number >= META_PAGES && number < s->pages;
@@ -199,24 +132,34 @@ static int clear_run(struct scrub *s, size_t first, size_t len)
 	return rc;
 }
 
+/* A commit of this run has just written its pages. Those of an earlier run may be damaged. */
+static bool scrub_trusts_run(const struct scrub *s, struct node_link link)
+{
+	return !s->opening || guard_judge_run(s->opening, link.page,
+					      page_run_for(link.len, s->page_size)) == RUN_RIGHT;
+}
+
 /* Walks the new pages of a tree from a link down. A known page and all below it are unchanged. */
 static int walk_written(struct scrub *s, struct node_link link, unsigned depth)
 {
 	struct node_link below;
-	struct node_page page;
+	struct page page;
 	int rc;
 
 	if (!is_page(s, link.page))
-		return link.page == NO_ROOT ? 0 : MDB_CORRUPTED;
+		return 0;
 	if (page_set_has(&s->sets[SET_KNOWN], link.page))
 		return 0;
 	if (link.is_run)
-		return clear_run(s, link.page, link.len);
+		return scrub_trusts_run(s, link) ? clear_run(s, link.page, link.len) : 0;
 	rc = read_node_page(s, link.page, depth, &page);
+	if (s->opening && (rc == MDB_CORRUPTED || (!rc && !page_is_whole(&page))))
+		return 0;
 	if (!rc)
-		rc = scrub_zero(s, link.page, page.bytes, page.lower, page.upper);
-	for (size_t at = PAGE_HEADER; !rc && at < page.lower; at += 2) {
-		rc = read_link(s, &page, at, &below);
+		rc = scrub_zero(s, link.page, page.bytes, page_header(page.bytes).lower,
+				page.upper);
+	for (size_t i = 0; !rc && i < page.n; i++) {
+		rc = read_link(&page, i, &below);
 		if (!rc)
 			rc = walk_written(s, below, depth + 1);
 	}
@@ -262,12 +205,12 @@ static int walk_freed(struct scrub *s, struct node_link link, struct freed_sets 
 		      unsigned depth)
 {
 	struct node_link below;
-	struct node_page page;
+	struct page page;
 	size_t run;
 	int rc;
 
 	if (!is_page(s, link.page))
-		return link.page == NO_ROOT ? 0 : MDB_CORRUPTED;
+		return 0;
 	if (!page_set_has(&s->sets[SET_FREED], link.page)) {
 		page_set_add(&s->sets[SET_KNOWN], link.page);
 		return 0;
@@ -279,12 +222,12 @@ static int walk_freed(struct scrub *s, struct node_link link, struct freed_sets 
 		return rc ? rc : note_freed(s, link.page, run, sets.runs);
 	}
 	rc = read_node_page(s, link.page, depth, &page);
-	for (size_t at = PAGE_HEADER; !rc && at < page.lower; at += 2) {
-		rc = read_link(s, &page, at, &below);
+	for (size_t i = 0; !rc && i < page.n; i++) {
+		rc = read_link(&page, i, &below);
 		if (!rc)
 			rc = walk_freed(s, below, sets, depth + 1);
 	}
-	return rc ? rc : note_freed(s, link.page, 1, page.branch ? sets.branches : sets.leaves);
+	return rc ? rc : note_freed(s, link.page, 1, page.is_branch ? sets.branches : sets.leaves);
 }
 
 /* The roots that a transaction left. */
@@ -295,23 +238,14 @@ struct meta {
 
 static int read_meta(struct scrub *s, size_t txn, struct meta *out)
 {
-	*out = (struct meta){0};
-	for (size_t page = 0; page < META_PAGES; page++) {
-		const uint8_t *meta = s->value;
-		int rc = scrub_read(s, page, s->value);
+	struct page_meta meta;
+	const int rc = scrub_read(s, txn % META_PAGES, s->value);
 
-		if (rc)
-			return rc;
-		if (page_get(meta + PAGE_HEADER, 4) != MAGIC ||
-		    page_get(meta + PAGE_HEADER + 4, 4) != FORMAT)
-			return MDB_VERSION_MISMATCH;
-		if (page_get(meta + META_TXN, sizeof(size_t)) != txn)
-			continue;
-		out->found = true;
-		out->free.page = page_get(meta + META_TABLES + TABLE_ROOT, sizeof(size_t));
-		out->tables.page =
-			page_get(meta + META_TABLES + TABLE_LEN + TABLE_ROOT, sizeof(size_t));
-	}
+	*out = (struct meta){0};
+	if (rc)
+		return rc;
+	memcpy(&meta, s->value, sizeof(meta));
+	*out = (struct meta){meta.txn == txn, {.page = meta.free.root}, {.page = meta.main.root}};
 	return 0;
 }
 
@@ -347,7 +281,7 @@ int scrub_walk_written(struct scrub *s, size_t txn)
 
 int scrub_sum_heads(struct scrub *s, uint64_t *out)
 {
-	uint8_t heads[META_PAGES][META_TXN + sizeof(size_t)];
+	uint8_t heads[META_PAGES][sizeof(struct page_meta)];
 
 	for (size_t page = 0; page < META_PAGES; page++) {
 		if (pread(s->fd, heads[page], sizeof(heads[page]), (off_t)(page * s->page_size)) !=

@@ -1,5 +1,5 @@
 /*
- * The shared state of the scrub. scrub_pages.c knows LMDB's page format, scrub_note.c keeps the
+ * The shared state of the scrub. scrub_pages.c walks LMDB's trees, scrub_note.c keeps the
  * note for the next start, and scrub.c decides what is cleared when.
  */
 #ifndef STORE_DB_SCRUB_STATE_H
@@ -7,12 +7,9 @@
 
 #include <sys/stat.h>
 
-#include "page_set.h"
+#include "page.h"
+#include "pages.h"
 #include "scrub.h"
-
-#define PAGE_HEADER 16
-#define META_PAGES  2
-#define MAX_DEPTH   32
 
 enum scrub_set {
 	/* Pages in use that are clean, as are all pages below them. Commits add to this set. */
@@ -27,6 +24,7 @@ enum scrub_set {
 };
 
 struct scrub {
+	struct db *db;
 	MDB_env *env;
 	struct scrub_options options;
 	int fd;
@@ -42,6 +40,12 @@ struct scrub {
 	bool is_unknown; /* there was no note, and the first step is yet to take all free pages */
 	bool wrote;      /* since the last sync */
 	bool is_noted;   /* the note describes the file */
+	/* The sweep has pages that only the free list vouches for. It waits for a tour of the
+	 * trees. */
+	bool needs_proof;
+	struct pages_place proof;
+	const struct forest
+		*opening; /* the state, while scrub_open clears pages of an earlier run */
 
 	uint8_t *level[MAX_DEPTH]; /* a page on each level of a walk */
 	uint8_t *value, *zeros;

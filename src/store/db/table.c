@@ -24,7 +24,7 @@ static void table_rest(struct db_txn *txn)
 	struct timespec rest = {0};
 	MDB_envinfo live;
 
-	if (!mdb_env_info(snapshot->live->env, &live))
+	if (snapshot->live && !mdb_env_info(snapshot->live->env, &live))
 		rest.tv_nsec =
 			rest_due_ns(&snapshot->rest, live.me_last_txnid, clock_monotonic_ns());
 	if (rest.tv_nsec)
@@ -40,7 +40,7 @@ void db_read_ahead(struct db_txn *txn, struct bytes value)
 	struct db *db = txn->db;
 	size_t ahead;
 
-	if (!db->frozen)
+	if (!db->is_snapshot)
 		return;
 	if (priority_work(value.len))
 		table_rest(txn);

@@ -21,12 +21,28 @@
 
 struct dump_counts {
 	uint64_t galleries, subjects, encounters, images, items;
+	uint64_t held, findings;   /* written: subjects with their own holds; cases and referrals */
+	uint64_t derived;          /* written: galleries whose own records are lost */
 	struct gallery_info unfit; /* after BM_EMODEL, its name, model and digest are set */
 };
 
 /* Writes all galleries as they are at one moment. */
 int dump_write(struct gallery_store *store, int64_t now_ms, int fd,
 	       struct dump_counts *counts) BM_MUST_CHECK;
+
+/* What the dump of a damaged store lacks. */
+struct dump_loss {
+	uint64_t galleries, subjects, encounters, images, items;
+	uint64_t holds; /* subjects whose holds are missing */
+	uint64_t derived;
+	bool may_be_outdated;
+};
+/* Compares a dump with the store's own counts, in the same snapshot. It sets only the numbers. */
+int dump_measure_loss(struct gallery_store *store, const struct dump_counts *written,
+		      struct dump_loss *loss) BM_MUST_CHECK;
+/* Returns whether an item of this name is counted in dump_counts.findings. */
+bool dump_is_finding(struct bytes name);
+
 /*
  * The SHA-256 of the galleries as dump_write would write them and of the items as they are stored,
  * and the place in the change log that they are of: stores at the same place hold the same.

@@ -154,8 +154,10 @@ static int write_with_items(struct writer *writer, Biomatch__V1__DumpRecord *rec
 		writer->has_items = error != BM_ENOREFERENCE;
 		if (!error)
 			error = add_item(writer, &item, &room, record);
-		if (!error)
-			writer->items = next;
+		if (error)
+			break;
+		writer->items = next;
+		writer->stream.counts.findings += dump_is_finding(bytes_of_text(item.name));
 	}
 	writer->stream.counts.items += record->n_items;
 	if (!error || error == BM_ENOREFERENCE || error == BM_ETOOBIG)
@@ -338,6 +340,7 @@ static int write_subject(void *ctx, const struct gallery_dumped *from)
 	subject.n_holds = from->n_holds;
 	record.kind_case = BIOMATCH__V1__DUMP_RECORD__KIND_SUBJECT;
 	record.subject = &subject;
+	writer->stream.counts.held += gallery_has_own_holds(&writer->gallery, from);
 	writer->stream.counts.subjects++;
 	writer->stream.counts.encounters += from->n;
 	error = write_with_items(writer, &record);
@@ -364,6 +367,30 @@ static int write_end(struct dump_stream *stream)
 	return write_record(stream, &record);
 }
 
+static int write_whole_gallery(struct writer *writer)
+{
+	int error = write_gallery(writer);
+
+	if (!error)
+		error = gallery_dump(writer->snapshot, &writer->gallery, write_subject, writer);
+	if (!error)
+		error = write_items_left(writer, &writer->has_items);
+	return error;
+}
+
+static int write_derived_galleries(struct writer *writer, int64_t now_ms)
+{
+	int error = 0;
+
+	writer->gallery.id = 0;
+	while (!error && !(error = gallery_derive(writer->snapshot, &writer->gallery))) {
+		writer->gallery.created_ms = now_ms;
+		writer->stream.counts.derived++;
+		error = write_whole_gallery(writer);
+	}
+	return error == BM_ENOGALLERY ? 0 : error;
+}
+
 static int dump_galleries(struct writer *writer)
 {
 	struct gallery_info *gallery = &writer->gallery;
@@ -374,11 +401,7 @@ static int dump_galleries(struct writer *writer)
 		error = gallery_list(writer->snapshot, gallery->name, gallery, 1, &n);
 		if (error || !n)
 			break;
-		error = write_gallery(writer);
-		if (!error)
-			error = gallery_dump(writer->snapshot, gallery, write_subject, writer);
-		if (!error)
-			error = write_items_left(writer, &writer->has_items);
+		error = write_whole_gallery(writer);
 	}
 	return error;
 }
@@ -396,6 +419,8 @@ int dump_write(struct gallery_store *store, int64_t now_ms, int fd, struct dump_
 		error = write_header(&writer, now_ms);
 	if (!error)
 		error = dump_galleries(&writer);
+	if (!error)
+		error = write_derived_galleries(&writer, now_ms);
 	if (!error)
 		error = write_items_left(&writer, &writer.has_unowned);
 	if (!error)

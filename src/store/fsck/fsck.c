@@ -7,6 +7,7 @@
 #include "store/changes/changes.h"
 #include "store/changes/requests.h"
 #include "store/db/damage.h"
+#include "store/db/pages.h"
 #include "store/gallery/gallery.h"
 
 static bool fsck_record(struct fsck *fsck, const char *what, enum db_table table, struct bytes key,
@@ -83,6 +84,17 @@ static int fsck_logs(struct db_txn *txn, const struct keys *keys, struct fsck *f
 	return error ? error : txn->error;
 }
 
+static int fsck_pages(struct db_txn *txn, struct fsck *fsck)
+{
+	struct pages_check pages = {
+		.is_thorough = !fsck->is_for_copy, .report = fsck->report, .ctx = fsck->ctx};
+	const int error = pages_check(txn, &pages);
+
+	fsck->has_leak = pages.leaked;
+	fsck->faults = pages.lost + pages.misfiled + pages.mendable + fsck->has_leak;
+	return error || !pages.lost ? error : BM_ECORRUPT;
+}
+
 int fsck_store(struct gallery_store *store, const struct keys *keys, struct fsck *fsck)
 {
 	struct gallery_snapshot *snapshot;
@@ -90,8 +102,10 @@ int fsck_store(struct gallery_store *store, const struct keys *keys, struct fsck
 
 	if (error)
 		return error;
-	error = gallery_check(snapshot, fsck->report, fsck->ctx, &fsck->gallery_faults);
-	fsck->faults = fsck->gallery_faults;
+	error = fsck_pages(gallery_snapshot_txn(snapshot), fsck);
+	if (!error)
+		error = gallery_check(snapshot, fsck->report, fsck->ctx, &fsck->gallery_faults);
+	fsck->faults += fsck->gallery_faults;
 	if (!error)
 		error = fsck_logs(gallery_snapshot_txn(snapshot), keys, fsck);
 	gallery_snapshot_close(snapshot);

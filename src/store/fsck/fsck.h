@@ -1,15 +1,17 @@
 /*
- * The check of a whole store: galleries, items, audit log, remembered requests and change log. It
- * reads everything in one transaction, so open a store that is being written on a snapshot of its
- * db (db_snapshot_open).
+ * The check of a whole store: pages, galleries, items, audit log, remembered requests and change
+ * log. It reads everything in one transaction, so open a store that is being written on a snapshot
+ * of its db (db_snapshot_open).
  *
  * Thread: any.
- * Errors: BM_ENOMEM, and those of db. A fault of the store is reported, and is no error.
+ * Errors: BM_ENOMEM, and those of db. A fault of the store is reported, and is no error. But a lost
+ * page ends the check with BM_ECORRUPT.
  * Owns: nothing.
  */
 #ifndef STORE_FSCK_FSCK_H
 #define STORE_FSCK_FSCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "biomatch/error.h"
@@ -26,9 +28,11 @@ struct fsck {
 	 */
 	void (*report)(void *ctx, const char *line);
 	void *ctx;
+	bool is_for_copy; /* skips the faults of pages that a copy of the records leaves behind */
 
 	uint64_t faults;
 	uint64_t gallery_faults; /* the faults in galleries and items, which a dump holds */
+	bool has_leak;           /* one of the faults: pages are neither used nor free */
 	uint64_t entries;        /* of the audit log */
 };
 

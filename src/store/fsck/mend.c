@@ -6,6 +6,7 @@
 #include "store/audit/audit.h"
 #include "store/changes/mend.h"
 #include "store/db/damage.h"
+#include "store/db/pages.h"
 #include "store/db/reorder.h"
 #include "store/gallery/mend.h"
 
@@ -100,19 +101,41 @@ static int fsck_leave_entry(struct db_txn *txn, const struct mend *mend)
 	return audit_append(txn, &entry, &receipt);
 }
 
+/* Trees are not repaired, and nothing is written to a store with a damaged one. */
+static int fsck_refuse_damaged_trees(struct db *db)
+{
+	struct pages_check pages = {.is_thorough = true};
+	struct db_txn txn;
+	int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	error = pages_check(&txn, &pages);
+	db_abort(&txn);
+	return pages.lost || pages.misfiled ? BM_ECORRUPT : error;
+}
+
 int fsck_mend(struct gallery_store *store, struct db *db, const struct keys *keys,
 	      struct mend *mend)
 {
 	struct db_txn txn;
-	int error = db_begin_write(db, &txn);
+	int error = fsck_refuse_damaged_trees(db);
 
+	if (!error)
+		error = db_begin_write(db, &txn);
 	if (error)
 		return error;
 	db_want_scrub(db);
+	fsck_report_number(mend, "the headers of", pages_mend_headers(&txn),
+			   " pages are rewritten");
 	fsck_correct_records(&txn, mend);
 	error = fsck_mend_logs(&txn, keys, mend);
 	if (!error)
 		error = gallery_mend(store, &txn, mend);
+	/* The pieces may be those of a damaged record that has to stay. */
+	if (!error && !mend->left)
+		fsck_report_number(mend, "table pieces:", pages_mend_pieces(&txn),
+				   " pieces of no record are erased");
 	if (!error && (mend->mended || mend->erased))
 		error = fsck_leave_entry(&txn, mend);
 	if (!error)

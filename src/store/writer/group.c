@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/audit/audit.h"
+#include "store/db/pages.h"
 
 /* Changes removed from the log with one commit at most: more than it adds, and few, as each is a
  * page or two elsewhere. */
@@ -215,7 +216,7 @@ int writer_begin(struct writer *writer, struct db_txn *txn)
 	return error;
 }
 
-int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs)
+static int writer_forget_due(struct writer *writer, struct db_txn *txn, unsigned jobs)
 {
 	int error;
 
@@ -228,6 +229,23 @@ int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs)
 	return error ? error
 		     : changes_prune(txn, &writer->options.changes, clock_wall_ms(),
 				     PRUNED_AT_ONCE + PRUNED_FOR_A_JOB * jobs);
+}
+
+/* A damaged page among the oldest changes or replies must not fail every decision. */
+int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs)
+{
+	struct db_txn trial;
+	int error;
+
+	if (txn->error || !pages_damaged(writer->db))
+		return writer_forget_due(writer, txn, jobs);
+	error = db_begin_nested(txn, &trial);
+	if (!error)
+		error = writer_forget_due(writer, &trial, jobs);
+	if (!error)
+		return db_commit(&trial);
+	db_abort(&trial);
+	return error == BM_ECORRUPT ? 0 : error;
 }
 
 void writer_note_group(struct writer *writer, const struct member *group, unsigned n, int error)

@@ -20,6 +20,7 @@ COSTLY = {
     "pause": 3, "kill": 3, "promote": 2.5, "upgrade": 1, "expect_many": 1, "dump_and_load": 0.5,
     "back_up": 1.5, "copy_file": 0.5, "spoil_backup": 0.7, "restore": 0.4, "restore_follower": 0.8, "restore_leader": 0.7, "rebuild": 0.5,
     "change_pages": 0.3, "crowd_out_backup": 0.3, "scatter_pictures": 0.1, "flip": 1.5, "ruin": 0.3,
+    "bend_header": 0.6, "lose_page": 0.4, "salvage_all": 0.3,
     "accept_threshold": 1.5, "calibrate": 0.5, "lose_and_replay": 1.2,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
@@ -186,6 +187,9 @@ class Chance(random.Random):
             **dict.fromkeys(("upgrade", "fill_disk", "starve", "resume_survey"), (of_leader,)),
             **dict.fromkeys(("restore_follower", "restore_leader", "rebuild"), (age,)),
             "flip": (of_leader, self.choice(TABLES), self.randrange(1, 1 << 30)),
+            "bend_header": (of_leader, self.randrange(1 << 30)),
+            "lose_page": (self.randrange(1 << 30), self.random() < 0.5),
+            "salvage_all": (self.randrange(1 << 30),),
             "ruin": (of_leader, self.choice(("subjects", "tail")), self.random() < 0.3),
             "back_up": (self.random() < 0.6,),
             "spoil_backup": (age, self.choice((0, self.randrange(1000) / 1000))),

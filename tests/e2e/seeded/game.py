@@ -9,13 +9,13 @@ from dumps import unseal
 from messages import admin, audit, enrolment
 from seeded.copies import Backups
 from seeded.crowds import Crowds
-from seeded.damage import Damage
 from seeded.dials import ENDLESS, dials
 from seeded.disks import Disks
 from seeded.faces import CUT, PICTURES
 from seeded.lanes import Lanes
 from seeded.losses import Losses
 from seeded.officers import Officers
+from seeded.pages import Pages
 from seeded.plain import Encounter, Gallery, Refused, Write
 from seeded.reads import GALLERIES, decision
 from seeded.settings import Settings
@@ -318,5 +318,5 @@ class Audits(Table):
         self.need("PruneAudit", checkpoint=head, page_size=300)
 
 
-class Game(Settings, Losses, Lanes, Writes, Officers, Upkeep, Backups, Disks, Damage, Crowds, Audits):
+class Game(Settings, Losses, Lanes, Writes, Officers, Upkeep, Backups, Disks, Pages, Crowds, Audits):
     pass

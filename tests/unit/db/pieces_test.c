@@ -66,9 +66,9 @@ static size_t count_pieces(void)
 
 static void test_each_piece_has_one_page(void **state)
 {
-	const size_t room = db->page_size - 16;
-	const size_t lengths[][2] = {{room, 0},         {room + 1, 2}, {2 * room, 2},
-				     {2 * room + 1, 3}, {9 * room, 9}, {32, 0}};
+	const size_t room = db->page_size - PAGE_HEADER, piece = room - sizeof(uint64_t);
+	const size_t lengths[][2] = {{room, 0},          {room + 1, 2},  {2 * piece, 2},
+				     {2 * piece + 1, 3}, {9 * piece, 9}, {32, 0}};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(lengths) / sizeof(*lengths); i++) {

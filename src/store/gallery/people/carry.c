@@ -1,5 +1,7 @@
 #include "store/gallery/carry.h"
 
+#include <sys/param.h>
+
 #include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "item_copy.h"
@@ -44,6 +46,23 @@ static int carry_find_id_in(const struct carry *carry, const uint8_t *owner, con
 	return error;
 }
 
+/* The index of owners may be lost. A case and its parts have names with the same end. */
+static int carry_find_id_nearby(const struct carry *carry, const uint8_t *owner, char **out)
+{
+	const char *end = strchr(carry->item.name, '/');
+	char name[2 * GALLERY_ITEM_MAX + 1];
+	const struct kind *kind = NULL;
+	int error = 0;
+
+	while (end && !error && !*out && (kind = kind_next(kind))) {
+		kind_prefix(kind, name);
+		strcat(name, end + 1);
+		if (kind->message && db_get(carry->txn, DB_ITEMS, bytes_of_text(name), NULL))
+			error = carry_find_id_in(carry, owner, name, out);
+	}
+	return error;
+}
+
 /* The id of somebody who is not enrolled is known only if an item has it. */
 static int carry_find_id(const struct carry *carry, const uint8_t *owner, char **out)
 {
@@ -52,6 +71,8 @@ static int carry_find_id(const struct carry *carry, const uint8_t *owner, char *
 	int error = 0;
 
 	*out = NULL;
+	if (carry->store->salvages)
+		error = carry_find_id_nearby(carry, owner, out);
 	while (!error && !*out && (kind = kind_next(kind))) {
 		kind_prefix(kind, prefix);
 		strcpy(name, prefix);
@@ -193,13 +214,40 @@ static bool carry_step(struct db_txn *txn, uint32_t gallery, struct carry_place 
 	return more;
 }
 
+/* The same step for a damaged store. It follows the items' names, and needs no index. */
+static bool carry_step_by_name(struct db_txn *txn, uint32_t gallery, struct carry_place *place)
+{
+	char *name = (char *)place->key + REQUESTS_OWNER_LEN;
+	struct arena arena = {0};
+	struct db_each each;
+	struct bytes owners;
+	bool found = false;
+
+	db_each_open(txn, DB_ITEMS, (struct bytes){(const uint8_t *)name, strlen(name) + 1}, 0,
+		     &each);
+	while (!found && db_each_next_key(&each)) {
+		char next[GALLERY_ITEM_MAX + 1];
+
+		text_load(next, (const char *)each.key.data, MIN(each.key.len, GALLERY_ITEM_MAX));
+		found = strcmp(next, name) > 0 && !item_owners(txn, next, &arena, &owners) &&
+			owners.len && bytes_get_be32(owners.data) == gallery;
+		if (found)
+			strcpy(mempcpy(place->key, owners.data, REQUESTS_OWNER_LEN), next);
+		arena_reset(&arena);
+	}
+	db_each_close(&each);
+	return found;
+}
+
 int carry_next(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 	       struct carry_place *place, struct arena *arena, struct carried *out)
 {
 	struct carry carry = {.store = snapshot->store, .txn = &snapshot->txn, .arena = arena};
 	int error = BM_ENOREFERENCE;
 
-	while (error == BM_ENOREFERENCE && carry_step(carry.txn, gallery->id, place)) {
+	while (error == BM_ENOREFERENCE &&
+	       (carry.store->salvages ? carry_step_by_name : carry_step)(carry.txn, gallery->id,
+									 place)) {
 		arena_reset(arena);
 		error = carry_take(&carry, place, out);
 		if (error == BM_ECORRUPT && carry.store->salvages)

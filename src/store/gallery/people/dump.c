@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/sorter.h"
+#include "expiry.h"
 #include "match/score/score.h"
 #include "store/gallery/carry.h"
 #include "store/gallery/mend.h"
@@ -17,6 +18,8 @@
 #include "store/gallery/records/image.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/records/subjects.h"
+#include "store/gallery/segments/blocks.h"
+#include "store/gallery/segments/narrow.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/segment.h"
 #include "store/gallery/templates/rotation.h"
@@ -31,6 +34,7 @@ struct show {
 	struct gallery_snapshot *snapshot;
 	const struct gallery_info *gallery;
 	struct gallery_record record;
+	bool lacks_holds; /* some of the gallery's were on a lost page */
 	struct subject subject;
 	struct gallery_dumped dumped;
 	struct gallery_encounter encounters[GALLERY_MAX_ENCOUNTERS];
@@ -112,29 +116,47 @@ static int dump_sort_segment(struct show *show, const struct segment *segment)
 	return error;
 }
 
-static bool dump_next_segment(struct show *show, uint64_t from, struct segment *out)
+/* Without a head, every place is tried in both shapes. Only a live row has the right checksums. */
+static int dump_sort_headless(struct show *show, uint64_t last_row)
+{
+	struct segment segment = {.head = {.last_row = last_row, .rows = SEGMENT_ROWS},
+				  .shape = blocks_shape(show->record.dim, NARROW_BITS)};
+	int error;
+
+	memset(segment.live, 0xff, sizeof(segment.live));
+	error = dump_sort_segment(show, &segment);
+	segment.shape = blocks_shape(show->record.dim, 32);
+	return error ? error : dump_sort_segment(show, &segment);
+}
+
+static int dump_sort_segments(struct show *show)
 {
 	struct db_txn *txn = &show->snapshot->txn;
+	struct segment segment;
+	int error = 0;
 
-	while (!segment_at_or_after(txn, &show->record, from, out)) {
-		if (!show->snapshot->store->salvages ||
-		    !segment_skip_unreadable(txn, &show->record, &from))
-			return false;
+	for (uint64_t from = 0; !error;) {
+		if (segment_at_or_after(txn, &show->record, from, &segment) &&
+		    segment.head.last_row + 1 > from) {
+			error = dump_sort_segment(show, &segment);
+			from = segment.head.last_row + 1;
+		} else if (show->snapshot->store->salvages &&
+			   segment_skip_unreadable(txn, &show->record, &from)) {
+			error = dump_sort_headless(show, from - 1);
+		} else {
+			break;
+		}
 	}
-	return out->head.last_row + 1 > from;
+	return error;
 }
 
 static int dump_sort_rows(struct show *show)
 {
 	struct db_txn *txn = &show->snapshot->txn;
-	struct segment segment;
 	struct db_each tail;
 	struct row row;
-	int error = 0;
+	int error = dump_sort_segments(show);
 
-	for (uint64_t from = 0; !error && dump_next_segment(show, from, &segment);
-	     from = segment.head.last_row + 1)
-		error = dump_sort_segment(show, &segment);
 	for (tail_from(txn, show->record.set, 0, &tail); !error && db_each_next(&tail);) {
 		error = tail_row_parse(tail.value, show->record.dim, &row);
 		if (!error)
@@ -185,14 +207,46 @@ static int dump_keep_intact(struct show *show)
 	return gallery_pass_damage(show->snapshot, BM_ECORRUPT);
 }
 
-/* A person whose holds are damaged stays held. */
+bool gallery_has_own_holds(const struct gallery_info *gallery, const struct gallery_dumped *subject)
+{
+	return subject->n_holds && (subject->holds[0].placed_ms != gallery->created_ms ||
+				    strcmp(subject->holds[0].matter, HOLD_UNKNOWN_MATTER) != 0);
+}
+
+static bool dump_lacks_holds(struct show *show)
+{
+	const struct record_key key = row_key(show->record.id, 0);
+	struct db_each each;
+	uint64_t n = 0;
+
+	db_each_open(&show->snapshot->txn, DB_HOLDS, key_bytes(&key), sizeof(uint32_t), &each);
+	while (db_each_next_key(&each))
+		n++;
+	db_each_close(&each);
+	return n < show->gallery->held;
+}
+
+/* Only a hold keeps an encounter that expires out of the order of expiry. */
+static bool dump_has_lost_hold(struct show *show)
+{
+	const struct subject *subject = &show->subject;
+
+	for (uint16_t i = 0; show->lacks_holds && i < subject->n; i++) {
+		if (subject->encounters[i].expires_ms != GALLERY_NEVER)
+			return !expiry_has(&show->snapshot->txn, show->record.id, subject,
+					   &subject->encounters[i]);
+	}
+	return false;
+}
+
+/* A person whose holds are damaged or lost stays held. */
 static int dump_take_holds(struct show *show)
 {
 	struct gallery_dumped *out = &show->dumped;
 	const int error =
 		gallery_holds(show->snapshot, show->gallery, out->id, out->holds, &out->n_holds);
 
-	if (error == BM_ECORRUPT) {
+	if (error == BM_ECORRUPT || !show->subject.is_held) {
 		out->holds[0] = (struct gallery_hold){.matter = HOLD_UNKNOWN_MATTER,
 						      .placed_ms = show->gallery->created_ms};
 		out->n_holds = 1;
@@ -240,7 +294,7 @@ static int dump_take_subject(struct show *show, const uint8_t *pseudonym)
 	if (!error)
 		error = dump_take_templates(show);
 	out->n_holds = 0;
-	if (!error && show->subject.is_held)
+	if (!error && (show->subject.is_held || dump_has_lost_hold(show)))
 		error = dump_take_holds(show);
 	for (uint16_t i = 0; !error && i < show->subject.n; i++)
 		error = dump_take_encounter(show, i);
@@ -255,7 +309,12 @@ static int dump_show_all(struct show *show, int (*visit)(void *ctx, const struct
 
 	subject_each(&show->snapshot->txn, show->record.id, &subjects);
 	while (!error && db_each_next(&subjects)) {
-		error = dump_take_subject(show, subjects.key.data + 4);
+		error = subjects.key.len == REQUESTS_OWNER_LEN
+				? dump_take_subject(show, subjects.key.data + 4)
+				: BM_ECORRUPT;
+		/* No search finds a damaged key. */
+		if (error == BM_ENOREFERENCE)
+			error = BM_ECORRUPT;
 		if (error)
 			error = gallery_pass_damage(show->snapshot, error);
 		else if (show->dumped.n)
@@ -280,6 +339,7 @@ int gallery_dump(struct gallery_snapshot *snapshot, const struct gallery_info *g
 	show->snapshot = snapshot;
 	show->gallery = gallery;
 	show->record = catalog_record(gallery);
+	show->lacks_holds = snapshot->store->salvages && dump_lacks_holds(show);
 	show->dumped.encounters = show->encounters;
 	show->dumped.templates = show->templates;
 	error = sorter_open(db_path(snapshot->store->db), &show->rows);

@@ -10,8 +10,10 @@
 
 #include "base/sorter.h"
 #include "store/db/damage.h"
+#include "store/db/pages.h"
 #include "store/db/reorder.h"
 #include "store/gallery/carry.h"
+#include "store/gallery/mend.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
 #include "store/gallery/records/record.h"
@@ -349,12 +351,30 @@ static bool expiry_finds_row(struct db_txn *txn, const char *name, const struct 
 	return !error;
 }
 
+static void expiry_note(struct db_txn *txn, const struct due *due)
+{
+	catalog_note_damage(txn, due->gallery,
+			    &(struct damage){.kind = "expiry",
+					     .table = DB_EXPIRY,
+					     .key = place_bytes(&due->place)});
+}
+
+static bool expiry_is_skipped(struct db_txn *txn, const struct due *due)
+{
+	const struct bytes key = place_bytes(&due->place);
+
+	return damage_is_noted(txn->db, DB_EXPIRY, key, key) && pages_damaged(txn->db);
+}
+
 /* Names the encounter of a place. Returns BM_ECORRUPT, and notes why, if it cannot be erased. */
 static int expiry_name(const struct gallery_store *store, struct db_txn *txn, struct due *due,
 		       struct gallery_expired *out)
 {
-	int error = expiry_resolve(txn, due);
+	int error = expiry_is_skipped(txn, due) ? BM_ECORRUPT : expiry_resolve(txn, due);
 
+	/* A damaged page has been noted, and holds up only the people on it. */
+	if (txn->error == BM_ECORRUPT)
+		txn->error = 0;
 	if (!error)
 		error = catalog_name(txn, due->gallery, out->gallery);
 	if (error && error != BM_ENOREFERENCE)
@@ -368,10 +388,7 @@ static int expiry_name(const struct gallery_store *store, struct db_txn *txn, st
 		strcpy(out->encounter, due->encounter);
 	if (error != BM_ENOREFERENCE && error != BM_ECORRUPT)
 		return error;
-	catalog_note_damage(txn, due->gallery,
-			    &(struct damage){.kind = "expiry",
-					     .table = DB_EXPIRY,
-					     .key = place_bytes(&due->place)});
+	expiry_note(txn, due);
 	return BM_ECORRUPT;
 }
 
@@ -398,6 +415,19 @@ static int expiry_first_due(const struct gallery_store *store, struct db_txn *tx
 	}
 	db_each_close(&each);
 	return txn->error ? txn->error : error == BM_ECORRUPT ? BM_ENOREFERENCE : error;
+}
+
+int gallery_skip_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms)
+{
+	struct gallery_expired expired;
+	struct due due = {0};
+	const int error = expiry_first_due(store, txn, now_ms, &due, &expired);
+
+	bytes_wipe(&expired, sizeof(expired));
+	if (error)
+		return error;
+	expiry_note(txn, &due);
+	return expiry_is_skipped(txn, &due) ? 0 : BM_ECORRUPT;
 }
 
 bool gallery_has_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms)

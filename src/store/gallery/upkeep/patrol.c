@@ -1,5 +1,6 @@
 #include "store/gallery/patrol.h"
 
+#include "base/clock.h"
 #include "store/db/damage.h"
 #include "store/gallery/people/expiry.h"
 #include "store/gallery/records/catalog.h"
@@ -10,7 +11,10 @@
 #define PATROL_STEP    SEGMENT_ROWS
 /* So many bytes of a record count as one more record. */
 #define PATROL_BYTES 512
-#define NO_GALLERY   (-1)
+/* The bytes of pictures, and the pages, of one step. */
+#define PATROL_PICTURES ((uint64_t)4 << 20)
+#define PATROL_PAGES    1024
+#define NO_GALLERY      (-1)
 
 static const struct patrol_table {
 	const char *kind;
@@ -25,6 +29,8 @@ static const struct patrol_table {
 	{"change", DB_CHANGES, NO_GALLERY},
 	{"counts", DB_RATES, NO_GALLERY},
 };
+
+static const struct patrol_table patrol_pictures = {"picture", DB_IMAGES, 0};
 
 #define PATROL_TABLES (sizeof(patrol_tables) / sizeof(*patrol_tables))
 
@@ -78,7 +84,7 @@ static bool patrol_set(struct db_txn *txn, const struct gallery_record *gallery,
 	return true;
 }
 
-static void patrol_gallery(struct db_txn *txn, struct gallery_patrol *place, uint64_t *work)
+static void patrol_gallery(struct db_txn *txn, struct patrol_records *place, uint64_t *work)
 {
 	struct gallery_record gallery;
 
@@ -107,27 +113,55 @@ static void patrol_record(struct db_txn *txn, const struct patrol_table *table, 
 			&(struct damage){.kind = table->kind, .table = table->table, .key = key});
 }
 
-static void patrol_table(struct db_txn *txn, struct gallery_patrol *place, uint64_t *work)
+/* A damaged page has been noted. The patrol leaves the rest of its table, and checks the others. */
+static void patrol_pass_damage(struct db_txn *txn)
 {
-	const struct patrol_table *table = &patrol_tables[place->table];
+	if (txn->error == BM_ECORRUPT)
+		txn->error = 0;
+}
+
+/* Checks records until *work reaches the limit. Returns whether more of the table is left. */
+static bool patrol_table(struct db_txn *txn, const struct patrol_table *table,
+			 struct patrol_key *key, uint64_t limit, uint64_t *work)
+{
 	struct db_each each;
 	bool more;
 
-	if (place->key_len)
-		db_each_open(txn, table->table, (struct bytes){place->key, place->key_len}, 0,
-			     &each);
-	else
-		db_each_open_all(txn, table->table, &each);
-	while ((more = db_each_next(&each)) && *work < PATROL_STEP) {
+	db_each_open(txn, table->table, (struct bytes){key->data, key->len}, 0, &each);
+	while ((more = db_each_next(&each)) && *work < limit) {
 		patrol_record(txn, table, each.key, each.value);
 		*work += 1 + each.value.len / PATROL_BYTES;
 	}
-	place->key_len = more ? each.key.len : 0;
+	key->len = more ? each.key.len : 0;
 	if (more)
-		memcpy(place->key, each.key.data, each.key.len);
-	else
-		place->table++;
+		memcpy(key->data, each.key.data, each.key.len);
 	db_each_close(&each);
+	patrol_pass_damage(txn);
+	return more;
+}
+
+static int64_t patrol_rest_left_ms(const struct patrol_records *place)
+{
+	const int64_t rested_ms =
+		place->ended_ns ? (clock_monotonic_ns() - place->ended_ns) / CLOCK_NS_PER_MS : 0;
+
+	return rested_ms < PATROL_REST_MS ? PATROL_REST_MS - rested_ms : 0;
+}
+
+static void patrol_records(struct db_txn *txn, struct patrol_records *place)
+{
+	if (!patrol_rest_left_ms(place))
+		*place = (struct patrol_records){0};
+	for (uint64_t work = 0; !txn->error && work < PATROL_STEP && !place->ended_ns; work++) {
+		if (!place->is_in_tables)
+			patrol_gallery(txn, place, &work);
+		else if (!patrol_table(txn, &patrol_tables[place->table], &place->key, PATROL_STEP,
+				       &work))
+			place->table++;
+		patrol_pass_damage(txn);
+		if (place->table == PATROL_TABLES)
+			place->ended_ns = clock_monotonic_ns();
+	}
 }
 
 int gallery_patrol(struct gallery_store *store, struct gallery_patrol *place, bool *more)
@@ -137,15 +171,15 @@ int gallery_patrol(struct gallery_store *store, struct gallery_patrol *place, bo
 
 	if (error)
 		return error;
-	for (uint64_t work = 0; !txn.error && work < PATROL_STEP && place->table < PATROL_TABLES;
-	     work++) {
-		if (place->is_in_tables)
-			patrol_table(&txn, place, &work);
-		else
-			patrol_gallery(&txn, place, &work);
-	}
+	patrol_records(&txn, &place->records);
+	if (!txn.error && !place->has_all_pictures)
+		place->has_all_pictures =
+			!patrol_table(&txn, &patrol_pictures, &place->picture,
+				      PATROL_PICTURES / PATROL_BYTES, &(uint64_t){0});
+	if (!txn.error && !place->has_all_pages)
+		place->has_all_pages = !pages_patrol(&txn, &place->page, PATROL_PAGES);
 	db_abort(&txn);
-	*more = place->table < PATROL_TABLES;
+	*more = !place->records.ended_ns || !place->has_all_pictures || !place->has_all_pages;
 	if (!*more)
 		*place = (struct gallery_patrol){0};
 	return txn.error;
@@ -154,10 +188,11 @@ int gallery_patrol(struct gallery_store *store, struct gallery_patrol *place, bo
 static int patrol_step(struct job_step *step)
 {
 	struct gallery_store *store = step->ctx;
+	const int64_t rest_ms = patrol_rest_left_ms(&store->patrol.records);
 	bool more = true;
 	const int error = gallery_patrol(store, &store->patrol, &more);
 
-	step->rest_ms = more ? 0 : PATROL_REST_MS;
+	step->rest_ms = more ? 0 : rest_ms;
 	return error;
 }
 

@@ -7,6 +7,7 @@
 #include "repair.h"
 #include "reseal.h"
 #include "store/db/damage.h"
+#include "store/db/pages.h"
 #include "store/gallery/labels.h"
 #include "store/gallery/people/expiry.h"
 #include "store/gallery/records/catalog.h"
@@ -126,6 +127,11 @@ static int store_open(struct gallery_store *store)
 		return error;
 	error = catalog_read_store(&txn, &record);
 	db_abort(&txn);
+	/* Every record has its own version, and under a wrong key no subject can be read. */
+	if ((error == BM_ENOREFERENCE || error == BM_ECORRUPT) && pages_are_rescued(store->db)) {
+		store->version = STORE_VERSION;
+		return 0;
+	}
 	if (error == BM_ENOREFERENCE)
 		return store_make(store);
 	if (!error)

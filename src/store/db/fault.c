@@ -1,0 +1,224 @@
+#include "fault.h"
+
+#include <signal.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/unfinished.h"
+#include "env.h"
+#include "tour.h"
+
+/* A program has a store and a few snapshots. A fault in any further map ends it by the signal. */
+#define FAULT_MAPS 16
+
+#define STEP_MEND "stop the daemon, and run biomatchd --mend"
+#define STEP_REPLACE                                                                               \
+	"promote the peer or restore a backup; without either, --dump --salvage saves what is "    \
+	"intact"
+
+static pthread_mutex_t fault_lock = PTHREAD_MUTEX_INITIALIZER;
+static char fault_advice[PAGES_ADVICE_LEN];
+static struct fault_map {
+	const struct db *db;
+	atomic_uintptr_t start, len;
+	atomic_bool is_lax;
+} fault_maps[FAULT_MAPS];
+
+static atomic_int fault_status;
+static struct sigaction fault_former_bus, fault_former_segv;
+static _Thread_local const char *fault_table;
+
+/* A signal handler calls this, so it cannot use printf. Returns the end of the text. */
+static char *fault_advise(const char *table, char out[PAGES_ADVICE_LEN])
+{
+	char *at = mempcpy(stpcpy(out, "table "), table, strnlen(table, TOUR_NAME_LEN));
+
+	at = stpcpy(stpcpy(at, " has a damaged page; "), STEP_REPLACE);
+	return stpcpy(at, " (docs/damage.md)");
+}
+
+static struct faults *fault_list(struct db *db)
+{
+	return db->live ? &db->live->faults : &db->faults;
+}
+
+static size_t fault_find(const struct faults *faults, size_t page)
+{
+	size_t i = 0;
+
+	while (i < faults->n && faults->pages[i] != page)
+		i++;
+	return i;
+}
+
+int fault_note(struct db *db, enum fault_kind kind, const char *table, size_t page)
+{
+	struct db *live = db->live ? db->live : db;
+	struct faults *faults = &live->faults;
+	const bool ends_writes = kind == FAULT_UNSAFE && !atomic_exchange(&live->is_unsafe, true);
+	bool is_new;
+
+	pthread_mutex_lock(&fault_lock);
+	is_new = faults->n < FAULTS_MAX && fault_find(faults, page) == faults->n;
+	if (is_new)
+		faults->pages[faults->n++] = page;
+	if (ends_writes || (kind == FAULT_LOST && !*faults->advice)) {
+		(void)fault_advise(table, faults->advice);
+		memcpy(fault_advice, faults->advice, sizeof(fault_advice));
+	}
+	pthread_mutex_unlock(&fault_lock);
+	/* A program that only reads prints its own report. */
+	if (is_new && live->writes)
+		log_error("page_damaged", "table=%s page=%lld next=%s", table, (long long)page,
+			  kind == FAULT_HEADER ? STEP_MEND : STEP_REPLACE);
+	return MDB_CORRUPTED;
+}
+
+int fault_of_cursor(struct db *db, const struct tree_cursor *cursor, int rc)
+{
+	return rc == MDB_CORRUPTED ? fault_note(db, FAULT_LOST, cursor->tree.name, cursor->fault)
+				   : rc;
+}
+
+int fault_of_free_list(struct db *db, int rc)
+{
+	return rc == MDB_CORRUPTED ? fault_note(db, FAULT_UNSAFE, TREE_FREE, PAGE_NONE) : rc;
+}
+
+void fault_of_result(struct db *db, int rc)
+{
+	if ((rc == MDB_CORRUPTED || rc == MDB_PAGE_NOTFOUND) && !pages_damaged(db))
+		(void)fault_note(db, FAULT_LOST, fault_table ? fault_table : TREE_MAIN, PAGE_NONE);
+}
+
+void fault_forget(struct db *db, size_t page)
+{
+	struct faults *faults = fault_list(db);
+	size_t i;
+
+	pthread_mutex_lock(&fault_lock);
+	i = fault_find(faults, page);
+	if (i < faults->n)
+		faults->pages[i] = faults->pages[--faults->n];
+	pthread_mutex_unlock(&fault_lock);
+}
+
+uint64_t pages_damaged(struct db *db)
+{
+	uint64_t n;
+
+	pthread_mutex_lock(&fault_lock);
+	n = fault_list(db)->n;
+	pthread_mutex_unlock(&fault_lock);
+	return n;
+}
+
+bool pages_advise(char out[PAGES_ADVICE_LEN])
+{
+	pthread_mutex_lock(&fault_lock);
+	memcpy(out, fault_advice, sizeof(fault_advice));
+	pthread_mutex_unlock(&fault_lock);
+	return *out;
+}
+
+/* Some threads block all signals. The kernel would end the program without calling the handler. */
+static void fault_unblock(void)
+{
+	sigset_t faults;
+
+	sigemptyset(&faults);
+	sigaddset(&faults, SIGBUS);
+	sigaddset(&faults, SIGSEGV);
+	pthread_sigmask(SIG_UNBLOCK, &faults, NULL);
+}
+
+void fault_enter(const char *table)
+{
+	if (!fault_table)
+		fault_unblock();
+	fault_table = table;
+}
+
+static struct fault_map *fault_map_of(const struct db *db)
+{
+	for (size_t i = 0; i < FAULT_MAPS; i++) {
+		if (fault_maps[i].db == db)
+			return &fault_maps[i];
+	}
+	return NULL;
+}
+
+void fault_watch(const struct db *db, struct bytes map, bool is_lax)
+{
+	struct fault_map *entry;
+
+	pthread_mutex_lock(&fault_lock);
+	entry = fault_map_of(db);
+	if (!entry)
+		entry = fault_map_of(NULL);
+	if (entry) {
+		entry->db = map.len ? db : NULL;
+		entry->start = (uintptr_t)map.data;
+		entry->len = map.len;
+		entry->is_lax = is_lax;
+	}
+	pthread_mutex_unlock(&fault_lock);
+}
+
+static _Noreturn void fault_exit(void)
+{
+	char line[64 + PAGES_ADVICE_LEN];
+	char *end = fault_advise(fault_table ? fault_table : TREE_MAIN,
+				 stpcpy(line, "biomatchd: the store cannot be read: "));
+
+	*end++ = '\n';
+	(void)!write(STDERR_FILENO, line, (size_t)(end - line));
+	unfinished_remove();
+	_exit(fault_status);
+}
+
+void fault_on_assertion(MDB_env *env, const char *text)
+{
+	(void)env;
+	log_debug("lmdb_failed", "text=%s", text);
+	if (fault_status)
+		fault_exit();
+}
+
+static bool fault_map_zeros(uint8_t *address)
+{
+	const size_t size = (size_t)getpagesize();
+
+	return mmap(address - (uintptr_t)address % size, size, PROT_READ | PROT_WRITE,
+		    MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED;
+}
+
+/* After the return, any other fault happens again, and meets the former handler. */
+static void fault_on_signal(int number, siginfo_t *info, void *context)
+{
+	const bool was_sent = info->si_code <= 0;
+
+	(void)context;
+	for (size_t i = 0; i < FAULT_MAPS && !was_sent; i++) {
+		if ((uintptr_t)info->si_addr - fault_maps[i].start >= fault_maps[i].len)
+			continue;
+		if (number == SIGBUS && fault_maps[i].is_lax && fault_map_zeros(info->si_addr))
+			return;
+		fault_exit();
+	}
+	(void)sigaction(number, number == SIGBUS ? &fault_former_bus : &fault_former_segv, NULL);
+	if (was_sent)
+		(void)raise(number);
+}
+
+void pages_exit_on_faults(int status)
+{
+	const struct sigaction action = {.sa_sigaction = fault_on_signal,
+					 .sa_flags = SA_SIGINFO | SA_ONSTACK};
+
+	if (atomic_exchange(&fault_status, status))
+		return;
+	(void)sigaction(SIGBUS, &action, &fault_former_bus);
+	(void)sigaction(SIGSEGV, &action, &fault_former_segv);
+}

@@ -1,0 +1,46 @@
+/*
+ * Notes and reports damaged pages. Each report names the table and the next step.
+ *
+ * Thread: any.
+ */
+#ifndef STORE_DB_FAULT_H
+#define STORE_DB_FAULT_H
+
+#include "pages.h"
+#include "tree.h"
+
+#define FAULTS_MAX 64
+
+enum fault_kind {
+	FAULT_HEADER, /* of a run; it can be rewritten */
+	FAULT_LOST,
+	FAULT_UNSAFE, /* any write could spread it, so the store accepts none */
+};
+
+/* The pages that were noted in a store. */
+struct faults {
+	size_t n, pages[FAULTS_MAX];
+	char advice[PAGES_ADVICE_LEN]; /* for the worst fault; empty if all can be mended */
+};
+
+/* Logs a page once, and returns MDB_CORRUPTED. The page may be PAGE_NONE. */
+int fault_note(struct db *db, enum fault_kind kind, const char *table, size_t page);
+/* Returns rc. If that is MDB_CORRUPTED, it notes the cursor's page. */
+int fault_of_cursor(struct db *db, const struct tree_cursor *cursor, int rc) BM_MUST_CHECK;
+/* The same for a result of free_list_each. */
+int fault_of_free_list(struct db *db, int rc) BM_MUST_CHECK;
+/* Notes damage that LMDB or the scrub has met in the thread's table, unless some is known. */
+void fault_of_result(struct db *db, int rc);
+void fault_forget(struct db *db, size_t page);
+
+/* Names the table that this thread reads from now on. The name is borrowed. */
+void fault_enter(const char *table);
+/*
+ * Makes a store's map known to pages_exit_on_faults; no bytes end that. In a lax map, a page that
+ * the disk cannot return reads as zeros.
+ */
+void fault_watch(const struct db *db, struct bytes map, bool is_lax);
+/* LMDB calls this before it aborts. */
+void fault_on_assertion(MDB_env *env, const char *text);
+
+#endif

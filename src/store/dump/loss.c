@@ -1,0 +1,71 @@
+/* Counts what the dump of a damaged store lacks. */
+#include "biomatch/v1/case_service.pb-c.h"
+#include "dump.h"
+#include "store/gallery/kinds.h"
+
+static uint64_t loss_between(uint64_t stored, uint64_t written)
+{
+	return stored > written ? stored - written : 0;
+}
+
+bool dump_is_finding(struct bytes name)
+{
+	const struct kind *kind = kind_of(name);
+
+	return kind && (!strncmp(kind->pattern, "case", strlen("case")) ||
+			kind->message == &biomatch__v1__standing_referral__descriptor);
+}
+
+/* An intact finding is missing, too, if its name or the id of one of its people is lost. */
+static uint64_t loss_count_items(struct db_txn *txn, const struct dump_counts *written)
+{
+	uint64_t others = 0;
+	struct db_each each;
+
+	for (db_each_open_all(txn, DB_ITEMS, &each); db_each_next(&each);)
+		others += kind_of(each.key) && !dump_is_finding(each.key) &&
+			  !db_record_check(each.value, 0);
+	db_each_close(&each);
+	return loss_between(db_count(txn, DB_ITEMS), others + written->findings);
+}
+
+static int loss_count_people(struct gallery_snapshot *snapshot, struct dump_counts *stored)
+{
+	struct gallery_info gallery = {0};
+	size_t n = 0;
+	int error;
+
+	while (!(error = gallery_list(snapshot, gallery.name, &gallery, 1, &n)) && n) {
+		stored->subjects += gallery.subjects;
+		stored->encounters += gallery.encounters;
+		stored->held += gallery.held;
+	}
+	return error;
+}
+
+int dump_measure_loss(struct gallery_store *store, const struct dump_counts *written,
+		      struct dump_loss *loss)
+{
+	struct gallery_snapshot *snapshot;
+	struct dump_counts stored = {0};
+	struct db_txn *txn;
+	int error = gallery_snapshot_open(store, &snapshot);
+
+	if (error)
+		return error;
+	txn = gallery_snapshot_txn(snapshot);
+	loss->galleries = loss_between(db_count(txn, DB_GALLERIES), written->galleries);
+	loss->images = loss_between(db_count(txn, DB_IMAGES), written->images);
+	loss->items = loss_count_items(txn, written);
+	error = loss_count_people(snapshot, &stored);
+	loss->derived = written->derived;
+	if (loss->derived) {
+		stored.subjects = db_count(txn, DB_SUBJECTS);
+		stored.held = db_count(txn, DB_HOLDS);
+	}
+	loss->subjects = loss_between(stored.subjects, written->subjects);
+	loss->encounters = loss_between(stored.encounters, written->encounters);
+	loss->holds = loss_between(stored.held, written->held);
+	gallery_snapshot_close(snapshot);
+	return error;
+}
