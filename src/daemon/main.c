@@ -231,6 +231,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 
 static int main_fail(int error, const char *message)
 {
+	/* In a shared pipe, the advice then follows the list of faults. */
+	(void)fflush(stdout);
 	fprintf(stderr, "biomatchd: %s\n", *message ? message : bm_error_text(error));
 	return process_exit_status(error);
 }

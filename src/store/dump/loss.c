@@ -29,6 +29,22 @@ static uint64_t loss_count_items(struct db_txn *txn, const struct dump_counts *w
 	return loss_between(db_count(txn, DB_ITEMS), others + written->findings);
 }
 
+/* Counts the pictures that can be reached in a gallery, or in all for the number 0. */
+static uint64_t loss_count_images(struct db_txn *txn, uint32_t gallery)
+{
+	uint8_t key[sizeof(gallery)];
+	struct db_each each;
+	uint64_t n = 0;
+
+	bytes_put_be32(key, gallery);
+	db_each_open(txn, DB_IMAGES, (struct bytes){key, sizeof(key)}, gallery ? sizeof(key) : 0,
+		     &each);
+	while (db_each_next_key(&each))
+		n++;
+	db_each_close(&each);
+	return n;
+}
+
 static int loss_count_people(struct gallery_snapshot *snapshot, struct dump_counts *stored)
 {
 	struct gallery_info gallery = {0};
@@ -38,6 +54,7 @@ static int loss_count_people(struct gallery_snapshot *snapshot, struct dump_coun
 	while (!(error = gallery_list(snapshot, gallery.name, &gallery, 1, &n)) && n) {
 		stored->subjects += gallery.subjects;
 		stored->encounters += gallery.encounters;
+		stored->images += loss_count_images(gallery_snapshot_txn(snapshot), gallery.id);
 		stored->held += gallery.held;
 	}
 	return error;
@@ -55,16 +72,19 @@ int dump_measure_loss(struct gallery_store *store, const struct dump_counts *wri
 		return error;
 	txn = gallery_snapshot_txn(snapshot);
 	loss->galleries = loss_between(db_count(txn, DB_GALLERIES), written->galleries);
-	loss->images = loss_between(db_count(txn, DB_IMAGES), written->images);
+	/* The table may still have pictures of deleted galleries, which nobody misses. */
+	stored.images = loss_between(db_count(txn, DB_IMAGES), loss_count_images(txn, 0));
 	loss->items = loss_count_items(txn, written);
 	error = loss_count_people(snapshot, &stored);
 	loss->derived = written->derived;
 	if (loss->derived) {
 		stored.subjects = db_count(txn, DB_SUBJECTS);
+		stored.images = db_count(txn, DB_IMAGES);
 		stored.held = db_count(txn, DB_HOLDS);
 	}
 	loss->subjects = loss_between(stored.subjects, written->subjects);
 	loss->encounters = loss_between(stored.encounters, written->encounters);
+	loss->images = loss_between(stored.images, written->images);
 	loss->holds = loss_between(stored.held, written->held);
 	gallery_snapshot_close(snapshot);
 	return error;
