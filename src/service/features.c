@@ -19,7 +19,7 @@ const struct feature *const service_features[] = {
 	&expected_feature,      &renewals_feature,
 	&cameras_feature,       &rehearsal_feature,
 	&walk_feature,          &travellers_feature,
-	&commissioning_feature, &recovery_feature,
+	&commissioning_feature, &revocations_feature,
 	&roll_feature,          &feeds_feature,
-	&revocations_feature,   NULL,
+	&recovery_feature,      NULL,
 };

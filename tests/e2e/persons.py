@@ -5,7 +5,7 @@ import uuid
 import grpc
 
 from harness import wait_for
-from messages import admin, cases, common, enrolment, lanes, matching
+from messages import admin, cases, common, enrolment, lanes, matching, officers
 from served import POLICY, Client, picture, told
 
 DESK = """  - {name: %s, legal_basis: test, classes: [admin], galleries: ["*"], priority: bulk, target_fmr: %s, target_fpir: 0.1, gallery_size: 100,
@@ -14,7 +14,7 @@ DESK = """  - {name: %s, legal_basis: test, classes: [admin], galleries: ["*"], 
 CASES = "cases: {open: [duplicate], keep: 1d, keep_image: true}"
 STANDBY = "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
 RECORDS_POLICY = POLICY + STANDBY + DESK % ("desk", 0.0001, ", expect", CASES) + DESK % ("arrival", 0.0001, "", "supersede: true")
-SERVICES = {"Admin": admin, "Case": cases, "Enrolment": enrolment, "Lane": lanes, "Matching": matching}
+SERVICES = {"Admin": admin, "Case": cases, "Enrolment": enrolment, "Lane": lanes, "Matching": matching, "Officer": officers}
 
 
 def make_keys(place):

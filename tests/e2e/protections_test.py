@@ -40,7 +40,9 @@ class Protections(Restored):
     def decide(self, case, finding):
         candidates = self.do("ClaimCase", case_id=case, officer="Chan", rank=1).claimed.candidates
         verdict = {"finding": "CASE_FINDING_" + finding}
-        self.do("DecideCase", case_id=case, officer="Chan", rank=1, **{"candidates": [{"subject_id": one, **verdict} for one in candidates]} if candidates else verdict)
+        if candidates:
+            verdict = {"candidates": [{"subject_id": one, **verdict} for one in candidates]}
+        self.do("DecideCase", case_id=case, officer="Chan", rank=1, **verdict)
 
     def lift(self, subject):
         self.do("LiftReferral", subject, officer="Ng", rank=9)
@@ -91,7 +93,8 @@ class Protections(Restored):
         tried = self.replay("lost", "--dry-run")
         self.assertEqual(self.verify("impostor").decision, common.DECISION_MATCH)
         result = self.replay("lines", "lost")
-        self.assertEqual((result["protections"], result["tasks"], result["warnings"]), (tried["protections"], ["PROTECTION_LOST ", "PROTECTION_LOST merged"], []))
+        self.assertEqual((result["protections"], result["tasks"], result["warnings"]),
+                         (tried["protections"], ["PROTECTION_LOST ", "PROTECTION_LOST merged"], []))
         self.assertLessEqual({"Enrol": 12, "MergeSubjects": 1, "UpdateEncounter": 1, "UpdateEncounterStatus": 1}.items(), listed(result).items())
         self.assertEqual([self.referrals(subject) for subject in kept + gone], before + [[]] * len(gone))
         self.assertEqual([self.verify(subject).reason for subject in ("impostor", "off", "updated", "back", "wanted")],

@@ -70,6 +70,7 @@ class WithReferrals(Served):
         self.begin(site)
         self.save(site, "--backup", "before", chain)
         self.serve(site, BUILD)
+        site.desk.does("Officer.EndSignIn", purpose="office", signed_out="Chan")  # a release skips this item of the dump
         self.save(site, "--dump", "plain")
         self.find_attack(site)
         self.assertIn("only the changes since", self.save(site, "--backup", "link", chain))

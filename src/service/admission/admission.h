@@ -80,4 +80,9 @@ bool admission_refers(int error);
 /* The settle stage. */
 void admission_settle(struct service_call *call);
 
+/* Returns the change that takes a stored encounter out of use. That admits nobody, so it has no
+ * checks. */
+struct gallery_change admission_deactivation(const char *gallery, const char *subject,
+					     struct gallery_encounter stored);
+
 #endif

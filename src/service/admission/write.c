@@ -16,6 +16,17 @@ static struct gallery_change write_describe(const struct admission *write,
 				       .now_ms = clock_wall_ms()};
 }
 
+struct gallery_change admission_deactivation(const char *gallery, const char *subject,
+					     struct gallery_encounter stored)
+{
+	stored.inactive = true;
+	return (struct gallery_change){.kind = GALLERY_REVISE,
+				       .gallery = gallery,
+				       .subject = subject,
+				       .encounter = stored,
+				       .now_ms = clock_wall_ms()};
+}
+
 static int write_apply(struct service_call *call, struct db_txn *txn,
 		       const struct gallery_change *change)
 {

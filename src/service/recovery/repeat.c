@@ -4,6 +4,7 @@
  */
 #include "base/clock.h"
 #include "lost.h"
+#include "service/admission/admission.h"
 #include "service/core/audit_entry.h"
 #include "service/core/times.h"
 #include "service/revocations/stored_lists.h"
@@ -43,7 +44,7 @@ static int repeat_leave_entry(const struct service_call *call, struct db_txn *tx
 	Google__Protobuf__Timestamp final = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__AuditEntry entry = lost_entry_of(call, event);
 	Biomatch__V1__AuditReplay replay = BIOMATCH__V1__AUDIT_REPLAY__INIT;
-	const bool erases = change->kind != GALLERY_REVISE;
+	const bool erases = event->entry->action != LOST_ACTION(DEACTIVATE);
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	int error = 0;
 
@@ -116,14 +117,14 @@ static int repeat_erase(const struct service_call *call, struct db_txn *txn,
 static int repeat_deactivation(const struct service_call *call, struct db_txn *txn,
 			       const struct lost_encounter *one, uint32_t *repeated)
 {
-	struct gallery_change change = {
-		.kind = GALLERY_REVISE, .gallery = one->home->gallery, .subject = one->home->id};
-	int error = gallery_encounter_in(call->service->options.store, txn, change.gallery,
-					 change.subject, one->facts->id, &change.encounter);
+	const char *gallery = one->home->gallery, *subject = one->home->id;
+	struct gallery_encounter now;
+	int error = gallery_encounter_in(call->service->options.store, txn, gallery, subject,
+					 one->facts->id, &now);
 
-	if (!error && !change.encounter.inactive &&
-	    change.encounter.enrolled_ms == one->facts->enrolled_ms) {
-		change.encounter.inactive = true;
+	if (!error && !now.inactive && now.enrolled_ms == one->facts->enrolled_ms) {
+		struct gallery_change change = admission_deactivation(gallery, subject, now);
+
 		error = repeat_change(call, txn, one->deactivated_by, &change);
 		*repeated += !error;
 	}

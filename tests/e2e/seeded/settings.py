@@ -111,6 +111,7 @@ class Settings(Table):
         self.assertEqual(isinstance(answer, str), approver == "admin", answer)
         if approver != "admin":
             self.model.policy = version
+        dials.shift_ms += 2000  # after this time, all daemons change together
         self.await_settings()
 
     def calibrate(self):

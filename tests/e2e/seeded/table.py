@@ -225,7 +225,7 @@ class Table(Place):
     def end_moves(self):
         dials.moves = ENDLESS
         self.nudge()
-        self.until(lambda: not any(site.has_backlog("rotation") for site in self.pair.running()), "the move to another key")
+        self.until(lambda: not any(site.has_backlog("rotation", "resealing") for site in self.pair.running()), "the move to another key")
 
     def nudge(self):
         """A daemon does not know that its upkeep was held up. It looks for work after a commit."""
