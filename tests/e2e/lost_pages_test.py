@@ -122,6 +122,16 @@ class LostPages(Served):
         self.assertIn(ADVICE % "pieces", self.save("--salvage", how="backup", status=IO_ERROR))
         self.assertEqual(list(self.salvage("pieces")), ["pictures"])
 
+    def test_wrong_keys_hide_nobody_else(self):
+        self.fill_and_use()
+        first, *_ = list(self.file.nodes(self.file.pages("subjects", LEAF)[0]))[-1]
+        key, end, _, _ = list(self.file.nodes(self.file.roots["subjects"]))[1]
+        self.file.write(key, self.file.data[first:first + end - key])
+        self.assertEqual(self.salvage("subjects"), {})
+        self.intact().write(list(self.file.nodes(self.file.pages("tail", LEAF)[1]))[-1][0], b"\1")
+        said = self.save("--salvage")
+        self.assertLessEqual(check_salvage(self.whole, contents(self.path("saved"), self.path("seal.key")), said).get("subjects", 0), 1)
+
     def test_a_segment_without_its_head(self):
         self.fill_and_use(people=4100, pictures=0)
         self.file.zero(self.file.pages("segments", LEAF)[0])

@@ -56,7 +56,7 @@ static void census_lose(struct census *census, const struct tree *tree, size_t p
 {
 	const struct forest *forest = &census->forest;
 
-	census->lost_here++;
+	census->tree.lost++;
 	census->lacks_free_list |= tree->is_free_list;
 	census_fault(census, tree->is_free_list ? FAULT_UNSAFE : FAULT_LOST, tree->name, page,
 		     tree_pages(forest, page, 1) ? "is damaged" : "is missing");
@@ -65,15 +65,20 @@ static void census_lose(struct census *census, const struct tree *tree, size_t p
 		census_fault(census, FAULT_UNSAFE, tree->name, page, "counts as unused");
 }
 
-static void census_count_leaf(struct census *census, const struct page *leaf)
+static void census_count_leaf(struct census *census, const struct tree *tree,
+			      const struct page *leaf)
 {
 	struct pieces_stub stub;
 	struct page_node node;
 
-	census->entries += leaf->n;
+	census->tree.entries += leaf->n;
 	for (size_t i = 0; census->check->is_thorough && i < leaf->n; i++) {
-		if (page_node(leaf, i, &node) && node.value.data &&
-		    pieces_find_stub(node.value, &stub))
+		if (!page_node(leaf, i, &node))
+			continue;
+		census->tree.has_disorder |=
+			tree_compare(tree, census->tree.last_key, node.key) >= 0;
+		census->tree.last_key = node.key;
+		if (node.value.data && pieces_find_stub(node.value, &stub))
 			census->owned_pieces += stub.n;
 	}
 }
@@ -81,17 +86,23 @@ static void census_count_leaf(struct census *census, const struct page *leaf)
 /* A page that the disk has never replaced looks valid, but most often has other entries. */
 static void census_end_tree(struct census *census, const struct tree *tree)
 {
+	/* A key that is out of order is its record's fault. Otherwise a branch has a wrong one. */
+	if (census->tree.astray && !census->tree.has_disorder) {
+		census->has_astray = true;
+		census_fault(census, FAULT_LOST, tree->name, census->tree.astray,
+			     "is damaged, or the key that leads to it is");
+	}
 	if (!strcmp(tree->name, PIECES_TABLE))
-		census->pieces = census->entries;
+		census->pieces = census->tree.entries;
 	if (census->check->is_thorough && !tree->is_free_list &&
-	    census->entries != tree->table.entries) {
-		if (!census->lost_here)
+	    census->tree.entries != tree->table.entries) {
+		if (!census->tree.lost)
 			census_fault(census, FAULT_LOST, tree->name, tree->table.root,
 				     "leads to a wrong number of records");
 		census_say(census, "table %s: %" PRIu64 " of %zu records can be reached",
-			   tree->name, census->entries, tree->table.entries);
+			   tree->name, census->tree.entries, tree->table.entries);
 	}
-	census->entries = census->lost_here = 0;
+	census->tree = (struct census_tree){0};
 }
 
 static int census_visit(struct tour *tour, const struct tour_stop *stop)
@@ -110,7 +121,9 @@ static int census_visit(struct tour *tour, const struct tour_stop *stop)
 	if (stop->page)
 		db_read_ahead(census->txn, (struct bytes){stop->page->bytes, stop->page->size});
 	if (stop->page && !stop->page->is_branch)
-		census_count_leaf(census, stop->page);
+		census_count_leaf(census, &tour->tree, stop->page);
+	if (stop->is_astray && census->check->is_thorough)
+		census->tree.astray = stop->first;
 	return census->txn->error ? ECANCELED : 0;
 }
 

@@ -16,8 +16,13 @@ struct census {
 	struct page_set claimed;       /* used or free */
 	struct page_set firsts, inner; /* the pages of runs */
 	struct page_set suspect; /* claimed twice, or the first of a run with a wrong header */
-	bool lacks_free_list;
-	uint64_t entries, lost_here; /* of the current tree */
+	bool lacks_free_list, has_astray;
+	struct census_tree {
+		uint64_t entries, lost;
+		size_t astray; /* a leaf, or 0 */
+		struct bytes last_key;
+		bool has_disorder;
+	} tree; /* the current one */
 	uint64_t pieces, owned_pieces;
 	unsigned lines;
 };

@@ -8,6 +8,8 @@
 
 /* A longer value has pages of its own, which a walk through the keys does not touch. */
 #define INLINE_MOST 2000
+/* A damaged key may look like the end of a prefix. A salvage looks at so many entries behind it. */
+#define LOOK_BEHIND 16
 
 void db_cursor_open(struct db_txn *txn, enum db_table table, struct db_cursor *cursor)
 {
@@ -49,6 +51,25 @@ static bool cursor_front_is_nearer(const struct db_cursor *cursor, MDB_cursor_op
 	return op == MDB_LAST ? order > 0 : order < 0;
 }
 
+/* A reader's place in the table has waited while the front's entry was the nearer one. */
+static int cursor_move_table(struct db_cursor *cursor, MDB_cursor_op op, MDB_val *key,
+			     MDB_val *value)
+{
+	struct tree_cursor *table = cursor->handle;
+	struct db_txn *txn = cursor->txn;
+
+	if (op != MDB_NEXT || txn->writes)
+		return env_seek(txn, txn->db->tables[cursor->table], table, op, key, value);
+	if (!cursor->is_in_front)
+		return env_step(txn, table, op, key, value);
+	/* After MDB_LAST there is no front key, and the table's place is behind. */
+	if (!table->depth || !cursor->front_key.len)
+		return MDB_NOTFOUND;
+	*key = env_val(table->node.key);
+	*value = env_val(table->node.value);
+	return 0;
+}
+
 /*
  * Moves in the table and in its front, and takes the nearer entry. A write may move entries from
  * one to the other, so a writer finds its place again by the key.
@@ -57,12 +78,12 @@ static int cursor_move_both(struct db_cursor *cursor, MDB_cursor_op op, MDB_val 
 			    MDB_val *value)
 {
 	const bool is_in_place = op == MDB_NEXT && !cursor->is_in_front && !cursor->txn->writes;
-	int rc = is_in_place ? 0 : cursor_move_front(cursor, op, *key);
+	const MDB_val from = *key;
+	const int rc = cursor_move_table(cursor, op, key, value);
+	const int front_rc = is_in_place ? 0 : cursor_move_front(cursor, op, from);
 
-	if (!rc)
-		rc = is_in_place ? env_step(cursor->txn, cursor->handle, op, key, value)
-				 : env_seek(cursor->txn, cursor->txn->db->tables[cursor->table],
-					    cursor->handle, op, key, value);
+	if (front_rc)
+		return front_rc;
 	if (rc && (rc != MDB_NOTFOUND || !cursor->front_key.len))
 		return rc;
 	cursor->is_in_front =
@@ -149,6 +170,12 @@ void db_each_open_all(struct db_txn *txn, enum db_table table, struct db_each *e
 	db_each_open(txn, table, (struct bytes){(const uint8_t *)"", 1}, 0, each);
 }
 
+static bool cursor_has_prefix(const struct db_each *each)
+{
+	return each->key.len >= each->prefix_len &&
+	       !memcmp(each->key.data, each->prefix, each->prefix_len);
+}
+
 static bool cursor_step_each(struct db_each *each)
 {
 	db_release(each->cursor.txn, each->value);
@@ -156,8 +183,12 @@ static bool cursor_step_each(struct db_each *each)
 	if (!each->is_ahead)
 		each->more = db_cursor_next(&each->cursor, &each->key, NULL);
 	each->is_ahead = false;
-	return each->more && each->key.len >= each->prefix_len &&
-	       !memcmp(each->key.data, each->prefix, each->prefix_len);
+	for (unsigned i = 0; each->more && !cursor_has_prefix(each); i++) {
+		if (i == LOOK_BEHIND || !pages_are_rescued(each->cursor.txn->db))
+			return false;
+		each->more = db_cursor_next(&each->cursor, &each->key, NULL);
+	}
+	return each->more;
 }
 
 bool db_each_next(struct db_each *each)

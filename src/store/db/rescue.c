@@ -21,6 +21,7 @@ struct rescue_leaf {
 struct rescue_table {
 	struct rescue_leaf *leaves;
 	size_t n, room, orphans;
+	bool has_astray;
 };
 
 struct rescue {
@@ -83,7 +84,10 @@ static int rescue_adopt(struct rescue *rescue, size_t number)
 
 static int rescue_visit(struct tour *tour, const struct tour_stop *stop)
 {
-	return stop->page && !stop->page->is_branch ? rescue_add(tour->ctx, stop->page, true) : 0;
+	struct rescue_table *table = tour->ctx;
+
+	table->has_astray |= stop->is_astray;
+	return stop->page && !stop->page->is_branch ? rescue_add(table, stop->page, true) : 0;
 }
 
 static int rescue_compare_keys(struct bytes a, struct bytes b)
@@ -117,13 +121,14 @@ static void rescue_drop_overlaps(struct rescue_table *table)
 	table->n = n;
 }
 
-static bool rescue_needs_orphans(const struct rescue_table *table, const struct tree *tree)
+static bool rescue_needs_list(const struct rescue_table *table, const struct tree *tree)
 {
 	size_t reachable = 0;
 
 	for (size_t i = 0; i < table->n; i++)
 		reachable += table->leaves[i].is_reachable ? table->leaves[i].n : 0;
-	return reachable != tree->table.entries || tree->is_lost;
+	return table->has_astray ||
+	       (table->orphans && (reachable != tree->table.entries || tree->is_lost));
 }
 
 static int rescue_list_leaves(struct rescue *rescue, struct rescue_table *table, struct tree *tree)
@@ -135,7 +140,7 @@ static int rescue_list_leaves(struct rescue *rescue, struct rescue_table *table,
 			    .tree = *tree};
 	const int rc = tour_tree(&tour);
 
-	if (rc || !rescue_needs_orphans(table, tree))
+	if (rc || !table->n || !rescue_needs_list(table, tree))
 		return rc;
 	qsort(table->leaves, table->n, sizeof(*table->leaves), rescue_compare);
 	rescue_drop_overlaps(table);
@@ -161,8 +166,8 @@ static int rescue_find_orphans(struct rescue *rescue)
 		if (!page_set_has(&rescue->census.claimed, page))
 			rc = rescue_adopt(rescue, page);
 	}
-	for (MDB_dbi dbi = 0; dbi < ENV_TREES; dbi++) {
-		if (!rc && rescue->tables[dbi].orphans)
+	for (MDB_dbi dbi = MAIN_TABLE + 1; dbi < ENV_TREES; dbi++) {
+		if (!rc && (rescue->tables[dbi].orphans || rescue->census.has_astray))
 			rc = rescue_list_leaves(rescue, &rescue->tables[dbi],
 						&rescue->db->trees[dbi]);
 		free(rescue->tables[dbi].leaves);

@@ -43,7 +43,7 @@ static int tour_children(struct tour *tour, const struct page *branch, unsigned 
 		const struct tree_bounds child = tree_narrow(branch, i, bounds);
 
 		if (!page_node(branch, i, &node) ||
-		    (child.high.len && !tour_is_ahead(tour, child.high)))
+		    (tour->place.key_len && child.high.len && !tour_is_ahead(tour, child.high)))
 			continue;
 		if (i && !tour->budget && tour_is_ahead(tour, node.key)) {
 			tour->place.key_len = node.key.len;
@@ -67,11 +67,13 @@ static int tour_page(struct tour *tour, size_t number, unsigned level, struct tr
 		return tour->visit(tour, &stop);
 	tour->budget -= tour->budget > 0;
 	if (tree_load(&tour->forest, &tour->tree, number, level, &loaded) &&
-	    (tour->forest.is_lax || page_is_whole(&loaded.page)) &&
-	    tree_fits(&tour->tree, &loaded.page, bounds))
+	    page_is_whole(&loaded.page) && tree_fits(&tour->tree, &loaded.page, bounds))
 		stop.page = &loaded.page;
 	else
 		stop.kind = TOUR_LOST;
+	stop.is_astray = stop.page && !stop.page->is_branch &&
+			 (!tree_key_fits(&tour->tree, stop.page, 0, bounds) ||
+			  !tree_key_fits(&tour->tree, stop.page, stop.page->n - 1, bounds));
 	rc = tour->visit(tour, &stop);
 	if (rc || !stop.page)
 		return rc;

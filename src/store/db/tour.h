@@ -25,6 +25,7 @@ struct tour_stop {
 	size_t first, n;
 	struct bytes key;        /* of TOUR_RUN */
 	const struct page *page; /* of TOUR_PAGE, unless it was skipped */
+	bool is_astray;          /* a leaf has keys to which its branches do not lead */
 };
 
 struct tour {

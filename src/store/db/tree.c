@@ -80,8 +80,8 @@ bool tree_load(const struct forest *forest, const struct tree *tree, size_t numb
 	return header.flags == kind && page_parse(&out->page, header);
 }
 
-static bool tree_key_fits(const struct tree *tree, const struct page *page, size_t i,
-			  struct tree_bounds bounds)
+bool tree_key_fits(const struct tree *tree, const struct page *page, size_t i,
+		   struct tree_bounds bounds)
 {
 	struct bytes key;
 

@@ -72,6 +72,8 @@ int tree_compare(const struct tree *tree, struct bytes a, struct bytes b);
 /* Loads a page, and checks its header. The root is at level 0. */
 bool tree_load(const struct forest *forest, const struct tree *tree, size_t number, unsigned level,
 	       struct tree_level *out);
+bool tree_key_fits(const struct tree *tree, const struct page *page, size_t i,
+		   struct tree_bounds bounds);
 /* Returns whether a page belongs between the bounds. One damaged key is its record's fault. */
 bool tree_fits(const struct tree *tree, const struct page *page, struct tree_bounds bounds);
 /* Returns the bounds of child i of a branch with the given bounds. */
