@@ -86,7 +86,6 @@ void offline_tell_loss(const struct dump_loss *loss)
 		     "missing records; "
 		     "check them against the audit log's feed before the gates open");
 	if (loss->may_be_outdated)
-		puts("the last writes may be missing too, with findings or legal holds; repeat "
-		     "them with "
-		     "`biomatch audit replay --from`");
+		puts("these counts may be too low, and the last writes may be missing, with "
+		     "findings or legal holds; repeat them with `biomatch audit replay --from`");
 }

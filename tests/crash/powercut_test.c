@@ -14,7 +14,6 @@
 #include "store/audit/index.h"
 #include "store/audit/search.h"
 #include "store/db/front.h"
-#include "store/db/scrub.h"
 #include "tempdir.h"
 
 #define WAVES 260
@@ -329,27 +328,22 @@ static uint64_t sum_of_file(const char *path)
 /* Clears every page of a closed store; *had is true where one held what it should not. */
 static bool clear_all(struct search *s, bool *had)
 {
-	char dir[128], data[128];
-	struct scrub *scrub = NULL;
+	char dir[128], data[128], message[256];
 	bool more = true;
 	uint64_t before;
-	MDB_env *env;
-	int rc;
+	struct db *db;
+	int error = 0;
 
 	test_store_path(&s->place, "store", dir);
 	test_store_path(&s->place, "store/data.mdb", data);
 	before = sum_of_file(data);
-	if (mdb_env_create(&env))
-		return fault(s, "no environment");
-	rc = mdb_env_open(env, dir, MDB_NOTLS, 0600);
-	if (!rc)
-		rc = scrub_open(env, &(struct scrub_options){.all = true, .note_fd = -1}, &scrub);
-	while (!rc && more)
-		rc = scrub_step(scrub, SIZE_MAX, false, &more);
-	scrub_close(scrub);
-	mdb_env_close(env);
+	if (db_open(dir, &(struct db_options){64 << 20, DB_SCRUB_ALL}, &db, message))
+		return fault(s, message);
+	while (!error && more)
+		error = db_scrub(db, &more);
+	db_close(db);
 	*had = sum_of_file(data) != before;
-	return rc ? fault(s, mdb_strerror(rc)) : true;
+	return error ? fault(s, bm_error_text(error)) : true;
 }
 
 /* What was deleted before the power failed leaves the file once the store runs again. */

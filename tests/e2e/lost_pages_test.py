@@ -143,7 +143,7 @@ class LostPages(Served):
         for end in last, last * 99 // 100, last * 9 // 10:
             os.truncate(self.intact().path, end * self.file.size + 100)
             places = [(leaf, self.file.number(value) * flags) for table in ("subjects", "tail", "front_tail")
-                   for leaf in self.file.pages(table, LEAF) for _, value, _, flags in self.file.nodes(leaf)]
+                      for leaf in self.file.pages(table, LEAF) for _, value, _, flags in self.file.nodes(leaf)]
             self.assertLessEqual(self.salvage(".*").get("subjects", 0), sum(max(pages) >= end for pages in places))
         self.intact()
         self.serve()

@@ -64,7 +64,7 @@ bool page_node(const struct page *page, size_t i, struct page_node *out)
 }
 
 /* Each node ends where another begins, or with the page. So the two sums of squares are equal. */
-bool page_is_whole(const struct page *page)
+__attribute__((flatten)) bool page_is_whole(const struct page *page)
 {
 	size_t begins = page->size * page->size, ends = page->upper * page->upper;
 	struct page_node node;

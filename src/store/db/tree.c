@@ -27,20 +27,6 @@ const uint8_t *tree_pages(const struct forest *forest, size_t first, size_t n)
 	return forest->map + first * forest->page_size;
 }
 
-int tree_compare(const struct tree *tree, struct bytes a, struct bytes b)
-{
-	size_t left = a.len, right = b.len;
-	int order = 0;
-
-	if (tree->is_free_list && a.len == sizeof(size_t) && b.len == sizeof(size_t)) {
-		left = page_get(a.data, sizeof(size_t));
-		right = page_get(b.data, sizeof(size_t));
-	} else if (a.len && b.len) {
-		order = memcmp(a.data, b.data, MIN(a.len, b.len));
-	}
-	return order ? order : (left > right) - (left < right);
-}
-
 int tree_fail(struct tree_cursor *cursor, size_t page)
 {
 	cursor->fault = page;
@@ -63,7 +49,7 @@ bool tree_load(const struct forest *forest, const struct tree *tree, size_t numb
 	       struct tree_level *out)
 {
 	const uint16_t kind = level + 1 < tree->table.depth ? PAGE_BRANCH : PAGE_LEAF;
-	const uint8_t *own = internals_own_page(forest, number);
+	const uint8_t *own = forest->writer ? internals_own_page(forest, number) : NULL;
 	struct page_header header;
 
 	out->is_own = own;
@@ -191,7 +177,7 @@ static int tree_search(struct tree_cursor *cursor, struct bytes key, bool *is_ex
 {
 	struct tree_level *top = tree_top(cursor);
 	size_t low = top->page.is_branch, high = top->page.n;
-	struct bytes found;
+	struct bytes found = {0};
 
 	for (*is_exact = false; low < high && !*is_exact;) {
 		const size_t middle = (low + high - 1) / 2;
@@ -238,7 +224,9 @@ static int tree_read(struct tree_cursor *cursor)
 	return 0;
 }
 
-static int tree_descend(struct tree_cursor *cursor, struct bytes key, bool *is_exact)
+/* Every read of the store runs this loop, so its calls are inlined. */
+__attribute__((flatten)) static int tree_descend(struct tree_cursor *cursor, struct bytes key,
+						 bool *is_exact)
 {
 	int rc = tree_push_root(cursor);
 

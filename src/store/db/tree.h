@@ -68,7 +68,28 @@ struct tree tree_free_list(const struct forest *forest);
 struct tree tree_main(const struct forest *forest);
 /* Returns n pages of the map, or NULL if the state or the file does not have them all. */
 const uint8_t *tree_pages(const struct forest *forest, size_t first, size_t n);
-int tree_compare(const struct tree *tree, struct bytes a, struct bytes b);
+
+/* Most keys differ in their first 16 bytes, and then need no call of memcmp. */
+static inline int tree_compare(const struct tree *tree, struct bytes a, struct bytes b)
+{
+	const size_t len = a.len < b.len ? a.len : b.len, word = sizeof(uint64_t);
+	size_t at = 0;
+	int order;
+
+	for (; at < 2 * word && at + word <= len; at += word) {
+		const uint64_t left = page_get(a.data + at, word),
+			       right = page_get(b.data + at, word);
+
+		if (left == right)
+			continue;
+		if (tree->is_free_list)
+			return left < right ? -1 : 1;
+		return __builtin_bswap64(left) < __builtin_bswap64(right) ? -1 : 1;
+	}
+	order = at < len ? memcmp(a.data + at, b.data + at, len - at) : 0;
+	return order ? order : (a.len > b.len) - (a.len < b.len);
+}
+
 /* Loads a page, and checks its header. The root is at level 0. */
 bool tree_load(const struct forest *forest, const struct tree *tree, size_t number, unsigned level,
 	       struct tree_level *out);

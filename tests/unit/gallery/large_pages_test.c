@@ -158,15 +158,17 @@ static size_t pages_search(unsigned person)
 static struct bytes pages_first_row(uint8_t out[64])
 {
 	struct gallery_record gallery;
-	struct segment_reader reader;
+	const uint8_t *block;
 	struct segment segment;
 	struct db_txn txn;
 
 	assert_int_equal(db_begin_read(s.db, &txn), 0);
 	assert_int_equal(catalog_find(&txn, "g", &gallery), 0);
 	assert_true(segment_at_or_after(&txn, &gallery, 0, &segment));
-	reader = segment_reader(&txn, &gallery, &segment);
-	memcpy(out, blocks_row(&reader, 0) + sizeof(struct row_facts), 64);
+	block = segment_value(&txn, plane_key(gallery.set, segment.head.last_row, PLANE_ROWS, 0),
+			      blocks_rows_len(&segment, gallery.dim));
+	assert_non_null(block);
+	memcpy(out, block + sizeof(struct row_facts), 64);
 	db_abort(&txn);
 	return (struct bytes){out, 64};
 }
