@@ -56,9 +56,13 @@ struct db {
 	struct rest rest;
 	int (*watch)(void *ctx); /* watch.h */
 	void *watch_ctx;
-	struct {
+	/*
+	 * The ranges of the file that were last read sequentially, by short and by long values. A
+	 * check or a dump reads subjects and their pictures in turns.
+	 */
+	struct env_run {
 		uintptr_t start, end, fetched;
-	} run; /* the range of the file that was last read sequentially */
+	} runs[2];
 };
 
 /* A table that came with a later version than the store that is only read. */

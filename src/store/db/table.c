@@ -38,30 +38,31 @@ void db_read_ahead(struct db_txn *txn, struct bytes value)
 {
 	const uintptr_t at = (uintptr_t)value.data, end = at + value.len;
 	struct db *db = txn->db;
+	struct env_run *run = &db->runs[value.len > db->page_size / 2];
 	size_t ahead;
 
 	if (!db->is_snapshot)
 		return;
 	if (priority_work(value.len))
 		table_rest(txn);
-	if (at < db->run.start || at > db->run.end + RUN_GAP) {
-		db->run.start = db->run.fetched = at - at % RUN_GAP;
-		db->run.end = end;
+	if (at < run->start || at > run->end + RUN_GAP) {
+		run->start = run->fetched = at - at % RUN_GAP;
+		run->end = end;
 	}
-	db->run.end = end > db->run.end ? end : db->run.end;
-	ahead = end - db->run.start < RUN_LEAST ? 0 : (end - db->run.start) / 4;
+	run->end = end > run->end ? end : run->end;
+	ahead = end - run->start < RUN_LEAST ? 0 : (end - run->start) / 4;
 	ahead = ahead < AHEAD_MOST ? ahead : AHEAD_MOST;
-	if (end + ahead / 2 <= db->run.fetched || (!ahead && value.len < RUN_GAP))
+	if (end + ahead / 2 <= run->fetched || (!ahead && value.len < RUN_GAP))
 		return;
 	/* One hint covers no more than the disk's own readahead. */
-	for (uintptr_t from = at > db->run.fetched ? at : db->run.fetched; from < end + ahead;
+	for (uintptr_t from = at > run->fetched ? at : run->fetched; from < end + ahead;
 	     from += AHEAD_MOST) {
 		const size_t left = end + ahead - from;
 
 		db_prefetch((struct bytes){value.data + (from - at),
 					   left < AHEAD_MOST ? left : AHEAD_MOST});
 	}
-	db->run.fetched = end + ahead;
+	run->fetched = end + ahead;
 }
 
 static bool table_find(struct db_txn *txn, enum db_table table, struct bytes key,
