@@ -37,17 +37,34 @@ extern __typeof__(__libc_calloc) __interceptor_calloc __attribute__((weak));
 extern __typeof__(__libc_realloc) __interceptor_realloc __attribute__((weak));
 extern __typeof__(__libc_memalign) __interceptor_memalign __attribute__((weak));
 #define REAL(name) (__interceptor_##name ?: __libc_##name)
+extern void __lsan_disable(void) __attribute__((weak));
+extern void __lsan_enable(void) __attribute__((weak));
 
 static struct alloc_control *control;
 static int trace_fd = -1;
 /* Finding out who called may allocate. */
 static _Thread_local bool inside;
 
+/*
+ * The first backtrace loads a library. LeakSanitizer excuses the loader's blocks by their caller,
+ * which it cannot see behind this file's malloc.
+ */
+static void alloc_load_unwinder(void)
+{
+	void *frames[DEPTH];
+
+	if (__lsan_disable)
+		__lsan_disable();
+	backtrace(frames, DEPTH);
+	if (__lsan_enable)
+		__lsan_enable();
+}
+
 __attribute__((constructor)) static void start(void)
 {
 	const char *path = getenv("ALLOC_CONTROL");
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
-	void *map = MAP_FAILED, *frames[DEPTH];
+	void *map = MAP_FAILED;
 
 	if (fd >= 0)
 		map = mmap(NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -57,7 +74,7 @@ __attribute__((constructor)) static void start(void)
 	path = getenv("ALLOC_TRACE");
 	if (path)
 		trace_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-	backtrace(frames, DEPTH); /* loads what it needs */
+	alloc_load_unwinder();
 	control = map;
 }
 
