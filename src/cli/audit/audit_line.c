@@ -172,8 +172,7 @@ static int line_digest(const struct audit_line *line, struct arena *arena,
 	return error;
 }
 
-/* A line that cannot be read back, as for an absurd time, gets an empty digest. The feed goes on.
- */
+/* A line that cannot be read back, as for an absurd time, gets an empty digest. */
 int audit_line_add_digest(json_t *object, struct arena *arena)
 {
 	char digest[2 * LINE_DIGEST_LEN + 1] = "";
@@ -187,8 +186,7 @@ int audit_line_add_digest(json_t *object, struct arena *arena)
 		       : 0;
 }
 
-/* Packs the entry as the log did, with the checksum last. Only the milliseconds have to be tried.
- */
+/* Packs the entry as the log did, with the checksum last. It tries each millisecond. */
 static int line_check_hash(struct audit_line *line, struct arena *arena)
 {
 	Biomatch__V1__AuditEntry entry = *line->entry, end = BIOMATCH__V1__AUDIT_ENTRY__INIT;

@@ -89,8 +89,7 @@ static int replay_count_write(struct replay *replay, const struct replay_write *
 	return EXIT_DONE;
 }
 
-/* Times alone do not show on which side of a backup or a restore an entry is, so the service is
- * asked. */
+/* Times alone do not show whether the store has an entry, so the service is asked. */
 static int replay_count_lost(struct replay *replay, struct replay_write *writes, size_t n)
 {
 	Biomatch__V1__ListRestoresRequest request = BIOMATCH__V1__LIST_RESTORES_REQUEST__INIT;

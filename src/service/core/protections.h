@@ -38,8 +38,7 @@ int protections_leave_message(const struct service *service, struct db_txn *txn,
 int protections_append(const struct service *service, struct db_txn *txn, const char *gallery,
 		       const Biomatch__V1__ProtectionChange *change,
 		       Biomatch__V1__AuditEntry entry) BM_MUST_CHECK;
-/* Reads an entry's change. Returns BM_ETEMPLATE unless this service has sealed it for that entry.
- */
+/* Reads an entry's change. Returns BM_ETEMPLATE unless it was sealed here for that entry. */
 int protections_unseal(const struct service *service, const Biomatch__V1__AuditEntry *entry,
 		       struct arena *arena, Biomatch__V1__ProtectionChange **out) BM_MUST_CHECK;
 /* Returns the checksum of an item as a ProtectionChange has it; 0 if it is missing or damaged. */

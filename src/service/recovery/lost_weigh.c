@@ -134,8 +134,7 @@ static int weigh_logged_call(struct weighing *w, const Biomatch__V1__AuditEntry 
 	return 0;
 }
 
-/* Follows one person of a protection through the later lost entries, and returns who they become.
- */
+/* Follows a protection's person through later lost entries, and returns who they become. */
 static const struct lost_person *weigh_follow(const struct lost *lost,
 					      const struct lost_event *event, size_t i)
 {

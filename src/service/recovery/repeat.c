@@ -145,8 +145,7 @@ static int repeat_count_referrals(struct service_call *call, struct db_txn *txn,
 	return walk.error;
 }
 
-/* If the subject's other encounter was lost, this one is the last, and takes the referrals along.
- */
+/* If the subject's other encounter was lost, erasing this one ends the referrals, too. */
 static int repeat_erase_part(struct service_call *call, struct db_txn *txn,
 			     const struct lost_encounter *one, uint32_t *erased)
 {
