@@ -394,6 +394,36 @@ export type CaseWrite = Answer<{
   get encounters(): number; set encounters(value: any);
 }>;
 
+export type CaseCapture = Answer<{
+  /** Its place in the attempt, from 1. GetCasePicture accepts it as `capture`. */
+  get number(): number; set number(value: any);
+  /** When it was answered. */
+  taken_at: any;
+  /** The endpoint that sent it. */
+  get endpoint(): string; set endpoint(value: any);
+  /** NO_MATCH or REFER. */
+  get decision(): exact.Decision; set decision(value: any);
+  /** Set with REFER. */
+  get reason(): exact.Reason; set reason(value: any);
+  /** The score in coarse steps; unspecified if nothing was compared. */
+  get band(): exact.ScoreBand; set band(value: any);
+  /** The exact score and its threshold, if the caller's purpose may see scores. */
+  raw: any;
+  /** The width of the camera's picture after EXIF orientation; 0 if no picture was read. */
+  get width(): number; set width(value: any);
+  /** Its height. */
+  get height(): number; set height(value: any);
+  /**
+   * The faces in the camera's picture, the main one first; 8 at most. A stored portrait is only a part of that
+   * picture, so use `find_face` of GetCasePicture to draw on it.
+   */
+  get faces(): List<Box>; set faces(value: any);
+  /** Whether its picture is stored. */
+  get has_image(): boolean; set has_image(value: any);
+  /** Whether its main face does not match the face before it in this case. */
+  get face_differs(): boolean; set face_differs(value: any);
+}>;
+
 export type Case = Answer<{
   /** Its id, as in the answer that opened it. */
   get case_id(): string; set case_id(value: any);
@@ -401,13 +431,16 @@ export type Case = Answer<{
   get state(): exact.CaseState; set state(value: any);
   /** The purpose of the call that opened it. */
   get opened_for(): string; set opened_for(value: any);
-  /** The endpoint that made the call. */
+  /** The endpoint that made the call, and gets the verdict. After a change of gate, it is the latest gate. */
   get endpoint(): string; set endpoint(value: any);
   /** The gallery. */
   get gallery(): string; set gallery(value: any);
   /** The subject that the call named. Of an application: the applicant, if they are in the gallery. */
   get subject_id(): string; set subject_id(value: any);
-  /** Why the service did not decide; unset for a duplicate. */
+  /**
+   * Why the service did not decide; unset for a duplicate. At a gate, it is the gravest reason among the captures,
+   * and a NO_MATCH counts as NOT_MATCHED.
+   */
   get reason(): exact.Reason; set reason(value: any);
   /**
    * Of a duplicate, and of OTHER_FITS_BETTER: the subjects that the face may belong to, the most similar first. Of
@@ -421,7 +454,7 @@ export type Case = Answer<{
   decide_by: any;
   /** The least rank of an officer who may claim and decide it; 0 for any. */
   get min_rank(): number; set min_rank(value: any);
-  /** Whether the picture of the call is stored with it. */
+  /** Whether the picture of the call is stored with it. With `captures`, that is the picture of `latest_face`. */
   get has_image(): boolean; set has_image(value: any);
   /** The officer who claimed or decided it. */
   get officer(): string; set officer(value: any);
@@ -464,11 +497,11 @@ export type Case = Answer<{
   get question_text(): string; set question_text(value: any);
   /** The findings that answer it. */
   get findings(): List<exact.CaseFinding>; set findings(value: any);
-  /** How many further captures have joined the case. Reason and picture are those of the gravest. */
+  /** How many further captures have joined the case. */
   get joined(): number; set joined(value: any);
   /**
-   * Whether a graver capture has joined since the case was claimed. DecideCase then fails with CASE_CHANGED until
-   * the officer has claimed the case again.
+   * Whether `revision` has risen since the case was claimed. DecideCase then fails with CASE_CHANGED, unless the
+   * officer claims the case again or states the new revision.
    */
   get changed(): boolean; set changed(value: any);
   /** Whether two officers have to agree. If they differ, `min_rank` rises and a senior decides. */
@@ -496,10 +529,45 @@ export type Case = Answer<{
   joined_at: any;
   /** If the subject is on file only in another gallery that shares its ids: that gallery. */
   get gallery_on_file(): string; set gallery_on_file(value: any);
+  /**
+   * The captures of an attempt at a gate, the latest first; 8 at most. A longer attempt loses some, but never its
+   * latest face or its first suspected attack. Empty for a write or an application, which has one picture, and for
+   * a case that an earlier version has stored.
+   */
+  get captures(): List<CaseCapture>; set captures(value: any);
+  /**
+   * The `number` of the latest capture that has a face, or else of the latest capture. Show it first: the verdict
+   * is about this person. 0 without `captures`.
+   */
+  get latest_face(): number; set latest_face(value: any);
+  /** It rises whenever there is something new to see, which at a gate is with every capture. */
+  get revision(): number; set revision(value: any);
+  /**
+   * True while nobody has asked for an officer: the traveller has had fewer than three poor pictures or NO_MATCH,
+   * and may try again. Such a case is not in the queue, and is erased soon.
+   */
+  get retrying(): boolean; set retrying(value: any);
+  /** When it entered the queue, if that was later than `opened_at`. */
+  offered_at: any;
+  /**
+   * When the subject passed a gate after the latest capture. The case is then CLOSED, unless it has a suspected
+   * attack.
+   */
+  passed_at: any;
+  /** The endpoint at which the subject passed. */
+  get passed_endpoint(): string; set passed_endpoint(value: any);
+  /**
+   * True if the verdict opens no gate any more, because the gate has since sent a capture that the case does not
+   * show.
+   */
+  get overtaken(): boolean; set overtaken(value: any);
 }>;
 
 export type AwaitCaseResponse = Answer<{
-  /** OPEN or CLAIMED if there is no verdict yet. */
+  /**
+   * OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in this
+   * gate: the traveller has changed gates, or another face has come after the verdict.
+   */
   get state(): exact.CaseState; set state(value: any);
   /** Set only with DECIDED. */
   get finding(): exact.CaseFinding; set finding(value: any);
@@ -550,7 +618,7 @@ export type GetCaseResponse = Answer<{
 export type GetCasePictureResponse = Answer<{
   /** The stored file, or with `for_display` a JPEG of it. */
   get data(): exact.Bytes; set data(value: any);
-  /** When a picture on file was taken. For the others: when the case was opened. */
+  /** When a picture on file or one of `captures` was taken. For the others: when the case was opened. */
   taken_at: any;
   /** With `find_face`: the picture's size and its faces. Unset if the picture cannot be read. */
   get report(): ProbeReport; set report(value: any);
@@ -575,7 +643,7 @@ export type NextCaseResponse = Answer<{
 export type RenewClaimResponse = Answer<{
   /** Until when nobody else can claim the case. */
   claimed_until: any;
-  /** As in Case: a graver capture has joined. Claim the case again, and show its new picture. */
+  /** As in Case: a capture has joined. Claim the case again, and show its new picture. */
   get changed(): boolean; set changed(value: any);
 }>;
 
@@ -643,7 +711,10 @@ export type VerifyResponse = Answer<{
   times: any;
   /** How long the endpoint has no further attempt on the subject, milliseconds; set with ATTEMPTS_EXCEEDED. */
   get retry_after_ms(): number; set retry_after_ms(value: any);
-  /** The case for an officer that this call opened or joined; empty for none. AwaitCase returns the finding. */
+  /**
+   * The case for an officer that this call opened or joined; empty for none. AwaitCase returns the finding. A
+   * NO_MATCH has it only once the case is in the officers' queue, as after the third try.
+   */
   get case_id(): string; set case_id(value: any);
   /** What to tell the person, when decision is REFER. */
   get hint(): Hint; set hint(value: any);
@@ -652,6 +723,11 @@ export type VerifyResponse = Answer<{
    * recognisable, or the reason is REFERENCE_TOO_OLD.
    */
   get renew(): boolean; set renew(value: any);
+  /**
+   * The case that has this capture, also if `case_id` is still empty. To ask for an officer after a first or
+   * second NO_MATCH, call AwaitCase with it.
+   */
+  get attempt_case_id(): string; set attempt_case_id(value: any);
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
@@ -2218,7 +2294,8 @@ export interface Answers {
 export interface Methods {
   /**
    * Waits for a case that this endpoint has opened, and returns only its state and finding. Call it again while
-   * the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+   * the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers. The call asks for an officer: a case of
+   * poor pictures or NO_MATCH enters the queue with it.
    */
   AwaitCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.AwaitCaseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['AwaitCase'] & Own>;
   AwaitCase<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
@@ -2227,7 +2304,10 @@ export interface Methods {
   ListCases<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListCasesRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListCases'] & Own>;
   ListCases<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ListCases<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListCasesRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Returns a case and, to whoever has claimed it, the picture of the call that opened it. */
+  /**
+   * Returns a case and, to whoever has claimed it, the picture of its latest face. If the case's own endpoint
+   * calls, that asks for an officer, as AwaitCase does.
+   */
   GetCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.GetCaseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['GetCase'] & Own>;
   GetCase<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   GetCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.GetCaseRequest, Extra>, options?: exact.CallOptions): Promise<any>;
@@ -2246,7 +2326,10 @@ export interface Methods {
   NextCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.NextCaseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['NextCase'] & Own>;
   NextCase<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   NextCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.NextCaseRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Extends the officer's claim, also one that has run out if nobody has claimed the case since. */
+  /**
+   * Extends the officer's claim, also one that has run out if nobody has claimed the case since. If the traveller
+   * has passed meanwhile, it fails with CASE_DECIDED, and GetCase returns CLOSED with `passed_at`.
+   */
   RenewClaim<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RenewClaimRequest, Extra>, options?: exact.CallOptions): Promise<Answers['RenewClaim'] & Own>;
   RenewClaim<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   RenewClaim<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RenewClaimRequest, Extra>, options?: exact.CallOptions): Promise<any>;

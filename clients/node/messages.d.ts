@@ -174,7 +174,8 @@ export type Reason =
   | 'REASON_EARLIER_FINDING'
   | 'REASON_DUPLICATE'
   | 'REASON_DOCUMENT_NEEDED'
-  | 'REASON_DOCUMENT_UNTRUSTED';
+  | 'REASON_DOCUMENT_UNTRUSTED'
+  | 'REASON_NOT_MATCHED';
 
 /**
  * The score in coarse steps, so that an endpoint cannot approach an enrolled face step by step. Seeing the exact
@@ -656,6 +657,8 @@ export interface GetCasePictureRequest {
    */
   for_display?: boolean | null | undefined;
   forDisplay?: boolean | null | undefined;
+  /** For CAPTURE: the `number` of one of the case's `captures`; 0 for the latest face. */
+  capture?: number | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -779,6 +782,11 @@ export interface DecideCaseRequest {
    * DIFFERENT if all are, and otherwise UNDECIDED.
    */
   candidates?: readonly CandidateFindingInput[] | null | undefined;
+  /**
+   * The case's `revision` that the officer has seen; 0 for the one that the last claim returned. If the case has
+   * another one by now, the call fails with CASE_CHANGED.
+   */
+  revision?: number | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -2549,6 +2557,37 @@ export interface CaseWrite {
   encounters: number;
 }
 
+/** One capture of an attempt at a gate, and the answer that it got. */
+export interface CaseCapture {
+  /** Its place in the attempt, from 1. GetCasePicture accepts it as `capture`. */
+  number: number;
+  /** When it was answered. */
+  taken_at: Timestamp | null;
+  /** The endpoint that sent it. */
+  endpoint: string;
+  /** NO_MATCH or REFER. */
+  decision: Decision;
+  /** Set with REFER. */
+  reason: Reason;
+  /** The score in coarse steps; unspecified if nothing was compared. */
+  band: ScoreBand;
+  /** The exact score and its threshold, if the caller's purpose may see scores. */
+  raw: RawScore | null;
+  /** The width of the camera's picture after EXIF orientation; 0 if no picture was read. */
+  width: number;
+  /** Its height. */
+  height: number;
+  /**
+   * The faces in the camera's picture, the main one first; 8 at most. A stored portrait is only a part of that
+   * picture, so use `find_face` of GetCasePicture to draw on it.
+   */
+  faces: Box[];
+  /** Whether its picture is stored. */
+  has_image: boolean;
+  /** Whether its main face does not match the face before it in this case. */
+  face_differs: boolean;
+}
+
 /** A decision that an officer makes. */
 export interface Case {
   /** Its id, as in the answer that opened it. */
@@ -2557,13 +2596,16 @@ export interface Case {
   state: CaseState;
   /** The purpose of the call that opened it. */
   opened_for: string;
-  /** The endpoint that made the call. */
+  /** The endpoint that made the call, and gets the verdict. After a change of gate, it is the latest gate. */
   endpoint: string;
   /** The gallery. */
   gallery: string;
   /** The subject that the call named. Of an application: the applicant, if they are in the gallery. */
   subject_id: string;
-  /** Why the service did not decide; unset for a duplicate. */
+  /**
+   * Why the service did not decide; unset for a duplicate. At a gate, it is the gravest reason among the captures,
+   * and a NO_MATCH counts as NOT_MATCHED.
+   */
   reason: Reason;
   /**
    * Of a duplicate, and of OTHER_FITS_BETTER: the subjects that the face may belong to, the most similar first. Of
@@ -2577,7 +2619,7 @@ export interface Case {
   decide_by: Timestamp | null;
   /** The least rank of an officer who may claim and decide it; 0 for any. */
   min_rank: number;
-  /** Whether the picture of the call is stored with it. */
+  /** Whether the picture of the call is stored with it. With `captures`, that is the picture of `latest_face`. */
   has_image: boolean;
   /** The officer who claimed or decided it. */
   officer: string;
@@ -2620,11 +2662,11 @@ export interface Case {
   question_text: string;
   /** The findings that answer it. */
   findings: CaseFinding[];
-  /** How many further captures have joined the case. Reason and picture are those of the gravest. */
+  /** How many further captures have joined the case. */
   joined: number;
   /**
-   * Whether a graver capture has joined since the case was claimed. DecideCase then fails with CASE_CHANGED until
-   * the officer has claimed the case again.
+   * Whether `revision` has risen since the case was claimed. DecideCase then fails with CASE_CHANGED, unless the
+   * officer claims the case again or states the new revision.
    */
   changed: boolean;
   /** Whether two officers have to agree. If they differ, `min_rank` rises and a senior decides. */
@@ -2652,11 +2694,46 @@ export interface Case {
   joined_at: Timestamp | null;
   /** If the subject is on file only in another gallery that shares its ids: that gallery. */
   gallery_on_file: string;
+  /**
+   * The captures of an attempt at a gate, the latest first; 8 at most. A longer attempt loses some, but never its
+   * latest face or its first suspected attack. Empty for a write or an application, which has one picture, and for
+   * a case that an earlier version has stored.
+   */
+  captures: CaseCapture[];
+  /**
+   * The `number` of the latest capture that has a face, or else of the latest capture. Show it first: the verdict
+   * is about this person. 0 without `captures`.
+   */
+  latest_face: number;
+  /** It rises whenever there is something new to see, which at a gate is with every capture. */
+  revision: number;
+  /**
+   * True while nobody has asked for an officer: the traveller has had fewer than three poor pictures or NO_MATCH,
+   * and may try again. Such a case is not in the queue, and is erased soon.
+   */
+  retrying: boolean;
+  /** When it entered the queue, if that was later than `opened_at`. */
+  offered_at: Timestamp | null;
+  /**
+   * When the subject passed a gate after the latest capture. The case is then CLOSED, unless it has a suspected
+   * attack.
+   */
+  passed_at: Timestamp | null;
+  /** The endpoint at which the subject passed. */
+  passed_endpoint: string;
+  /**
+   * True if the verdict opens no gate any more, because the gate has since sent a capture that the case does not
+   * show.
+   */
+  overtaken: boolean;
 }
 
 /** Where the case stands. A gate opens only for DECIDED with SAME. */
 export interface AwaitCaseResponse {
-  /** OPEN or CLAIMED if there is no verdict yet. */
+  /**
+   * OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in this
+   * gate: the traveller has changed gates, or another face has come after the verdict.
+   */
   state: CaseState;
   /** Set only with DECIDED. */
   finding: CaseFinding;
@@ -2710,7 +2787,7 @@ export interface GetCaseResponse {
 export interface GetCasePictureResponse {
   /** The stored file, or with `for_display` a JPEG of it. */
   data: Bytes;
-  /** When a picture on file was taken. For the others: when the case was opened. */
+  /** When a picture on file or one of `captures` was taken. For the others: when the case was opened. */
   taken_at: Timestamp | null;
   /** With `find_face`: the picture's size and its faces. Unset if the picture cannot be read. */
   report: ProbeReport | null;
@@ -2738,7 +2815,7 @@ export interface NextCaseResponse {
 export interface RenewClaimResponse {
   /** Until when nobody else can claim the case. */
   claimed_until: Timestamp | null;
-  /** As in Case: a graver capture has joined. Claim the case again, and show its new picture. */
+  /** As in Case: a capture has joined. Claim the case again, and show its new picture. */
   changed: boolean;
 }
 
@@ -2813,7 +2890,10 @@ export interface VerifyResponse {
   times: StageTimes | null;
   /** How long the endpoint has no further attempt on the subject, milliseconds; set with ATTEMPTS_EXCEEDED. */
   retry_after_ms: number;
-  /** The case for an officer that this call opened or joined; empty for none. AwaitCase returns the finding. */
+  /**
+   * The case for an officer that this call opened or joined; empty for none. AwaitCase returns the finding. A
+   * NO_MATCH has it only once the case is in the officers' queue, as after the third try.
+   */
   case_id: string;
   /** What to tell the person, when decision is REFER. */
   hint: Hint | null;
@@ -2822,6 +2902,11 @@ export interface VerifyResponse {
    * recognisable, or the reason is REFERENCE_TOO_OLD.
    */
   renew: boolean;
+  /**
+   * The case that has this capture, also if `case_id` is still empty. To ask for an officer after a first or
+   * second NO_MATCH, call AwaitCase with it.
+   */
+  attempt_case_id: string;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
@@ -4444,12 +4529,16 @@ export interface RepeatErasuresResponse {
 export interface Calls {
   /**
    * Waits for a case that this endpoint has opened, and returns only its state and finding. Call it again while
-   * the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+   * the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers. The call asks for an officer: a case of
+   * poor pictures or NO_MATCH enters the queue with it.
    */
   AwaitCase(request: AwaitCaseRequest, options?: CallOptions): Promise<AwaitCaseResponse>;
   /** Lists cases. */
   ListCases(request: ListCasesRequest, options?: CallOptions): Promise<ListCasesResponse>;
-  /** Returns a case and, to whoever has claimed it, the picture of the call that opened it. */
+  /**
+   * Returns a case and, to whoever has claimed it, the picture of its latest face. If the case's own endpoint
+   * calls, that asks for an officer, as AwaitCase does.
+   */
   GetCase(request: GetCaseRequest, options?: CallOptions): Promise<GetCaseResponse>;
   /** Returns one picture of a case, with its date and the position of the face. */
   GetCasePicture(request: GetCasePictureRequest, options?: CallOptions): Promise<GetCasePictureResponse>;
@@ -4460,7 +4549,10 @@ export interface Calls {
    * officer who still has such a case at this endpoint gets it again.
    */
   NextCase(request: NextCaseRequest, options?: CallOptions): Promise<NextCaseResponse>;
-  /** Extends the officer's claim, also one that has run out if nobody has claimed the case since. */
+  /**
+   * Extends the officer's claim, also one that has run out if nobody has claimed the case since. If the traveller
+   * has passed meanwhile, it fails with CASE_DECIDED, and GetCase returns CLOSED with `passed_at`.
+   */
   RenewClaim(request: RenewClaimRequest, options?: CallOptions): Promise<RenewClaimResponse>;
   /** Returns a claimed case to the queue. A senior can do so with another officer's case. */
   ReleaseCase(request: ReleaseCaseRequest, options?: CallOptions): Promise<ReleaseCaseResponse>;

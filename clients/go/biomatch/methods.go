@@ -181,7 +181,8 @@ func (c *Client) Extract(ctx context.Context, request *v1.ExtractRequest) (*v1.E
 }
 
 // AwaitCase is a call of CaseService. Waits for a case that this endpoint has opened, and returns only its state
-// and finding. Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+// and finding. Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers. The call
+// asks for an officer: a case of poor pictures or NO_MATCH enters the queue with it.
 func (c *Client) AwaitCase(ctx context.Context, request *v1.AwaitCaseRequest) (*v1.AwaitCaseResponse, error) {
 	return unary[v1.AwaitCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "AwaitCase"}, request)
 }
@@ -191,8 +192,8 @@ func (c *Client) ListCases(ctx context.Context, request *v1.ListCasesRequest) (*
 	return unary[v1.ListCasesResponse](ctx, c, method{"biomatch.v1.CaseService", "ListCases"}, request)
 }
 
-// GetCase is a call of CaseService. Returns a case and, to whoever has claimed it, the picture of the call that
-// opened it.
+// GetCase is a call of CaseService. Returns a case and, to whoever has claimed it, the picture of its latest face.
+// If the case's own endpoint calls, that asks for an officer, as AwaitCase does.
 func (c *Client) GetCase(ctx context.Context, request *v1.GetCaseRequest) (*v1.GetCaseResponse, error) {
 	return unary[v1.GetCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "GetCase"}, request)
 }
@@ -215,7 +216,8 @@ func (c *Client) NextCase(ctx context.Context, request *v1.NextCaseRequest) (*v1
 }
 
 // RenewClaim is a call of CaseService. Extends the officer's claim, also one that has run out if nobody has claimed
-// the case since.
+// the case since. If the traveller has passed meanwhile, it fails with CASE_DECIDED, and GetCase returns CLOSED
+// with `passed_at`.
 func (c *Client) RenewClaim(ctx context.Context, request *v1.RenewClaimRequest) (*v1.RenewClaimResponse, error) {
 	return unary[v1.RenewClaimResponse](ctx, c, method{"biomatch.v1.CaseService", "RenewClaim"}, request)
 }

@@ -26,7 +26,8 @@ class Calls:
         wait_ms: _checks.Lenient[int | None] = ...,
     ) -> _case_service.AwaitCaseResponse:
         """Waits for a case that this endpoint has opened, and returns only its state and finding. Call it again
-        while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers."""
+        while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers. The call asks for an officer:
+        a case of poor pictures or NO_MATCH enters the queue with it."""
 
     def ListCases(
         self,
@@ -53,7 +54,8 @@ class Calls:
         case_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.GetCaseResponse:
-        """Returns a case and, to whoever has claimed it, the picture of the call that opened it."""
+        """Returns a case and, to whoever has claimed it, the picture of its latest face. If the case's own endpoint
+        calls, that asks for an officer, as AwaitCase does."""
 
     def GetCasePicture(
         self,
@@ -65,6 +67,7 @@ class Calls:
         subject_id: _checks.Lenient[str | None] = ...,
         find_face: _checks.Lenient[bool | None] = ...,
         for_display: _checks.Lenient[bool | None] = ...,
+        capture: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.GetCasePictureResponse:
         """Returns one picture of a case, with its date and the position of the face."""
@@ -113,7 +116,8 @@ class Calls:
         claim_seconds: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.RenewClaimResponse:
-        """Extends the officer's claim, also one that has run out if nobody has claimed the case since."""
+        """Extends the officer's claim, also one that has run out if nobody has claimed the case since. If the
+        traveller has passed meanwhile, it fails with CASE_DECIDED, and GetCase returns CLOSED with `passed_at`."""
 
     def ReleaseCase(
         self,
@@ -140,6 +144,7 @@ class Calls:
         finding: _checks.Lenient[_case_service.CaseFinding | _types.CaseFindingName | None] = ...,
         note: _checks.Lenient[str | None] = ...,
         candidates: _checks.Lenient[_t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None] = ...,
+        revision: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.DecideCaseResponse:
         """Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write."""
@@ -1092,7 +1097,8 @@ class AsyncCalls:
         wait_ms: _checks.Lenient[int | None] = ...,
     ) -> _case_service.AwaitCaseResponse:
         """Waits for a case that this endpoint has opened, and returns only its state and finding. Call it again
-        while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers."""
+        while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers. The call asks for an officer:
+        a case of poor pictures or NO_MATCH enters the queue with it."""
 
     async def ListCases(
         self,
@@ -1119,7 +1125,8 @@ class AsyncCalls:
         case_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.GetCaseResponse:
-        """Returns a case and, to whoever has claimed it, the picture of the call that opened it."""
+        """Returns a case and, to whoever has claimed it, the picture of its latest face. If the case's own endpoint
+        calls, that asks for an officer, as AwaitCase does."""
 
     async def GetCasePicture(
         self,
@@ -1131,6 +1138,7 @@ class AsyncCalls:
         subject_id: _checks.Lenient[str | None] = ...,
         find_face: _checks.Lenient[bool | None] = ...,
         for_display: _checks.Lenient[bool | None] = ...,
+        capture: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.GetCasePictureResponse:
         """Returns one picture of a case, with its date and the position of the face."""
@@ -1179,7 +1187,8 @@ class AsyncCalls:
         claim_seconds: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.RenewClaimResponse:
-        """Extends the officer's claim, also one that has run out if nobody has claimed the case since."""
+        """Extends the officer's claim, also one that has run out if nobody has claimed the case since. If the
+        traveller has passed meanwhile, it fails with CASE_DECIDED, and GetCase returns CLOSED with `passed_at`."""
 
     async def ReleaseCase(
         self,
@@ -1206,6 +1215,7 @@ class AsyncCalls:
         finding: _checks.Lenient[_case_service.CaseFinding | _types.CaseFindingName | None] = ...,
         note: _checks.Lenient[str | None] = ...,
         candidates: _checks.Lenient[_t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None] = ...,
+        revision: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.DecideCaseResponse:
         """Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write."""

@@ -30,6 +30,7 @@ const REASONS = {
   24: {"name": "DUPLICATE", "text": ["Enrolled under another name", "已以其他姓名登記", "已以其他姓名登记"]},
   25: {"name": "DOCUMENT_NEEDED", "text": ["Not compared with a document", "未與證件比對", "未与证件比对"]},
   26: {"name": "DOCUMENT_UNTRUSTED", "text": ["Document not found authentic", "未能證實證件真確", "未能证实证件真实"]},
+  27: {"name": "NOT_MATCHED", "text": ["Did not match the face on file", "與檔案中的人臉比對不符", "与档案中的人脸比对不符"]},
 };
 
 const QUESTIONS = {

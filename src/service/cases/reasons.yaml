@@ -158,3 +158,7 @@ reasons:
     text: [Document not found authentic, 未能證實證件真確, 未能证实证件真实]
     question: APPLICATION
     gravity: doubt
+  NOT_MATCHED:
+    text: [Did not match the face on file, 與檔案中的人臉比對不符, 与档案中的人脸比对不符]
+    question: SAME_PERSON
+    gravity: doubt

@@ -18,7 +18,7 @@ class CaseState(_protobuf.Enum[_types.CaseStateName]):
 
 CASE_STATE_UNSPECIFIED: CaseState
 CASE_STATE_OPEN: CaseState
-"""Waits for an officer."""
+"""Waits for an officer or, with `retrying`, for the traveller's next capture."""
 CASE_STATE_CLAIMED: CaseState
 """An officer is looking at it."""
 CASE_STATE_DECIDED: CaseState
@@ -27,8 +27,8 @@ CASE_STATE_EXPIRED: CaseState
 """Nobody decided it in time. An officer can still claim and decide it, if it has a `write` or
 `refer_seconds`."""
 CASE_STATE_CLOSED: CaseState
-"""Nobody has to decide it any more: its pictures were only poor, and the subject has since matched at the
-same endpoint."""
+"""Nobody has to decide it any more, because the subject has since passed at some gate. It opens no gate: the
+person who waits may be somebody else."""
 
 class CaseFinding(_protobuf.Enum[_types.CaseFindingName]):
     """What an officer decides."""
@@ -127,7 +127,7 @@ class CasePicture(_protobuf.Enum[_types.CasePictureName]):
 
 CASE_PICTURE_UNSPECIFIED: CasePicture
 CASE_PICTURE_CAPTURE: CasePicture
-"""The picture of the call that opened the case. The caller must have claimed the case."""
+"""The picture of a capture, by default of the latest face. The caller must have claimed the case."""
 CASE_PICTURE_PHOTOGRAPH: CasePicture
 """The photograph that an applicant brought. The caller must have claimed the case."""
 CASE_PICTURE_ON_FILE: CasePicture
@@ -296,6 +296,67 @@ class CaseWrite(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["applied_at"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["kind", "state", "encounter_id", "cause", "next_case_id", "gallery", "is_stored_face", "digest", "applied_at", "encounters"]]) -> None: ...
 
+class CaseCapture(_protobuf.Message, _checks.Base):
+    """One capture of an attempt at a gate, and the answer that it got."""
+    NUMBER_FIELD_NUMBER: _t.ClassVar[int]
+    TAKEN_AT_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    DECISION_FIELD_NUMBER: _t.ClassVar[int]
+    REASON_FIELD_NUMBER: _t.ClassVar[int]
+    BAND_FIELD_NUMBER: _t.ClassVar[int]
+    RAW_FIELD_NUMBER: _t.ClassVar[int]
+    WIDTH_FIELD_NUMBER: _t.ClassVar[int]
+    HEIGHT_FIELD_NUMBER: _t.ClassVar[int]
+    FACES_FIELD_NUMBER: _t.ClassVar[int]
+    HAS_IMAGE_FIELD_NUMBER: _t.ClassVar[int]
+    FACE_DIFFERS_FIELD_NUMBER: _t.ClassVar[int]
+    number: int
+    """Its place in the attempt, from 1. GetCasePicture accepts it as `capture`."""
+    @property
+    def taken_at(self) -> _protobuf.Timestamp:
+        """When it was answered."""
+    endpoint: str
+    """The endpoint that sent it."""
+    decision: _common.Decision
+    """NO_MATCH or REFER."""
+    reason: _common.Reason
+    """Set with REFER."""
+    band: _common.ScoreBand
+    """The score in coarse steps; unspecified if nothing was compared."""
+    @property
+    def raw(self) -> _common.RawScore:
+        """The exact score and its threshold, if the caller's purpose may see scores."""
+    width: int
+    """The width of the camera's picture after EXIF orientation; 0 if no picture was read."""
+    height: int
+    """Its height."""
+    @property
+    def faces(self) -> _protobuf.Messages[_common.Box]:
+        """The faces in the camera's picture, the main one first; 8 at most. A stored portrait is only a part of that
+        picture, so use `find_face` of GetCasePicture to draw on it."""
+    has_image: bool
+    """Whether its picture is stored."""
+    face_differs: bool
+    """Whether its main face does not match the face before it in this case."""
+    def __init__(
+        self,
+        *,
+        number: _checks.Lenient[int | None] = ...,
+        taken_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        decision: _checks.Lenient[_common.Decision | _types.DecisionName | None] = ...,
+        reason: _checks.Lenient[_common.Reason | _types.ReasonName | None] = ...,
+        band: _checks.Lenient[_common.ScoreBand | _types.ScoreBandName | None] = ...,
+        raw: _checks.Lenient[_common.RawScore | _types.RawScoreDict | None] = ...,
+        width: _checks.Lenient[int | None] = ...,
+        height: _checks.Lenient[int | None] = ...,
+        faces: _checks.Lenient[_t.Iterable[_common.Box | _types.BoxDict] | None] = ...,
+        has_image: _checks.Lenient[bool | None] = ...,
+        face_differs: _checks.Lenient[bool | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["taken_at", "raw"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["number", "taken_at", "endpoint", "decision", "reason", "band", "raw", "width", "height", "faces", "has_image", "face_differs"]]) -> None: ...
+
 class Case(_protobuf.Message, _checks.Base):
     """A decision that an officer makes."""
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -339,6 +400,14 @@ class Case(_protobuf.Message, _checks.Base):
     WRITE_FIELD_NUMBER: _t.ClassVar[int]
     JOINED_AT_FIELD_NUMBER: _t.ClassVar[int]
     GALLERY_ON_FILE_FIELD_NUMBER: _t.ClassVar[int]
+    CAPTURES_FIELD_NUMBER: _t.ClassVar[int]
+    LATEST_FACE_FIELD_NUMBER: _t.ClassVar[int]
+    REVISION_FIELD_NUMBER: _t.ClassVar[int]
+    RETRYING_FIELD_NUMBER: _t.ClassVar[int]
+    OFFERED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    PASSED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    PASSED_ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    OVERTAKEN_FIELD_NUMBER: _t.ClassVar[int]
     case_id: str
     """Its id, as in the answer that opened it."""
     state: CaseState
@@ -346,13 +415,14 @@ class Case(_protobuf.Message, _checks.Base):
     opened_for: str
     """The purpose of the call that opened it."""
     endpoint: str
-    """The endpoint that made the call."""
+    """The endpoint that made the call, and gets the verdict. After a change of gate, it is the latest gate."""
     gallery: str
     """The gallery."""
     subject_id: str
     """The subject that the call named. Of an application: the applicant, if they are in the gallery."""
     reason: _common.Reason
-    """Why the service did not decide; unset for a duplicate."""
+    """Why the service did not decide; unset for a duplicate. At a gate, it is the gravest reason among the
+    captures, and a NO_MATCH counts as NOT_MATCHED."""
     @property
     def candidates(self) -> _protobuf.Scalars[str]:
         """Of a duplicate, and of OTHER_FITS_BETTER: the subjects that the face may belong to, the most similar
@@ -367,7 +437,7 @@ class Case(_protobuf.Message, _checks.Base):
     min_rank: int
     """The least rank of an officer who may claim and decide it; 0 for any."""
     has_image: bool
-    """Whether the picture of the call is stored with it."""
+    """Whether the picture of the call is stored with it. With `captures`, that is the picture of `latest_face`."""
     officer: str
     """The officer who claimed or decided it."""
     rank: int
@@ -408,10 +478,10 @@ class Case(_protobuf.Message, _checks.Base):
     def findings(self) -> _protobuf.Scalars[CaseFinding]:
         """The findings that answer it."""
     joined: int
-    """How many further captures have joined the case. Reason and picture are those of the gravest."""
+    """How many further captures have joined the case."""
     changed: bool
-    """Whether a graver capture has joined since the case was claimed. DecideCase then fails with CASE_CHANGED
-    until the officer has claimed the case again."""
+    """Whether `revision` has risen since the case was claimed. DecideCase then fails with CASE_CHANGED, unless
+    the officer claims the case again or states the new revision."""
     needs_second_officer: bool
     """Whether two officers have to agree. If they differ, `min_rank` rises and a senior decides."""
     @property
@@ -440,6 +510,31 @@ class Case(_protobuf.Message, _checks.Base):
         """When the latest capture joined the case; unset if none has."""
     gallery_on_file: str
     """If the subject is on file only in another gallery that shares its ids: that gallery."""
+    @property
+    def captures(self) -> _protobuf.Messages[CaseCapture]:
+        """The captures of an attempt at a gate, the latest first; 8 at most. A longer attempt loses some, but never
+        its latest face or its first suspected attack. Empty for a write or an application, which has one picture,
+        and for a case that an earlier version has stored."""
+    latest_face: int
+    """The `number` of the latest capture that has a face, or else of the latest capture. Show it first: the
+    verdict is about this person. 0 without `captures`."""
+    revision: int
+    """It rises whenever there is something new to see, which at a gate is with every capture."""
+    retrying: bool
+    """True while nobody has asked for an officer: the traveller has had fewer than three poor pictures or
+    NO_MATCH, and may try again. Such a case is not in the queue, and is erased soon."""
+    @property
+    def offered_at(self) -> _protobuf.Timestamp:
+        """When it entered the queue, if that was later than `opened_at`."""
+    @property
+    def passed_at(self) -> _protobuf.Timestamp:
+        """When the subject passed a gate after the latest capture. The case is then CLOSED, unless it has a
+        suspected attack."""
+    passed_endpoint: str
+    """The endpoint at which the subject passed."""
+    overtaken: bool
+    """True if the verdict opens no gate any more, because the gate has since sent a capture that the case does
+    not show."""
     def __init__(
         self,
         *,
@@ -484,9 +579,17 @@ class Case(_protobuf.Message, _checks.Base):
         write: _checks.Lenient[CaseWrite | _types.CaseWriteDict | None] = ...,
         joined_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         gallery_on_file: _checks.Lenient[str | None] = ...,
+        captures: _checks.Lenient[_t.Iterable[CaseCapture | _types.CaseCaptureDict] | None] = ...,
+        latest_face: _checks.Lenient[int | None] = ...,
+        revision: _checks.Lenient[int | None] = ...,
+        retrying: _checks.Lenient[bool | None] = ...,
+        offered_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        passed_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        passed_endpoint: _checks.Lenient[str | None] = ...,
+        overtaken: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral", "write", "joined_at"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral", "write", "joined_at", "offered_at", "passed_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken"]]) -> None: ...
 
 class AwaitCaseRequest(_protobuf.Message, _checks.Base):
     """Asks for the verdict in a case."""
@@ -523,7 +626,8 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     state: CaseState
-    """OPEN or CLAIMED if there is no verdict yet."""
+    """OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in
+    this gate: the traveller has changed gates, or another face has come after the verdict."""
     finding: CaseFinding
     """Set only with DECIDED."""
     @property
@@ -705,6 +809,7 @@ class GetCasePictureRequest(_protobuf.Message, _checks.Base):
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     FIND_FACE_FIELD_NUMBER: _t.ClassVar[int]
     FOR_DISPLAY_FIELD_NUMBER: _t.ClassVar[int]
+    CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
@@ -719,6 +824,8 @@ class GetCasePictureRequest(_protobuf.Message, _checks.Base):
     for_display: bool
     """Whether to return a JPEG that every browser shows, whatever is stored: upright, without metadata, at most
     1,600 pixels a side. The report then refers to that JPEG."""
+    capture: int
+    """For CAPTURE: the `number` of one of the case's `captures`; 0 for the latest face."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -730,10 +837,11 @@ class GetCasePictureRequest(_protobuf.Message, _checks.Base):
         subject_id: _checks.Lenient[str | None] = ...,
         find_face: _checks.Lenient[bool | None] = ...,
         for_display: _checks.Lenient[bool | None] = ...,
+        capture: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "case_id", "picture", "subject_id", "find_face", "for_display", "session"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "case_id", "picture", "subject_id", "find_face", "for_display", "capture", "session"]]) -> None: ...
 
 class GetCasePictureResponse(_protobuf.Message, _checks.Base):
     """The picture. If none is stored, the call fails with NOT_FOUND and the reason IMAGE_NOT_KEPT."""
@@ -745,7 +853,7 @@ class GetCasePictureResponse(_protobuf.Message, _checks.Base):
     """The stored file, or with `for_display` a JPEG of it."""
     @property
     def taken_at(self) -> _protobuf.Timestamp:
-        """When a picture on file was taken. For the others: when the case was opened."""
+        """When a picture on file or one of `captures` was taken. For the others: when the case was opened."""
     @property
     def report(self) -> _common.ProbeReport:
         """With `find_face`: the picture's size and its faces. Unset if the picture cannot be read."""
@@ -938,7 +1046,7 @@ class RenewClaimResponse(_protobuf.Message, _checks.Base):
     def claimed_until(self) -> _protobuf.Timestamp:
         """Until when nobody else can claim the case."""
     changed: bool
-    """As in Case: a graver capture has joined. Claim the case again, and show its new picture."""
+    """As in Case: a capture has joined. Claim the case again, and show its new picture."""
     def __init__(
         self,
         *,
@@ -1010,6 +1118,7 @@ class DecideCaseRequest(_protobuf.Message, _checks.Base):
     FINDING_FIELD_NUMBER: _t.ClassVar[int]
     NOTE_FIELD_NUMBER: _t.ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
+    REVISION_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
@@ -1030,6 +1139,9 @@ class DecideCaseRequest(_protobuf.Message, _checks.Base):
     def candidates(self) -> _protobuf.Messages[CandidateFinding]:
         """Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one is,
         DIFFERENT if all are, and otherwise UNDECIDED."""
+    revision: int
+    """The case's `revision` that the officer has seen; 0 for the one that the last claim returned. If the case
+    has another one by now, the call fails with CASE_CHANGED."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -1043,10 +1155,11 @@ class DecideCaseRequest(_protobuf.Message, _checks.Base):
         finding: _checks.Lenient[CaseFinding | _types.CaseFindingName | None] = ...,
         note: _checks.Lenient[str | None] = ...,
         candidates: _checks.Lenient[_t.Iterable[CandidateFinding | _types.CandidateFindingDict] | None] = ...,
+        revision: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "session"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "revision", "session"]]) -> None: ...
 
 class DecideCaseResponse(_protobuf.Message, _checks.Base):
     """The finding is stored."""

@@ -51,6 +51,7 @@ class Reason(_protobuf.Enum[_types.ReasonName]):
     REASON_DUPLICATE: _t.ClassVar[Reason]
     REASON_DOCUMENT_NEEDED: _t.ClassVar[Reason]
     REASON_DOCUMENT_UNTRUSTED: _t.ClassVar[Reason]
+    REASON_NOT_MATCHED: _t.ClassVar[Reason]
 
 REASON_UNSPECIFIED: Reason
 REASON_NO_FACE: Reason
@@ -117,6 +118,9 @@ REASON_DOCUMENT_NEEDED: Reason
 """The purpose enrols only a face that has matched a document. Send the document with the capture."""
 REASON_DOCUMENT_UNTRUSTED: Reason
 """The chip that came with an enrolment was not found authentic; `document` in the answer says why."""
+REASON_NOT_MATCHED: Reason
+"""The face was compared at a gate, and did not match. Only cases have this reason; the endpoint gets
+NO_MATCH."""
 
 class ScoreBand(_protobuf.Enum[_types.ScoreBandName]):
     """The score in coarse steps, so that an endpoint cannot approach an enrolled face step by step. Seeing the

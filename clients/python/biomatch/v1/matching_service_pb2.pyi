@@ -235,6 +235,7 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
     HINT_FIELD_NUMBER: _t.ClassVar[int]
     RENEW_FIELD_NUMBER: _t.ClassVar[int]
+    ATTEMPT_CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
@@ -260,13 +261,17 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
     retry_after_ms: int
     """How long the endpoint has no further attempt on the subject, milliseconds; set with ATTEMPTS_EXCEEDED."""
     case_id: str
-    """The case for an officer that this call opened or joined; empty for none. AwaitCase returns the finding."""
+    """The case for an officer that this call opened or joined; empty for none. AwaitCase returns the finding. A
+    NO_MATCH has it only once the case is in the officers' queue, as after the third try."""
     @property
     def hint(self) -> _common.Hint:
         """What to tell the person, when decision is REFER."""
     renew: bool
     """True if the subject should get a new reference: a good picture matched only narrowly, the reference is
     hardly recognisable, or the reason is REFERENCE_TOO_OLD."""
+    attempt_case_id: str
+    """The case that has this capture, also if `case_id` is still empty. To ask for an officer after a first or
+    second NO_MATCH, call AwaitCase with it."""
     rehearsed: bool
     """True if this answer was asked for in a rehearsal, and is about nobody."""
     @property
@@ -287,11 +292,12 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
         case_id: _checks.Lenient[str | None] = ...,
         hint: _checks.Lenient[_common.Hint | _types.HintDict | None] = ...,
         renew: _checks.Lenient[bool | None] = ...,
+        attempt_case_id: _checks.Lenient[str | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "times", "hint", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "band", "encounter_id", "raw", "basis", "probe", "times", "retry_after_ms", "case_id", "hint", "renew", "rehearsed", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "band", "encounter_id", "raw", "basis", "probe", "times", "retry_after_ms", "case_id", "hint", "renew", "attempt_case_id", "rehearsed", "receipt"]]) -> None: ...
 
 class CompareRequest(_protobuf.Message, _checks.Base):
     """Asks whether two captures show the same person."""

@@ -190,6 +190,7 @@ ReasonName = _t.Literal[
     "REASON_DUPLICATE",
     "REASON_DOCUMENT_NEEDED",
     "REASON_DOCUMENT_UNTRUSTED",
+    "REASON_NOT_MATCHED",
 ]
 
 ScoreBandName = _t.Literal[
@@ -616,6 +617,21 @@ CaseWriteDict = _t.TypedDict("CaseWriteDict", {
     "encounters": "_checks.Lenient[int | None]",
 }, total=False)
 
+CaseCaptureDict = _t.TypedDict("CaseCaptureDict", {
+    "number": "_checks.Lenient[int | None]",
+    "taken_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "decision": "_checks.Lenient[_common.Decision | DecisionName | None]",
+    "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
+    "band": "_checks.Lenient[_common.ScoreBand | ScoreBandName | None]",
+    "raw": "_checks.Lenient[_common.RawScore | RawScoreDict | None]",
+    "width": "_checks.Lenient[int | None]",
+    "height": "_checks.Lenient[int | None]",
+    "faces": "_checks.Lenient[_t.Iterable[_common.Box | BoxDict] | None]",
+    "has_image": "_checks.Lenient[bool | None]",
+    "face_differs": "_checks.Lenient[bool | None]",
+}, total=False)
+
 CaseDict = _t.TypedDict("CaseDict", {
     "case_id": "_checks.Lenient[str | None]",
     "state": "_checks.Lenient[_case_service.CaseState | CaseStateName | None]",
@@ -658,6 +674,14 @@ CaseDict = _t.TypedDict("CaseDict", {
     "write": "_checks.Lenient[_case_service.CaseWrite | CaseWriteDict | None]",
     "joined_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "gallery_on_file": "_checks.Lenient[str | None]",
+    "captures": "_checks.Lenient[_t.Iterable[_case_service.CaseCapture | CaseCaptureDict] | None]",
+    "latest_face": "_checks.Lenient[int | None]",
+    "revision": "_checks.Lenient[int | None]",
+    "retrying": "_checks.Lenient[bool | None]",
+    "offered_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "passed_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "passed_endpoint": "_checks.Lenient[str | None]",
+    "overtaken": "_checks.Lenient[bool | None]",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -719,6 +743,7 @@ GetCasePictureRequestDict = _t.TypedDict("GetCasePictureRequestDict", {
     "subject_id": "_checks.Lenient[str | None]",
     "find_face": "_checks.Lenient[bool | None]",
     "for_display": "_checks.Lenient[bool | None]",
+    "capture": "_checks.Lenient[int | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
@@ -800,6 +825,7 @@ DecideCaseRequestDict = _t.TypedDict("DecideCaseRequestDict", {
     "finding": "_checks.Lenient[_case_service.CaseFinding | CaseFindingName | None]",
     "note": "_checks.Lenient[str | None]",
     "candidates": "_checks.Lenient[_t.Iterable[_case_service.CandidateFinding | CandidateFindingDict] | None]",
+    "revision": "_checks.Lenient[int | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
@@ -909,6 +935,7 @@ VerifyResponseDict = _t.TypedDict("VerifyResponseDict", {
     "case_id": "_checks.Lenient[str | None]",
     "hint": "_checks.Lenient[_common.Hint | HintDict | None]",
     "renew": "_checks.Lenient[bool | None]",
+    "attempt_case_id": "_checks.Lenient[str | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)

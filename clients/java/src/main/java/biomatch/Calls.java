@@ -191,6 +191,7 @@ public abstract sealed class Calls permits Client {
   /**
    * Waits for a case that this endpoint has opened, and returns only its state and finding.
    * Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+   * The call asks for an officer: a case of poor pictures or NO_MATCH enters the queue with it.
    */
   public AwaitCaseResponse awaitCase(AwaitCaseRequest request) {
     return Tasks.await(awaitCaseAsync(request));
@@ -239,7 +240,10 @@ public abstract sealed class Calls permits Client {
     return listCasesAsync(request.build());
   }
 
-  /** Returns a case and, to whoever has claimed it, the picture of the call that opened it. */
+  /**
+   * Returns a case and, to whoever has claimed it, the picture of its latest face. If the
+   * case's own endpoint calls, that asks for an officer, as AwaitCase does.
+   */
   public GetCaseResponse getCase(GetCaseRequest request) {
     return Tasks.await(getCaseAsync(request));
   }
@@ -340,7 +344,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Extends the officer's claim, also one that has run out if nobody has claimed the case
-   * since.
+   * since. If the traveller has passed meanwhile, it fails with CASE_DECIDED, and GetCase
+   * returns CLOSED with <code>passed_at</code>.
    */
   public RenewClaimResponse renewClaim(RenewClaimRequest request) {
     return Tasks.await(renewClaimAsync(request));

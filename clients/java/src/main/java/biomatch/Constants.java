@@ -154,6 +154,12 @@ public final class Constants {
   public static final biomatch.v1.Common.Reason REASON_DOCUMENT_UNTRUSTED =
       biomatch.v1.Common.Reason.REASON_DOCUMENT_UNTRUSTED;
   /**
+   * The face was compared at a gate, and did not match. Only cases have this reason; the
+   * endpoint gets NO_MATCH.
+   */
+  public static final biomatch.v1.Common.Reason REASON_NOT_MATCHED =
+      biomatch.v1.Common.Reason.REASON_NOT_MATCHED;
+  /**
    */
   public static final biomatch.v1.Common.ScoreBand SCORE_BAND_UNSPECIFIED =
       biomatch.v1.Common.ScoreBand.SCORE_BAND_UNSPECIFIED;
@@ -332,7 +338,7 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_UNSPECIFIED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_UNSPECIFIED;
-  /** Waits for an officer. */
+  /** Waits for an officer or, with <code>retrying</code>, for the traveller's next capture. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_OPEN =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_OPEN;
   /** An officer is looking at it. */
@@ -348,8 +354,8 @@ public final class Constants {
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_EXPIRED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
   /**
-   * Nobody has to decide it any more: its pictures were only poor, and the subject has since
-   * matched at the same endpoint.
+   * Nobody has to decide it any more, because the subject has since passed at some gate. It
+   * opens no gate: the person who waits may be somebody else.
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_CLOSED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_CLOSED;
@@ -445,7 +451,10 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_UNSPECIFIED =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_UNSPECIFIED;
-  /** The picture of the call that opened the case. The caller must have claimed the case. */
+  /**
+   * The picture of a capture, by default of the latest face. The caller must have claimed the
+   * case.
+   */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_CAPTURE =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_CAPTURE;
   /** The photograph that an applicant brought. The caller must have claimed the case. */
