@@ -50,9 +50,11 @@
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #                    export           approve the export of one subject's data, or make one that another person has
 #                                     approved (docs/data.md#privacy)
+#                    history          why was this person refused? One subject's decisions, failed calls and verdicts
+#                                     (docs/audit.md#history)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
-#                    walk and export.
+#                    walk, export and history.
 #   target_fmr       The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each
 #                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
 #                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
@@ -136,8 +138,8 @@
 #                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
-#                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates and
-#                    walk.
+#                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, walk
+#                    and history.
 #   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
 #                    reject fails the call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record
 #                    changes no decision: the result is only in the answer, the audit log and the metrics. A capture
@@ -220,7 +222,7 @@
 #                    needs a personal certificate. See docs/operate.md#officers. One of stated, authenticated. Default:
 #                    stated. For verify, compare, identify, enrol, read, delete, analyse, extract, admin,
 #                    verify_document, hold, image, update, list, identify_stored, template, duplicates, propose_policy,
-#                    approve_policy, cases, calibrate, walk and export.
+#                    approve_policy, cases, calibrate, walk, export and history.
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
 #                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.

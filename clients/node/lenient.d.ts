@@ -82,6 +82,7 @@ type AnyRequest = { [Name in
   | keyof exact.FinishSignInRequest
   | keyof exact.SignOutRequest
   | keyof exact.EndSignInRequest
+  | keyof exact.ListHistoryRequest
   | keyof exact.ProposePolicyRequest
   | keyof exact.ApprovePolicyRequest
   | keyof exact.GetPolicyRequest
@@ -2036,7 +2037,7 @@ export type PurposeRights = Answer<{
 }>;
 
 export type ListRightsResponse = Answer<{
-  /** Only the purposes that allow this endpoint `cases` or `read`. */
+  /** Only the purposes that allow this endpoint `cases`, `read` or `history`. */
   get rights(): List<PurposeRights>; set rights(value: any);
   /** The endpoint's site. */
   get site(): string; set site(value: any);
@@ -2074,6 +2075,54 @@ export type SignOutResponse = Answer<{
 }>;
 
 export type EndSignInResponse = Answer<{
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
+export type HistoryEvent = Answer<{
+  /** The number of its entry in the audit log. */
+  sequence: any;
+  /** When it happened. */
+  time: any;
+  /** What happened. */
+  get kind(): exact.HistoryKind; set kind(value: any);
+  /** The method without its service, as "Verify" or "ReviewCase". */
+  get method(): string; set method(value: any);
+  /** See HistoryKind. */
+  get outcome(): string; set outcome(value: any);
+  /** A Reason without its prefix, or an ErrorInfo.reason; empty for none. */
+  get reason(): string; set reason(value: any);
+  /** The reason in English, for a reader that has no words of its own for it. */
+  get reason_text(): string; set reason_text(value: any);
+  /** What the traveller was asked to do, which shows what was wrong with the picture. */
+  get hint(): exact.HintKind; set hint(value: any);
+  /** The gallery. */
+  get gallery(): string; set gallery(value: any);
+  /** The purpose of the call. */
+  get purpose(): string; set purpose(value: any);
+  /** The endpoint that called, as in its certificate; empty if the service acted by itself. */
+  get endpoint(): string; set endpoint(value: any);
+  /** The person who acted; empty for none. */
+  get officer(): string; set officer(value: any);
+  /** The case that it opened or was about. The case may be erased by now. */
+  get case_id(): string; set case_id(value: any);
+  /** True if it happened under an id that was later merged into this one. */
+  get under_former_id(): boolean; set under_former_id(value: any);
+  /** As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`. */
+  get score(): number; set score(value: any);
+  /** The score that a match needed. */
+  get threshold(): number; set threshold(value: any);
+}>;
+
+export type ListHistoryResponse = Answer<{
+  /** Newest first. A page may be short or empty although another follows. */
+  get events(): List<HistoryEvent>; set events(value: any);
+  /** Empty on the last page. */
+  get next_page_token(): string; set next_page_token(value: any);
+  /** All that this page and the pages before have found. Show them to the reader. */
+  get gaps(): List<exact.HistoryGap>; set gaps(value: any);
+  /** The time of the oldest entry in this node's log. */
+  log_begins_at: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2282,6 +2331,7 @@ export interface Answers {
   FinishSignIn: ByLevel<never, FinishSignInResponse, any>;
   SignOut: ByLevel<never, SignOutResponse, any>;
   EndSignIn: ByLevel<never, EndSignInResponse, any>;
+  ListHistory: ByLevel<never, ListHistoryResponse, any>;
   ProposePolicy: ByLevel<never, ProposePolicyResponse, any>;
   ApprovePolicy: ByLevel<never, ApprovePolicyResponse, any>;
   GetPolicy: ByLevel<never, GetPolicyResponse, any>;
@@ -2713,6 +2763,13 @@ export interface Methods {
   EndSignIn<Own = unknown, Extra extends never[] = any>(request: Fields<exact.EndSignInRequest, Extra>, options?: exact.CallOptions): Promise<Answers['EndSignIn'] & Own>;
   EndSignIn<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   EndSignIn<Own = unknown, Extra extends never[] = any>(request: Fields<exact.EndSignInRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /**
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
+   * Leaves an entry there.
+   */
+  ListHistory<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListHistoryRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListHistory'] & Own>;
+  ListHistory<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  ListHistory<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListHistoryRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */
   ProposePolicy<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ProposePolicyRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ProposePolicy'] & Own>;
   ProposePolicy<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

@@ -389,6 +389,27 @@ export type HistoryOrder =
   | 'HISTORY_ORDER_FAR_AHEAD'
   | 'HISTORY_ORDER_FAR_BEHIND';
 
+/** What kind of thing happened. */
+export type HistoryKind =
+  | 'HISTORY_KIND_UNSPECIFIED'
+  | 'HISTORY_KIND_DECISION'
+  | 'HISTORY_KIND_FAILURE'
+  | 'HISTORY_KIND_VERDICT'
+  | 'HISTORY_KIND_ENROLMENT'
+  | 'HISTORY_KIND_REFERRAL_LIFTED'
+  | 'HISTORY_KIND_CASE_CLOSED'
+  | 'HISTORY_KIND_MERGE';
+
+/** Why a history may lack events. */
+export type HistoryGap =
+  | 'HISTORY_GAP_UNSPECIFIED'
+  | 'HISTORY_GAP_OTHER_NODES'
+  | 'HISTORY_GAP_ARCHIVED'
+  | 'HISTORY_GAP_ERASED'
+  | 'HISTORY_GAP_RESTORED'
+  | 'HISTORY_GAP_DAMAGED'
+  | 'HISTORY_GAP_FORMER_IDS';
+
 /** Where a version stands. */
 export type PolicyState =
   | 'POLICY_STATE_UNSPECIFIED'
@@ -2090,6 +2111,25 @@ export interface EndSignInRequest {
   /** The officer's `staff_id`, `id` or `name`, in any case. A name includes all namesakes. */
   signed_out?: string | null | undefined;
   signedOut?: string | null | undefined;
+  /** From FinishSignIn, if the caller has signed in with the provider. */
+  session?: string | null | undefined;
+}
+
+/** Asks what happened to a person. */
+export interface ListHistoryRequest {
+  /** The purpose under which the caller asks; it must allow `history`. */
+  purpose?: string | null | undefined;
+  /** The gallery. The purpose's other galleries with the same `standing` are included. */
+  gallery?: string | null | undefined;
+  /** The person, who need not be enrolled. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** At most 200; 0 for 50. */
+  page_size?: number | null | undefined;
+  pageSize?: number | null | undefined;
+  /** From the page before, of the same node; empty for the first page. */
+  page_token?: string | null | undefined;
+  pageToken?: string | null | undefined;
   /** From FinishSignIn, if the caller has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -4343,7 +4383,7 @@ export interface PurposeRights {
 
 /** What the endpoint may do. */
 export interface ListRightsResponse {
-  /** Only the purposes that allow this endpoint `cases` or `read`. */
+  /** Only the purposes that allow this endpoint `cases`, `read` or `history`. */
   rights: PurposeRights[];
   /** The endpoint's site. */
   site: string;
@@ -4385,6 +4425,56 @@ export interface SignOutResponse {
 
 /** The sessions have ended. The service stores no sessions, so it cannot say whether there were any. */
 export interface EndSignInResponse {
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** One thing that happened to a person. */
+export interface HistoryEvent {
+  /** The number of its entry in the audit log. */
+  sequence: string;
+  /** When it happened. */
+  time: Timestamp | null;
+  /** What happened. */
+  kind: HistoryKind;
+  /** The method without its service, as "Verify" or "ReviewCase". */
+  method: string;
+  /** See HistoryKind. */
+  outcome: string;
+  /** A Reason without its prefix, or an ErrorInfo.reason; empty for none. */
+  reason: string;
+  /** The reason in English, for a reader that has no words of its own for it. */
+  reason_text: string;
+  /** What the traveller was asked to do, which shows what was wrong with the picture. */
+  hint: HintKind;
+  /** The gallery. */
+  gallery: string;
+  /** The purpose of the call. */
+  purpose: string;
+  /** The endpoint that called, as in its certificate; empty if the service acted by itself. */
+  endpoint: string;
+  /** The person who acted; empty for none. */
+  officer: string;
+  /** The case that it opened or was about. The case may be erased by now. */
+  case_id: string;
+  /** True if it happened under an id that was later merged into this one. */
+  under_former_id: boolean;
+  /** As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`. */
+  score: number;
+  /** The score that a match needed. */
+  threshold: number;
+}
+
+/** A page of a person's history. */
+export interface ListHistoryResponse {
+  /** Newest first. A page may be short or empty although another follows. */
+  events: HistoryEvent[];
+  /** Empty on the last page. */
+  next_page_token: string;
+  /** All that this page and the pages before have found. Show them to the reader. */
+  gaps: HistoryGap[];
+  /** The time of the oldest entry in this node's log. */
+  log_begins_at: Timestamp | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4768,6 +4858,11 @@ export interface Calls {
    * disabled the account.
    */
   EndSignIn(request: EndSignInRequest, options?: CallOptions): Promise<EndSignInResponse>;
+  /**
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
+   * Leaves an entry there.
+   */
+  ListHistory(request: ListHistoryRequest, options?: CallOptions): Promise<ListHistoryResponse>;
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */
   ProposePolicy(request: ProposePolicyRequest, options?: CallOptions): Promise<ProposePolicyResponse>;
   /** Approves a proposed version, which then comes into force by itself. */

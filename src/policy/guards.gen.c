@@ -4,7 +4,7 @@
 
 #define BIT(operation) (1u << POLICY_##operation)
 
-const uint32_t policy_desk_operations = BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(PROPOSE_POLICY) | BIT(APPROVE_POLICY) | BIT(CASES) | BIT(CALIBRATE) | BIT(EXPORT);
+const uint32_t policy_desk_operations = BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(PROPOSE_POLICY) | BIT(APPROVE_POLICY) | BIT(CASES) | BIT(CALIBRATE) | BIT(EXPORT) | BIT(HISTORY);
 
 const struct policy_lapse policy_lapses[] = {
 	{.key = "one_face", .ignored_by = BIT(WALK)},

@@ -35,4 +35,5 @@ const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"expect",
 	"walk",
 	"export",
+	"history",
 };

@@ -92,3 +92,6 @@ walk:
 export:
   traits: [gallery, desk]
   text: approve the export of one subject's data, or make one that another person has approved (docs/data.md#privacy)
+history:
+  traits: [gallery, desk]
+  text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/audit.md#history)"

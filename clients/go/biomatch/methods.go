@@ -455,6 +455,12 @@ func (c *Client) EndSignIn(ctx context.Context, request *v1.EndSignInRequest) (*
 	return unary[v1.EndSignInResponse](ctx, c, method{"biomatch.v1.OfficerService", "EndSignIn"}, request)
 }
 
+// ListHistory is a call of OfficerService. Lists the decisions, failed calls and verdicts about one person, newest
+// first, from this node's audit log. Leaves an entry there.
+func (c *Client) ListHistory(ctx context.Context, request *v1.ListHistoryRequest) (*v1.ListHistoryResponse, error) {
+	return unary[v1.ListHistoryResponse](ctx, c, method{"biomatch.v1.OfficerService", "ListHistory"}, request)
+}
+
 // ProposePolicy is a call of PolicyService. Proposes a version of the policy. It is checked whole, and nothing
 // changes yet.
 func (c *Client) ProposePolicy(ctx context.Context, request *v1.ProposePolicyRequest) (*v1.ProposePolicyResponse, error) {

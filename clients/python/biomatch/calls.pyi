@@ -1011,6 +1011,20 @@ class Calls:
         """Ends all sessions that an officer has, on all nodes. The officer can sign in again, unless the provider
         has disabled the account."""
 
+    def ListHistory(
+        self,
+        request: _checks.Lenient[_officer_service.ListHistoryRequest | _types.ListHistoryRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        subject_id: _checks.Lenient[str | None] = ...,
+        page_size: _checks.Lenient[int | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> _officer_service.ListHistoryResponse:
+        """Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
+        Leaves an entry there."""
+
     def ProposePolicy(
         self,
         request: _checks.Lenient[_policy_service.ProposePolicyRequest | _types.ProposePolicyRequestDict] | None = ...,
@@ -2081,6 +2095,20 @@ class AsyncCalls:
     ) -> _officer_service.EndSignInResponse:
         """Ends all sessions that an officer has, on all nodes. The officer can sign in again, unless the provider
         has disabled the account."""
+
+    async def ListHistory(
+        self,
+        request: _checks.Lenient[_officer_service.ListHistoryRequest | _types.ListHistoryRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        subject_id: _checks.Lenient[str | None] = ...,
+        page_size: _checks.Lenient[int | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> _officer_service.ListHistoryResponse:
+        """Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
+        Leaves an entry there."""
 
     async def ProposePolicy(
         self,

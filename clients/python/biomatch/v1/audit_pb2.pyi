@@ -134,6 +134,8 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     STANDS_FOR_FIELD_NUMBER: _t.ClassVar[int]
     REMAINS_FIELD_NUMBER: _t.ClassVar[int]
     LEFT_GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
+    HINT_FIELD_NUMBER: _t.ClassVar[int]
+    FAILURES_FIELD_NUMBER: _t.ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """1 for the first entry, one more for each that follows."""
@@ -150,13 +152,14 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     operation: str
     """The method asked for, as "biomatch.v1.MatchingService/Verify", or "checkpoint", "retention" for an
     encounter erased because it had expired, "denials" for calls that were denied and have no entry of their
-    own, "load" for a dump that the store was made from, whose SHA-256 is the input, "withdrawn" for entries
-    whose changes were not made after all; their hashes are the inputs, "renewal" for a subject put on the
-    list of those who need a new reference, "camera" for one whose pictures differ from its siblings' (reasons
-    has its name and the measure), "liveness" for a threshold that was accepted or withdrawn (reasons says
-    which), "restore" for a store that was made from a backup, "erasure" for one that was repeated after that
-    (the input is the lost entry's hash), "damaged" for a signed substitute of a damaged entry, or "policy"
-    for a version of the policy that came into force, which policy_version names."""
+    own, "failures" likewise for failed ones, "load" for a dump that the store was made from, whose SHA-256 is
+    the input, "withdrawn" for entries whose changes were not made after all; their hashes are the inputs,
+    "renewal" for a subject put on the list of those who need a new reference, "camera" for one whose pictures
+    differ from its siblings' (reasons has its name and the measure), "liveness" for a threshold that was
+    accepted or withdrawn (reasons says which), "restore" for a store that was made from a backup, "erasure"
+    for one that was repeated after that (the input is the lost entry's hash), "damaged" for a signed
+    substitute of a damaged entry, or "policy" for a version of the policy that came into force, which
+    policy_version names."""
     policy_version: str
     """The version of the policy that allowed or denied it."""
     @property
@@ -174,7 +177,8 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     """MATCH, NO_MATCH, REFER; CREATED, DUPLICATE; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or INACTIVE, as
     an encounter is from then on; UNDECIDED for a search of Walk that did not end its passage; REHEARSED for
     whatever a rehearsal answered; DRY_RUN for an Expect that changed nothing; DENIED where policy refused;
-    REFUSED where the stored data did not allow it; DONE for everything else."""
+    REFUSED where the stored data did not allow it; FAILED if a call about a subject had an unusable request
+    or picture; DONE for everything else."""
     @property
     def reasons(self) -> _protobuf.Scalars[str]:
         """Why it was referred, denied or refused; the names of Reason and of ErrorInfo.reason."""
@@ -259,6 +263,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     @property
     def left_galleries(self) -> _protobuf.Scalars[str]:
         """Of UpdateEncounterGalleries: the galleries that the encounter left."""
+    hint: str
+    """Of REFER: what the traveller was asked to do, as a HintKind without its prefix."""
+    failures: int
+    """Of "failures": failed calls of the endpoint within a minute or so, beyond those that have an entry."""
     checksum: bytes
     """The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage to an
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""
@@ -311,10 +319,12 @@ class AuditEntry(_protobuf.Message, _checks.Base):
         stands_for: _checks.Lenient[bytes | None] = ...,
         remains: _checks.Lenient[bytes | None] = ...,
         left_galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        hint: _checks.Lenient[str | None] = ...,
+        failures: _checks.Lenient[int | None] = ...,
         checksum: _checks.Lenient[bytes | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "checksum"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "hint", "failures", "checksum"]]) -> None: ...
 
 class AuditExport(_protobuf.Message, _checks.Base):
     """An exported log. The file is this message, written in field order."""

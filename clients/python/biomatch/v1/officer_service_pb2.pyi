@@ -7,6 +7,58 @@ from biomatch.v1 import common_pb2 as _common
 
 DESCRIPTOR: _t.Any
 
+class HistoryKind(_protobuf.Enum[_types.HistoryKindName]):
+    """What kind of thing happened."""
+    HISTORY_KIND_UNSPECIFIED: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_DECISION: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_FAILURE: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_VERDICT: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_ENROLMENT: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_REFERRAL_LIFTED: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_CASE_CLOSED: _t.ClassVar[HistoryKind]
+    HISTORY_KIND_MERGE: _t.ClassVar[HistoryKind]
+
+HISTORY_KIND_UNSPECIFIED: HistoryKind
+HISTORY_KIND_DECISION: HistoryKind
+"""The service compared a face. `outcome` is MATCH, NO_MATCH or REFER."""
+HISTORY_KIND_FAILURE: HistoryKind
+"""A call ended with an error. `outcome` is FAILED, DENIED or REFUSED, and `reason` names the error."""
+HISTORY_KIND_VERDICT: HistoryKind
+"""An officer gave a finding. `outcome` is a CaseFinding without its prefix. It is empty while a second
+officer has to decide without knowing it."""
+HISTORY_KIND_ENROLMENT: HistoryKind
+"""A face was to be stored. `outcome` is CREATED or DONE if it was stored, else DUPLICATE or REFER."""
+HISTORY_KIND_REFERRAL_LIFTED: HistoryKind
+"""A senior lifted the person's referrals."""
+HISTORY_KIND_CASE_CLOSED: HistoryKind
+"""A case was closed without a verdict."""
+HISTORY_KIND_MERGE: HistoryKind
+"""Another id was merged into this one. Its earlier events follow, with `under_former_id`."""
+
+class HistoryGap(_protobuf.Enum[_types.HistoryGapName]):
+    """Why a history may lack events."""
+    HISTORY_GAP_UNSPECIFIED: _t.ClassVar[HistoryGap]
+    HISTORY_GAP_OTHER_NODES: _t.ClassVar[HistoryGap]
+    HISTORY_GAP_ARCHIVED: _t.ClassVar[HistoryGap]
+    HISTORY_GAP_ERASED: _t.ClassVar[HistoryGap]
+    HISTORY_GAP_RESTORED: _t.ClassVar[HistoryGap]
+    HISTORY_GAP_DAMAGED: _t.ClassVar[HistoryGap]
+    HISTORY_GAP_FORMER_IDS: _t.ClassVar[HistoryGap]
+
+HISTORY_GAP_UNSPECIFIED: HistoryGap
+HISTORY_GAP_OTHER_NODES: HistoryGap
+"""The service has other nodes. Each logs only the calls that it has answered."""
+HISTORY_GAP_ARCHIVED: HistoryGap
+"""Entries before `log_begins_at` are in the auditors' archives."""
+HISTORY_GAP_ERASED: HistoryGap
+"""The person was erased from a gallery, or merged into another id. Earlier events there are not listed."""
+HISTORY_GAP_RESTORED: HistoryGap
+"""The store was restored from a backup, and the entries since that backup were lost."""
+HISTORY_GAP_DAMAGED: HistoryGap
+"""An entry that may be about this person is damaged."""
+HISTORY_GAP_FORMER_IDS: HistoryGap
+"""More ids were merged into this one than a history follows."""
+
 class Officer(_protobuf.Message, _checks.Base):
     """A person who was authenticated."""
     NAME_FIELD_NUMBER: _t.ClassVar[int]
@@ -130,7 +182,7 @@ class ListRightsResponse(_protobuf.Message, _checks.Base):
     SITE_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def rights(self) -> _protobuf.Messages[PurposeRights]:
-        """Only the purposes that allow this endpoint `cases` or `read`."""
+        """Only the purposes that allow this endpoint `cases`, `read` or `history`."""
     site: str
     """The endpoint's site."""
     def __init__(
@@ -303,6 +355,146 @@ class EndSignInResponse(_protobuf.Message, _checks.Base):
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> None: ...
+
+class ListHistoryRequest(_protobuf.Message, _checks.Base):
+    """Asks what happened to a person."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    SESSION_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks; it must allow `history`."""
+    gallery: str
+    """The gallery. The purpose's other galleries with the same `standing` are included."""
+    subject_id: str
+    """The person, who need not be enrolled."""
+    page_size: int
+    """At most 200; 0 for 50."""
+    page_token: str
+    """From the page before, of the same node; empty for the first page."""
+    session: str
+    """From FinishSignIn, if the caller has signed in with the provider."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        subject_id: _checks.Lenient[str | None] = ...,
+        page_size: _checks.Lenient[int | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "page_size", "page_token", "session"]]) -> None: ...
+
+class HistoryEvent(_protobuf.Message, _checks.Base):
+    """One thing that happened to a person."""
+    SEQUENCE_FIELD_NUMBER: _t.ClassVar[int]
+    TIME_FIELD_NUMBER: _t.ClassVar[int]
+    KIND_FIELD_NUMBER: _t.ClassVar[int]
+    METHOD_FIELD_NUMBER: _t.ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _t.ClassVar[int]
+    REASON_FIELD_NUMBER: _t.ClassVar[int]
+    REASON_TEXT_FIELD_NUMBER: _t.ClassVar[int]
+    HINT_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    OFFICER_FIELD_NUMBER: _t.ClassVar[int]
+    CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
+    UNDER_FORMER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    SCORE_FIELD_NUMBER: _t.ClassVar[int]
+    THRESHOLD_FIELD_NUMBER: _t.ClassVar[int]
+    sequence: int
+    """The number of its entry in the audit log."""
+    @property
+    def time(self) -> _protobuf.Timestamp:
+        """When it happened."""
+    kind: HistoryKind
+    """What happened."""
+    method: str
+    """The method without its service, as "Verify" or "ReviewCase"."""
+    outcome: str
+    """See HistoryKind."""
+    reason: str
+    """A Reason without its prefix, or an ErrorInfo.reason; empty for none."""
+    reason_text: str
+    """The reason in English, for a reader that has no words of its own for it."""
+    hint: _common.HintKind
+    """What the traveller was asked to do, which shows what was wrong with the picture."""
+    gallery: str
+    """The gallery."""
+    purpose: str
+    """The purpose of the call."""
+    endpoint: str
+    """The endpoint that called, as in its certificate; empty if the service acted by itself."""
+    officer: str
+    """The person who acted; empty for none."""
+    case_id: str
+    """The case that it opened or was about. The case may be erased by now."""
+    under_former_id: bool
+    """True if it happened under an id that was later merged into this one."""
+    score: float
+    """As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`."""
+    threshold: float
+    """The score that a match needed."""
+    def __init__(
+        self,
+        *,
+        sequence: _checks.Lenient[int | None] = ...,
+        time: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        kind: _checks.Lenient[HistoryKind | _types.HistoryKindName | None] = ...,
+        method: _checks.Lenient[str | None] = ...,
+        outcome: _checks.Lenient[str | None] = ...,
+        reason: _checks.Lenient[str | None] = ...,
+        reason_text: _checks.Lenient[str | None] = ...,
+        hint: _checks.Lenient[_common.HintKind | _types.HintKindName | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        purpose: _checks.Lenient[str | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        officer: _checks.Lenient[str | None] = ...,
+        case_id: _checks.Lenient[str | None] = ...,
+        under_former_id: _checks.Lenient[bool | None] = ...,
+        score: _checks.Lenient[float | None] = ...,
+        threshold: _checks.Lenient[float | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["time"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "time", "kind", "method", "outcome", "reason", "reason_text", "hint", "gallery", "purpose", "endpoint", "officer", "case_id", "under_former_id", "score", "threshold"]]) -> None: ...
+
+class ListHistoryResponse(_protobuf.Message, _checks.Base):
+    """A page of a person's history."""
+    EVENTS_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    GAPS_FIELD_NUMBER: _t.ClassVar[int]
+    LOG_BEGINS_AT_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def events(self) -> _protobuf.Messages[HistoryEvent]:
+        """Newest first. A page may be short or empty although another follows."""
+    next_page_token: str
+    """Empty on the last page."""
+    @property
+    def gaps(self) -> _protobuf.Scalars[HistoryGap]:
+        """All that this page and the pages before have found. Show them to the reader."""
+    @property
+    def log_begins_at(self) -> _protobuf.Timestamp:
+        """The time of the oldest entry in this node's log."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        events: _checks.Lenient[_t.Iterable[HistoryEvent | _types.HistoryEventDict] | None] = ...,
+        next_page_token: _checks.Lenient[str | None] = ...,
+        gaps: _checks.Lenient[_t.Iterable[HistoryGap | _types.HistoryGapName] | None] = ...,
+        log_begins_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["log_begins_at", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["events", "next_page_token", "gaps", "log_begins_at", "receipt"]]) -> None: ...
 
 class SignInTicket(_protobuf.Message, _checks.Base):
     """For the service alone: the content of a ticket, which is encrypted."""

@@ -393,6 +393,27 @@ HistoryOrderName = _t.Literal[
     "HISTORY_ORDER_FAR_BEHIND",
 ]
 
+HistoryKindName = _t.Literal[
+    "HISTORY_KIND_UNSPECIFIED",
+    "HISTORY_KIND_DECISION",
+    "HISTORY_KIND_FAILURE",
+    "HISTORY_KIND_VERDICT",
+    "HISTORY_KIND_ENROLMENT",
+    "HISTORY_KIND_REFERRAL_LIFTED",
+    "HISTORY_KIND_CASE_CLOSED",
+    "HISTORY_KIND_MERGE",
+]
+
+HistoryGapName = _t.Literal[
+    "HISTORY_GAP_UNSPECIFIED",
+    "HISTORY_GAP_OTHER_NODES",
+    "HISTORY_GAP_ARCHIVED",
+    "HISTORY_GAP_ERASED",
+    "HISTORY_GAP_RESTORED",
+    "HISTORY_GAP_DAMAGED",
+    "HISTORY_GAP_FORMER_IDS",
+]
+
 PolicyStateName = _t.Literal[
     "POLICY_STATE_UNSPECIFIED",
     "POLICY_STATE_PROPOSED",
@@ -2184,6 +2205,8 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "stands_for": "_checks.Lenient[bytes | None]",
     "remains": "_checks.Lenient[bytes | None]",
     "left_galleries": "_checks.Lenient[_t.Iterable[str] | None]",
+    "hint": "_checks.Lenient[str | None]",
+    "failures": "_checks.Lenient[int | None]",
     "checksum": "_checks.Lenient[bytes | None]",
 }, total=False)
 
@@ -2394,6 +2417,42 @@ EndSignInRequestDict = _t.TypedDict("EndSignInRequestDict", {
 }, total=False)
 
 EndSignInResponseDict = _t.TypedDict("EndSignInResponseDict", {
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+ListHistoryRequestDict = _t.TypedDict("ListHistoryRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "subject_id": "_checks.Lenient[str | None]",
+    "page_size": "_checks.Lenient[int | None]",
+    "page_token": "_checks.Lenient[str | None]",
+    "session": "_checks.Lenient[str | None]",
+}, total=False)
+
+HistoryEventDict = _t.TypedDict("HistoryEventDict", {
+    "sequence": "_checks.Lenient[int | None]",
+    "time": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "kind": "_checks.Lenient[_officer_service.HistoryKind | HistoryKindName | None]",
+    "method": "_checks.Lenient[str | None]",
+    "outcome": "_checks.Lenient[str | None]",
+    "reason": "_checks.Lenient[str | None]",
+    "reason_text": "_checks.Lenient[str | None]",
+    "hint": "_checks.Lenient[_common.HintKind | HintKindName | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "purpose": "_checks.Lenient[str | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "officer": "_checks.Lenient[str | None]",
+    "case_id": "_checks.Lenient[str | None]",
+    "under_former_id": "_checks.Lenient[bool | None]",
+    "score": "_checks.Lenient[float | None]",
+    "threshold": "_checks.Lenient[float | None]",
+}, total=False)
+
+ListHistoryResponseDict = _t.TypedDict("ListHistoryResponseDict", {
+    "events": "_checks.Lenient[_t.Iterable[_officer_service.HistoryEvent | HistoryEventDict] | None]",
+    "next_page_token": "_checks.Lenient[str | None]",
+    "gaps": "_checks.Lenient[_t.Iterable[_officer_service.HistoryGap | HistoryGapName] | None]",
+    "log_begins_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

@@ -154,6 +154,8 @@ import biomatch.v1.OfficerServiceOuterClass.FinishSignInRequest;
 import biomatch.v1.OfficerServiceOuterClass.FinishSignInResponse;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerRequest;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerResponse;
+import biomatch.v1.OfficerServiceOuterClass.ListHistoryRequest;
+import biomatch.v1.OfficerServiceOuterClass.ListHistoryResponse;
 import biomatch.v1.OfficerServiceOuterClass.ListRightsRequest;
 import biomatch.v1.OfficerServiceOuterClass.ListRightsResponse;
 import biomatch.v1.OfficerServiceOuterClass.SignOutRequest;
@@ -2150,6 +2152,33 @@ public abstract sealed class Calls permits Client {
     var request = EndSignInRequest.newBuilder();
     fields.accept(request);
     return endSignInAsync(request.build());
+  }
+
+  /**
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from this
+   * node's audit log. Leaves an entry there.
+   */
+  public ListHistoryResponse listHistory(ListHistoryRequest request) {
+    return Tasks.await(listHistoryAsync(request));
+  }
+
+  /** Calls {@link #listHistory(ListHistoryRequest)} with the fields that a lambda sets. */
+  public ListHistoryResponse listHistory(Consumer<ListHistoryRequest.Builder> fields) {
+    var request = ListHistoryRequest.newBuilder();
+    fields.accept(request);
+    return listHistory(request.build());
+  }
+
+  /** Begins {@link #listHistory(ListHistoryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListHistoryResponse> listHistoryAsync(ListHistoryRequest request) {
+    return call("biomatch.v1.OfficerService/ListHistory", request, ListHistoryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listHistoryAsync(ListHistoryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListHistoryResponse> listHistoryAsync(Consumer<ListHistoryRequest.Builder> fields) {
+    var request = ListHistoryRequest.newBuilder();
+    fields.accept(request);
+    return listHistoryAsync(request.build());
   }
 
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */

@@ -641,6 +641,68 @@ public final class Constants {
       biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_FAR_BEHIND;
   /**
    */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_UNSPECIFIED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_UNSPECIFIED;
+  /** The service compared a face. <code>outcome</code> is MATCH, NO_MATCH or REFER. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_DECISION =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_DECISION;
+  /**
+   * A call ended with an error. <code>outcome</code> is FAILED, DENIED or REFUSED, and
+   * <code>reason</code> names the error.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_FAILURE =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_FAILURE;
+  /**
+   * An officer gave a finding. <code>outcome</code> is a CaseFinding without its prefix. It is
+   * empty while a second officer has to decide without knowing it.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_VERDICT =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_VERDICT;
+  /**
+   * A face was to be stored. <code>outcome</code> is CREATED or DONE if it was stored, else
+   * DUPLICATE or REFER.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_ENROLMENT =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_ENROLMENT;
+  /** A senior lifted the person's referrals. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_REFERRAL_LIFTED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_REFERRAL_LIFTED;
+  /** A case was closed without a verdict. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_CASE_CLOSED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_CASE_CLOSED;
+  /**
+   * Another id was merged into this one. Its earlier events follow, with
+   * <code>under_former_id</code>.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_MERGE =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_MERGE;
+  /**
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_UNSPECIFIED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_UNSPECIFIED;
+  /** The service has other nodes. Each logs only the calls that it has answered. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_OTHER_NODES =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_OTHER_NODES;
+  /** Entries before <code>log_begins_at</code> are in the auditors' archives. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_ARCHIVED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_ARCHIVED;
+  /**
+   * The person was erased from a gallery, or merged into another id. Earlier events there are
+   * not listed.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_ERASED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_ERASED;
+  /** The store was restored from a backup, and the entries since that backup were lost. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_RESTORED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_RESTORED;
+  /** An entry that may be about this person is damaged. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_DAMAGED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_DAMAGED;
+  /** More ids were merged into this one than a history follows. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_FORMER_IDS =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_FORMER_IDS;
+  /**
+   */
   public static final biomatch.v1.PolicyServiceOuterClass.PolicyState POLICY_STATE_UNSPECIFIED =
       biomatch.v1.PolicyServiceOuterClass.PolicyState.POLICY_STATE_UNSPECIFIED;
   /** Waits for another person's approval. */
