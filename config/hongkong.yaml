@@ -391,10 +391,11 @@ purposes:
     priority: bulk
 
   # Officers decide the cases: travellers whom a gate has referred, faces that are not the subject's, and applications.
+  # With `history` they see when and where a person was checked, and why she was refused. Each look is audited.
   - name: casework
     legal_basis: Immigration Ordinance (Cap. 115), examination by an officer
     classes: [officer]
-    operations: [cases]
+    operations: [cases, history]
     galleries: ["*"]
     officers: authenticated
     pictures_on_file: true
@@ -407,7 +408,7 @@ purposes:
   - name: registrar
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), access, correction and erasure
     classes: [registrar]
-    operations: [read, image, cases, hold, update, delete, export]
+    operations: [read, image, cases, history, hold, update, delete, export]
     galleries: ["*"]
     officers: authenticated
     senior_rank: 3

@@ -455,7 +455,7 @@ purposes:
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
     classes: [officer]
-    operations: [cases]
+    operations: [cases, history]
     galleries: ["*"]
     officers: authenticated
     pictures_on_file: true
@@ -468,7 +468,7 @@ purposes:
   - name: registrar
     legal_basis: Personal Data (Privacy) Ordinance, access, correction and erasure
     classes: [registrar]
-    operations: [read, image, cases, hold, update, delete, export]
+    operations: [read, image, cases, history, hold, update, delete, export]
     galleries: ["*"]
     officers: authenticated
     senior_rank: 3

@@ -48,13 +48,14 @@ static int query_check_subject(struct service_call *call,
 }
 
 /* Of entries that no call has left. */
-static const char *const query_events[] = {
-	"camera",  "checkpoint", "closing",   "denials", "liveness", "load",    "policy",
-	"renewal", "retention",  "withdrawn", "restore", "mend",     "damaged", "erasure"};
+static const char *const query_events[] = {"camera",    "checkpoint", "closing", "denials",
+					   "liveness",  "load",       "policy",  "renewal",
+					   "retention", "withdrawn",  "restore", "mend",
+					   "damaged",   "erasure",    "failures"};
 static const char *const query_outcomes[] = {
-	"MATCH",     "NO_MATCH",  "REFER",  "CREATED",     "DUPLICATE", "SAME",
-	"DIFFERENT", "UNDECIDED", "ENROL",  "TURNED_AWAY", "ACTIVE",    "INACTIVE",
-	"REHEARSED", "DRY_RUN",   "DENIED", "REFUSED",     "DONE",      NULL};
+	"MATCH",     "NO_MATCH", "REFER",       "CREATED", "DUPLICATE", "SAME",      "DIFFERENT",
+	"UNDECIDED", "ENROL",    "TURNED_AWAY", "ACTIVE",  "INACTIVE",  "REHEARSED", "DRY_RUN",
+	"DENIED",    "REFUSED",  "DONE",        "FAILED",  "ATTACK",    NULL};
 
 /* Each method by its name and with its service's, and the events; ending with NULL. */
 static void query_list_operations(const struct service *service, const char *out[QUERY_MAX_NAMES])

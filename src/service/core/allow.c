@@ -40,7 +40,7 @@ static enum batch_priority allow_priority(const struct service_call *call)
 {
 	const uint32_t long_ones = 1u << POLICY_LIST | 1u << POLICY_AUDIT | 1u << POLICY_REPORT |
 				   1u << POLICY_DUPLICATES | 1u << POLICY_CALIBRATE |
-				   1u << POLICY_BACKUP;
+				   1u << POLICY_BACKUP | 1u << POLICY_HISTORY;
 
 	return long_ones >> call->rpc->operation & 1 ? BATCH_BULK : call->purpose->priority;
 }

@@ -194,6 +194,21 @@ static int audit_entry_add_inputs(struct service_call *call, Biomatch__V1__Audit
 	return error;
 }
 
+/* The hint of a referral says what was wrong with the picture. */
+static void audit_entry_add_hint(const struct outcome *outcome, Biomatch__V1__AuditEntry *entry)
+{
+	const Biomatch__V1__Hint *const *hint =
+		outcome->reason && outcome->response ? call_field(outcome->response, "hint") : NULL;
+	const ProtobufCEnumValue *kind;
+
+	if (!hint || !*hint)
+		return;
+	kind = protobuf_c_enum_descriptor_get_value(&biomatch__v1__hint_kind__descriptor,
+						    (int)(*hint)->kind);
+	if (kind)
+		entry->hint = (char *)(uintptr_t)(kind->name + strlen("HINT_KIND_"));
+}
+
 static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__AuditEntry *entry)
 {
 	const struct outcome *outcome = &call->outcome;
@@ -205,6 +220,7 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 	if (outcome->reason)
 		entry->reasons[entry->n_reasons++] =
 			(char *)(uintptr_t)bm_error_reason(outcome->reason);
+	audit_entry_add_hint(outcome, entry);
 	if (outcome->document)
 		entry->document = (char *)(uintptr_t)outcome->document;
 	if (outcome->signed_out)

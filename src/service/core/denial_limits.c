@@ -8,20 +8,27 @@
 #define BUCKETS 1024
 /* What an endpoint may leave behind one by one, and in what time. */
 #define DENIALS   10
+#define FAILURES  30
 #define LINES     100
 #define WINDOW_MS 60000
-/* Codes of policy_decide. */
+/* A sum names the first reasons. */
 #define REASONS 3
+
+/* An endpoint's denials, or its failures. */
+struct peer_sum {
+	unsigned told; /* calls with an entry of their own */
+	uint64_t more;
+	int reasons[REASONS];
+	size_t n_reasons;
+};
 
 /* One endpoint's minute. Its certificate is from a CA of ours, so that there are only so many. */
 struct peer {
 	struct peer *next;
 	int64_t began_ms;
-	uint64_t denied;   /* beyond those told one by one */
+	struct peer_sum denied, failed;
 	uint64_t unlogged; /* lines */
-	unsigned told, logged;
-	int reasons[REASONS];
-	size_t n_reasons;
+	unsigned logged;
 	char uri[];
 };
 
@@ -79,30 +86,43 @@ static struct peer *denial_limits_find(struct denial_limits *limits, const char 
 	return peer;
 }
 
-static void denial_limits_note_reason(struct peer *peer, int reason)
+/* Returns whether the call gets an entry of its own. */
+static bool denial_limits_count(struct peer_sum *sum, unsigned limit, int reason)
 {
-	for (size_t i = 0; i < peer->n_reasons; i++) {
-		if (peer->reasons[i] == reason)
-			return;
+	if (sum->told < limit) {
+		sum->told++;
+		return true;
 	}
-	if (peer->n_reasons < REASONS)
-		peer->reasons[peer->n_reasons++] = reason;
+	sum->more++;
+	for (size_t i = 0; i < sum->n_reasons; i++) {
+		if (sum->reasons[i] == reason)
+			return false;
+	}
+	if (sum->n_reasons < REASONS)
+		sum->reasons[sum->n_reasons++] = reason;
+	return false;
 }
 
 bool denial_limits_deny(struct denial_limits *limits, const char *uri, int reason)
 {
 	struct peer *peer;
-	bool told = true;
+	bool told;
 
 	pthread_mutex_lock(&limits->lock);
 	peer = denial_limits_find(limits, uri);
-	if (peer && peer->told == DENIALS) {
-		peer->denied++;
-		denial_limits_note_reason(peer, reason);
-		told = false;
-	} else if (peer) {
-		peer->told++;
-	}
+	told = !peer || denial_limits_count(&peer->denied, DENIALS, reason);
+	pthread_mutex_unlock(&limits->lock);
+	return told;
+}
+
+bool denial_limits_fail(struct denial_limits *limits, const char *uri, int reason)
+{
+	struct peer *peer;
+	bool told;
+
+	pthread_mutex_lock(&limits->lock);
+	peer = denial_limits_find(limits, uri);
+	told = peer && denial_limits_count(&peer->failed, FAILURES, reason);
 	pthread_mutex_unlock(&limits->lock);
 	return told;
 }
@@ -123,23 +143,27 @@ bool denial_limits_may_log(struct denial_limits *limits, const char *uri)
 	return may;
 }
 
-static int denial_limits_append(struct db_txn *txn, const struct peer *peer)
+static int denial_limits_append(struct db_txn *txn, const struct peer *peer, bool is_denial)
 {
+	const struct peer_sum *sum = is_denial ? &peer->denied : &peer->failed;
 	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
 	struct audit_receipt receipt;
 	char *reasons[REASONS];
 
-	for (size_t i = 0; i < peer->n_reasons; i++)
-		reasons[i] = (char *)(uintptr_t)bm_error_reason(peer->reasons[i]);
+	if (!sum->more)
+		return 0;
+	for (size_t i = 0; i < sum->n_reasons; i++)
+		reasons[i] = (char *)(uintptr_t)bm_error_reason(sum->reasons[i]);
 	wire_set_time(&time, clock_wall_ms());
 	entry.time = &time;
 	entry.endpoint = (char *)(uintptr_t)peer->uri;
-	entry.operation = (char *)(uintptr_t) "denials";
-	entry.outcome = (char *)(uintptr_t) "DENIED";
+	entry.operation = (char *)(uintptr_t)(is_denial ? "denials" : "failures");
+	entry.outcome = (char *)(uintptr_t)(is_denial ? "DENIED" : "FAILED");
 	entry.reasons = reasons;
-	entry.n_reasons = peer->n_reasons;
-	entry.denials = peer->denied;
+	entry.n_reasons = sum->n_reasons;
+	entry.denials = is_denial ? sum->more : 0;
+	entry.failures = is_denial ? 0 : sum->more;
 	return audit_append(txn, &entry, &receipt);
 }
 
@@ -171,8 +195,11 @@ static int denial_limits_write(struct job_step *step)
 	int error = 0;
 
 	denial_limits_begin_writing(limits);
-	for (const struct peer *peer = limits->writing; peer && !error; peer = peer->next)
-		error = denial_limits_append(step->txn, peer);
+	for (const struct peer *peer = limits->writing; peer && !error; peer = peer->next) {
+		error = denial_limits_append(step->txn, peer, true);
+		if (!error)
+			error = denial_limits_append(step->txn, peer, false);
+	}
 	return error;
 }
 
@@ -184,8 +211,9 @@ static void denial_limits_written(void *ctx, int error)
 	if (error)
 		denial_limits_begin_writing(limits);
 	for (const struct peer *peer = limits->writing; peer && error; peer = peer->next)
-		log_error("denials_not_recorded", "reason=%s peer=%s denials=%llu",
-			  bm_error_reason(error), peer->uri, (unsigned long long)peer->denied);
+		log_error("denials_not_recorded", "reason=%s peer=%s denials=%llu failures=%llu",
+			  bm_error_reason(error), peer->uri, (unsigned long long)peer->denied.more,
+			  (unsigned long long)peer->failed.more);
 	denial_limits_free_peers(limits->writing);
 	limits->writing = NULL;
 }
@@ -224,10 +252,11 @@ static struct peer *denial_limits_take_over(struct denial_limits *limits, bool a
 
 static void denial_limits_sum_up_one(struct denial_limits *limits, struct peer *peer)
 {
-	if (peer->denied || peer->unlogged)
+	if (peer->denied.more || peer->unlogged)
 		log_notice("peer_limited", "peer=%s denials=%llu unlogged=%llu", peer->uri,
-			   (unsigned long long)peer->denied, (unsigned long long)peer->unlogged);
-	if (!peer->denied) {
+			   (unsigned long long)peer->denied.more,
+			   (unsigned long long)peer->unlogged);
+	if (!peer->denied.more && !peer->failed.more) {
 		free(peer);
 		return;
 	}

@@ -20,6 +20,9 @@
 /* The retry hint when a queue is full, or the shared log cannot be written. */
 #define ENDING_RETRY_MS 1000
 
+/* The outcome of a call that has stopped a traveller without a decision. */
+static const char ending_failed[] = "FAILED";
+
 void call_unref(struct service_call *call)
 {
 	if (atomic_fetch_sub(&call->owners, 1) == 1) {
@@ -205,37 +208,59 @@ static void ending_done_refusal(struct writer_job *job, int error)
 	call_end(call, error ? error : call->outcome.reason);
 }
 
-/*
- * Denials, and errors that reveal whether something is stored. An overload or a fault reveals
- * nothing, and must not make work for the writer.
- */
-static bool ending_is_recorded(const struct service_call *call, int error)
+/* Returns whether an allowed call brings the face of one person whom it names. */
+static bool ending_is_about_person(const struct service_call *call)
 {
-	if (!call->request.purpose || call->counted || call->recorded)
-		return false;
+	const uint32_t with_face = 1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY |
+				   1u << POLICY_ENROL | 1u << POLICY_UPDATE;
+
+	return with_face >> call->rpc->operation & 1 && call->rpc->face && call->purpose &&
+	       !call->purpose->rehearsal &&
+	       (call->request.subject || call->request.n_subjects == 1);
+}
+
+/* An overload or a failing disk must not make work for the writer, so they do not count. */
+static bool ending_is_own_failure(int error)
+{
+	return bm_error_grpc(error) == GRPC_INVALID_ARGUMENT || error == BM_EATTEMPTS ||
+	       error == BM_EWORKER || error == BM_EWORKERTIME || error == BM_ENOWORKER ||
+	       error == BM_ECORRUPT || error == BM_EINTERNAL;
+}
+
+/*
+ * Returns the outcome of an error's entry, or NULL if it gets none. Denials, errors that reveal
+ * whether something is stored, and failures in a person's history get one.
+ */
+static const char *ending_judge_error(struct service_call *call, int error)
+{
+	if (!error || !call->request.purpose || call->counted || call->recorded)
+		return NULL;
 	switch (bm_error_grpc(error)) {
 	case GRPC_PERMISSION_DENIED:
 	case GRPC_UNAUTHENTICATED:
-		return true;
+		return error == call->denied ? "DENIED" : "REFUSED";
 	case GRPC_NOT_FOUND:
 	case GRPC_ALREADY_EXISTS:
 	case GRPC_FAILED_PRECONDITION:
-		return call->rpc->audit;
+		return call->rpc->audit ? "REFUSED" : NULL;
 	default:
-		return false;
+		if (!ending_is_own_failure(error) || !ending_is_about_person(call))
+			return NULL;
+		return denial_limits_fail(call->service->denial_limits, call->client.uri, error)
+			       ? ending_failed
+			       : NULL;
 	}
 }
 
-static void ending_record(struct service_call *call, int error)
+static void ending_record(struct service_call *call, int error, const char *verdict)
 {
 	const struct outcome made = call->outcome;
 	int failed;
 
 	call->recorded = true;
 	/* What a handler made before it failed does not count, but for a case about the refusal. */
-	call->outcome = (struct outcome){.verdict = error == call->denied ? "DENIED" : "REFUSED",
-					 .reason = error};
-	if (made.reason == error) {
+	call->outcome = (struct outcome){.verdict = verdict, .reason = error};
+	if (made.reason == error && verdict != ending_failed) {
 		call->outcome.change = made.change;
 		call->outcome.case_id = made.case_id;
 	}
@@ -343,6 +368,11 @@ static void ending_send_reply(struct service_call *call)
 
 void call_end(struct service_call *call, int error)
 {
+	const char *verdict;
+
+	/* A failure reveals nothing, so it is answered even if its entry could not be written. */
+	if (call->outcome.verdict == ending_failed)
+		error = call->outcome.reason;
 	/* What the log calls refused stays so. */
 	if (error == BM_EMODEL && !call->recorded) {
 		error = ending_change_model(call);
@@ -354,8 +384,9 @@ void call_end(struct service_call *call, int error)
 	/* A stale standby cannot know that a case does not exist. */
 	if (error == BM_ECASE && !call->recorded)
 		error = call_may_read(call) ?: BM_ECASE;
-	if (error && ending_is_recorded(call, error)) {
-		ending_record(call, error);
+	verdict = ending_judge_error(call, error);
+	if (verdict) {
+		ending_record(call, error, verdict);
 		return;
 	}
 	if (!error && !call->reply && call->outcome.response)

@@ -73,7 +73,8 @@ static int rights_add_purpose(struct service_call *call, char *name,
 	int error = 0;
 
 	if (policy_decide(policy, call->client.uri, name, POLICY_CASES, NULL, &purpose) &&
-	    policy_decide(policy, call->client.uri, name, POLICY_READ, NULL, &purpose))
+	    policy_decide(policy, call->client.uri, name, POLICY_READ, NULL, &purpose) &&
+	    policy_decide(policy, call->client.uri, name, POLICY_HISTORY, NULL, &purpose))
 		return 0;
 	rights = call_message(call, &biomatch__v1__purpose_rights__descriptor);
 	if (!rights)

@@ -1,6 +1,7 @@
 #include "search.h"
 
 #include <strings.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "damage.h"
@@ -26,6 +27,10 @@ struct searcher {
 	uint64_t oldest, newest; /* the log's range of entries */
 	uint64_t began;          /* the first value of search->next */
 	uint64_t run;            /* entries that were read since the index was last used */
+};
+
+struct search_range {
+	uint64_t first, last;
 };
 
 struct search_parts {
@@ -104,15 +109,15 @@ static int search_look(struct searcher *s)
 {
 	struct audit_search *search = s->search;
 
-	search->has_paused = search->next > s->began && (search->looks >= search->max_looks ||
-							 clock_monotonic_ns() >= search->until_ns);
+	search->has_paused = search->next != s->began && (search->looks >= search->max_looks ||
+							  clock_monotonic_ns() >= search->until_ns);
 	search->looks += !search->has_paused;
 	return search->has_paused ? AUDIT_PAGE_FULL : 0;
 }
 
 static int search_take_entry(struct searcher *s, struct bytes packed)
 {
-	const struct audit_search *search = s->search;
+	struct audit_search *search = s->search;
 	bool is_damaged = false;
 	const int error = search->keys ? audit_read_entry(s->txn, search->keys, search->next,
 							  search->arena, &packed)
@@ -122,6 +127,7 @@ static int search_take_entry(struct searcher *s, struct bytes packed)
 		return error;
 	if (search->keys || (!is_damaged && !audit_is_substitute(packed)))
 		return search->take(search->ctx, packed);
+	search->has_met_damage = true;
 	entry_log_damage(search->next);
 	return 0;
 }
@@ -138,20 +144,36 @@ static int search_entry(struct searcher *s)
 		return error;
 	if (!audit_get(s->txn, search->next, &packed))
 		return search_take_entry(s, (struct bytes){0});
-	if (++s->run >= SEARCH_LONG_RUN && s->run % AUDIT_READ_AHEAD == 0)
+	if (++s->run >= SEARCH_LONG_RUN && s->run % AUDIT_READ_AHEAD == 0 && !search->newest_first)
 		audit_read_ahead(packed);
 	if (search_names_subject(search->filter, packed) &&
 	    (audit_read_facts(packed, &facts) || search_facts_match(search->filter, &facts)))
 		return search_take_entry(s, packed);
 	/* The index may lead to an entry whose matching field was damaged since. */
-	return search->keys && s->run < SEARCH_LONG_RUN && entry_fails_checksum(packed)
+	return s->run < SEARCH_LONG_RUN && entry_fails_checksum(packed)
 		       ? search_take_entry(s, packed)
 		       : 0;
 }
 
-static int search_entries_until(struct searcher *s, uint64_t last)
+/* Returns the entries of a stretch or of a part, which follow `before`, that the log has. */
+static struct search_range search_clip(const struct searcher *s, uint64_t before, uint64_t span)
 {
-	for (; s->search->next <= last; s->search->next++) {
+	return (struct search_range){MAX(before + 1, s->oldest), MIN(before + span, s->newest)};
+}
+
+static bool search_is_within(const struct searcher *s, struct search_range range)
+{
+	return s->search->next >= range.first && s->search->next <= range.last;
+}
+
+static void search_skip(struct searcher *s, uint64_t first, uint64_t last)
+{
+	s->search->next = s->search->newest_first ? first - 1 : last + 1;
+}
+
+static int search_entries(struct searcher *s, struct search_range range)
+{
+	for (; search_is_within(s, range); search_skip(s, s->search->next, s->search->next)) {
 		const int error = search_entry(s);
 
 		if (error)
@@ -216,22 +238,21 @@ static int search_stretch(struct searcher *s, unsigned level)
 {
 	const uint64_t span = stretch_span(&s->shape, level);
 	const uint64_t part_span = stretch_part_span(&s->shape, level);
-	uint64_t *const next = &s->search->next;
+	const uint64_t *const next = &s->search->next;
 	const struct stretch stretch = {level, (*next - 1) / span};
 	const uint64_t before = stretch.number * span;
-	const uint64_t last = before + span < s->newest ? before + span : s->newest;
 	struct search_parts parts;
 	int error = search_find_parts(s, stretch, &parts);
 
-	while (!error && *next <= last) {
+	while (!error && search_is_within(s, search_clip(s, before, span))) {
 		const uint64_t part = (*next - 1 - before) / part_span;
-		const uint64_t part_end = before + (part + 1) * part_span;
-		const uint64_t end = part_end < last ? part_end : last;
+		const struct search_range range =
+			search_clip(s, before + part * part_span, part_span);
 
 		if (!parts.has[part])
-			*next = end + 1;
+			search_skip(s, range.first, range.last);
 		else
-			error = level ? search_stretch(s, level - 1) : search_entries_until(s, end);
+			error = level ? search_stretch(s, level - 1) : search_entries(s, range);
 	}
 	return error;
 }
@@ -248,12 +269,14 @@ int audit_search(struct db_txn *txn, struct audit_search *search)
 		return error;
 	s.shape = progress.shape;
 	search_make_terms(&s, search->filter);
-	if (search->next < s.oldest)
-		search->next = s.oldest;
+	if (!search->newest_first)
+		search->next = MAX(search->next, s.oldest);
+	else if (!search->next || search->next > s.newest)
+		search->next = s.newest;
 	s.began = search->next;
 	search->looks = 0;
-	search->has_paused = false;
-	while (!error && search->next && search->next <= s.newest)
+	search->has_paused = search->has_met_damage = false;
+	while (!error && search_is_within(&s, search_clip(&s, 0, s.newest)))
 		error = search_stretch(&s, AUDIT_INDEX_LEVELS - 1);
 	if (!error)
 		search->next = 0;

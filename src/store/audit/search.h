@@ -10,10 +10,12 @@
 
 #include "audit.h"
 
+#define AUDIT_MAX_PSEUDONYMS 32
+
 /* An entry matches if it meets every condition. An empty list, or NULL, is no condition. */
 struct audit_filter {
 	int64_t from_ms, before_ms; /* INT64_MIN and INT64_MAX for all times */
-	uint8_t pseudonyms[2][KEYS_PSEUDONYM_LEN];
+	uint8_t pseudonyms[AUDIT_MAX_PSEUDONYMS][KEYS_PSEUDONYM_LEN];
 	char *const *operations; /* with or without their service */
 	char *const *outcomes;
 	size_t n_pseudonyms, n_operations, n_outcomes;
@@ -30,8 +32,8 @@ struct audit_search {
 	/* With these, take gets the substitute of a damaged entry. Without, that is only logged. */
 	const struct keys *keys;
 	struct arena *arena;
-	/* The first entry to look at, 0 for the oldest. Afterwards: where to continue, 0 at the
-	 * end. */
+	/* The first entry to look at, 0 to read all. Afterwards: where to continue, 0 at the end.
+	 */
 	uint64_t next;
 	/*
 	 * The search pauses after this many reads of entries or the index, or at this monotonic
@@ -39,11 +41,13 @@ struct audit_search {
 	 */
 	uint64_t max_looks;
 	int64_t until_ns;
+	bool newest_first;
 	/* Results. */
 	uint64_t looks;
 	bool has_paused;
+	bool has_met_damage; /* without keys: take did not get a damaged entry */
 };
-/* Calls take for the entries that match, oldest first. Every search moves `next` forward. */
+/* Calls take for the entries that match, in order. Every search moves `next` on. */
 int audit_search(struct db_txn *txn, struct audit_search *search) BM_MUST_CHECK;
 
 #endif

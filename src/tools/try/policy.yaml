@@ -19,7 +19,7 @@ purposes:
   - name: casework
     legal_basis: consent of those who try it out
     classes: [officer]
-    operations: [cases]
+    operations: [cases, history]
     galleries: [trial]
     officers: authenticated
     pictures_on_file: true
@@ -29,7 +29,7 @@ purposes:
   - name: registrar
     legal_basis: consent of those who try it out
     classes: [officer]
-    operations: [read, image, cases, hold, update, delete]
+    operations: [read, image, cases, history, hold, update, delete]
     galleries: [trial]
     officers: authenticated
     senior_rank: 3

@@ -76,6 +76,7 @@ static uint64_t append_drawn(struct db_txn *txn, uint64_t last, unsigned *seed)
 struct found {
 	uint8_t hashes[MAX_LOG][AUDIT_HASH_LEN];
 	size_t n, room;
+	bool newest_first;
 };
 
 static int take(void *ctx, struct bytes entry)
@@ -92,7 +93,11 @@ static int take(void *ctx, struct bytes entry)
 static uint64_t search_all(struct db_txn *txn, const struct audit_filter *filter,
 			   uint64_t max_looks, size_t page, struct found *found)
 {
-	struct audit_search search = {filter, take, found, .max_looks = max_looks,
+	struct audit_search search = {filter,
+				      take,
+				      found,
+				      .max_looks = max_looks,
+				      .newest_first = found->newest_first,
 				      .until_ns = INT64_MAX};
 	uint64_t looks = 0;
 
@@ -102,7 +107,8 @@ static uint64_t search_all(struct db_txn *txn, const struct audit_filter *filter
 
 		found->room = page;
 		assert_int_equal(audit_search(txn, &search), 0);
-		assert_true(!search.next || search.next > before);
+		assert_true(!search.next || !before ||
+			    (found->newest_first ? search.next < before : search.next > before));
 		looks += search.looks;
 	} while (search.next);
 	return looks;
@@ -134,6 +140,7 @@ static void ask_drawn(struct db_txn *txn, unsigned *seed)
 		filter.from_ms = from_s * 1000;
 		filter.before_ms = filter.from_ms + 90000;
 	}
+	found.newest_first = draw(seed, 2);
 	search_all(txn, &filter, draw(seed, 2) ? UINT64_MAX : 1 + draw(seed, 30),
 		   1 + draw(seed, 50), &found);
 	assert_int_equal(audit_range(txn, &first, &last), 0);
@@ -147,7 +154,9 @@ static void ask_drawn(struct db_txn *txn, unsigned *seed)
 			continue;
 		assert_true(n < found.n && audit_get(txn, at, &packed));
 		assert_int_equal(audit_hash(packed, hash), 0);
-		assert_memory_equal(found.hashes[n++], hash, sizeof(hash));
+		assert_memory_equal(found.hashes[found.newest_first ? found.n - 1 - n : n], hash,
+				    sizeof(hash));
+		n++;
 	}
 	assert_int_equal(found.n, n);
 }
@@ -295,6 +304,9 @@ static struct costs grow_to(struct test_log *t, uint64_t from, uint64_t entries)
 	denied.outcomes = (char *const *)(uintptr_t)&outcomes[3];
 	costs.person = search_all(&txn, &person, UINT64_MAX, 100, &found);
 	assert_int_equal(found.n, 5);
+	found.newest_first = true;
+	assert_int_equal(search_all(&txn, &person, UINT64_MAX, 100, &found), costs.person);
+	found.newest_first = false;
 	costs.denied = search_all(&txn, &denied, UINT64_MAX, 100, &found);
 	assert_int_equal(found.n, 5);
 	costs.minute = search_all(&txn, &minute, UINT64_MAX, 100, &found);

@@ -1,0 +1,225 @@
+#include "trail.h"
+
+#include "service/core/ids.h"
+#include "service/standing/history.h"
+
+const char *trail_method(const Biomatch__V1__AuditEntry *entry)
+{
+	const char *slash = strrchr(entry->operation, '/');
+
+	return slash ? slash + 1 : entry->operation;
+}
+
+const struct trail_name *trail_find(const struct trail *trail, ProtobufCBinaryData pseudonym)
+{
+	for (size_t i = 0; pseudonym.len == KEYS_PSEUDONYM_LEN && i < trail->n_names; i++) {
+		if (!memcmp(trail->names[i].pseudonym, pseudonym.data, KEYS_PSEUDONYM_LEN))
+			return &trail->names[i];
+	}
+	return NULL;
+}
+
+static void trail_add(struct trail *trail, ProtobufCBinaryData pseudonym, const char *gallery,
+		      int64_t on_file_ms, bool is_former)
+{
+	struct trail_name *name;
+
+	if (pseudonym.len != KEYS_PSEUDONYM_LEN || trail_find(trail, pseudonym))
+		return;
+	if (trail->n_names == AUDIT_MAX_PSEUDONYMS) {
+		trail->gaps |= TRAIL_GAP(FORMER_IDS);
+		return;
+	}
+	name = &trail->names[trail->n_names++];
+	memcpy(name->pseudonym, pseudonym.data, KEYS_PSEUDONYM_LEN);
+	memmove(name->gallery, gallery, strlen(gallery) + 1);
+	name->on_file_ms = on_file_ms;
+	name->is_former = is_former;
+}
+
+/* A subject whose record is damaged is on file. */
+static int trail_find_on_file(const struct service_call *call, struct db_txn *txn,
+			      const struct gallery_target *place, int64_t *on_file_ms)
+{
+	struct gallery_encounter none;
+	struct gallery_info gallery;
+	int error = gallery_find_in(txn, place->gallery, &gallery);
+
+	if (error)
+		return error;
+	error = gallery_encounter_in(call->service->options.store, txn, place->gallery,
+				     place->subject, "", &none);
+	*on_file_ms = error == BM_ENOREFERENCE ? INT64_MAX : gallery.created_ms;
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
+		       ? txn->error
+		       : error;
+}
+
+/* Entries from before the gallery's rule for ids have the id as it was written. */
+static int trail_add_place(const struct service_call *call, struct db_txn *txn,
+			   const struct gallery_target *place, struct trail *trail)
+{
+	const bool is_named = !strcmp(place->gallery, call->request.galleries[0]);
+	const char *const spellings[] = {place->subject,
+					 is_named ? call->request.written_subject : NULL, NULL};
+	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
+	int64_t on_file_ms = 0;
+	int error = trail_find_on_file(call, txn, place, &on_file_ms);
+
+	for (const char *const *id = spellings; !error && *id; id++) {
+		error = audit_pseudonym(call->service->options.keys, place->gallery, *id, NULL,
+					pseudonym);
+		if (!error)
+			trail_add(trail, (ProtobufCBinaryData){sizeof(pseudonym), pseudonym},
+				  place->gallery, on_file_ms, false);
+	}
+	return error;
+}
+
+int trail_begin(struct service_call *call, struct db_txn *txn, struct trail *out)
+{
+	struct gallery_target place;
+	size_t at = 0;
+	int error = 0;
+
+	while (ids_next_sharing(call, txn, call->request.galleries[0], call->request.subject, &at,
+				&place, &error)) {
+		if (policy_has_gallery(call->purpose, place.gallery))
+			error = trail_add_place(call, txn, &place, out);
+	}
+	return error == BM_ENOGALLERY ? call_fail(call, error, "gallery", NULL) : error;
+}
+
+static bool trail_is_done(const Biomatch__V1__AuditEntry *entry, const char *method)
+{
+	return !strcmp(entry->outcome, "DONE") && !strcmp(trail_method(entry), method);
+}
+
+/* Returns the name into which the entry merges another id, or NULL. */
+static const struct trail_name *trail_find_heir(const struct trail *trail,
+						const Biomatch__V1__AuditEntry *entry)
+{
+	return trail_is_done(entry, "MergeSubjects") && entry->n_named_subjects
+		       ? trail_find(trail, entry->named_subjects[0])
+		       : NULL;
+}
+
+/* Returns the name under which the entry shows a stored face, or NULL. */
+static const struct trail_name *trail_find_stored(const struct trail *trail,
+						  const Biomatch__V1__AuditEntry *entry)
+{
+	const struct trail_name *name = trail_find_heir(trail, entry);
+
+	for (size_t i = 0; !name && i < entry->n_scores; i++)
+		name = trail_find(trail, entry->scores[i]->subject);
+	if (!name && (entry->erased || !strcmp(entry->outcome, "CREATED") ||
+		      (entry->encounter.len && !strcmp(entry->outcome, "DONE"))))
+		name = trail_find(trail, entry->subject);
+	return name;
+}
+
+/*
+ * Returns the name that ends at this entry, or NULL. This log has no entry of an erasure at another
+ * node, so a name also ends at the last sign of a face that the store no longer has.
+ */
+static const struct trail_name *trail_find_ended(const struct trail *trail,
+						 const Biomatch__V1__AuditEntry *entry)
+{
+	const struct trail_name *stored = trail_find_stored(trail, entry);
+
+	if (stored && case_ms(entry->time) < stored->on_file_ms)
+		return stored;
+	if (trail_is_done(entry, "DeleteSubject") || trail_is_done(entry, "MergeSubjects") ||
+	    (trail_is_done(entry, AUDIT_ERASURE) && !entry->encounter.len))
+		return trail_find(trail, entry->subject);
+	return NULL;
+}
+
+/* Both spellings of the person's own id end together. */
+static void trail_end(struct trail *trail, const struct trail_name *name)
+{
+	const struct trail_name ended = *name;
+	uint32_t kept = 0;
+
+	for (const struct trail_name *one = trail->names; one < trail->names + trail->n_names;
+	     one++) {
+		if (one != name &&
+		    (ended.is_former || one->is_former || strcmp(one->gallery, ended.gallery) != 0))
+			trail->names[kept++] = *one;
+	}
+	trail->n_names = kept;
+	trail->gaps |= TRAIL_GAP(ERASED);
+}
+
+bool trail_pass(struct trail *trail, const Biomatch__V1__AuditEntry *entry)
+{
+	const struct trail_name *name = trail_find_ended(trail, entry);
+	const bool has_ended = name;
+
+	if (has_ended)
+		trail_end(trail, name);
+	name = trail_find_heir(trail, entry);
+	if (name)
+		trail_add(trail, entry->subject, name->gallery, name->on_file_ms, true);
+	return has_ended || name;
+}
+
+static struct bytes trail_bytes(const struct trail *trail)
+{
+	return (struct bytes){(const uint8_t *)trail,
+			      offsetof(struct trail, names) +
+				      trail->n_names * sizeof(*trail->names)};
+}
+
+/* The entry may be missing from a damaged log. */
+static int trail_hash_next(struct db_txn *txn, uint64_t next, uint8_t out[AUDIT_HASH_LEN])
+{
+	struct bytes packed;
+
+	if (!audit_get(txn, next, &packed))
+		packed = bytes_of_text("");
+	return txn->error ? txn->error : audit_hash(packed, out);
+}
+
+int trail_write_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
+		      struct trail *trail, char **out)
+{
+	const size_t len = trail_bytes(trail).len + KEYS_SEAL_OVERHEAD;
+	uint8_t sealed[sizeof(*trail) + KEYS_SEAL_OVERHEAD];
+	int error = trail_hash_next(txn, trail->next, trail->hash);
+
+	if (!error)
+		error = keys_seal(call->service->options.keys, KEYS_ITEM, trail_bytes(begun),
+				  trail_bytes(trail), sealed);
+	if (error)
+		return error;
+	*out = call_alloc(call, 2 * len + 1);
+	if (!*out)
+		return BM_ENOMEM;
+	bytes_to_hex(sealed, len, *out);
+	return 0;
+}
+
+static int trail_refuse_token(struct service_call *call)
+{
+	return call_fail(call, BM_EINVAL, "page_token",
+			 "the token is of another person or node, or the records have changed; ask "
+			 "for the first page again");
+}
+
+int trail_read_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
+		     const char *token, struct trail *out)
+{
+	uint8_t sealed[sizeof(*out) + KEYS_SEAL_OVERHEAD], hash[AUDIT_HASH_LEN];
+	const size_t len = strlen(token) / 2;
+	int error;
+
+	if (len < KEYS_SEAL_OVERHEAD || len > sizeof(sealed) || bytes_from_hex(token, sealed, len))
+		return trail_refuse_token(call);
+	error = keys_unseal(call->service->options.keys, KEYS_ITEM, trail_bytes(begun),
+			    (struct bytes){sealed, len}, (uint8_t *)out);
+	if (error)
+		return error == BM_ENOMEM ? error : trail_refuse_token(call);
+	error = trail_hash_next(txn, out->next, hash);
+	return error || !memcmp(hash, out->hash, sizeof(hash)) ? error : trail_refuse_token(call);
+}
