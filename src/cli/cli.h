@@ -126,6 +126,8 @@ int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage
 /* Prints why the service refused a call, and gives its exit code. */
 int cli_fail_status(const struct cli *cli, const struct method *method,
 		    const struct biomatch_status *status);
+/* The same for an error of the client. */
+int cli_fail_connection(const struct cli *cli, int error);
 extern const struct method subject_image_method;
 
 /* Prints what failed, as text on standard error or as JSON. Never holds personal data. */
@@ -280,6 +282,7 @@ int run_subject_approve(struct cli *cli);
 int run_subject_export(struct cli *cli);
 int run_subject_read(struct cli *cli);
 int run_subject_list(struct cli *cli);
+int run_subject_history(struct cli *cli);
 int run_duplicates(struct cli *cli);
 int run_calibrate(struct cli *cli);
 int run_subject_identify(struct cli *cli);

@@ -423,6 +423,10 @@ const struct command commands[] = {
 	 2, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_call, &subject_show, "subject show residents A123"},
+	{"subject history", "GALLERY SUBJECT", "List a subject's decisions, failed calls and verdicts",
+	 2, 2, NEEDS_BOTH, (const struct argp_option[]){
+		{0}},
+	 run_subject_history, NULL, "subject history residents A123"},
 	{"subject list", "GALLERY", "List the subjects of a gallery",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},

@@ -678,6 +678,16 @@ commands:
     examples: subject show residents A123
     manual: Lists the encounters of a subject.
 
+  subject history:
+    usage: GALLERY SUBJECT
+    summary: List a subject's decisions, failed calls and verdicts
+    run: run_subject_history
+    examples: subject history residents A123
+    manual: >-
+      Prints a line with tabs for each event, newest first: local time, method, outcome, reason, gallery, endpoint,
+      officer and case. With `--json`, each is a JSON object. If events may be missing, standard error says why. The
+      purpose needs the operation `history`.
+
   subject list:
     usage: GALLERY
     summary: List the subjects of a gallery
@@ -1121,6 +1131,9 @@ commands:
     manual: >-
       Waits until the case is decided, closed or expired. Name the purpose that opened it. The exit status is 0 for
       `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end.
+
+      The command waits through a restart of the service. It gives up after ten minutes without an answer, or after
+      `--timeout` if the service has not answered at all.
 
       If a write has opened the case, the command follows it through further cases, and prints what became of it.
       Use `--stored` for a write, since `different` clears a duplicate, and a write can be dropped after `same`.

@@ -188,6 +188,14 @@ static const ProtobufCMessage *connect_add_officer(struct cli *cli, const Protob
 	return copy;
 }
 
+int cli_fail_connection(const struct cli *cli, int error)
+{
+	return cli_fail(cli, EXIT_CONNECTION,
+			&(struct failure){.reason = bm_error_reason(error),
+					  .message = biomatch_client_error(cli->client),
+					  .hint = connection_hint(error)});
+}
+
 int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
 	    ProtobufCMessage **reply, struct biomatch_status *status)
 {
@@ -200,12 +208,7 @@ int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage
 	error = biomatch_client_call(cli->client, method->path, sent, method->reply,
 				     cli->options.timeout_ms, &cli->arena, reply, status);
 	cli->elapsed_us = (clock_monotonic_ns() - start) / CLOCK_NS_PER_US;
-	if (error)
-		return cli_fail(cli, EXIT_CONNECTION,
-				&(struct failure){.reason = bm_error_reason(error),
-						  .message = biomatch_client_error(cli->client),
-						  .hint = connection_hint(error)});
-	return EXIT_DONE;
+	return error ? cli_fail_connection(cli, error) : EXIT_DONE;
 }
 
 int cli_call(struct cli *cli, const struct method *method, const ProtobufCMessage *request,

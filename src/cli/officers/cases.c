@@ -1,8 +1,11 @@
 /* The commands `cases`: what officers decide in place of the service. */
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "cli/command.h"
@@ -10,6 +13,9 @@
 
 #define CASES_PAGE         1000
 #define CASES_WRITE(state) BIOMATCH__V1__WRITE_STATE__WRITE_STATE_##state
+/* A wait outlasts an outage of this length, and pauses between its tries. */
+#define CASES_OUTAGE_MS 600000
+#define CASES_PAUSE_MS  200
 
 #define CASES_METHOD(Name, name)                                                                   \
 	(&(const struct method){"/biomatch.v1.CaseService/" #Name,                                 \
@@ -515,22 +521,56 @@ static void *cases_copy(const ProtobufCMessage *message, struct arena *arena)
 	return error ? NULL : copy;
 }
 
+/*
+ * Repeats AwaitCase while the service is away. Before its first answer, the address or a
+ * certificate may be wrong, so the command gives up sooner. Returns an exit code.
+ */
+static int cases_ask(struct cli *cli, const ProtobufCMessage *request, bool has_answered,
+		     ProtobufCMessage **reply)
+{
+	/* A case that is gone is no adverse finding. */
+	static const struct method method = {"/biomatch.v1.CaseService/AwaitCase",
+					     &biomatch__v1__await_case_response__descriptor, false};
+	const uint32_t timeout_ms = cli->options.timeout_ms;
+	const int64_t end_ns = clock_monotonic_ns() +
+			       (has_answered ? CASES_OUTAGE_MS : timeout_ms) * CLOCK_NS_PER_MS;
+	struct biomatch_status status;
+	int error;
+
+	for (;;) {
+		bool may_pass;
+
+		arena_reset(&cli->arena);
+		error = biomatch_client_call(cli->client, method.path, request, method.reply,
+					     timeout_ms, &cli->arena, reply, &status);
+		may_pass = error ? error == BM_ENET || error == BM_EDEADLINE ||
+					   (error == BM_ETLS && has_answered)
+				 : biomatch_status_is_retryable(&status);
+		if (!may_pass || clock_monotonic_ns() >= end_ns)
+			break;
+		(void)poll(NULL, 0,
+			   (int)backoff_jitter_ms(CASES_PAUSE_MS + (error ? 0 : status.retry_ms)));
+	}
+	if (error)
+		return cli_fail_connection(cli, error);
+	return status.code == GRPC_OK ? EXIT_DONE : cli_fail_status(cli, &method, &status);
+}
+
 /* Waits until one case has ended, and copies the answer into kept. Returns an exit code. */
 static int cases_await(struct cli *cli, char *case_id, struct arena *kept,
 		       Biomatch__V1__AwaitCaseResponse **out)
 {
 	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
-	struct method method = *CASES_METHOD(AwaitCase, await_case);
 	ProtobufCMessage *reply;
 	int result;
 
-	/* A case that is gone is no adverse finding. */
-	method.missing_is_no = false;
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.case_id = case_id;
+	/* The first answer comes at once, and shows that the service is there. */
+	request.wait_ms = 1;
 	do {
-		arena_reset(&cli->arena);
-		result = cli_call(cli, &method, &request.base, &reply);
+		result = cases_ask(cli, &request.base, !request.wait_ms, &reply);
+		request.wait_ms = 0;
 		if (result)
 			return result;
 		*out = (void *)reply;

@@ -331,6 +331,13 @@ static size_t doctor_count_alerts(const json_t *alerts, const char *name, size_t
 	return count;
 }
 
+/* A new installation has no gates or officers yet, and nothing on its machine is wrong. */
+static bool doctor_is_fault(const char *name, const char *severity)
+{
+	return !strcmp(severity, "critical") && strcmp(name, "BiomatchSiteAway") != 0 &&
+	       strcmp(name, "BiomatchTravellersWait") != 0;
+}
+
 /* What the service itself finds wrong: the verdict of its live page. */
 static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 {
@@ -355,7 +362,7 @@ static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 		snprintf(more, sizeof(more), ", and %zu more", alike - 1);
 		snprintf(fix, sizeof(fix), "see %.64s in the runbook, http://%.64s:%u/runbook",
 			 name, host, port);
-		doctor_say(d, strcmp(severity, "critical") ? DOCTOR_WARN : DOCTOR_WRONG, "alert",
+		doctor_say(d, doctor_is_fault(name, severity) ? DOCTOR_WRONG : DOCTOR_WARN, "alert",
 			   fix, "%s %s%s", summary, about, alike > ALERTS_LISTED ? more : "");
 	}
 	doctor_estate(d, json_object_get(status, "estate"));

@@ -323,14 +323,51 @@ static void top_draw_reasons(const json_t *reasons)
 	printw("\n");
 }
 
-/* What is wrong, as the daemon itself judges it. */
+/* Returns how many alerts have the name of this one, or 0 if it is not the first of them. */
+static size_t top_count_places(const json_t *alerts, size_t at)
+{
+	const char *name = top_status_text(json_array_get(alerts, at), "alert");
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(alerts); i++) {
+		if (strcmp(top_status_text(json_array_get(alerts, i), "alert"), name) != 0)
+			continue;
+		if (i < at)
+			return 0;
+		n++;
+	}
+	return n;
+}
+
+static void top_draw_problem(const json_t *alert, size_t places)
+{
+	const char *severity = top_status_text(alert, "severity");
+	int colour = COLOR_PAIR(strcmp(severity, "critical") ? WARN : BAD);
+	char line[512], count[32];
+
+	if (!places)
+		return;
+	attron(colour);
+	printw("%-9s", severity);
+	attroff(colour);
+	snprintf(count, sizeof(count), " (%zu places)", places);
+	snprintf(line, sizeof(line), "%s%s: %s %s", top_status_text(alert, "alert"),
+		 places > 1 ? count : "", top_status_text(alert, "summary"),
+		 top_status_text(alert, "about"));
+	printw("%.*s\n", COLS - 10, line);
+}
+
+/* What is wrong, as the daemon itself judges it. An alert is one problem, in however many places.
+ */
 static void top_draw_verdict(const struct screen *screen)
 {
-	const json_t *alerts = json_object_get(screen->status, "alerts"), *alert;
-	size_t n = json_array_size(alerts), i;
+	const json_t *alerts = json_object_get(screen->status, "alerts");
+	size_t n = 0;
 
 	if (!alerts)
 		return;
+	for (size_t i = 0; i < json_array_size(alerts); i++)
+		n += top_count_places(alerts, i) > 0;
 	attron(A_BOLD | COLOR_PAIR(n ? BAD : GOOD));
 	if (n)
 		printw("%zu problem%s", n, n == 1 ? "" : "s");
@@ -338,21 +375,8 @@ static void top_draw_verdict(const struct screen *screen)
 		printw("All is well");
 	attroff(A_BOLD | COLOR_PAIR(n ? BAD : GOOD));
 	top_draw_reasons(json_object_get(screen->status, "reasons"));
-	json_array_foreach(alerts, i, alert)
-	{
-		const char *severity = top_status_text(alert, "severity");
-		int colour = COLOR_PAIR(strcmp(severity, "critical") ? WARN : BAD);
-		char line[512];
-
-		if (getcury(stdscr) >= LINES / 2)
-			break;
-		attron(colour);
-		printw("%-9s", severity);
-		attroff(colour);
-		snprintf(line, sizeof(line), "%s: %s %s", top_status_text(alert, "alert"),
-			 top_status_text(alert, "summary"), top_status_text(alert, "about"));
-		printw("%.*s\n", COLS - 10, line);
-	}
+	for (size_t i = 0; i < json_array_size(alerts) && getcury(stdscr) < LINES / 2; i++)
+		top_draw_problem(json_array_get(alerts, i), top_count_places(alerts, i));
 }
 
 /* Who this is. */

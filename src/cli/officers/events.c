@@ -1,0 +1,99 @@
+/* The command `subject history`: the decisions, failed calls and verdicts about one person. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "biomatch/v1/officer_service.pb-c.h"
+#include "cli/cli.h"
+
+#define EVENTS_GAP(name) BIOMATCH__V1__HISTORY_GAP__HISTORY_GAP_##name
+
+static const char *const events_gaps[] = {
+	[EVENTS_GAP(UNSPECIFIED)] = "the history is incomplete",
+	[EVENTS_GAP(OTHER_NODES)] = "calls that other nodes answered are missing; ask each node",
+	[EVENTS_GAP(ARCHIVED)] = "older entries are archived; see 'biomatch audit find'",
+	[EVENTS_GAP(ERASED)] = "events before the person's erasure or merge are not listed",
+	[EVENTS_GAP(RESTORED)] = "the store was restored, and entries after its backup were lost",
+	[EVENTS_GAP(DAMAGED)] = "an entry that may be about this person is damaged",
+	[EVENTS_GAP(FORMER_IDS)] = "events under some former ids are missing",
+};
+
+static void events_print_line(const Biomatch__V1__HistoryEvent *event)
+{
+	const char *const cells[] = {event->method,   event->outcome, event->reason, event->gallery,
+				     event->endpoint, event->officer, event->case_id};
+	const time_t seconds = event->time ? (time_t)event->time->seconds : 0;
+	struct tm local;
+	char text[512];
+
+	if (localtime_r(&seconds, &local) && strftime(text, sizeof(text), "%F %T %z", &local))
+		fputs(text, stdout);
+	for (size_t i = 0; i < sizeof(cells) / sizeof(*cells); i++) {
+		text_clean(*cells[i] ? cells[i] : "-", text, sizeof(text));
+		printf("\t%s", text);
+	}
+	putchar('\n');
+}
+
+static int events_print_json(const struct cli *cli, const Biomatch__V1__HistoryEvent *event)
+{
+	json_t *line = message_json(&event->base);
+	int result;
+
+	if (!line)
+		return cli_fail_file(cli, "print the history", BM_ENOMEM);
+	result = json_print(line, JSON_COMPACT);
+	json_decref(line);
+	putchar('\n');
+	return result;
+}
+
+static int events_print_page(const struct cli *cli, const Biomatch__V1__ListHistoryResponse *page)
+{
+	int result = EXIT_DONE;
+
+	for (size_t i = 0; !result && i < page->n_events; i++) {
+		if (cli->options.json)
+			result = events_print_json(cli, page->events[i]);
+		else
+			events_print_line(page->events[i]);
+	}
+	for (size_t i = 0; !*page->next_page_token && i < page->n_gaps; i++) {
+		const size_t gap = (size_t)page->gaps[i];
+
+		fprintf(stderr, "biomatch: %s\n",
+			events_gaps[gap < sizeof(events_gaps) / sizeof(*events_gaps) ? gap : 0]);
+	}
+	return result;
+}
+
+int run_subject_history(struct cli *cli)
+{
+	static const struct method method = {"/biomatch.v1.OfficerService/ListHistory",
+					     &biomatch__v1__list_history_response__descriptor,
+					     true};
+	Biomatch__V1__ListHistoryRequest request = BIOMATCH__V1__LIST_HISTORY_REQUEST__INIT;
+	const Biomatch__V1__ListHistoryResponse *page;
+	ProtobufCMessage *reply;
+	char *token = NULL;
+	int result;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.gallery = cli->options.args[0];
+	request.subject_id = cli->options.args[1];
+	do {
+		result = cli_call(cli, &method, &request.base, &reply);
+		if (result)
+			break;
+		page = (const void *)reply;
+		free(token);
+		request.page_token = token = strdup(page->next_page_token);
+		if (!token)
+			return cli_fail_file(cli, "print the history", BM_ENOMEM);
+		result = events_print_page(cli, page);
+		arena_reset(&cli->arena);
+	} while (!result && *token);
+	free(token);
+	return result;
+}
