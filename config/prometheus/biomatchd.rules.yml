@@ -308,14 +308,14 @@ groups:
 
       - alert: BiomatchTravellersWait
         expr: max by (job, site, class) (biomatch_estate_overdue) > 0
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
           summary: "Travellers wait too long for an officer."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtravellerswait
 
       - alert: BiomatchSiteAway
-        expr: max by (job, site) (biomatch_estate_site_away) > 0
-        labels: {severity: warning}
+        expr: min by (job, site) (biomatch_estate_site_away) > 0
+        labels: {severity: critical}
         annotations:
           summary: "A site should be open, and none of its endpoints is connected."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsiteaway

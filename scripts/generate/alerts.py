@@ -62,7 +62,7 @@ def term(text: str, rule: Row, known: Row) -> str:
     if "window" in rule:
         value = f"increase({value}[{rule['window']}])"
     if "nodes" in rule:
-        return f"{rule['nodes']} by ({', '.join(['job', *by] if rule['nodes'] == 'max' else by)}) ({value})"
+        return f"{rule['nodes']} by ({', '.join(['job', *by] if rule['nodes'] != 'sum' else by)}) ({value})"
     if "window" in rule and "labels" in known[family]:
         return f"sum by ({', '.join(['instance', *by, *(['le'] if family.endswith('_bucket') else [])])}) ({value})"
     return value

@@ -155,6 +155,18 @@ static json_t *roll_group_json(const struct roll_group *group, bool with_endpoin
 	return with_endpoints ? json_page_add(row, roll_endpoints_json(group)) : row;
 }
 
+static json_t *roll_travellers_json(const struct roll_site *site)
+{
+	json_t *list = json_array();
+
+	for (const struct roll_traveller *one = site->travellers; one; one = one->next)
+		list = json_page_add(list, json_pack("{s:s,s:s,s:I,s:b}", "class", one->gate.class,
+						     "number", one->gate.number, "since",
+						     (json_int_t)one->since_ms / 1000, "claimed",
+						     one->is_claimed));
+	return list;
+}
+
 static json_t *roll_site_json(const struct roll_site *site, bool with_endpoints)
 {
 	json_t *classes = json_array();
@@ -163,7 +175,9 @@ static json_t *roll_site_json(const struct roll_site *site, bool with_endpoints)
 		classes = json_page_add(classes, roll_group_json(group, with_endpoints));
 	return roll_row(json_pack("{s:s,s:s}", "site", site->name, "state",
 				  site->is_away ? "away" : roll_duties[site->duty]),
-			&site->counts, json_pack("{s:o}", "classes", classes));
+			&site->counts,
+			json_pack("{s:o,s:o}", "classes", classes, "travellers",
+				  roll_travellers_json(site)));
 }
 
 json_t *roll_json(const struct ops *ops, bool with_endpoints)
@@ -180,6 +194,9 @@ json_t *roll_json(const struct ops *ops, bool with_endpoints)
 		root = roll_row(json_pack("{s:b,s:I}", "partial", table.is_partial, "max_wait",
 					  (json_int_t)table.max_wait_ms / 1000),
 				&table.counts, json_pack("{s:o}", "sites", sites));
+		if (table.has_utc_offset)
+			root = json_page_add(root, json_pack("{s:i}", "utc_offset",
+							     60 * table.utc_offset_minutes));
 	}
 	arena_deinit(&arena);
 	return root;

@@ -210,6 +210,12 @@ uint64_t policy_max_wait_ms(const struct policy *policy)
 	return policy->opening.max_wait_ms ? policy->opening.max_wait_ms : HOURS_DEFAULT_WAIT_MS;
 }
 
+bool policy_utc_offset(const struct policy *policy, int *minutes)
+{
+	*minutes = policy->opening.offset_minutes;
+	return policy->opening.has_offset;
+}
+
 /* Returns the time on the sites' clocks, as if it were UTC. */
 static time_t hours_local(const struct opening *opening, int64_t now_ms)
 {

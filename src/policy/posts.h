@@ -32,5 +32,7 @@ bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 bool policy_serves_travellers(const struct policy *policy, const char *peer_uri);
 /* Returns the longest time that a traveller should wait for an officer. */
 uint64_t policy_max_wait_ms(const struct policy *policy);
+/* Returns false if the policy does not state the sites' time zone. */
+bool policy_utc_offset(const struct policy *policy, int *minutes);
 
 #endif

@@ -40,6 +40,16 @@ struct roll_group {
 	struct roll_endpoint *endpoints; /* counts.expected of them, by number */
 };
 
+/* A traveller who waits for an officer. The table names only the gate, because anybody may read it.
+ */
+struct roll_traveller {
+	struct roll_traveller *next;
+	struct policy_endpoint gate;
+	int64_t since_ms;
+	bool is_claimed;
+};
+#define ROLL_TRAVELLERS 5
+
 struct roll_site {
 	struct roll_site *next;
 	const char *name;
@@ -47,13 +57,16 @@ struct roll_site {
 	bool is_away;              /* it is open, and none of its open endpoints is connected */
 	struct roll_counts counts; /* without the endpoints of offices */
 	struct roll_group *groups; /* by name */
+	struct roll_traveller *travellers; /* the ROLL_TRAVELLERS longest waits, in that order */
 };
 
 struct roll_table {
 	struct roll_site *sites; /* by name; without an estate, only those at which people wait */
 	struct roll_counts counts;
 	uint64_t max_wait_ms;
-	bool is_partial; /* another daemon may serve endpoints, and does not report them */
+	int utc_offset_minutes;
+	bool has_utc_offset; /* the policy states the sites' time zone */
+	bool is_partial;     /* another daemon may serve endpoints, and does not report them */
 };
 
 int service_roll(struct service *service, struct arena *arena,

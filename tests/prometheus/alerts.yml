@@ -710,7 +710,7 @@ tests:
       - eval_time: 5m
         alertname: BiomatchTravellersWait
         exp_alerts:
-          - exp_labels: {severity: warning, job: biomatchd, site: hall, class: lane}
+          - exp_labels: {severity: critical, job: biomatchd, site: hall, class: lane}
             exp_annotations:
               summary: Travellers wait too long for an officer.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtravellerswait
@@ -726,7 +726,7 @@ tests:
       - eval_time: 5m
         alertname: BiomatchSiteAway
         exp_alerts:
-          - exp_labels: {severity: warning, job: biomatchd, site: hall}
+          - exp_labels: {severity: critical, job: biomatchd, site: hall}
             exp_annotations:
               summary: A site should be open, and none of its endpoints is connected.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsiteaway

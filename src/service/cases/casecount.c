@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "cases.h"
-#include "service/core/times.h"
 #include "store/db/db.h"
 
 #define CASE_MEMORY ((size_t)1 << 20)
@@ -42,10 +41,11 @@ static void count_add_purposes(struct service *service,
 
 static double count_time_used(const Biomatch__V1__Case *message, int64_t now_ms)
 {
-	int64_t from_ms = 0, by_ms = 0;
+	const int64_t from_ms =
+		case_ms(message->offered_at ? message->offered_at : message->opened_at);
+	const int64_t by_ms = case_ms(message->decide_by);
 
-	if (!message->opened_at || wire_time_ms(message->opened_at, &from_ms) ||
-	    wire_time_ms(message->decide_by, &by_ms) || by_ms <= from_ms || now_ms <= from_ms)
+	if (message->passed_at || !from_ms || by_ms <= from_ms || now_ms <= from_ms)
 		return 0;
 	return (double)(now_ms - from_ms) / (double)(by_ms - from_ms);
 }
@@ -87,7 +87,7 @@ int service_count_cases(struct service *service, struct service_cases out[SERVIC
 
 		arena_init(&arena, CASE_MEMORY);
 		error = case_read(service, &txn, &arena, id, &message);
-		if (!error)
+		if (!error && !message->retrying)
 			count_add(count_find(out, n, message->opened_for), message, now_ms);
 		/* The store has counted a damaged case, and the others still wait. */
 		if (error == BM_ECORRUPT)

@@ -120,17 +120,41 @@ static int roll_add_estate(const struct roll_making *m)
 	return error;
 }
 
+static int roll_add_traveller(const struct roll_making *m, const struct roll_traveller *traveller)
+{
+	struct roll_site *site = roll_get_site(m, traveller->gate.site);
+	struct roll_traveller **at, *copy = arena_alloc(m->arena, sizeof(*copy));
+
+	if (!site || !copy)
+		return BM_ENOMEM;
+	for (at = &site->travellers; *at && (*at)->since_ms <= traveller->since_ms;)
+		at = &(*at)->next;
+	*copy = *traveller;
+	copy->next = *at;
+	*at = copy;
+	at = &site->travellers;
+	for (unsigned i = 0; *at && i < ROLL_TRAVELLERS; i++)
+		at = &(*at)->next;
+	*at = NULL;
+	return 0;
+}
+
+/* A traveller who is still trying, or has passed, does not wait. */
 static int roll_add_case(const struct roll_making *m, const Biomatch__V1__Case *message)
 {
-	const int64_t opened_ms = case_ms(message->opened_at), wait_ms = m->now_ms - opened_ms;
-	struct policy_endpoint endpoint;
+	const Biomatch__V1__CaseState state = case_state(message, m->now_ms);
+	struct roll_traveller traveller = {
+		.since_ms = case_ms(message->offered_at ? message->offered_at : message->opened_at),
+		.is_claimed = state == CASE_STATE(CLAIMED)};
+	const int64_t wait_ms = m->now_ms - traveller.since_ms;
 	struct roll_group *group;
 
-	if (!case_is_of_gate(message) || !case_waits(case_state(message, m->now_ms)) ||
-	    case_ms(message->decide_by) - opened_ms > ROLL_GATE_CASE_MS ||
-	    policy_endpoint_parse(message->endpoint, &endpoint))
+	if (!case_is_of_gate(message) || !case_waits(state) || message->retrying ||
+	    message->passed_at ||
+	    case_ms(message->decide_by) - traveller.since_ms > ROLL_GATE_CASE_MS ||
+	    policy_endpoint_parse(message->endpoint, &traveller.gate))
 		return 0;
-	group = roll_get_group(m, endpoint.site, endpoint.class);
+	group = roll_get_group(m, traveller.gate.site, traveller.gate.class);
 	if (!group)
 		return BM_ENOMEM;
 	if (!group->counts.expected)
@@ -138,7 +162,7 @@ static int roll_add_case(const struct roll_making *m, const Biomatch__V1__Case *
 	group->counts.waiting++;
 	group->counts.overdue += wait_ms > (int64_t)m->table->max_wait_ms;
 	group->counts.longest_wait_ms = MAX(group->counts.longest_wait_ms, wait_ms);
-	return 0;
+	return roll_add_traveller(m, &traveller);
 }
 
 /* The queue may name a case that is gone or damaged. */
@@ -220,6 +244,7 @@ int service_roll(struct service *service, struct arena *arena, struct roll_table
 	int error;
 
 	*out = (struct roll_table){.max_wait_ms = policy_max_wait_ms(m.policy)};
+	out->has_utc_offset = policy_utc_offset(m.policy, &out->utc_offset_minutes);
 	if (policy_has_estate(m.policy)) {
 		issued_refresh(service);
 		out->is_partial = exchange_is_partial(service);

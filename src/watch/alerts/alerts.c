@@ -157,6 +157,18 @@ static bool alerts_rule_holds(const struct rule *rule, const struct group *group
 	}
 }
 
+/* Returns NULL if the list is full. A critical alert then takes the place of a warning. */
+static struct held *alerts_make_room(struct alerts *alerts, const struct rule *rule)
+{
+	if (alerts->n_held < ALERTS_MAX)
+		return &alerts->held[alerts->n_held++];
+	for (size_t i = ALERTS_MAX; rule->critical && i; i--) {
+		if (!alerts->held[i - 1].rule->critical)
+			return &alerts->held[i - 1];
+	}
+	return NULL;
+}
+
 static void alerts_note_held(struct alerts *alerts, const struct rule *rule, const char *about)
 {
 	struct held *held = alerts->held;
@@ -164,10 +176,10 @@ static void alerts_note_held(struct alerts *alerts, const struct rule *rule, con
 	while (held < alerts->held + alerts->n_held &&
 	       (held->rule != rule || strcmp(held->about, about) != 0))
 		held++;
-	if (held == alerts->held + ALERTS_MAX)
-		return;
 	if (held == alerts->held + alerts->n_held) {
-		alerts->n_held++;
+		held = alerts_make_room(alerts, rule);
+		if (!held)
+			return;
 		*held = (struct held){.rule = rule,
 				      .since_ms = history_newest(&alerts->history)->at_ms};
 		strcpy(held->about, about);
@@ -264,11 +276,16 @@ static const struct rule *alerts_find_rule(const char *name)
 	return rule;
 }
 
-/* "site hall, class lane" is a part of "site hall", and of itself. */
+/*
+ * "site hall, class lane" is a part of "site hall", and of itself. If their first labels differ,
+ * nothing shows that it is not a part.
+ */
 static bool alerts_is_part(const char *part, const char *whole)
 {
 	const size_t len = strlen(whole);
 
+	if (strncmp(part, whole, strcspn(whole, " ") + 1) != 0)
+		return true;
 	return !strncmp(part, whole, len) && (!part[len] || part[len] == ',');
 }
 
@@ -279,7 +296,7 @@ static bool alerts_follows(const struct alert *alert, const struct alert *list, 
 
 	for (size_t i = 0; rule->follows && i < n; i++) {
 		if (history_is_one_of(list[i].name, rule->follows) &&
-		    (!*alert->about || alerts_is_part(alert->about, list[i].about)))
+		    alerts_is_part(alert->about, list[i].about))
 			return true;
 	}
 	return false;

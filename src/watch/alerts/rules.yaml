@@ -9,7 +9,8 @@
 #   share       with ends: also less than this share of the lifetime `per`, if the daemon reports that
 #   least       `what` alone has to be above this, too
 #   for         how long the test must hold
-#   nodes       for Prometheus: max, where all nodes of a job report the same, or sum. Otherwise each has its own alert
+#   nodes       for Prometheus: max, where all nodes of a job report the same, min if all have to agree, or sum.
+#               Otherwise each has its own alert
 #   reasons     those of /readyz whose cause it names; with one of them, the daemon reports the alert at once
 #   follows     alerts that cause it; the daemon reports only the cause
 #   expr        PromQL in place of the test, for what a daemon cannot say of itself
@@ -331,7 +332,7 @@ BiomatchReferrals:
 
 BiomatchTravellersWait:
   summary: Travellers wait too long for an officer.
-  severity: warning
+  severity: critical
   what: biomatch_estate_overdue
   by: [site, class]
   test: above 0
@@ -339,11 +340,11 @@ BiomatchTravellersWait:
 
 BiomatchSiteAway:
   summary: A site should be open, and none of its endpoints is connected.
-  severity: warning
+  severity: critical
   what: biomatch_estate_site_away
   by: [site]
   test: above 0
-  nodes: max
+  nodes: min
 
 BiomatchEndpointsMissing:
   summary: More than a quarter of a class's endpoints is missing at an open site.
@@ -362,6 +363,7 @@ BiomatchCasesWait:
   by: [purpose]
   test: above 0.75
   nodes: max
+  follows: [BiomatchTravellersWait]
 
 BiomatchMorphsUnchecked:
   summary: Photographs pass without the morph check, because its gallery does not exist.
