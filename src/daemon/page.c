@@ -4,6 +4,9 @@
 
 EMBED(index_html, "src/daemon/page/index.html");
 EMBED_STYLE(page_css, "src/daemon/page/page.css");
+EMBED(page_duty_js, "src/daemon/page/duty.js");
+EMBED(page_language_js, "src/daemon/page/language.js");
+EMBED(page_texts_js, "src/daemon/page/texts.js");
 EMBED(page_js, "src/daemon/page/page.js");
 EMBED(samples_js, "src/daemon/page/samples.js");
 EMBED(runbook_html, "src/daemon/page/runbook.html");
@@ -20,6 +23,9 @@ static const struct {
 } files[] = {
 	{"/", MEDIA_HTML, index_html},
 	{"/page.css", MEDIA_STYLE, page_css},
+	{"/duty.js", MEDIA_SCRIPT, page_duty_js},
+	{"/language.js", MEDIA_SCRIPT, page_language_js},
+	{"/texts.js", MEDIA_SCRIPT, page_texts_js},
 	{"/page.js", MEDIA_SCRIPT, page_js},
 	{"/samples.js", MEDIA_SCRIPT, samples_js},
 	{"/runbook", MEDIA_HTML, runbook_html},

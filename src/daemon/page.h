@@ -7,7 +7,7 @@
 
 #include "watch/console/console.h"
 
-#define PAGE_FILES 11
+#define PAGE_FILES 14
 
 void page_list(struct console_page out[PAGE_FILES]);
 

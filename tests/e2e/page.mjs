@@ -1,4 +1,4 @@
-// The live page in a real browser: page.mjs URL DIRECTORY WAIT TEXT [LOOK]. Waits until the verdict has the text, WAIT
+// The live page in a real browser: page.mjs URL DIRECTORY WAIT TEXT [LOOK...]. Waits until the verdict has the text, WAIT
 // seconds at most, prints what it found as JSON, and leaves a picture of each look in the directory.
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -6,19 +6,29 @@ import { fileURLToPath } from 'node:url';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 const { chromium } = createRequire(path.join(root, 'build/node/node_modules/any.js'))('playwright-core');
-const [url, directory, wait, verdict, only] = process.argv.slice(2);
+const [url, directory, wait, verdict, ...only] = process.argv.slice(2);
 
 const LOOKS = [
-  { name: 'wide-light', viewport: { width: 1280, height: 900 }, colorScheme: 'light' },
-  { name: 'wide-dark', viewport: { width: 1280, height: 900 }, colorScheme: 'dark' },
-  { name: 'phone-light', viewport: { width: 375, height: 760 }, colorScheme: 'light', isMobile: true, deviceScaleFactor: 2 },
-  { name: 'phone-dark', viewport: { width: 375, height: 760 }, colorScheme: 'dark', isMobile: true, deviceScaleFactor: 2 },
+  { name: 'wide-light', viewport: { width: 1400, height: 900 }, colorScheme: 'light' },
+  { name: 'wide-dark', viewport: { width: 1400, height: 900 }, colorScheme: 'dark' },
+  { name: 'phone-light', viewport: { width: 390, height: 844 }, colorScheme: 'light', isMobile: true, deviceScaleFactor: 2 },
+  { name: 'phone-dark', viewport: { width: 390, height: 844 }, colorScheme: 'dark', isMobile: true, deviceScaleFactor: 2 },
 ];
+// These looks are taken only if they are named.
+const CHINESE = ['zh-HK', 'zh-CN'].map((locale) => ({ name: locale, viewport: { width: 390, height: 844 }, isMobile: true, locale }));
 
 const rows = (page, id) => page.$$eval(`#${id} tbody tr`, (all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
 
+// The page as it opens, before anything is unfolded.
+const firstSight = (page) => page.evaluate(() => ({
+  text: document.body.innerText.replace(/\s+/g, ' '),
+  height: document.documentElement.scrollHeight,
+  firstSite: document.querySelector('.site')?.getBoundingClientRect().top,
+  readings: readings.length,
+}));
+
 async function look(browser, { name, ...options }) {
-  const context = await browser.newContext(options);
+  const context = await browser.newContext({ locale: 'en-GB', timezoneId: 'Asia/Kolkata', ...options });
   const page = await context.newPage();
   page.setDefaultTimeout(1000 * wait);
   const complaints = [], elsewhere = [];
@@ -30,10 +40,14 @@ async function look(browser, { name, ...options }) {
     document.addEventListener('securitypolicyviolation', (event) => window.violations.push(event.violatedDirective));
   });
   await page.goto(url);
-  await page.waitForFunction((wanted) => document.getElementById('verdict').textContent.includes(wanted) && spans.length
-    && readings.length > 1, verdict);
+  await page.waitForFunction((wanted) => document.getElementById('verdict').textContent.includes(wanted), verdict);
+  const first = await firstSight(page);
+  await page.screenshot({ path: path.join(directory, `${name}-first.png`), fullPage: true });
+  // The folds have to stay open while the page is drawn again.
+  await page.$$eval('summary', (all) => all.forEach((summary) => summary.click()));
+  await page.waitForFunction(() => spans.length && readings.length > 1);
   const found = {
-    name, elsewhere,
+    name, elsewhere, first,
     violations: await page.evaluate(() => window.violations),
     overflow: await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth),
     cut: await page.$$eval('.card', (all) => all.filter((card) => card.scrollWidth > card.clientWidth).map((card) => card.innerText)),
@@ -74,7 +88,8 @@ async function look(browser, { name, ...options }) {
 
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox', '--disable-dev-shm-usage'] });
 try {
-  console.log(JSON.stringify(await Promise.all(LOOKS.filter(({ name }) => !only || name === only).map((one) => look(browser, one)))));
+  const looks = only.length ? [...LOOKS, ...CHINESE].filter(({ name }) => only.includes(name)) : LOOKS;
+  console.log(JSON.stringify(await Promise.all(looks.map((one) => look(browser, one)))));
 } finally {
   await browser.close();
 }

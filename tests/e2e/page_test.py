@@ -6,6 +6,7 @@ import concurrent.futures
 import os
 import re
 import threading
+import time
 import unittest
 
 import grpc
@@ -114,9 +115,13 @@ class PageTest(Served):
 
     def test_all_is_well(self):
         """On a daemon that has done nothing yet."""
+        began = int(time.time())
         for look in look_at(self.daemon, "All is well", "wide-light").values():
             self.assertEqual((look["entries"], look["nodes"]), ([], []))
             self.assertEqual(look["figures"]["Verify p99"], "–")
+            # The policy states no zone, so the browser's applies.
+            minutes = [time.strftime("%H:%M", time.gmtime(at + 5.5 * 3600)) for at in range(began, int(time.time()) + 60, 60)]
+            self.assertIn(look["first"]["text"].split()[1], minutes)
 
     def test_files(self):
         for path, kind in (("/", "<!doctype html>"), ("/page.css", ":root"), ("/page.js", "'use strict'"), ("/uplot.js", "uPlot"),

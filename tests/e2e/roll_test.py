@@ -5,15 +5,17 @@ import os
 import shutil
 import socket
 import ssl
+import time
 import unittest
 
-from casework import UNDECIDED, Officer
+from casework import NOBODY, UNDECIDED, Officer, awaited
 from daemons import Site, follow
-from harness import BUILD, WAIT, Place, needs, own_port, run, wait_for
+from harness import BUILD, ROOT, WAIT, Place, needs, own_port, run, wait_for
+from messages import admin
 from postgres import Postgres
 from replicas import FOLLOW_POLICY, NODES, OFFICERS, peers
-from screens import look_at
-from served import Served, picture
+from screens import LOOKS, Terminal, look_at
+from served import ADMIN, Client, Served, picture, png, read
 
 POLICY = FOLLOW_POLICY + NODES + OFFICERS + """estate:
   - {site: hall, class: lane, first: 4, count: 3, retired: [5]}
@@ -103,14 +105,79 @@ class RollTest(Estate, Served):
         Officer(self.office, "Chan", 1, purpose="officers").settle(case, UNDECIDED)
         self.assertEqual(lanes(self.daemon)["waiting"], 0)
 
-    @needs("browser", "node", "release")
+    def test_a_traveller_who_tries_again_does_not_wait(self):
+        self.lane.enrol("ada", picture(self.ada[0]))
+        case = self.lane.verify("ada", picture(NOBODY), purpose="referred").case_id
+
+        def counts():
+            return lanes(self.daemon)["waiting"], self.daemon.metrics()['biomatch_cases{purpose="referred",state="open"}']
+        self.assertEqual(counts(), (0, 0))
+        awaited(self.lane, case, "referred", wait_ms=1).result()
+        self.assertEqual(counts(), (1, 1))
+        self.lane.verify("ada", picture(self.ada[1]), purpose="referred")
+        wait_for(lambda: counts() == (0, 0), "the traveller to leave the queue")
+
+    def test_a_dark_site_is_critical_but_no_fault_of_the_machine(self):
+        self.expect(("SiteAway", "site hall"), ("SiteAway", "site pier"))
+        self.assertRegex(run(BUILD + "/biomatch", "doctor", "--config", self.path("biomatchd.yaml")).stdout, r"(?i)warn\w* +alert +A site should be open")
+        terminal = Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % self.daemon.ops_port())
+        terminal.wait_for(r"1 problem critical BiomatchSiteAway \(2 places\)")
+
+
+@needs("browser", "node", "release")
+class DutyManagerTest(Estate):
+    """The shipped estate in the evening. The offices are closed, the ferry terminal is dark, and travellers wait at two sites."""
+
+    def setUp(self):
+        self.east = (19 - time.gmtime().tm_hour + 12) % 24 - 12
+        self.policy = (read(ROOT + "/config/hongkong.yaml").decode().replace("deployment: hongkong", "deployment: example")
+                       .replace("+08:00", "%+03d:00" % self.east).replace("max_wait: 2m", "max_wait: 1s"))
+        super().setUp()
+        self.daemon = self.start()
+        self.create_arrivals()
+        for site in json.loads(self.daemon.page("/estate")[1])["sites"]:
+            if site["state"] == "away" and site["site"] != "macau-ferry-terminal":
+                self.connect(self.daemon, "%s/%s/1" % (site["site"], site["classes"][0]["class"]))
+        self.began = time.time()
+        cases = [self.refer("lo-wu", number) for number in range(17, 10, -1)] + [self.refer("airport", 3)]
+        Officer(self.person("officer"), "", 0, "casework").ask("ClaimCase", cases[0])
+        wait_for(lambda: ("TravellersWait", "site airport, class echannel-departure") in alerts(self.daemon), "the alert")
+
+    def person(self, kind):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/hq-" + kind), "biomatch://example/immigration-headquarters/%s/1" % kind,
+                  "--officer=Chan", "--rank=2")
+        return Client(self, self.daemon.port, "hq-" + kind)
+
+    def create_arrivals(self):
+        request = admin.CreateGalleryRequest(purpose="administration", request_id="a", name="arrivals")
+        self.person("admin").call(ADMIN + "CreateGallery", request, admin.CreateGalleryResponse)
+
+    def refer(self, site, number):
+        gate = Client(self, self.daemon.port, os.path.basename(self.certify("%s/echannel-departure/%d" % (site, number))))
+        case = gate.verify("PASSPORT%d" % number, picture(png(300 + number, 300)), gallery="arrivals", purpose="departure").case_id
+        awaited(gate, case, "departure", wait_ms=1).result()
+        return case
+
     def test_page(self):
-        self.wait_too_long()
-        look = look_at(self.daemon, "Travellers wait too long", "phone-light", looks=self.path("looks"))["phone-light"]
-        self.assertIn("1 of 1,506 endpoints connected · 5 missing · 1 traveller waiting", look["verdict"])
-        self.assertRegex(" ".join(" ".join(look["roll"]).split()),
-                         "^pier away 0 of 1 lane .* hall long wait 1 of 5 lane missing: № 2-4, 6 .* 1 traveller waiting, .* shut closed")
-        self.assertEqual((look["overflow"], look["cut"]), (0, []))
+        looks = look_at(self.daemon, "macau-ferry-terminal", "phone-light", "wide-light", "zh-HK", "zh-CN", looks=LOOKS + "/estate")
+        minutes = "|".join(time.strftime("%H:%M", time.gmtime(at + 3600 * self.east)) for at in range(int(self.began), int(time.time()) + 60, 60))
+        firing = alerts(self.daemon)
+        self.assertGreater(len(firing), 29)
+        self.assertEqual({about for name, about in firing if name == "SiteAway"}, {"site macau-ferry-terminal"})
+        self.assertRegex(looks["phone-light"]["first"]["text"],
+                         r" %d problems critical .* critical .* warnings 8 travellers waiting, up to .* lo-wu long wait "
+                         r"echannel-departure 17 since (%s) · an officer is looking .* echannel-departure 13 [^-]* no officer yet [^-]* and 2 more "
+                         r"airport long wait .* macau-ferry-terminal no connection .* branch-offices closed .* Technical details Runbook$"
+                         % (len(dict(firing)), minutes))
+        self.assertRegex(looks["phone-light"]["roll"][0], r"7 of 82 echannel-departure\s+missing: № 1-10, 18-82")
+        for name, words in ("zh-HK", "8 名旅客等候中"), ("zh-CN", "8 名旅客等待中"):
+            self.assertIn(words, looks[name]["first"]["text"])
+            self.assertNotRegex(looks[name]["first"]["text"] + looks[name]["verdict"], r"(?i)\b(the|is|of|since|wait\w*|open|closed)\b")
+        for look in looks.values():
+            self.assertEqual((look["overflow"], look["cut"], look["first"]["readings"]), (0, [], 0))
+            self.assertLess(look["first"]["firstSite"], 600)
+            self.assertLess(look["first"]["height"], 2200)
+        self.assertNotIn("PASSPORT", self.daemon.page("/status")[1])
 
 
 class DaemonsTest(Estate):

@@ -1,15 +1,15 @@
-// Draws the readings. Text is always set as text, never as markup.
+// Draws the technical details, while they are unfolded. Text is always set as text, never as markup.
 'use strict';
 
-const PERIOD_MS = 2000;
+const PATIENCE_MS = 10000;
 const MINUTE_MS = 60000;
-const LISTED = 8;
 const FAULTS = ['INTERNAL', 'UNAVAILABLE', 'DATA_LOSS', 'UNKNOWN'];
 const STAGES = ['queue', 'decode', 'detect', 'align', 'embed', 'quality', 'liveness', 'scan', 'commit'];
 
 const $ = (id) => document.getElementById(id);
 const readings = []; // of the last minute, oldest first
 let charts = [], spans = [];
+let latest, clock; // from duty.js: the newest status, and the function that writes a local time
 
 function element(tag, name, ...children) {
   const made = document.createElement(tag);
@@ -78,88 +78,6 @@ function outcomes(samples) {
 function changed(before, now, name, wanted) {
   const then = outcomes(before.all(name, wanted)), found = outcomes(now.all(name, wanted));
   return { answered: found.answered - then.answered, refused: found.refused - then.refused, failed: found.failed - then.failed };
-}
-
-const plural = (n, one) => `${count(n)} ${one}${n === 1 ? '' : 's'}`;
-
-function problem({ alert, severity, summary, about, since }, now) {
-  const more = element('a', '', 'what to do');
-  more.href = `runbook#${alert.toLowerCase()}`;
-  return element('p', '', element('span', `badge ${severity === 'critical' ? 'bad' : 'warn'}`, severity), ` ${summary} `,
-    ...(about ? [element('strong', '', about), ' '] : []),
-    element('span', 'since', `for ${duration(Math.max(1, now.time / 1000 - since))}`), ' ', more);
-}
-
-// Many alerts of one name share a paragraph, with a list of what they are about.
-function problems(alike, now) {
-  if (alike.length <= 3)
-    return alike.map((alert) => problem(alert, now));
-  return [problem({ ...alike[0], about: '', since: Math.min(...alike.map(({ since }) => since)) }, now),
-    folded(alike[0].alert, element('ul', '', ...alike.map(({ about }) => about).sort().map((about) => element('li', '', about))))];
-}
-
-// A long list would push the sites off the screen. It stays as the reader has left it.
-function folded(id, list) {
-  if (list.children.length <= LISTED)
-    return list;
-  return Object.assign(element('details', '', element('summary', '', `${list.children.length} places`), list), { id, open: $(id)?.open });
-}
-
-// Returns the roll in a few words, for the headline.
-function rollSum({ expected, connected, missing, waiting, longest_wait: longest }) {
-  return [expected && `${count(connected)} of ${plural(expected, 'endpoint')} connected`, missing && `${count(missing)} missing`,
-    waiting && waitText(waiting, longest)].filter(Boolean).join(' · ');
-}
-
-const waitText = (n, longest) => `${plural(n, 'traveller')} waiting, up to ${duration(Math.max(1, Math.floor(longest)))}`;
-
-// What is wrong, as the daemon itself judges it; each with its entry of the runbook.
-function drawVerdict({ ready, reasons, alerts, host, estate }, now) {
-  const worst = !alerts.length && estate ? 'good' : alerts.some(({ severity }) => severity === 'critical') ? 'bad' : 'warn';
-  const verdict = alerts.length ? plural(alerts.length, 'problem') : estate ? 'All is well' : 'The sites cannot be counted';
-  $('verdict').className = `wide ${worst}`;
-  $('verdict').replaceChildren(
-    element('h2', '', verdict, ...(ready ? [] : [element('small', '', `not ready: ${reasons.join(', ')}`)]),
-      ...(estate?.sites.length ? [' ', element('small', '', rollSum(estate))] : [])),
-    ...[...new Set(alerts.map(({ alert }) => alert))].flatMap((name) => problems(alerts.filter(({ alert }) => alert === name), now)));
-  document.title = `${verdict} · ${host} · biomatchd`;
-}
-
-// Returns a site's badge, its colour and its rank. Trouble comes first.
-function siteState({ state, overdue, missing }) {
-  if (state === 'away')
-    return ['away', 'bad', 0];
-  if (overdue)
-    return ['long wait', 'bad', 1];
-  if (missing)
-    return [`${count(missing)} missing`, 'warn', 2];
-  return state === 'open' ? ['open', 'good', 3] : [state, '', 4];
-}
-
-function classLines(site, { class: name, state, expected, connected, certified, missing, absent, uncertified }) {
-  const isOnDuty = state === 'open' || state === 'away';
-  return [element('p', isOnDuty ? '' : 'none', element('strong', '', `${count(connected)} of ${count(expected)}`), ` ${name}`,
-    isOnDuty || state === site.state ? '' : `, ${state}`),
-  ...(missing && site.state !== 'away' ? [element('p', 'lack', `missing: № ${absent}`)] : []),
-  ...(uncertified ? [element('p', 'lack', `no valid certificate known${certified ? `: № ${uncertified}` : ''}`)] : [])];
-}
-
-function siteTile(site) {
-  const [badge, colour] = siteState(site);
-  return element('article', `site ${colour}`,
-    element('div', 'heading', element('h3', '', site.site), element('span', `badge ${colour}`, badge)),
-    ...site.classes.filter(({ state, expected }) => expected && state !== 'office').flatMap((one) => classLines(site, one)),
-    ...(site.waiting ? [element('p', `wait ${site.overdue ? 'bad' : ''}`, waitText(site.waiting, site.longest_wait))] : []));
-}
-
-function drawRoll({ estate }) {
-  const sites = (estate?.sites ?? []).filter(({ expected, waiting }) => expected || waiting);
-  $('roll-card').hidden = !sites.length;
-  if (!sites.length)
-    return;
-  $('roll-sum').textContent = [plural(sites.length, 'site'), estate.expected && `${count(estate.certified)} of ${count(estate.expected)} certified`,
-    `nobody should wait over ${duration(estate.max_wait)}`, estate.partial && 'another daemon does not report its endpoints'].filter(Boolean).join(' · ');
-  $('roll').replaceChildren(...sites.sort((a, b) => siteState(a)[2] - siteState(b)[2]).map(siteTile));
 }
 
 const NODE_STATES = { serving: 'good', behind: 'warn' };
@@ -399,11 +317,8 @@ function drawAbout(status, now) {
     ...(status.role === 'leader' ? [] : [status.role]), ...(status.history ? [status.history] : []),
     `policy ${status.policy}`,
     `version ${build.version}`, build.model, `up ${duration(now.time / 1000 - now.one('process_start_time_seconds'))}`,
-    `${status.time.slice(11, 16)} UTC`].map((text) => element('span', '', text)));
+    `the log's time is ${status.time.slice(11, 16)} UTC`].map((text) => element('span', '', text)));
 }
-
-// Times are UTC, as in the log.
-const utc = (seconds) => new Date(1000 * seconds).toISOString().slice(11, 16);
 
 function lastHour() {
   const end = spans.at(-1)?.end ?? Date.now() / 1000;
@@ -420,15 +335,16 @@ function chart(place, names, hues, write, least) {
   return new uPlot({
     width: place.clientWidth, height: 200, cursor: { drag: { x: false, y: false } },
     scales: { x: { range: lastHour }, y: { range: (_, low, high) => [0, Math.max(high ?? 0, least) * 1.1] } },
-    axes: [{ ...axis, size: 28, values: (_, ticks) => ticks.map(utc), space: 80 },
+    axes: [{ ...axis, size: 28, values: (_, ticks) => ticks.map(clock), space: 80 },
       { ...axis, size: 54, values: (_, ticks) => ticks.map(write) }],
-    series: [{ value: (_, v) => (v == null ? '–' : `${utc(v)} UTC`), label: 'until' }, ...names.map((name, i) => ({
+    series: [{ value: (_, v) => (v == null ? '–' : clock(v)), label: 'until' }, ...names.map((name, i) => ({
       label: name, width: 2, stroke: `hsl(${hues[i]} ${dark ? '65% 66%' : '68% 40%'})`, spanGaps: true, points: { size: 4 },
       value: (_, v) => (v == null ? '–' : write(v)) }))],
   }, names.map(() => []).concat([[]]), place);
 }
 
 function makeCharts() {
+  charts.forEach((one) => one.destroy());
   charts = [
     chart($('calls'), ['answered', 'refused', 'failed'], [210, 40, 5], level.format, 1),
     chart($('times'), ['p50', 'p99'], [210, 280], (seconds) => duration(seconds || 0), 0.1),
@@ -457,49 +373,47 @@ function take(now) {
     readings.shift();
 }
 
-function drawSilence() {
-  document.body.classList.add('stale');
-  $('verdict').className = 'wide bad';
-  $('verdict').replaceChildren(element('h2', '', 'The daemon does not answer'),
-    element('p', '', 'The figures below are old. On its machine, see “systemctl status biomatchd”.'));
-  document.title = 'No answer · biomatchd';
-}
-
-async function turn() {
-  try {
-    const [metrics, about] = await Promise.all(['metrics', 'status'].map((path) =>
-      fetch(path, { signal: AbortSignal.timeout(5 * PERIOD_MS) })));
-    const now = new Reading(await metrics.text(), Date.now()), status = await about.json();
-    take(now);
-    spans = status.spans;
-    drawVerdict(status, now);
-    drawAbout(status, now);
-    drawFigures(status, readings[0], now);
-    drawRoll(status);
-    drawNodes(status);
-    drawEstate(readings[0], now);
-    drawTravellers(now);
-    drawCases(now);
+function drawDetails(status, now) {
+  take(now);
+  spans = status.spans;
+  drawAbout(status, now);
+  drawFigures(status, readings[0], now);
+  drawNodes(status);
+  drawEstate(readings[0], now);
+  drawTravellers(now);
+  drawCases(now);
+  if (charts.length)
     drawCharts();
-    drawDecisions(now);
-    drawReasons(readings[0], now);
-    drawLiveFmr(status, now);
-    drawSamples(status, now);
-    drawStages(readings[0], now);
-    drawWorkers(now);
-    drawGalleries(now);
-    drawStore(now);
-    document.body.classList.remove('stale');
-  } catch (error) {
-    console.warn(error);
-    drawSilence();
-  }
-  setTimeout(turn, PERIOD_MS);
+  else
+    makeCharts();
+  drawDecisions(now);
+  drawReasons(readings[0], now);
+  drawLiveFmr(status, now);
+  drawSamples(status, now);
+  drawStages(readings[0], now);
+  drawWorkers(now);
+  drawGalleries(now);
+  drawStore(now);
 }
 
-makeCharts();
-matchMedia('(prefers-color-scheme: dark)').addEventListener('change', makeCharts);
-addEventListener('resize', () => charts.forEach((one, i) => one.setSize({ width: [$('calls'), $('times')][i].clientWidth, height: 200 })));
+// The metrics are large, so a telephone gets them only if its reader asks.
+async function showDetails(status, localClock) {
+  [latest, clock] = [status, localClock];
+  if (!$('details').open)
+    return;
+  const metrics = await fetch('metrics', { signal: AbortSignal.timeout(PATIENCE_MS) });
+  drawDetails(status, new Reading(await metrics.text(), Date.now()));
+}
+
+const fitCharts = () => $('details').open && charts.forEach((one) => one.setSize({ width: one.root.parentNode.clientWidth, height: 200 }));
+
+$('details').open = Boolean(location.hash);
+$('details').addEventListener('toggle', () => {
+  fitCharts();
+  if (latest)
+    showDetails(latest, clock).catch(console.warn);
+});
+matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => charts.length && makeCharts());
+addEventListener('resize', fitCharts);
 $('site').addEventListener('change', ({ target }) => { location.hash = new URLSearchParams({ site: target.value }); });
 addEventListener('hashchange', () => readings.length && drawTravellers(readings.at(-1)));
-turn();

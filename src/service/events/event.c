@@ -149,7 +149,9 @@ int event_make(struct service_call *call, struct db_txn *txn, const struct trail
 	event->kind = kind;
 	event->hint = event_hint(entry);
 	event->under_former_id = name->is_former;
-	if (call->purpose->raw_scores && kind == EVENT_KIND(DECISION) && entry->n_scores) {
+	/* The entry of a search lacks the threshold that its candidate had to reach. */
+	if (call->purpose->raw_scores && !strcmp(trail_method(entry), "Verify") &&
+	    entry->n_scores) {
 		event->score = entry->scores[0]->score;
 		event->threshold = entry->threshold;
 	}

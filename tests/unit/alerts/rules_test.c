@@ -322,11 +322,38 @@ static void test_a_series_that_ends(void **state)
 	alerts_close(alerts);
 }
 
+/* Travellers who wait are not lost among warnings, and their cases are no second problem. */
+static void test_critical_among_warnings(void **state)
+{
+	static struct feed feeds[ALERTS_MAX + 1];
+	static struct alert list[ALERTS_MAX];
+	static char names[ALERTS_MAX + 1][64];
+	struct alerts *alerts;
+
+	(void)state;
+	for (int i = 0; i <= ALERTS_MAX; i++) {
+		snprintf(names[i], sizeof(names[i]),
+			 "biomatch_cases_time_used_ratio{purpose=\"p%d\"}", i);
+		feeds[i].name = i < ALERTS_MAX
+					? names[i]
+					: "biomatch_estate_overdue{site=\"hall\",class=\"lane\"}";
+		expand("1x2", &feeds[i]);
+	}
+	assert_int_equal(alerts_open(&alerts), 0);
+	take_minute(alerts, feeds, ALERTS_MAX, 0);
+	assert_int_equal(alerts_list(alerts, NULL, 0, list), ALERTS_MAX);
+	take_minute(alerts, feeds, ALERTS_MAX + 1, 1);
+	assert_int_equal(alerts_list(alerts, NULL, 0, list), 1);
+	assert_string_equal(list[0].name, "BiomatchTravellersWait");
+	alerts_close(alerts);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_rules_are_those_of_the_file),
 		cmocka_unit_test(test_fires_when_prometheus_does),
+		cmocka_unit_test(test_critical_among_warnings),
 		cmocka_unit_test(test_keeps_the_last_hour),
 		cmocka_unit_test(test_a_cause_counts_once),
 		cmocka_unit_test(test_a_series_that_ends),

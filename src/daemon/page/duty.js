@@ -1,0 +1,196 @@
+// The duty manager's view: the problems, the sites, and who waits. It reads only /status. Text is never set as markup.
+import { summaryOf, t, translatePage } from './language.js';
+
+const PERIOD_MS = 2000;
+// A problem with more places has them in a folded list.
+const PLACES_NAMED = 3;
+
+// Waits are measured by the daemon's clock, because that of a telephone may be wrong.
+let now = 0;
+/** @type {number | undefined} The sites' seconds east of UTC. If the policy does not state them, the browser's zone applies. */
+let offset;
+
+/** @type {(id: string) => HTMLElement} */
+const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** @typedef {Node | string | false} Child */
+
+/** @type {(tag: string, name: string, ...children: Child[]) => HTMLElement} */
+function element(tag, name, ...children) {
+  const made = Object.assign(document.createElement(tag), { className: name });
+  made.append(...children.flatMap((child) => child || []));
+  return made;
+}
+
+/** @type {(id: string, summary: Child[], ...children: Child[]) => HTMLElement} */
+const fold = (id, summary, ...children) => Object.assign(element('details', '', element('summary', '', ...summary), ...children),
+  { id, open: document.getElementById(id)?.hasAttribute('open') });
+
+/**
+ * Replaces only the nodes that differ. So a tap or the focus is not lost, and a screen reader does not repeat itself.
+ * @type {(shown: Node, wanted: Node) => void}
+ */
+function update(shown, wanted) {
+  const old = [...shown.childNodes], fresh = [...wanted.childNodes];
+  fresh.forEach((node, i) => {
+    if (!old[i])
+      shown.appendChild(node);
+    else if (old[i].cloneNode().isEqualNode(node.cloneNode()))
+      update(old[i], node);
+    else
+      old[i].replaceWith(node);
+  });
+  old.slice(fresh.length).forEach((node) => node.remove());
+}
+
+/** @type {(id: string, ...children: Child[]) => void} */
+const show = (id, ...children) => update($(id), element('div', '', ...children));
+
+/** @type {(...parts: (string | false)[]) => string} */
+const joined = (...parts) => parts.filter(Boolean).join(' · ');
+
+/** @type {(seconds: number) => string} */
+function localTime(seconds) {
+  const east = offset ?? -60 * new Date(1000 * seconds).getTimezoneOffset();
+  return new Date(1000 * (seconds + east)).toISOString().slice(0, 16).replace('T', ' ');
+}
+
+/** @type {(seconds: number) => string} */
+const clock = (seconds) => localTime(seconds).slice(11);
+/** @type {(seconds: number) => string} */
+const since = (seconds) => t('since {0}', now - seconds < 12 * 3600 ? clock(seconds) : localTime(seconds));
+
+/** @type {(seconds: number) => string} */
+function duration(seconds) {
+  const minutes = Math.floor(seconds / 60);
+  if (minutes >= 60)
+    return t('{0} h {1} min', Math.floor(minutes / 60), minutes % 60);
+  return minutes > 0 ? t('{0} min', minutes) : t('{0} s', Math.max(1, Math.floor(seconds)));
+}
+
+/** @type {(counts: Counts) => string} */
+const waitText = ({ waiting, longest_wait: longest }) => (waiting === 1 ? t('1 traveller waiting, for {0}', duration(longest))
+  : t('{0} travellers waiting, up to {1}', waiting, duration(longest)));
+
+/**
+ * All alerts of one name are one problem.
+ * @type {(alike: Alert[]) => HTMLElement}
+ */
+function problem(alike) {
+  const [first] = alike, isCritical = first.severity === 'critical';
+  const places = alike.map(({ about }) => about.replace(/^site ([^,]*)(, class)?/, '$1')).filter(Boolean).sort();
+  return element('div', 'problem', element('span', `badge ${isCritical ? 'bad' : 'warn'}`, t(first.severity)), ` ${summaryOf(first)} `,
+    places.length <= PLACES_NAMED && element('strong', '', places.join('; ')), ' ',
+    element('span', 'since', since(Math.min(...alike.map((one) => one.since)))), ' ',
+    Object.assign(element('a', '', t('what to do')), { href: `runbook#${first.alert.toLowerCase()}` }),
+    places.length > PLACES_NAMED && fold(first.alert, [t('{0} places', places.length)],
+      element('ul', '', ...places.map((place) => element('li', '', place)))));
+}
+
+/** @type {(problems: number, estate: Estate | null) => string} */
+function headline(problems, estate) {
+  if (problems)
+    return t(problems === 1 ? '1 problem' : '{0} problems', problems);
+  return t(estate ? 'All is well' : 'The sites cannot be counted');
+}
+
+/** @type {(status: Status) => void} */
+function drawVerdict({ ready, reasons, alerts, host, estate }) {
+  const causes = [...new Set(alerts.map(({ alert }) => alert))].map((name) => alerts.filter(({ alert }) => alert === name));
+  const [urgent, warnings] = ['critical', 'warning'].map((wanted) => causes.filter(([{ severity }]) => severity === wanted));
+  const verdict = headline(causes.length, estate);
+  $('verdict').className = urgent.length ? 'bad' : warnings.length || !estate ? 'warn' : 'good';
+  show('verdict', element('h2', '', verdict, !ready && element('small', '', t('not ready: {0}', reasons.join(', ')))), ...urgent.map(problem),
+    warnings.length > 0 && fold('warnings', [t(warnings.length === 1 ? '1 warning' : '{0} warnings', warnings.length)], ...warnings.map(problem)));
+  document.title = `${verdict} · ${host} · biomatchd`;
+}
+
+/** @type {Record<Duty, English>} */
+const DUTIES = { open: 'open', away: 'no connection', closed: 'closed', irregular: 'on demand', office: 'office' };
+
+/**
+ * Trouble has the lowest rank.
+ * @type {(site: Site) => {badge: string, colour: string, rank: number}}
+ */
+function siteState({ state, overdue, missing }) {
+  if (state === 'away')
+    return { badge: t(DUTIES.away), colour: 'bad', rank: 0 };
+  if (overdue)
+    return { badge: t('long wait'), colour: 'bad', rank: 0 };
+  if (missing)
+    return { badge: t('{0} missing', missing), colour: 'warn', rank: 1 };
+  return { badge: t(DUTIES[state]), colour: state === 'open' ? 'good' : '', rank: state === 'open' ? 2 : 3 };
+}
+
+/** @type {(site: Site, group: Group) => Child[]} */
+function classLines(site, { class: name, state, expected, connected, missing, absent, uncertified }) {
+  const isOnDuty = state === 'open' || state === 'away';
+  return [element('p', isOnDuty ? '' : 'none', element('strong', '', t('{0} of {1}', connected, expected)), ' ',
+    joined(name, !isOnDuty && state !== site.state && t(DUTIES[state]))),
+  missing > 0 && site.state !== 'away' && element('p', 'lack', t('missing: № {0}', absent)),
+  uncertified && element('p', 'lack', t('no valid certificate known: № {0}', uncertified))];
+}
+
+/** @type {(traveller: Traveller, maxWait: number) => HTMLElement} */
+const travellerLine = (traveller, maxWait) => element('li', '',
+  element('span', '', `${traveller.class} ${traveller.number}`,
+    element('small', '', joined(since(traveller.since), t(traveller.claimed ? 'an officer is looking' : 'no officer yet')))),
+  element('strong', now - traveller.since > maxWait ? 'late' : '', duration(now - traveller.since)));
+
+/** @type {(site: Site, maxWait: number) => HTMLElement} */
+function siteTile(site, maxWait) {
+  const { badge, colour } = siteState(site), more = site.waiting - site.travellers.length;
+  return element('article', `site ${colour}`,
+    fold(`site-${site.site}`, [element('h3', '', site.site), element('span', `badge ${colour}`, badge)],
+      ...site.classes.filter(({ state, expected }) => expected && state !== 'office').flatMap((one) => classLines(site, one))),
+    site.waiting > 0 && element('ul', 'queue', ...site.travellers.map((one) => travellerLine(one, maxWait)),
+      more > 0 && element('li', 'none', t('and {0} more', more))));
+}
+
+/** @type {(estate: Estate) => void} */
+function drawRoll(estate) {
+  const tiles = estate.sites.filter(({ expected, waiting }) => expected || waiting)
+    .sort((a, b) => b.longest_wait - a.longest_wait || siteState(a).rank - siteState(b).rank);
+  const [busy, calm] = [true, false].map((waits) => tiles.filter(({ waiting }) => waiting > 0 === waits).map((site) => siteTile(site, estate.max_wait)));
+  show('roll-title', estate.waiting ? waitText(estate) : t('Nobody is waiting for an officer'));
+  show('roll-sum', joined(estate.expected > 0 && t('{0} of {1} endpoints connected', estate.connected, estate.expected),
+    estate.missing > 0 && t('{0} missing', estate.missing), t('nobody should wait over {0}', duration(estate.max_wait)),
+    estate.partial && t('another node does not report its endpoints')));
+  show('roll', element('div', 'tiles', ...busy), element('div', 'tiles', ...calm));
+}
+
+/** @type {(status: Status) => void} */
+function draw(status) {
+  now = Date.parse(status.time) / 1000;
+  offset = status.estate?.utc_offset;
+  show('clock', clock(now));
+  drawVerdict(status);
+  $('roll-card').hidden = !status.estate;
+  if (status.estate)
+    drawRoll(status.estate);
+}
+
+function drawSilence() {
+  $('verdict').className = 'bad';
+  show('verdict', element('h2', '', t('The service does not answer')), element('div', 'problem',
+    now > 0 && `${t('The figures below are from {0}.', clock(now))} `, t('Check your connection, then call the engineer on duty.')));
+  document.title = `${t('The service does not answer')} · biomatchd`;
+}
+
+async function turn() {
+  try {
+    /** @type {Status} */
+    const status = await (await fetch('status', { signal: AbortSignal.timeout(5 * PERIOD_MS) })).json();
+    draw(status);
+    document.body.classList.remove('stale');
+    await showDetails(status, clock);
+  } catch (error) {
+    console.warn(error);
+    document.body.classList.add('stale');
+    drawSilence();
+  }
+  setTimeout(turn, PERIOD_MS);
+}
+
+translatePage(/** @type {HTMLSelectElement} */ ($('language')));
+turn();

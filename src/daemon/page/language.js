@@ -1,0 +1,35 @@
+// The page's language.
+import { ALERTS, TEXTS } from './texts.js';
+
+const LANGUAGES = ['en', 'zh-Hant', 'zh-Hans'];
+
+// Returns the reader's choice, or else the first of the browser's languages that the page speaks.
+function chooseLanguage() {
+  const tag = [localStorage.getItem('language') ?? '', ...navigator.languages].find((one) => /^(en|zh|yue)\b/.test(one)) ?? 'en';
+  return tag.startsWith('en') ? 'en' : `zh-${new Intl.Locale(tag).maximize().script}`;
+}
+const language = chooseLanguage();
+
+/** @type {(english: string, others?: string[]) => string} */
+const inLanguage = (english, others) => others?.[LANGUAGES.indexOf(language) - 1] ?? english;
+
+/** @type {(english: English, ...values: (string | number)[]) => string} */
+export const t = (english, ...values) => inLanguage(english, TEXTS[english]).replace(/\{(\d)\}/g, (_, i) => values[i].toLocaleString('en'));
+
+/** @type {(alert: Alert) => string} */
+export const summaryOf = ({ alert, summary }) => inLanguage(summary, ALERTS[alert.replace('Biomatch', '')]);
+
+/**
+ * Translates the marked texts of the HTML file. Another choice loads the page again.
+ * @param {HTMLSelectElement} choice
+ */
+export function translatePage(choice) {
+  for (const one of document.querySelectorAll('[data-text]'))
+    one.textContent = t(/** @type {English} */ (one.textContent));
+  choice.ariaLabel = t('Language');
+  document.documentElement.lang = choice.value = language;
+  choice.addEventListener('change', () => {
+    localStorage.setItem('language', choice.value);
+    location.reload();
+  });
+}

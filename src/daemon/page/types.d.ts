@@ -1,0 +1,14 @@
+// The parts of /status that the duty manager's view reads. Times are seconds since 1970.
+type English = keyof typeof import('./texts.js').TEXTS;
+type Duty = 'open' | 'away' | 'closed' | 'irregular' | 'office';
+
+interface Alert { alert: string; severity: 'critical' | 'warning'; summary: string; about: string; since: number }
+interface Counts { expected: number; certified: number; connected: number; missing: number; waiting: number; overdue: number; longest_wait: number }
+interface Group extends Counts { class: string; state: Duty; absent: string; uncertified: string }
+interface Traveller { class: string; number: string; since: number; claimed: boolean }
+interface Site extends Counts { site: string; state: Duty; classes: Group[]; travellers: Traveller[] }
+interface Estate extends Counts { partial: boolean; max_wait: number; utc_offset?: number; sites: Site[] }
+interface Status { host: string; time: string; ready: boolean; reasons: string[]; alerts: Alert[]; estate: Estate | null }
+
+// page.js draws the technical details.
+declare function showDetails(status: Status, clock: (seconds: number) => string): Promise<void>;
