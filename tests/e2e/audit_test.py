@@ -125,7 +125,7 @@ class AuditTest(Audited):
                          ("biomatch://example/hall/lane/1", "spying", "biomatch.v1.MatchingService/Verify"))
 
     def test_refusals(self):
-        """Who asks for somebody who is not there learns something, and leaves a trace; a mistake leaves none."""
+        """Who asks for somebody who is not there learns something, and leaves a trace; a mistake is no refusal."""
         missing = grpc.StatusCode.NOT_FOUND
         get = enrolment.GetSubjectRequest(purpose="gate", gallery="people", subject_id="nobody")
         self.refused(missing, "NO_REFERENCE", "", self.lane.call, ENROLMENT + "GetSubject", get,

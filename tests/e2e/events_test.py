@@ -108,7 +108,7 @@ class EventsTest(Served):
         self.assertRaises(grpc.RpcError, self.lane.identify, cut)
         self.assertEqual([event.method for event in page(self.office).events[:3]], ["Identify", "Enrol", "Verify"])
         self.assertEqual(len(self.entries(outcomes=["FAILED"])), 6)
-        self.assertEqual(self.lane.enrol("ada", self.own, "again").outcome, enrolment.ENROL_OUTCOME_ADDED)
+        self.assertEqual(self.lane.enrol("ada", self.own, "again").outcome, enrolment.ENROL_OUTCOME_CREATED)
 
     def test_a_broken_endpoint_does_not_flood_the_log(self):
         for _ in range(150):
@@ -146,8 +146,9 @@ class EventsTest(Served):
         self.assertEqual(story(self.office, "cat"), ["GAP_ERASED"])
         self.lane.enrol("cat", self.own, "again")
         self.assertEqual(story(self.office, "cat"), ["ENROLMENT CREATED", "GAP_ERASED"])
-        head = self.administer("CreateAuditCheckpoint").checkpoint
-        self.administer("PruneAudit", checkpoint={"sequence": audit.AuditEntry.FromString(head).sequence, "hash": hashlib.sha256(head).digest()})
+        head = self.administer("CreateAuditCheckpoint", request_id="c").checkpoint
+        self.administer("PruneAudit", request_id="p",
+                        checkpoint={"sequence": audit.AuditEntry.FromString(head).sequence, "hash": hashlib.sha256(head).digest()})
         self.assertEqual(story(self.office, "cat"), ["GAP_ARCHIVED"])
         self.assertEqual(page(self.office).log_begins_at, audit.AuditEntry.FromString(head).time)
 

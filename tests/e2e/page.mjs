@@ -14,7 +14,7 @@ const LOOKS = [
   { name: 'phone-light', viewport: { width: 390, height: 844 }, colorScheme: 'light', isMobile: true, deviceScaleFactor: 2 },
   { name: 'phone-dark', viewport: { width: 390, height: 844 }, colorScheme: 'dark', isMobile: true, deviceScaleFactor: 2 },
 ];
-// These looks are taken only if they are named.
+// These looks are taken only if they are named. They leave out the runbook, which is in English.
 const CHINESE = ['zh-HK', 'zh-CN'].map((locale) => ({ name: locale, viewport: { width: 390, height: 844 }, isMobile: true, locale }));
 
 const rows = (page, id) => page.$$eval(`#${id} tbody tr`, (all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
@@ -68,7 +68,7 @@ async function look(browser, { name, ...options }) {
     document.body.append(script);
     return window.injected === true;
   });
-  await page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
+  await page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: !options.locale });
   found.sites = await page.$$eval('#site option', (all) => all.map((option) => option.textContent));
   if (found.sites.length > 1) {
     await page.selectOption('#site', { index: 1 });
@@ -76,7 +76,7 @@ async function look(browser, { name, ...options }) {
     found.firstSite = await rows(page, 'travellers');
   }
   found.complaints = [...complaints]; // leaving the page interrupts its requests
-  if (found.entries.length) {
+  if (found.entries.length && !options.locale) {
     await page.goto(found.entries.find((entry) => entry.endsWith('#biomatchdenied')) ?? found.entries[0]);
     await page.waitForSelector(':target');
     found.entry = await page.$eval(':target', (heading) => heading.textContent);

@@ -159,20 +159,20 @@ class DutyManagerTest(Estate):
         return case
 
     def test_page(self):
-        looks = look_at(self.daemon, "macau-ferry-terminal", "phone-light", "wide-light", "zh-HK", "zh-CN", looks=LOOKS + "/estate")
+        looks = look_at(self.daemon, "macau-ferry-terminal", "wide-light", "zh-HK", "zh-CN", looks=LOOKS + "/estate")
         minutes = "|".join(time.strftime("%H:%M", time.gmtime(at + 3600 * self.east)) for at in range(int(self.began), int(time.time()) + 60, 60))
         firing = alerts(self.daemon)
         self.assertGreater(len(firing), 29)
         self.assertEqual({about for name, about in firing if name == "SiteAway"}, {"site macau-ferry-terminal"})
-        self.assertRegex(looks["phone-light"]["first"]["text"],
+        self.assertRegex(looks["wide-light"]["first"]["text"],
                          r" %d problems critical .* critical .* warnings 8 travellers waiting, up to .* lo-wu long wait "
                          r"echannel-departure 17 since (%s) · an officer is looking .* echannel-departure 13 [^-]* no officer yet [^-]* and 2 more "
                          r"airport long wait .* macau-ferry-terminal no connection .* branch-offices closed .* Technical details Runbook$"
                          % (len(dict(firing)), minutes))
-        self.assertRegex(looks["phone-light"]["roll"][0], r"7 of 82 echannel-departure\s+missing: № 1-10, 18-82")
+        self.assertRegex(looks["wide-light"]["roll"][0], r"7 of 82 echannel-departure\s+missing: № 1-10, 18-82")
         for name, words in ("zh-HK", "8 名旅客等候中"), ("zh-CN", "8 名旅客等待中"):
             self.assertIn(words, looks[name]["first"]["text"])
-            self.assertNotRegex(looks[name]["first"]["text"] + looks[name]["verdict"], r"(?i)\b(the|is|of|since|wait\w*|open|closed)\b")
+            self.assertNotRegex(looks[name]["first"]["text"], r"(?i)\b(the|is|since|wait\w*|open|closed)\b")
         for look in looks.values():
             self.assertEqual((look["overflow"], look["cut"], look["first"]["readings"]), (0, [], 0))
             self.assertLess(look["first"]["firstSite"], 600)

@@ -227,6 +227,21 @@ static void fill_done(struct writer_job *job, int error)
 	(void)error;
 }
 
+/* A failed call keeps its own error if its entry cannot be written. */
+static void verify_without_probe(struct loopback *l)
+{
+	Biomatch__V1__VerifyRequest request = BIOMATCH__V1__VERIFY_REQUEST__INIT;
+	struct exchange x;
+
+	request.purpose = (char *)"limited";
+	request.gallery = (char *)"people";
+	request.subject_id = (char *)"victim";
+	exchange_call(l, &x, "/biomatch.v1.MatchingService/Verify", LOOPBACK_LANE, &request.base,
+		      &biomatch__v1__verify_response__descriptor);
+	assert_int_equal(x.status, GRPC_INVALID_ARGUMENT);
+	exchange_close(&x);
+}
+
 /* While no entry can be written, the count says the same after a match and after none. */
 static void test_count_waits_for_the_entry(void **state)
 {
@@ -251,6 +266,7 @@ static void test_count_waits_for_the_entry(void **state)
 		assert_int_equal(x.status, GRPC_RESOURCE_EXHAUSTED);
 		exchange_close(&x);
 	}
+	verify_without_probe(l);
 	gate_open(&gate);
 	while (waiting(l))
 		sched_yield();

@@ -39,14 +39,13 @@ static void events_print_line(const Biomatch__V1__HistoryEvent *event)
 static int events_print_json(const struct cli *cli, const Biomatch__V1__HistoryEvent *event)
 {
 	json_t *line = message_json(&event->base);
-	int result;
 
 	if (!line)
 		return cli_fail_file(cli, "print the history", BM_ENOMEM);
-	result = json_print(line, JSON_COMPACT);
+	json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
 	json_decref(line);
 	putchar('\n');
-	return result;
+	return EXIT_DONE;
 }
 
 static int events_print_page(const struct cli *cli, const Biomatch__V1__ListHistoryResponse *page)

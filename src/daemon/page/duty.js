@@ -68,9 +68,11 @@ function duration(seconds) {
   return minutes > 0 ? t('{0} min', minutes) : t('{0} s', Math.max(1, Math.floor(seconds)));
 }
 
-/** @type {(counts: Counts) => string} */
-const waitText = ({ waiting, longest_wait: longest }) => (waiting === 1 ? t('1 traveller waiting, for {0}', duration(longest))
-  : t('{0} travellers waiting, up to {1}', waiting, duration(longest)));
+/** @type {(estate: Estate) => string} */
+function waitText({ waiting, sites }) {
+  const longest = duration(now - Math.min(...sites.flatMap(({ travellers }) => travellers.map((one) => one.since))));
+  return waiting === 1 ? t('1 traveller waiting, for {0}', longest) : t('{0} travellers waiting, up to {1}', waiting, longest);
+}
 
 /**
  * All alerts of one name are one problem.
@@ -80,7 +82,7 @@ function problem(alike) {
   const [first] = alike, isCritical = first.severity === 'critical';
   const places = alike.map(({ about }) => about.replace(/^site ([^,]*)(, class)?/, '$1')).filter(Boolean).sort();
   return element('div', 'problem', element('span', `badge ${isCritical ? 'bad' : 'warn'}`, t(first.severity)), ` ${summaryOf(first)} `,
-    places.length <= PLACES_NAMED && element('strong', '', places.join('; ')), ' ',
+    ...(places.length > PLACES_NAMED ? [] : places).flatMap((place) => [element('strong', '', `${place},`), ' ']),
     element('span', 'since', since(Math.min(...alike.map((one) => one.since)))), ' ',
     Object.assign(element('a', '', t('what to do')), { href: `runbook#${first.alert.toLowerCase()}` }),
     places.length > PLACES_NAMED && fold(first.alert, [t('{0} places', places.length)],

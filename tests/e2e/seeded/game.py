@@ -303,6 +303,18 @@ class Audits(Table):
             found, _ = self.query(site, outcomes=["CREATED"])
             self.assertEqual([entry for entry in found if entry in known],
                              [entry for entry in log if b"CREATED" in entry and audit.AuditEntry.FromString(entry).outcome == "CREATED"])
+        self.read_history(self.site(), gallery=gallery, subject_id=self.spell(subject))
+
+    def read_history(self, site, **whose):
+        """The newest event comes first. No match or enrolment outlives its person, whichever daemon has erased her."""
+        is_gone = self.answer(site, "GetSubject", **whose) == "NO_REFERENCE"
+        history = self.answer(site, "ListHistory", **whose)
+        if history in ("GALLERY_UNKNOWN", "STORE_CORRUPT"):
+            return
+        numbers = [event.sequence for event in history.events]
+        self.assertEqual(numbers, sorted(set(numbers), reverse=True))
+        if is_gone:
+            self.assertFalse({"MATCH", "CREATED"} & {event.outcome for event in history.events if event.gallery == whose["gallery"]})
 
     def prune_audit(self):
         """One call, so that the pruning may stay unfinished."""

@@ -41,7 +41,7 @@ PURPOSES = {
 ENROLLING = ("plain", "newest", "strict", "careful", "searched")
 POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(
     "  - {name: %s, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.01,\n"
-    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup],\n"
+    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup, history],\n"
     "     gallery_size: 20, max_candidates: 8, max_references: 16, list_retention: 366d, keep_image: %s, %s}\n"
     % (name + kept, str(bool(kept)).lower(), more) for name, more in PURPOSES.items() for kept in ("", "-kept")[:1 + (name in ENROLLING)]
 ) + "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
