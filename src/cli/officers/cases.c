@@ -213,6 +213,32 @@ static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
 	cases_print_time(is_bar ? "barred until" : "referred until", referral->until);
 }
 
+static void cases_print_capture(const Biomatch__V1__CaseCapture *capture, bool is_latest_face)
+{
+	const char *answer = capture->reason ? enum_text(&biomatch__v1__reason__descriptor,
+							 (int)capture->reason, "REASON_")
+					     : "NO_MATCH";
+	char taken[32];
+
+	time_format(capture->taken_at, taken);
+	print_fact("capture", "%u: %s at %s, %s%s%s", capture->number, answer, capture->endpoint,
+		   taken, capture->face_differs ? ", another face" : "",
+		   is_latest_face ? ", to be judged" : "");
+}
+
+static void cases_print_attempt(const Biomatch__V1__Case *found)
+{
+	if (found->joined)
+		print_fact("captures", "%u", found->joined + 1);
+	for (size_t i = 0; found->joined && i < found->n_captures; i++)
+		cases_print_capture(found->captures[i],
+				    found->captures[i]->number == found->latest_face);
+	if (found->retrying)
+		print_fact("in queue", "no: nobody has asked for an officer");
+	cases_print_time("passed", found->passed_at);
+	cases_print_text("passed at", found->passed_endpoint);
+}
+
 static void cases_print_case(const Biomatch__V1__Case *found)
 {
 	print_fact("case", "%s", found->case_id);
@@ -232,8 +258,7 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	cases_print_time("decide by", found->decide_by);
 	if (found->min_rank)
 		print_fact("least rank", "%u", found->min_rank);
-	if (found->joined)
-		print_fact("captures", "%u", found->joined + 1);
+	cases_print_attempt(found);
 	if (!found->decided_at && !found->closed_at)
 		cases_print_text("question", found->question_text);
 	cases_print_opinions(found);

@@ -51,12 +51,23 @@ static int list_cases_prepare(struct service_call *call)
 	return queue_check_filter(call, &list->filter);
 }
 
+/* Returns whether a program has got the case's id as `case_id`, and may look for it. */
+static bool list_cases_is_referral(const Biomatch__V1__Case *message)
+{
+	for (size_t i = 0; i < message->n_captures; i++) {
+		if (message->captures[i]->reason)
+			return true;
+	}
+	return !message->retrying;
+}
+
 static bool list_cases_wants(const void *ctx, const Biomatch__V1__Case *message)
 {
 	const struct case_list *list = ctx;
 
 	return (!list->request->state || message->state == list->request->state) &&
 	       (!list->request->queue || case_waits(message->state)) &&
+	       (*list->request->subject_id || list_cases_is_referral(message)) &&
 	       queue_admits(&list->filter, message);
 }
 

@@ -1,5 +1,6 @@
 /* GetCasePicture: a picture that an officer compares, with its date and the position of the face.
  */
+#include "captures.h"
 #include "casework.h"
 #include "service/admission/pending.h"
 #include "service/core/allow.h"
@@ -96,8 +97,22 @@ static int case_picture_of_write(struct service_call *call, const Biomatch__V1__
 				 taken);
 }
 
+static int case_picture_of_capture(struct service_call *call, struct db_txn *txn,
+				   const Biomatch__V1__Case *found, struct bytes *picture,
+				   Google__Protobuf__Timestamp **taken)
+{
+	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	const uint32_t number = request->capture ? request->capture : found->latest_face;
+	const Biomatch__V1__CaseCapture *capture = captures_find(found, number);
+
+	if (capture)
+		*taken = capture->taken_at;
+	return case_read_image(call->service, txn, &call->arena, found->case_id, number, picture);
+}
+
 static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
-				const Biomatch__V1__Case *found, struct bytes *picture)
+				const Biomatch__V1__Case *found, struct bytes *picture,
+				Google__Protobuf__Timestamp **taken)
 {
 	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
 	int error;
@@ -106,8 +121,12 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 		return call_fail(call, BM_ECASEOPEN, NULL, "its pictures are for whoever has it");
 	if (request->picture == PICTURE(CAPTURE) && found->write && found->write->is_stored_face)
 		return 0;
-	error = (request->picture == PICTURE(CAPTURE) ? case_read_image : case_read_photograph)(
-		call->service, txn, &call->arena, found->case_id, picture);
+	*taken = found->opened_at;
+	if (request->picture == PICTURE(CAPTURE))
+		error = case_picture_of_capture(call, txn, found, picture, taken);
+	else
+		error = case_read_photograph(call->service, txn, &call->arena, found->case_id,
+					     picture);
 	return error || picture->len ? error : BM_ENOIMAGE;
 }
 
@@ -125,11 +144,10 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 		return error;
 	error = case_find(call, &txn, &found);
 	if (!error && request->picture != PICTURE(ON_FILE))
-		error = case_picture_of_call(call, &txn, found, &picture);
+		error = case_picture_of_call(call, &txn, found, &picture, &out->taken_at);
 	db_abort(&txn);
 	if (error)
 		return error;
-	out->taken_at = found->opened_at;
 	if (request->picture == PICTURE(ON_FILE))
 		error = case_picture_on_file(call, found, &picture, &out->taken_at);
 	else if (!picture.len)

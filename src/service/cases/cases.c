@@ -12,16 +12,17 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "sequel.h"
 #include "service/admission/pending.h"
 #include "service/core/audit_entry.h"
 #include "service/core/items.h"
+#include "service/rates/correction.h"
 
 #define CASE_PREFIX    "case/"
 #define DECIDED_PREFIX "case-decided/"
-#define IMAGE_PREFIX   "case-image/"
 /* The photograph that an applicant brought is a further picture of its case. */
-#define PHOTO_PREFIX IMAGE_PREFIX "brought-"
-#define CASE_MEMORY  ((size_t)1 << 20)
+#define PHOTO_PREFIX    CASE_IMAGE_PREFIX "brought-"
+#define CASE_SUFFIX_LEN sizeof("-4294967295")
 
 static void case_item_name(const char *prefix, const char *id, char out[GALLERY_ITEM_MAX + 1])
 {
@@ -75,9 +76,10 @@ int case_read(const struct service *service, struct db_txn *txn, struct arena *a
 		error = BM_ECASE;
 	if (!error)
 		error = wire_unpack(&biomatch__v1__case__descriptor, arena, packed, &message);
-	if (!error)
-		*out = (Biomatch__V1__Case *)message;
-	return error;
+	if (error)
+		return error;
+	*out = (Biomatch__V1__Case *)message;
+	return sequel_show(service, arena, *out);
 }
 
 int case_read_if(struct service_call *call, struct db_txn *txn, const char *id,
@@ -98,12 +100,20 @@ int case_read_if(struct service_call *call, struct db_txn *txn, const char *id,
 	return error == BM_ECASE || error == BM_ECORRUPT ? txn->error : error;
 }
 
-int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
-		    const char *id, struct bytes *out)
+/* The first capture's picture has the name under which earlier versions keep the only one. */
+static const char *case_image_suffix(uint32_t capture, char out[CASE_SUFFIX_LEN])
 {
-	char name[GALLERY_ITEM_MAX + 1];
+	snprintf(out, CASE_SUFFIX_LEN, "-%u", capture);
+	return capture > 1 ? out : "";
+}
 
-	case_item_name(IMAGE_PREFIX, id, name);
+int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
+		    const char *id, uint32_t capture, struct bytes *out)
+{
+	char name[ITEM_NAME_LEN], suffix[CASE_SUFFIX_LEN];
+
+	snprintf(name, sizeof(name), CASE_IMAGE_PREFIX "%.*s%s", CASE_ID_LEN, id,
+		 case_image_suffix(capture, suffix));
 	return gallery_item(service->options.store, txn, name, arena, out);
 }
 
@@ -147,6 +157,15 @@ static int case_write_item(const struct service *service, struct db_txn *txn, st
 		return items_have(txn, name) ? items_remove(service, txn, name) : txn->error;
 	return case_owners(service, txn, arena, message, &owners)
 		       ?: items_put(service, txn, name, owners, 1 + message->n_candidates, content);
+}
+
+int case_write_image(const struct service *service, struct db_txn *txn, struct arena *arena,
+		     const Biomatch__V1__Case *message, uint32_t capture, struct bytes image)
+{
+	char suffix[CASE_SUFFIX_LEN];
+
+	return case_write_item(service, txn, arena, CASE_IMAGE_PREFIX,
+			       case_image_suffix(capture, suffix), message, image);
 }
 
 int case_write_face(const struct service *service, struct db_txn *txn, struct arena *arena,
@@ -206,8 +225,28 @@ int case_write_with(const struct service *service, struct db_txn *txn, struct ar
 	error = case_write(service, txn, arena, message);
 	if (!error)
 		error = case_write_item(service, txn, arena, PHOTO_PREFIX, "", message, photograph);
-	return error ? error
-		     : case_write_item(service, txn, arena, IMAGE_PREFIX, "", message, image);
+	return error ? error : case_write_image(service, txn, arena, message, 0, image);
+}
+
+void case_join(struct service_call *call, Biomatch__V1__Case *message,
+	       const Biomatch__V1__Case *now)
+{
+	message->joined++;
+	message->joined_at = now->opened_at;
+	message->needs_second_officer |= now->needs_second_officer;
+	message->trial = correction_join(call, message->trial, now->trial);
+}
+
+bool case_is_contested(const Biomatch__V1__Case *message)
+{
+	Biomatch__V1__Case trial = *message;
+
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		trial.finding = message->opinions[i]->finding;
+		if (case_refuses(&trial))
+			return true;
+	}
+	return false;
 }
 
 const char *case_finding_name(Biomatch__V1__CaseFinding finding)
@@ -282,12 +321,20 @@ int cases_of_subject(struct service_call *call, struct db_txn *txn,
 		     bool (*wants)(const void *ctx, const Biomatch__V1__Case *message),
 		     const void *ctx, struct history **list)
 {
+	return cases_among(call, txn, CASES_ALL, subject, wants, ctx, list);
+}
+
+int cases_among(struct service_call *call, struct db_txn *txn, unsigned sets,
+		const struct gallery_target *subject,
+		bool (*wants)(const void *ctx, const Biomatch__V1__Case *message), const void *ctx,
+		struct history **list)
+{
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	char id[CASE_ID_LEN + 1] = "";
 	int error = gallery_owner(call->service->options.store, txn, subject->gallery,
 				  subject->subject, owner);
 
-	while (!error && case_next_naming(txn, owner, CASES_ALL, id)) {
+	while (!error && case_next_naming(txn, owner, sets, id)) {
 		struct history found = {.next = *list}, *copy;
 
 		error = case_read_if(call, txn, id, wants, ctx, &found.message);
@@ -321,23 +368,17 @@ bool case_is_held(struct db_txn *txn, const char *id)
 	return case_next(txn, CASES_WAITING, at, &is_held) && is_held;
 }
 
-/* The first case that is due and that no legal hold keeps. */
-static bool cases_next_due(struct db_txn *txn, int64_t now_ms, char id[CASE_ID_LEN + 1])
+bool case_subject_owner(struct db_txn *txn, const char *id, uint8_t out[REQUESTS_OWNER_LEN])
 {
-	bool is_held = true;
+	char name[ITEM_NAME_LEN];
+	size_t n = 0;
 
-	while (is_held) {
-		if (!case_next(txn, CASES_ALL, id, &is_held) || case_id_ms(id) > now_ms)
+	for (size_t i = 0; !n && i < CASE_SETS; i++) {
+		case_item_name(case_prefixes[i], id, name);
+		if (gallery_item_owners(txn, name, (uint8_t(*)[REQUESTS_OWNER_LEN])out, 1, &n))
 			return false;
 	}
-	return true;
-}
-
-bool cases_are_due(struct db_txn *txn, int64_t now_ms)
-{
-	char id[CASE_ID_LEN + 1] = "";
-
-	return cases_next_due(txn, now_ms, id);
+	return n != 0;
 }
 
 int case_leave_entry(const struct service *service, struct db_txn *txn,
@@ -350,46 +391,33 @@ int case_leave_entry(const struct service *service, struct db_txn *txn,
 				 entry);
 }
 
-/* The id says when a case ends, so a damaged one is erased on time, too. */
-static int cases_erase_damaged(struct service *service, struct db_txn *txn, const char *id)
+/* Removes every item whose name begins with the prefix and the id. */
+static int case_remove_items(const struct service *service, struct db_txn *txn, const char *prefix,
+			     const char *id)
 {
-	static const char *const prefixes[] = {PHOTO_PREFIX, IMAGE_PREFIX, CASE_PREFIX,
-					       DECIDED_PREFIX};
-	const Biomatch__V1__Case unknown = {.case_id = (char *)(uintptr_t)id};
-	int error = case_leave_entry(service, txn, &unknown, "retention");
-
-	for (size_t i = 0; !error && i < sizeof(prefixes) / sizeof(*prefixes); i++)
-		error = case_remove_item(service, txn, prefixes[i], id);
-	return error;
-}
-
-static int cases_erase_one(struct service *service, struct db_txn *txn, const char *id)
-{
-	Biomatch__V1__Case *message;
-	struct arena arena;
+	char first[ITEM_NAME_LEN], name[ITEM_NAME_LEN];
 	int error;
 
-	arena_init(&arena, CASE_MEMORY);
-	error = case_read(service, txn, &arena, id, &message);
-	if (!error)
-		error = case_leave_entry(service, txn, message, "retention");
-	if (!error && message->has_photograph)
-		error = case_remove_item(service, txn, PHOTO_PREFIX, id);
-	if (!error && message->has_image)
-		error = case_remove_item(service, txn, IMAGE_PREFIX, id);
-	if (!error)
-		error = case_remove_item(service, txn, case_prefix(message), id);
-	arena_deinit(&arena);
-	return error == BM_ECORRUPT ? cases_erase_damaged(service, txn, id) : error;
+	case_item_name(prefix, id, first);
+	case_item_name(prefix, id, name);
+	error = items_have(txn, name) ? items_remove(service, txn, name) : 0;
+	while (!error && items_next(txn, first, name))
+		error = items_remove(service, txn, name);
+	return error ?: txn->error;
 }
 
-int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms, unsigned max,
-		    unsigned *erased)
+int case_erase_images(const struct service *service, struct db_txn *txn, const char *id)
 {
-	char id[CASE_ID_LEN + 1] = "";
-	int error = 0;
+	return case_remove_items(service, txn, CASE_IMAGE_PREFIX, id);
+}
 
-	for (*erased = 0; !error && *erased < max && cases_next_due(txn, now_ms, id); ++*erased)
-		error = cases_erase_one(service, txn, id);
-	return error ? error : txn->error;
+int case_erase(const struct service *service, struct db_txn *txn, const Biomatch__V1__Case *message)
+{
+	static const char *const prefixes[] = {PHOTO_PREFIX, CASE_IMAGE_PREFIX,
+					       REMEMBERED_CASE_PREFIX, CASE_PREFIX, DECIDED_PREFIX};
+	int error = case_leave_entry(service, txn, message, "retention");
+
+	for (size_t i = 0; !error && i < sizeof(prefixes) / sizeof(*prefixes); i++)
+		error = case_remove_items(service, txn, prefixes[i], message->case_id);
+	return error;
 }

@@ -14,12 +14,19 @@
 /* "TIME-RANDOM", both in hex. */
 #define CASE_ID_LEN   (ITEM_TIME_LEN + ITEM_RANDOM_LEN)
 #define CASE_TIME_LEN ITEM_TIME_LEN
-/* Returns the time with which an id begins. Its case is erased then. */
+/* The id follows, and from the second capture on a hyphen and the capture's number. */
+#define CASE_IMAGE_PREFIX "case-image/"
+/* The most subjects that a case names beside its own. */
+#define CASE_CANDIDATES 16
+/* A capture that comes later than this after the first belongs to another attempt. */
+#define CASE_ATTEMPT_MS (INT64_C(30) * 60 * 1000)
+
+/* Returns the time with which an id begins. That is the end of its purpose's `keep`. */
 int64_t case_id_ms(const char *id);
 /* Returns whether an item is a case, and then writes its id. */
 bool case_id_of_item(struct bytes name, char id[CASE_ID_LEN + 1]);
 
-/* A case as it is stored. BM_ECASE where there is none of this id. */
+/* Reads a case, with what is noted about it (sequel.h). BM_ECASE if there is none of this id. */
 int case_read(const struct service *service, struct db_txn *txn, struct arena *arena,
 	      const char *id, Biomatch__V1__Case **out) BM_MUST_CHECK;
 /*
@@ -29,19 +36,23 @@ int case_read(const struct service *service, struct db_txn *txn, struct arena *a
 int case_read_if(struct service_call *call, struct db_txn *txn, const char *id,
 		 bool (*wants)(const void *ctx, const Biomatch__V1__Case *message), const void *ctx,
 		 Biomatch__V1__Case **out) BM_MUST_CHECK;
-/* Its picture; of no length where none is kept. */
+/* Reads a capture's picture, or with 0 the only one. It has no length if none is kept. */
 int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
-		    const char *id, struct bytes *out) BM_MUST_CHECK;
+		    const char *id, uint32_t capture, struct bytes *out) BM_MUST_CHECK;
 /* The same for the photograph that an applicant brought. */
 int case_read_photograph(const struct service *service, struct db_txn *txn, struct arena *arena,
 			 const char *id, struct bytes *out) BM_MUST_CHECK;
 /* The writer's thread: stores it again; needs some memory. */
 int case_write(const struct service *service, struct db_txn *txn, struct arena *arena,
 	       const Biomatch__V1__Case *message) BM_MUST_CHECK;
-/* The same with new pictures in place of its former ones. A picture of no length means none. */
+/* The same for a new case that lists no captures. A picture of no length means none. */
 int case_write_with(const struct service *service, struct db_txn *txn, struct arena *arena,
 		    Biomatch__V1__Case *message, struct bytes image,
 		    struct bytes photograph) BM_MUST_CHECK;
+/* Stores a capture's picture. A picture of no length erases. */
+int case_write_image(const struct service *service, struct db_txn *txn, struct arena *arena,
+		     const Biomatch__V1__Case *message, uint32_t capture,
+		     struct bytes image) BM_MUST_CHECK;
 /* Stores the case's face and the picture of its write. NULL and a picture of no length erase. */
 int case_write_face(const struct service *service, struct db_txn *txn, struct arena *arena,
 		    const Biomatch__V1__Case *message,
@@ -50,6 +61,11 @@ int case_write_face(const struct service *service, struct db_txn *txn, struct ar
 /* An entry in the audit log about a case that no call changed. */
 int case_leave_entry(const struct service *service, struct db_txn *txn,
 		     const Biomatch__V1__Case *message, const char *operation) BM_MUST_CHECK;
+/* Counts a further call in a case. `now` is the case that the call would have by itself. */
+void case_join(struct service_call *call, Biomatch__V1__Case *message,
+	       const Biomatch__V1__Case *now);
+/* Returns whether an officer has given an opinion against the person at a gate. */
+bool case_is_contested(const Biomatch__V1__Case *message);
 /* Where it stands. */
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms);
 /* The same for its officer, who may still decide an expired case if the finding has an effect. */
@@ -70,16 +86,23 @@ int cases_of_subject(struct service_call *call, struct db_txn *txn,
 		     const struct gallery_target *subject,
 		     bool (*wants)(const void *ctx, const Biomatch__V1__Case *message),
 		     const void *ctx, struct history **list) BM_MUST_CHECK;
+/* The same in some of the sets. */
+int cases_among(struct service_call *call, struct db_txn *txn, unsigned sets,
+		const struct gallery_target *subject,
+		bool (*wants)(const void *ctx, const Biomatch__V1__Case *message), const void *ctx,
+		struct history **list) BM_MUST_CHECK;
+/* Finds the pseudonym of a case's subject, and decrypts nothing. Returns false without the case. */
+bool case_subject_owner(struct db_txn *txn, const char *id, uint8_t out[REQUESTS_OWNER_LEN]);
 /* Returns whether a case is among CASES_WAITING. */
 bool case_is_undecided(struct db_txn *txn, const char *id);
 /* Returns whether a legal hold keeps such a case. */
 bool case_is_held(struct db_txn *txn, const char *id);
 
-/* Whether a case is to be erased. */
-bool cases_are_due(struct db_txn *txn, int64_t now_ms);
-/* Erases those that are, up to max, each with its entry in the audit log. */
-int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms, unsigned max,
-		    unsigned *erased) BM_MUST_CHECK;
+/* Erases a case with its pictures and templates, and leaves an entry in the audit log. */
+int case_erase(const struct service *service, struct db_txn *txn,
+	       const Biomatch__V1__Case *message) BM_MUST_CHECK;
+int case_erase_images(const struct service *service, struct db_txn *txn,
+		      const char *id) BM_MUST_CHECK;
 
 /* Returns a finding's name in the audit log; NULL for a number that is no finding. */
 const char *case_finding_name(Biomatch__V1__CaseFinding finding);

@@ -2,6 +2,7 @@
 #include "casework.h"
 
 #include "base/clock.h"
+#include "offer.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "service/standing/referrals.h"
@@ -112,6 +113,8 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	while (message->n_findings < CASE_FINDINGS_MAX && question->findings[message->n_findings])
 		message->n_findings++;
 	case_hide_first_opinion(message);
+	for (size_t i = 0; !call->purpose->raw_scores && i < message->n_captures; i++)
+		message->captures[i]->raw = NULL;
 	message->state = case_state(message, clock_wall_ms());
 	return case_show_referral(call, txn, message);
 }
@@ -199,8 +202,11 @@ const Biomatch__V1__CaseOpinion *case_own_opinion(const struct service_call *cal
 	return NULL;
 }
 
-int case_check_waiting(const Biomatch__V1__Case *message)
+int case_check_waiting(struct service_call *call, const Biomatch__V1__Case *message)
 {
+	if (message->closed_at)
+		return call_fail(call, BM_ECASEDECIDED, NULL,
+				 "the traveller has passed a gate, and needs no officer");
 	if (message->state == CASE_STATE(EXPIRED))
 		return BM_ECASELATE;
 	return case_waits(message->state) ? 0 : BM_ECASEDECIDED;
@@ -217,7 +223,7 @@ static int case_check_officer(struct service_call *call, const Biomatch__V1__Cas
 
 int case_check_work(struct service_call *call, const Biomatch__V1__Case *message)
 {
-	int error = case_check_waiting(message);
+	int error = case_check_waiting(call, message);
 
 	if (!error)
 		error = case_check_officer(call, message);
@@ -283,7 +289,7 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 		error = case_present(call, &txn, out->found);
 	if (!error && case_shows_image(call, out->found))
 		error = case_read_image(call->service, &txn, &call->arena, call->request.case_id,
-					&image);
+					out->found->latest_face, &image);
 	if (!error && case_shows_image(call, out->found))
 		error = case_read_photograph(call->service, &txn, &call->arena,
 					     call->request.case_id, &photograph);
@@ -292,6 +298,9 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 		error = case_give_image(call, image, &out->image);
 	if (!error)
 		error = case_give_image(call, photograph, &out->photograph);
+	/* Programs from before AwaitCase wait for their verdict with this call. */
+	if (!error && offer_is_asked(call, out->found))
+		outcome->change = &offer_change;
 	outcome->response = &out->base;
 	return error;
 }

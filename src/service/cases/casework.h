@@ -37,7 +37,7 @@ uint32_t case_highest_rank(const Biomatch__V1__Case *message);
 /* Returns the least rank of a senior, given the highest rank of the officers concerned. */
 uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned);
 int case_check_senior(struct service_call *call, uint32_t concerned) BM_MUST_CHECK;
-int case_check_waiting(const Biomatch__V1__Case *message) BM_MUST_CHECK;
+int case_check_waiting(struct service_call *call, const Biomatch__V1__Case *message) BM_MUST_CHECK;
 /* Checks that the officer may claim or decide. BM_ECASECLAIMED means that nothing else is wrong. */
 int case_check_work(struct service_call *call, const Biomatch__V1__Case *message) BM_MUST_CHECK;
 int case_check_review(struct service_call *call, const Biomatch__V1__Case *message) BM_MUST_CHECK;

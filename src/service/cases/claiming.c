@@ -1,6 +1,7 @@
 /* Who has a case: ClaimCase, NextCase, RenewClaim and ReleaseCase. */
 #include "base/clock.h"
 #include "casework.h"
+#include "offer.h"
 #include "queue.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
@@ -44,7 +45,7 @@ static int claiming_take(struct service_call *call, struct db_txn *txn, Biomatch
 		return BM_ENOMEM;
 	case_set_officer(message, officer);
 	message->changed = false;
-	return claiming_extend(call, txn, message);
+	return offer_make(call, txn, message) ?: claiming_extend(call, txn, message);
 }
 
 /* Only a senior ends the claim of another officer. */
@@ -137,7 +138,7 @@ static int release_case(struct service_call *call, struct db_txn *txn, struct ou
 	int error = out ? case_find_in(call, txn, &out->released) : BM_ENOMEM;
 
 	if (!error)
-		error = case_check_waiting(out->released);
+		error = case_check_waiting(call, out->released);
 	if (!error)
 		error = claiming_check_ending(call, out->released);
 	if (error)

@@ -95,7 +95,7 @@ static int effects_on_comparison(struct service_call *call, struct db_txn *txn,
 static int effects_pass_picture(struct service_call *call, struct db_txn *txn,
 				const Biomatch__V1__Case *decided, struct probe *probe)
 {
-	const int error = case_read_image(call->service, txn, &call->arena, decided->case_id,
+	const int error = case_read_image(call->service, txn, &call->arena, decided->case_id, 0,
 					  &probe->picture);
 
 	probe->portrait = probe->picture;

@@ -2,9 +2,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
-#include "cases.h"
+#include "gate_case.h"
 #include "service/admission/pending.h"
 #include "service/core/times.h"
 #include "service/decide/kept.h"
@@ -12,10 +13,8 @@
 #include "service/rates/correction.h"
 #include "service/standing/standing.h"
 
-/* Subjects that a case names beside its own. */
-#define CASE_CANDIDATES 16
-/* A capture that comes later than this after the first belongs to another attempt. */
-#define OPENING_ATTEMPT_MS (INT64_C(30) * 60 * 1000)
+/* A NO_MATCH that refers nobody gives up its case sooner than a referral, if a shared log hangs. */
+#define OPENING_NO_MATCH_MS 250
 
 struct opening {
 	struct outcome_change change;
@@ -25,6 +24,7 @@ struct opening {
 	char new_id[CASE_ID_LEN + 1];
 	/* The response and the audit entry point here. The writer replaces it if the call joins. */
 	char id[CASE_ID_LEN + 1];
+	bool may_open; /* otherwise a gate's capture only joins */
 };
 
 static int opening_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
@@ -64,9 +64,9 @@ static int opening_check_found(const struct service_call *call, struct db_txn *t
 }
 
 /* Stores a case with the pictures, the face and the write of this call. */
-static int opening_write(struct service_call *call, struct db_txn *txn, struct opening *opening,
-			 Biomatch__V1__Case *message)
+static int opening_write(struct service_call *call, struct db_txn *txn, struct opening *opening)
 {
+	Biomatch__V1__Case *message = &opening->message;
 	Biomatch__Node__V1__RememberedFace *face = &opening->face;
 	int error = case_write_with(call->service, txn, &call->arena, message,
 				    kept_for_case(call, opening->capture),
@@ -96,11 +96,12 @@ static bool opening_writes_the_same(const Biomatch__V1__Case *earlier,
 /* Returns whether the verdict in an earlier case would answer the new one, too. */
 static bool opening_asks_the_same(const Biomatch__V1__Case *earlier, const Biomatch__V1__Case *now)
 {
-	if (case_matter(earlier) != case_matter(now) || !opening_writes_the_same(earlier, now))
+	if (case_matter(earlier) != case_matter(now) || !opening_writes_the_same(earlier, now) ||
+	    case_reason_row(now->reason).gravity > case_reason_row(earlier->reason).gravity)
 		return false;
 	if (now->is_application)
 		return case_same_digest(now->photograph_digest, earlier->photograph_digest);
-	for (size_t i = 0; !case_is_of_gate(now) && i < now->n_candidates; i++) {
+	for (size_t i = 0; i < now->n_candidates; i++) {
 		if (!case_lists(earlier->candidates, earlier->n_candidates, now->candidates[i]))
 			return false;
 	}
@@ -118,7 +119,7 @@ static bool opening_may_join(const void *ctx, const Biomatch__V1__Case *earlier)
 
 /*
  * Finds the latest case of the same attempt. The ids of a purpose rise with the time of opening.
- * A verdict is about the face that the officer sees, so another face does not join.
+ * The case of a write or an application has one picture, so another face does not join.
  */
 static int opening_find_attempt(struct service_call *call, struct db_txn *txn,
 				const struct opening *opening, Biomatch__V1__Case **out)
@@ -130,7 +131,7 @@ static int opening_find_attempt(struct service_call *call, struct db_txn *txn,
 				  owner);
 
 	snprintf(id, sizeof(id), "%0*" PRIx64, CASE_TIME_LEN,
-		 (uint64_t)(case_id_ms(now->case_id) - OPENING_ATTEMPT_MS));
+		 (uint64_t)(case_id_ms(now->case_id) - CASE_ATTEMPT_MS));
 	while (!error && case_next_naming(txn, owner, CASES_WAITING, id)) {
 		enum remembered_likeness likeness = REMEMBERED_OTHER;
 		Biomatch__V1__Case *found;
@@ -145,46 +146,12 @@ static int opening_find_attempt(struct service_call *call, struct db_txn *txn,
 	return error ? error : txn->error;
 }
 
-/* A case shows its gravest capture. Of poor ones it shows the latest, until an officer looks. */
-static bool opening_replaces(const Biomatch__V1__Case *earlier, const Biomatch__V1__Case *now,
-			     bool is_held)
-{
-	const enum case_gravity before = case_reason_row(earlier->reason).gravity,
-				after = case_reason_row(now->reason).gravity;
-
-	if (after != before)
-		return after > before;
-	if (*earlier->claimed_at || earlier->n_opinions || is_held)
-		return false;
-	return after <= CASE_POOR || (after == CASE_UNSEEN && !earlier->has_image);
-}
-
 static int opening_join(struct service_call *call, struct db_txn *txn, struct opening *opening,
 			Biomatch__V1__Case *earlier)
 {
-	Biomatch__V1__Case *now = &opening->message;
-	const bool is_held = case_is_held(txn, earlier->case_id);
-	const bool replaces = opening_replaces(earlier, now, is_held);
-
-	/* A legal hold keeps the earlier picture, so the graver one gets a case of its own. */
-	if (replaces && is_held)
-		return opening_write(call, txn, opening, now);
 	snprintf(opening->id, sizeof(opening->id), "%s", earlier->case_id);
-	earlier->joined++;
-	earlier->joined_at = now->opened_at;
-	earlier->needs_second_officer |= now->needs_second_officer;
-	earlier->trial = correction_join(call, earlier->trial, now->trial);
-	if (!replaces)
-		return case_write(call->service, txn, &call->arena, earlier);
-	earlier->reason = now->reason;
-	earlier->face = now->face;
-	earlier->write = now->write;
-	earlier->candidates = now->candidates;
-	earlier->n_candidates = now->n_candidates;
-	/* No verdict may rest on the picture that is replaced. */
-	earlier->changed = *earlier->claimed_at != '\0';
-	earlier->n_opinions = 0;
-	return opening_write(call, txn, opening, earlier);
+	case_join(call, earlier, &opening->message);
+	return case_write(call->service, txn, &call->arena, earlier);
 }
 
 /* The writer looks for the attempt's case, so simultaneous captures cannot open two. */
@@ -200,8 +167,26 @@ static int opening_apply(struct service_call *call, struct db_txn *txn,
 		error = opening_find_attempt(call, txn, opening, &earlier);
 	if (!error)
 		error = earlier ? opening_join(call, txn, opening, earlier)
-				: opening_write(call, txn, opening, message);
+				: opening_write(call, txn, opening);
 	return error ?: standing_suspect(call, txn, opening->id);
+}
+
+/* Programs take `case_id` to mean that an officer will look, so an early NO_MATCH has none. */
+static int opening_apply_at_gate(struct service_call *call, struct db_txn *txn,
+				 const struct outcome_change *change)
+{
+	struct opening *opening = (struct opening *)(uintptr_t)change;
+	Biomatch__V1__VerifyResponse *answer = (void *)call->outcome.response;
+	Biomatch__V1__Case *stored = NULL;
+	const int error = gate_case_add(call, txn, &opening->message, opening->may_open, &stored);
+
+	if (error)
+		return error;
+	snprintf(opening->id, sizeof(opening->id), "%s", stored ? stored->case_id : "");
+	answer->attempt_case_id = answer->case_id = opening->id;
+	if (stored && stored->retrying && !answer->reason)
+		answer->case_id = (char *)(uintptr_t) "";
+	return standing_suspect(call, txn, opening->id);
 }
 
 static void opening_forgo(const struct outcome_change *change)
@@ -263,6 +248,7 @@ static int opening_describe(struct service_call *call, const struct referral *re
 	message->subject_id =
 		(char *)(uintptr_t)(names ? referral->subject : call->request.subject);
 	message->reason = report_reason(referral->reason);
+	message->revision = 1;
 	message->gallery_on_file = (char *)(uintptr_t)(referral->gallery_on_file ?: "");
 	message->trial = correction_seal(call);
 	message->is_application = referral->photograph != NULL;
@@ -290,22 +276,35 @@ static bool opening_keeps_write(const struct service_call *call, const Biomatch_
 	       (!message->is_application || !strcmp(message->gallery, write->gallery));
 }
 
+static void opening_set_no_match(struct service_call *call, Biomatch__V1__Case *message)
+{
+	const int64_t now_ns = clock_monotonic_ns(),
+		      half_ns = (call->client.deadline_ns - now_ns) / 2;
+
+	message->reason = CASE_REASON(NOT_MATCHED);
+	call->job.optional_ns = now_ns + MIN(half_ns, OPENING_NO_MATCH_MS * CLOCK_NS_PER_MS);
+}
+
 int opening_refer(struct service_call *call, const struct referral *referral)
 {
+	const bool is_gate = call->rpc->request == &biomatch__v1__verify_request__descriptor;
+	const bool may_open = opening_is_listed(call->purpose->cases.open, referral);
 	struct opening *opening;
 	int error;
 
-	if (!opening_is_listed(call->purpose->cases.open, referral) ||
-	    !opening_is_possible(call->service))
+	if (!call->purpose->cases.open || !opening_is_possible(call->service) ||
+	    !(may_open || (is_gate && gate_case_is_open(call))))
 		return 0;
 	opening = call_alloc(call, sizeof(*opening));
 	if (!opening)
 		return BM_ENOMEM;
-	*opening = (struct opening){.change = {opening_apply, opening_forgo},
-				    .face = BIOMATCH__NODE__V1__REMEMBERED_FACE__INIT,
-				    .message = BIOMATCH__V1__CASE__INIT,
-				    .capture = referral->probe,
-				    .photograph = referral->photograph};
+	*opening = (struct opening){
+		.change = {is_gate ? opening_apply_at_gate : opening_apply, opening_forgo},
+		.may_open = may_open,
+		.face = BIOMATCH__NODE__V1__REMEMBERED_FACE__INIT,
+		.message = BIOMATCH__V1__CASE__INIT,
+		.capture = referral->probe,
+		.photograph = referral->photograph};
 	opening->message.case_id = opening->new_id;
 	error = opening_set_terms(call, referral, opening);
 	if (!error)
@@ -314,6 +313,8 @@ int opening_refer(struct service_call *call, const struct referral *referral)
 		error = pending_keep(call, &opening->message, &opening->face.write);
 	if (error)
 		return error;
+	if (is_gate && !referral->reason)
+		opening_set_no_match(call, &opening->message);
 	kept_ask_for_case(call);
 	memcpy(opening->id, opening->new_id, sizeof(opening->id));
 	call->outcome.change = &opening->change;

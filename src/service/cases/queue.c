@@ -160,14 +160,15 @@ static void case_queue_remove(struct case_queue *queue, const struct case_place 
 static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *message)
 {
 	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
-	struct queue_part *part = case_waits(state) ? queue_part_of(queue, message) : NULL;
+	const bool is_queued = case_waits(state) && !message->retrying;
+	struct queue_part *part = is_queued ? queue_part_of(queue, message) : NULL;
 	struct case_place place = {.ms = case_ms(message->decide_by),
 				   .value = case_ms(message->claimed_until)};
 	int error;
 
 	snprintf(place.id, sizeof(place.id), "%s", message->case_id);
 	case_queue_remove(queue, &place, part);
-	if (!case_waits(state))
+	if (!is_queued)
 		return 0;
 	error = part ? case_line_put(&part->line, &place) : BM_ENOMEM;
 	if (error || state != CASE_STATE(CLAIMED))

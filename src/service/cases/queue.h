@@ -1,5 +1,5 @@
 /*
- * The queue: an index, in memory, of the cases that can still be decided, the most urgent first.
+ * The queue: an index, in memory, of the cases that wait for an officer, the most urgent first.
  *
  * It follows the change log, so it has the cases of every node and of every version, and nothing of
  * it is stored. It only says where to look. A case may be erased, or changed by a transaction that

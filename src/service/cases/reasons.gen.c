@@ -63,7 +63,7 @@ struct case_reason case_reason_row(Biomatch__V1__Reason value)
 	case BIOMATCH__V1__REASON__REASON_DOCUMENT_UNTRUSTED:
 		return (struct case_reason){QUESTION(APPLICATION), CASE_DOUBT};
 	case BIOMATCH__V1__REASON__REASON_NOT_MATCHED:
-		return (struct case_reason){QUESTION(SAME_PERSON), CASE_DOUBT};
+		return (struct case_reason){QUESTION(SAME_PERSON), CASE_MISSED};
 	case _BIOMATCH__V1__REASON_IS_INT_SIZE:
 		break;
 	}

@@ -4,9 +4,10 @@
 
 #include "service/standing/history.h"
 
-#define QUESTION(name) BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_##name
+#define QUESTION(name)    BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_##name
+#define CASE_REASON(name) BIOMATCH__V1__REASON__REASON_##name
 
-enum case_gravity { CASE_EMPTY, CASE_POOR, CASE_UNSEEN, CASE_DOUBT, CASE_ATTACK };
+enum case_gravity { CASE_EMPTY, CASE_POOR, CASE_MISSED, CASE_UNSEEN, CASE_DOUBT, CASE_ATTACK };
 
 struct case_reason {
 	Biomatch__V1__CaseQuestion question;

@@ -47,8 +47,8 @@ questions:
 # A row for each Reason; a duplicate has UNSPECIFIED. Whatever the row says, an application has the question APPLICATION,
 # and a case without anybody on file has NOBODY_ON_FILE.
 #
-# A case shows its gravest capture. In rising order, gravity is: empty and poor (such a case closes when its subject
-# matches), unseen (nothing was compared), doubt, attack.
+# A case has the reason of its gravest capture. In rising order, gravity is: empty, poor and missed (the traveller tries
+# again first), unseen (nothing was compared), doubt, attack (the case stays when its subject passes).
 reasons:
   UNSPECIFIED:
     text: ["Enrolled under another name?", 是否曾以其他姓名登記？, 是否曾以其他姓名登记？]
@@ -161,4 +161,4 @@ reasons:
   NOT_MATCHED:
     text: [Did not match the face on file, 與檔案中的人臉比對不符, 与档案中的人脸比对不符]
     question: SAME_PERSON
-    gravity: doubt
+    gravity: missed

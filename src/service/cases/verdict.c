@@ -123,10 +123,13 @@ static bool decide_case_pass_on(const struct service_call *call, Biomatch__V1__C
 
 static int decide_case_check(struct service_call *call, const Biomatch__V1__Case *message)
 {
+	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
 	const int error = case_check_work(call, message);
 
 	if (error || message->state != CASE_STATE(CLAIMED))
 		return error ? error : BM_ECASEOPEN;
+	if (request->revision)
+		return request->revision == message->revision ? 0 : BM_ECASECHANGED;
 	return message->changed ? BM_ECASECHANGED : 0;
 }
 

@@ -3,7 +3,8 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "cases.h"
+#include "captures.h"
+#include "offer.h"
 #include "service/core/ending.h"
 #include "service/core/timers.h"
 
@@ -18,7 +19,7 @@ struct case_wait {
 	struct service_call *call;
 	Biomatch__V1__AwaitCaseResponse response;
 	int64_t until_ns;
-	bool goes_on;
+	bool goes_on, must_offer;
 	int error;
 };
 
@@ -88,9 +89,16 @@ static int waits_give_write(struct case_wait *wait, const Biomatch__V1__Case *me
 	return error;
 }
 
-/* Somebody else may be in the gate by the time of a late verdict. */
-static Biomatch__V1__CaseState waits_state(const Biomatch__V1__Case *message)
+/* A verdict is for the gate of the latest capture, and only while that face is in the gate. */
+static Biomatch__V1__CaseState waits_state(const struct service_call *call,
+					   const Biomatch__V1__Case *message)
 {
+	if (message->closed_at)
+		return CASE_STATE(CLOSED);
+	if (strcmp(message->endpoint, call->client.uri) != 0 ||
+	    (message->overtaken && message->finding == FINDING(SAME)))
+		return CASE_STATE(EXPIRED);
+	/* Somebody else may be in the gate by the time of a late verdict. */
 	if (case_is_of_gate(message) && case_ms(message->decided_at) > case_ms(message->decide_by))
 		return CASE_STATE(EXPIRED);
 	return case_state(message, clock_wall_ms());
@@ -118,12 +126,13 @@ static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message
 {
 	const struct service_call *call = wait->call;
 	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
-	const Biomatch__V1__CaseState state = waits_state(message);
+	const Biomatch__V1__CaseState state = waits_state(call, message);
 
-	if (strcmp(message->endpoint, call->client.uri) != 0 ||
+	if (!captures_come_from(message, call->client.uri) ||
 	    strcmp(message->opened_for, request->purpose) != 0)
 		return BM_ECASE;
 	wait->response.state = state;
+	wait->must_offer = offer_is_asked(call, message);
 	wait->goes_on = case_waits(state) &&
 			(!request->known_state || request->known_state == state) &&
 			clock_monotonic_ns() < wait->until_ns &&
@@ -217,13 +226,57 @@ static void waits_fire(struct timer *timer)
 	}
 }
 
-/* A call comes here after its first look, and again when its wait is over. */
+static struct service_call *waits_call_of(struct writer_job *job)
+{
+	return (void *)((char *)job - offsetof(struct service_call, job));
+}
+
+static int waits_apply_offer(struct writer_job *job, struct gallery_store *store,
+			     struct db_txn *txn)
+{
+	(void)store;
+	return offer_change.apply(waits_call_of(job), txn, &offer_change);
+}
+
+static void waits_offered(struct writer_job *job, int error)
+{
+	struct service_call *call = waits_call_of(job);
+
+	call->job = (struct writer_job){0};
+	if (error)
+		call_end(call, error == BM_ECASE ? call_fail(call, error, "case_id", NULL) : error);
+	else
+		call_conclude(call);
+}
+
+/* If the case cannot enter the queue, the call fails, so that no gate waits for nobody. */
+static int waits_offer(struct case_wait *wait)
+{
+	struct service_call *call = wait->call;
+	const int error = call_may_change(call);
+
+	if (error)
+		return error;
+	wait->must_offer = false;
+	call->job = (struct writer_job){.kind = WRITER_URGENT,
+					.shared = true,
+					.apply = waits_apply_offer,
+					.done = waits_offered,
+					.deadline_ns = call->client.deadline_ns};
+	call_write(call);
+	return 0;
+}
+
+/* A call comes here after its first look, after it has offered its case, and when its wait is over.
+ */
 static int waits_defer(struct service_call *call)
 {
 	struct case_waits *waits = call->service->case_waits;
 	struct case_wait *wait = call->state;
 	bool has_room;
 
+	if (wait->must_offer)
+		return waits_offer(wait);
 	if (!wait->goes_on) {
 		call_end(call, 0);
 		return 0;

@@ -521,7 +521,7 @@ void call_conclude(struct service_call *call)
 		return;
 	}
 	call->job.shared = call->rpc->shared || call->outcome.change;
-	if (call->outcome.change && !call->rpc->apply)
+	if (call->outcome.change && !call->rpc->apply && !call->job.optional_ns)
 		call->job.optional_ns = ending_half_time_ns(call);
 	call->job.kind = call->item.priority != BATCH_BULK ? WRITER_URGENT
 			 : call->rpc->apply                ? WRITER_BULK

@@ -37,6 +37,10 @@ static int kept_draw(struct service_call *call, struct faceworker *worker, int64
 	const struct probe *source = kept_source(probe);
 	struct face_drawing drawing = {.kind = FACE_DRAW_PORTRAIT, .region = source->region};
 
+	/* The policy allows the whole picture, which is only too large. A portrait hides a face. */
+	if (probe->finding == BM_EMANYFACES &&
+	    call->purpose->cases.keep_image != POLICY_KEEP_PORTRAIT)
+		drawing.kind = FACE_DRAW_DISPLAY;
 	if (source->report) {
 		if (!source->report->n_faces)
 			return BM_ENOFACE;
@@ -79,7 +83,7 @@ static bool kept_is_unseen(const struct probe *probe)
 	return !probe->report && kept_source(probe)->picture.len;
 }
 
-/* A capture without attempts is not compared, but it must not join the case of another face. */
+/* A capture without attempts is not compared, but its case has to know the face. */
 static void kept_glimpse(struct service_call *call, struct faceworker *worker, struct probe *probe)
 {
 	const struct probe *source = kept_source(probe);

@@ -44,6 +44,9 @@ Biomatch__V1__Reason report_reason(int finding)
 
 int report_finding(Biomatch__V1__Reason reason)
 {
+	/* Only cases have this reason, so it has no error of its own. */
+	if (reason == BIOMATCH__V1__REASON__REASON_NOT_MATCHED)
+		return BM_EFACESDIFFER;
 	return (size_t)reason < REPORT_REASONS ? report_findings[reason] : 0;
 }
 

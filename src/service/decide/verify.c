@@ -177,7 +177,7 @@ static int verify_answer(struct service_call *call, struct verify *verify, struc
 	return error;
 }
 
-/* Where an officer has to look and none may stand by. That includes the last NO_MATCH. */
+/* Every capture that fails belongs to its attempt's case. A NO_MATCH has the reason 0. */
 static int verify_refer(struct service_call *call, struct verify *verify, char **case_id)
 {
 	const int finding =
@@ -193,7 +193,7 @@ static int verify_refer(struct service_call *call, struct verify *verify, char *
 	};
 
 	rival.subject_id = verify->claim.rival.subject;
-	if (!finding)
+	if (claim_matched(&verify->claim))
 		return 0;
 	return FEATURES_ASK(call->service, call_refers, call, &referral);
 }

@@ -118,15 +118,16 @@ static int script_open_case(struct service_call *call, struct scene *scene)
 {
 	const enum policy_operation operation = call->rpc->operation;
 	const bool is_duplicate = operation == POLICY_ENROL && scene->decision == DECISION(MATCH);
+	const bool is_missed = operation == POLICY_VERIFY && scene->decision == DECISION(NO_MATCH);
 	const enum staged_matter matter = is_duplicate ? STAGED_DUPLICATE : STAGED_FACE;
 
 	if (!*scene->script->verdict && !scene->script->verdict_after_ms)
 		return 0;
 	if (operation == POLICY_IDENTIFY || operation == POLICY_ANALYSE || operation == POLICY_WALK)
 		return call_fail(call, BM_EINVAL, "rehearsal.verdict", "this call opens no case");
-	if (scene->decision != DECISION(REFER) && !is_duplicate)
+	if (scene->decision != DECISION(REFER) && !is_duplicate && !is_missed)
 		return call_fail(call, BM_EINVAL, "rehearsal.verdict",
-				 "only a REFER or a DUPLICATE opens a case");
+				 "only a REFER, a DUPLICATE or a NO_MATCH of Verify opens a case");
 	return verdict_make_id(call, scene->script,
 			       operation == POLICY_ENROL ? matter : STAGED_NO_WRITE,
 			       &scene->case_id);
@@ -160,8 +161,10 @@ static void *script_respond(struct service_call *call, const ProtobufCMessageDes
 	SCRIPT_SET(out, "retry_after_ms", scene->wait_ms);
 	SCRIPT_SET(out, "renew",
 		   (protobuf_c_boolean)(report_finding(scene->script->reason) == BM_ETOOOLD));
-	if (scene->case_id)
+	if (scene->case_id) {
 		SCRIPT_SET(out, "case_id", scene->case_id);
+		SCRIPT_SET(out, "attempt_case_id", scene->case_id);
+	}
 	SCRIPT_SET(out, "rehearsed", (protobuf_c_boolean) true);
 	return out;
 }

@@ -67,6 +67,19 @@ bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id
 	return strstr(walk->name, case_id + ITEM_TIME_LEN);
 }
 
+bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
+			 const char *case_id)
+{
+	struct referrals_walk walk = {0};
+
+	items_name_timed(REFERRALS_PREFIX, clock_wall_ms(), "", walk.name);
+	while (gallery_next_item_of(txn, owner, REFERRALS_PREFIX, walk.name)) {
+		if (referrals_is_of_case(&walk, case_id))
+			return true;
+	}
+	return false;
+}
+
 void referrals_remove(struct referrals_walk *walk)
 {
 	if (!walk->error)

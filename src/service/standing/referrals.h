@@ -1,7 +1,7 @@
 /*
  * Standing referrals: findings and suspicions that send a subject to an officer, for a time.
  *
- * Each is an item "referral/END-RANDOM" of its subject, so it can outlive its case. The name has
+ * Each is an item "referral/END-RANDOM" of its subject, and keeps its case stored. The name has
  * the end, so a gate's decision decrypts nothing, and the first in order is the first to be erased.
  * The id of a confirmed duplicate is barred by an item of the same form.
  */
@@ -40,6 +40,9 @@ bool referrals_next(struct referrals_walk *walk);
 /* Returns NULL for a damaged referral, which still refers, and after an error. */
 Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk);
 bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id);
+/* Returns whether a case still refers the subject with this pseudonym. */
+bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
+			 const char *case_id);
 
 /* The writer's thread: removes the referral at hand. */
 void referrals_remove(struct referrals_walk *walk);

@@ -49,6 +49,8 @@ static const struct kind kinds[] = {
 	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          KEEPS, MESSAGE, YES,      YES,   STAYS),
 	ITEM("case's picture", "case-image/", NULL, NULL,
 	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          KEEPS, NO,      YES,      YES,   STAYS),
+	ITEM("early end of a case", "case-end/", NULL, NULL,
+	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          KEEPS, NO,      OPTIONAL, YES,   STAYS),
 	ITEM("standing referral", "referral/", MESSAGE(standing_referral), "referrals",
 	       PERSON,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          NONE,  MESSAGE, YES,      YES,   STAYS),
 	ITEM("case's template and waiting write", "case-face/", NULL, NULL,

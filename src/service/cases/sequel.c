@@ -1,0 +1,219 @@
+#include "sequel.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "gate_case.h"
+#include "service/core/backlog.h"
+#include "service/core/ids.h"
+#include "service/standing/attempts.h"
+
+#define SEQUEL_ENDPOINT_LEN 320
+
+struct sequel {
+	char case_id[CASE_ID_LEN + 1], endpoint[SEQUEL_ENDPOINT_LEN];
+	int64_t ms;
+	bool has_passed;
+};
+
+int sequel_open(struct service *service)
+{
+	service->closing = backlog_new(sizeof(struct sequel));
+	return service->closing ? 0 : BM_ENOMEM;
+}
+
+static void sequel_add(const struct service_call *call, const char *id, bool has_passed)
+{
+	struct sequel note = {.ms = clock_wall_ms(), .has_passed = has_passed};
+
+	snprintf(note.case_id, sizeof(note.case_id), "%s", id);
+	snprintf(note.endpoint, sizeof(note.endpoint), "%s", call->client.uri);
+	if (!backlog_add(call->service->closing, &note))
+		log_warning("case_note_lost", "peer=%s", call->client.uri);
+}
+
+/* An expired case has left the queue, and stays for a late finding unless it is on a desk. */
+static bool sequel_awaits_pass(const void *ctx, const Biomatch__V1__Case *message)
+{
+	const struct service_call *call = ctx;
+	const bool is_news = !message->passed_at ||
+			     (!message->overtaken && !strcmp(message->endpoint, call->client.uri));
+
+	return case_is_of_gate(message) && is_news && !message->closed_at &&
+	       (case_waits(message->state) || clock_wall_ms() < case_ms(message->claimed_until));
+}
+
+static int sequel_note_pass(struct service_call *call, struct db_txn *txn)
+{
+	const struct outcome_score *named = call->outcome.scores;
+	struct gallery_target place;
+	size_t at = 0;
+	int error = 0;
+
+	while (ids_next_sharing(call, txn, named->gallery, named->subject, &at, &place, &error)) {
+		struct history *list = NULL;
+
+		error = cases_among(call, txn, CASES_WAITING, &place, sequel_awaits_pass, call,
+				    &list);
+		for (; list; list = list->next) {
+			if (!strcmp(list->message->subject_id, place.subject))
+				sequel_add(call, list->message->case_id, true);
+		}
+	}
+	return error;
+}
+
+static int sequel_note_unseen(struct service_call *call, struct db_txn *txn)
+{
+	struct history *list;
+	const int error = gate_case_overtaken(call, txn, attempts_sole_subject(call), "", &list);
+
+	for (; list; list = list->next)
+		sequel_add(call, list->message->case_id, false);
+	return error;
+}
+
+/* An office that checks a photograph, and a kiosk that searches for duplicates, let nobody pass. */
+static bool sequel_is_at_gate(const struct service_call *call)
+{
+	const struct policy_purpose *purpose = call->purpose;
+	const bool is_office =
+		purpose->priority == BATCH_BULK || purpose->operations >> POLICY_ADMIN & 1;
+
+	switch (call->rpc->operation) {
+	case POLICY_VERIFY:
+		return call->request.probes && (purpose->cases.open || !is_office);
+	case POLICY_IDENTIFY:
+		return call->request.probes && purpose->priority == BATCH_LANE && !is_office;
+	default:
+		return call->rpc->operation == POLICY_WALK;
+	}
+}
+
+void sequel_note(struct service_call *call, int error)
+{
+	const struct outcome *outcome = &call->outcome;
+	const bool has_matched = !error && outcome->verdict && !strcmp(outcome->verdict, "MATCH");
+	struct db_txn txn;
+	int failed;
+
+	if ((error && error != BM_EATTACK) || !call->purpose || outcome->is_rehearsed ||
+	    !sequel_is_at_gate(call))
+		return;
+	if (has_matched ? !outcome->n_scores : outcome->case_id || !attempts_sole_subject(call))
+		return;
+	failed = db_begin_read(call->service->options.db, &txn);
+	if (!failed) {
+		failed =
+			has_matched ? sequel_note_pass(call, &txn) : sequel_note_unseen(call, &txn);
+		db_abort(&txn);
+	}
+	if (failed && failed != BM_ENOGALLERY)
+		log_warning("case_note_lost", "reason=%s", bm_error_reason(failed));
+}
+
+/* A match may be the very success of an attack, so it answers no suspicion. */
+static bool sequel_is_suspected(const Biomatch__V1__Case *message)
+{
+	for (size_t i = 0; i < message->n_captures; i++) {
+		if (message->captures[i]->reason == CASE_REASON(ATTEMPTS_EXCEEDED))
+			return true;
+	}
+	return case_reason_row(message->reason).gravity == CASE_ATTACK ||
+	       message->reason == CASE_REASON(ATTEMPTS_EXCEEDED) || case_is_contested(message);
+}
+
+static int sequel_apply(const struct sequel *note, struct arena *arena, Biomatch__V1__Case *message)
+{
+	if (message->closed_at || case_latest_ms(message) > note->ms)
+		return 0;
+	message->overtaken |= !strcmp(message->endpoint, note->endpoint);
+	if (!note->has_passed || message->passed_at || message->decided_at)
+		return 0;
+	message->passed_at = arena_alloc(arena, sizeof(*message->passed_at));
+	message->passed_endpoint = arena_strndup(arena, note->endpoint, strlen(note->endpoint));
+	if (!message->passed_at || !message->passed_endpoint)
+		return BM_ENOMEM;
+	google__protobuf__timestamp__init(message->passed_at);
+	wire_set_time(message->passed_at, note->ms);
+	message->revision++;
+	if (!sequel_is_suspected(message))
+		message->closed_at = message->passed_at;
+	return 0;
+}
+
+struct sequel_reader {
+	struct arena *arena;
+	Biomatch__V1__Case *message;
+};
+
+/* Returns true if memory is out. */
+static bool sequel_show_one(const void *ctx, const void *one)
+{
+	const struct sequel_reader *reader = ctx;
+	const struct sequel *note = one;
+
+	return !strcmp(note->case_id, reader->message->case_id) &&
+	       sequel_apply(note, reader->arena, reader->message);
+}
+
+int sequel_show(const struct service *service, struct arena *arena, Biomatch__V1__Case *message)
+{
+	const struct sequel_reader reader = {arena, message};
+
+	return backlog_has(service->closing, sequel_show_one, &reader) ? BM_ENOMEM : 0;
+}
+
+/* No officer will ever see the pictures of a traveller who has passed without one. */
+static int sequel_close(struct service *service, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	const int error = case_leave_entry(service, txn, message, "closing");
+
+	if (error || !message->retrying || case_is_held(txn, message->case_id))
+		return error;
+	message->has_image = false;
+	for (size_t i = 0; i < message->n_captures; i++)
+		message->captures[i]->has_image = false;
+	return case_erase_images(service, txn, message->case_id);
+}
+
+/* case_read has applied the note. */
+static int sequel_store(struct service *service, struct db_txn *txn, const void *note)
+{
+	const char *id = ((const struct sequel *)note)->case_id;
+	Biomatch__V1__Case *message;
+	struct arena arena = {0};
+	int error = case_read(service, txn, &arena, id, &message);
+
+	if (!error && message->closed_at && case_is_undecided(txn, id))
+		error = sequel_close(service, txn, message);
+	if (!error)
+		error = case_write(service, txn, &arena, message);
+	arena_deinit(&arena);
+	return error == BM_ECASE ? 0 : error;
+}
+
+static uint64_t sequel_count(void *ctx, struct db_txn *txn)
+{
+	(void)txn;
+	return backlog_count(((struct service *)ctx)->closing);
+}
+
+static int sequel_store_all(struct job_step *step)
+{
+	return backlog_write(((struct service *)step->ctx)->closing, step, sequel_store);
+}
+
+static void sequel_stored(void *ctx, int error)
+{
+	backlog_written(((struct service *)ctx)->closing, error);
+}
+
+const struct job closed_cases_job = {
+	.name = "closed_cases",
+	.place = JOB_SHARED,
+	.backlog = sequel_count,
+	.step = sequel_store_all,
+	.done = sequel_stored,
+};

@@ -1,0 +1,19 @@
+/*
+ * What follows a gate's case and is no capture of it: the subject passes, or the gate sends a face
+ * that no case could store. No decision waits for a shared log on that account. It leaves a note,
+ * which this daemon's readers see at once, and which a job stores.
+ */
+#ifndef SERVICE_CASES_SEQUEL_H
+#define SERVICE_CASES_SEQUEL_H
+
+#include "cases.h"
+
+int sequel_open(struct service *service) BM_MUST_CHECK;
+/* The hook call_ends. */
+void sequel_note(struct service_call *call, int error);
+/* Changes a case as its notes will. */
+int sequel_show(const struct service *service, struct arena *arena,
+		Biomatch__V1__Case *message) BM_MUST_CHECK;
+extern const struct job closed_cases_job;
+
+#endif
