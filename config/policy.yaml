@@ -138,8 +138,8 @@
 #                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
-#                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, walk
-#                    and history.
+#                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, cases,
+#                    walk and history.
 #   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
 #                    reject fails the call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record
 #                    changes no decision: the result is only in the answer, the audit log and the metrics. A capture

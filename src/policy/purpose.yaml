@@ -251,7 +251,7 @@ search:
 raw_scores:
   words: exact scores
   kind: flag
-  for: [compares, searches, history]
+  for: [compares, searches, history, cases]
   text: >-
     true: exact scores are returned, not only the decision and a coarse band. Keep it false for endpoints: with exact
     scores a caller can approach an enrolled face step by step.

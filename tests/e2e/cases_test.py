@@ -128,7 +128,7 @@ class CasesTest(Cases):
         self.decide(known, finding=cases.CASE_FINDING_SAME)
 
     def test_a_match_closes(self):
-        """Whoever has passed at the same endpoint needs no officer; the case that one looks at stays theirs."""
+        """Whoever has passed needs no officer, at any endpoint and under any purpose."""
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/elsewhere"), "biomatch://example/hall/lane/2")
         self.lane.enrol("bob", picture(GWEN))
         blinks, other, claimed = [self.refer(), self.refer()], self.refer(subject="bob"), self.refer("also")
@@ -136,12 +136,11 @@ class CasesTest(Cases):
         lane, self.lane = self.lane, Client(self, self.daemon.port, "elsewhere")
         elsewhere = self.refer()
         self.assertEqual(lane.verify("fay", picture(FAY), purpose="gate").decision, common.DECISION_MATCH)
-        wait_for(lambda: {self.get(case).found.state for case in blinks} == {cases.CASE_STATE_CLOSED}, "the cases to be closed")
-        self.assertEqual({self.get(case).found.state for case in (other, elsewhere)}, {cases.CASE_STATE_OPEN})
-        self.assertEqual(self.get(claimed).found.state, cases.CASE_STATE_CLAIMED)
+        self.daemon.wait_until_idle("closed_cases")
+        self.assertEqual(self.get(other).found.state, cases.CASE_STATE_OPEN)
         self.refused(REFUSED, "CASE_DECIDED", "", self.claim, blinks[0])
-        self.assertEqual(self.waiting("watched"), [2, 0, 0])
-        self.assertEqual({case.case_id for case in self.list(state=cases.CASE_STATE_CLOSED).cases}, set(blinks))
+        self.assertEqual(self.waiting("watched"), [1, 0, 0])
+        self.assertEqual({case.case_id for case in self.list(state=cases.CASE_STATE_CLOSED).cases}, {*blinks, claimed, elsewhere})
         self.fsck()
 
     def test_one_officer_wins(self):

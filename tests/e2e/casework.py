@@ -78,6 +78,8 @@ class Cases(Served):
     def refer(self, purpose="watched", data=NOBODY, subject="fay"):
         reply = self.lane.verify(subject, picture(data), purpose=purpose)
         self.assertEqual(reply.decision, common.DECISION_REFER)
+        if reply.case_id:
+            awaited(self.lane, reply.case_id, purpose, wait_ms=1).exception()  # it asks for an officer; a brief case may be gone
         return reply.case_id
 
     def get(self, case, purpose="desk"):

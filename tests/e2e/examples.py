@@ -118,7 +118,7 @@ class Language:
             self.assertIn("an officer decides\n", gates[finding].stdout)
         self.restart()
         for _ in statuses:
-            case = self.as_officer("NextCase").claimed
+            case = wait_for(lambda: (found := self.as_officer("NextCase").claimed).case_id and found, "a gate to ask for its verdict")
             finding = case.subject_id
             self.as_officer("DecideCase", case_id=case.case_id, finding="CASE_FINDING_" + finding)
             self.expect(statuses[finding], [] if finding == "UNDECIDED" else ["verdict " + finding + RECEIPT], gates[finding])

@@ -16,7 +16,7 @@ from harness import WAIT, digests, wait_for
 from lasting import Lasting, attack, claim, compare, decide, encounters, face, gate, level, said, settle, sign_up, verify
 from messages import admin, cases
 from postgres import Postgres
-from served import ADMIN, PEOPLE, picture, read
+from served import ADMIN, PEOPLE, picture, png, read
 
 
 @contextlib.contextmanager
@@ -68,6 +68,15 @@ class Nodes(Lasting):
         level(self.one, self.two)
         wait_for(lambda: gate(self.one, "fay") == "MATCH", "the holder to pass")
 
+    def test_an_attempt_continues_at_another_node(self) -> None:
+        case, = {site.desk.does("Matching.Verify", purpose="border", subject_id="fay", probe=picture(png(64, 64))).case_id for site in (self.one, self.two)}
+        self.two.desk.does("Case.AwaitCase", purpose="border", case_id=case, wait_ms=1)
+        level(self.one, self.two)
+        self.assertEqual(len(self.one.desk.does("Case.NextCase", officer="o", rank=1).claimed.captures), 2)
+        self.assertEqual(gate(self.two, "fay"), "MATCH")
+        self.two.daemon.wait_until_idle("closed_cases")
+        self.assertEqual(decide(self.one, case), "CASE_DECIDED")
+
     def test_a_capture_passes_at_one_node_only(self) -> None:
         self.one.desk.enrol("ada", face("ada"))
         level(self.one, self.two)
@@ -90,6 +99,8 @@ class Nodes(Lasting):
         caught = attack(self.one, "bea")
         self.assertEqual((said(caught), caught.case_id), ("PRESENTATION_ATTACK", ""))
         self.assertEqual((gate(self.one, "bea"), gate(self.one, "fay"), compare(self.one)), ("EARLIER_FINDING", "MATCH", "MATCH"))
+        missed = verify(self.one, "fay", "iris")
+        self.assertEqual((said(missed), missed.attempt_case_id), ("NO_MATCH", ""))
         self.assertFalse(write.done())
 
     def shares_the_suspicion(self) -> None:

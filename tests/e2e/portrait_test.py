@@ -143,7 +143,10 @@ class PortraitTest(Portraits):
             self.lane.enrol(purpose, picture(self.bea))
             answer = self.lane.verify(purpose, picture(pair), purpose=purpose)
             self.assertEqual(answer.reason, common.REASON_SEVERAL_FACES)
-            self.assert_portrait(self.of_case(answer).data)
+            if purpose == "head":
+                self.assert_portrait(self.of_case(answer).data)
+            else:  # the file is too large to be stored
+                self.assertEqual(len(self.of_case(answer, find_face=True).report.faces), 3)
         nobody = self.lane.verify("bea", picture(png(300, 300)), purpose="head")
         self.assertEqual((nobody.reason, bool(nobody.case_id)), (common.REASON_NO_FACE, True))
 

@@ -118,7 +118,7 @@ class RehearsalTest(Lanes):
             if name.startswith("CASE_FINDING_") and number:
                 soon = self.verify(reason=1, verdict=name.removeprefix("CASE_FINDING_"), verdict_after_ms=50).case_id
                 self.assertEqual(self.await_case(soon), (cases.CASE_STATE_DECIDED, number))
-        late = self.verify(reason=1, verdict="SAME", verdict_after_ms=3600000).case_id
+        late = self.verify(decision=NO_MATCH, verdict="SAME", verdict_after_ms=3600000).attempt_case_id
         for more in {"wait_ms": 1}, {"known_state": cases.CASE_STATE_CLAIMED}:
             self.assertEqual(self.await_case(late, **more), (cases.CASE_STATE_OPEN, 0))
         self.refused(grpc.StatusCode.NOT_FOUND, "CASE_UNKNOWN", "case_id", self.await_case, soon, purpose="gate")

@@ -38,6 +38,8 @@ class VerdictTest(Pair):
         self.a.kill()
         self.promote(self.b)
         service, officer = "/biomatch.v1.CaseService/", {"purpose": "desk", "officer": "Ho", "rank": 1}
+        queue = cases.ListCasesRequest(purpose="desk", queue=True)
+        wait_for(lambda: self.b.office.call(service + "ListCases", queue, cases.ListCasesResponse).waiting, "the gate to ask for its verdict")
         case = self.b.office.call(service + "NextCase", cases.NextCaseRequest(request_id="next", **officer), cases.NextCaseResponse).claimed
         self.b.office.call(service + "DecideCase", cases.DecideCaseRequest(
             request_id="decide", case_id=case.case_id, finding=cases.CASE_FINDING_SAME, **officer), cases.DecideCaseResponse)

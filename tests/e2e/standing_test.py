@@ -69,11 +69,12 @@ class StandingTest(Refusals):
         self.restart()
         self.is_referred()
 
-    def test_another_face_has_its_own_case(self):
+    def test_another_face_is_noticed_without_attempts(self):
         self.put(picture(FAY), subject_id="fay")
         last = [self.verify("NO_MATCH", picture(GWEN), subject_id="fay") for _ in range(3)][-1]
         self.assertEqual(self.verify("ATTEMPTS_EXCEEDED", picture(GWEN), subject_id="fay"), last)
-        self.assertNotIn(self.verify("ATTEMPTS_EXCEEDED", picture(FAY), subject_id="fay"), ("", last))
+        self.assertEqual(self.verify("ATTEMPTS_EXCEEDED", picture(FAY), subject_id="fay"), last)
+        self.assertEqual([one.face_differs for one in self.senior("GetCase", last).found.captures], [True] + [False] * 4)
 
     def test_a_finding_after_the_gate_has_stopped_waiting(self):
         for finding, then in ("SAME", "MATCH"), ("ATTACK", "EARLIER_FINDING"):

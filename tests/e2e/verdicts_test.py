@@ -67,7 +67,7 @@ class Verdicts(Served):
 
     def refer(self, purpose="watched", data=NOBODY, subject="fay", lane=None):
         case = (lane or self.lane).verify(subject, picture(data), purpose=purpose).case_id
-        self.assertTrue(case)
+        awaited(lane or self.lane, case, purpose, wait_ms=1).result()
         return case
 
     def strangers_come(self, n, purpose="watched", lane=None):
@@ -108,7 +108,7 @@ class Verdicts(Served):
         shown = self.chan.ask("GetCasePicture", self.chan.next(), picture=cases.CASE_PICTURE_ON_FILE, subject_id="both")
         self.assertTrue(shown.data == GWEN and shown.taken_at.seconds)
 
-    def test_captures_join_and_the_gravest_is_shown(self):
+    def test_captures_join_and_the_latest_face_is_shown(self):
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
             case, = set(pool.map(self.refer, ["unsure"] * 3))
         self.assertEqual({entry.case_id for entry in self.entries("Verify")}, {case})
@@ -121,20 +121,15 @@ class Verdicts(Served):
         self.assertEqual((shown.found.reason, shown.found.joined, shown.image.data == GWEN), (common.REASON_UNCERTAIN, 4, True))
         self.chan.settle(case, DIFFERENT)
         self.assertFalse(self.is_referred(), "the purpose has no refer_for")
-        # A legal hold keeps the first picture.
-        held = self.refer("unsure")
-        self.office.call(ADMIN + "PlaceLegalHold", admin.PlaceLegalHoldRequest(
-            purpose="desk", request_id="hold", gallery="people", subject_id="fay", matter="HCAL 1"), admin.PlaceLegalHoldResponse)
-        self.assertEqual(len({case, held, self.refer("unsure", GWEN), self.refer("unsure", GWEN)}), 3)
 
-    def test_only_poor_pictures_close(self):
+    def test_a_match_does_not_close_used_up_attempts(self):
         self.assertEqual(self.lane.verify("fay", picture(self.ada[0]), purpose="counted").decision, common.DECISION_NO_MATCH)
         used_up, unsure, poor = self.refer("counted", GWEN), self.refer("unsure", GWEN), self.refer()
         found = self.chan.get(used_up)
         self.assertEqual((found.reason, found.has_image), (common.REASON_ATTEMPTS_EXCEEDED, True))
         self.lane.verify("fay", self.fay)
         self.assertEqual(verdict(awaited(self.lane, poor)), (cases.CASE_STATE_CLOSED, 0))
-        self.assertEqual([self.chan.get(case).state for case in (used_up, unsure)], [OPEN, OPEN])
+        self.assertEqual([self.chan.get(case).state for case in (used_up, unsure)], [OPEN, cases.CASE_STATE_CLOSED])
 
     def test_the_gate_waits(self):
         case, late = self.refer(), self.refer("short")
@@ -307,6 +302,9 @@ class FailOver(Pair):
 
     def test_the_standby_goes_on(self):
         before, after = (self.a.lane.verify(subject, picture(NOBODY), purpose="watched").case_id for subject in ("first", "second"))
+        for case in before, after:
+            self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, case).result)
+            awaited(self.a.lane, case, wait_ms=1).result()
         there = Officer(self.b.office, "Wong", 1)
         wait_for(lambda: there.ask("ListCases", queue=True).waiting == 2, "the standby to have the cases")
         self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, "not here yet").result)

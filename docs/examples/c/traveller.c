@@ -251,7 +251,10 @@ static int verify(struct service *service, char *const who[3], char *const captu
 			return print_receipt(answer->receipt) ? MATCH : NOTHING_DECIDED;
 		case BIOMATCH__V1__DECISION__DECISION_NO_MATCH:
 			fputs("verified NO_MATCH", stdout);
-			return print_receipt(answer->receipt) ? NO_MATCH : NOTHING_DECIDED;
+			if (!print_receipt(answer->receipt))
+				return NOTHING_DECIDED;
+			return *answer->case_id ? await_officer(service, who[0], answer->case_id)
+						: NO_MATCH;
 		case BIOMATCH__V1__DECISION__DECISION_REFER:
 			printf("verified REFER %s", reason_name(answer->reason));
 			break;

@@ -269,7 +269,7 @@ int verify(service &at, const case_file &who, const std::vector<std::string> &ca
             return 0;
         case v1::DECISION_NO_MATCH:
             std::cout << "verified NO_MATCH " << receipt(answer.receipt()) << "\n";
-            return 2;
+            return answer.case_id().empty() ? 2 : await_officer(at, who.purpose, answer.case_id());
         case v1::DECISION_REFER:
             break;
         default:

@@ -282,7 +282,7 @@ public static class Traveller
                     return 0;
                 case Decision.NoMatch:
                     Console.WriteLine("verified NO_MATCH " + Text(answer.Receipt));
-                    return 2;
+                    return answer.CaseId == "" ? 2 : await AwaitOfficer(service, purpose, answer.CaseId);
                 case Decision.Refer:
                     break;
                 default:

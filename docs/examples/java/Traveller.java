@@ -84,7 +84,7 @@ record Traveller(Client client, String purpose, String gallery, String subject) 
         case DECISION_MATCH:
           return 0;
         case DECISION_NO_MATCH:
-          return 2;
+          return answer.getCaseId().isEmpty() ? 2 : awaitOfficer(answer.getCaseId());
         case DECISION_REFER:
           break;
         default:

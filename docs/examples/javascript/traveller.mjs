@@ -57,6 +57,7 @@ async function verify(client, purpose, gallery, subject, captures) {
     const decision = answer.decision.replace('DECISION_', '');
     if (decision !== 'REFER') {
       console.log('verified', decision, receipt(answer));
+      if (answer.case_id) break; // a NO_MATCH on the third try
       return { MATCH: 0, NO_MATCH: 2 }[decision] ?? 4;
     }
     const reason = nameOf(answer.reason);

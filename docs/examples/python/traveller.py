@@ -68,6 +68,8 @@ def verify(client, purpose, gallery, subject, captures):
         decision = Decision.Name(answer.decision).removeprefix("DECISION_")
         if answer.decision != DECISION_REFER:
             print("verified", decision, receipt(answer))
+            if answer.case_id:  # a NO_MATCH on the third try
+                break
             return {DECISION_MATCH: 0, DECISION_NO_MATCH: 2}[answer.decision]
         reason = name_of(answer.reason)
         print("verified", decision, reason, receipt(answer))

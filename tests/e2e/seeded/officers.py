@@ -1,5 +1,6 @@
 """The steps from a referral at a gate to the officers' verdict, and its review."""
 from messages import cases
+from seeded.pairs import Cluster
 from seeded.plain import GATES
 from seeded.reads import FINDINGS, decision
 from seeded.table import Table
@@ -28,22 +29,36 @@ def opinion(case, finding):
 
 class Officers(Table):
     def come_to_gate(self, gallery, subject, purpose):
-        """Ever better probes, until the gate refers the traveller."""
+        """Ever better probes, until the gate refers the traveller or opens. The gate asks for an officer after each one."""
         held, leader = self.model.galleries[gallery], self.pair.leader
         face = next((one.face.name for one in held.in_use(held.encounters(subject))), "P0")
         self.before_several_writes()
         self.free_disk()
         for score in range(27, 60, 3):
             answer = self.answer(leader, "Verify", purpose=purpose, gallery=gallery, subject_id=subject, probe=self.faces.faint(face, score / 100))
+            if decision(answer) == "MATCH":
+                self.until(lambda: not leader.has_backlog("closed_cases"), "the cases to close")
+                held.let_pass(subject)
+            else:
+                self.ask_for_officer(gallery, subject, purpose, answer)
             if decision(answer) != "NO_MATCH":
                 break
-        if answer.reason:
-            rivals = leader.call("GetCase", case_id=answer.case_id).found.candidates if decision(answer) == "OTHER_FITS_BETTER" else ()
-            held.join_case(answer.case_id, subject, set(rivals), purpose)
+
+    def ask_for_officer(self, gallery, subject, purpose, answer):
+        """A NO_MATCH does not wait for a slow shared log. Its capture is then stored before the next write, or never."""
+        held = self.model.galleries[gallery]
+        if not answer.attempt_case_id:
+            self.assertEqual((type(self.pair), decision(answer)), (Cluster, "NO_MATCH"))
+            self.end_sign_in()
+        known = {(case.id, case.joined) for case in held.cases}
+        for case in self.pair.leader.call("ListCases", gallery=gallery, subject_id=subject).cases:
+            if case.case_id == answer.attempt_case_id or (case.case_id, case.joined) not in known:
+                self.need("AwaitCase", purpose=purpose, case_id=case.case_id, wait_ms=1)
+                held.join_case(case.case_id, subject, set(case.candidates), purpose)
 
     def decide(self, gallery, finding):
         """The newest case that can still be decided gets its next opinion."""
-        for case in [case for case in self.model.galleries[gallery].cases if not case.finding and case.ends > self.period][-1:]:
+        for case in [case for case in self.model.galleries[gallery].cases if not case.finding and not case.is_closed and case.ends > self.period][-1:]:
             officer = OFFICERS[len(case.opinions)]
             self.before_several_writes()
             claimed = self.need("ClaimCase", case_id=case.id, **officer).claimed

@@ -67,6 +67,7 @@ class Case:
     opinions: tuple = ()
     joined: int = 0
     is_reviewed: bool = False
+    is_closed: bool = False
 
     def people(self):
         return self.candidates | {self.subject}
@@ -192,12 +193,20 @@ class Gallery:
         return [case for case in self.cases if (case.subject, case.finding, case.ends) == (subject, "", self.now + CASE_PERIODS)]
 
     def join_case(self, name, subject, candidates, about):
-        """A gate's referral joins the latest case of the same attempt, or opens one."""
-        earlier = [case for case in self.waiting(subject) if case.about == about]
+        """A gate's capture joins the latest case of the same attempt, or opens one."""
+        earlier = [case for case in self.waiting(subject) if case.about == about and not case.is_closed]
         if earlier:
-            earlier[-1].joined += 1
+            case = earlier[-1]
+            case.joined, case.candidates = case.joined + 1, case.candidates | candidates
+            if case.opinions == ("UNDECIDED",):
+                case.opinions = ()
         else:
             self.open_case(name, subject, candidates, about=about)
+
+    def let_pass(self, subject):
+        for case in self.cases:
+            if case.about in GATES and (case.subject, case.finding) == (subject, "") and case.ends > self.now and "DIFFERENT" not in case.opinions:
+                case.is_closed = True
 
     def history(self, subject, of_duplicates, write=None):
         return [case for case in self.cases if case.write and (case.subject, case.is_duplicate) == (subject, of_duplicates) and case.ends > self.now
@@ -479,7 +488,7 @@ class Gallery:
                 self.marks.add(subject)
         self.lists = {name: one for name, one in self.lists.items() if one[0] > self.now}
         self.referrals = {name: one for name, one in self.referrals.items() if one[1] > self.now}
-        self.cases = [case for case in self.cases if case.ends > self.now or case.people() & set(self.holds)]
+        self.cases = [case for case in self.cases if case.ends > self.now or case.id in self.referrals or case.people() & set(self.holds)]
 
     def pass_dump(self):
         """What the manual lists as lost: marks, and records of those whom the store knows only by a pseudonym."""

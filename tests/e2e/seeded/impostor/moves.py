@@ -79,6 +79,7 @@ class Stage(Copies, Disks, Damage):
     def look(self, faces, document):
         """Returns the references that the last call has made."""
         site = self.site()
+        self.until(lambda: not site.has_backlog("closed_cases"), "the cases to close")
         before, self.changes = self.changes, site.look().changes
         if before == self.changes:
             return set()
@@ -91,6 +92,8 @@ class Stage(Copies, Disks, Damage):
         dials.shift_ms += 1  # the daemon orders verdicts and referrals by their milliseconds
         answer = self.answer(self.site(), rpc, **fields) if "probe" in fields else self.ask(rpc, **fields)
         assert not isinstance(answer, str) or answer.startswith(REFUSALS), "%s: %s" % (rpc, answer)
+        if rpc == "Verify" and decision(answer) == "NO_MATCH" and not answer.attempt_case_id:
+            self.need("EndSignIn", signed_out="nobody")  # a slow shared log stores the capture before this write, or never
         return answer
 
     def act(self, rpc, faces=(), on_document=None, /, **fields):
@@ -138,7 +141,15 @@ class Endpoints(Stage):
             self.referee.note_failure(gallery, self.id(subject))
         elif decision(answer) == "MATCH":
             self.referee.check_match(gallery, self.id(subject), face_of(look))
+        if decision(answer) != "MATCH":
+            self.ask_for_earlier_verdicts(self.at("egate", gate), gallery, subject, face_of(look))
         return answer
+
+    def ask_for_earlier_verdicts(self, gate, gallery, subject, face):
+        for file in self.referee.verdicts(True):
+            if (file.case.endpoint, file.gallery, file.subject) == (gate["who"], gallery, self.id(subject)) and not file.is_erased:
+                verdict = self.answer(self.site(), "AwaitCase", **gate, case_id=file.case.case_id, wait_ms=1)
+                assert face in file.faces or verdict.finding != FINDINGS["SAME"], "a verdict opens the gate for another face"
 
     def verify_at_counter(self, subject, look):
         if decision(self.act("Verify", [face_of(look)], **self.at("counter"), **self.whose("residents", subject), probe=self.capture(look))) == "MATCH":
@@ -244,7 +255,9 @@ class Officers(Registrar):
         fields = {**self.at("registrar"), **by(officer), "case_id": file.case.case_id}
         answer = self.attempt("ClaimCase", fields)
         if isinstance(answer, str):
-            assert officer == "Junior" or officer in file.opinions or file.is_erased or file.case.finding, "an officer gets " + answer
+            self.look(set(), None)  # a match at the other daemon may have closed the case
+            assert officer == "Junior" or officer in file.opinions or file.is_erased or file.case.finding or file.case.HasField("closed_at"), \
+                "an officer gets " + answer
             return
         file.opinions[officer], finding = self.opinion(file, answer.claimed, officer == "Junior")
         self.referee.note_verdict(file)
@@ -274,7 +287,7 @@ class Officers(Registrar):
                 return
 
     def decide(self, age, officers, moment=None):
-        for file in [file for file in self.referee.files.values() if not file.case.finding][-age:][:1]:
+        for file in [file for file in self.referee.files.values() if not file.case.finding and not file.case.HasField("closed_at")][-age:][:1]:
             for officer in officers:
                 self.give_opinion(file, officer, moment)
 

@@ -19,7 +19,7 @@ def identity(one):
 @dataclasses.dataclass
 class File:
     """What the referee knows about a case."""
-    faces: set  # that the call has brought
+    faces: set  # that the latest call has brought
     document: str  # the face on its document, or None
     case: object = None  # as the daemon has last listed it
     latest: int = 0  # the call of its latest capture
@@ -89,8 +89,8 @@ class Referee:
         for name, case in listed.items():
             file = self.files.setdefault(name, File(faces, document))
             if not file.case or case.joined != file.case.joined:
-                assert file.faces == faces, "another face has joined a case"
-                file.latest = self.calls
+                assert file.faces == faces or case.latest_face == case.joined + 1, "another face has joined a case, and is not shown"
+                file.faces, file.latest = faces, self.calls
             file.case = case
         for name, file in self.files.items():
             file.is_erased |= name not in listed
