@@ -93,8 +93,9 @@ bench-log-sizes: all ## measure what an arrival, a decision and a referral add t
 bench-attack: all $B/bench/honest ## honest endpoints beside a hostile one, for each kind of attack; BENCH_ARGS="SECONDS KIND..."
 	TMPDIR=/dev/shm bench/attack $B $(BENCH_ARGS)
 
-bench-cases: all ## officers at the queue of cases, and a desk's cost by its length; BENCH_ARGS="CASES OFFICERS"
-	bench/cases $B $(BENCH_ARGS)
+bench-cases: all ## officers at the queue of cases, a desk's cost, and a busy hour in a hall; BENCH_ARGS="CASES OFFICERS TRAVELLERS SECONDS"
+	bench/cases $B $(wordlist 1,2,$(BENCH_ARGS))
+	bench/hall $B $(wordlist 3,4,$(BENCH_ARGS))
 
 bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates and BulkEnrol cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
 	TMPDIR=/dev/shm bench/beside $B $(BENCH_ARGS)
