@@ -143,6 +143,7 @@ static void test_index_and_search_go_on(void **state)
 	       bytes_of_text("damaged"));
 	assert_int_equal(audit_search(&txn, &search), 0);
 	assert_int_equal(found, 1039);
+	assert_true(search.has_met_damage);
 	assert_int_equal(audit_index_step(&txn, &changed), 0);
 	assert_true(changed);
 	assert_int_equal(named(&txn, NULL), 1 << 5);
