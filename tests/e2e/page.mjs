@@ -11,8 +11,8 @@ const [url, directory, wait, verdict, ...only] = process.argv.slice(2);
 const LOOKS = [
   { name: 'wide-light', viewport: { width: 1400, height: 900 }, colorScheme: 'light' },
   { name: 'wide-dark', viewport: { width: 1400, height: 900 }, colorScheme: 'dark' },
-  { name: 'phone-light', viewport: { width: 390, height: 844 }, colorScheme: 'light', isMobile: true, deviceScaleFactor: 2 },
-  { name: 'phone-dark', viewport: { width: 390, height: 844 }, colorScheme: 'dark', isMobile: true, deviceScaleFactor: 2 },
+  { name: 'phone-light', viewport: { width: 390, height: 844 }, colorScheme: 'light', isMobile: true },
+  { name: 'phone-dark', viewport: { width: 390, height: 844 }, colorScheme: 'dark', isMobile: true },
 ];
 // These looks are taken only if they are named. They leave out the runbook, which is in English.
 const CHINESE = ['zh-HK', 'zh-CN'].map((locale) => ({ name: locale, viewport: { width: 390, height: 844 }, isMobile: true, locale }));
