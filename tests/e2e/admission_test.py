@@ -63,11 +63,17 @@ class AdmissionTest(Refusals):
 
     def test_a_verdict_of_verify_counts_for_the_enrolment(self):
         cleared, refused = self.uncertain(self.holder), self.uncertain(self.holder)
-        first, second = (self.verify("UNCERTAIN", probe, "counter") for probe in (cleared, refused))
+        first, second = (self.verify("UNCERTAIN", probe, "counter", at=desk) for probe, desk in ((cleared, self.lane), (refused, self.office)))
         self.decide(first, "SAME")
         self.enrol("CREATED", cleared)
         self.decide(second, "DIFFERENT")
         self.assertEqual(self.enrol("FACES_DIFFER", refused).case_id, second)
+
+    def test_that_verdict_counts_only_for_the_latest_face(self):
+        earlier, latest = self.uncertain(self.holder), self.uncertain(self.holder)
+        case, = {self.verify("UNCERTAIN", probe, "counter") for probe in (earlier, latest)}
+        self.decide(case, "SAME")
+        self.enrol("FACES_DIFFER", earlier)
 
     def test_galleries_that_share_ids_share_the_face(self):
         self.enrol("CREATED", self.stranger, gallery="apart")

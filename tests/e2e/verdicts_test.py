@@ -302,11 +302,10 @@ class FailOver(Pair):
 
     def test_the_standby_goes_on(self):
         before, after = (self.a.lane.verify(subject, picture(NOBODY), purpose="watched").case_id for subject in ("first", "second"))
-        for case in before, after:
-            self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, case).result)
-            awaited(self.a.lane, case, wait_ms=1).result()
+        awaited(self.a.lane, before, wait_ms=1).result()
         there = Officer(self.b.office, "Wong", 1)
-        wait_for(lambda: there.ask("ListCases", queue=True).waiting == 2, "the standby to have the cases")
+        wait_for(lambda: there.ask("ListCases", queue=True).waiting == 1, "the standby to have the cases")
+        self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, after, wait_ms=200).result)
         self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, "not here yet").result)
         waits = [awaited(self.b.lane, case) for case in (before, after)]
         Officer(self.a.office, "Chan", 1).settle(before, DIFFERENT)
@@ -315,7 +314,7 @@ class FailOver(Pair):
         done = self.b.ask("standby", "promote")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.b.lane.verify("first", self.template("first")).reason, common.REASON_EARLIER_FINDING)
-        there.settle(there.next(), cases.CASE_FINDING_ENROL)
+        there.settle(wait_for(there.next, "the new leader to offer the case"), cases.CASE_FINDING_ENROL)
         self.assertEqual(verdict(waits[1]), (DECIDED, cases.CASE_FINDING_ENROL))
 
 

@@ -211,7 +211,8 @@ static int gate_case_store(struct service_call *call, struct db_txn *txn,
 static bool gate_case_may_open_gate(const void *ctx, const Biomatch__V1__Case *message)
 {
 	return case_is_of_gate(message) && gate_case_is_here(ctx, message) && !message->overtaken &&
-	       !message->closed_at && clock_wall_ms() < case_ms(message->decide_by);
+	       !message->closed_at &&
+	       (message->decided_at || clock_wall_ms() < case_ms(message->decide_by));
 }
 
 /* A call under another purpose is another matter, unless its face is known to be another. */

@@ -132,11 +132,13 @@ static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message
 	    strcmp(message->opened_for, request->purpose) != 0)
 		return BM_ECASE;
 	wait->response.state = state;
-	wait->must_offer = offer_is_asked(call, message);
 	wait->goes_on = case_waits(state) &&
 			(!request->known_state || request->known_state == state) &&
 			clock_monotonic_ns() < wait->until_ns &&
 			!atomic_load(&call->service->case_waits->drains);
+	/* A standby cannot offer. It waits, since it may be promoted, and then names its leader. */
+	wait->must_offer = offer_is_asked(call, message) &&
+			   (!wait->goes_on || !writer_may_change(call->service->options.writer));
 	return state == CASE_STATE(DECIDED) ? waits_give_finding(wait, message) : 0;
 }
 
@@ -192,12 +194,13 @@ static struct case_wait *waits_sort(struct case_waits *waits, struct case_wait *
 
 	pthread_mutex_lock(&waits->lock);
 	while (taken) {
-		struct case_wait *wait = taken, **list = wait->goes_on ? &waits->first : &over;
+		const bool stays = taken->goes_on && !taken->must_offer;
+		struct case_wait *wait = taken, **list = stays ? &waits->first : &over;
 
 		taken = wait->next;
 		wait->next = *list;
 		*list = wait;
-		waits->n -= !wait->goes_on;
+		waits->n -= !stays;
 	}
 	if (waits->n)
 		waits_set_timer(waits);

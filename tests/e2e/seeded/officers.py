@@ -53,7 +53,7 @@ class Officers(Table):
         known = {(case.id, case.joined) for case in held.cases}
         for case in self.pair.leader.call("ListCases", gallery=gallery, subject_id=subject).cases:
             if case.case_id == answer.attempt_case_id or (case.case_id, case.joined) not in known:
-                self.need("AwaitCase", purpose=purpose, case_id=case.case_id, wait_ms=1)
+                self.answer(self.pair.leader, "AwaitCase", purpose=purpose, case_id=case.case_id, wait_ms=1)
                 held.join_case(case.case_id, subject, set(case.candidates), purpose)
 
     def decide(self, gallery, finding):
