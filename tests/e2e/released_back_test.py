@@ -65,6 +65,17 @@ class WithReferrals(Served):
         self.assertNotEqual(done.returncode, 0, words)
         self.assertIn(why, done.stdout + done.stderr)
 
+    def test_an_attempt_continues_after_the_upgrade(self) -> None:
+        site = Site(self, "site")
+        self.policy = self.policy.replace("keep: 1h", "keep_image: true, keep: 1h")
+        self.begin(site)
+        case = site.lane.verify("nobody", picture(FAY), purpose="watched").case_id
+        self.serve(site, BUILD)
+        self.assertEqual(site.lane.verify("nobody", picture(NOBODY), purpose="watched").case_id, case)
+        officer = Officer(site.office, "officer", 3)
+        self.assertEqual([one.reason for one in officer.ask("NextCase").claimed.captures], [common.REASON_NO_FACE, common.REASON_NO_REFERENCE])
+        self.assertTrue(officer.ask("GetCase", case).image.data == FAY)
+
     def test_going_back(self) -> None:
         site, chain, key = Site(self, "site"), "--incremental=" + self.path("index"), "--key=" + self.path("backup.key")
         self.begin(site)

@@ -64,7 +64,8 @@ class Retakes(Refusals):
         both = tableau((FAY, 400, 200, 240), (GWEN, 400, 600, 240), size=(800, 480))
         case, = {self.tries(probe) for probe in (picture(both), picture(GWEN), DARK)}
         claimed = self.chan.ask("NextCase").claimed
-        self.assertEqual([(one.number, word(one), len(one.faces)) for one in claimed.captures], [(3, "NO_FACE", 0), (2, "NO_MATCH", 1), (1, "SEVERAL_FACES", 2)])
+        self.assertEqual([(one.number, word(one), len(one.faces)) for one in claimed.captures],
+                         [(3, "NO_FACE", 0), (2, "NO_MATCH", 1), (1, "SEVERAL_FACES", 2)])
         self.assertEqual((word(claimed), claimed.latest_face), ("NOT_MATCHED", 2))
         self.assertTrue([self.chan.ask("GetCase", case).image.data, self.shown(case), self.shown(case, 1)] == [GWEN, GWEN, both])
         self.assertEqual([self.call("GetCase", purpose, case_id=case).found.captures[1].HasField("raw") for purpose in ("desk", "scored")], [False, True])
