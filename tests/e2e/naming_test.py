@@ -70,6 +70,16 @@ class RulesTest(Naming):
         self.assertEqual(self.searches(self.ada[1], "ann"), {(REFER, common.REASON_EARLIER_FINDING, "")})
         self.assertEqual(self.identified(picture(self.ada[1]), "inquiry"), (MATCH, 0, "ann"))
 
+    def test_a_walk_closes_a_case_and_an_inquiry_does_not(self):
+        self.lane.enrol("ann", picture(self.ada[0]))
+        self.lane.verify("ann", picture(png(300, 300)), purpose="watched")
+        self.assertEqual(self.identified(picture(self.ada[1]), "inquiry"), (MATCH, 0, "ann"))
+        self.assertIn("OPEN", self.biomatch("cases", "list", "--purpose=desk"))
+        walk = Walk(self.lane, purpose="floor", gallery="people")
+        walk.show(self.ada[1])
+        self.assertEqual(outcome(walk.end()[0]), (MATCH, 0, "ann"))
+        self.assertIn("CLOSED", self.biomatch("cases", "list", "--purpose=desk"))
+
     def test_one_subject_is_compared_as_strictly_as_by_verify(self):
         self.enrol_like("other", self.ada[0], 0.3)
         self.assertEqual(self.lane.verify("other", picture(self.ada[0])).decision, NO_MATCH)
