@@ -188,7 +188,7 @@ LIBS_annotate := -lcairo -lfontconfig
 
 DEPS_preview := sandbox base face
 
-DEPS_try := base client wire
+DEPS_try := base client protojson wire
 LIBS_try := -ljansson -levent_extra -levent_core
 
 DEPS_hub := base outbound pack

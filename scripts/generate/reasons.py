@@ -13,10 +13,10 @@ def values(files: Files, prefix: str) -> dict[str, int]:
     return {name: int(number) for name, number in re.findall(rf"^  {prefix}_(\w+) = (\d+);", protos, re.M)}
 
 
-def number(files: Files, prefix: str, name: str) -> int:
-    if name not in (known := values(files, prefix)):
+def full_name(files: Files, prefix: str, name: str) -> str:
+    if name not in values(files, prefix):
         raise SourceError(f"{SOURCE}: the protos have no {prefix}_{name}")
-    return known[name]
+    return f"{prefix}_{name}"
 
 
 def check_rows(rows: Row, keys: str, needed: set[str]) -> None:
@@ -48,11 +48,11 @@ def c_file(reasons: Row, questions: Row) -> list[str]:
 
 def js_file(files: Files, reasons: Row, questions: Row) -> list[str]:
     def table(name: str, prefix: str, rows: Row) -> list[str]:
-        lines = (f"  {number(files, prefix, key)}: {json.dumps({'name': key, **row}, ensure_ascii=False)}," for key, row in rows.items())
+        lines = (f"  {full_name(files, prefix, key)}: {json.dumps(row, ensure_ascii=False)}," for key, row in rows.items())
         return ["", f"const {name} = {{", *lines, "};"]
 
-    asked = {name: {"text": row["text"], "pictures": [number(files, "CASE_PICTURE", one) for one in row["pictures"]],
-                    "findings": [{"finding": number(files, "CASE_FINDING", one), **rest} for one, rest in row["findings"].items()]}
+    asked = {name: {"text": row["text"], "pictures": [full_name(files, "CASE_PICTURE", one) for one in row["pictures"]],
+                    "findings": [{"finding": full_name(files, "CASE_FINDING", one), **rest} for one, rest in row["findings"].items()]}
              for name, row in questions.items()}
     return [f"// {notice(SOURCE)}", "/* oxlint-disable no-unused-vars -- the page's other scripts use these names */", "'use strict';",
             *table("REASONS", "REASON", {name: {"text": row["text"]} for name, row in reasons.items()}),

@@ -107,7 +107,7 @@ struct net_file {
 };
 
 /*
- * What a server for a page has beside calls. Its calls come as gRPC-Web, which a browser can make,
+ * What a server for a page has beside calls. Its calls come in JSON (Connect) or as gRPC-Web,
  * and from its own page alone: the browser would show the client's certificate for any page.
  */
 struct net_web {
@@ -125,7 +125,7 @@ struct net_options {
 		*crls; /* collects the lists (crls.h); NULL if the server shares them with nobody */
 	const char *endpoint_names; /* rules of certname.h, borrowed; NULL for none */
 	bool allows_tls_1_2;
-	bool json; /* also accepts Connect's unary calls in JSON, and HTTP/1.1; not with web */
+	bool json; /* also accepts Connect's unary calls in JSON, and HTTP/1.1; ignored with web */
 	const struct net_web *web; /* borrowed; NULL: the server speaks gRPC */
 	unsigned threads;
 	const char *person_field, *title_field, *id_field; /* of a certificate, borrowed; or NULL */

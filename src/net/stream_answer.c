@@ -137,7 +137,7 @@ static void stream_answer(struct net_call *call, enum grpc_status code)
 		event_del(call->deadline);
 	/* What of the request is still to come is of no use. */
 	stream_drop_message(call);
-	if (call->core->options.web)
+	if (call->core->options.web && !call->connect.is_used)
 		stream_add_web_trailers(call);
 }
 

@@ -1,9 +1,10 @@
 /*
  * The headers of a unary call of the Connect protocol (connectrpc.com/docs/protocol).
  *
- * A browser shows its client certificate on behalf of any page. This port has no page, so it
+ * A browser shows its client certificate on behalf of any page. A port without a page therefore
  * refuses every request that a browser has marked. An older browser must ask before it sends these
- * content types to another origin, and never gets the permission.
+ * content types to another origin, and never gets the permission. stream_web.c has the rule of a
+ * port with a page.
  */
 #include <stdio.h>
 #include <strings.h>
@@ -51,15 +52,16 @@ void connect_take_header(struct net_call *call, struct bytes name, struct bytes 
 static struct connect_fault connect_find_fault(const struct net_call *call)
 {
 	const struct connect_call *connect = &call->connect;
+	const bool web = call->core->options.web;
 
-	if (!call->core->options.json)
+	if (!call->core->options.json && !web)
 		return (struct connect_fault){
 			415, GRPC_UNIMPLEMENTED,
 			"this service accepts only gRPC; its operator can set server.json: true"};
 	if (call->too_large)
 		return (struct connect_fault){431, GRPC_RESOURCE_EXHAUSTED,
 					      "the headers are too large"};
-	if (connect->is_from_browser)
+	if (connect->is_from_browser && !web)
 		return (struct connect_fault){
 			403, GRPC_PERMISSION_DENIED,
 			"web pages may not call this port; send no Origin or Sec-Fetch-Site"};
@@ -78,7 +80,10 @@ struct connect_fault connect_begin(struct net_call *call)
 	const struct net_options *options = &call->core->options;
 	struct connect_call *connect = &call->connect;
 
-	connect->is_used |= !options->web && !call->is_grpc && (options->json || connect->is_json);
+	if (options->web)
+		connect->is_used = call->is_post && connect->is_json;
+	else
+		connect->is_used |= !call->is_grpc && (options->json || connect->is_json);
 	if (!connect->is_used)
 		return (struct connect_fault){0};
 	call->encoded = connect->is_encoded;

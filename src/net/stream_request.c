@@ -149,11 +149,15 @@ int stream_take_header(struct net_call *call, struct bytes name, struct bytes va
 /* The HTTP status of a request that is no call; NULL for a call. */
 static const char *stream_http_fault(const struct net_call *call)
 {
+	const bool web = call->core->options.web;
+
+	if (call->connect.is_used && !web)
+		return NULL;
 	if (!call->is_post)
 		return "405";
-	if (!call->is_grpc || !call->path)
+	if (!(call->is_grpc || call->connect.is_used) || !call->path)
 		return "415";
-	return call->core->options.web && !(call->from_page && call->says_web) ? "403" : NULL;
+	return web && !(call->from_page && call->says_web) ? "403" : NULL;
 }
 
 void stream_begin(struct net_call *call)
@@ -165,13 +169,13 @@ void stream_begin(struct net_call *call)
 	if (call->answered)
 		return;
 	refusal = connect_begin(call);
-	fault = call->connect.is_used ? NULL : stream_http_fault(call);
+	fault = stream_http_fault(call);
 	if (call->core->options.web && call->is_get && call->path && !call->too_large) {
 		stream_send_file(call);
-	} else if (refusal.message) {
-		stream_refuse_as(call, refusal.status, refusal.code, refusal.message);
 	} else if (fault) {
 		stream_refuse_http(call, fault);
+	} else if (refusal.message) {
+		stream_refuse_as(call, refusal.status, refusal.code, refusal.message);
 	} else if (call->too_large) {
 		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED, "the headers are too large");
 	} else if (call->bad_timeout) {

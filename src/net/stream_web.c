@@ -3,8 +3,8 @@
  *
  * A browser shows its client certificate whatever page has it ask. So a call must carry what only a
  * script of this server's page can send: "sec-fetch-site: same-origin", which the browser itself
- * writes, and the header x-grpc-web, for which it would first ask the server, in vain, on behalf of
- * any other page.
+ * writes, and the header connect-protocol-version or x-grpc-web, for which it would first ask the
+ * server, in vain, on behalf of any other page.
  */
 #include <stdio.h>
 
@@ -19,7 +19,8 @@ void stream_take_web_header(struct net_call *call, struct bytes name, struct byt
 {
 	if (stream_header_is(name, "sec-fetch-site"))
 		call->from_page = stream_header_is(value, "same-origin");
-	else if (stream_header_is(name, "x-grpc-web"))
+	else if (stream_header_is(name, "x-grpc-web") ||
+		 stream_header_is(name, "connect-protocol-version"))
 		call->says_web = stream_header_is(value, "1");
 }
 

@@ -31,6 +31,7 @@ exec unshare --mount --map-root-user sh -c 'mount -t tmpfs none /etc/chromium &&
   cp "$0" /etc/chromium/policies/managed/ && exec chromium "$@"' %s "$@"
 """
 HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: application/grpc-web+proto")
+JSON_HEADERS = ("sec-fetch-site: same-origin", "connect-protocol-version: 1", "content-type: application/json")
 
 
 class OfficersTest(Cases):
@@ -333,6 +334,27 @@ class PortTest(OfficersTest):
         answer = self.office.call(OFFICERS + "ListRights", asked, officers.ListRightsResponse)
         self.assertEqual([(one.purpose, sorted(one.operations), one.galleries) for one in answer.rights],
                          [("desk", ["cases", "hold", "image"], ["people"]), ("elsewhere", ["cases"], [])])
+
+    def test_json(self):
+        """The page's port accepts JSON without server.json, and only from the page."""
+        def answer(method, request):
+            head, body = self.call(method, *JSON_HEADERS, body=("--data-binary", request)).split("\n\n")
+            self.assertIn("cache-control: no-store", head)
+            return json.loads(body)
+
+        case = self.refer(data=FAY)
+        self.assertEqual(answer(SERVICE + "ListCases", '{"purpose": "desk"}')["cases"][0]["caseId"], case)
+        self.assertEqual(answer(SERVICE + "ListCases", '{"purpose": "gate"}')["details"][0]["debug"]["reason"], "PURPOSE_DENIED")
+        self.assertEqual(answer(SERVICE + "ListCases", '{"purpose"')["code"], "invalid_argument")
+        self.assertEqual(answer(SERVICE + "ListCases", 100000 * " " + "{}")["code"], "resource_exhausted")
+        self.assertEqual(answer(ADMIN + "ListGalleries", '{"purpose": "office"}')["code"], "unimplemented")
+        for elsewhere in ("cross-site", "same-site", "none", ""):
+            self.refuses(403, "sec-fetch-site: " + elsewhere, *JSON_HEADERS[1:])
+        self.refuses(403, JSON_HEADERS[0], JSON_HEADERS[2])
+        for kind in ("application/proto", "text/plain", "multipart/form-data"):
+            self.refuses(415, *JSON_HEADERS[:2], "content-type: " + kind)
+        for method, status in (("OPTIONS", 405), ("GET", 404)):
+            self.assertEqual(self.call(SERVICE + "ListCases", *JSON_HEADERS, body=("-X", method)).strip(), "HTTP/2 %d" % status)
 
     def test_port(self):
         page = self.curl("/").stdout

@@ -1,8 +1,8 @@
 /*
- * A browser at the officers' port: files of the page, and calls as gRPC-Web. Its side is nghttp2's
- * client, so that every answer is one that a browser can read; `connection` has the frames that no
- * client sends. No call may reach the handler but from the page, every request has to get an end,
- * and every answer that is complete has to say so.
+ * A browser at the officers' port: files of the page, and calls as gRPC-Web or in JSON. Its side is
+ * nghttp2's client, so that every answer is one that a browser can read; `connection` has the
+ * frames that no client sends. No call may reach the handler but from the page, every request has
+ * to get an end, and every answer that is complete has to say so.
  */
 #include "played.h"
 
@@ -26,12 +26,12 @@ static struct request {
 	int32_t id;
 	const char *method;
 	char path[256];
-	bool from_page, says_web;
+	bool from_page, says_web, may_be_json;
 	uint8_t body[BODY_MAX];
 	size_t len, at;
 	bool ends;
 	unsigned status;
-	bool has_policy;
+	bool has_policy, is_json;
 	uint8_t *answer;
 	size_t answered;
 	bool over;
@@ -110,7 +110,10 @@ static void check_answer(const struct request *request)
 {
 	const struct net_file *file = file_of(request);
 
-	if (request->status != 200) {
+	if (request->is_json) {
+		REQUIRE(request->from_page && request->says_web);
+		REQUIRE(request->status == 200 || (request->answered && *request->answer == '{'));
+	} else if (request->status != 200) {
 		REQUIRE(request->status >= 400 && !request->answered);
 	} else if (!strcmp(request->method, "GET")) {
 		REQUIRE(file && request->has_policy && request->answered == file->content.len);
@@ -135,6 +138,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
 	if (!strcmp((const char *)name, ":status"))
 		request->status = (unsigned)atoi((const char *)value);
 	request->has_policy |= !strcmp((const char *)name, "content-security-policy");
+	request->is_json |= !strcmp((const char *)value, "application/json");
 	return 0;
 }
 
@@ -263,6 +267,7 @@ static void ask(struct fuzz_input *in)
 	struct request *request = &requests[n_requests];
 	nghttp2_data_provider body = {.source = {.ptr = request}, .read_callback = read_body};
 	uint8_t how = fuzz_byte(in), more = fuzz_byte(in);
+	const char *type = how & 64 ? "application/json" : "application/grpc-web+proto";
 	char value[32] = "";
 	size_t n = 0, len = more >> 3;
 	const uint8_t *text;
@@ -274,17 +279,17 @@ static void ask(struct fuzz_input *in)
 	pick_path(in, request->path);
 	text = fuzz_take(in, &len);
 	memcpy(value, text, len);
+	request->may_be_json = how & 64 || strcasestr(value, "json");
 	request->from_page = !(how & 8) || !strcmp(value, "same-origin");
 	request->says_web = !(how & 16) || !strcmp(value, "1");
 	nva[n++] = stream_header(":method", request->method);
 	nva[n++] = stream_header(":scheme", "https");
 	nva[n++] = stream_header(":path", request->path);
 	nva[n++] = stream_header(":authority", "a");
-	nva[n++] = stream_header("content-type",
-				 how & 32 ? "text/plain" : "application/grpc-web+proto");
+	nva[n++] = stream_header("content-type", how & 32 ? "text/plain" : type);
 	nva[n++] = stream_header("sec-fetch-site", how & 8 ? "cross-site" : "same-origin");
 	if (!(how & 16))
-		nva[n++] = stream_header("x-grpc-web", "1");
+		nva[n++] = stream_header(how & 64 ? "connect-protocol-version" : "x-grpc-web", "1");
 	if (*value)
 		nva[n++] = stream_header(names[more & 7], value);
 	request->id = nghttp2_submit_request(browser, NULL, nva, n, &body, NULL);
@@ -348,11 +353,21 @@ static bool is_waiting(void)
 	return false;
 }
 
+/* The server does not cut off an upload in JSON before its time is up. */
+static void end_uploads(void)
+{
+	for (size_t i = 0; i < n_requests; i++) {
+		requests[i].ends |= requests[i].may_be_json;
+		(void)nghttp2_session_resume_data(browser, requests[i].id);
+	}
+}
+
 /* Once the handler finishes its calls, every request gets its end. */
 static void settle(void)
 {
 	peer.takes = SIZE_MAX;
 	peer.chunk = SENT_MAX;
+	end_uploads();
 	for (unsigned turns = 0; is_waiting(); turns++) {
 		REQUIRE(turns < TURNS_MAX);
 		for (struct held *held = calls; held < calls + CALLS_MAX; held++)

@@ -2,7 +2,7 @@
 import { ask, desk, reasonOf } from './desk.js';
 import { choose, drawCase, drawTimes, peopleOf } from './findings.js';
 import { t } from './language.js';
-import { DECIDED } from './messages.js';
+import { DECIDED, asCase } from './messages.js';
 import { $, input, notify, onSubmit, show, thisVisit } from './view.js';
 import { explain, findingText, isDuplicate, writeResult } from './words.js';
 
@@ -29,7 +29,7 @@ const release = (caseId) => ask(desk.casework, 'ReleaseCase', { caseId }).catch(
 /** @type {(found: Case, patience: number) => void} */
 function open(found, patience) {
   const now = performance.now(), isReview = found.state === DECIDED, people = peopleOf(found);
-  const findings = isDuplicate(found) && people.length ? people.map(() => 0) : [0];
+  const findings = isDuplicate(found) && people.length ? people.map(() => undefined) : [undefined];
   current = { found, isReview, people, at: 0, findings, requestId: '', isSending: false, renewAt: now + RENEW_MS, releaseAt: now + patience };
   if (!isReview)
     sessionStorage.setItem('case', found.caseId);
@@ -58,7 +58,7 @@ async function take(request, patience) {
   if (isClaiming)
     return false;
   isClaiming = true;
-  const { found } = await request().finally(() => { isClaiming = false; });
+  const { claimed } = await request().finally(() => { isClaiming = false; }), found = claimed && asCase(claimed);
   if (found && isHere()) {
     notify('');
     open(found, patience);
@@ -122,8 +122,9 @@ async function claimAgain(work, why) {
 async function send({ found, people, findings, requestId, isReview }, note) {
   const verdict = isDuplicate(found) && people.length ? { candidates: people.map((subjectId, i) => ({ subjectId, finding: findings[i] })) }
     : { finding: findings[0] };
+  /** @type {Answer<'DecideCase'> & Answer<'ReviewCase'>} */
   const answer = await ask(desk.casework, isReview ? 'ReviewCase' : 'DecideCase', { requestId, caseId: found.caseId, note, ...verdict });
-  const since = 'encountersSince' in answer ? answer.encountersSince : [], stored = answer.found ?? found;
+  const since = answer.encountersSince ?? [], stored = asCase(answer.decided ?? answer.reviewed ?? found);
   if (stored.state !== DECIDED)
     return ['', t(stored.opinions.length > 1 ? 'Recorded. The findings differ, so a senior decides.' : 'Recorded. A second officer decides next.')];
   const recorded = t('Recorded: {0}.', findingText(stored.finding, found).toLowerCase());
@@ -167,7 +168,7 @@ export async function decide() {
   work.isSending = false;
 }
 
-export const chooseAgain = () => current && choose(current, 0);
+export const chooseAgain = () => current && choose(current);
 
 export function noteActivity() {
   if (current)

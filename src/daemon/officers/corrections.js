@@ -21,7 +21,7 @@ export function photo(subject, encounter) {
   if (!registrarMay('image'))
     return element('div', 'photo', t('This workplace has no right to stored pictures.'));
   return fillOnSight(element('div', 'photo', t('Loading the picture…')),
-    () => ask(desk.registrar, 'GetImage', { ...subject, encounterId: encounter?.encounterId, forDisplay: 1 })
+    () => ask(desk.registrar, 'GetImage', { ...subject, encounterId: encounter?.encounterId, forDisplay: true })
       .then(({ data }) => image(data, t('Picture on file of {0}', subject.subjectId))).catch(explain));
 }
 
@@ -118,7 +118,7 @@ export function releaseHold(subject, { matter, placedAt }) {
   });
 }
 
-/** @type {(subject: Subject, verb: English, act: (recipientKey: Scalars['bytes'], requestId: string) => Outcome) => Outcome} */
+/** @type {(subject: Subject, verb: English, act: (recipientKey: string, requestId: string) => Outcome) => Outcome} */
 function withKey(subject, verb, act) {
   const [label, chosen] = field(t('Public key of the recipient (PEM file)'), 'file');
   const body = [say(t('One officer approves, and another exports with the same key file. Only the owner of the key can read the export.')), label];
@@ -127,7 +127,7 @@ function withKey(subject, verb, act) {
     // A private key that was chosen by mistake must not leave the workplace.
     if (!file || file.size > KEY_BYTES || (await file.text()).includes('PRIVATE KEY'))
       throw new Error(t('This file is not a public key.'));
-    return act(new Uint8Array(await file.arrayBuffer()), requestId);
+    return act(btoa(String.fromCharCode(...new Uint8Array(await file.arrayBuffer()))), requestId);
   });
 }
 
@@ -144,10 +144,10 @@ export const exportSubject = (subject) => withKey(subject, 'Export', async (reci
   /** @type {Answer<'ExportSubject'> | undefined} */
   let part;
   do {
-    part = await ask(desk.registrar, 'ExportSubject', { ...subject, recipientKey, paged: 1, firstEntry: part?.nextEntry, firstImage: part?.nextImage });
+    part = await ask(desk.registrar, 'ExportSubject', { ...subject, recipientKey, paged: true, firstEntry: part?.nextEntry, firstImage: part?.nextImage });
     const name = `${subject.gallery}-${subject.subjectId}.export${files.length ? `.${files.length + 1}` : ''}`;
-    if (part.sealed.length)
-      files.push(new File([part.sealed], name, { type: 'application/octet-stream' }));
+    if (part.sealed)
+      files.push(new File([binary(part.sealed)], name, { type: 'application/octet-stream' }));
   } while (part.nextEntry || part.nextImage);
   return { done: t('The export is ready. Save every file:'), files, warning: part.entriesMoved ? t('Archived audit entries are not in this export.') : '' };
 });

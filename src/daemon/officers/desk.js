@@ -1,5 +1,5 @@
 // Who works here, what the workplace may do, and calls in their name.
-import { METHODS } from './messages.js';
+import { METHODS, asCase } from './messages.js';
 
 /** @type {{ officer?: Officer, casework?: Rights, registrar?: Rights, site: string }} */
 export const desk = { site: '' };
@@ -14,10 +14,7 @@ export const except = (...reasons) => (error) => {
 };
 
 /** @type {<M extends keyof Methods>(method: M, request: Asked<M>) => Promise<Answer<M>>} */
-export async function call(method, request) {
-  const [service, asked, answered] = METHODS[method];
-  return decode(answered, await transmit(`/biomatch.v1.${service}Service/${method}`, encode(asked, request)));
-}
+export const call = (method, request) => transmit(`/biomatch.v1.${METHODS[method][0]}Service/${method}`, request);
 
 /**
  * Calls under a purpose, for the officer. If the service no longer accepts the officer, the page gets the event `unknown`.
@@ -26,8 +23,9 @@ export async function call(method, request) {
 export async function ask(rights, method, request) {
   const { officer } = desk, session = sessionStorage.getItem('session');
   const stated = officer && !officer.authenticatedBy ? { officer: officer.name, rank: officer.rank } : {};
+  const known = { purpose: rights?.purpose, session, requestId: crypto.randomUUID(), ...stated };
   try {
-    return await call(method, { purpose: rights?.purpose, session, requestId: crypto.randomUUID(), ...stated, ...request });
+    return await call(method, { ...Object.fromEntries(METHODS[method][1].map((name) => [name, known[name]])), ...request });
   } catch (error) {
     // A typed name that only the registrar's purpose refuses is still good for cases.
     const isRefused = /^OFFICER_(UNKNOWN|STATED)$/.test(reasonOf(error)) && (session || (stated.officer && rights === desk.casework));
@@ -37,28 +35,28 @@ export async function ask(rights, method, request) {
   }
 }
 
-/** @type {<P extends { nextPageToken: string }>(fetchPage: (pageToken: string) => Promise<P>) => Promise<P[]>} */
+/** @type {<P extends { nextPageToken?: string }>(fetchPage: (pageToken: string) => Promise<P>) => Promise<P[]>} */
 export async function allPages(fetchPage) {
   const pages = [];
   let token = '';
   do {
     const page = await fetchPage(token);
     pages.push(page);
-    token = page.nextPageToken;
+    token = page.nextPageToken ?? '';
   } while (token);
   return pages;
 }
 
 /** @type {(rights: Rights | undefined, subject: Subject) => Promise<Case[]>} */
 export const casesOf = async (rights, subject) => (await allPages((pageToken) => ask(rights, 'ListCases', { ...subject, pageToken })))
-  .flatMap(({ cases }) => cases);
+  .flatMap(({ cases = [] }) => cases.map(asCase));
 
 /** @type {(rights: Rights | undefined, subject: Subject) => Promise<Referral[]>} Leaves out those of galleries that share the id. */
 export const referralsOf = async (rights, subject) => (await allPages((pageToken) => ask(rights, 'ListReferrals', { ...subject, pageToken })))
-  .flatMap(({ referrals }) => referrals).filter(({ gallery }) => gallery === subject.gallery);
+  .flatMap(({ referrals = [] }) => referrals).filter(({ gallery }) => gallery === subject.gallery);
 
-/** @type {(rank: number) => boolean} Only chooses which buttons are offered; the service decides. */
-export const isSeniorTo = (rank) => Boolean(desk.casework && desk.officer && desk.officer.rank >= (desk.casework.seniorRank || rank + 1));
+/** @type {(rank?: number) => boolean} Only chooses which buttons are offered; the service decides. */
+export const isSeniorTo = (rank = 0) => Boolean(desk.casework && desk.officer && desk.officer.rank >= (desk.casework.seniorRank || rank + 1));
 
 /** @type {(operation: string) => boolean} */
-export const registrarMay = (operation) => Boolean(desk.registrar?.operations.includes(operation));
+export const registrarMay = (operation) => Boolean(desk.registrar?.operations?.includes(operation));

@@ -10,7 +10,7 @@ import {
 } from './words.js';
 
 /** @type {(found: Case) => boolean} In a move or a merge there is no capture, and the new face is the candidate's. */
-const isMove = (found) => QUESTIONS[found.question].name === 'FURTHER_FACE' && !found.hasImage && found.candidates.length > 0;
+const isMove = (found) => found.question === 'CASE_QUESTION_FURTHER_FACE' && !found.hasImage && found.candidates.length > 0;
 
 /** @type {(found: Case) => string[]} Whom the picture is compared with. The subject of a duplicate is not on file. */
 export function peopleOf(found) {
@@ -22,7 +22,7 @@ export function peopleOf(found) {
 /** @type {(key: string) => HTMLElement} */
 const keyHint = (key) => Object.assign(element('kbd', '', key), { ariaHidden: 'true' });
 
-/** @type {(work: Work, picture: number) => HTMLElement} */
+/** @type {(work: Work, picture: PictureKind) => HTMLElement} */
 function figureOf({ found, people, at }, picture) {
   const { caseId, candidates, write } = found, subjectId = people[at], none = t('No picture of this call is kept.');
   if (picture === CAPTURE && write?.isStoredFace)
@@ -72,7 +72,7 @@ function drawFacts(work) {
 /** Until the pictures are on the screen, the only finding on offer is that nothing can be found. */
 function offerChoices() {
   for (const choice of $('choices').querySelectorAll('button'))
-    choice.disabled = !areShown() && Number(choice.dataset.finding) !== UNDECIDED;
+    choice.disabled = !areShown() && choice.dataset.finding !== UNDECIDED;
 }
 
 /** @type {(work: Work, subjectId: string, i: number) => HTMLElement} */
@@ -110,13 +110,13 @@ function turnTo(work, at) {
   drawStep(work, false);
 }
 
-/** @type {(work: Work, finding: number) => void} Notes a finding about the person who is shown; 0 takes it back. */
+/** @type {(work: Work, finding?: Finding) => void} Notes a finding about the person who is shown, or takes it back. */
 export function choose(work, finding) {
   if (work.isSending)
     return;
   work.findings[isDuplicate(work.found) ? work.at : 0] = finding;
   work.requestId = crypto.randomUUID();
-  const open = work.findings.indexOf(0);
+  const open = work.findings.indexOf(undefined);
   if (finding && open >= 0)
     turnTo(work, open);
   else
@@ -125,11 +125,11 @@ export function choose(work, finding) {
 
 /** @type {(work: Work) => void} */
 export function drawCase(work) {
-  const { name, pictures, findings } = QUESTIONS[work.found.question];
+  const { pictures, findings } = QUESTIONS[work.found.question];
   show('case');
   drawFacts(work);
   // The edges of a print or a screen lie outside the face.
-  resetLook(name === 'LIVE');
+  resetLook(work.found.question === 'CASE_QUESTION_LIVE');
   $('pictures').replaceChildren(...pictures.map((picture) => figureOf(work, picture)));
   $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).map(({ finding, key, text }) => {
     const made = button('', () => choose(work, finding), keyHint(key.toUpperCase()), ` ${inLanguage(text)}`);

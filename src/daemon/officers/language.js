@@ -14,8 +14,8 @@ const language = chooseLanguage();
 /** @type {(wordings: string[]) => string} */
 export const inLanguage = (wordings) => wordings[LANGUAGES.indexOf(language)] ?? wordings[0];
 
-/** @type {(english: English, ...values: (string | number)[]) => string} */
-export const t = (english, ...values) => inLanguage([english, ...TEXTS[english]]).replace(/\{(\d)\}/g, (_, i) => String(values[i]));
+/** @type {(english: English, ...values: (string | number | undefined)[]) => string} */
+export const t = (english, ...values) => inLanguage([english, ...TEXTS[english]]).replace(/\{(\d)\}/g, (_, i) => String(values[i] ?? ''));
 
 /** @type {(text: string | null) => string} */
 const translate = (text) => (text ?? '').replace(/\S(.*\S)?/, (words) => (words in TEXTS ? t(/** @type {English} */ (words)) : words));

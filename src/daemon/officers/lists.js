@@ -3,7 +3,7 @@ import { claimNext } from './claim.js';
 import { ask, casesOf, desk, except, reasonOf, referralsOf } from './desk.js';
 import { filters, offerFilter } from './filters.js';
 import { t } from './language.js';
-import { DECIDED } from './messages.js';
+import { DECIDED, asCase } from './messages.js';
 import { historyTable, keepFacesOf, queueTable, referralTable } from './rows.js';
 import { $, element, input, onSubmit, show, thisVisit } from './view.js';
 import { explain, ms } from './words.js';
@@ -11,7 +11,7 @@ import { explain, ms } from './words.js';
 const PAGE = 20, REFRESH_MS = 20000, RETRY_MS = 3000, POLL_MS = 2000;
 const CASE_ID_LENGTH = 29;
 
-/** @typedef {{ table: HTMLElement | undefined, next: string, count?: number }} Page */
+/** @typedef {{ table: HTMLElement | undefined, next?: string, count?: number }} Page */
 
 /** @type {keyof typeof LISTS} */
 let list = 'queue';
@@ -27,16 +27,22 @@ async function seekEverywhere(find) {
   return found;
 }
 
+/** @param {Asked<'ListCases'>} request */
+async function listCases(request) {
+  const page = await ask(desk.casework, 'ListCases', { ...filters, pageSize: PAGE, ...request });
+  return { ...page, cases: page.cases?.map(asCase) ?? [] };
+}
+
 /** Returns the case with the id that is sought, or else that person's cases, the newest first. */
 async function seekCases() {
   const one = sought.length === CASE_ID_LENGTH
     ? await ask(desk.casework, 'GetCase', { caseId: sought }).catch(except('CASE_UNKNOWN', 'INVALID_ARGUMENT')) : undefined;
-  return one?.found ? [one.found] : (await seekEverywhere(casesOf)).sort((a, b) => ms(b.openedAt) - ms(a.openedAt));
+  return one?.found ? [asCase(one.found)] : (await seekEverywhere(casesOf)).sort((a, b) => ms(b.openedAt) - ms(a.openedAt));
 }
 
 /** @type {(pageToken: string) => Promise<Page>} */
 async function queuePage(pageToken) {
-  const { cases, nextPageToken, waiting, sites, openedFor } = await ask(desk.casework, 'ListCases', { ...filters, queue: 1, pageSize: PAGE, pageToken });
+  const { cases, nextPageToken, waiting, sites = [], openedFor = [] } = await listCases({ queue: true, pageToken });
   offerFilter('sites', sites);
   offerFilter('openedFor', openedFor);
   keepFacesOf(cases);
@@ -45,8 +51,7 @@ async function queuePage(pageToken) {
 
 /** @type {(pageToken: string) => Promise<Page>} */
 async function historyPage(pageToken) {
-  const { cases, nextPageToken } = sought ? { cases: await seekCases(), nextPageToken: '' }
-    : await ask(desk.casework, 'ListCases', { ...filters, state: DECIDED, pageSize: PAGE, pageToken });
+  const { cases, nextPageToken } = sought ? { cases: await seekCases(), nextPageToken: '' } : await listCases({ state: DECIDED, pageToken });
   offerFilter('sites', cases.map(({ endpoint }) => endpoint.split('/')[3]));
   offerFilter('openedFor', cases.map(({ openedFor }) => openedFor));
   return { table: cases[0] && historyTable(cases), next: nextPageToken };
@@ -54,7 +59,7 @@ async function historyPage(pageToken) {
 
 /** @type {(pageToken: string) => Promise<Page>} */
 async function referralPage(pageToken) {
-  const { referrals, nextPageToken } = sought ? { referrals: await seekEverywhere(referralsOf), nextPageToken: '' }
+  const { referrals = [], nextPageToken } = sought ? { referrals: await seekEverywhere(referralsOf), nextPageToken: '' }
     : await ask(desk.casework, 'ListReferrals', { pageToken });
   return { table: referrals[0] && referralTable(referrals), next: nextPageToken };
 }
@@ -66,7 +71,7 @@ const LISTS = /** @type {const} */ ({
 });
 
 /** @type {(page: Page) => void} The focus stays with its case. */
-function drawPage({ table, next, count }) {
+function drawPage({ table, next = '', count }) {
   const buttons = () => [...$('cases').querySelectorAll('button')], focused = buttons().find((one) => one === document.activeElement);
   $('cases').replaceChildren(table ?? element('p', 'none', t(LISTS[list].none)));
   $('count').textContent = count ? String(count) : '';

@@ -41,7 +41,7 @@ const warning = (text, control = '') => element('p', 'warning', element('span', 
 
 /** @type {(subject: Subject, encounter: Encounter, isLast: boolean) => HTMLElement} */
 function encounterCard(subject, encounter, isLast) {
-  const { encounterId, encounterType, site, capturedAt, expiresAt, status } = encounter;
+  const { encounterId = '', encounterType, site, capturedAt, expiresAt, status } = encounter;
   return element('li', '', photo(subject, encounter), element('div', '',
     status === INACTIVE ? element('span', 'tag', t('not in use')) : '', expiresAt && ms(expiresAt) <= Date.now() ? element('span', 'tag', t('expired')) : '',
     element('dl', '', fact(t('Taken'), moment(capturedAt)), fact(t('Kind'), encounterType), fact(t('Where'), site), fact(t('Expires'), moment(expiresAt)),
@@ -54,7 +54,8 @@ function encounterCard(subject, encounter, isLast) {
 async function holdLines(subject) {
   if (!registrarMay('hold'))
     return [warning(t('This record is under a legal hold.'))];
-  return (await ask(desk.registrar, 'ListLegalHolds', subject)).holds.map((hold) => warning(
+  const { holds = [] } = await ask(desk.registrar, 'ListLegalHolds', subject);
+  return holds.map((hold) => warning(
     t('Legal hold since {0}: {1}', moment(hold.placedAt), hold.matter), action('hold', 'Release the hold', () => releaseHold(subject, hold))));
 }
 
@@ -71,7 +72,7 @@ function recordHead(subject, isEnrolled) {
 /** @type {(asked: Subject) => Promise<HTMLElement | undefined>} A person may have cases without being enrolled. */
 async function record(asked) {
   const found = await ask(desk.registrar, 'GetSubject', asked).catch(except('NO_REFERENCE'));
-  const subject = { ...asked, subjectId: found?.subjectId ?? asked.subjectId }, encounters = found?.encounters.reverse() ?? [];
+  const subject = { ...asked, subjectId: found?.subjectId ?? asked.subjectId }, encounters = found?.encounters?.reverse() ?? [];
   const [cases, referrals] = registrarMay('cases') ? await Promise.all([casesOf(desk.registrar, subject), referralsOf(desk.registrar, subject)]) : [[], []];
   if (!found && !cases.length && !referrals.length)
     return undefined;
@@ -87,7 +88,7 @@ async function record(asked) {
 /** @type {(subjectId: string, isHere: () => boolean) => Promise<Child[]>} A gallery that cannot be read is never reported as empty. */
 async function records(subjectId, isHere) {
   // A gallery may have been created since the sign-in.
-  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights;
+  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights ?? [];
   const parts = [], empty = [], possible = new Set((rights ?? desk.registrar).galleries);
   for (const gallery of possible) {
     const part = isHere() && await record({ gallery, subjectId }).catch((error) => {

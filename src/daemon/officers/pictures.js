@@ -18,8 +18,8 @@ let look = { ...UNMOVED, isWhole: false };
 
 /** @type {(img: Picture, width: number, height: number) => DOMMatrix} From a picture's pixels to its view, whose middle is the origin. */
 function fit(img, width, height) {
-  const { report } = img, [left, right] = report?.faces[0]?.landmarks ?? [];
-  if (look.isWhole || !report || !right) {
+  const { report } = img, [left, right] = report?.faces?.[0].landmarks?.map(({ x = 0, y = 0 }) => ({ x, y })) ?? [];
+  if (look.isWhole || !report?.width || !right) {
     return new DOMMatrix().scale(Math.min(width / img.naturalWidth, height / img.naturalHeight))
       .translate(-img.naturalWidth / 2, -img.naturalHeight / 2);
   }
@@ -76,7 +76,7 @@ async function fetchPicture(request, name) {
     return [Object.assign(await image(data, name), { report }), takenAt];
   };
   // If no face worker is free, the browser may be able to show the stored file.
-  return fetchWith({ findFace: 1, forDisplay: 1 })
+  return fetchWith({ findFace: true, forDisplay: true })
     .catch((error) => (LASTING.test(reasonOf(error)) ? Promise.reject(error) : fetchWith({}).catch(() => Promise.reject(error))));
 }
 

@@ -4,7 +4,7 @@ import { claim } from './claim.js';
 import { ask, desk, isSeniorTo, reasonOf } from './desk.js';
 import { confirmAction } from './dialog.js';
 import { t } from './language.js';
-import { CLAIMED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
+import { CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
   duration, explain, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft, writeResult,
@@ -24,11 +24,11 @@ export function keepFacesOf(cases) {
 
 /** @type {(found: Case) => Promise<Child>} Only a format that the browser cannot show costs a face worker's time. */
 async function fetchFace({ caseId, subjectId }) {
-  /** @type {(forDisplay: number) => Promise<Child>} */
+  /** @type {(forDisplay: boolean) => Promise<Child>} */
   const fetchAs = async (forDisplay) => image((await ask(desk.casework, 'GetCasePicture', { caseId, subjectId, picture: ON_FILE, forDisplay })).data, '');
   try {
     if (mayLook && !faces.has(caseId))
-      faces.set(caseId, await fetchAs(0).catch((error) => (error instanceof CallError ? Promise.reject(error) : fetchAs(1))));
+      faces.set(caseId, await fetchAs(false).catch((error) => (error instanceof CallError ? Promise.reject(error) : fetchAs(true))));
   } catch (error) {
     mayLook = reasonOf(error) !== 'PURPOSE_DENIED';
     if (reasonOf(error))
@@ -53,10 +53,10 @@ export const openCase = (request) => claim(request).catch((error) => {
 async function takeOver(found) {
   const body = [element('p', '', t('{0} is working on this case, and will lose it.', found.officer))];
   if (await confirmAction({ title: person(found), body, verb: t('Take over') }, async () => true))
-    await openCase({ caseId: found.caseId, takeOver: 1 });
+    await openCase({ caseId: found.caseId, takeOver: true });
 }
 
-/** @type {(found: Case) => number} An expired case that can still be decided counts as open or claimed. */
+/** @type {(found: Case) => Case['state']} An expired case that can still be decided counts as open or claimed. */
 function stateForOfficer(found) {
   if (found.state !== EXPIRED || !outlastsWait(found))
     return found.state;
@@ -69,10 +69,10 @@ function caseAction(found) {
   /** @type {(text: English, act: () => unknown) => Child} */
   const offer = (text, act) => Object.assign(button('', act, t(text)),
     { value: caseId, ariaLabel: `${t(text)}: ${person(found)}, ${reasonText(found)}, ${place(found.endpoint)}` });
-  if (!desk.officer || !desk.casework || state > DECIDED)
+  if (!desk.officer || !desk.casework || state === EXPIRED || state === CLOSED)
     return '';
   if (state === DECIDED)
-    return isSeniorTo(found.rank) ? offer('Review', () => openCase({ caseId, review: 1 })) : '';
+    return isSeniorTo(found.rank) ? offer('Review', () => openCase({ caseId, review: true })) : '';
   if (minRank > desk.officer.rank)
     return element('span', 'needs', t('needs rank {0}', minRank));
   if (state === OPEN)
@@ -117,7 +117,7 @@ export const historyTable = (cases) => table('history', [t('Person'), t('Where')
 
 /** @type {(referral: Referral) => Promise<void>} */
 async function lift(referral) {
-  const { gallery, subjectId } = referral;
+  const { gallery, subjectId = '' } = referral;
   const effect = isBar(referral) ? 'The id is no longer barred. The finding stays, and the duplicate check still applies.'
     : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
   const body = [referralText(referral), t(effect), t('Any other referral of this id ends, too.')].map((text) => element('p', '', text));
@@ -131,11 +131,11 @@ async function lift(referral) {
 /** @type {(referral: Referral) => Child} */
 export const liftButton = (referral) => (isSeniorTo(referral.rank) ? button('', () => lift(referral), t('Lift')) : '');
 
-/** @type {(caseId: string) => Child} The page gets the event `seek`. */
+/** @type {(caseId?: string) => Child} The page gets the event `seek`. */
 export const caseButton = (caseId) => (caseId && desk.casework
   ? button('plain', () => dispatchEvent(new CustomEvent('seek', { detail: caseId })), t('Show the case')) : '');
 
 /** @type {(referrals: Referral[]) => HTMLElement} */
 export const referralTable = (referrals) => table('history', [t('Person'), t('Finding'), ''], referrals.map((one) => [
-  element('td', 'who', element('strong', '', one.subjectId), element('small', '', one.gallery)),
+  element('td', 'who', element('strong', '', one.subjectId ?? ''), element('small', '', one.gallery ?? '')),
   element('td', 'result', referralText(one), ' ', caseButton(one.caseId)), element('td', 'do', liftButton(one))]));

@@ -25,9 +25,9 @@ function begin(officer) {
 async function learnRights() {
   const purposes = await Promise.all(['purpose', 'registrar-purpose'].map(async (name) => (await fetch(name)).text()))
     .catch(() => Promise.reject(new CallError()));
-  const { rights, site } = await call('ListRights', { purposes });
+  const { rights = [], site = '' } = await call('ListRights', { purposes });
   [desk.casework, desk.registrar] = ['cases', 'read'].map((needed, i) => rights.find(
-    ({ purpose, operations }) => purpose === purposes[i] && operations.includes(needed)));
+    ({ purpose, operations }) => purpose === purposes[i] && operations?.includes(needed)));
   desk.site = site;
 }
 
@@ -41,7 +41,7 @@ async function offerSignIn({ acceptsStated, hasProvider, refusal }) {
   $('by-card').hidden = Boolean(acceptsStated || hasProvider);
   $(hasProvider ? 'by-provider' : 'officer').focus();
   if (acceptsStated && desk.casework) {
-    const { ranks } = await ask(desk.casework, 'ListCases', { queue: 1, pageSize: 1 });
+    const { ranks = [] } = await ask(desk.casework, 'ListCases', { queue: true, pageSize: 1 });
     $('ranks-needed').textContent = ranks.length ? t('Some cases need at least {0}.', ranks.join(t(' or '))) : t('No case needs one here: leave 0.');
   }
 }
@@ -54,7 +54,7 @@ async function askWho() {
   if (!known)
     notify(t('This workplace has no right to work on cases. Ask your administrator.'));
   else if (known.officer)
-    begin(known.officer);
+    begin({ name: '', rank: 0, staffId: '', authenticatedBy: '', ...known.officer });
   else if (sessionStorage.getItem('session'))
     await signOut(t('Your session has ended. Sign in again.'));
   else if (stated && known.acceptsStated)
@@ -101,7 +101,7 @@ export async function signOut(notice) {
 }
 
 async function leaveForProvider() {
-  const { url, ticket } = await call('BeginSignIn', { redirectUri: `${location.origin}/` });
+  const { url = '', ticket = '' } = await call('BeginSignIn', { redirectUri: `${location.origin}/` });
   sessionStorage.setItem('ticket', ticket);
   location.assign(url);
 }
@@ -117,7 +117,7 @@ export async function returnFromProvider() {
     notify(t('You are not signed in: {0}.', query.error_description ? `${query.error_description} (${query.error})` : query.error));
   } else if (ticket && query.code) {
     await call('FinishSignIn', { ticket, code: query.code, state: query.state })
-      .then(({ session }) => sessionStorage.setItem('session', session), (error) => notify(explain(error)));
+      .then(({ session = '' }) => sessionStorage.setItem('session', session), (error) => notify(explain(error)));
   }
 }
 

@@ -1,38 +1,33 @@
-// What calls.js and reasons.gen.js offer, and the types that follow from the tables of messages.js.
-interface Scalars { text: string, number: number, float: number, bytes: Uint8Array<ArrayBuffer> }
-type Kind = keyof Scalars | Fields;
-type Field = readonly [string, Kind | readonly [Kind]];
-interface Fields { readonly [number: number]: Field }
-type Item<K> = K extends keyof Scalars ? Scalars[K] : Message<K>;
-type Value<K> = K extends readonly [infer One] ? Item<One>[] : K extends keyof Scalars ? Item<K> : Item<K> | undefined;
-type Message<F> = { -readonly [N in keyof F as F[N] extends Field ? F[N][0] : never]: F[N] extends Field ? Value<F[N][1]> : never };
+// The page's types. Those of messages follow from the Node client's, which are generated from the protos.
+type Rpcs = import('../../../clients/node/messages').Calls;
+type Finding = import('../../../clients/node/messages').CaseFinding;
+type PictureKind = import('../../../clients/node/messages').CasePicture;
 
-declare function encode(fields: Fields, message: object): Uint8Array;
-declare function decode<T>(fields: Fields, bytes: Uint8Array): T;
-declare function transmit(path: string, message: Uint8Array): Promise<Uint8Array>;
-declare class CallError extends Error {
-  reason: string;
-}
+type CamelCase<S> = S extends `${infer Head}_${infer Tail}` ? `${Head}${Capitalize<CamelCase<Tail>>}` : S;
+/** Protobuf's JSON mapping: times and bytes are text, and any field may be absent. */
+type Json<T> = T extends string | number | boolean ? T
+  : T extends Uint8Array | ArrayBuffer | bigint | Date | { seconds: unknown } ? string
+  : T extends readonly (infer Item)[] ? Json<Item>[] : { [K in keyof T as CamelCase<K>]?: Json<NonNullable<T[K]>> };
+type ItemOf<List extends unknown[] | undefined> = NonNullable<List>[number];
 
 type Methods = typeof import('./messages.js').METHODS;
-type Asked<M extends keyof Methods> = Partial<Message<Methods[M][1]>>;
-type Answer<M extends keyof Methods> = Message<Methods[M][2]>;
-type Case = Answer<'ListCases'>['cases'][0];
-type Opinion = Case['opinions'][0];
+type Asked<M extends keyof Rpcs> = Json<Parameters<Rpcs[M]>[0]> & object;
+type Answer<M extends keyof Rpcs> = Json<Awaited<ReturnType<Rpcs[M]>>>;
+type Case = ReturnType<typeof import('./messages.js').asCase>;
 type Time = Case['openedAt'];
-type Referral = Answer<'ListReferrals'>['referrals'][0];
-type Encounter = Answer<'GetSubject'>['encounters'][0];
-type Hold = Answer<'ListLegalHolds'>['holds'][0];
-type Rights = Answer<'ListRights'>['rights'][0];
+type Referral = ItemOf<Answer<'ListReferrals'>['referrals']>;
+type Encounter = ItemOf<Answer<'GetSubject'>['encounters']>;
+type Hold = ItemOf<Answer<'ListLegalHolds'>['holds']>;
+type Rights = ItemOf<Answer<'ListRights'>['rights']>;
 
 /** A text that texts.js has in every language. */
 type English = keyof typeof import('./texts.js').TEXTS;
 /** English, traditional Chinese and simplified Chinese. */
 type Wordings = [string, string, string];
-interface Choice { finding: number, key: string, text: Wordings }
-interface Question { name: string, text: Wordings, pictures: number[], findings: Choice[] }
-declare const REASONS: Record<number, { name: string, text: Wordings } | undefined>;
-declare const QUESTIONS: Record<number, Question>;
+interface Choice { finding: Finding, key: string, text: Wordings }
+interface Question { text: Wordings, pictures: PictureKind[], findings: Choice[] }
+declare const REASONS: Record<string, { text: Wordings } | undefined>;
+declare const QUESTIONS: Record<string, Question>;
 
 /** `authenticatedBy` is empty for a name that was typed. */
 interface Officer { name: string, rank: number, staffId: string, authenticatedBy: string }
@@ -46,8 +41,8 @@ interface Work {
   /** The people on file, and which of them is shown. */
   people: string[],
   at: number,
-  /** One finding, or one for each candidate of a duplicate; 0 until it is chosen. */
-  findings: number[],
+  /** One finding, or one for each candidate of a duplicate; undefined until it is chosen. */
+  findings: (Finding | undefined)[],
   requestId: string,
   isSending: boolean,
   /** When the claim is renewed, and when it is released unless the officer acts. Both by performance.now(). */

@@ -28,12 +28,12 @@ export function onSubmit(id, act) {
   });
 }
 
-/** @type {(name: string, value: Child) => Child} An entry of a definition list; nothing if the value is empty. */
-export const fact = (name, value) => value && element('div', '', element('dt', '', name), element('dd', '', value));
+/** @type {(name: string, value?: Child) => Child} An entry of a definition list; nothing if the value is empty. */
+export const fact = (name, value = '') => value && element('div', '', element('dt', '', name), element('dd', '', value));
 
-/** @type {(data: BlobPart, alt: string) => Promise<HTMLImageElement>} The picture lives only as long as its element. */
-export function image(data, alt) {
-  const img = Object.assign(element('img', ''), { alt, draggable: false, src: URL.createObjectURL(new Blob([data])) });
+/** @type {(base64: string | undefined, alt: string) => Promise<HTMLImageElement>} The picture lives only as long as its element. */
+export function image(base64, alt) {
+  const img = Object.assign(element('img', ''), { alt, draggable: false, src: URL.createObjectURL(new Blob([binary(base64)])) });
   return new Promise((resolve, reject) => {
     img.addEventListener('load', () => resolve(img));
     img.addEventListener('error', () => reject(new DOMException('', 'EncodingError')));

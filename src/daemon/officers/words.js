@@ -25,13 +25,13 @@ const REFUSALS = {
   APPROVAL_OWN: 'Approval and export need two officers at two workplaces.',
 };
 
-/** @type {Record<number, [English, English]>} By the kind of a write: what a finding will do, and what it has done. */
+/** @type {Record<string, [English, English] | undefined>} By the kind of a write: what a finding will do, and what it has done. */
 const WRITES = {
-  1: ['“{0}” enrols the picture for {1}.', 'The picture is enrolled.'],
-  2: ['“{0}” puts the picture into use for {1}.', 'The encounter is updated.'],
-  3: ['“{0}” moves the encounter from {2} to {1}.', 'The encounter is moved.'],
-  4: ['“{0}” merges {2} into {1}.', 'The records are merged.'],
-  5: ['“{0}” adds the encounter to {1}.', 'The encounter is added to the gallery.'],
+  WRITE_KIND_ENROL: ['“{0}” enrols the picture for {1}.', 'The picture is enrolled.'],
+  WRITE_KIND_UPDATE: ['“{0}” puts the picture into use for {1}.', 'The encounter is updated.'],
+  WRITE_KIND_MOVE: ['“{0}” moves the encounter from {2} to {1}.', 'The encounter is moved.'],
+  WRITE_KIND_MERGE: ['“{0}” merges {2} into {1}.', 'The records are merged.'],
+  WRITE_KIND_COPY: ['“{0}” adds the encounter to {1}.', 'The encounter is added to the gallery.'],
 };
 
 /** @type {(error: unknown) => string} */
@@ -46,7 +46,7 @@ export function explain(error) {
 }
 
 /** @type {(time: Time) => number} */
-export const ms = (time) => (time ? 1000 * time.seconds : 0);
+export const ms = (time) => (time ? Date.parse(time) : 0);
 
 /** @type {(time: Time) => string} In the workplace's time zone; '' if unset. */
 export function moment(time) {
@@ -77,27 +77,27 @@ export function place(endpoint) {
 }
 
 /** @type {(found: Case) => boolean} */
-export const isDuplicate = (found) => QUESTIONS[found.question].name === 'DUPLICATE';
+export const isDuplicate = (found) => found.question === 'CASE_QUESTION_DUPLICATE';
 /** @type {(found: Case) => string} */
 export const person = (found) => found.subjectId || t('Applicant who is not on file');
 /** @type {(found: Case) => string[]} Whom the photograph of a suspected morph shows beside the applicant. */
 export const partners = (found) => (found.isApplication ? found.candidates : []);
-/** @type {(found: { reason: number }) => string} A newer node may have stored a reason that this one does not know. */
-export const reasonText = (found) => inLanguage(REASONS[found.reason]?.text ?? [t('Referred')]);
+/** @type {(found: { reason?: string }) => string} A newer node may have stored a reason that this one does not know. */
+export const reasonText = (found) => inLanguage(REASONS[found.reason ?? 'REASON_UNSPECIFIED']?.text ?? [t('Referred')]);
 
-/** @type {(finding: number, found?: Case) => string} In the words of the case's question, if it has that finding. */
+/** @type {(finding?: Finding, found?: Case) => string} In the words of the case's question, if it has that finding. */
 export function findingText(finding, found) {
   const questions = [...found ? [QUESTIONS[found.question]] : [], ...Object.values(QUESTIONS)];
   return inLanguage(questions.flatMap(({ findings }) => findings).find((one) => one.finding === finding)?.text ?? ['']);
 }
 
-/** @type {(findings: number[], found: Case) => string[]} */
+/** @type {(findings: Work['findings'], found: Case) => string[]} */
 export const candidateTexts = (findings, found) => findings.map((finding, i) => t('{0}: {1}', found.candidates[i], findingText(finding, found)));
 
 /** @type {(found: Case) => HTMLElement[]} Who found what. A case that an earlier version decided has no opinions. */
 export function opinionLines(found) {
-  const former = found.state === DECIDED ? [{ ...found, givenAt: found.decidedAt, candidateFindings: [], isReview: 0 }] : [];
-  return (found.opinions.length ? found.opinions : former).map(({ officer, rank, givenAt, finding, candidateFindings, note, isReview }) => {
+  const former = found.state === DECIDED ? [{ ...found, givenAt: found.decidedAt, candidateFindings: [], isReview: false }] : [];
+  return (found.opinions.length ? found.opinions : former).map(({ officer, rank = 0, givenAt, finding, candidateFindings = [], note = '', isReview }) => {
     const text = finding ? candidateTexts(candidateFindings, found).join('\n') || findingText(finding, found)
       : t('The first finding is hidden until a second officer has decided.');
     return element('p', 'opinion', element('strong', '', isReview ? t('On review: {0}', text) : text), ' ', note && element('q', '', note),
@@ -110,20 +110,21 @@ export const outlastsWait = (found) => Boolean(found.write || found.referSeconds
 
 /** @type {(found: Case) => string} What the verdict will do. A review can still allow a write that a finding has dropped. */
 export function writePlan(found) {
-  const { write, subjectId, gallery, candidates } = found;
-  if (!write || !WRITES[write.kind] || !(write.state === WAITING || (write.state === DROPPED && !write.cause)))
+  const { write, subjectId, gallery, candidates } = found, texts = WRITES[write?.kind ?? ''];
+  if (!write || !texts || !(write.state === WAITING || (write.state === DROPPED && !write.cause)))
     return '';
   const allowing = findingText(isDuplicate(found) ? DIFFERENT : found.nobodyOnFile ? ENROL : SAME, found);
-  return [t(WRITES[write.kind][0], allowing, t('{0} in {1}', subjectId, gallery), candidates[0]),
+  return [t(texts[0], allowing, t('{0} in {1}', subjectId, gallery), candidates[0]),
     ...isDuplicate(found) && candidates.length > 1 ? [t('Every candidate needs that finding.')] : [], t('Any other finding drops the request.')].join(' ');
 }
 
 /** @type {(found: Case) => string} What became of the write; '' if there is none, or if it waits. */
 export function writeResult({ write }) {
-  if (!write || !WRITES[write.kind] || write.state === WAITING)
+  const texts = WRITES[write?.kind ?? ''];
+  if (!write || !texts || write.state === WAITING)
     return '';
   if (write.state === APPLIED)
-    return t(WRITES[write.kind][1]);
+    return t(texts[1]);
   if (write.nextCaseId)
     return t('Nothing is stored yet: the request waits in a further case, {0}.', write.nextCaseId);
   if (write.cause)
@@ -132,7 +133,7 @@ export function writeResult({ write }) {
 }
 
 /** @type {(referral: Referral) => boolean} */
-export const isBar = ({ reason }) => REASONS[reason]?.name === 'DUPLICATE';
+export const isBar = ({ reason }) => reason === 'REASON_DUPLICATE';
 
 /** @type {(referral: Referral) => string} */
 export function referralText(referral) {

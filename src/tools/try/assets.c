@@ -8,7 +8,7 @@
 #define OWN_SCRIPTS(X) \
 	X(album) X(camera) X(compare) X(drawings) X(files) X(gate) X(lane) \
 	X(people) X(photo) X(rate) X(referral) X(search) X(service) X(slot) \
-	X(try) X(view) X(words)
+	X(try) X(view) X(wire) X(words)
 #define DESK_SCRIPTS(X) \
 	X(claim) X(corrections) X(desk) X(dialog) X(filters) X(findings) X(keys) \
 	X(language) X(lists) X(messages) X(officers) X(person) X(pictures) X(rows) \

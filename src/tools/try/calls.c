@@ -4,49 +4,61 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "biomatch/v1/admin_service.pb-c.h"
-#include "biomatch/v1/analysis_service.pb-c.h"
-#include "biomatch/v1/case_service.pb-c.h"
-#include "biomatch/v1/enrolment_service.pb-c.h"
-#include "biomatch/v1/matching_service.pb-c.h"
-#include "biomatch/v1/officer_service.pb-c.h"
+#include "net/protojson/protojson.h"
 #include "relay.h"
 
-static const ProtobufCMethodDescriptor *calls_find(const char *path)
+/* How a page writes its requests, and reads the answers. */
+struct calls_format {
+	int (*read)(struct job *job, const ProtobufCMessageDescriptor *type,
+		    ProtobufCMessage **out);
+	int (*write)(struct evbuffer *answer, const ProtobufCMessage *message);
+};
+
+static int calls_read_json(struct job *job, const ProtobufCMessageDescriptor *type,
+			   ProtobufCMessage **out)
 {
-	static const ProtobufCServiceDescriptor *const services[] = {
-		&biomatch__v1__admin_service__descriptor,
-		&biomatch__v1__analysis_service__descriptor,
-		&biomatch__v1__case_service__descriptor,
-		&biomatch__v1__enrolment_service__descriptor,
-		&biomatch__v1__matching_service__descriptor,
-		&biomatch__v1__officer_service__descriptor,
-	};
+	const ProtobufCBinaryData text = {.data = evbuffer_pullup(job->body, -1),
+					  .len = evbuffer_get_length(job->body)};
+	struct protojson_fault fault;
 
-	for (size_t i = 0; i < TRY_COUNT(services); i++) {
-		char prefix[64];
-		const size_t len =
-			(size_t)snprintf(prefix, sizeof(prefix), "/%s/", services[i]->name);
-
-		if (!strncmp(path, prefix, len))
-			return protobuf_c_service_descriptor_get_method_by_name(services[i],
-										path + len);
-	}
-	return NULL;
+	if (!text.data)
+		return text.len ? BM_ENOMEM : BM_EPROTO;
+	return protojson_read(type, &job->arena, text, out, &fault);
 }
 
-static void calls_forward(struct biomatch_client *client, const char *path, struct job *job)
+static int calls_write_json(struct evbuffer *answer, const ProtobufCMessage *message)
 {
-	const ProtobufCMethodDescriptor *method = calls_find(path);
+	ProtobufCBinaryData packed, text;
+	int error = wire_pack(message, &packed.data, &packed.len);
+
+	if (error)
+		return error;
+	error = protojson_write(message->descriptor, (struct bytes){packed.data, packed.len},
+				&text);
+	bytes_discard(packed.data, packed.len);
+	if (error)
+		return error;
+	error = evbuffer_add(answer, text.data, text.len) ? BM_ENOMEM : 0;
+	bytes_discard(text.data, text.len);
+	return error;
+}
+
+static const struct calls_format calls_packed = {job_unpack, job_append};
+static const struct calls_format calls_json = {calls_read_json, calls_write_json};
+
+static void calls_forward(struct biomatch_client *client, const struct calls_format *format,
+			  const char *path, struct job *job)
+{
+	const ProtobufCMethodDescriptor *method = protojson_find_method(path);
 	ProtobufCMessage *request, *reply = NULL;
 	struct biomatch_status status = {0};
-	int error = method ? job_unpack(job, method->input, &request) : BM_EINVAL;
+	int error = method ? format->read(job, method->input, &request) : BM_EINVAL;
 
 	if (!error)
 		error = biomatch_client_call(client, path, request, method->output,
 					     RELAY_TIMEOUT_MS, &job->arena, &reply, &status);
 	if (!error && reply)
-		error = job_append(job->answer, reply);
+		error = format->write(job->answer, reply);
 	job_conclude(job, error, &status);
 }
 
@@ -80,9 +92,9 @@ void *calls_serve(void *thread)
 		if (!strcmp(job->path, "/preview"))
 			job_conclude(job, calls_preview(job), NULL);
 		else if (!strncmp(job->path, TRY_DESK, strlen(TRY_DESK)))
-			calls_forward(self->desk, job->path + strlen(TRY_DESK), job);
+			calls_forward(self->desk, &calls_json, job->path + strlen(TRY_DESK), job);
 		else
-			calls_forward(self->client, job->path, job);
+			calls_forward(self->client, &calls_packed, job->path, job);
 		job_send(self->done, job);
 	}
 	return NULL;

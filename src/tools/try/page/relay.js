@@ -19,10 +19,10 @@ async function relay(path, body) {
 }
 
 /**
- * Replaces gRPC-Web on the officers' page. biomatch-try has the officer's certificate, so the browser needs none.
- * @type {(path: string, message: BlobPart) => Promise<Uint8Array>}
+ * Sends the calls of the officers' page. biomatch-try has the officer's certificate, so the browser needs none.
+ * @type {typeof transmit}
  */
-const transmitByRelay = async (path, message) => new Uint8Array(await relay(`/officers${path}`, new Blob([message])), 4);
+const transmitByRelay = async (path, request) => new Response(await relay(`/officers${path}`, new Blob([JSON.stringify(request)]))).json();
 
 takeSecret();
 Object.assign(globalThis, { transmit: transmitByRelay });

@@ -1,4 +1,5 @@
-// The calls of the page. biomatch-try passes their messages on to the daemon; calls.js reads the answers.
+// The calls of the page. biomatch-try passes their messages on to the daemon.
+import { decode, pack } from './wire.js';
 
 export const MATCH = 1, NO_MATCH = 2, CREATED = 1, DUPLICATE = 2, FACE_TOO_SMALL = 3;
 export const FOLDER = 'folder', PEOPLE = 'trial';
@@ -36,17 +37,6 @@ const NEWS = {
     10: ['elapsedMs', 'number'], 12: ['error', WALK_ERROR],
   }],
 };
-
-/** @type {(message: Message) => Blob} */
-function pack(message) {
-  return new Blob(Object.entries(message).flatMap(([number, value]) => {
-    const head = /** @type {number[]} */ ([]), isNumber = typeof value === 'number';
-    const body = typeof value === 'string' || value instanceof Blob ? new Blob([value]) : pack(isNumber ? {} : value);
-    writeNumber(head, Number(number) * 8 + (isNumber ? 0 : 2));
-    writeNumber(head, isNumber ? value : body.size);
-    return [Uint8Array.from(head), body];
-  }));
-}
 
 /**
  * Returns the messages of an answer, each of which follows its length.

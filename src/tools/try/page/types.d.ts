@@ -1,13 +1,6 @@
-// What calls.js offers, and the messages as service.js reads them.
-type Kind = 'text' | 'number' | 'float' | 'bytes' | Fields;
+// The messages as service.js reads them.
+type Kind = 'text' | 'number' | 'float' | Fields;
 interface Fields { [number: number]: [string, Kind | [Kind]] }
-declare function decode<T>(fields: Fields, bytes: Uint8Array): T;
-declare function binary(base64: string): BlobPart;
-declare function writeNumber(to: number[], n: number): void;
-declare class CallError extends Error {
-  constructor(message: string, reason?: string);
-  reason: string;
-}
 
 /** A request, by the numbers of its fields. */
 interface Message { [number: number]: string | number | Blob | Message }
