@@ -94,7 +94,6 @@ async function work() {
   await claim(chan, 1);
   await choose(chan, 'u', '');
   await want('erase');
-  await confirm(chan);
   await says(chan, 'notice', 'erased');
   tell('erased', { notice: await text(chan, '#notice') });
   tell('complaints', { complaints: [...chan.complaints, ...wong.complaints] });

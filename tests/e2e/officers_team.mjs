@@ -4,7 +4,7 @@ import path from 'node:path';
 
 import { directory, fits, hasPictures, hasRows, open, play, press, rows, says, text, typeAtOnce, url, want } from './officers_desks.mjs';
 
-const MARKUP = '<img src=x>{0}', RENEW_MS = 16000, ABSENT_MS = 301000, IDLE_MS = 901000;
+const MARKUP = '<img src=x>{0}', ABSENT_MS = 301000, IDLE_MS = 901000;
 const [chan, wong, ho] = await Promise.all([open('Chan'), open('Wong', { colorScheme: 'dark' }), open('Ho')]);
 const everybody = (act) => Promise.all([chan, wong, ho].map(act));
 const shownPerson = (page) => text(page, '#facts dd');
@@ -37,7 +37,7 @@ async function queue() {
   const ids = {};
   for (let i = 0; i < 22; i++)
     ids[`K${i}`] = await want('verify', `K${i}`, 'nobody', 'pier');
-  await Promise.all([chan.clock.install(), wong.clock.install()]);
+  await wong.clock.install();
   await everybody((page) => page.goto(url));
   await everybody((page) => hasRows(page, 20));
   assert.deepEqual([await text(chan, '#count'), await chan.isVisible('#tab-people')], ['22', false]);
@@ -66,12 +66,13 @@ async function queue() {
 async function claims(chans, wongs) {
   const until = async () => Date.parse((await want('stored', chans)).claimedUntil), first = await until();
   assert(first <= Date.now() + 60000);
-  await Promise.all([chan.waitForResponse(/RenewClaim/), chan.clock.fastForward(RENEW_MS)]);
-  assert(await until() > first);
+  while (await until() === first) {
+    assert(Date.now() < first + 60000, 'the claim is not renewed');
+    await chan.waitForResponse(/RenewClaim/);
+  }
   await ho.click('tr:has-text("with Chan") button');
   await click(ho, 'Take over', 'dialog');
   await hasPictures(ho, 1);
-  await chan.clock.fastForward(RENEW_MS);
   await says(chan, 'notice', 'Another officer has this case.');
   assert.equal(await chan.locator('.view img').count(), 0);
   await decide(ho, 'e', 'enrol at the counter');
@@ -90,8 +91,8 @@ async function gate() {
   await press(chan, 's');
   for (let i = 0; i < 3; i++)
     await want('verify', 'gwen', 'fay');
-  await press(chan, 'Enter');
   await says(chan, 'notice', 'Look again');
+  await says(chan, 'attempt', 'Captures (4)');
   await hasPictures(chan, 2);
   await fits(chan, 'changed');
   await ho.keyboard.press('r');

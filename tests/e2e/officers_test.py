@@ -1,7 +1,9 @@
 #!/usr/bin/python3 -B
 """The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses."""
+import base64
 import glob
 import io
+import itertools
 import json
 import os
 import re
@@ -11,7 +13,7 @@ import subprocess
 import unittest
 
 import grpc
-from PIL import Image
+from PIL import Image, ImageStat
 from google.protobuf.json_format import MessageToDict
 
 import provider
@@ -212,7 +214,7 @@ class TeamTest(OfficersTest):
     """Two officers and a senior at once. The script has the assertions about the page, and asks here what the service has stored."""
     policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin, officer], operations: [cases], galleries: ["*"], pictures_on_file: true,
      senior_rank: 5, priority: bulk}
-  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, export],
+  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, export, history],
      galleries: [people, others], officers: authenticated, faces_differ: refer, cases: {open: [faces_differ], keep: 1d}, priority: bulk}
 """ + opening("watched", "open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d") + "    attempts: {limit: 2, window: 1h}\n" + opening(
         "counter", "open: [duplicate], keep: 1d, keep_image: true, second_officer: [duplicate]").replace(
@@ -240,7 +242,10 @@ class TeamTest(OfficersTest):
             refuse_duplicates=checked), enrolment.EnrolResponse).case_id
 
     def verify(self, subject, face, site="hall"):
-        return self.gates[site].verify(subject, picture(FACES[face]), purpose="watched").case_id
+        case = self.gates[site].verify(subject, picture(FACES[face]), purpose="watched").case_id
+        if case:
+            awaited(self.gates[site], case, wait_ms=1).result()
+        return case
 
     def stored(self, case):
         return MessageToDict(self.get(case).found)
@@ -256,7 +261,7 @@ class TeamTest(OfficersTest):
         acts = {(entry.operation.rsplit("/", 1)[1], entry.officer) for entry in entries if entry.purpose == "registrar"}
         self.assertEqual([act for act, officer in acts if not officer], [])
         self.assertLess({("MergeSubjects", "Yip"), ("MoveEncounter", "Yip"), ("DeleteEncounter", "Yip"), ("DeleteSubject", "Yip"),
-                         ("ApproveSubjectExport", "Yip"), ("ExportSubject", "Ho"), ("GetImage", "Yip")}, acts)
+                         ("ApproveSubjectExport", "Yip"), ("ExportSubject", "Ho"), ("GetImage", "Yip"), ("ListHistory", "Yip")}, acts)
 
 
 @needs("browser", "node", "user-namespaces")
@@ -312,6 +317,56 @@ galleries:
         self.home("Ho", "Ho")
         self.assertEqual(self.ask(self.daemon, "gallery", "create", "others", "--purpose=office"), 0)
         self.browse("officers_writes.mjs")
+
+
+@needs("browser", "node", "user-namespaces")
+class GatesTest(OfficersTest):
+    """Attempts at two gates. The script has the assertions, and draws the faces."""
+    workers = 1
+    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [officer], operations: [cases, history], galleries: ["*"], pictures_on_file: true,
+     priority: bulk}
+  - {name: arrival, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: lane}
+  - {name: departure, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], target_fmr: 0.0001, priority: lane,
+     min_quality: {under_exposure: 20}, cases: {open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d}}
+galleries:
+  people: {standing: cards}
+  others: {standing: cards}
+"""
+
+    def keep_faces(self, faces):
+        self.faces = {name: bytes(map(int, data.split(","))) for name, data in faces}
+
+    def capture(self, subject, face, light=1, gate="lane"):
+        """Enrols the subject if that is needed. Each capture is a pixel narrower than the one before."""
+        self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="arrival", request_id=subject, gallery="people", subject_id=subject, reference=picture(self.faces["PASSPORT"])), enrolment.EnrolResponse)
+        whole, file = Image.open(io.BytesIO(self.faces[face])), io.BytesIO()
+        width = whole.width - next(self.captures)
+        whole.crop((0, 0, width, whole.height)).point(lambda value: round(value * light)).save(file, "JPEG", quality=98)
+        return {"id": getattr(self, gate).verify(subject, picture(file.getvalue()), purpose="departure").attempt_case_id, "width": width}
+
+    def send_half(self, subject, times):
+        for _ in range(times):
+            self.assertRaises(grpc.RpcError, self.lane.verify, subject, picture(self.faces["PASSPORT"][:9000]), purpose="departure")
+
+    def wait_at_gate(self, case):
+        answer = MessageToDict(awaited(self.lane, case, "departure", wait_ms=1).result())
+        return answer.get("finding", answer["state"])
+
+    def claim_again(self, case):
+        Officer(Client(self, self.daemon.port, "Ho"), "", 0).ask("ClaimCase", case)
+
+    def measure(self, screenshot):
+        light = ImageStat.Stat(Image.open(io.BytesIO(base64.b64decode(screenshot))).convert("L"))
+        return {"mean": light.mean[0], "spread": light.stddev[0]}
+
+    def test_gates(self):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/Ho"), "biomatch://example/hall/officer/1", "--officer=Ho Mei Ling", "--rank=2")
+        self.home("Ho", "Ho")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/other"), "biomatch://example/hall/lane/2")
+        self.other, self.captures = Client(self, self.daemon.port, "other"), itertools.count(1)
+        self.assertEqual(self.ask(self.daemon, "gallery", "create", "others", "--purpose=office"), 0)
+        self.browse("officers_gates.mjs")
 
 
 class PortTest(OfficersTest):

@@ -1,13 +1,17 @@
 // The officer's claim on a case: taken, renewed, and ended by a decision or a release. Then the page gets the event `left`.
 import { ask, desk, reasonOf } from './desk.js';
-import { choose, drawCase, drawTimes, peopleOf } from './findings.js';
+import { choose, drawCase, drawTimes, peopleOf, showCapture, showPrevious } from './findings.js';
+import { interrupt } from './interruption.js';
 import { t } from './language.js';
-import { DECIDED, asCase } from './messages.js';
+import { CLOSED, DECIDED, asCase } from './messages.js';
+import { forgetCaptures } from './pictures.js';
 import { $, input, notify, onSubmit, show, thisVisit } from './view.js';
-import { explain, findingText, isDuplicate, writeResult } from './words.js';
+import { explain, findingText, isDuplicate, passedText, writeResult } from './words.js';
 
 // A desk that fails keeps a traveller waiting for one claim at most.
-const CLAIM_SECONDS = 60, RENEW_MS = 15000;
+const CLAIM_SECONDS = 60;
+// A renewal also reports a new capture, and that the traveller has passed. So it is frequent while somebody stands in a gate.
+const RENEW_MS = 15000, WATCH_MS = 1500;
 // A case is released if the officer does nothing for this long, or does not notice that it has come.
 const ABSENT_MS = 300000, UNNOTICED_MS = 60000;
 // "Next case" leaves out a case that the officer has released, for a while. The service accepts 64 of them.
@@ -26,19 +30,23 @@ const isLost = (error) => reasonOf(error).startsWith('CASE_');
 /** @type {(caseId: string) => Promise<unknown>} If the call fails, the claim runs out by itself. */
 const release = (caseId) => ask(desk.casework, 'ReleaseCase', { caseId }).catch(() => undefined);
 
+/** @type {(found: Case) => number} */
+const nextRenewal = (found) => performance.now() + (found.write || found.isApplication ? RENEW_MS : WATCH_MS);
+
 /** @type {(found: Case, patience: number) => void} */
 function open(found, patience) {
-  const now = performance.now(), isReview = found.state === DECIDED, people = peopleOf(found);
+  const now = performance.now(), isReview = found.state === DECIDED, people = peopleOf(found), isAgain = Boolean(current);
   const findings = isDuplicate(found) && people.length ? people.map(() => undefined) : [undefined];
-  current = { found, isReview, people, at: 0, findings, requestId: '', isSending: false, renewAt: now + RENEW_MS, releaseAt: now + patience };
+  current = { found, isReview, people, at: 0, findings, requestId: '', isSending: false, renewAt: nextRenewal(found), releaseAt: now + patience };
   if (!isReview)
     sessionStorage.setItem('case', found.caseId);
   document.title = `● ${t('Cases')}`;
-  drawCase(current);
+  drawCase(current, isAgain);
 }
 
 function forget() {
   current = undefined;
+  forgetCaptures();
   sessionStorage.removeItem('case');
   input('note').value = '';
   document.title = t('Cases');
@@ -51,6 +59,22 @@ function leave(problem, done) {
   dispatchEvent(new Event('left'));
   notify(problem, done);
 }
+
+/** @type {(work: Work, error: unknown) => Promise<void>} Clears the desk of a case that is lost, and says why. */
+async function lose(work, error) {
+  const answer = reasonOf(error) === 'CASE_DECIDED' ? await ask(desk.casework, 'GetCase', { caseId: work.found.caseId }).catch(() => undefined) : undefined;
+  if (work !== current)
+    return;
+  if (answer?.found?.state === CLOSED && answer.found.passedAt) {
+    interrupt();
+    leave('', `${passedText(asCase(answer.found))} ${t('The case is closed, and needs no finding.')} ${unsent()}`.trim());
+  } else if (!work.isUnanswered) {
+    leave(`${explain(error)} ${unsent()}`.trim());
+  }
+}
+
+/** Returns a warning if the officer had chosen a finding. */
+const unsent = () => ($('confirm').hidden ? '' : t('Your decision was not stored.'));
 
 /** @type {(request: () => Promise<Answer<'ClaimCase'>>, patience: number) => Promise<boolean>} Returns whether a case was opened. */
 async function take(request, patience) {
@@ -106,15 +130,15 @@ export async function giveBack(problem = '') {
     leave(problem);
 }
 
-/** @type {(work: Work, why: English) => Promise<void>} Shows the case afresh, without the findings that were chosen. */
+/** @type {(work: Work, why?: English) => Promise<void>} Shows the case afresh, without the findings that were chosen. */
 async function claimAgain(work, why) {
   try {
     const request = { caseId: work.found.caseId, claimSeconds: CLAIM_SECONDS };
     if (await take(() => ask(desk.casework, 'ClaimCase', request), work.releaseAt - performance.now()))
-      notify(t(why));
+      notify(t(why ?? (current?.found.joined === work.found.joined ? 'This case has changed. Look again.'
+        : 'A further capture has changed this case. Look again.')));
   } catch (error) {
-    if (work === current)
-      leave(`${explain(error)} ${t('Your decision was not stored.')}`);
+    await lose(work, error);
   }
 }
 
@@ -122,8 +146,10 @@ async function claimAgain(work, why) {
 async function send({ found, people, findings, requestId, isReview }, note) {
   const verdict = isDuplicate(found) && people.length ? { candidates: people.map((subjectId, i) => ({ subjectId, finding: findings[i] })) }
     : { finding: findings[0] };
+  // `found` is never updated in place, so this is the revision whose pictures are on the screen.
+  const seen = isReview ? {} : { revision: found.revision };
   /** @type {Answer<'DecideCase'> & Answer<'ReviewCase'>} */
-  const answer = await ask(desk.casework, isReview ? 'ReviewCase' : 'DecideCase', { requestId, caseId: found.caseId, note, ...verdict });
+  const answer = await ask(desk.casework, isReview ? 'ReviewCase' : 'DecideCase', { requestId, caseId: found.caseId, note, ...verdict, ...seen });
   const since = answer.encountersSince ?? [], stored = asCase(answer.decided ?? answer.reviewed ?? found);
   if (stored.state !== DECIDED)
     return ['', t(stored.opinions.length > 1 ? 'Recorded. The findings differ, so a senior decides.' : 'Recorded. A second officer decides next.')];
@@ -135,12 +161,13 @@ async function send({ found, people, findings, requestId, isReview }, note) {
 
 /** @type {(work: Work, error: unknown) => Promise<void>} */
 async function notDecided(work, error) {
+  work.isUnanswered = !isLost(error);
   if (reasonOf(error) === 'CASE_CHANGED')
-    await claimAgain(work, 'A further capture has changed this case. Look again.');
+    await claimAgain(work);
   else if (reasonOf(error) === 'CASE_NOT_CLAIMED')
     await claimAgain(work, 'Your time with this case was over. It is yours again: decide once more.');
   else if (isLost(error))
-    leave(`${explain(error)} ${t('Your decision was not stored.')}`);
+    await lose(work, error);
   else
     notify(`${explain(error)} ${t('Your decision is still here: press Enter to send it again. It counts once.')}`);
 }
@@ -169,6 +196,8 @@ export async function decide() {
 }
 
 export const chooseAgain = () => current && choose(current);
+export const previousCapture = () => current && showPrevious(current);
+export const latestFace = () => current?.capture && showCapture(current);
 
 export function noteActivity() {
   if (current)
@@ -178,15 +207,16 @@ export function noteActivity() {
 /** @type {(work: Work) => Promise<void>} After a failure that does not end the claim, the next renewal tries again. */
 async function renew(work) {
   const matters = () => work === current && !work.isSending;
-  work.renewAt = performance.now() + RENEW_MS;
+  work.renewAt = Infinity;
   try {
     const { changed } = await ask(desk.casework, 'RenewClaim', { caseId: work.found.caseId, claimSeconds: CLAIM_SECONDS });
     if (changed && matters())
-      await claimAgain(work, 'A further capture has changed this case. Look again.');
+      await claimAgain(work);
   } catch (error) {
     if (isLost(error) && matters())
-      leave(explain(error));
+      await lose(work, error);
   }
+  work.renewAt = nextRenewal(work.found);
 }
 
 setInterval(() => {
@@ -201,4 +231,6 @@ setInterval(() => {
 
 onSubmit('confirm', decide);
 $('cancel').addEventListener('click', chooseAgain);
+$('latest').addEventListener('click', latestFace);
+$('pictures').addEventListener('retry', () => current && showCapture(current, current.capture));
 $('back').addEventListener('click', () => giveBack());

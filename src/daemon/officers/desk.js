@@ -1,8 +1,8 @@
 // Who works here, what the workplace may do, and calls in their name.
 import { METHODS, asCase } from './messages.js';
 
-/** @type {{ officer?: Officer, casework?: Rights, registrar?: Rights, site: string }} */
-export const desk = { site: '' };
+/** @type {{ officer?: Officer, casework?: Rights, registrar?: Rights, history: Rights[], site: string }} */
+export const desk = { history: [], site: '' };
 
 /** @type {(error: unknown) => string} Returns '' if the service did not answer. */
 export const reasonOf = (error) => (error instanceof CallError ? error.reason : '');

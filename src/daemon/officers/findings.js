@@ -1,13 +1,19 @@
 // A case on the screen, and the officer's findings until they are sent. Question, findings and pictures come from
 // reasons.gen.js.
+import { attemptWarnings, captureFigure, drawCaptures, facelessLast, inOrder, showsLatestFace } from './captures.js';
+import { interrupt, isInterrupted } from './interruption.js';
 import { inLanguage, t } from './language.js';
 import { CAPTURE, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
 import { areShown, figure, resetLook } from './pictures.js';
-import { $, button, element, fact, input, show } from './view.js';
+import { resetTone } from './tone.js';
+import { $, button, element, fact, input, keyHint, show } from './view.js';
 import {
-  candidateTexts, duration, findingText, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft,
-  writePlan, writeResult,
+  candidateTexts, findingText, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft,
+  timeWaited, writePlan, writeResult,
 } from './words.js';
+
+// True from a change of the case until its new pictures are on the screen.
+let isNews = false;
 
 /** @type {(found: Case) => boolean} In a move or a merge there is no capture, and the new face is the candidate's. */
 const isMove = (found) => found.question === 'CASE_QUESTION_FURTHER_FACE' && !found.hasImage && found.candidates.length > 0;
@@ -19,12 +25,11 @@ export function peopleOf(found) {
   return [found.subjectId, ...isMove(found) ? [] : found.candidates].filter(Boolean);
 }
 
-/** @type {(key: string) => HTMLElement} */
-const keyHint = (key) => Object.assign(element('kbd', '', key), { ariaHidden: 'true' });
-
 /** @type {(work: Work, picture: PictureKind) => HTMLElement} */
-function figureOf({ found, people, at }, picture) {
+function figureOf({ found, people, at, capture = inOrder(found)[0] }, picture) {
   const { caseId, candidates, write } = found, subjectId = people[at], none = t('No picture of this call is kept.');
+  if (picture === CAPTURE && capture)
+    return captureFigure('live', found, capture);
   if (picture === CAPTURE && write?.isStoredFace)
     return figure('live', isMove(found) ? t('On file: {0}', candidates[0]) : t('Stored picture from {0}', write.gallery), { caseId, picture });
   if (picture === CAPTURE && isMove(found))
@@ -44,7 +49,7 @@ function figureOf({ found, people, at }, picture) {
 export function drawTimes({ found, isReview }) {
   const left = outlastsWait(found) && ms(found.decideBy) <= Date.now() ? t('expired, but your finding still counts') : timeLeft(found);
   $('times').replaceChildren(...isReview ? [fact(t('Opened'), moment(found.openedAt))]
-    : [fact(t('Waiting for'), duration(Date.now() - ms(found.openedAt))), fact(t('Time left'), left)]);
+    : [fact(t('Waiting for'), timeWaited(found)), fact(t('Time left'), left)]);
 }
 
 /** @type {(work: Work) => string} */
@@ -61,18 +66,24 @@ function stageText({ found, isReview }) {
 /** @type {(work: Work) => void} */
 function drawFacts(work) {
   const { found } = work, stage = [stageText(work), writeResult(found), writePlan(found)].filter(Boolean).join(' ');
+  const warnings = attemptWarnings(found).join(' ');
   $('case-title').textContent = reasonText(found);
   $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
-    fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor), fact(t('Further captures'), String(found.joined || '')));
+    fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor),
+    found.captures.length ? '' : fact(t('Further captures'), String(found.joined || '')));
   $('earlier').replaceChildren(found.referral ? element('p', 'warning', referralText(found.referral)) : '',
-    stage && element('p', 'stage', stage), ...opinionLines(found));
+    warnings && element('p', 'warning', warnings), stage && element('p', 'stage', stage), ...opinionLines(found));
   drawTimes(work);
 }
 
 /** Until the pictures are on the screen, the only finding on offer is that nothing can be found. */
 function offerChoices() {
+  if (isNews && areShown()) {
+    isNews = false;
+    interrupt();
+  }
   for (const choice of $('choices').querySelectorAll('button'))
-    choice.disabled = !areShown() && choice.dataset.finding !== UNDECIDED;
+    choice.disabled = isInterrupted() || !$('not-latest').hidden || (!areShown() && choice.dataset.finding !== UNDECIDED);
 }
 
 /** @type {(work: Work, subjectId: string, i: number) => HTMLElement} */
@@ -92,7 +103,8 @@ function drawStep(work, isComplete) {
   $('question').textContent = findings.length > 1 ? t('Candidate {0} of {1}: {2}', at + 1, people.length, question) : aboutSubject(work, question);
   $('chosen').textContent = t('{0}?', findings.length > 1 ? candidateTexts(findings, found).join(t('; '))
     : aboutSubject(work, findingText(findings[0], found)));
-  $('question').hidden = $('choices').hidden = isComplete;
+  $('not-latest').hidden = showsLatestFace(work);
+  $('question').hidden = $('choices').hidden = isComplete || !showsLatestFace(work);
   $('confirm').hidden = !isComplete;
   offerChoices();
   $(isComplete ? 'decide' : 'case-title').focus({ preventScroll: !isComplete });
@@ -123,14 +135,37 @@ export function choose(work, finding) {
     drawStep(work, open < 0);
 }
 
-/** @type {(work: Work) => void} */
-export function drawCase(work) {
-  const { pictures, findings } = QUESTIONS[work.found.question];
+/** @type {(work: Work, capture?: Capture) => void} Shows one capture, or else the latest face and a later capture without a face. */
+export function showCapture(work, capture) {
+  const { found } = work, last = !capture && facelessLast(found), kept = document.querySelector('#kept img')?.closest('figure');
+  if (work.isSending)
+    return;
+  work.capture = capture;
+  // The edges of a print or a screen lie outside the face.
+  resetLook(found.question === 'CASE_QUESTION_LIVE');
+  $('pictures').replaceChildren(...QUESTIONS[found.question].pictures.map((picture) => (picture === ON_FILE && kept) || figureOf(work, picture)),
+    ...last ? [captureFigure('last', found, last)] : []);
+  resetTone();
+  drawCaptures(work, (chosen) => showCapture(work, chosen));
+  drawStep(work, false);
+  $('pictures').scrollIntoView({ block: 'nearest' });
+}
+
+/** @type {(work: Work) => void} After the first capture comes the latest face again. */
+export function showPrevious(work) {
+  const captures = inOrder(work.found);
+  if (captures.length > 1)
+    showCapture(work, captures[(captures.indexOf(work.capture ?? captures[0]) + 1) % captures.length]);
+}
+
+/** @type {(work: Work, isAgain: boolean) => void} */
+export function drawCase(work, isAgain) {
+  const { findings } = QUESTIONS[work.found.question];
+  isNews = isAgain;
+  if (isAgain)
+    interrupt();
   show('case');
   drawFacts(work);
-  // The edges of a print or a screen lie outside the face.
-  resetLook(work.found.question === 'CASE_QUESTION_LIVE');
-  $('pictures').replaceChildren(...pictures.map((picture) => figureOf(work, picture)));
   $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).map(({ finding, key, text }) => {
     const made = button('', () => choose(work, finding), keyHint(key.toUpperCase()), ` ${inLanguage(text)}`);
     Object.assign(made.dataset, { finding, key });
@@ -138,11 +173,12 @@ export function drawCase(work) {
   }));
   $('back').replaceChildren(t(work.isReview ? 'Back to the list' : 'Release the case'), ' ', keyHint('Esc'));
   input('note').placeholder = t(work.isReview ? 'required' : 'optional');
-  drawStep(work, false);
+  showCapture(work);
   scrollTo(0, 0);
 }
 
-$('pictures').addEventListener('shown', offerChoices);
+$('case').addEventListener('shown', offerChoices);
+addEventListener('rested', offerChoices);
 // The second half of a double click would judge the next candidate, or confirm the finding.
 $('decision').addEventListener('click', (event) => {
   if (event.detail > 1) {

@@ -1,7 +1,9 @@
 // The keyboard. Each handler returns whether it has used the key.
-import { chooseAgain, decide, giveBack } from './claim.js';
+import { chooseAgain, decide, giveBack, latestFace, previousCapture } from './claim.js';
+import { interrupt, isInterrupted } from './interruption.js';
 import { nextCase, refresh, setWaiting } from './lists.js';
 import { move, toggleWhole, zoom } from './pictures.js';
+import { adjust, resetTone } from './tone.js';
 import { $ } from './view.js';
 
 // Nobody chooses and confirms faster. A document reader does, which types what it reads and then Enter.
@@ -24,6 +26,8 @@ const IN_LIST = { arrowdown: () => moveFocus(1), arrowup: () => moveFocus(-1), r
 const IN_CASE = {
   escape: giveBack, 0: toggleWhole, '+': () => zoom(ZOOM), '=': () => zoom(ZOOM), '-': () => zoom(1 / ZOOM),
   arrowleft: () => move(STEP, 0), arrowright: () => move(-STEP, 0), arrowup: () => move(0, STEP), arrowdown: () => move(0, -STEP),
+  p: previousCapture, l: latestFace, f: () => /** @type {HTMLElement | null} */ (document.querySelector('.next-face'))?.click(),
+  b: () => adjust('brightness', 1), B: () => adjust('brightness', -1), c: () => adjust('contrast', 1), C: () => adjust('contrast', -1), o: resetTone,
 };
 
 /** @type {(keys: Keys, key: string) => boolean} */
@@ -55,18 +59,25 @@ function keyInChoice(key, isHasty) {
 }
 
 /** @type {(event: KeyboardEvent) => boolean} */
-function useKey({ key, target, repeat, timeStamp, ctrlKey, altKey, metaKey, isComposing }) {
-  const isTyped = target !== $('note') && target instanceof Element && target.matches('input:not([type=checkbox]), select');
-  if (ctrlKey || altKey || metaKey || isComposing || isTyped)
+function useKey({ key, target, repeat, timeStamp, shiftKey, ctrlKey, altKey, metaKey, isComposing }) {
+  const isTyped = target !== $('note') && target instanceof Element && target.matches('input:not([type=checkbox], [type=range]), select');
+  const isSlid = target instanceof HTMLInputElement && target.type === 'range' && key.startsWith('Arrow');
+  if (ctrlKey || altKey || metaKey || isComposing || isTyped || isSlid)
     return false;
+  if (isInterrupted() && /^(.|Enter|Escape|Backspace)$/.test(key)) {
+    interrupt();
+    return true;
+  }
   // A key that is held down acts once, unless it moves something.
-  if (repeat && target !== $('note') && !/^(Arrow|Page|Tab$|[-+=]$)/.test(key))
+  if (repeat && target !== $('note') && !/^(Arrow|Page|Tab$|[-+=bBcC]$)/.test(key))
     return true;
   if (document.querySelector('dialog'))
     return false;
   if (!$('list').hidden)
     return press(IN_LIST, key.toLowerCase());
-  return !$('case').hidden && ($('confirm').hidden ? keyInCase : keyInChoice)(key.toLowerCase(), timeStamp - lastKey < BETWEEN_KEYS_MS);
+  // Shift reverses B and C, and Caps Lock does not.
+  const name = shiftKey && /^[bc]$/i.test(key) ? key.toUpperCase() : key.toLowerCase();
+  return !$('case').hidden && ($('confirm').hidden ? keyInCase : keyInChoice)(name, timeStamp - lastKey < BETWEEN_KEYS_MS);
 }
 
 /** @type {(event: KeyboardEvent) => void} */

@@ -26,6 +26,7 @@ export const METHODS = {
   DecideCase: ['Case', ACT],
   ReviewCase: ['Case', ACT],
   LiftReferral: ['Case', ACT],
+  ListHistory: ['Officer', READ],
   GetOfficer: ['Officer', READ],
   ListRights: ['Officer', []],
   BeginSignIn: ['Officer', []],
@@ -46,6 +47,6 @@ export const METHODS = {
 
 /** JSON leaves out empty values. This adds those that the page computes with. */
 export const asCase = (/** @type {NonNullable<Answer<'GetCase'>['found']>} */ found) => ({
-  caseId: '', subjectId: '', endpoint: '', openedFor: '', rank: 0, minRank: 0, candidates: [], findings: [], opinions: [], ...found,
+  caseId: '', subjectId: '', endpoint: '', openedFor: '', rank: 0, minRank: 0, candidates: [], captures: [], findings: [], opinions: [], ...found,
   question: found.question ?? 'CASE_QUESTION_SAME_PERSON',
 });

@@ -30,7 +30,7 @@ function beginWork() {
   const caseId = sessionStorage.getItem('case');
   sessionStorage.removeItem('case');
   for (const name of TABS)
-    $(`tab-${name}`).hidden = !(name === 'people' ? desk.registrar : desk.casework);
+    $(`tab-${name}`).hidden = !(name === 'people' ? desk.registrar ?? desk.history[0] : desk.casework);
   openTab(desk.casework ? 'queue' : 'people');
   if (caseId)
     openCase({ caseId });

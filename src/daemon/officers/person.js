@@ -1,6 +1,7 @@
-// The registrar's view: all that the permitted galleries hold under one id.
+// The person's page: what happened under one id and, for a registrar, all that the permitted galleries hold.
 import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, releaseHold, transfer } from './corrections.js';
 import { ask, call, casesOf, desk, except, reasonOf, referralsOf, registrarMay } from './desk.js';
+import { showEvents } from './events.js';
 import { t } from './language.js';
 import { INACTIVE } from './messages.js';
 import { caseButton, historyTable, liftButton } from './rows.js';
@@ -110,11 +111,15 @@ export async function showPerson(subjectId = shownId) {
   show('person', 'people');
   const isHere = thisVisit();
   input('person-id').value = shownId = subjectId;
-  $('read-only').hidden = Boolean(desk.officer?.authenticatedBy);
+  $('read-only').hidden = !desk.registrar || Boolean(desk.officer?.authenticatedBy);
   if (!subjectId) {
     $('person-id').focus();
     return;
   }
+  if (desk.history.length)
+    showEvents(subjectId);
+  if (!desk.registrar)
+    return;
   $('records').append(element('p', 'none', t('Searching…')));
   const parts = await records(subjectId, isHere).catch((error) => [element('p', 'problem', explain(error))]);
   if (isHere())

@@ -7,7 +7,7 @@ import { t } from './language.js';
 import { CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
-  duration, explain, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft, writeResult,
+  explain, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft, timeWaited, writeResult,
 } from './words.js';
 
 /** @type {Map<string, Child>} The small pictures of the queue's page, by case. */
@@ -86,6 +86,8 @@ function stateText(found) {
   const { officer, opinions } = found, state = stateForOfficer(found);
   if (state === CLAIMED)
     return t('with {0}', officer);
+  if (found.state === OPEN && found.retrying)
+    return t('the traveller may try again');
   if (state === OPEN && opinions.length)
     return t(opinions.length > 1 ? 'officers differ' : 'needs a second officer');
   if (state === OPEN)
@@ -108,7 +110,7 @@ const table = (name, heads, rows) => element('table', name, element('thead', '',
 /** @type {(cases: Case[]) => HTMLElement} */
 export const queueTable = (cases) => table('queue', ['', t('Person'), t('Where'), t('Waiting for'), t('Time left'), ''], cases.map((found) => [
   element('td', 'picture', face(found)), ...whoAndWhere(found, found.state === OPEN && !found.opinions.length ? '' : stateTag(found)),
-  element('td', 'roomy', duration(Date.now() - ms(found.openedAt))), element('td', 'until', timeLeft(found)), element('td', 'do', caseAction(found))]));
+  element('td', 'roomy', timeWaited(found)), element('td', 'until', timeLeft(found)), element('td', 'do', caseAction(found))]));
 
 /** @type {(cases: Case[]) => HTMLElement} */
 export const historyTable = (cases) => table('history', [t('Person'), t('Where'), t('Opened'), t('Finding'), ''], cases.map((found) => [

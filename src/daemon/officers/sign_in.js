@@ -28,6 +28,7 @@ async function learnRights() {
   const { rights = [], site = '' } = await call('ListRights', { purposes });
   [desk.casework, desk.registrar] = ['cases', 'read'].map((needed, i) => rights.find(
     ({ purpose, operations }) => purpose === purposes[i] && operations?.includes(needed)));
+  desk.history = rights.filter(({ operations }) => operations?.includes('history'));
   desk.site = site;
 }
 
@@ -49,7 +50,7 @@ async function offerSignIn({ acceptsStated, hasProvider, refusal }) {
 // The service says whether certificate or session name an officer. If not, the page offers what the purpose accepts.
 async function askWho() {
   await learnRights();
-  const rights = desk.casework ?? desk.registrar, stated = sessionStorage.getItem('officer');
+  const rights = desk.casework ?? desk.registrar ?? desk.history[0], stated = sessionStorage.getItem('officer');
   const known = rights && await ask(rights, 'GetOfficer', {});
   if (!known)
     notify(t('This workplace has no right to work on cases. Ask your administrator.'));

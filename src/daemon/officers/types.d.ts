@@ -14,6 +14,8 @@ type Methods = typeof import('./messages.js').METHODS;
 type Asked<M extends keyof Rpcs> = Json<Parameters<Rpcs[M]>[0]> & object;
 type Answer<M extends keyof Rpcs> = Json<Awaited<ReturnType<Rpcs[M]>>>;
 type Case = ReturnType<typeof import('./messages.js').asCase>;
+type Capture = ItemOf<Case['captures']>;
+type PersonEvent = ItemOf<Answer<'ListHistory'>['events']>;
 type Time = Case['openedAt'];
 type Referral = ItemOf<Answer<'ListReferrals'>['referrals']>;
 type Encounter = ItemOf<Answer<'GetSubject'>['encounters']>;
@@ -41,10 +43,14 @@ interface Work {
   /** The people on file, and which of them is shown. */
   people: string[],
   at: number,
+  /** The capture that the officer has chosen. Without one, the page shows the latest face and the last capture. */
+  capture?: Capture,
   /** One finding, or one for each candidate of a duplicate; undefined until it is chosen. */
   findings: (Finding | undefined)[],
   requestId: string,
   isSending: boolean,
+  /** Whether a decision was sent and not answered, so that it may be stored. */
+  isUnanswered?: boolean,
   /** When the claim is renewed, and when it is released unless the officer acts. Both by performance.now(). */
   renewAt: number,
   releaseAt: number,

@@ -40,6 +40,16 @@ export function image(base64, alt) {
   }).finally(() => URL.revokeObjectURL(img.src));
 }
 
+/** @type {(img: HTMLImageElement, width: number) => HTMLCanvasElement} */
+export function copyOf(img, width) {
+  const canvas = Object.assign(element('canvas', ''), { width, height: Math.ceil(width * img.naturalHeight / img.naturalWidth) });
+  canvas.getContext('2d')?.drawImage(img, 0, 0, canvas.width, canvas.height);
+  return canvas;
+}
+
+/** @type {(key: string) => HTMLElement} */
+export const keyHint = (key) => Object.assign(element('kbd', '', key), { ariaHidden: 'true' });
+
 /** @type {WeakMap<Element, () => Promise<void>>} */
 const loaders = new WeakMap();
 let loading = Promise.resolve();

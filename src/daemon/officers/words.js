@@ -34,28 +34,32 @@ const WRITES = {
   WRITE_KIND_COPY: ['“{0}” adds the encounter to {1}.', 'The encounter is added to the gallery.'],
 };
 
+/** @type {(reason: string) => string} Returns '' if the page has no words for it. */
+export const refusalText = (reason) => (reason in REFUSALS ? t(REFUSALS[reason]) : '');
+
 /** @type {(error: unknown) => string} */
 export function explain(error) {
   if (error instanceof DOMException && error.name === 'EncodingError')
     return t('This browser cannot show the picture\'s format.');
   if (!(error instanceof CallError))
     return error instanceof Error ? error.message : String(error);
-  if (error.reason in REFUSALS)
-    return t(REFUSALS[error.reason]);
-  return error.reason ? t('The service refused: {0}.', error.message) : t('The service does not answer.');
+  return error.reason ? refusalText(error.reason) || t('The service refused: {0}.', error.message) : t('The service does not answer.');
 }
 
 /** @type {(time: Time) => number} */
 export const ms = (time) => (time ? Date.parse(time) : 0);
 
 /** @type {(time: Time) => string} In the workplace's time zone; '' if unset. */
-export function moment(time) {
-  const local = new Date(ms(time) - 60000 * new Date(ms(time)).getTimezoneOffset());
-  return time ? local.toISOString().replace(/T(.{5}).*/, ' $1') : '';
-}
+const local = (time) => (time ? new Date(ms(time) - 60000 * new Date(time).getTimezoneOffset()).toISOString() : '');
+/** @type {(time: Time) => string} */
+export const moment = (time) => local(time).replace(/T(.{5}).*/, ' $1');
+/** @type {(time: Time) => string} */
+export const day = (time) => local(time).replace(/T.*/, '');
+/** @type {(time: Time) => string} */
+export const clockTime = (time) => local(time).replace(/.*T(.{8}).*/, '$1');
 
 /** @type {(span: number) => string} */
-export function duration(span) {
+function duration(span) {
   const seconds = Math.max(0, Math.floor(span / 1000)), minutes = Math.floor(seconds / 60);
   if (minutes >= 2880)
     return t('{0} days', Math.floor(minutes / 1440));
@@ -64,17 +68,25 @@ export function duration(span) {
   return minutes ? t('{0} min', minutes) : t('{0} s', seconds);
 }
 
+/** @type {(found: Case) => string} */
+export const timeWaited = (found) => duration(Date.now() - ms(found.offeredAt ?? found.openedAt));
+
 /** @type {(found: Case) => HTMLElement} */
 export function timeLeft(found) {
   const left = ms(found.decideBy) - Date.now(), share = left / (ms(found.decideBy) - ms(found.openedAt));
   return left > 0 ? element('span', share < 0.25 ? 'left soon' : 'left', duration(left)) : element('span', 'left late', t('expired'));
 }
 
-/** @type {(endpoint: string) => string} Returns "hall, lane 1" for biomatch://example/hall/lane/1. */
-export function place(endpoint) {
+/** @type {(endpoint?: string) => string} Returns "hall, lane 1" for biomatch://example/hall/lane/1. */
+export function place(endpoint = '') {
   const [site, kind, number] = endpoint.split('/').slice(3);
   return kind ? `${site}, ${kind} ${number}` : endpoint;
 }
+
+/** @type {(raw: { score?: number, threshold?: number }) => string} Returns '' unless the purpose may see scores. */
+export const scoreText = ({ score = 0, threshold }) => (threshold ? t('score {0}, needed {1}', score.toFixed(3), threshold.toFixed(3)) : '');
+/** @type {(found: Case) => string} */
+export const passedText = ({ subjectId, passedEndpoint, passedAt }) => t('{0} passed at {1} at {2}.', subjectId, place(passedEndpoint), clockTime(passedAt));
 
 /** @type {(found: Case) => boolean} */
 export const isDuplicate = (found) => found.question === 'CASE_QUESTION_DUPLICATE';
@@ -85,7 +97,7 @@ export const partners = (found) => (found.isApplication ? found.candidates : [])
 /** @type {(found: { reason?: string }) => string} A newer node may have stored a reason that this one does not know. */
 export const reasonText = (found) => inLanguage(REASONS[found.reason ?? 'REASON_UNSPECIFIED']?.text ?? [t('Referred')]);
 
-/** @type {(finding?: Finding, found?: Case) => string} In the words of the case's question, if it has that finding. */
+/** @type {(finding?: string, found?: Case) => string} In the words of the case's question, if it has that finding. */
 export function findingText(finding, found) {
   const questions = [...found ? [QUESTIONS[found.question]] : [], ...Object.values(QUESTIONS)];
   return inLanguage(questions.flatMap(({ findings }) => findings).find((one) => one.finding === finding)?.text ?? ['']);
@@ -128,7 +140,7 @@ export function writeResult({ write }) {
   if (write.nextCaseId)
     return t('Nothing is stored yet: the request waits in a further case, {0}.', write.nextCaseId);
   if (write.cause)
-    return t('The request was allowed, but could not be carried out: {0}', write.cause in REFUSALS ? t(REFUSALS[write.cause]) : write.cause);
+    return t('The request was allowed, but could not be carried out: {0}', refusalText(write.cause) || write.cause);
   return t('The request is dropped, and nothing is stored.');
 }
 

@@ -10,9 +10,9 @@
 	X(people) X(photo) X(rate) X(referral) X(search) X(service) X(slot) \
 	X(try) X(view) X(wire) X(words)
 #define DESK_SCRIPTS(X) \
-	X(claim) X(corrections) X(desk) X(dialog) X(filters) X(findings) X(keys) \
-	X(language) X(lists) X(messages) X(officers) X(person) X(pictures) X(rows) \
-	X(sign_in) X(texts) X(view) X(words)
+	X(captures) X(claim) X(corrections) X(desk) X(dialog) X(events) X(filters) \
+	X(findings) X(interruption) X(keys) X(language) X(lists) X(messages) X(officers) \
+	X(person) X(pictures) X(rows) X(sentences) X(sign_in) X(texts) X(tone) X(view) X(words)
 /* clang-format on */
 
 #define EMBED_OWN(name)  EMBED(assets_own_##name, "src/tools/try/page/" #name ".js");
