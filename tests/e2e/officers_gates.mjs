@@ -125,6 +125,7 @@ async function newFace() {
   await want('wait_at_gate', id);
   await next(2);
   assert(await isWhole());
+  assert.match(await text(ho, '#earlier'), /Several people were in the gate/);
   await press(ho, 's');
   const renew = await holdBack(/RenewClaim/), pictures = holdBack(/GetCasePicture/), stranger = await want('capture', MARKUP, 'STRANGER');
   await want('claim_again', id);
@@ -194,4 +195,17 @@ async function history() {
   }
 }
 
-await play(drawFaces, companion, darkCapture, passing, newFace, coveredCamera, history);
+// A suspected attack stays on the desk, and the officer learns before the verdict that the holder has passed. The page is in Chinese by now.
+async function attack() {
+  await want('capture', 'K2222222', 'HOLIDAY', 1, 'lane', 'CAMERA_VERDICT_ATTACK');
+  await ho.click('#tab-queue');
+  await next(2);
+  await want('capture', 'K2222222', 'PASSPORT', 1, 'other');
+  await press(ho, 'a', 'Enter');
+  await says(ho, 'earlier', '在 hall, lane 2 通過核實');
+  await hasPictures(ho, 2);
+  await fits(ho, 'attack');
+  await decide('a', '已記錄');
+}
+
+await play(drawFaces, companion, darkCapture, passing, newFace, coveredCamera, history, attack);

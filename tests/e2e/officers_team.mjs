@@ -252,7 +252,10 @@ async function holdAndErase(yip) {
   await says(yip, 'records', 'HCAL 12/2026');
   await want('enrol', 'fay', 'fay', 'JPEG2000', 'others');
   await find(yip, 'fay');
-  await yip.locator('#records img').nth(2).waitFor();
+  for (const photo of [0, 1, 2].map((i) => yip.locator('#records .photo').nth(i))) {
+    await photo.scrollIntoViewIfNeeded();
+    await photo.locator('img').waitFor();
+  }
   await fits(yip, 'person');
   await isRefused(yip, 'Erase in all galleries', 'gwen', 'not the id');
   await act(yip, 'Erase in all galleries', 'fay');

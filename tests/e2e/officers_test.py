@@ -327,7 +327,7 @@ class GatesTest(OfficersTest):
      priority: bulk}
   - {name: arrival, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: lane}
   - {name: departure, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], target_fmr: 0.0001, priority: lane,
-     min_quality: {under_exposure: 20}, cases: {open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d}}
+     min_quality: {under_exposure: 20}, cases: {open: [refer], within: 1h, keep: 1d, keep_image: true}}
 galleries:
   people: {standing: cards}
   others: {standing: cards}
@@ -336,14 +336,15 @@ galleries:
     def keep_faces(self, faces):
         self.faces = {name: bytes(map(int, data.split(","))) for name, data in faces}
 
-    def capture(self, subject, face, light=1, gate="lane"):
+    def capture(self, subject, face, light=1, gate="lane", camera_verdict=None):
         """Enrols the subject if that is needed. Each capture is a pixel narrower than the one before."""
         self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose="arrival", request_id=subject, gallery="people", subject_id=subject, reference=picture(self.faces["PASSPORT"])), enrolment.EnrolResponse)
         whole, file = Image.open(io.BytesIO(self.faces[face])), io.BytesIO()
         width = whole.width - next(self.captures)
         whole.crop((0, 0, width, whole.height)).point(lambda value: round(value * light)).save(file, "JPEG", quality=98)
-        return {"id": getattr(self, gate).verify(subject, picture(file.getvalue()), purpose="departure").attempt_case_id, "width": width}
+        probe = {"image": {"data": file.getvalue(), "camera_verdict": camera_verdict}}
+        return {"id": getattr(self, gate).verify(subject, probe, purpose="departure").attempt_case_id, "width": width}
 
     def send_half(self, subject, times):
         for _ in range(times):

@@ -24,7 +24,7 @@ export const facelessLast = ({ captures: [last], latestFace }) => (last?.number 
 export const showsLatestFace = ({ found, capture }) => !capture || capture.number === found.latestFace;
 
 /** @type {(found: Case, capture: Capture) => string} */
-const nameOf = ({ latestFace }, { number, faces }) => t(number === latestFace && faces ? 'Latest face' : 'Capture {0}', number);
+const nameOf = ({ latestFace }, { number, reason }) => t(number === latestFace && reason !== 'REASON_NO_FACE' ? 'Latest face' : 'Capture {0}', number);
 
 /** @type {(id: string, found: Case, capture: Capture) => HTMLElement} */
 export const captureFigure = (id, found, capture) => figure(id, nameOf(found, capture),
@@ -35,7 +35,9 @@ export function attemptWarnings(found) {
   const { captures } = found, [latest] = inOrder(found), misses = captures.filter(isMiss).length;
   return [
     found.passedAt ? `${passedText(found)} ${t('The suspicion still needs your finding.')}` : '',
-    captures.some((one) => one.faceDiffers || hasSeveral(one)) ? t('The captures may show more than one person.') : '',
+    // A purpose that keeps only portraits has cut the other faces off.
+    latest && hasSeveral(latest) ? t('Several people were in the gate. If the picture does not show them all, go to the gate.')
+      : captures.some((one) => one.faceDiffers || hasSeveral(one)) ? t('The captures may show more than one person.') : '',
     misses ? t('Failed comparisons: {0}.', misses) : '',
     facelessLast(found) ? t('The last capture shows no face, so somebody else may be in the gate now.') : '',
     latest && !latest.hasImage ? t('The latest face has no picture. Look at the traveller in person.') : '',

@@ -116,9 +116,10 @@ export async function showPerson(subjectId = shownId) {
     $('person-id').focus();
     return;
   }
+  // The events come first, or they would push a registrar's button from under the pointer.
   if (desk.history.length)
-    showEvents(subjectId);
-  if (!desk.registrar)
+    await showEvents(subjectId);
+  if (!desk.registrar || !isHere())
     return;
   $('records').append(element('p', 'none', t('Searching…')));
   const parts = await records(subjectId, isHere).catch((error) => [element('p', 'problem', explain(error))]);

@@ -337,6 +337,8 @@ export const TEXTS = {
   'This is not the latest face. Go back to it to give your finding.':
     ['這並非最新的人臉，請返回最新人臉再作裁定。', '这不是最新的人脸，请返回最新人脸再作裁定。'],
   'The captures may show more than one person.': ['拍攝到的可能不止一人。', '拍摄到的可能不止一人。'],
+  'Several people were in the gate. If the picture does not show them all, go to the gate.':
+    ['通道內有多於一人。如相片未能顯示所有人，請到通道查看。', '通道内不止一人。如果照片未显示所有人，请到通道查看。'],
   'Failed comparisons: {0}.': ['比對不符：{0} 次。', '比对不符：{0} 次。'],
   'The last capture shows no face, so somebody else may be in the gate now.':
     ['最後一次拍攝偵測不到人臉，現時在通道內的可能是另一人。', '最后一次拍摄未检测到人脸，现在通道内的可能是另一人。'],
