@@ -78,7 +78,8 @@ admin:
 audit:
   text: sign and export the audit log
   replay:
-    nothing: [CreateAuditCheckpoint, ExportAudit, FollowAudit, QueryAudit, checkpoint, denials, withdrawn, damaged]
+    nothing: [CreateAuditCheckpoint, ExportAudit, FollowAudit, QueryAudit, checkpoint, denials, failures,
+              withdrawn, damaged]
 follow:
   text: the change log, for a standby (docs/standby.md)
   replay:
@@ -192,3 +193,8 @@ export:
     nothing: [ExportSubject]
     listed:
       ApproveSubjectExport: approve the export again if it is still to be made
+history:
+  traits: [gallery, desk]
+  text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/audit.md#history)"
+  replay:
+    nothing: [ListHistory]

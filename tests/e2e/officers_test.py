@@ -1,7 +1,9 @@
 #!/usr/bin/python3 -B
 """The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses."""
+import base64
 import glob
 import io
+import itertools
 import json
 import os
 import re
@@ -11,7 +13,7 @@ import subprocess
 import unittest
 
 import grpc
-from PIL import Image
+from PIL import Image, ImageStat
 from google.protobuf.json_format import MessageToDict
 
 import provider
@@ -31,6 +33,7 @@ exec unshare --mount --map-root-user sh -c 'mount -t tmpfs none /etc/chromium &&
   cp "$0" /etc/chromium/policies/managed/ && exec chromium "$@"' %s "$@"
 """
 HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: application/grpc-web+proto")
+JSON_HEADERS = ("sec-fetch-site: same-origin", "connect-protocol-version: 1", "content-type: application/json")
 
 
 class OfficersTest(Cases):
@@ -211,7 +214,7 @@ class TeamTest(OfficersTest):
     """Two officers and a senior at once. The script has the assertions about the page, and asks here what the service has stored."""
     policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin, officer], operations: [cases], galleries: ["*"], pictures_on_file: true,
      senior_rank: 5, priority: bulk}
-  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, export],
+  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, export, history],
      galleries: [people, others], officers: authenticated, faces_differ: refer, cases: {open: [faces_differ], keep: 1d}, priority: bulk}
 """ + opening("watched", "open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d") + "    attempts: {limit: 2, window: 1h}\n" + opening(
         "counter", "open: [duplicate], keep: 1d, keep_image: true, second_officer: [duplicate]").replace(
@@ -239,7 +242,10 @@ class TeamTest(OfficersTest):
             refuse_duplicates=checked), enrolment.EnrolResponse).case_id
 
     def verify(self, subject, face, site="hall"):
-        return self.gates[site].verify(subject, picture(FACES[face]), purpose="watched").case_id
+        case = self.gates[site].verify(subject, picture(FACES[face]), purpose="watched").case_id
+        if case:
+            awaited(self.gates[site], case, wait_ms=1).result()
+        return case
 
     def stored(self, case):
         return MessageToDict(self.get(case).found)
@@ -255,7 +261,7 @@ class TeamTest(OfficersTest):
         acts = {(entry.operation.rsplit("/", 1)[1], entry.officer) for entry in entries if entry.purpose == "registrar"}
         self.assertEqual([act for act, officer in acts if not officer], [])
         self.assertLess({("MergeSubjects", "Yip"), ("MoveEncounter", "Yip"), ("DeleteEncounter", "Yip"), ("DeleteSubject", "Yip"),
-                         ("ApproveSubjectExport", "Yip"), ("ExportSubject", "Ho"), ("GetImage", "Yip")}, acts)
+                         ("ApproveSubjectExport", "Yip"), ("ExportSubject", "Ho"), ("GetImage", "Yip"), ("ListHistory", "Yip")}, acts)
 
 
 @needs("browser", "node", "user-namespaces")
@@ -313,6 +319,57 @@ galleries:
         self.browse("officers_writes.mjs")
 
 
+@needs("browser", "node", "user-namespaces")
+class GatesTest(OfficersTest):
+    """Attempts at two gates. The script has the assertions, and draws the faces."""
+    workers = 1
+    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [officer], operations: [cases, history], galleries: ["*"], pictures_on_file: true,
+     priority: bulk}
+  - {name: arrival, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: lane}
+  - {name: departure, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], target_fmr: 0.0001, priority: lane,
+     min_quality: {under_exposure: 20}, cases: {open: [refer], within: 1h, keep: 1d, keep_image: true}}
+galleries:
+  people: {standing: cards}
+  others: {standing: cards}
+"""
+
+    def keep_faces(self, faces):
+        self.faces = {name: bytes(map(int, data.split(","))) for name, data in faces}
+
+    def capture(self, subject, face, light=1, gate="lane", camera_verdict=None):
+        """Enrols the subject if that is needed. Each capture is a pixel narrower than the one before."""
+        self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="arrival", request_id=subject, gallery="people", subject_id=subject, reference=picture(self.faces["PASSPORT"])), enrolment.EnrolResponse)
+        whole, file = Image.open(io.BytesIO(self.faces[face])), io.BytesIO()
+        width = whole.width - next(self.captures)
+        whole.crop((0, 0, width, whole.height)).point(lambda value: round(value * light)).save(file, "JPEG", quality=98)
+        probe = {"image": {"data": file.getvalue(), "camera_verdict": camera_verdict}}
+        return {"id": getattr(self, gate).verify(subject, probe, purpose="departure").attempt_case_id, "width": width}
+
+    def send_half(self, subject, times):
+        for _ in range(times):
+            self.assertRaises(grpc.RpcError, self.lane.verify, subject, picture(self.faces["PASSPORT"][:9000]), purpose="departure")
+
+    def wait_at_gate(self, case):
+        answer = MessageToDict(awaited(self.lane, case, "departure", wait_ms=1).result())
+        return answer.get("finding", answer["state"])
+
+    def claim_again(self, case):
+        Officer(Client(self, self.daemon.port, "Ho"), "", 0).ask("ClaimCase", case)
+
+    def measure(self, screenshot):
+        light = ImageStat.Stat(Image.open(io.BytesIO(base64.b64decode(screenshot))).convert("L"))
+        return {"mean": light.mean[0], "spread": light.stddev[0]}
+
+    def test_gates(self):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/Ho"), "biomatch://example/hall/officer/1", "--officer=Ho Mei Ling", "--rank=2")
+        self.home("Ho", "Ho")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/other"), "biomatch://example/hall/lane/2")
+        self.other, self.captures = Client(self, self.daemon.port, "other"), itertools.count(1)
+        self.assertEqual(self.ask(self.daemon, "gallery", "create", "others", "--purpose=office"), 0)
+        self.browse("officers_gates.mjs")
+
+
 class PortTest(OfficersTest):
     """What comes from elsewhere than the page."""
 
@@ -333,6 +390,27 @@ class PortTest(OfficersTest):
         answer = self.office.call(OFFICERS + "ListRights", asked, officers.ListRightsResponse)
         self.assertEqual([(one.purpose, sorted(one.operations), one.galleries) for one in answer.rights],
                          [("desk", ["cases", "hold", "image"], ["people"]), ("elsewhere", ["cases"], [])])
+
+    def test_json(self):
+        """The page's port accepts JSON without server.json, and only from the page."""
+        def answer(method, request):
+            head, body = self.call(method, *JSON_HEADERS, body=("--data-binary", request)).split("\n\n")
+            self.assertIn("cache-control: no-store", head)
+            return json.loads(body)
+
+        case = self.refer(data=FAY)
+        self.assertEqual(answer(SERVICE + "ListCases", '{"purpose": "desk"}')["cases"][0]["caseId"], case)
+        self.assertEqual(answer(SERVICE + "ListCases", '{"purpose": "gate"}')["details"][0]["debug"]["reason"], "PURPOSE_DENIED")
+        self.assertEqual(answer(SERVICE + "ListCases", '{"purpose"')["code"], "invalid_argument")
+        self.assertEqual(answer(SERVICE + "ListCases", 100000 * " " + "{}")["code"], "resource_exhausted")
+        self.assertEqual(answer(ADMIN + "ListGalleries", '{"purpose": "office"}')["code"], "unimplemented")
+        for elsewhere in ("cross-site", "same-site", "none", ""):
+            self.refuses(403, "sec-fetch-site: " + elsewhere, *JSON_HEADERS[1:])
+        self.refuses(403, JSON_HEADERS[0], JSON_HEADERS[2])
+        for kind in ("application/proto", "text/plain", "multipart/form-data"):
+            self.refuses(415, *JSON_HEADERS[:2], "content-type: " + kind)
+        for method, status in (("OPTIONS", 405), ("GET", 404)):
+            self.assertEqual(self.call(SERVICE + "ListCases", *JSON_HEADERS, body=("-X", method)).strip(), "HTTP/2 %d" % status)
 
     def test_port(self):
         page = self.curl("/").stdout

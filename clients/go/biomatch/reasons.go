@@ -217,8 +217,8 @@ const (
 	// ReasonCaseSameOfficer (FAILED_PRECONDITION): this officer has given a finding in the case; it needs another
 	// officer.
 	ReasonCaseSameOfficer Reason = "CASE_SAME_OFFICER"
-	// ReasonCaseChanged (FAILED_PRECONDITION): a graver capture has joined the case; claim it again, and look at its
-	// picture.
+	// ReasonCaseChanged (FAILED_PRECONDITION): another capture has joined the case; claim it again, and look at its
+	// pictures.
 	ReasonCaseChanged Reason = "CASE_CHANGED"
 	// ReasonCaseNotDecided (FAILED_PRECONDITION): only a decided case can be reviewed.
 	ReasonCaseNotDecided Reason = "CASE_NOT_DECIDED"

@@ -1,8 +1,11 @@
 /* The commands `cases`: what officers decide in place of the service. */
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "cli/command.h"
@@ -10,6 +13,9 @@
 
 #define CASES_PAGE         1000
 #define CASES_WRITE(state) BIOMATCH__V1__WRITE_STATE__WRITE_STATE_##state
+/* A wait outlasts an outage of this length, and pauses between its tries. */
+#define CASES_OUTAGE_MS 600000
+#define CASES_PAUSE_MS  200
 
 #define CASES_METHOD(Name, name)                                                                   \
 	(&(const struct method){"/biomatch.v1.CaseService/" #Name,                                 \
@@ -207,6 +213,32 @@ static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
 	cases_print_time(is_bar ? "barred until" : "referred until", referral->until);
 }
 
+static void cases_print_capture(const Biomatch__V1__CaseCapture *capture, bool is_latest_face)
+{
+	const char *answer = capture->reason ? enum_text(&biomatch__v1__reason__descriptor,
+							 (int)capture->reason, "REASON_")
+					     : "NO_MATCH";
+	char taken[32];
+
+	time_format(capture->taken_at, taken);
+	print_fact("capture", "%u: %s at %s, %s%s%s", capture->number, answer, capture->endpoint,
+		   taken, capture->face_differs ? ", another face" : "",
+		   is_latest_face ? ", to be judged" : "");
+}
+
+static void cases_print_attempt(const Biomatch__V1__Case *found)
+{
+	if (found->joined)
+		print_fact("captures", "%u", found->joined + 1);
+	for (size_t i = 0; found->joined && i < found->n_captures; i++)
+		cases_print_capture(found->captures[i],
+				    found->captures[i]->number == found->latest_face);
+	if (found->retrying)
+		print_fact("in queue", "no: nobody has asked for an officer");
+	cases_print_time("passed", found->passed_at);
+	cases_print_text("passed at", found->passed_endpoint);
+}
+
 static void cases_print_case(const Biomatch__V1__Case *found)
 {
 	print_fact("case", "%s", found->case_id);
@@ -226,8 +258,7 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	cases_print_time("decide by", found->decide_by);
 	if (found->min_rank)
 		print_fact("least rank", "%u", found->min_rank);
-	if (found->joined)
-		print_fact("captures", "%u", found->joined + 1);
+	cases_print_attempt(found);
 	if (!found->decided_at && !found->closed_at)
 		cases_print_text("question", found->question_text);
 	cases_print_opinions(found);
@@ -515,22 +546,56 @@ static void *cases_copy(const ProtobufCMessage *message, struct arena *arena)
 	return error ? NULL : copy;
 }
 
+/*
+ * Repeats AwaitCase while the service is away. Before its first answer, the address or a
+ * certificate may be wrong, so the command gives up sooner. Returns an exit code.
+ */
+static int cases_ask(struct cli *cli, const ProtobufCMessage *request, bool has_answered,
+		     ProtobufCMessage **reply)
+{
+	/* A case that is gone is no adverse finding. */
+	static const struct method method = {"/biomatch.v1.CaseService/AwaitCase",
+					     &biomatch__v1__await_case_response__descriptor, false};
+	const uint32_t timeout_ms = cli->options.timeout_ms;
+	const int64_t end_ns = clock_monotonic_ns() +
+			       (has_answered ? CASES_OUTAGE_MS : timeout_ms) * CLOCK_NS_PER_MS;
+	struct biomatch_status status;
+	int error;
+
+	for (;;) {
+		bool may_pass;
+
+		arena_reset(&cli->arena);
+		error = biomatch_client_call(cli->client, method.path, request, method.reply,
+					     timeout_ms, &cli->arena, reply, &status);
+		may_pass = error ? error == BM_ENET || error == BM_EDEADLINE ||
+					   (error == BM_ETLS && has_answered)
+				 : biomatch_status_is_retryable(&status);
+		if (!may_pass || clock_monotonic_ns() >= end_ns)
+			break;
+		(void)poll(NULL, 0,
+			   (int)backoff_jitter_ms(CASES_PAUSE_MS + (error ? 0 : status.retry_ms)));
+	}
+	if (error)
+		return cli_fail_connection(cli, error);
+	return status.code == GRPC_OK ? EXIT_DONE : cli_fail_status(cli, &method, &status);
+}
+
 /* Waits until one case has ended, and copies the answer into kept. Returns an exit code. */
 static int cases_await(struct cli *cli, char *case_id, struct arena *kept,
 		       Biomatch__V1__AwaitCaseResponse **out)
 {
 	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
-	struct method method = *CASES_METHOD(AwaitCase, await_case);
 	ProtobufCMessage *reply;
 	int result;
 
-	/* A case that is gone is no adverse finding. */
-	method.missing_is_no = false;
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.case_id = case_id;
+	/* The first answer comes at once, and shows that the service is there. */
+	request.wait_ms = 1;
 	do {
-		arena_reset(&cli->arena);
-		result = cli_call(cli, &method, &request.base, &reply);
+		result = cases_ask(cli, &request.base, !request.wait_ms, &reply);
+		request.wait_ms = 0;
 		if (result)
 			return result;
 		*out = (void *)reply;

@@ -1,6 +1,7 @@
-// The registrar's view: all that the permitted galleries hold under one id.
+// The person's page: what happened under one id and, for a registrar, all that the permitted galleries hold.
 import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, releaseHold, transfer } from './corrections.js';
 import { ask, call, casesOf, desk, except, reasonOf, referralsOf, registrarMay } from './desk.js';
+import { showEvents } from './events.js';
 import { t } from './language.js';
 import { INACTIVE } from './messages.js';
 import { caseButton, historyTable, liftButton } from './rows.js';
@@ -41,7 +42,7 @@ const warning = (text, control = '') => element('p', 'warning', element('span', 
 
 /** @type {(subject: Subject, encounter: Encounter, isLast: boolean) => HTMLElement} */
 function encounterCard(subject, encounter, isLast) {
-  const { encounterId, encounterType, site, capturedAt, expiresAt, status } = encounter;
+  const { encounterId = '', encounterType, site, capturedAt, expiresAt, status } = encounter;
   return element('li', '', photo(subject, encounter), element('div', '',
     status === INACTIVE ? element('span', 'tag', t('not in use')) : '', expiresAt && ms(expiresAt) <= Date.now() ? element('span', 'tag', t('expired')) : '',
     element('dl', '', fact(t('Taken'), moment(capturedAt)), fact(t('Kind'), encounterType), fact(t('Where'), site), fact(t('Expires'), moment(expiresAt)),
@@ -54,7 +55,8 @@ function encounterCard(subject, encounter, isLast) {
 async function holdLines(subject) {
   if (!registrarMay('hold'))
     return [warning(t('This record is under a legal hold.'))];
-  return (await ask(desk.registrar, 'ListLegalHolds', subject)).holds.map((hold) => warning(
+  const { holds = [] } = await ask(desk.registrar, 'ListLegalHolds', subject);
+  return holds.map((hold) => warning(
     t('Legal hold since {0}: {1}', moment(hold.placedAt), hold.matter), action('hold', 'Release the hold', () => releaseHold(subject, hold))));
 }
 
@@ -71,7 +73,7 @@ function recordHead(subject, isEnrolled) {
 /** @type {(asked: Subject) => Promise<HTMLElement | undefined>} A person may have cases without being enrolled. */
 async function record(asked) {
   const found = await ask(desk.registrar, 'GetSubject', asked).catch(except('NO_REFERENCE'));
-  const subject = { ...asked, subjectId: found?.subjectId ?? asked.subjectId }, encounters = found?.encounters.reverse() ?? [];
+  const subject = { ...asked, subjectId: found?.subjectId ?? asked.subjectId }, encounters = found?.encounters?.reverse() ?? [];
   const [cases, referrals] = registrarMay('cases') ? await Promise.all([casesOf(desk.registrar, subject), referralsOf(desk.registrar, subject)]) : [[], []];
   if (!found && !cases.length && !referrals.length)
     return undefined;
@@ -87,7 +89,7 @@ async function record(asked) {
 /** @type {(subjectId: string, isHere: () => boolean) => Promise<Child[]>} A gallery that cannot be read is never reported as empty. */
 async function records(subjectId, isHere) {
   // A gallery may have been created since the sign-in.
-  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights;
+  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights ?? [];
   const parts = [], empty = [], possible = new Set((rights ?? desk.registrar).galleries);
   for (const gallery of possible) {
     const part = isHere() && await record({ gallery, subjectId }).catch((error) => {
@@ -109,11 +111,16 @@ export async function showPerson(subjectId = shownId) {
   show('person', 'people');
   const isHere = thisVisit();
   input('person-id').value = shownId = subjectId;
-  $('read-only').hidden = Boolean(desk.officer?.authenticatedBy);
+  $('read-only').hidden = !desk.registrar || Boolean(desk.officer?.authenticatedBy);
   if (!subjectId) {
     $('person-id').focus();
     return;
   }
+  // The events come first, or they would push a registrar's button from under the pointer.
+  if (desk.history.length)
+    await showEvents(subjectId);
+  if (!desk.registrar || !isHere())
+    return;
   $('records').append(element('p', 'none', t('Searching…')));
   const parts = await records(subjectId, isHere).catch((error) => [element('p', 'problem', explain(error))]);
   if (isHere())

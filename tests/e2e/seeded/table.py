@@ -44,7 +44,7 @@ KEEPS = {"": "false", "-kept": "true", "-cut": "portrait"}
 RARE = ", calibrate, read_policy, propose_policy, approve_policy, verify_document, walk"
 POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(
     "  - {name: %s, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.01,\n"
-    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup%s],\n"
+    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup, history%s],\n"
     "     gallery_size: 20, max_candidates: 8, max_references: 16, list_retention: 366d, keep_image: %s, %s}\n"
     % (name + kept, RARE * (name + kept == "plain"), KEEPS[kept], more) for name, more in PURPOSES.items() for kept in KEEPS if name in ENROLLING or not kept
 ) + "".join("  - {name: %s, legal_basis: test, priority: bulk, %s}\n" % purpose for purpose in {

@@ -190,6 +190,7 @@ ReasonName = _t.Literal[
     "REASON_DUPLICATE",
     "REASON_DOCUMENT_NEEDED",
     "REASON_DOCUMENT_UNTRUSTED",
+    "REASON_NOT_MATCHED",
 ]
 
 ScoreBandName = _t.Literal[
@@ -390,6 +391,27 @@ HistoryOrderName = _t.Literal[
     "HISTORY_ORDER_DIVERGED",
     "HISTORY_ORDER_FAR_AHEAD",
     "HISTORY_ORDER_FAR_BEHIND",
+]
+
+HistoryKindName = _t.Literal[
+    "HISTORY_KIND_UNSPECIFIED",
+    "HISTORY_KIND_DECISION",
+    "HISTORY_KIND_FAILURE",
+    "HISTORY_KIND_VERDICT",
+    "HISTORY_KIND_ENROLMENT",
+    "HISTORY_KIND_REFERRAL_LIFTED",
+    "HISTORY_KIND_CASE_CLOSED",
+    "HISTORY_KIND_MERGE",
+]
+
+HistoryGapName = _t.Literal[
+    "HISTORY_GAP_UNSPECIFIED",
+    "HISTORY_GAP_OTHER_NODES",
+    "HISTORY_GAP_ARCHIVED",
+    "HISTORY_GAP_ERASED",
+    "HISTORY_GAP_RESTORED",
+    "HISTORY_GAP_DAMAGED",
+    "HISTORY_GAP_FORMER_IDS",
 ]
 
 PolicyStateName = _t.Literal[
@@ -620,6 +642,21 @@ CaseWriteDict = _t.TypedDict("CaseWriteDict", {
     "encounters": "_checks.Lenient[int | None]",
 }, total=False)
 
+CaseCaptureDict = _t.TypedDict("CaseCaptureDict", {
+    "number": "_checks.Lenient[int | None]",
+    "taken_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "decision": "_checks.Lenient[_common.Decision | DecisionName | None]",
+    "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
+    "band": "_checks.Lenient[_common.ScoreBand | ScoreBandName | None]",
+    "raw": "_checks.Lenient[_common.RawScore | RawScoreDict | None]",
+    "width": "_checks.Lenient[int | None]",
+    "height": "_checks.Lenient[int | None]",
+    "faces": "_checks.Lenient[_t.Iterable[_common.Box | BoxDict] | None]",
+    "has_image": "_checks.Lenient[bool | None]",
+    "face_differs": "_checks.Lenient[bool | None]",
+}, total=False)
+
 CaseDict = _t.TypedDict("CaseDict", {
     "case_id": "_checks.Lenient[str | None]",
     "state": "_checks.Lenient[_case_service.CaseState | CaseStateName | None]",
@@ -662,6 +699,14 @@ CaseDict = _t.TypedDict("CaseDict", {
     "write": "_checks.Lenient[_case_service.CaseWrite | CaseWriteDict | None]",
     "joined_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "gallery_on_file": "_checks.Lenient[str | None]",
+    "captures": "_checks.Lenient[_t.Iterable[_case_service.CaseCapture | CaseCaptureDict] | None]",
+    "latest_face": "_checks.Lenient[int | None]",
+    "revision": "_checks.Lenient[int | None]",
+    "retrying": "_checks.Lenient[bool | None]",
+    "offered_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "passed_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "passed_endpoint": "_checks.Lenient[str | None]",
+    "overtaken": "_checks.Lenient[bool | None]",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -723,6 +768,7 @@ GetCasePictureRequestDict = _t.TypedDict("GetCasePictureRequestDict", {
     "subject_id": "_checks.Lenient[str | None]",
     "find_face": "_checks.Lenient[bool | None]",
     "for_display": "_checks.Lenient[bool | None]",
+    "capture": "_checks.Lenient[int | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
@@ -804,6 +850,7 @@ DecideCaseRequestDict = _t.TypedDict("DecideCaseRequestDict", {
     "finding": "_checks.Lenient[_case_service.CaseFinding | CaseFindingName | None]",
     "note": "_checks.Lenient[str | None]",
     "candidates": "_checks.Lenient[_t.Iterable[_case_service.CandidateFinding | CandidateFindingDict] | None]",
+    "revision": "_checks.Lenient[int | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
@@ -913,6 +960,7 @@ VerifyResponseDict = _t.TypedDict("VerifyResponseDict", {
     "case_id": "_checks.Lenient[str | None]",
     "hint": "_checks.Lenient[_common.Hint | HintDict | None]",
     "renew": "_checks.Lenient[bool | None]",
+    "attempt_case_id": "_checks.Lenient[str | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
@@ -2180,6 +2228,8 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "remains": "_checks.Lenient[bytes | None]",
     "left_galleries": "_checks.Lenient[_t.Iterable[str] | None]",
     "replay": "_checks.Lenient[_audit.AuditReplay | AuditReplayDict | None]",
+    "hint": "_checks.Lenient[str | None]",
+    "failures": "_checks.Lenient[int | None]",
     "checksum": "_checks.Lenient[bytes | None]",
 }, total=False)
 
@@ -2391,6 +2441,42 @@ EndSignInRequestDict = _t.TypedDict("EndSignInRequestDict", {
 }, total=False)
 
 EndSignInResponseDict = _t.TypedDict("EndSignInResponseDict", {
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+ListHistoryRequestDict = _t.TypedDict("ListHistoryRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "subject_id": "_checks.Lenient[str | None]",
+    "page_size": "_checks.Lenient[int | None]",
+    "page_token": "_checks.Lenient[str | None]",
+    "session": "_checks.Lenient[str | None]",
+}, total=False)
+
+HistoryEventDict = _t.TypedDict("HistoryEventDict", {
+    "sequence": "_checks.Lenient[int | None]",
+    "time": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "kind": "_checks.Lenient[_officer_service.HistoryKind | HistoryKindName | None]",
+    "method": "_checks.Lenient[str | None]",
+    "outcome": "_checks.Lenient[str | None]",
+    "reason": "_checks.Lenient[str | None]",
+    "reason_text": "_checks.Lenient[str | None]",
+    "hint": "_checks.Lenient[_common.HintKind | HintKindName | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "purpose": "_checks.Lenient[str | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "officer": "_checks.Lenient[str | None]",
+    "case_id": "_checks.Lenient[str | None]",
+    "under_former_id": "_checks.Lenient[bool | None]",
+    "score": "_checks.Lenient[float | None]",
+    "threshold": "_checks.Lenient[float | None]",
+}, total=False)
+
+ListHistoryResponseDict = _t.TypedDict("ListHistoryResponseDict", {
+    "events": "_checks.Lenient[_t.Iterable[_officer_service.HistoryEvent | HistoryEventDict] | None]",
+    "next_page_token": "_checks.Lenient[str | None]",
+    "gaps": "_checks.Lenient[_t.Iterable[_officer_service.HistoryGap | HistoryGapName] | None]",
+    "log_begins_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

@@ -154,6 +154,8 @@ import biomatch.v1.OfficerServiceOuterClass.FinishSignInRequest;
 import biomatch.v1.OfficerServiceOuterClass.FinishSignInResponse;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerRequest;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerResponse;
+import biomatch.v1.OfficerServiceOuterClass.ListHistoryRequest;
+import biomatch.v1.OfficerServiceOuterClass.ListHistoryResponse;
 import biomatch.v1.OfficerServiceOuterClass.ListRightsRequest;
 import biomatch.v1.OfficerServiceOuterClass.ListRightsResponse;
 import biomatch.v1.OfficerServiceOuterClass.SignOutRequest;
@@ -191,6 +193,7 @@ public abstract sealed class Calls permits Client {
   /**
    * Waits for a case that this endpoint has opened, and returns only its state and finding.
    * Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+   * The call asks for an officer: a case of poor pictures or NO_MATCH enters the queue with it.
    */
   public AwaitCaseResponse awaitCase(AwaitCaseRequest request) {
     return Tasks.await(awaitCaseAsync(request));
@@ -239,7 +242,10 @@ public abstract sealed class Calls permits Client {
     return listCasesAsync(request.build());
   }
 
-  /** Returns a case and, to whoever has claimed it, the picture of the call that opened it. */
+  /**
+   * Returns a case and, to whoever has claimed it, the picture of its latest face. If the
+   * case's own endpoint calls, that asks for an officer, as AwaitCase does.
+   */
   public GetCaseResponse getCase(GetCaseRequest request) {
     return Tasks.await(getCaseAsync(request));
   }
@@ -340,7 +346,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Extends the officer's claim, also one that has run out if nobody has claimed the case
-   * since.
+   * since. If the traveller has passed meanwhile, it fails with CASE_DECIDED, and GetCase
+   * returns CLOSED with <code>passed_at</code>.
    */
   public RenewClaimResponse renewClaim(RenewClaimRequest request) {
     return Tasks.await(renewClaimAsync(request));
@@ -2145,6 +2152,33 @@ public abstract sealed class Calls permits Client {
     var request = EndSignInRequest.newBuilder();
     fields.accept(request);
     return endSignInAsync(request.build());
+  }
+
+  /**
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from this
+   * node's audit log. Leaves an entry there.
+   */
+  public ListHistoryResponse listHistory(ListHistoryRequest request) {
+    return Tasks.await(listHistoryAsync(request));
+  }
+
+  /** Calls {@link #listHistory(ListHistoryRequest)} with the fields that a lambda sets. */
+  public ListHistoryResponse listHistory(Consumer<ListHistoryRequest.Builder> fields) {
+    var request = ListHistoryRequest.newBuilder();
+    fields.accept(request);
+    return listHistory(request.build());
+  }
+
+  /** Begins {@link #listHistory(ListHistoryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListHistoryResponse> listHistoryAsync(ListHistoryRequest request) {
+    return call("biomatch.v1.OfficerService/ListHistory", request, ListHistoryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listHistoryAsync(ListHistoryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListHistoryResponse> listHistoryAsync(Consumer<ListHistoryRequest.Builder> fields) {
+    var request = ListHistoryRequest.newBuilder();
+    fields.accept(request);
+    return listHistoryAsync(request.build());
   }
 
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */

@@ -154,6 +154,12 @@ public final class Constants {
   public static final biomatch.v1.Common.Reason REASON_DOCUMENT_UNTRUSTED =
       biomatch.v1.Common.Reason.REASON_DOCUMENT_UNTRUSTED;
   /**
+   * The face was compared at a gate, and did not match. Only cases have this reason; the
+   * endpoint gets NO_MATCH.
+   */
+  public static final biomatch.v1.Common.Reason REASON_NOT_MATCHED =
+      biomatch.v1.Common.Reason.REASON_NOT_MATCHED;
+  /**
    */
   public static final biomatch.v1.Common.ScoreBand SCORE_BAND_UNSPECIFIED =
       biomatch.v1.Common.ScoreBand.SCORE_BAND_UNSPECIFIED;
@@ -332,7 +338,7 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_UNSPECIFIED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_UNSPECIFIED;
-  /** Waits for an officer. */
+  /** Waits for an officer or, with <code>retrying</code>, for the traveller's next capture. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_OPEN =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_OPEN;
   /** An officer is looking at it. */
@@ -348,8 +354,8 @@ public final class Constants {
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_EXPIRED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
   /**
-   * Nobody has to decide it any more: its pictures were only poor, and the subject has since
-   * matched at the same endpoint.
+   * Nobody has to decide it any more, because the subject has since passed at some gate. It
+   * opens no gate: the person who waits may be somebody else.
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_CLOSED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_CLOSED;
@@ -445,7 +451,10 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_UNSPECIFIED =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_UNSPECIFIED;
-  /** The picture of the call that opened the case. The caller must have claimed the case. */
+  /**
+   * The picture of a capture, by default of the latest face. The caller must have claimed the
+   * case.
+   */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_CAPTURE =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_CAPTURE;
   /** The photograph that an applicant brought. The caller must have claimed the case. */
@@ -630,6 +639,68 @@ public final class Constants {
   /** The other is longer, and has pruned the place where it ends. */
   public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_FAR_BEHIND =
       biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_FAR_BEHIND;
+  /**
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_UNSPECIFIED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_UNSPECIFIED;
+  /** The service compared a face. <code>outcome</code> is MATCH, NO_MATCH or REFER. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_DECISION =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_DECISION;
+  /**
+   * A call ended with an error. <code>outcome</code> is FAILED, DENIED or REFUSED, and
+   * <code>reason</code> names the error.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_FAILURE =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_FAILURE;
+  /**
+   * An officer gave a finding. <code>outcome</code> is a CaseFinding without its prefix. It is
+   * empty while a second officer has to decide without knowing it.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_VERDICT =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_VERDICT;
+  /**
+   * A face was to be stored. <code>outcome</code> is CREATED or DONE if it was stored, else
+   * DUPLICATE or REFER.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_ENROLMENT =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_ENROLMENT;
+  /** A senior lifted the person's referrals. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_REFERRAL_LIFTED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_REFERRAL_LIFTED;
+  /** A case was closed without a verdict. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_CASE_CLOSED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_CASE_CLOSED;
+  /**
+   * Another id was merged into this one. Its earlier events follow, with
+   * <code>under_former_id</code>.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_MERGE =
+      biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_MERGE;
+  /**
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_UNSPECIFIED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_UNSPECIFIED;
+  /** The service has other nodes. Each logs only the calls that it has answered. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_OTHER_NODES =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_OTHER_NODES;
+  /** Entries before <code>log_begins_at</code> are in the auditors' archives. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_ARCHIVED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_ARCHIVED;
+  /**
+   * The person was erased from a gallery, or merged into another id. Earlier events there are
+   * not listed.
+   */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_ERASED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_ERASED;
+  /** The store was restored from a backup, and the entries since that backup were lost. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_RESTORED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_RESTORED;
+  /** An entry that may be about this person is damaged. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_DAMAGED =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_DAMAGED;
+  /** More ids were merged into this one than a history follows. */
+  public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_FORMER_IDS =
+      biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_FORMER_IDS;
   /**
    */
   public static final biomatch.v1.PolicyServiceOuterClass.PolicyState POLICY_STATE_UNSPECIFIED =

@@ -284,8 +284,8 @@ public enum ErrorReason {
    */
   CASE_SAME_OFFICER,
   /**
-   * FAILED_PRECONDITION: a graver capture has joined the case; claim it again, and look at its
-   * picture.
+   * FAILED_PRECONDITION: another capture has joined the case; claim it again, and look at its
+   * pictures.
    */
   CASE_CHANGED,
   /** FAILED_PRECONDITION: only a decided case can be reviewed. */
