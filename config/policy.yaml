@@ -144,11 +144,11 @@
 #                    that its camera calls an attack passes in no mode. A pack without a liveness model refuses such a
 #                    purpose. See docs/liveness.md. One of off, refer, reject, record. Default: off. For verify,
 #                    compare, identify, enrol, analyse, extract, verify_document, update and walk.
-#   pad_bpcer        The share of honest captures that may count as attacks. `biomatch liveness` learns the threshold
-#                    for each kind of camera and place. Until it is accepted, the pack's lenient one applies, which lets
-#                    most good prints pass. Unless pad is off, a purpose has either this or pad_threshold. From 0.001 to
-#                    0.2. Default: none. For verify, compare, identify, enrol, analyse, extract, verify_document, update
-#                    and walk.
+#   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
+#                    liveness` proposes for each endpoint (docs/commissioning.md). Until that is accepted, the pack's
+#                    default applies. Good prints, good screens and masks can pass either. Unless pad is off, a purpose
+#                    has either this or pad_threshold. From 0.001 to 0.2. Default: none. For verify, compare, identify,
+#                    enrol, analyse, extract, verify_document, update and walk.
 #   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. From 0.001 to 0.999. Default:
 #                    none. For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   pad_thresholds   [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: the threshold of some

@@ -1874,50 +1874,85 @@ export type ExtractResponse = Answer<{
 export type LearntThreshold = Answer<{
   /** The least score that counts as live. */
   get threshold(): number; set threshold(value: any);
-  /** The share of honest captures that it is expected to refer. */
+  /** The share of honest captures that it is expected to refer: that of these people who are below it. */
   referred: any;
+  /** The median score of these people; 0 if an earlier version has learnt the threshold. */
+  get median(): number; set median(value: any);
 }>;
 
 export type CameraGroup = Answer<{
-  /** The purpose whose captures they take. */
+  /** The purpose whose captures they take. An endpoint has its purpose with the lowest `pad_bpcer` here. */
   get purpose(): string; set purpose(value: any);
   /** "site/class", then "/supplier" and ":camera" if the estate names these. */
   get cameras(): string; set cameras(value: any);
-  /** How many endpoints the estate lists; 0 without an estate. */
+  /** In a sum: how many endpoints of the estate it covers; 0 without an estate. */
   get endpoints(): number; set endpoints(value: any);
   /** The purpose's `pad_bpcer`. */
   get target(): number; set target(value: any);
-  /** The threshold in force. Unset: the cameras are not commissioned, and use the pack's lenient one. */
+  /**
+   * The threshold in force; in a sum, the lowest. Unset: an endpoint is not commissioned, and uses the pack's
+   * default.
+   */
   accepted: any;
-  /** The threshold that the period suggests. Unset if there are too few people for any. */
+  /** The proposed threshold; in a sum, that of all its people together. Unset if there are too few people. */
   learnt: any;
-  /** People in the period's sample, each with their first capture. */
+  /** Recent people who have matched or whom an officer has cleared; at most 50 for each endpoint. */
   get people(): number; set people(value: any);
-  /** Those of them who were referred as attacks, and so were not compared. */
+  /** Those of them who are below the threshold that was in force before this call. */
   get people_referred(): number; set people_referred(value: any);
-  /** How many more people the period needs before `learnt` is accepted. */
+  /** How many more people are needed until every endpoint has a proposal. */
   get people_needed(): number; set people_needed(value: any);
-  /** True if this call has accepted or withdrawn the threshold. */
+  /** True if this call has accepted a threshold for every endpoint, or has withdrawn any. */
   get changed(): boolean; set changed(value: any);
+  /** "site/class/number". It is empty in a sum, as are the four fields that follow. */
+  get endpoint(): string; set endpoint(value: any);
+  /** The median score of its people; 0 if it has none. */
+  get median(): number; set median(value: any);
+  /** True if people look much less live here than at the other endpoints of its site and class. */
+  get is_dim(): boolean; set is_dim(value: any);
+  /** "more" or "fewer" if it now refers more or fewer people than when its threshold was accepted. */
+  get drift(): string; set drift(value: any);
+  /** If the estate has renamed its cameras since the threshold was accepted: their name at that time. */
+  get accepted_for(): string; set accepted_for(value: any);
+  /** In a sum: how many endpoints use the pack's default threshold. */
+  get uncommissioned(): number; set uncommissioned(value: any);
+}>;
+
+export type CameraList = Answer<{
+  /**
+   * Ordered by name, 400 at most. If there are more, only those with `is_dim`, `drift` or `accepted_for` are
+   * listed.
+   */
+  get endpoints(): List<CameraGroup>; set endpoints(value: any);
+  /** How many endpoints the request names. */
+  get total(): number; set total(value: any);
+  /** How many of their thresholds this call has accepted or withdrawn. */
+  get changed(): number; set changed(value: any);
 }>;
 
 export type MeasureLivenessResponse = Answer<{
-  /** Ordered by purpose and name. */
+  /** The sums, ordered by purpose and name. */
   get groups(): List<CameraGroup>; set groups(value: any);
+  /** Each endpoint by itself. */
+  get list(): CameraList; set list(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
 
 export type AcceptLivenessResponse = Answer<{
-  /** Ordered by purpose and name, as they are after the change. */
+  /** The sums, ordered by purpose and name, as they are after the change. */
   get groups(): List<CameraGroup>; set groups(value: any);
+  /** Each endpoint by itself. */
+  get list(): CameraList; set list(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
 
 export type WithdrawLivenessResponse = Answer<{
-  /** Ordered by purpose and name, as they are after the change. */
+  /** The sums, ordered by purpose and name, as they are after the change. */
   get groups(): List<CameraGroup>; set groups(value: any);
+  /** Each endpoint by itself. */
+  get list(): CameraList; set list(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2591,15 +2626,15 @@ export interface Methods {
   Extract<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtractRequest, Extra>, options?: exact.CallOptions): Promise<Answers['Extract'] & Own>;
   Extract<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   Extract<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtractRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Returns the thresholds in force, and those that this node's audit log of a period suggests. */
+  /** Returns the thresholds in force, and those that each endpoint's recent people propose. */
   MeasureLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<exact.MeasureLivenessRequest, Extra>, options?: exact.CallOptions): Promise<Answers['MeasureLiveness'] & Own>;
   MeasureLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   MeasureLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<exact.MeasureLivenessRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Puts the thresholds of a period into force on every node, for the cameras that have seen enough people. */
+  /** Puts the proposed thresholds into force on every node, for the endpoints that have seen enough people. */
   AcceptLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<exact.AcceptLivenessRequest, Extra>, options?: exact.CallOptions): Promise<Answers['AcceptLiveness'] & Own>;
   AcceptLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   AcceptLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<exact.AcceptLivenessRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Returns cameras to the pack's lenient threshold. */
+  /** Returns endpoints to the pack's default threshold. */
   WithdrawLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<exact.WithdrawLivenessRequest, Extra>, options?: exact.CallOptions): Promise<Answers['WithdrawLiveness'] & Own>;
   WithdrawLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   WithdrawLiveness<Own = unknown, Extra extends never[] = any>(request: Fields<exact.WithdrawLivenessRequest, Extra>, options?: exact.CallOptions): Promise<any>;

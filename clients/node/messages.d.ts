@@ -1992,11 +1992,11 @@ export interface ExtractRequest {
 export interface MeasureLivenessRequest {
   /** The purpose under which the endpoint asks; it must allow `calibrate`. */
   purpose?: string | null | undefined;
-  /** Only these cameras: a site, "site/class", or a whole name. Empty for all. */
+  /** Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Empty for all. */
   cameras?: string | null | undefined;
-  /** When the supervised period began. Unset: nothing is learnt. */
+  /** Has no effect: scores have no times, and each endpoint's last 50 people count. */
   from?: TimestampInput | null | undefined;
-  /** When it ended. If unset, until now. */
+  /** Has no effect, but must be later than `from`. */
   before?: TimestampInput | null | undefined;
 }
 
@@ -2004,18 +2004,21 @@ export interface MeasureLivenessRequest {
 export interface AcceptLivenessRequest {
   /** The purpose under which the endpoint asks; it must allow `calibrate`. */
   purpose?: string | null | undefined;
-  /** Only these cameras: a site, "site/class", or a whole name. Empty for all. */
+  /** Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Empty for all. */
   cameras?: string | null | undefined;
-  /** When the supervised period began. Required. */
+  /** Has no effect: scores have no times, and each endpoint's last 50 people count. */
   from?: TimestampInput | null | undefined;
-  /** When it ended. If unset, until now. */
+  /** Has no effect, but must be later than `from`. */
   before?: TimestampInput | null | undefined;
   /** Names this write, 1 to 64 bytes. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The session of an officer who has signed in, if there is one. */
   session?: string | null | undefined;
-  /** Accepts `learnt` also if more people are needed. */
+  /**
+   * Also commissions endpoints that need more people. One with fewer than 10 gets the threshold of all named
+   * endpoints with its cameras together, if these have at least 4 people.
+   */
   force?: boolean | null | undefined;
 }
 
@@ -2023,7 +2026,7 @@ export interface AcceptLivenessRequest {
 export interface WithdrawLivenessRequest {
   /** The purpose under which the endpoint asks; it must allow `calibrate`. */
   purpose?: string | null | undefined;
-  /** Only these cameras: a site, "site/class", or a whole name. Required. */
+  /** Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Required. */
   cameras?: string | null | undefined;
   /** Names this write, 1 to 64 bytes. */
   request_id?: string | null | undefined;
@@ -4164,54 +4167,90 @@ export interface ExtractResponse {
 export interface LearntThreshold {
   /** The least score that counts as live. */
   threshold: number;
-  /** The share of honest captures that it is expected to refer. */
+  /** The share of honest captures that it is expected to refer: that of these people who are below it. */
   referred: MeasuredShare | null;
+  /** The median score of these people; 0 if an earlier version has learnt the threshold. */
+  median: number;
 }
 
-/** The cameras of one kind at one place, under one purpose. */
+/** One endpoint, or a sum over the endpoints that have cameras of one kind at one place, under one purpose. */
 export interface CameraGroup {
-  /** The purpose whose captures they take. */
+  /** The purpose whose captures they take. An endpoint has its purpose with the lowest `pad_bpcer` here. */
   purpose: string;
   /** "site/class", then "/supplier" and ":camera" if the estate names these. */
   cameras: string;
-  /** How many endpoints the estate lists; 0 without an estate. */
+  /** In a sum: how many endpoints of the estate it covers; 0 without an estate. */
   endpoints: number;
   /** The purpose's `pad_bpcer`. */
   target: number;
-  /** The threshold in force. Unset: the cameras are not commissioned, and use the pack's lenient one. */
+  /**
+   * The threshold in force; in a sum, the lowest. Unset: an endpoint is not commissioned, and uses the pack's
+   * default.
+   */
   accepted: LearntThreshold | null;
-  /** The threshold that the period suggests. Unset if there are too few people for any. */
+  /** The proposed threshold; in a sum, that of all its people together. Unset if there are too few people. */
   learnt: LearntThreshold | null;
-  /** People in the period's sample, each with their first capture. */
+  /** Recent people who have matched or whom an officer has cleared; at most 50 for each endpoint. */
   people: number;
-  /** Those of them who were referred as attacks, and so were not compared. */
+  /** Those of them who are below the threshold that was in force before this call. */
   people_referred: number;
-  /** How many more people the period needs before `learnt` is accepted. */
+  /** How many more people are needed until every endpoint has a proposal. */
   people_needed: number;
-  /** True if this call has accepted or withdrawn the threshold. */
+  /** True if this call has accepted a threshold for every endpoint, or has withdrawn any. */
   changed: boolean;
+  /** "site/class/number". It is empty in a sum, as are the four fields that follow. */
+  endpoint: string;
+  /** The median score of its people; 0 if it has none. */
+  median: number;
+  /** True if people look much less live here than at the other endpoints of its site and class. */
+  is_dim: boolean;
+  /** "more" or "fewer" if it now refers more or fewer people than when its threshold was accepted. */
+  drift: string;
+  /** If the estate has renamed its cameras since the threshold was accepted: their name at that time. */
+  accepted_for: string;
+  /** In a sum: how many endpoints use the pack's default threshold. */
+  uncommissioned: number;
+}
+
+/** The single endpoints that a request names. */
+export interface CameraList {
+  /**
+   * Ordered by name, 400 at most. If there are more, only those with `is_dim`, `drift` or `accepted_for` are
+   * listed.
+   */
+  endpoints: CameraGroup[];
+  /** How many endpoints the request names. */
+  total: number;
+  /** How many of their thresholds this call has accepted or withdrawn. */
+  changed: number;
 }
 
 /** The cameras that the request names. */
 export interface MeasureLivenessResponse {
-  /** Ordered by purpose and name. */
+  /** The sums, ordered by purpose and name. */
   groups: CameraGroup[];
+  /** Each endpoint by itself. */
+  list: CameraList | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
 
 /** The cameras that the request names. */
 export interface AcceptLivenessResponse {
-  /** Ordered by purpose and name, as they are after the change. */
+  /** The sums, ordered by purpose and name, as they are after the change. */
   groups: CameraGroup[];
+  /** Each endpoint by itself. */
+  list: CameraList | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
 
 /** The cameras that the request names. */
 export interface WithdrawLivenessResponse {
-  /** Ordered by purpose and name, as they are after the change. */
+  /** The sums, ordered by purpose and name, as they are after the change. */
   groups: CameraGroup[];
+  /** Each endpoint by itself. */
+  list: CameraList | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4655,11 +4694,11 @@ export interface Calls {
   Analyse(request: AnalyseRequest, options?: CallOptions): Promise<AnalyseResponse>;
   /** Turns a picture into a template, for callers with that right. */
   Extract(request: ExtractRequest, options?: CallOptions): Promise<ExtractResponse>;
-  /** Returns the thresholds in force, and those that this node's audit log of a period suggests. */
+  /** Returns the thresholds in force, and those that each endpoint's recent people propose. */
   MeasureLiveness(request: MeasureLivenessRequest, options?: CallOptions): Promise<MeasureLivenessResponse>;
-  /** Puts the thresholds of a period into force on every node, for the cameras that have seen enough people. */
+  /** Puts the proposed thresholds into force on every node, for the endpoints that have seen enough people. */
   AcceptLiveness(request: AcceptLivenessRequest, options?: CallOptions): Promise<AcceptLivenessResponse>;
-  /** Returns cameras to the pack's lenient threshold. */
+  /** Returns endpoints to the pack's default threshold. */
   WithdrawLiveness(request: WithdrawLivenessRequest, options?: CallOptions): Promise<WithdrawLivenessResponse>;
   /** Returns who the caller is, and how officers can identify themselves. */
   GetOfficer(request: GetOfficerRequest, options?: CallOptions): Promise<GetOfficerResponse>;

@@ -359,7 +359,7 @@ groups:
         expr: max by (job, cameras) (biomatch_liveness_uncommissioned) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Cameras have no liveness threshold of their own, so most good prints pass."
+          summary: "Cameras have no liveness threshold of their own. Good prints pass more easily at the default."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnotcommissioned
 
       - alert: BiomatchLivenessDrifts
@@ -368,6 +368,13 @@ groups:
         annotations:
           summary: "Cameras refer another share of captures than their liveness threshold promised."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlivenessdrifts
+
+      - alert: BiomatchCameraDim
+        expr: max by (job, camera) (biomatch_liveness_dim) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "People look much less live at one camera than at its neighbours."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcameradim
 
       - alert: BiomatchLivenessNotJudged
         expr: max by (job, camera, cause) (biomatch_liveness_unjudged_captures) > 0

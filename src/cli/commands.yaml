@@ -938,39 +938,38 @@ commands:
 
   liveness show:
     usage: "[CAMERAS]"
-    summary: Show the cameras' thresholds of liveness, and learn new ones from a supervised period
+    summary: Show each endpoint's threshold of liveness, and the one that its recent people propose
     run: run_liveness_show
     options:
-      - from: When the supervised period began
-      - before: When it ended [now]
-    examples: liveness show airport --from=2026-12-01 --before=2026-12-04
+      - from: Has no effect; each endpoint's last 50 people count
+      - before: Has no effect
+    examples: liveness show lo-wu
     manual: >-
-      Lists each kind of camera and place under each purpose with `pad_bpcer`, and its threshold. With `--from`, it also
-      learns a threshold from this node's audit log, with the share of honest captures that it would refer, and says how
-      many more people are needed. It changes nothing. CAMERAS is a site, SITE/CLASS, or a name from the list. The
-      purpose needs the operation `calibrate`.
+      Lists the endpoints that have a purpose with `pad_bpcer`, each with its threshold and, from 30 people on, a
+      proposal. It names cameras that are dim or have drifted, and changes nothing. CAMERAS is a site, SITE/CLASS, an
+      endpoint, or a name in the column `cameras`. The purpose needs the operation `calibrate`.
 
   liveness accept:
     usage: "[CAMERAS]"
-    summary: Put the thresholds of a supervised period into force
+    summary: Put the proposed thresholds into force
     run: run_liveness_accept
     options:
-      - from: When the supervised period began; required
-      - before: When it ended [now]
-      - force: Accept a threshold also if it needs more people
+      - from: Has no effect; each endpoint's last 50 people count
+      - before: Has no effect
+      - force: Also commission endpoints with fewer than 30 people; below 10, by the people of their neighbours, too
       - request-id
-    examples: liveness accept airport --from=2026-12-01 --before=2026-12-04
+    examples: liveness accept lo-wu
     manual: >-
-      Puts the thresholds that `liveness show` prints for the same period into force on every node. Cameras that need
-      more people keep theirs, and the exit status is then 3.
+      Puts each endpoint's present proposal into force, on every node and for all its purposes with `pad_bpcer`.
+      Endpoints that need more people keep their threshold, and the exit status is then 3.
 
   liveness withdraw:
     usage: CAMERAS
-    summary: Return cameras to the pack's lenient threshold
+    summary: Return endpoints to the pack's default threshold
     call: liveness_withdraw
     options: [request-id]
-    examples: liveness withdraw airport/echannel-departure
-    manual: Removes the cameras' own thresholds, so that they can be commissioned again after a change of light or lens.
+    examples: liveness withdraw lo-wu/echannel-departure/82
+    manual: Removes the endpoints' own thresholds, as after a change of light or lens. Their recent scores are kept.
 
   model stage:
     summary: Begin to make templates of a second model beside the first

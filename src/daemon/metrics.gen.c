@@ -103,4 +103,5 @@ const struct metric metric_endpoint_stale_captures = {"biomatch_endpoint_stale_c
 const struct metric metric_liveness_unjudged_captures = {"biomatch_liveness_unjudged_captures", "gauge", "Captures of a camera that a fault left unjudged. The series ends 15 minutes after the last one.", {"camera", "cause"}};
 const struct metric metric_liveness_uncommissioned = {"biomatch_liveness_uncommissioned", "gauge", "Endpoints of a group that use the pack's lenient threshold of liveness; 1 for a group if there is no estate.", {"purpose", "cameras"}};
 const struct metric metric_liveness_drift = {"biomatch_liveness_drift", "gauge", "1 for cameras that refer more or fewer captures than their threshold promised; others have no series.", {"purpose", "cameras", "referred"}};
+const struct metric metric_liveness_dim = {"biomatch_liveness_dim", "gauge", "1 for an endpoint whose people look much less live than those of its neighbours; others have no series.", {"camera"}};
 const struct metric metric_camera_differs = {"biomatch_camera_differs", "gauge", "1 for a camera whose pictures are worse than those of its siblings; others have no series.", {"camera", "measure"}};

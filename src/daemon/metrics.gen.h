@@ -106,6 +106,7 @@ extern const struct metric metric_endpoint_stale_captures;
 extern const struct metric metric_liveness_unjudged_captures;
 extern const struct metric metric_liveness_uncommissioned;
 extern const struct metric metric_liveness_drift;
+extern const struct metric metric_liveness_dim;
 extern const struct metric metric_camera_differs;
 
 #endif

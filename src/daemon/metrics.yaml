@@ -350,6 +350,10 @@ biomatch_liveness_drift:
   kind: gauge
   labels: [purpose, cameras, referred]
   help: 1 for cameras that refer more or fewer captures than their threshold promised; others have no series.
+biomatch_liveness_dim:
+  kind: gauge
+  labels: [camera]
+  help: 1 for an endpoint whose people look much less live than those of its neighbours; others have no series.
 biomatch_camera_differs:
   kind: gauge
   labels: [camera, measure]

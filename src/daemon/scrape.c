@@ -649,35 +649,46 @@ static void scrape_write_camera_faults(const struct ops *ops, FILE *out)
 			    service_unjudged_cameras(ops->service, all), out);
 }
 
-static void scrape_write_commission_families(const struct service_commission *all, size_t n,
-					     FILE *out)
+static void scrape_write_drift(const struct service_commission *one, const char *referred,
+			       FILE *out)
 {
+	metrics_write_sample(out, &metric_liveness_drift,
+			     (const char *[]){one->purpose, one->cameras, referred}, 1);
+}
+
+static void scrape_write_commission_families(const struct service_commissions *all, FILE *out)
+{
+	const struct service_commission *const end = all->groups + all->n_groups;
+
 	metrics_write_head(out, &metric_liveness_uncommissioned);
-	for (const struct service_commission *one = all; one < all + n; one++)
-		metrics_write_sample(out, &metric_liveness_uncommissioned, (const char *[]){one->purpose, one->cameras},
-				     one->is_accepted ? 0 : one->endpoints ?: 1);
+	for (const struct service_commission *one = all->groups; one < end; one++)
+		metrics_write_sample(out, &metric_liveness_uncommissioned,
+				     (const char *[]){one->purpose, one->cameras},
+				     one->uncommissioned);
 	metrics_write_head(out, &metric_liveness_drift);
-	for (const struct service_commission *one = all; one < all + n; one++) {
-		if (one->drift)
-			metrics_write_sample(
-				out, &metric_liveness_drift,
-				(const char *[]){one->purpose, one->cameras, one->drift}, 1);
+	for (const struct service_commission *one = all->groups; one < end; one++) {
+		if (one->refers_more)
+			scrape_write_drift(one, "more", out);
+		if (one->refers_fewer)
+			scrape_write_drift(one, "fewer", out);
 	}
+	metrics_write_head(out, &metric_liveness_dim);
+	for (size_t i = 0; i < all->n_dim; i++)
+		metrics_write_sample(out, &metric_liveness_dim, &all->dim[i], 1);
 }
 
 static void scrape_write_commissions(const struct ops *ops, FILE *out)
 {
-	struct service_commission *all;
+	struct service_commissions all;
 	struct arena arena;
-	size_t n;
 	int error;
 
-	arena_init(&arena, (size_t)16 << 20);
-	error = service_commissions(ops->service, &arena, &all, &n);
+	arena_init(&arena, (size_t)128 << 20);
+	error = service_commissions(ops->service, &arena, &all);
 	if (error)
 		log_error("thresholds_not_listed", "reason=%s", bm_error_reason(error));
 	else
-		scrape_write_commission_families(all, n, out);
+		scrape_write_commission_families(&all, out);
 	arena_deinit(&arena);
 }
 

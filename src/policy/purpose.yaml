@@ -273,9 +273,9 @@ pad_bpcer:
   range: [0.001, 0.2]
   for: captures
   text: >-
-    The share of honest captures that may count as attacks. `biomatch liveness` learns the threshold for each kind of
-    camera and place. Until it is accepted, the pack's lenient one applies, which lets most good prints pass. Unless pad
-    is off, a purpose has either this or pad_threshold.
+    The share of honest captures that may count as attacks. It guides the threshold that `biomatch liveness` proposes
+    for each endpoint (docs/commissioning.md). Until that is accepted, the pack's default applies. Good prints, good
+    screens and masks can pass either. Unless pad is off, a purpose has either this or pad_threshold.
 pad_threshold:
   words: least liveness
   kind: number

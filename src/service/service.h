@@ -239,15 +239,18 @@ size_t service_unjudged_cameras(struct service *service,
 /* Cameras of one kind and place, under a purpose that learns its thresholds of liveness. */
 struct service_commission {
 	const char *purpose, *cameras;
-	unsigned endpoints; /* 0 without an estate */
-	bool is_accepted;
-	const char
-		*drift; /* "more" or "fewer" are referred than the threshold promised; else NULL */
+	unsigned uncommissioned;        /* endpoints; at most 1 without an estate */
+	bool refers_more, refers_fewer; /* one of them does, since its threshold was accepted */
+};
+struct service_commissions {
+	struct service_commission *groups;
+	const char **dim; /* endpoints whose people look less live than their neighbours' */
+	size_t n_groups, n_dim;
 };
 struct arena;
-/* The list and its texts are in the arena. */
+/* The lists and their texts are in the arena. */
 int service_commissions(struct service *service, struct arena *arena,
-			struct service_commission **out, size_t *n) BM_MUST_CHECK;
+			struct service_commissions *out) BM_MUST_CHECK;
 
 /* Returns once all verifications that were answered are counted, or after two seconds. */
 void service_await_afterwork(struct service *service);

@@ -71,3 +71,7 @@ accuracy-liveness: all
 
 accuracy-lanes: all $B/bench/serve $B/bench/siblings
 	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)
+
+accuracy-commissioning: all
+	$(if $(NUAA),,$(error name the folder, as in "make $@ NUAA=DIR"; see tests/accuracy/commissioning.py))
+	tests/accuracy/commissioning.py $B "$(NUAA)"

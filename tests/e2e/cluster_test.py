@@ -141,13 +141,17 @@ class ClusterTest(Served):
         self.write("policy.yaml", self.policy + STRICT.replace("strict", "learns").replace("[verify]", "[verify, calibrate]")
                    + "    pad: refer\n    pad_bpcer: 0.2\n    raw_scores: true\n")
         one, other = self.bring_up(2)
-        for subject in "abcd":
-            repeat(one.lane.enrol, subject, self.ada_templates[1])
-            score = one.lane.verify(subject, picture(self.ada[0]), purpose="learns").probe.liveness.raw.score
-        repeat(one.lane.call, "/biomatch.v1.LivenessService/AcceptLiveness", liveness.AcceptLivenessRequest(
-            purpose="learns", request_id="accept", force=True, **{"from": {"seconds": 1}}), liveness.AcceptLivenessResponse)
+        for person, node in enumerate((one, other) * 15):
+            repeat(node.lane.enrol, "p%d" % person, self.ada_templates[1])
+            default = node.lane.verify("p%d" % person, picture(self.ada[0]), purpose="learns").probe.liveness.raw.threshold
+        other.daemon.wait_until_idle("liveness_scores")
         self.in_step()
-        self.assertEqual(other.lane.verify("a", picture(self.ada[0]), purpose="learns").probe.liveness.raw.threshold, score)
+        (group,) = repeat(one.lane.call, "/biomatch.v1.LivenessService/AcceptLiveness", liveness.AcceptLivenessRequest(
+            purpose="learns", request_id="accept"), liveness.AcceptLivenessResponse).groups
+        self.assertEqual((group.people, group.changed), (30, True))
+        self.assertNotEqual(group.accepted.threshold, default)
+        self.in_step()
+        self.assertEqual(other.lane.verify("p0", picture(self.ada[0]), purpose="learns").probe.liveness.raw.threshold, group.accepted.threshold)
         self.assert_same_stores()
 
     def test_every_node_takes_every_call(self):

@@ -4,9 +4,16 @@
 from __future__ import annotations
 
 import unittest
+from pathlib import Path
 
 from released_findings import LeftFindings
 from releases import having
+
+ESTATE = """estate:
+  - {supplier: acme, groups: [{site: hall, class: lane, count: 3, camera: wide}]}
+  - {site: hall, class: standby, count: 1}
+  - {site: office, class: admin, count: 9}
+"""
 
 
 class UpgradedFindings(LeftFindings):
@@ -15,6 +22,7 @@ class UpgradedFindings(LeftFindings):
 
     def test_upgradedfindings(self) -> None:
         self.check_store()
+        self.check_new_estate()
         self.replace_store("--restore", "backup")
         self.check_store()
         self.replace_store("--load", "dump")
@@ -35,6 +43,22 @@ class UpgradedFindings(LeftFindings):
         self.assertEqual(self.gate(), ["REASON_EARLIER_FINDING", "DECISION_MATCH", "DECISION_MATCH"])
         self.end()
         self.offline("--fsck", "--public-key", self.path("audit.pem"))
+
+    def check_new_estate(self) -> None:
+        """The threshold follows renamed cameras, and each endpoint can leave it."""
+        policy = Path(self.path("policy.yaml")).read_text(encoding="utf-8")
+        self.write("policy.yaml", policy + ESTATE)
+        self.write("biomatchd.yaml", self.configuration().replace("two_persons", "file"))
+        self.serve()
+        self.biomatch("liveness", "withdraw", "hall/lane/3", purpose="cameras")
+        self.assertEqual(self.threshold(), self.known["threshold"])
+        self.biomatch("liveness", "withdraw", "hall/lane/1", purpose="cameras")
+        self.assertNotEqual(self.threshold(), self.known["threshold"])
+        self.biomatch("liveness", "withdraw", "hall", purpose="cameras")
+        self.assertIn("NOT COMMISSIONED", self.biomatch("liveness", "show", "hall/lane/2", purpose="cameras"))
+        self.end()
+        self.write("policy.yaml", policy)
+        self.write("biomatchd.yaml", self.configuration())
 
 
 def load_tests(_loader: unittest.TestLoader, _tests: unittest.TestSuite, _pattern: str | None) -> unittest.TestSuite:

@@ -831,9 +831,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: biomatchd, cameras: hall/lane}
             exp_annotations:
-              summary: Cameras have no liveness threshold of their own, so most good prints pass.
+              summary: Cameras have no liveness threshold of their own. Good prints pass more easily at the default.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnotcommissioned
       - {eval_time: 16m, alertname: BiomatchNotCommissioned, exp_alerts: []}
+
+  - name: BiomatchCameraDim
+    interval: 1m
+    input_series:
+      - series: 'biomatch_liveness_dim{instance="a:8444",job="biomatchd",camera="hall/lane/7"}'
+        values: '0x3 1x5 0x9'
+    alert_rule_test:
+      - {eval_time: 2m, alertname: BiomatchCameraDim, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BiomatchCameraDim
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, camera: hall/lane/7}
+            exp_annotations:
+              summary: People look much less live at one camera than at its neighbours.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcameradim
+      - {eval_time: 16m, alertname: BiomatchCameraDim, exp_alerts: []}
 
   - name: BiomatchLivenessDrifts
     interval: 1m

@@ -355,19 +355,19 @@ func (c *Client) ListExpected(ctx context.Context, request *v1.ListExpectedReque
 	return unary[v1.ListExpectedResponse](ctx, c, method{"biomatch.v1.LaneService", "ListExpected"}, request)
 }
 
-// MeasureLiveness is a call of LivenessService. Returns the thresholds in force, and those that this node's audit
-// log of a period suggests.
+// MeasureLiveness is a call of LivenessService. Returns the thresholds in force, and those that each endpoint's
+// recent people propose.
 func (c *Client) MeasureLiveness(ctx context.Context, request *v1.MeasureLivenessRequest) (*v1.MeasureLivenessResponse, error) {
 	return unary[v1.MeasureLivenessResponse](ctx, c, method{"biomatch.v1.LivenessService", "MeasureLiveness"}, request)
 }
 
-// AcceptLiveness is a call of LivenessService. Puts the thresholds of a period into force on every node, for the
-// cameras that have seen enough people.
+// AcceptLiveness is a call of LivenessService. Puts the proposed thresholds into force on every node, for the
+// endpoints that have seen enough people.
 func (c *Client) AcceptLiveness(ctx context.Context, request *v1.AcceptLivenessRequest) (*v1.AcceptLivenessResponse, error) {
 	return unary[v1.AcceptLivenessResponse](ctx, c, method{"biomatch.v1.LivenessService", "AcceptLiveness"}, request)
 }
 
-// WithdrawLiveness is a call of LivenessService. Returns cameras to the pack's lenient threshold.
+// WithdrawLiveness is a call of LivenessService. Returns endpoints to the pack's default threshold.
 func (c *Client) WithdrawLiveness(ctx context.Context, request *v1.WithdrawLivenessRequest) (*v1.WithdrawLivenessResponse, error) {
 	return unary[v1.WithdrawLivenessResponse](ctx, c, method{"biomatch.v1.LivenessService", "WithdrawLiveness"}, request)
 }

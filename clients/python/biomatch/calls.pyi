@@ -925,7 +925,7 @@ class Calls:
         cameras: _checks.Lenient[str | None] = ...,
         before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
     ) -> _liveness_service.MeasureLivenessResponse:
-        """Returns the thresholds in force, and those that this node's audit log of a period suggests."""
+        """Returns the thresholds in force, and those that each endpoint's recent people propose."""
 
     def AcceptLiveness(
         self,
@@ -938,7 +938,7 @@ class Calls:
         session: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
     ) -> _liveness_service.AcceptLivenessResponse:
-        """Puts the thresholds of a period into force on every node, for the cameras that have seen enough people."""
+        """Puts the proposed thresholds into force on every node, for the endpoints that have seen enough people."""
 
     def WithdrawLiveness(
         self,
@@ -949,7 +949,7 @@ class Calls:
         request_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _liveness_service.WithdrawLivenessResponse:
-        """Returns cameras to the pack's lenient threshold."""
+        """Returns endpoints to the pack's default threshold."""
 
     def GetOfficer(
         self,
@@ -1991,7 +1991,7 @@ class AsyncCalls:
         cameras: _checks.Lenient[str | None] = ...,
         before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
     ) -> _liveness_service.MeasureLivenessResponse:
-        """Returns the thresholds in force, and those that this node's audit log of a period suggests."""
+        """Returns the thresholds in force, and those that each endpoint's recent people propose."""
 
     async def AcceptLiveness(
         self,
@@ -2004,7 +2004,7 @@ class AsyncCalls:
         session: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
     ) -> _liveness_service.AcceptLivenessResponse:
-        """Puts the thresholds of a period into force on every node, for the cameras that have seen enough people."""
+        """Puts the proposed thresholds into force on every node, for the endpoints that have seen enough people."""
 
     async def WithdrawLiveness(
         self,
@@ -2015,7 +2015,7 @@ class AsyncCalls:
         request_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _liveness_service.WithdrawLivenessResponse:
-        """Returns cameras to the pack's lenient threshold."""
+        """Returns endpoints to the pack's default threshold."""
 
     async def GetOfficer(
         self,

@@ -1,4 +1,4 @@
-/* liveness show, accept, withdraw: the thresholds of each kind of camera and place. */
+/* liveness show, accept, withdraw: the thresholds of the endpoints. */
 #include <stdio.h>
 
 #include "biomatch/v1/liveness_service.pb-c.h"
@@ -13,39 +13,97 @@ static const char *liveness_threshold_text(const Biomatch__V1__LearntThreshold *
 
 	if (!threshold)
 		return none;
-	snprintf(out, LIVENESS_CELL, "%.6g refers %s", (double)threshold->threshold,
+	snprintf(out, LIVENESS_CELL, "%.3g refers %s", (double)threshold->threshold,
 		 share_text(threshold->referred, "", share));
 	return out;
 }
 
-static void liveness_add_row(struct table *table, const Biomatch__V1__CameraGroup *group)
+static const char *liveness_in_force(const Biomatch__V1__CameraGroup *row, char out[LIVENESS_CELL])
 {
-	char target[16], people[64], needed[16], accepted[LIVENESS_CELL], learnt[LIVENESS_CELL];
-
-	snprintf(target, sizeof(target), "%g %%", 100 * group->target);
-	snprintf(people, sizeof(people), "%u (%u referred)", group->people, group->people_referred);
-	snprintf(needed, sizeof(needed), "%u", group->people_needed);
-	table_add(table, group->purpose, group->cameras, target,
-		  liveness_threshold_text(group->accepted, "NOT COMMISSIONED", accepted), people,
-		  needed, liveness_threshold_text(group->learnt, "-", learnt), NULL);
+	if (row->accepted)
+		snprintf(out, LIVENESS_CELL, "%.3g%s", (double)row->accepted->threshold,
+			 *row->endpoint ? "" : " or more");
+	else if (row->uncommissioned && row->uncommissioned < row->endpoints)
+		snprintf(out, LIVENESS_CELL, "%u of %u NOT COMMISSIONED", row->uncommissioned,
+			 row->endpoints);
+	else
+		return "NOT COMMISSIONED";
+	return out;
 }
 
-static void liveness_print(Biomatch__V1__CameraGroup *const *groups, size_t n, bool has_period)
+static void liveness_print_groups(Biomatch__V1__CameraGroup *const *groups, size_t n)
 {
-	struct table *table;
+	struct table *table = table_new(4);
+	char target[16], accepted[LIVENESS_CELL];
 
+	table_add(table, "purpose", "cameras", "target", "in force", NULL);
+	for (size_t i = 0; i < n; i++) {
+		snprintf(target, sizeof(target), "%g %%", 100 * groups[i]->target);
+		table_add(table, groups[i]->purpose, groups[i]->cameras, target,
+			  liveness_in_force(groups[i], accepted), NULL);
+	}
+	table_print(table);
+	table_free(table);
+}
+
+static void liveness_add_endpoint(struct table *table, const Biomatch__V1__CameraGroup *row)
+{
+	char people[16], median[16], needed[32], accepted[LIVENESS_CELL], learnt[LIVENESS_CELL];
+
+	snprintf(people, sizeof(people), "%u", row->people);
+	snprintf(median, sizeof(median), "%.3g", (double)row->median);
+	snprintf(needed, sizeof(needed), "needs %u more", row->people_needed);
+	table_add(table, row->endpoint, liveness_in_force(row, accepted), people,
+		  row->people ? median : "-", liveness_threshold_text(row->learnt, needed, learnt),
+		  NULL);
+}
+
+static void liveness_print_notes(const Biomatch__V1__CameraGroup *row)
+{
+	if (row->is_dim)
+		print_fact("dim", "%s: people look much less live than at its neighbours",
+			   row->endpoint);
+	if (*row->drift)
+		print_fact("drifted", "%s refers %s people than when it was commissioned",
+			   row->endpoint, row->drift);
+	if (*row->accepted_for)
+		print_fact("renamed", "%s keeps the threshold that was accepted for %s",
+			   row->endpoint, row->accepted_for);
+}
+
+static void liveness_print_endpoints(const Biomatch__V1__CameraList *list)
+{
+	struct table *table = table_new(5);
+
+	putchar('\n');
+	table_add(table, "endpoint", "in force", "people", "median", "proposed", NULL);
+	for (size_t i = 0; i < list->n_endpoints; i++)
+		liveness_add_endpoint(table, list->endpoints[i]);
+	table_print(table);
+	table_free(table);
+	for (size_t i = 0; i < list->n_endpoints; i++)
+		liveness_print_notes(list->endpoints[i]);
+}
+
+/* An earlier version of the service returns no list. */
+static void liveness_print(Biomatch__V1__CameraGroup *const *groups, size_t n,
+			   const Biomatch__V1__CameraList *list, bool has_period)
+{
 	if (!n) {
 		puts("No cameras learn a threshold: no purpose has pad_bpcer, or no endpoint has "
 		     "used one.");
 		return;
 	}
-	table = table_new(has_period ? 7 : 4);
-	table_add(table, "purpose", "cameras", "target", "in force", "people", "more needed",
-		  "learnt", NULL);
-	for (size_t i = 0; i < n; i++)
-		liveness_add_row(table, groups[i]);
-	table_print(table);
-	table_free(table);
+	liveness_print_groups(groups, n);
+	if (!list)
+		return;
+	if (list->n_endpoints)
+		liveness_print_endpoints(list);
+	if (list->n_endpoints < list->total)
+		print_fact("not listed", "%zu endpoints; name a site or SITE/CLASS to see them",
+			   list->total - list->n_endpoints);
+	if (has_period)
+		print_fact("period", "ignored; each endpoint's most recent people count");
 }
 
 int run_liveness_show(struct cli *cli)
@@ -68,24 +126,28 @@ int run_liveness_show(struct cli *cli)
 	if (result || cli->options.json)
 		return result ?: print_json(reply);
 	answer = (const void *)reply;
-	liveness_print(answer->groups, answer->n_groups, request.from);
+	liveness_print(answer->groups, answer->n_groups, answer->list,
+		       request.from || request.before);
 	return EXIT_DONE;
 }
 
 static int liveness_print_accepted(const struct cli *cli,
-				   const Biomatch__V1__AcceptLivenessResponse *answer)
+				   const Biomatch__V1__AcceptLivenessResponse *answer,
+				   bool has_period)
 {
-	size_t accepted = 0;
+	const Biomatch__V1__CameraList *list = answer->list;
+	const size_t all = list ? list->total : answer->n_groups;
+	size_t accepted = list ? list->changed : 0;
 	int result;
 
-	for (size_t i = 0; i < answer->n_groups; i++)
+	for (size_t i = 0; !list && i < all; i++)
 		accepted += answer->groups[i]->changed != 0;
-	result = accepted && accepted == answer->n_groups ? EXIT_DONE : EXIT_REFER;
+	result = accepted && accepted == all ? EXIT_DONE : EXIT_REFER;
 	if (cli->options.json)
 		return print_json(&answer->base) ?: result;
-	liveness_print(answer->groups, answer->n_groups, true);
-	print_fact("accepted", "%zu of %zu%s", accepted, answer->n_groups,
-		   accepted < answer->n_groups ? "; the others need more people" : "");
+	liveness_print(answer->groups, answer->n_groups, list, has_period);
+	print_fact("accepted", "%zu of %zu%s", accepted, all,
+		   accepted < all ? "; the others need more people" : "");
 	print_receipt(answer->receipt);
 	return result;
 }
@@ -109,14 +171,16 @@ int run_liveness_accept(struct cli *cli)
 	request.before = period.message.captured_before;
 	if (!result)
 		result = cli_call(cli, &method, &request.base, &reply);
-	return result ?: liveness_print_accepted(cli, (const void *)reply);
+	return result
+		       ?: liveness_print_accepted(cli, (const void *)reply,
+						  request.from || request.before);
 }
 
 static void liveness_print_withdrawn(const ProtobufCMessage *reply)
 {
 	const Biomatch__V1__WithdrawLivenessResponse *answer = (const void *)reply;
 
-	liveness_print(answer->groups, answer->n_groups, false);
+	liveness_print(answer->groups, answer->n_groups, answer->list, false);
 	print_receipt(answer->receipt);
 }
 

@@ -72,6 +72,7 @@ static int opening_write(struct service_call *call, struct db_txn *txn, struct o
 				    kept_for_case(call, opening->capture),
 				    kept_for_case(call, opening->photograph));
 
+	remembered_note_liveness(call, opening->capture, face);
 	if (!error && opening->capture)
 		error = remembered_views(call, opening->capture, &face->views, &face->n_views);
 	return error

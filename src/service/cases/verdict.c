@@ -3,6 +3,7 @@
 #include "effects.h"
 #include "opinion.h"
 #include "pairs.h"
+#include "service/core/feature.h"
 #include "service/rates/correction.h"
 #include "store/gallery/faces.h"
 
@@ -89,6 +90,7 @@ static void verdict_settle(struct service_call *call)
 		effects_settle(call, verdict->decided);
 	if (!verdict->decided || verdict->former == verdict->decided->finding)
 		return;
+	FEATURES_CALL(call->service, case_decided, call, verdict->decided);
 	if (verdict->former)
 		correction_count(call, verdict->decided->trial, verdict->former, -1);
 	correction_count(call, verdict->decided->trial, verdict->decided->finding, 1);

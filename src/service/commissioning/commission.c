@@ -1,90 +1,186 @@
-/* The calls by which an operator sees, accepts and withdraws thresholds. */
-#include <stdlib.h>
-
-#include "period.h"
+/*
+ * The calls by which an operator sees, accepts and withdraws thresholds. A read thread works out
+ * the changes and the answer, so that the writer only has to store them.
+ */
 #include "service/core/audit_entry.h"
 #include "service/core/times.h"
+#include "summary.h"
 
-struct commission {
-	int64_t from_ms, before_ms; /* of the period; the first is 0 if there is none */
-	struct camera_groups groups;
+/* An answer with this many endpoints stays within WIRE_MAX_FIELDS. */
+#define COMMISSION_MAX_LISTED 400
+
+enum commission_action {
+	COMMISSION_SHOW,
+	COMMISSION_ACCEPT,
+	COMMISSION_FORCE,
+	COMMISSION_WITHDRAW
 };
 
-static int commission_prepare(struct service_call *call, const Google__Protobuf__Timestamp *from,
+struct commission {
+	enum commission_action action;
+	struct overview overview;
+	Biomatch__V1__CameraGroup **groups;
+	size_t n_groups;
+	Biomatch__V1__CameraList *list;
+	const Biomatch__V1__CameraGroup *borrower; /* the last one; NULL before the first */
+};
+
+/* The period selects nothing, but an invalid one is still refused. */
+static int commission_prepare(struct service_call *call, enum commission_action action,
+			      const Google__Protobuf__Timestamp *from,
 			      const Google__Protobuf__Timestamp *before)
 {
-	struct commission *commission = call->state;
+	int64_t from_ms = 0, before_ms = 0;
 	int error = call_check_text(call, "cameras", call_text(call, "cameras"), 0,
 				    POLICY_CAMERAS_LEN - 1);
 
+	*(struct commission *)call->state = (struct commission){.action = action};
 	if (!error)
 		error = call_allow(call, call_text(call, "purpose"), NULL);
 	if (!error)
-		error = time_from_wire(call, "from", from, 0, &commission->from_ms);
+		error = time_from_wire(call, "from", from, 0, &from_ms);
 	if (!error)
-		error = time_from_wire(call, "before", before, INT64_MAX, &commission->before_ms);
-	if (!error && commission->from_ms >= commission->before_ms)
+		error = time_from_wire(call, "before", before, INT64_MAX, &before_ms);
+	if (!error && from_ms >= before_ms)
 		error = call_fail(call, BM_EINVAL, "before", "the period ends before it begins");
 	return error;
 }
 
-static int commission_by_name(const void *one, const void *other)
+/* A forced endpoint with hardly any people borrows those of all endpoints with its cameras. */
+static int commission_borrow(struct commission *commission, Biomatch__V1__CameraGroup *row)
 {
-	const Biomatch__V1__CameraGroup *const *a = one, *const *b = other;
+	const Biomatch__V1__CameraGroup *last = commission->borrower;
 
-	return strcmp((*a)->purpose, (*b)->purpose) ?: strcmp((*a)->cameras, (*b)->cameras);
+	commission->borrower = row;
+	if (!last || strcmp(last->cameras, row->cameras) != 0)
+		return overview_learn_together(&commission->overview, row->cameras, row->target,
+					       &row->learnt);
+	row->learnt = last->learnt;
+	return 0;
+}
+
+static int commission_propose(struct commission *commission, struct overview_endpoint *one)
+{
+	const bool is_forced = commission->action == COMMISSION_FORCE;
+	Biomatch__V1__CameraGroup *row = &one->row;
+
+	if (row->people >= (is_forced ? OVERVIEW_SOME_PEOPLE : PROPOSAL_PEOPLE))
+		return overview_learn(&commission->overview, one->odds, row->people, row->target,
+				      &row->learnt);
+	return is_forced ? commission_borrow(commission, row) : 0;
+}
+
+static void commission_plan(enum commission_action action, struct overview_endpoint *one)
+{
+	Biomatch__V1__CameraGroup *row = &one->row;
+
+	if (action == COMMISSION_WITHDRAW)
+		row->changed = row->accepted || one->is_damaged;
+	else
+		row->changed = action != COMMISSION_SHOW && row->learnt;
+	if (!row->changed)
+		return;
+	row->accepted = action == COMMISSION_WITHDRAW ? NULL : row->learnt;
+	row->accepted_for = row->drift = (char *)(uintptr_t) "";
+	one->has_item = true;
+}
+
+static int commission_list_groups(struct service_call *call, struct commission *commission)
+{
+	struct summary *line;
+	int error = summary_make(&commission->overview, &line, &commission->n_groups);
+
+	commission->groups =
+		call_alloc(call, (commission->n_groups + 1) * sizeof(*commission->groups));
+	if (!commission->groups)
+		return BM_ENOMEM;
+	for (size_t i = 0; !error && line; line = line->next) {
+		Biomatch__V1__CameraGroup *row = commission->groups[i++] = &line->row;
+
+		if (commission->action == COMMISSION_WITHDRAW) {
+			row->changed = line->changed || row->accepted;
+			row->accepted = NULL;
+		} else {
+			row->changed = line->all && line->changed == line->all;
+		}
+		error = overview_learn_together(&commission->overview, row->cameras, row->target,
+						&row->learnt);
+	}
+	return error;
+}
+
+static bool commission_needs_attention(const Biomatch__V1__CameraGroup *row)
+{
+	return row->is_dim || *row->drift || *row->accepted_for;
+}
+
+static int commission_list_endpoints(struct service_call *call, struct commission *commission)
+{
+	const struct overview *overview = &commission->overview;
+	Biomatch__V1__CameraList *list = call_message(call, &biomatch__v1__camera_list__descriptor);
+	Biomatch__V1__CameraGroup **rows = call_alloc(call, COMMISSION_MAX_LISTED * sizeof(*rows));
+
+	if (!list || !rows)
+		return BM_ENOMEM;
+	list->endpoints = rows;
+	list->total = (uint32_t)overview->n;
+	for (size_t i = 0; i < overview->n; i++) {
+		Biomatch__V1__CameraGroup *row = &overview->endpoints[i].row;
+
+		list->changed += row->changed != 0;
+		if (list->n_endpoints < COMMISSION_MAX_LISTED &&
+		    (overview->n <= COMMISSION_MAX_LISTED || commission_needs_attention(row)))
+			rows[list->n_endpoints++] = row;
+	}
+	commission->list = list;
+	return 0;
 }
 
 static int commission_read(struct service_call *call, struct outcome *outcome)
 {
 	struct commission *commission = call->state;
-	struct camera_groups *groups = &commission->groups;
+	struct overview *overview = &commission->overview;
 	int error;
 
 	(void)outcome;
-	*groups = camera_groups_of_call(call, call_text(call, "cameras"));
-	error = camera_groups_list(groups);
-	if (!error && commission->from_ms)
-		error = period_learn(call, commission->from_ms, commission->before_ms, groups);
-	if (error)
-		return error;
-	if (!groups->n && *groups->only)
+	*overview = (struct overview){.from = thresholds_of_call(call),
+				      .only = call_text(call, "cameras")};
+	error = overview_load(overview);
+	for (size_t i = 0; !error && i < overview->n; i++) {
+		error = commission_propose(commission, &overview->endpoints[i]);
+		commission_plan(commission->action, &overview->endpoints[i]);
+	}
+	if (!error)
+		error = commission_list_groups(call, commission);
+	if (!error && !commission->n_groups && *overview->only)
 		return call_fail(call, BM_EINVAL, "cameras",
 				 "no such cameras learn a threshold; 'biomatch liveness show' "
 				 "lists those that do");
-	qsort(groups->list, groups->n, sizeof(*groups->list), commission_by_name);
-	return 0;
+	return error ?: commission_list_endpoints(call, commission);
 }
 
-static void commission_list(const struct commission *commission,
-			    Biomatch__V1__CameraGroup ***groups, size_t *n, struct outcome *outcome)
-{
-	*groups = commission->groups.list;
-	*n = outcome->listed = commission->groups.n;
-}
-
-/* Puts a threshold into force, or the lenient one for NULL, and enters that in the audit log. */
+/* Puts a threshold into force, or the default for NULL, and enters that in the audit log. */
 static int commission_change(struct service_call *call, struct db_txn *txn,
-			     Biomatch__V1__CameraGroup *group, Biomatch__V1__LearntThreshold *to)
+			     const Biomatch__V1__CameraGroup *row,
+			     const Biomatch__V1__LearntThreshold *to)
 {
-	const struct commission *commission = call->state;
 	Biomatch__V1__AuditLiveness liveness = BIOMATCH__V1__AUDIT_LIVENESS__INIT;
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
-	char *reasons[] = {(char *)(uintptr_t)(to ? "accepted" : "withdrawn"), group->cameras};
+	char *reasons[] = {(char *)(uintptr_t)(to ? "accepted" : "withdrawn"), row->cameras,
+			   row->endpoint};
 
-	group->accepted = to;
-	group->changed = true;
 	liveness.threshold = to ? to->threshold : call->pack->liveness_lenient;
+	liveness.score = to ? to->median : 0;
 	liveness.networks = (char *)(uintptr_t)call->pack->liveness_id;
-	liveness.cameras = group->cameras;
+	liveness.cameras = row->cameras;
 	entry.liveness = &liveness;
 	entry.endpoint = call->client.uri;
-	entry.purpose = group->purpose;
-	entry.target_rate = group->target;
-	entry.compared = group->people;
+	entry.purpose = row->purpose;
+	entry.target_rate = row->target;
+	entry.compared = row->people;
 	entry.reasons = reasons;
-	entry.n_reasons = 2;
-	return camera_group_write(&commission->groups, txn, group)
+	entry.n_reasons = *row->endpoint ? 3 : 2;
+	return thresholds_apply(call->service, txn, &entry, to ? to->referred : NULL)
 		       ?: audit_entry_leave(call->service, txn, "liveness", NULL, NULL, entry);
 }
 
@@ -92,18 +188,21 @@ static int commission_prepare_measure(struct service_call *call)
 {
 	const Biomatch__V1__MeasureLivenessRequest *request = (const void *)call->request.message;
 
-	return commission_prepare(call, request->from, request->before);
+	return commission_prepare(call, COMMISSION_SHOW, request->from, request->before);
 }
 
 static int commission_measure(struct service_call *call, struct outcome *outcome)
 {
+	const struct commission *commission = call->state;
 	Biomatch__V1__MeasureLivenessResponse *out =
 		call_message(call, &biomatch__v1__measure_liveness_response__descriptor);
-	int error = out ? commission_read(call, outcome) : BM_ENOMEM;
+	const int error = out ? commission_read(call, outcome) : BM_ENOMEM;
 
 	if (error)
 		return error;
-	commission_list(call->state, &out->groups, &out->n_groups, outcome);
+	out->groups = commission->groups;
+	out->n_groups = outcome->listed = commission->n_groups;
+	out->list = commission->list;
 	outcome->response = &out->base;
 	return 0;
 }
@@ -121,31 +220,30 @@ const struct rpc measure_liveness_rpc = {
 static int commission_prepare_accept(struct service_call *call)
 {
 	const Biomatch__V1__AcceptLivenessRequest *request = (const void *)call->request.message;
-	int error = commission_prepare(call, request->from, request->before);
+	const enum commission_action action = request->force ? COMMISSION_FORCE : COMMISSION_ACCEPT;
 
-	if (!error && !request->from)
-		error = call_fail(call, BM_EMISSING, "from",
-				  "say when the supervised period began");
-	return error ?: call_check_request_id(call, request->request_id);
+	return commission_prepare(call, action, request->from, request->before)
+		       ?: call_check_request_id(call, request->request_id);
 }
 
 static int commission_accept(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__AcceptLivenessRequest *request = (const void *)call->request.message;
 	const struct commission *commission = call->state;
 	Biomatch__V1__AcceptLivenessResponse *out =
 		call_message(call, &biomatch__v1__accept_liveness_response__descriptor);
 	int error = out ? 0 : BM_ENOMEM;
 
-	for (size_t i = 0; !error && i < commission->groups.n; i++) {
-		Biomatch__V1__CameraGroup *group = commission->groups.list[i];
+	for (size_t i = 0; !error && i < commission->overview.n; i++) {
+		const Biomatch__V1__CameraGroup *row = &commission->overview.endpoints[i].row;
 
-		if (group->learnt && (request->force || !group->people_needed))
-			error = commission_change(call, txn, group, group->learnt);
+		if (row->changed)
+			error = commission_change(call, txn, row, row->accepted);
 	}
 	if (error)
 		return error;
-	commission_list(commission, &out->groups, &out->n_groups, outcome);
+	out->groups = commission->groups;
+	out->n_groups = outcome->listed = commission->n_groups;
+	out->list = commission->list;
 	outcome->response = &out->base;
 	return 0;
 }
@@ -166,31 +264,56 @@ const struct rpc accept_liveness_rpc = {
 static int commission_prepare_withdraw(struct service_call *call)
 {
 	const Biomatch__V1__WithdrawLivenessRequest *request = (const void *)call->request.message;
-	int error = commission_prepare(call, NULL, NULL);
+	int error = commission_prepare(call, COMMISSION_WITHDRAW, NULL, NULL);
 
 	if (!error && !*request->cameras)
 		error = call_fail(call, BM_EMISSING, "cameras", "name a site, or its cameras");
 	return error ?: call_check_request_id(call, request->request_id);
 }
 
+/* Another node may have accepted a threshold that the read thread has not seen. */
+static int commission_withdraw_endpoint(struct service_call *call, struct db_txn *txn,
+					const Biomatch__V1__CameraGroup *row)
+{
+	const struct thresholds from = thresholds_of_call(call);
+	const Biomatch__V1__CameraGroup *stored = NULL;
+	const int error = row->changed ? 0 : thresholds_read(&from, txn, row->endpoint, &stored);
+
+	return row->changed || (stored && stored->accepted)
+		       ? commission_change(call, txn, row, NULL)
+		       : error;
+}
+
+/* A group's item stays unless its whole class is named, since renamed cameras may still use it. */
+static bool commission_ends_group(const struct overview *overview, const char *cameras)
+{
+	const char *class = strchr(overview->only, '/');
+
+	return overview_wants(overview, cameras) &&
+	       (!class || !strpbrk(class + 1, "/:") || !policy_has_estate(overview->from.policy));
+}
+
 static int commission_withdraw(struct service_call *call, struct db_txn *txn,
 			       struct outcome *outcome)
 {
 	const struct commission *commission = call->state;
+	const struct overview *overview = &commission->overview;
 	Biomatch__V1__WithdrawLivenessResponse *out =
 		call_message(call, &biomatch__v1__withdraw_liveness_response__descriptor);
 	int error = out ? 0 : BM_ENOMEM;
 
-	for (size_t i = 0; !error && i < commission->groups.n; i++) {
-		Biomatch__V1__CameraGroup *group = commission->groups.list[i];
-
-		error = camera_group_read(&commission->groups, txn, group);
-		if (!error && group->accepted)
-			error = commission_change(call, txn, group, NULL);
+	for (size_t i = 0; !error && i < overview->n; i++)
+		error = commission_withdraw_endpoint(call, txn, &overview->endpoints[i].row);
+	for (const struct group_threshold *at = overview->from.groups; !error && at;
+	     at = at->next) {
+		if (commission_ends_group(overview, at->stored->cameras))
+			error = commission_change(call, txn, at->stored, NULL);
 	}
 	if (error)
 		return error;
-	commission_list(commission, &out->groups, &out->n_groups, outcome);
+	out->groups = commission->groups;
+	out->n_groups = outcome->listed = commission->n_groups;
+	out->list = commission->list;
 	outcome->response = &out->base;
 	return 0;
 }

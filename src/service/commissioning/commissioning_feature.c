@@ -1,88 +1,70 @@
 /*
- * Commissioning: each kind of camera at each place gets the threshold of liveness that refers the
- * share of honest captures which its purpose names. Only an operator's call changes a threshold.
+ * Commissioning: each endpoint gets a liveness threshold from the scores of its own recent people.
+ * Only an operator's call changes a threshold.
  *
- * Page: docs/liveness.md
+ * Page: docs/commissioning.md
  * Tests: unit/service/commissioning_test e2e/commissioning_test
  */
-#include "camera_groups.h"
-#include "drift.h"
-#include "sample.h"
-#include "service/core/feature.h"
+#include "honest.h"
+#include "summary.h"
 
 extern const struct rpc measure_liveness_rpc, accept_liveness_rpc, withdraw_liveness_rpc;
 
 static const struct rpc *const rpcs[] = {&measure_liveness_rpc, &accept_liveness_rpc,
 					 &withdraw_liveness_rpc, NULL};
 
-static int commissioning_open(struct service *service)
+static int commissioning_report(const struct overview *overview, struct service_commissions *out)
 {
-	return drift_open(&service->drift);
-}
-
-static void commissioning_close(struct service *service)
-{
-	drift_close(service->drift);
-}
-
-/* Each call reads the store, so every node uses a threshold as soon as it has that change. */
-static int commissioning_calibrate(struct service_call *call, const char *cameras, float *threshold)
-{
-	const struct camera_groups groups = camera_groups_of_call(call, "");
-	Biomatch__V1__CameraGroup group = BIOMATCH__V1__CAMERA_GROUP__INIT;
-	struct db_txn txn;
-	int error = db_begin_read(call->service->options.db, &txn);
+	struct summary *line;
+	const int error = summary_make(overview, &line, &out->n_groups);
 
 	if (error)
 		return error;
-	group.purpose = (char *)(uintptr_t)call->purpose->name;
-	group.cameras = (char *)(uintptr_t)cameras;
-	error = camera_group_read(&groups, &txn, &group);
-	db_abort(&txn);
-	if (group.accepted)
-		*threshold = group.accepted->threshold;
-	return error;
-}
-
-static void commissioning_note_call(struct service_call *call, int error)
-{
-	struct live_capture capture;
-
-	(void)error;
-	if (call->entry && call->purpose && call->purpose->pad_bpcer &&
-	    live_capture_read(call->entry, &capture))
-		drift_count(call->service->drift, call->purpose, call->entry->liveness);
-}
-
-int service_commissions(struct service *service, struct arena *arena,
-			struct service_commission **out, size_t *n)
-{
-	struct policy_ref *policy = service_ref_policy(service);
-	struct camera_groups groups = {.service = service,
-				       .policy = policy->policy,
-				       .pack = service_pack(service),
-				       .arena = arena,
-				       .only = ""};
-	int error = camera_groups_list(&groups);
-
-	policy_unref(policy);
-	*out = error ? NULL : arena_alloc(arena, (groups.n + 1) * sizeof(**out));
-	if (!*out)
-		return error ?: BM_ENOMEM;
-	for (*n = 0; *n < groups.n; ++*n) {
-		const Biomatch__V1__CameraGroup *group = groups.list[*n];
-
-		(*out)[*n] = (struct service_commission){group->purpose, group->cameras,
-							 group->endpoints, group->accepted != NULL,
-							 drift_judge(service->drift, group)};
+	out->groups = arena_alloc(overview->from.arena, (out->n_groups + 1) * sizeof(*out->groups));
+	out->dim = arena_alloc(overview->from.arena, (overview->n + 1) * sizeof(*out->dim));
+	if (!out->groups || !out->dim)
+		return BM_ENOMEM;
+	for (size_t i = 0; line; line = line->next)
+		out->groups[i++] = (struct service_commission){
+			.purpose = line->row.purpose,
+			.cameras = line->row.cameras,
+			.uncommissioned = line->row.endpoints ? line->row.uncommissioned
+							      : line->row.uncommissioned > 0,
+			.refers_more = line->referring_more,
+			.refers_fewer = line->referring_fewer,
+		};
+	out->n_dim = 0;
+	for (size_t i = 0; i < overview->n; i++) {
+		if (overview->endpoints[i].row.is_dim)
+			out->dim[out->n_dim++] = overview->endpoints[i].row.endpoint;
 	}
 	return 0;
 }
 
+int service_commissions(struct service *service, struct arena *arena,
+			struct service_commissions *out)
+{
+	struct policy_ref *policy = service_ref_policy(service);
+	struct overview overview = {.from = {.service = service,
+					     .policy = policy->policy,
+					     .pack = service_pack(service),
+					     .arena = arena},
+				    .only = ""};
+	int error = overview_load(&overview);
+
+	if (!error)
+		error = commissioning_report(&overview, out);
+	policy_unref(policy);
+	return error;
+}
+
 const struct feature commissioning_feature = {
 	.rpcs = rpcs,
-	.open = commissioning_open,
-	.close = commissioning_close,
-	.call_ends = commissioning_note_call,
-	.liveness_calibrate = commissioning_calibrate,
+	.jobs = FEATURE_JOBS(&scores_job),
+	.open = scores_open,
+	.drain = scores_drain,
+	.close = scores_close,
+	.call_ends = honest_note_call,
+	.case_decided = honest_note_case,
+	.liveness_calibrate = thresholds_find,
 };

@@ -1,127 +1,116 @@
 #include "drift.h"
 
-#include <pthread.h>
+#include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/ascending.h"
 #include "match/accuracy/accuracy.h"
 
-/* A block has as many captures as the target needs for so many referrals. */
-#define DRIFT_BLOCK 30
-/*
- * People try again, and many groups are watched all the time. So a capture counts as half a
- * trial.
- */
+/* Two medians differ from this distance on, in log odds. Less is usual from one day to the next. */
+#define DRIFT_DISTANCE 3.0f
+/* People try again, and many endpoints are watched. So a capture counts as half a trial. */
 #define DRIFT_WEIGHT 0.5
 /* One person's attempts raise no alert. */
 #define DRIFT_LEAST_REFERRED 10
+/* An endpoint's few captures cannot show that a lower share is exceeded. */
+#define DRIFT_LEAST_SHARE 0.1
 
-struct drift_block {
-	unsigned captures, referred;
-};
-
-struct drift_group {
-	char purpose[64 + 1], cameras[POLICY_CAMERAS_LEN];
-	float threshold;
-	struct drift_block last, filling;
-};
-
-struct drift {
-	pthread_mutex_t lock;
-	size_t n;
-	struct drift_group groups[DRIFT_MAX_GROUPS];
-};
-
-int drift_open(struct drift **out)
+static void drift_count(struct overview_endpoint *one, const struct recent_captures *captures,
+			float threshold)
 {
-	*out = calloc(1, sizeof(**out));
-	if (!*out)
+	const Biomatch__V1__LearntThreshold *accepted = one->row.accepted;
+	/* A group may have another threshold under each purpose. */
+	const bool counts_all = accepted && !one->has_item;
+	double usual = fmax(one->row.target, DRIFT_LEAST_SHARE);
+	unsigned below = 0;
+
+	one->captures = 0;
+	for (size_t i = 0; i < SCORES_CAPTURES; i++) {
+		if (counts_all ? captures->thresholds[i] > 0
+			       : captures->thresholds[i] == threshold) {
+			one->captures++;
+			below += captures->is_below[i];
+		}
+	}
+	if (accepted && accepted->referred)
+		usual = fmax(usual, accepted->referred->rate);
+	one->refers_many =
+		below >= DRIFT_LEAST_REFERRED &&
+		accuracy_share(DRIFT_WEIGHT * below, DRIFT_WEIGHT * one->captures).low > usual;
+}
+
+/* Returns how far the scores have risen. A group's threshold has no median, and shows no fall. */
+static float drift_rise(struct overview_endpoint *one)
+{
+	const Biomatch__V1__CameraGroup *row = &one->row;
+
+	if (row->people < PROPOSAL_PEOPLE)
+		return 0;
+	if (row->accepted->median > 0)
+		return proposal_odds(row->median) - proposal_odds(row->accepted->median);
+	return fmaxf(proposal_threshold(one->odds, row->people, row->target) -
+			     proposal_odds(row->accepted->threshold),
+		     0);
+}
+
+void drift_judge(struct overview_endpoint *one, const struct recent_captures *captures,
+		 float threshold)
+{
+	float rise;
+
+	drift_count(one, captures, threshold);
+	if (!one->row.accepted)
+		return;
+	rise = drift_rise(one);
+	if (one->refers_many || rise <= -DRIFT_DISTANCE)
+		one->row.drift = (char *)(uintptr_t) "more";
+	else if (rise >= DRIFT_DISTANCE)
+		one->row.drift = (char *)(uintptr_t) "fewer";
+}
+
+/*
+ * Refused people leave no score until an officer clears them. So a camera is also dim if it refers
+ * many while most of its neighbours do not.
+ */
+static void drift_compare(struct overview_endpoint *all, size_t n, float *medians)
+{
+	size_t n_medians = 0, people = 0, calm = 0, referring = 0;
+	float usual = 0;
+
+	for (const struct overview_endpoint *one = all; one < all + n; one++) {
+		if (one->row.people)
+			medians[n_medians++] = proposal_odds(one->row.median);
+		people += one->row.people;
+		referring += one->refers_many;
+		calm += !one->refers_many && (one->captures || one->row.people);
+	}
+	if (n_medians) {
+		/* The upper median is used, so that the dimmer of only two cameras is found. */
+		qsort(medians, n_medians, sizeof(*medians), ascending_float);
+		usual = medians[n_medians / 2];
+	}
+	for (struct overview_endpoint *one = all; one < all + n; one++) {
+		const bool is_comparable = one->row.people >= OVERVIEW_SOME_PEOPLE &&
+					   people - one->row.people >= PROPOSAL_PEOPLE;
+
+		one->row.is_dim =
+			(one->refers_many && calm >= referring) ||
+			(is_comparable && proposal_odds(one->row.median) <= usual - DRIFT_DISTANCE);
+	}
+}
+
+int drift_find_dim(struct overview_endpoint *all, size_t n)
+{
+	float *medians = calloc(n + 1, sizeof(*medians));
+
+	if (!medians)
 		return BM_ENOMEM;
-	pthread_mutex_init(&(*out)->lock, NULL);
+	for (size_t first = 0, end = 1; first < n; first = end++) {
+		while (end < n &&
+		       policy_are_neighbours(all[first].row.endpoint, all[end].row.endpoint))
+			end++;
+		drift_compare(all + first, end - first, medians);
+	}
+	free(medians);
 	return 0;
-}
-
-void drift_close(struct drift *drift)
-{
-	if (!drift)
-		return;
-	pthread_mutex_destroy(&drift->lock);
-	free(drift);
-}
-
-/* The caller holds the lock. */
-static struct drift_group *drift_find(struct drift *drift, const char *purpose, const char *cameras)
-{
-	for (struct drift_group *group = drift->groups; group < drift->groups + drift->n; group++) {
-		if (!strcmp(group->cameras, cameras) && !strcmp(group->purpose, purpose))
-			return group;
-	}
-	return NULL;
-}
-
-static void drift_add(struct drift_group *group, double bpcer,
-		      const Biomatch__V1__AuditLiveness *capture)
-{
-	if (group->threshold != capture->threshold)
-		group->last = group->filling = (struct drift_block){0};
-	group->threshold = capture->threshold;
-	group->filling.referred += capture->score < capture->threshold;
-	if (++group->filling.captures < DRIFT_BLOCK / bpcer)
-		return;
-	group->last = group->filling;
-	group->filling = (struct drift_block){0};
-}
-
-void drift_count(struct drift *drift, const struct policy_purpose *purpose,
-		 const Biomatch__V1__AuditLiveness *capture)
-{
-	struct drift_group *group;
-
-	pthread_mutex_lock(&drift->lock);
-	group = drift_find(drift, purpose->name, capture->cameras);
-	if (!group && drift->n < DRIFT_MAX_GROUPS) {
-		group = &drift->groups[drift->n++];
-		snprintf(group->purpose, sizeof(group->purpose), "%s", purpose->name);
-		snprintf(group->cameras, sizeof(group->cameras), "%s", capture->cameras);
-	}
-	if (group)
-		drift_add(group, purpose->pad_bpcer, capture);
-	pthread_mutex_unlock(&drift->lock);
-}
-
-const char *drift_judge(struct drift *drift, const Biomatch__V1__CameraGroup *group)
-{
-	const Biomatch__V1__LearntThreshold *accepted = group->accepted;
-	const struct drift_group *counted;
-	struct drift_block both = {0};
-	struct accuracy_rate share;
-
-	if (!accepted || !accepted->referred)
-		return NULL;
-	pthread_mutex_lock(&drift->lock);
-	counted = drift_find(drift, group->purpose, group->cameras);
-	if (counted && counted->threshold == accepted->threshold)
-		both = (struct drift_block){counted->last.captures + counted->filling.captures,
-					    counted->last.referred + counted->filling.referred};
-	pthread_mutex_unlock(&drift->lock);
-	if (!both.captures)
-		return NULL;
-	share = accuracy_share(DRIFT_WEIGHT * both.referred, DRIFT_WEIGHT * both.captures);
-	if (share.low > accepted->referred->high && both.referred >= DRIFT_LEAST_REFERRED)
-		return "more";
-	return share.high < accepted->referred->low ? "fewer" : NULL;
-}
-
-bool drift_name(struct drift *drift, size_t at, const char **purpose, const char **cameras)
-{
-	bool exists;
-
-	pthread_mutex_lock(&drift->lock);
-	exists = at < drift->n;
-	pthread_mutex_unlock(&drift->lock);
-	if (exists) {
-		*purpose = drift->groups[at].purpose;
-		*cameras = drift->groups[at].cameras;
-	}
-	return exists;
 }

@@ -1,34 +1,18 @@
 /*
- * The share of recent captures that each group of cameras has below its threshold, in memory.
+ * Finds the cameras that need attention: those that have changed since their threshold was
+ * accepted, and those that are dim among their neighbours.
  *
- * Thread: any.
+ * Thread: any.  Errors: BM_ENOMEM.  Owns: nothing.
  */
 #ifndef SERVICE_COMMISSIONING_DRIFT_H
 #define SERVICE_COMMISSIONING_DRIFT_H
 
-#include "biomatch/v1/audit.pb-c.h"
-#include "biomatch/v1/liveness_service.pb-c.h"
-#include "policy/policy.h"
+#include "overview.h"
 
-/* Groups of cameras, each under one purpose. */
-#define DRIFT_MAX_GROUPS 4096
-
-struct drift;
-
-int drift_open(struct drift **out) BM_MUST_CHECK;
-void drift_close(struct drift *drift);
-/* Counts a capture. The count begins again if the threshold has changed. */
-void drift_count(struct drift *drift, const struct policy_purpose *purpose,
-		 const Biomatch__V1__AuditLiveness *capture);
-/*
- * Returns "more" or "fewer" if the share has left the interval of the accepted threshold,
- * else NULL.
- */
-const char *drift_judge(struct drift *drift, const Biomatch__V1__CameraGroup *group);
-/*
- * Returns the names of the group that was counted as number `at`, from 0. They last until
- * drift_close.
- */
-bool drift_name(struct drift *drift, size_t at, const char **purpose, const char **cameras);
+/* Sets `captures`, `refers_many` and the row's `drift`. threshold is the one in force. */
+void drift_judge(struct overview_endpoint *one, const struct recent_captures *captures,
+		 float threshold);
+/* Sets `is_dim` in the rows of judged endpoints, which are ordered by name. */
+int drift_find_dim(struct overview_endpoint *all, size_t n) BM_MUST_CHECK;
 
 #endif

@@ -59,6 +59,8 @@ struct feature {
 			     const struct gallery_target *subject,
 			     bool (*wants)(const void *ctx, const Biomatch__V1__Case *message),
 			     const void *ctx, struct history **list);
+	/* A case has got its first finding, or another one, and that is on disk. */
+	void (*case_decided)(struct service_call *call, const Biomatch__V1__Case *decided);
 	/* Compare or VerifyDocument has decided. */
 	int (*document_compared)(struct service_call *call, const struct probe *capture,
 				 bool has_matched);
@@ -81,7 +83,7 @@ struct feature {
 	 * brought. */
 	void (*neighbourhoods_find)(const struct terms *terms, const char *gallery,
 				    struct neighbourhoods *out);
-	/* Replaces the threshold of liveness, if these cameras have their own. */
+	/* Replaces the threshold of liveness, if the endpoint has its own. */
 	int (*liveness_calibrate)(struct service_call *call, const char *cameras, float *threshold);
 	/* A reference that was brought has been compared. */
 	void (*reference_compared)(struct service_call *call, const struct probe *reference);

@@ -66,7 +66,7 @@ struct service {
 	struct case_queue *case_queue;
 	struct case_waits *case_waits;
 	struct backlog *closing, *renewals, *suspicions, *camera_findings;
-	struct drift *drift;
+	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
 	struct feeder *feeder;
 	struct feeds *feeds;

@@ -30,6 +30,15 @@ int remembered_views(struct service_call *call, const struct probe *probe,
 	return *out ? 0 : BM_ENOMEM;
 }
 
+void remembered_note_liveness(const struct service_call *call, const struct probe *probe,
+			      Biomatch__Node__V1__RememberedFace *face)
+{
+	if (!probe || probe->liveness.result < LIVENESS_LIVE || probe->liveness.by_camera)
+		return;
+	face->liveness_score = probe->liveness.score;
+	face->liveness_networks = (char *)(uintptr_t)call->pack->liveness_id;
+}
+
 int remembered_view(struct service_call *call, Biomatch__Node__V1__ModelFace *const *views,
 		    size_t n, const struct pack *pack, struct model_view *out)
 {

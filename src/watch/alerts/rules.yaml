@@ -388,7 +388,7 @@ BiomatchStaleCaptures:
   nodes: max
 
 BiomatchNotCommissioned:
-  summary: Cameras have no liveness threshold of their own, so most good prints pass.
+  summary: Cameras have no liveness threshold of their own. Good prints pass more easily at the default.
   severity: warning
   what: biomatch_liveness_uncommissioned
   by: [cameras]
@@ -400,6 +400,14 @@ BiomatchLivenessDrifts:
   severity: warning
   what: biomatch_liveness_drift
   by: [cameras, referred]
+  test: above 0
+  nodes: max
+
+BiomatchCameraDim:
+  summary: People look much less live at one camera than at its neighbours.
+  severity: warning
+  what: biomatch_liveness_dim
+  by: [camera]
   test: above 0
   nodes: max
 

@@ -11,22 +11,26 @@ class LearntThreshold(_protobuf.Message, _checks.Base):
     """A threshold that was learnt from honest people."""
     THRESHOLD_FIELD_NUMBER: _t.ClassVar[int]
     REFERRED_FIELD_NUMBER: _t.ClassVar[int]
+    MEDIAN_FIELD_NUMBER: _t.ClassVar[int]
     threshold: float
     """The least score that counts as live."""
     @property
     def referred(self) -> _common.MeasuredShare:
-        """The share of honest captures that it is expected to refer."""
+        """The share of honest captures that it is expected to refer: that of these people who are below it."""
+    median: float
+    """The median score of these people; 0 if an earlier version has learnt the threshold."""
     def __init__(
         self,
         *,
         threshold: _checks.Lenient[float | None] = ...,
         referred: _checks.Lenient[_common.MeasuredShare | _types.MeasuredShareDict | None] = ...,
+        median: _checks.Lenient[float | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["referred"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["threshold", "referred"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["threshold", "referred", "median"]]) -> None: ...
 
 class CameraGroup(_protobuf.Message, _checks.Base):
-    """The cameras of one kind at one place, under one purpose."""
+    """One endpoint, or a sum over the endpoints that have cameras of one kind at one place, under one purpose."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     CAMERAS_FIELD_NUMBER: _t.ClassVar[int]
     ENDPOINTS_FIELD_NUMBER: _t.ClassVar[int]
@@ -37,28 +41,47 @@ class CameraGroup(_protobuf.Message, _checks.Base):
     PEOPLE_REFERRED_FIELD_NUMBER: _t.ClassVar[int]
     PEOPLE_NEEDED_FIELD_NUMBER: _t.ClassVar[int]
     CHANGED_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    MEDIAN_FIELD_NUMBER: _t.ClassVar[int]
+    IS_DIM_FIELD_NUMBER: _t.ClassVar[int]
+    DRIFT_FIELD_NUMBER: _t.ClassVar[int]
+    ACCEPTED_FOR_FIELD_NUMBER: _t.ClassVar[int]
+    UNCOMMISSIONED_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose whose captures they take."""
+    """The purpose whose captures they take. An endpoint has its purpose with the lowest `pad_bpcer` here."""
     cameras: str
     """"site/class", then "/supplier" and ":camera" if the estate names these."""
     endpoints: int
-    """How many endpoints the estate lists; 0 without an estate."""
+    """In a sum: how many endpoints of the estate it covers; 0 without an estate."""
     target: float
     """The purpose's `pad_bpcer`."""
     @property
     def accepted(self) -> LearntThreshold:
-        """The threshold in force. Unset: the cameras are not commissioned, and use the pack's lenient one."""
+        """The threshold in force; in a sum, the lowest. Unset: an endpoint is not commissioned, and uses the pack's
+        default."""
     @property
     def learnt(self) -> LearntThreshold:
-        """The threshold that the period suggests. Unset if there are too few people for any."""
+        """The proposed threshold; in a sum, that of all its people together. Unset if there are too few people."""
     people: int
-    """People in the period's sample, each with their first capture."""
+    """Recent people who have matched or whom an officer has cleared; at most 50 for each endpoint."""
     people_referred: int
-    """Those of them who were referred as attacks, and so were not compared."""
+    """Those of them who are below the threshold that was in force before this call."""
     people_needed: int
-    """How many more people the period needs before `learnt` is accepted."""
+    """How many more people are needed until every endpoint has a proposal."""
     changed: bool
-    """True if this call has accepted or withdrawn the threshold."""
+    """True if this call has accepted a threshold for every endpoint, or has withdrawn any."""
+    endpoint: str
+    """"site/class/number". It is empty in a sum, as are the four fields that follow."""
+    median: float
+    """The median score of its people; 0 if it has none."""
+    is_dim: bool
+    """True if people look much less live here than at the other endpoints of its site and class."""
+    drift: str
+    """"more" or "fewer" if it now refers more or fewer people than when its threshold was accepted."""
+    accepted_for: str
+    """If the estate has renamed its cameras since the threshold was accepted: their name at that time."""
+    uncommissioned: int
+    """In a sum: how many endpoints use the pack's default threshold."""
     def __init__(
         self,
         *,
@@ -72,9 +95,38 @@ class CameraGroup(_protobuf.Message, _checks.Base):
         people_referred: _checks.Lenient[int | None] = ...,
         people_needed: _checks.Lenient[int | None] = ...,
         changed: _checks.Lenient[bool | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        median: _checks.Lenient[float | None] = ...,
+        is_dim: _checks.Lenient[bool | None] = ...,
+        drift: _checks.Lenient[str | None] = ...,
+        accepted_for: _checks.Lenient[str | None] = ...,
+        uncommissioned: _checks.Lenient[int | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["accepted", "learnt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "cameras", "endpoints", "target", "accepted", "learnt", "people", "people_referred", "people_needed", "changed"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "cameras", "endpoints", "target", "accepted", "learnt", "people", "people_referred", "people_needed", "changed", "endpoint", "median", "is_dim", "drift", "accepted_for", "uncommissioned"]]) -> None: ...
+
+class CameraList(_protobuf.Message, _checks.Base):
+    """The single endpoints that a request names."""
+    ENDPOINTS_FIELD_NUMBER: _t.ClassVar[int]
+    TOTAL_FIELD_NUMBER: _t.ClassVar[int]
+    CHANGED_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def endpoints(self) -> _protobuf.Messages[CameraGroup]:
+        """Ordered by name, 400 at most. If there are more, only those with `is_dim`, `drift` or `accepted_for` are
+        listed."""
+    total: int
+    """How many endpoints the request names."""
+    changed: int
+    """How many of their thresholds this call has accepted or withdrawn."""
+    def __init__(
+        self,
+        *,
+        endpoints: _checks.Lenient[_t.Iterable[CameraGroup | _types.CameraGroupDict] | None] = ...,
+        total: _checks.Lenient[int | None] = ...,
+        changed: _checks.Lenient[int | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["endpoints", "total", "changed"]]) -> None: ...
 
 class MeasureLivenessRequest(_protobuf.Message, _checks.Base):
     """Asks for thresholds."""
@@ -85,10 +137,10 @@ class MeasureLivenessRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the endpoint asks; it must allow `calibrate`."""
     cameras: str
-    """Only these cameras: a site, "site/class", or a whole name. Empty for all."""
+    """Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Empty for all."""
     @property
     def before(self) -> _protobuf.Timestamp:
-        """When it ended. If unset, until now."""
+        """Has no effect, but must be later than `from`."""
     def __init__(
         self,
         *,
@@ -102,10 +154,14 @@ class MeasureLivenessRequest(_protobuf.Message, _checks.Base):
 class MeasureLivenessResponse(_protobuf.Message, _checks.Base):
     """The cameras that the request names."""
     GROUPS_FIELD_NUMBER: _t.ClassVar[int]
+    LIST_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def groups(self) -> _protobuf.Messages[CameraGroup]:
-        """Ordered by purpose and name."""
+        """The sums, ordered by purpose and name."""
+    @property
+    def list(self) -> CameraList:
+        """Each endpoint by itself."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -113,10 +169,11 @@ class MeasureLivenessResponse(_protobuf.Message, _checks.Base):
         self,
         *,
         groups: _checks.Lenient[_t.Iterable[CameraGroup | _types.CameraGroupDict] | None] = ...,
+        list: _checks.Lenient[CameraList | _types.CameraListDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["groups", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["list", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["groups", "list", "receipt"]]) -> None: ...
 
 class AcceptLivenessRequest(_protobuf.Message, _checks.Base):
     """Asks to put thresholds into force."""
@@ -130,16 +187,17 @@ class AcceptLivenessRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the endpoint asks; it must allow `calibrate`."""
     cameras: str
-    """Only these cameras: a site, "site/class", or a whole name. Empty for all."""
+    """Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Empty for all."""
     @property
     def before(self) -> _protobuf.Timestamp:
-        """When it ended. If unset, until now."""
+        """Has no effect, but must be later than `from`."""
     request_id: str
     """Names this write, 1 to 64 bytes."""
     session: str
     """The session of an officer who has signed in, if there is one."""
     force: bool
-    """Accepts `learnt` also if more people are needed."""
+    """Also commissions endpoints that need more people. One with fewer than 10 gets the threshold of all named
+    endpoints with its cameras together, if these have at least 4 people."""
     def __init__(
         self,
         *,
@@ -156,10 +214,14 @@ class AcceptLivenessRequest(_protobuf.Message, _checks.Base):
 class AcceptLivenessResponse(_protobuf.Message, _checks.Base):
     """The cameras that the request names."""
     GROUPS_FIELD_NUMBER: _t.ClassVar[int]
+    LIST_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def groups(self) -> _protobuf.Messages[CameraGroup]:
-        """Ordered by purpose and name, as they are after the change."""
+        """The sums, ordered by purpose and name, as they are after the change."""
+    @property
+    def list(self) -> CameraList:
+        """Each endpoint by itself."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -167,10 +229,11 @@ class AcceptLivenessResponse(_protobuf.Message, _checks.Base):
         self,
         *,
         groups: _checks.Lenient[_t.Iterable[CameraGroup | _types.CameraGroupDict] | None] = ...,
+        list: _checks.Lenient[CameraList | _types.CameraListDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["groups", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["list", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["groups", "list", "receipt"]]) -> None: ...
 
 class WithdrawLivenessRequest(_protobuf.Message, _checks.Base):
     """Asks to remove thresholds."""
@@ -181,7 +244,7 @@ class WithdrawLivenessRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the endpoint asks; it must allow `calibrate`."""
     cameras: str
-    """Only these cameras: a site, "site/class", or a whole name. Required."""
+    """Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Required."""
     request_id: str
     """Names this write, 1 to 64 bytes."""
     session: str
@@ -200,10 +263,14 @@ class WithdrawLivenessRequest(_protobuf.Message, _checks.Base):
 class WithdrawLivenessResponse(_protobuf.Message, _checks.Base):
     """The cameras that the request names."""
     GROUPS_FIELD_NUMBER: _t.ClassVar[int]
+    LIST_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def groups(self) -> _protobuf.Messages[CameraGroup]:
-        """Ordered by purpose and name, as they are after the change."""
+        """The sums, ordered by purpose and name, as they are after the change."""
+    @property
+    def list(self) -> CameraList:
+        """Each endpoint by itself."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -211,7 +278,8 @@ class WithdrawLivenessResponse(_protobuf.Message, _checks.Base):
         self,
         *,
         groups: _checks.Lenient[_t.Iterable[CameraGroup | _types.CameraGroupDict] | None] = ...,
+        list: _checks.Lenient[CameraList | _types.CameraListDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["groups", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["list", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["groups", "list", "receipt"]]) -> None: ...

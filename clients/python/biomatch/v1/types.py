@@ -2234,6 +2234,7 @@ DumpEndDict = _t.TypedDict("DumpEndDict", {
 LearntThresholdDict = _t.TypedDict("LearntThresholdDict", {
     "threshold": "_checks.Lenient[float | None]",
     "referred": "_checks.Lenient[_common.MeasuredShare | MeasuredShareDict | None]",
+    "median": "_checks.Lenient[float | None]",
 }, total=False)
 
 CameraGroupDict = _t.TypedDict("CameraGroupDict", {
@@ -2247,6 +2248,18 @@ CameraGroupDict = _t.TypedDict("CameraGroupDict", {
     "people_referred": "_checks.Lenient[int | None]",
     "people_needed": "_checks.Lenient[int | None]",
     "changed": "_checks.Lenient[bool | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "median": "_checks.Lenient[float | None]",
+    "is_dim": "_checks.Lenient[bool | None]",
+    "drift": "_checks.Lenient[str | None]",
+    "accepted_for": "_checks.Lenient[str | None]",
+    "uncommissioned": "_checks.Lenient[int | None]",
+}, total=False)
+
+CameraListDict = _t.TypedDict("CameraListDict", {
+    "endpoints": "_checks.Lenient[_t.Iterable[_liveness_service.CameraGroup | CameraGroupDict] | None]",
+    "total": "_checks.Lenient[int | None]",
+    "changed": "_checks.Lenient[int | None]",
 }, total=False)
 
 MeasureLivenessRequestDict = _t.TypedDict("MeasureLivenessRequestDict", {
@@ -2258,6 +2271,7 @@ MeasureLivenessRequestDict = _t.TypedDict("MeasureLivenessRequestDict", {
 
 MeasureLivenessResponseDict = _t.TypedDict("MeasureLivenessResponseDict", {
     "groups": "_checks.Lenient[_t.Iterable[_liveness_service.CameraGroup | CameraGroupDict] | None]",
+    "list": "_checks.Lenient[_liveness_service.CameraList | CameraListDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2273,6 +2287,7 @@ AcceptLivenessRequestDict = _t.TypedDict("AcceptLivenessRequestDict", {
 
 AcceptLivenessResponseDict = _t.TypedDict("AcceptLivenessResponseDict", {
     "groups": "_checks.Lenient[_t.Iterable[_liveness_service.CameraGroup | CameraGroupDict] | None]",
+    "list": "_checks.Lenient[_liveness_service.CameraList | CameraListDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2285,6 +2300,7 @@ WithdrawLivenessRequestDict = _t.TypedDict("WithdrawLivenessRequestDict", {
 
 WithdrawLivenessResponseDict = _t.TypedDict("WithdrawLivenessResponseDict", {
     "groups": "_checks.Lenient[_t.Iterable[_liveness_service.CameraGroup | CameraGroupDict] | None]",
+    "list": "_checks.Lenient[_liveness_service.CameraList | CameraListDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

@@ -85,6 +85,8 @@ static const struct kind kinds[] = {
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	ITEM("revocation list", "crl/", NULL, NULL,
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
+	ITEM("endpoint's liveness scores", "liveness-scores/", NULL, NULL,
+	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	RECORD("monthly counts", "DB_RATES",
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       NO,    OWN),
 	RECORD("export approvals, the store's state", "DB_META",

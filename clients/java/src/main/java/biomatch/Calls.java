@@ -1916,7 +1916,7 @@ public abstract sealed class Calls permits Client {
     return extractAsync(request.build());
   }
 
-  /** Returns the thresholds in force, and those that this node's audit log of a period suggests. */
+  /** Returns the thresholds in force, and those that each endpoint's recent people propose. */
   public MeasureLivenessResponse measureLiveness(MeasureLivenessRequest request) {
     return Tasks.await(measureLivenessAsync(request));
   }
@@ -1941,7 +1941,7 @@ public abstract sealed class Calls permits Client {
   }
 
   /**
-   * Puts the thresholds of a period into force on every node, for the cameras that have seen
+   * Puts the proposed thresholds into force on every node, for the endpoints that have seen
    * enough people.
    */
   public AcceptLivenessResponse acceptLiveness(AcceptLivenessRequest request) {
@@ -1967,7 +1967,7 @@ public abstract sealed class Calls permits Client {
     return acceptLivenessAsync(request.build());
   }
 
-  /** Returns cameras to the pack's lenient threshold. */
+  /** Returns endpoints to the pack's default threshold. */
   public WithdrawLivenessResponse withdrawLiveness(WithdrawLivenessRequest request) {
     return Tasks.await(withdrawLivenessAsync(request));
   }
