@@ -139,7 +139,7 @@ class ClusterTest(Served):
 
     def test_a_threshold_of_liveness_is_on_every_node(self):
         self.write("policy.yaml", self.policy + STRICT.replace("strict", "learns").replace("[verify]", "[verify, calibrate]")
-                   + "    pad: refer\n    pad_bpcer: 0.2\n    raw_scores: true\n")
+                   + "    pad: refer\n    pad_bpcer: 0.2\n    pad_room: 1\n    raw_scores: true\n")
         one, other = self.bring_up(2)
         for person, node in enumerate((one, other) * 15):
             repeat(node.lane.enrol, "p%d" % person, self.ada_templates[1])
