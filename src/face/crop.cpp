@@ -61,21 +61,21 @@ area_picture crop_describe(const cv::Mat &of)
 /*
  * What a transform shows of a picture, shrunk first where the transform would
  * skip pixels: what falls between them would come out as detail that no face has.
- * The transform then starts from the part.
+ * The transform then starts from the part. Only crop_wide names a scene.
  */
-cv::Mat shrink(const canvas &picture, const cv::Size &size, cv::Matx23d &by, bool is_wide = false)
+cv::Mat shrink(const canvas &picture, const cv::Size &size, cv::Matx23d &by, const cv::Rect *scene = nullptr)
 {
 	double scale = std::hypot(by(0, 0), by(1, 0));
 	cv::Rect box;
 	cv::Mat part;
 
 	if (scale < SHRINK_BELOW)
-		box = find_shown(picture, size, by);
+		box = find_shown(picture, size, by) & (scene ? *scene : picture.bounds());
 	if (box.empty())
 		return crop_fetch(picture, size, by);
 	const cv::Size small(std::max(1, cvRound(box.width * scale)),
 			     std::max(1, cvRound(box.height * scale)));
-	if (is_wide)
+	if (scene)
 		crop_shrink_wide(picture, box, part, small);
 	else
 		crop_shrink(picture(box), part, small);
@@ -147,9 +147,9 @@ cv::Mat crop_part(const canvas &picture, cv::Matx23d by, const cv::Size &size, i
 	return part;
 }
 
-cv::Mat crop_wide(const canvas &picture, cv::Matx23d by, const cv::Size &size)
+cv::Mat crop_wide(const canvas &picture, const cv::Rect &scene, cv::Matx23d by, const cv::Size &size)
 {
-	cv::Mat from = shrink(picture, size, by, true), part;
+	cv::Mat from = shrink(picture, size, by, &scene), part;
 
 	cv::warpAffine(from, part, by, size, cv::INTER_LINEAR, cv::BORDER_REPLICATE);
 	return part;

@@ -10,8 +10,10 @@
  * outside the picture. Throws.
  */
 cv::Mat crop_part(const canvas &picture, cv::Matx23d by, const cv::Size &size, int border);
-/* The same for a head's surroundings, with a replicated border, by crop_shrink_wide. Throws. */
-cv::Mat crop_wide(const canvas &picture, cv::Matx23d by, const cv::Size &size);
+/* The same for a head's surroundings within a scene, with a replicated border, by crop_shrink_wide.
+ * Throws. */
+cv::Mat crop_wide(const canvas &picture, const cv::Rect &scene, cv::Matx23d by,
+		  const cv::Size &size);
 /* As crop_part, with a replicated border. Pixels outside the window may be left black. Throws. */
 cv::Mat crop_window(const canvas &picture, cv::Matx23d by, const cv::Size &size,
 		    const cv::Rect &window);

@@ -248,11 +248,11 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	report->quality_us = microseconds_since(start);
 }
 
-void judge_liveness(struct face_engine *engine, const sight &in, struct face_report *report)
+void judge_liveness(struct face_engine *engine, const sight &in, double step, struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
 
-	liveness_measure(engine->liveness, *engine->pack, in.at.picture, in.faces[0], *report);
+	liveness_measure(engine->liveness, *engine->pack, in.at, step, in.faces[0], *report);
 	report->measured |= FACE_LIVENESS;
 	report->liveness_us = microseconds_since(start);
 }
@@ -263,7 +263,6 @@ void begin_report(const struct face_engine *engine, const struct picture &pictur
 	report->width = picture.full_width ? picture.full_width : picture.width;
 	report->height = picture.full_height ? picture.full_height : picture.height;
 	report->dim = engine->pack->dim;
-	report->verdict = picture.verdict;
 }
 
 /* What is wanted of the main face beside its template. */
@@ -274,7 +273,7 @@ void measure(struct face_engine *engine, const sight &in, double step, unsigned 
 	if ((wanted & FACE_QUALITY || report->finding == BM_EFACECUT) && report->n_faces)
 		judge_quality(engine, in, step, wanted, report);
 	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->n_liveness)
-		judge_liveness(engine, in, report);
+		judge_liveness(engine, in, step, report);
 	report->measured |= wanted & FACE_FEATURES;
 }
 
@@ -335,6 +334,7 @@ void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, do
 	for (size_t i = 0; i < n; i++)
 		look_at_one(engine, sizes, faces[i], step, wanted, &reports[i]);
 	reports[n].finding = BM_ENOFACE;
+	reports[n].is_padded = reports[0].is_padded;
 }
 
 /*
@@ -355,7 +355,7 @@ void warm_up(struct face_engine *engine)
 	std::copy(apart, apart + 5, face.landmarks);
 	CV_Assert(!embed(engine, black, 0, &report));
 	if (engine->pack->n_liveness)
-		judge_liveness(engine, black, &report);
+		judge_liveness(engine, black, 0, &report);
 }
 
 /* Unless the operator asks for it, int8 needs a pack that was measured with it. */
@@ -491,6 +491,7 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 	int error = picture_decode_overview({data, len}, {VIEW_LONGEST, OVERVIEW_FROM}, &picture);
 
 	std::memset(report, 0, sizeof(*report));
+	report->verdict = picture.verdict;
 	if (error)
 		return error;
 	begin_report(engine, picture, report);

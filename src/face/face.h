@@ -103,8 +103,9 @@ struct face_report {
 	struct quality quality;
 	struct face_pose pose;
 	float liveness; /* 0 looks presented, 1 looks live */
-	float room;     /* with liveness: how many times the box fits into the picture's sides */
+	float room;     /* with liveness: how many times the box fits into the scene's sides */
 	float colour;   /* with liveness: how far the colours are from one tint, in grey levels */
+	uint32_t is_padded; /* with liveness: not 0 if the picture has bars around the scene */
 	char liveness_id[PACK_LIVENESS_ID_LEN]; /* with liveness: that of the worker's pack */
 	uint32_t verdict;                       /* the enum face_verdict of a face record */
 	float ofiq[OFIQ_COMPONENTS];            /* native values, not a number where not assessed */
@@ -180,7 +181,7 @@ void face_engine_close(struct face_engine *engine);
  * Looks at one encoded picture, or the DG2 of a passport, of len bytes. wanted is any of
  * FACE_QUALITY and FACE_LIVENESS, which are judged wherever a face was found, and FACE_ALONE.
  * Returns 0 with the report filled (report->finding says whether there is a template), or BM_EDG2
- * or the BM_EIMG* code of a picture that cannot be decoded.
+ * or the BM_EIMG* code of a picture that cannot be decoded. The report then has only its verdict.
  */
 int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
 		    struct face_report *report) BM_MUST_CHECK;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "crop.h"
+#include "padding.h"
 
 namespace
 {
@@ -30,36 +31,36 @@ cv::Rect2d find_box(const face_found &face, enum pack_cut cut)
 	return {box.x + (box.width - box.height) / 2, box.y, box.height, box.height};
 }
 
-double find_room(const canvas &picture, const cv::Rect2d &box)
+double find_room(const cv::Rect &scene, const cv::Rect2d &box)
 {
-	return std::min(picture.cols / box.width, picture.rows / box.height);
+	return std::min(scene.width / box.width, scene.height / box.height);
 }
 
 /*
- * The box grown about its middle, less where the picture is too small for it, and
- * moved into the picture: the model was taught with nothing painted in.
+ * The box grown about its middle, less where the scene is too small for it, and
+ * moved into the scene: the model was taught with nothing painted in.
  */
-cv::Rect2d find_surroundings(const canvas &picture, const cv::Rect2d &box, double margin)
+cv::Rect2d find_surroundings(const cv::Rect &scene, const cv::Rect2d &box, double margin)
 {
-	const cv::Size2d size = box.size() * std::min(margin, find_room(picture, box));
+	const cv::Size2d size = box.size() * std::min(margin, find_room(scene, box));
 	const double x = box.x + (box.width - size.width) / 2;
 	const double y = box.y + (box.height - size.height) / 2;
 
-	return {std::clamp(x, 0.0, std::max(0.0, picture.cols - size.width)),
-		std::clamp(y, 0.0, std::max(0.0, picture.rows - size.height)), size.width,
+	return {std::max<double>(std::min(x, scene.br().x - size.width), scene.x),
+		std::max<double>(std::min(y, scene.br().y - size.height), scene.y), size.width,
 		size.height};
 }
 
-cv::Mat cut_surroundings(const canvas &picture, const cv::Rect2d &box,
+cv::Mat cut_surroundings(const canvas &picture, const cv::Rect &scene, const cv::Rect2d &box,
 			 const struct pack_liveness &how)
 {
 	const cv::Size size(static_cast<int>(how.model.width), static_cast<int>(how.model.height));
-	const cv::Rect2d area = find_surroundings(picture, box, static_cast<double>(how.margin));
+	const cv::Rect2d area = find_surroundings(scene, box, static_cast<double>(how.margin));
 	const double sx = size.width / area.width, sy = size.height / area.height;
 	/* Pixel centres stay pixel centres. */
 	const cv::Matx23d by(sx, 0, (0.5 - area.x) * sx - 0.5, 0, sy, (0.5 - area.y) * sy - 0.5);
 
-	return crop_wide(picture, by, size);
+	return crop_wide(picture, scene, by, size);
 }
 
 /* Networks of one size get the same pixels if the picture has no room for either margin. */
@@ -71,7 +72,7 @@ bool cuts_alike(const struct pack_liveness &a, const struct pack_liveness &b, do
 
 /* Cuts a part for each network, and returns the widest's index. It is first, so that it is decoded
  * once. */
-size_t cut_all(const canvas &picture, const cv::Rect2d &box, const struct pack &pack,
+size_t cut_all(const canvas &picture, const cv::Rect &scene, const cv::Rect2d &box, const struct pack &pack,
 	       cv::Mat *parts)
 {
 	const struct pack_liveness *how = pack.liveness;
@@ -81,12 +82,12 @@ size_t cut_all(const canvas &picture, const cv::Rect2d &box, const struct pack &
 		if (how[i].margin > how[widest].margin)
 			widest = i;
 	}
-	parts[widest] = cut_surroundings(picture, box, how[widest]);
+	parts[widest] = cut_surroundings(picture, scene, box, how[widest]);
 	for (size_t i = 0; i < pack.n_liveness; i++) {
 		if (i != widest)
-			parts[i] = cuts_alike(how[i], how[widest], find_room(picture, box))
+			parts[i] = cuts_alike(how[i], how[widest], find_room(scene, box))
 					   ? parts[widest].clone()
-					   : cut_surroundings(picture, box, how[i]);
+					   : cut_surroundings(picture, scene, box, how[i]);
 	}
 	return widest;
 }
@@ -175,19 +176,21 @@ double find_log_odds(const network_output &logits, size_t live)
 } // namespace
 
 void liveness_measure(struct network *const *networks, const struct pack &pack,
-		      const canvas &picture, const face_found &face, struct face_report &report)
+		      const view &at, double jpeg_step, const face_found &face, struct face_report &report)
 {
+	const cv::Rect scene = padding_find_scene(at, jpeg_step);
 	const cv::Rect2d box = find_box(face, pack.liveness_cut);
 	cv::Mat parts[PACK_MAX_LIVENESS];
-	const size_t widest = cut_all(picture, box, pack, parts);
+	const size_t widest = cut_all(at.picture, scene, box, pack, parts);
 	double sum = 0;
 
 	const cv::Mat gains = tabulate_gains(find_gains(parts[widest], cv::noArray()));
 	const cv::Rect2d area =
-		find_surroundings(picture, box, static_cast<double>(pack.liveness[widest].margin));
+		find_surroundings(scene, box, static_cast<double>(pack.liveness[widest].margin));
 	report.colour = static_cast<float>(measure_colour(parts[widest], area, box));
 	std::copy_n(pack.liveness_id, PACK_LIVENESS_ID_LEN, report.liveness_id);
-	report.room = static_cast<float>(find_room(picture, box));
+	report.is_padded = scene != at.picture.bounds();
+	report.room = static_cast<float>(find_room(scene, box));
 	for (size_t i = 0; i < pack.n_liveness; i++) {
 		const struct pack_liveness &how = pack.liveness[i];
 

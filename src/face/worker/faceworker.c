@@ -524,8 +524,12 @@ static int take_answer(struct faceworker *worker, unsigned wanted, struct face_r
 
 	if (!report_result_valid(answer->result))
 		return BM_EWORKER;
-	if (answer->result)
+	if (answer->result) {
+		/* A record may report an attack although its picture is damaged. */
+		report->verdict =
+			answer->report.verdict == FACE_VERDICT_ATTACK ? FACE_VERDICT_ATTACK : 0;
 		return answer->result;
+	}
 	if (!report_valid(&answer->report, worker->options.dim, wanted))
 		return BM_EWORKER;
 	*report = answer->report;
