@@ -80,6 +80,16 @@ class InstallTest(unittest.TestCase):
         self.packs("faceplugin", "--source=" + WEIGHTS)
         self.assertEqual([(self.pack / name).exists() for name in ("model/fr_detect.onnx", "liveness.yaml")], [True, False])
 
+    def test_a_repair_keeps_the_former_threshold_and_an_update_raises_it(self):
+        self.packs("faceplugin", "--source=" + WEIGHTS)
+        section, network = self.pack / "liveness.yaml", self.pack / "model/minifasnet-v2.onnx"
+        section.write_text(section.read_text().replace("lenient: 0.27", "lenient: 0.05"))
+        network.unlink()
+        self.packs("faceplugin", "--source=" + WEIGHTS)
+        self.assertEqual((network.exists(), "lenient: 0.05" in section.read_text()), (True, True))
+        self.packs("--liveness", self.pack)
+        self.assertEqual((self.makers.tokens, "lenient: 0.27" in section.read_text()), ([], True))
+
 
 class LightTest(Served):
     policy = POLICY.replace("raw_scores: true", "raw_scores: true\n    pad: record\n    pad_bpcer: 0.01")
@@ -91,7 +101,7 @@ class LightTest(Served):
     def log_odds(self, image):
         raw = self.lane.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose="gate", image={"data": encoded(image)}),
                              analysis.AnalyseResponse).report.liveness.raw
-        self.assertAlmostEqual(raw.threshold, 0.05)
+        self.assertAlmostEqual(raw.threshold, 0.27)
         return math.log(raw.score / (1 - raw.score))
 
     def test_the_light_does_not_move_the_score(self):

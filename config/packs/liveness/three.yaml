@@ -2,7 +2,7 @@
 # The first network is Faceplugin's (MIT). The others are Minivision's (Apache-2.0), converted to ONNX.
 cut: square
 light: balanced
-lenient: 0.05
+lenient: 0.27
 networks:
   - file: model/fr_liveness.onnx
     sha256: afa783b7e902fdfcf323a7240cac2a1c580c25314ea4161129dc1b0d100dc32d

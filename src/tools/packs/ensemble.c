@@ -106,14 +106,14 @@ static bool ensemble_find(struct ensemble *e, const struct yaml_value *list)
 }
 
 /* Returns BM_EPACK, and writes and prints nothing, if a network of the section is not available. */
-static int ensemble_install_section(struct ensemble *e, const char *name)
+static int ensemble_install_section(struct ensemble *e, const char *folder, const char *name)
 {
 	const char *to = PATH_IN(e->pack, PACK_LIVENESS_FILE), *text;
 	const struct yaml_value *list;
 	struct yaml_tree *section;
 	int error;
 
-	if (yaml_tree_open(PATH_IN(e->known->recipes, name), &section, e->why))
+	if (yaml_tree_open(PATH_IN(folder, name), &section, e->why))
 		return BM_EPACK;
 	snprintf(e->why, sizeof(e->why), "%s is damaged", name);
 	e->networks.n = 0;
@@ -127,11 +127,21 @@ static int ensemble_install_section(struct ensemble *e, const char *name)
 	return error;
 }
 
+static int ensemble_explain(const struct ensemble *e, int error)
+{
+	if (error == BM_EPACK)
+		return packs_fail(error,
+				  "%s\nThe pack's liveness is unchanged. Get the file elsewhere, "
+				  "and name its folder with --source",
+				  e->why);
+	return error;
+}
+
 int ensemble_install(const struct known *known, const struct install_options *options,
 		     const char *pack, bool one_will_do)
 {
 	struct ensemble e = {.known = known, .options = options, .pack = pack};
-	int error = ensemble_install_section(&e, PACKS_THREE_NETWORKS);
+	int error = ensemble_install_section(&e, known->recipes, PACKS_THREE_NETWORKS);
 	char path[PATH_MAX];
 
 	if (error == BM_EPACK && one_will_do) {
@@ -139,12 +149,34 @@ int ensemble_install(const struct known *known, const struct install_options *op
 			"Minivision's liveness networks could not be fetched, so one network is "
 			"used; 'biomatch packs --liveness=%s' adds them or says why not\n",
 			realpath(pack, path) ?: pack);
-		error = ensemble_install_section(&e, PACKS_ONE_NETWORK);
+		error = ensemble_install_section(&e, known->recipes, PACKS_ONE_NETWORK);
 	}
-	if (error == BM_EPACK)
-		return packs_fail(error,
-				  "%s\nThe pack's liveness is unchanged. Get the file elsewhere, "
-				  "and name its folder with --source",
-				  e.why);
-	return error;
+	return ensemble_explain(&e, error);
+}
+
+/* Returns a checksum of a section's text from its list of networks on, or 0 if there is none. */
+static uint64_t ensemble_sum_networks(const char *path)
+{
+	char message[YAML_MESSAGE_LEN];
+	struct yaml_tree *section;
+	const char *list;
+	uint64_t sum;
+
+	if (yaml_tree_open(path, &section, message))
+		return 0;
+	list = strstr(yaml_tree_text(section), "\nnetworks:");
+	sum = list ? bytes_checksum(list, strlen(list)) : 0;
+	yaml_tree_close(section);
+	return sum;
+}
+
+int ensemble_repair(const struct known *known, const struct install_options *options,
+		    const char *pack)
+{
+	struct ensemble e = {.known = known, .options = options, .pack = pack};
+	const uint64_t own = ensemble_sum_networks(PATH_IN(pack, PACK_LIVENESS_FILE));
+
+	if (!own || own != ensemble_sum_networks(PATH_IN(known->recipes, PACKS_THREE_NETWORKS)))
+		return 0;
+	return ensemble_explain(&e, ensemble_install_section(&e, pack, PACK_LIVENESS_FILE));
 }

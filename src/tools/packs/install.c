@@ -126,24 +126,16 @@ static int install_copy(const struct install *in, const char *from, const char *
 	return error;
 }
 
-/* Returns whether the pack was given the three networks, and is not whole with the other models. */
-static bool install_lacks_liveness(const struct install *in)
-{
-	uint8_t own[PACK_SHA256_LEN], shipped[PACK_SHA256_LEN];
-
-	return !pack_hash_file(PATH_IN(in->target, PACK_LIVENESS_FILE), own) &&
-	       !pack_hash_file(PATH_IN(in->known->recipes, PACKS_THREE_NETWORKS), shipped) &&
-	       !memcmp(own, shipped, sizeof(own)) && !known_is_whole(in->target);
-}
-
 static int install_write(const struct install *in)
 {
 	const bool is_new = access(PATH_IN(in->target, "manifest.yaml"), F_OK);
 	int error = models_write(&in->models, in->target);
 
 	/* An installed pack keeps its liveness, since thresholds were chosen for that. */
-	if (!error && (is_new || install_lacks_liveness(in)))
-		error = ensemble_install(in->known, in->options, in->target, is_new);
+	if (!error && is_new)
+		error = ensemble_install(in->known, in->options, in->target, true);
+	else if (!error && !known_is_whole(in->target))
+		error = ensemble_repair(in->known, in->options, in->target);
 	if (!error)
 		error = install_copy(in, PATH_IN(in->base, "LICENSE"), "LICENSE");
 	if (!error)

@@ -88,5 +88,8 @@ int install_pack(const struct known *known, const struct install_options *option
  */
 int ensemble_install(const struct known *known, const struct install_options *options,
 		     const char *pack, bool one_will_do) BM_MUST_CHECK;
+/* If the pack's liveness.yaml lists the three networks, restores them. The threshold stays. */
+int ensemble_repair(const struct known *known, const struct install_options *options,
+		    const char *pack) BM_MUST_CHECK;
 
 #endif
