@@ -213,6 +213,11 @@ export type FrameReport = Answer<{
   get weight(): number; set weight(value: any);
   /** An earlier frame was clearly live and clearly matched, so this one was not needed. */
   get unread(): boolean; set unread(value: any);
+  /**
+   * If the frame is damaged: the reason of the error that it would cause alone, such as IMAGE_TRUNCATED, or
+   * FIELD_MISSING if it is empty. It is skipped like a frame without a face.
+   */
+  get damage(): string; set damage(value: any);
 }>;
 
 export type Quality = Answer<{

@@ -486,7 +486,8 @@ export interface FrameInput {
 /**
  * Pictures that a camera took of one person within moments. A spoilt, crowded or repeated frame is skipped; the
  * others are weighted by their quality. The threshold is corrected for the frames that are used or unread, as
- * for further attempts. Send the best frame first: a purpose may stop there.
+ * for further attempts. Send the best frame first: a purpose may stop there. A damaged or empty frame is
+ * skipped, too. The call fails if no frame can be read.
  */
 export interface FramesInput {
   /** One to five, and no more than the purpose allows; together at most 20 MiB. */
@@ -2360,6 +2361,11 @@ export interface FrameReport {
   weight: number;
   /** An earlier frame was clearly live and clearly matched, so this one was not needed. */
   unread: boolean;
+  /**
+   * If the frame is damaged: the reason of the error that it would cause alone, such as IMAGE_TRUNCATED, or
+   * FIELD_MISSING if it is empty. It is skipped like a frame without a face.
+   */
+  damage: string;
 }
 
 /** The value of one component. */

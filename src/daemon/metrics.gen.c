@@ -99,6 +99,7 @@ const struct metric metric_templates_to_convert = {"biomatch_templates_to_conver
 const struct metric metric_galleries_to_erase = {"biomatch_galleries_to_erase", "gauge", "Deleted galleries whose subjects are still being erased.", {NULL}};
 const struct metric metric_cases = {"biomatch_cases", "gauge", "Cases that no officer has decided, by the purpose that opened them.", {"purpose", "state"}};
 const struct metric metric_cases_time_used_ratio = {"biomatch_cases_time_used_ratio", "gauge", "Age of a case by the time in which it can be decided: the highest of those that wait.", {"purpose"}};
+const struct metric metric_camera_faulty_frames = {"biomatch_camera_faulty_frames", "gauge", "Frames of a camera that were empty, damaged or padded. The series ends 15 minutes after the last one.", {"camera", "cause"}};
 const struct metric metric_endpoint_stale_captures = {"biomatch_endpoint_stale_captures", "gauge", "Captures of an endpoint that were not fresh. The series ends 15 minutes after the last one.", {"endpoint", "cause"}};
 const struct metric metric_liveness_unjudged_captures = {"biomatch_liveness_unjudged_captures", "gauge", "Captures of a camera that a fault left unjudged. The series ends 15 minutes after the last one.", {"camera", "cause"}};
 const struct metric metric_liveness_uncommissioned = {"biomatch_liveness_uncommissioned", "gauge", "Endpoints of a group that use the pack's lenient threshold of liveness; 1 for a group if there is no estate.", {"purpose", "cameras"}};

@@ -102,6 +102,7 @@ extern const struct metric metric_templates_to_convert;
 extern const struct metric metric_galleries_to_erase;
 extern const struct metric metric_cases;
 extern const struct metric metric_cases_time_used_ratio;
+extern const struct metric metric_camera_faulty_frames;
 extern const struct metric metric_endpoint_stale_captures;
 extern const struct metric metric_liveness_unjudged_captures;
 extern const struct metric metric_liveness_uncommissioned;

@@ -334,6 +334,10 @@ biomatch_cases_time_used_ratio:
   kind: gauge
   labels: [purpose]
   help: "Age of a case by the time in which it can be decided: the highest of those that wait."
+biomatch_camera_faulty_frames:
+  kind: gauge
+  labels: [camera, cause]
+  help: Frames of a camera that were empty, damaged or padded. The series ends 15 minutes after the last one.
 biomatch_endpoint_stale_captures:
   kind: gauge
   labels: [endpoint, cause]

@@ -643,6 +643,8 @@ static void scrape_write_camera_faults(const struct ops *ops, FILE *out)
 {
 	struct service_camera_fault all[SERVICE_CAMERA_FAULTS_MAX];
 
+	scrape_write_faults(&metric_camera_faulty_frames, all,
+			    service_faulty_cameras(ops->service, all), out);
 	scrape_write_faults(&metric_endpoint_stale_captures, all,
 			    service_stale_endpoints(ops->service, all), out);
 	scrape_write_faults(&metric_liveness_unjudged_captures, all,

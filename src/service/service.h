@@ -224,7 +224,7 @@ struct service_camera {
 #define SERVICE_CAMERAS_MAX 64
 size_t service_cameras(struct service *service, struct service_camera out[SERVICE_CAMERAS_MAX]);
 
-/* A camera whose captures have lately not been fresh, or could not be judged for liveness. */
+/* A camera whose captures have lately been stale, not judged for liveness, damaged or padded. */
 struct service_camera_fault {
 	char name[SERVICE_CAMERA_LEN]; /* as that of a camera */
 	const char *cause;             /* static */
@@ -233,6 +233,8 @@ struct service_camera_fault {
 #define SERVICE_CAMERA_FAULTS_MAX 128
 size_t service_stale_endpoints(struct service *service,
 			       struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
+size_t service_faulty_cameras(struct service *service,
+			      struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
 size_t service_unjudged_cameras(struct service *service,
 				struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
 

@@ -96,6 +96,11 @@ def word(answer):
     return THROUGH if answer.decision == common.DECISION_MATCH else "NO_MATCH"
 
 
+def may_try_again(answer):
+    """After a suspected attack, the hint says whether the endpoint captures again."""
+    return word(answer) in AGAIN or (word(answer) == "PRESENTATION_ATTACK" and answer.hint.kind != common.HINT_KIND_SEE_OFFICER)
+
+
 class Endpoint(Client):
     def __init__(self, place, site, kind, number):
         name = "%s-%s-%d" % (site, kind, number)
@@ -183,7 +188,7 @@ class Border(Place):
         box = max(x - high * 7 / 18, 0), max(y - 0.46 * high, 0), min(x + high * 7 / 18, image.width), min(y + 0.54 * high, image.height)
         return encoded(image.resize((round((box[2] - box[0]) * 617 / high), round((box[3] - box[1]) * 617 / high)), Image.LANCZOS, box=box))
 
-    def transact(self, kind, tries, *steps, frames=1, again=AGAIN, seed=None):
+    def transact(self, kind, tries, *steps, frames=1, again=may_try_again, seed=None):
         """Returns the Tries. All steps of a try get the same capture, and the same seed makes the same captures."""
         endpoint, words = self.next(kind), Tries()
         for images in tries:
@@ -194,7 +199,7 @@ class Border(Place):
                 if word(answer) != THROUGH:
                     break
             words.append(word(answer))
-            if words[-1] not in again:
+            if not again(answer):
                 break
         return words
 

@@ -166,10 +166,8 @@ class FramesTest(Served):
         self.refused(INVALID, "TOO_MANY_FRAMES", "probe", verify, "ada", frames(*[self.one] * 5))
         self.refused(INVALID, "TOO_MANY_FRAMES", "probe", verify, "ada", frames(self.one, self.one), purpose="single")
         self.refused(INVALID, "FIELD_MISSING", "probe", verify, "ada", frames())
-        self.refused(INVALID, "IMAGE_TRUNCATED", "probe.frames.frames[1]", verify, "ada",
-                     frames(self.ada[0], self.ada[1][:2000]))
-        self.refused(INVALID, "FIELD_MISSING", "probe.frames.frames[1]", verify, "ada", common.Probe(
-            frames=common.Frames(frames=[common.Frame(template=self.one), common.Frame()])))
+        self.refused(INVALID, "IMAGE_TRUNCATED", "probe.frames.frames[0]", verify, "ada", frames(self.ada[1][:2000], b""))
+        self.refused(INVALID, "FIELD_MISSING", "probe.frames.frames[0]", verify, "ada", common.Probe(frames={"frames": [{}, {"image": {}}]}))
         self.refused(INVALID, "TEMPLATE_INVALID", "probe.frames.frames[0]", verify, "ada", frames(common.Template(
             model=self.one.model, data=self.one.data[:-1] + bytes([self.one.data[-1] ^ 1]))))
         large = self.ada[0] + bytes((10 << 20) + 1 - len(self.ada[0]))

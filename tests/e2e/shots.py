@@ -5,7 +5,7 @@ import math
 import subprocess
 
 import numpy
-from PIL import Image, ImageDraw, ImageFilter
+from PIL import Image, ImageDraw, ImageFilter, ImageOps
 
 SEEDS = itertools.count()
 
@@ -56,6 +56,11 @@ def darkened(data, share):
 def lit(image, *gains):
     """In light of another colour: red, green and blue are multiplied, and may be clipped."""
     return image.convert("RGB").point([min(round(gain * value), 255) for gain in gains for value in range(256)])
+
+
+def padded(image, bars, colour=(0, 0, 0)):
+    """With a driver's bars of these widths at the left, top, right and bottom."""
+    return ImageOps.expand(image, tuple(bars), colour)
 
 
 def masked(data, box):

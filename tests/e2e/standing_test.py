@@ -69,6 +69,17 @@ class StandingTest(Refusals):
         self.restart()
         self.is_referred()
 
+    def test_a_torn_frame_does_not_hide_the_face_from_a_case(self):
+        self.write("policy.yaml", self.policy + PURPOSE % ("frames", GATE % "refer_for: 1h" + ", max_frames: 3"))
+        self.restart()
+        self.put(picture(FAY), subject_id="fay")
+
+        def case(expected, data):
+            probe = common.Probe(frames={"frames": [{"image": {"data": one}} for one in (b"", data[:2000], data)]})
+            return self.verify(expected, probe, "frames", subject_id="fay")
+        last = [case("NO_MATCH", GWEN) for _ in range(3)][-1]
+        self.assertEqual([case("ATTEMPTS_EXCEEDED", data) == last for data in (GWEN, FAY)], [True, False])
+
     def test_another_face_has_its_own_case(self):
         self.put(picture(FAY), subject_id="fay")
         last = [self.verify("NO_MATCH", picture(GWEN), subject_id="fay") for _ in range(3)][-1]
@@ -105,7 +116,8 @@ class StandingTest(Refusals):
         least, data = min((found, data) for data in self.strangers if (found := score(data)) > 0.001)
         narrow, clear = (1 / (1 + (1 / least - 1) * math.exp(-above)) for above in (1.8, 2.2))
         serve(narrow=("refer", narrow), clear=("reject", clear))
-        self.verify("PRESENTATION_ATTACK", picture(data), "narrow")
+        for subject, probe, hint in ("id", picture(data), common.HINT_KIND_LOOK_AT_CAMERA), ("other", ATTACK, common.HINT_KIND_SEE_OFFICER):
+            self.assertEqual(self.expect("PRESENTATION_ATTACK", "Verify", "narrow", subject_id=subject, probe=probe).hint.kind, hint)
         self.verify("MATCH", self.holder)
         self.verify("PRESENTATION_ATTACK", picture(data), "clear")
         self.is_referred()

@@ -496,6 +496,7 @@ static void doctor_reading(struct doctor *d, const char *metrics)
 		doctor_jobs(d, &all);
 		doctor_galleries(d, &all);
 		doctor_feed(d, &all);
+		doctor_camera_faults(d, &all);
 	}
 	reading_deinit(&all);
 }

@@ -5,6 +5,7 @@
 #include "base/conf/conf.h"
 #include "base/conf/yaml.h"
 #include "cli/cli.h"
+#include "policy/policy.h"
 #include "watch/alerts/reading.h"
 
 enum verdict { DOCTOR_GOOD, DOCTOR_WARN, DOCTOR_WRONG };
@@ -29,6 +30,10 @@ void doctor_galleries(struct doctor *d, const struct reading *metrics);
 
 /* doctor_policy.c */
 void doctor_policy(struct doctor *d);
+
+/* doctor_cameras.c */
+void doctor_liveness(struct doctor *d, const struct policy *policy);
+void doctor_camera_faults(struct doctor *d, const struct reading *metrics);
 
 /* doctor_feed.c */
 void doctor_feed(struct doctor *d, const struct reading *metrics);

@@ -19,5 +19,6 @@ void doctor_policy(struct doctor *d)
 		return;
 	policy_review_guards(policy, &adviser);
 	policy_review_gaps(policy, &adviser);
+	doctor_liveness(d, policy);
 	policy_close(policy);
 }

@@ -76,7 +76,8 @@ static int face_read_item(struct ask *ask, const json_t *item, Biomatch__V1__Fra
 	biomatch__v1__image__init(image);
 	frame->kind_case = BIOMATCH__V1__FRAME__KIND_IMAGE;
 	frame->image = image;
-	return face_decode(ask, picture, &image->data);
+	/* The service skips an empty frame beside others, and refuses it alone. */
+	return *picture ? face_decode(ask, picture, &image->data) : 0;
 }
 
 static int face_read_time(struct ask *ask, const char *text, Google__Protobuf__Timestamp **out)

@@ -169,7 +169,7 @@ int pending_load(struct service_call *call, struct db_txn *txn, const Biomatch__
 int pending_face(struct service_call *call, struct faceworker *worker, struct pending *pending)
 {
 	struct probe *probe = &pending->probe;
-	const struct probe kept = {.picture = pending->write.picture};
+	struct probe kept = {.picture = pending->write.picture};
 
 	if (call->needs_worker) {
 		struct face_report *report = call_alloc(call, sizeof(*report));

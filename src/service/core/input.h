@@ -74,8 +74,9 @@ struct probe {
 	struct bytes sealed;        /* a template's data */
 	const char *model;          /* what the template says made it; its seal decides */
 	const uint8_t *hash;        /* of what was looked at; NULL until it was */
-	struct face_report *report; /* NULL for a template */
-	enum face_verdict verdict;  /* of a capture's camera */
+	struct face_report *report; /* NULL for a template, and for a damaged picture */
+	int damage;                /* 0, or BM_E* of a picture that is empty or cannot be decoded */
+	enum face_verdict verdict; /* of a capture's camera */
 	struct liveness liveness;
 	bool is_clear_attack;   /* by its camera, or far below the threshold */
 	enum fresh_cause stale; /* with the finding BM_ENOTFRESH */

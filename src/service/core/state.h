@@ -81,7 +81,7 @@ struct service {
 	struct reflection *reflection;
 	struct roll *roll;
 	struct sign_in *sign_in; /* NULL without a provider */
-	struct camera_faults *stale_endpoints, *unjudged_cameras;
+	struct camera_faults *stale_endpoints, *unjudged_cameras, *faulty_cameras;
 	struct travellers *travellers;
 	struct staging *staging;            /* NULL where there is no second model */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */

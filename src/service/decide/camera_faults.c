@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "service/core/call.h"
+#include "watch/metrics/metrics.h"
 
 #define FAULT_LISTED_NS (15 * 60 * CLOCK_NS_PER_SEC)
 
@@ -85,6 +87,49 @@ size_t camera_faults_list(struct camera_faults *all, int64_t now_ns,
 	}
 	pthread_mutex_unlock(&all->lock);
 	return n;
+}
+
+static const char *camera_faults_cause(const struct probe *frame)
+{
+	if (frame->damage)
+		return frame->damage == BM_EMISSING ? "empty" : "damaged";
+	return frame->report && frame->report->is_padded ? "padded" : NULL;
+}
+
+static void camera_faults_count_frame(const struct service_call *call, const struct probe *frame)
+{
+	const char *cause = camera_faults_cause(frame);
+	struct policy_endpoint endpoint;
+	char name[SERVICE_CAMERA_LEN];
+
+	if (!cause || policy_endpoint_parse(call->client.uri, &endpoint))
+		return;
+	camera_name(&endpoint, call->rpc->operation == POLICY_WALK ? call_text(call, "camera") : "",
+		    name);
+	metrics_add(call->service->options.metrics, METRICS_CAMERA_FAULTS,
+		    (const char *[]){cause, endpoint.class}, 1);
+	camera_faults_add(call->service->faulty_cameras, name, cause, clock_monotonic_ns());
+}
+
+/* The files of an import come from no camera. Each frame of a stream is a call of its own. */
+void camera_faults_count(struct service_call *call, int error)
+{
+	(void)error;
+	if (!call->purpose || call->rpc->stream || call->purpose->priority == BATCH_BULK)
+		return;
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		const struct probe *frames;
+		const size_t n = probe_pictures(probe, &frames) + probe->n_unread;
+
+		for (size_t i = 0; probe->role == PROBE_CAPTURE && i < n; i++)
+			camera_faults_count_frame(call, &frames[i]);
+	}
+}
+
+size_t service_faulty_cameras(struct service *service,
+			      struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX])
+{
+	return camera_faults_list(service->faulty_cameras, clock_monotonic_ns(), out);
 }
 
 size_t service_stale_endpoints(struct service *service,

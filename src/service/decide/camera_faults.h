@@ -20,5 +20,7 @@ bool camera_faults_add(struct camera_faults *all, const char *name, const char *
 		       int64_t now_ns);
 size_t camera_faults_list(struct camera_faults *all, int64_t now_ns,
 			  struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
+/* Counts the empty, damaged and padded frames of a call that ends, with or without an error. */
+void camera_faults_count(struct service_call *call, int error);
 
 #endif

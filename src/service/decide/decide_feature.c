@@ -36,6 +36,8 @@ static int decide_open(struct service *service)
 	if (!error)
 		error = camera_faults_open(&service->unjudged_cameras);
 	if (!error)
+		error = camera_faults_open(&service->faulty_cameras);
+	if (!error)
 		writer_listen_attempts(service->options.writer, decide_hear, service);
 	return error;
 }
@@ -61,6 +63,7 @@ static void decide_close(struct service *service)
 	recent_close(service->recent);
 	camera_faults_close(service->stale_endpoints);
 	camera_faults_close(service->unjudged_cameras);
+	camera_faults_close(service->faulty_cameras);
 }
 
 const struct feature decide_feature = {
@@ -69,4 +72,5 @@ const struct feature decide_feature = {
 	.open = decide_open,
 	.close = decide_close,
 	.call_settled = fresh_settle,
+	.call_ends = camera_faults_count,
 };

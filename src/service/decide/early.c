@@ -31,8 +31,10 @@ static bool early_is_possible(const struct service_call *call, const struct prob
 	for (size_t i = 0; i < probe->n_frames; i++) {
 		const struct probe *frame = &probe->frames[i];
 
-		if (!early_is_plain(frame->picture) || frame->verdict == FACE_VERDICT_ATTACK ||
-		    fresh_is_foreign_file(call, frame))
+		if (frame->verdict == FACE_VERDICT_ATTACK)
+			return false;
+		if (!frame->damage &&
+		    (!early_is_plain(frame->picture) || fresh_is_foreign_file(call, frame)))
 			return false;
 	}
 	return true;

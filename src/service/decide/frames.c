@@ -58,10 +58,12 @@ static bool frames_is_grave(const struct service_call *call, const struct probe 
 /*
  * How well a frame speaks for the capture: an attack by its camera's verdict, a grave one, a good
  * one by its weight, a poor one by its recognisability, a stale one, and one that at least shows a
- * face.
+ * face. A damaged one comes last, because an officer could not look at it.
  */
 static float frames_rank(const struct service_call *call, const struct probe *frame)
 {
+	if (frame->damage)
+		return -INFINITY;
 	if (frame->verdict == FACE_VERDICT_ATTACK)
 		return INFINITY;
 	if (frames_is_grave(call, frame))
@@ -178,12 +180,25 @@ static int frames_add_up(struct service_call *call, struct probe *probe)
 	return error;
 }
 
+/* A camera's verdict of attack refers the capture even if that frame's picture is lost. */
+static void frames_heed_damaged(struct probe *probe)
+{
+	for (size_t i = 0; i < probe->n_frames; i++) {
+		if (!probe->frames[i].damage || probe->frames[i].verdict != FACE_VERDICT_ATTACK)
+			continue;
+		probe->finding = BM_EATTACK;
+		probe->liveness.result = LIVENESS_ATTACK;
+		probe->liveness.by_camera = true;
+	}
+}
+
 int frames_fuse(struct service_call *call, struct probe *probe)
 {
 	const struct probe *chosen = frames_choose(call, probe);
 	int error;
 
 	probe->liveness = chosen->liveness;
+	frames_heed_damaged(probe);
 	if (probe->finding)
 		return 0;
 	frames_skip_poor(probe, chosen);
@@ -229,6 +244,8 @@ int frames_report(struct service_call *call, const struct probe *probe,
 		if (!told)
 			return BM_ENOMEM;
 		told->reason = report_reason(frame->finding);
+		if (frame->damage)
+			told->damage = (char *)(uintptr_t)bm_error_reason(frame->damage);
 		told->weight = frame->weight;
 		told->unread = out->n_frames >= probe->n_frames;
 		out->frames[out->n_frames] = told;

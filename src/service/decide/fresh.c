@@ -157,7 +157,9 @@ void fresh_sift(const struct service_call *call, struct probe *probe)
 		struct probe *frame = &probe->frames[i];
 		const struct probe *first = probe->frames;
 
-		while (first->report->pixels != frame->report->pixels)
+		if (frame->damage)
+			continue;
+		while (first->damage || first->report->pixels != frame->report->pixels)
 			first++;
 		if (first == frame)
 			fresh_sift_picture(call, frame, probe->age_ms);
@@ -222,7 +224,7 @@ static bool fresh_is_same_picture(const struct pack *pack, const struct probe *a
 {
 	const float *one = fresh_template(a), *other = fresh_template(b);
 
-	if (b->report && a->report->pixels == b->report->pixels)
+	if (a->report && b->report && a->report->pixels == b->report->pixels)
 		return true;
 	if (!one || !other)
 		return false;
@@ -399,7 +401,7 @@ void fresh_settle(struct service_call *call)
 	fresh_use_unread(call, capture);
 	n = probe_pictures(capture, &pictures);
 	for (size_t i = 0; i < n; i++) {
-		if (pictures[i].finding != BM_ENOTFRESH)
+		if (!pictures[i].damage && pictures[i].finding != BM_ENOTFRESH)
 			fresh_use_up(call, pictures[i].report->pixels);
 	}
 }

@@ -217,6 +217,9 @@ Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct
 		return HINT(COME_CLOSER);
 	case BM_ENOROOM:
 		return liveness_has_fault(&probe->liveness) ? HINT(SEE_OFFICER) : HINT(STEP_BACK);
+	case BM_EATTACK:
+		return liveness_invites_retry(call, probe) ? HINT(LOOK_AT_CAMERA)
+							   : HINT(SEE_OFFICER);
 	case BM_EDIFFERS:
 		return HINT(OTHER_PHOTOGRAPH);
 	case BM_ENOPORTRAIT:

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "looks.h"
 #include "requirements.h"
 
 enum policy_keep kept_with_encounter(const struct service_call *call, const struct probe *probe)
@@ -10,11 +11,11 @@ enum policy_keep kept_with_encounter(const struct service_call *call, const stru
 						      : POLICY_KEEP_NOTHING;
 }
 
-/* Frames that were not looked at have no best one, so the first picture stands for them. */
+/* Frames that were not looked at have no best one, so the first whole picture stands for them. */
 static const struct probe *kept_source(const struct probe *probe)
 {
 	for (size_t i = 0; !probe->picture.len && i < probe->n_frames; i++) {
-		if (probe->frames[i].picture.len)
+		if (probe->frames[i].picture.len && !probe->frames[i].damage)
 			return &probe->frames[i];
 	}
 	return probe;
@@ -82,14 +83,25 @@ static bool kept_is_unseen(const struct probe *probe)
 /* A capture without attempts is not compared, but it must not join the case of another face. */
 static void kept_glimpse(struct service_call *call, struct faceworker *worker, struct probe *probe)
 {
-	const struct probe *source = kept_source(probe);
+	struct probe *pictures = probe->n_frames ? probe->frames : probe;
 	const int64_t now_ns = clock_monotonic_ns();
+	const int64_t until_ns = now_ns + (call->client.deadline_ns - now_ns) / 2;
 	struct probe seen = {.report = call_alloc(call, sizeof(*seen.report))};
 
-	if (seen.report &&
-	    !faceworker_run_in(worker, source->picture.data, source->picture.len, 0, source->region,
-			       now_ns + (call->client.deadline_ns - now_ns) / 2, seen.report))
-		probe->glimpse = probe_face(call->pack, &seen);
+	for (size_t i = 0; seen.report && i < (probe->n_frames ?: 1); i++) {
+		struct probe *source = &pictures[i];
+		int error;
+
+		if (!source->picture.len)
+			continue;
+		error = faceworker_run_in(worker, source->picture.data, source->picture.len, 0,
+					  source->region, until_ns, seen.report);
+		if (!error)
+			probe->glimpse = probe_face(call->pack, &seen);
+		source->damage = looks_damage(error);
+		if (!source->damage)
+			return;
+	}
 }
 
 static void kept_draw_all_for_case(struct service_call *call, struct faceworker *worker)

@@ -211,6 +211,14 @@ int liveness_decide(struct service_call *call, struct probe *probe)
 		       : 0;
 }
 
+/* Walk counts no attempts. */
+bool liveness_invites_retry(const struct service_call *call, const struct probe *probe)
+{
+	return probe->liveness.result == LIVENESS_ATTACK && !probe->is_clear_attack &&
+	       call->rpc->operation != POLICY_WALK && attempts_guard_liveness(call) &&
+	       !attempts_use_last(call);
+}
+
 static void liveness_name_camera(const struct service_call *call,
 				 const struct policy_endpoint *endpoint, const char *camera,
 				 const char *cause)

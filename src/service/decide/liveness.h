@@ -36,6 +36,8 @@ static inline bool liveness_has_fault(const struct liveness *liveness)
 bool liveness_refuses(const struct service_call *call, const struct probe *probe);
 /* Once for a capture: sets the finding of an attack, or fails if the purpose rejects it. */
 int liveness_decide(struct service_call *call, struct probe *probe) BM_MUST_CHECK;
+/* Whether a capture has missed the threshold only narrowly, and a further try would be counted. */
+bool liveness_invites_retry(const struct service_call *call, const struct probe *probe);
 /* Counts a capture in the metrics, once for all of its frames. camera is as for camera_name. */
 void liveness_count(const struct service_call *call, const char *camera, const struct probe *probe);
 /* Leaves *out alone if nothing was judged. */

@@ -11,6 +11,11 @@ struct looks {
 	atomic_size_t next;
 };
 
+int looks_damage(int error)
+{
+	return bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? error : 0;
+}
+
 /* While the model changes, a thread that joins may have no worker for the call's pack. */
 static void looks_take_part(void *arg)
 {
@@ -27,7 +32,7 @@ static void looks_take_part(void *arg)
 		looks->errors[at] = faceworker_run_in(
 			worker, probe->picture.data, probe->picture.len, probe->wanted,
 			probe->region, call->client.deadline_ns, looks->reports[at]);
-		if (looks->errors[at])
+		if (looks->errors[at] && !looks_damage(looks->errors[at]))
 			atomic_store(&looks->next, looks->n);
 	}
 }

@@ -8,10 +8,12 @@
 #include "service/core/call.h"
 
 /*
- * Fills the report and the error of each picture among n probes. After a failure, later pictures
- * may be left out. If there is a picture, the caller runs on a face thread.
+ * Fills the report and the error of each picture among n probes. After a worker's own failure,
+ * later pictures may be left out. If there is a picture, the caller runs on a face thread.
  */
 void looks_take(const struct service_call *call, const struct probe *probes, size_t n,
 		struct face_report *const *reports, int *errors);
+/* Returns a worker's error if the picture is to blame for it, and otherwise 0. */
+int looks_damage(int error);
 
 #endif

@@ -302,7 +302,8 @@ static bool match_hides_attack(const struct service_call *call)
 {
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
 		if (probe->finding && probe->liveness.result == LIVENESS_ATTACK &&
-		    (probe->stale || (liveness_refuses(call, probe) && !probe->report->finding)))
+		    (probe->stale ||
+		     (liveness_refuses(call, probe) && !(probe->report && probe->report->finding))))
 			return true;
 	}
 	return false;

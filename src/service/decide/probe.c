@@ -40,8 +40,10 @@ static int probe_prepare_region(struct service_call *call, const Biomatch__V1__R
 static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__Image *from,
 				 const char *field, struct probe *probe)
 {
-	if (!from || !from->data.len)
+	if (!from || !from->data.len) {
+		probe->damage = BM_EMISSING;
 		return call_fail(call, BM_EMISSING, field, NULL);
+	}
 	if (from->data.len > FACE_MAX_IMAGE_BYTES)
 		return call_fail(call, BM_EIMGSIZE, field, NULL);
 	if (kept_with_encounter(call, probe) == POLICY_KEEP_FILE &&
@@ -117,6 +119,14 @@ static int probe_prepare_one(struct service_call *call, const Biomatch__V1__Prob
 	return 0;
 }
 
+/* An empty frame is only skipped later, but its camera's verdict counts. */
+static int probe_prepare_empty(struct service_call *call, const Biomatch__V1__Image *from,
+			       const char *field, enum probe_role role, struct probe *frame)
+{
+	*frame = (struct probe){.field = field, .role = role, .damage = BM_EMISSING};
+	return from ? liveness_prepare(call, from->camera_verdict, frame) : 0;
+}
+
 static int probe_prepare_frame(struct service_call *call, const Biomatch__V1__Frame *from,
 			       struct probe *parent, size_t at, size_t *bytes)
 {
@@ -131,12 +141,16 @@ static int probe_prepare_frame(struct service_call *call, const Biomatch__V1__Fr
 	if (!field)
 		return BM_ENOMEM;
 	if (from->kind_case == BIOMATCH__V1__FRAME__KIND_IMAGE) {
+		if (!from->image->data.len)
+			return probe_prepare_empty(call, from->image, field, parent->role, frame);
 		alone.kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
 		alone.image = from->image;
 		frame->wanted = FACE_QUALITY;
 	} else if (from->kind_case == BIOMATCH__V1__FRAME__KIND_TEMPLATE) {
 		alone.kind_case = BIOMATCH__V1__PROBE__KIND_TEMPLATE;
 		alone.template_ = from->template_;
+	} else {
+		return probe_prepare_empty(call, NULL, field, parent->role, frame);
 	}
 	error = probe_prepare_one(call, &alone, field, parent->role, frame);
 	*bytes += frame->picture.len;
@@ -145,6 +159,19 @@ static int probe_prepare_frame(struct service_call *call, const Biomatch__V1__Fr
 				   "the frames have more than %u bytes together",
 				   FACE_MAX_IMAGE_BYTES);
 	return error;
+}
+
+/* If no picture of a probe can be read, returns the first one. Otherwise returns NULL. */
+static const struct probe *probe_find_unreadable(const struct probe *probe)
+{
+	const struct probe *pictures;
+	const size_t n = probe_pictures(probe, &pictures);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!pictures[i].damage)
+			return NULL;
+	}
+	return pictures;
 }
 
 static int probe_prepare_frames(struct service_call *call, const Biomatch__V1__Frames *from,
@@ -165,6 +192,8 @@ static int probe_prepare_frames(struct service_call *call, const Biomatch__V1__F
 	for (size_t i = 0; !error && i < n; i++)
 		error = probe_prepare_frame(call, from->frames[i], probe, i, &bytes);
 	probe->n_frames = n;
+	if (!error && probe_find_unreadable(probe))
+		error = call_fail(call, BM_EMISSING, probe->frames->field, "every frame is empty");
 	return error;
 }
 
@@ -297,13 +326,14 @@ static int probe_fail_look(struct service_call *call, const struct probe *probe,
 			 error == BM_EIMGFORMAT ? probe_name_foreign(probe->picture) : NULL);
 }
 
-int probe_look(struct service_call *call, struct faceworker *worker, const struct probe *probe,
+int probe_look(struct service_call *call, struct faceworker *worker, struct probe *probe,
 	       struct face_report *reports)
 {
 	int error =
 		faceworker_run_in(worker, probe->picture.data, probe->picture.len, probe->wanted,
 				  probe->region, call->client.deadline_ns, reports);
 
+	probe->damage = looks_damage(error);
 	return error ? probe_fail_look(call, probe, error) : 0;
 }
 
@@ -382,6 +412,15 @@ int probe_hash(struct service_call *call, struct probe *probe)
 	return error;
 }
 
+/* A damaged picture shows no face. Its camera may still have reported an attack. */
+static void probe_skip_damaged(struct probe *picture, int damage, enum face_verdict of_record)
+{
+	if (picture->role == PROBE_CAPTURE && of_record > picture->verdict)
+		picture->verdict = of_record;
+	picture->damage = damage;
+	picture->finding = picture->verdict == FACE_VERDICT_ATTACK ? BM_EATTACK : BM_ENOFACE;
+}
+
 int probe_read(struct service_call *call, struct probe *inputs, size_t n)
 {
 	int error = 0, errors[POLICY_MAX_FRAMES];
@@ -396,8 +435,12 @@ int probe_read(struct service_call *call, struct probe *inputs, size_t n)
 	}
 	looks_take(call, inputs, n, reports, errors);
 	for (size_t i = 0; !error && i < n; i++) {
-		if (!reports[i])
+		if (inputs[i].damage)
+			probe_skip_damaged(&inputs[i], inputs[i].damage, FACE_VERDICT_NONE);
+		else if (!reports[i])
 			error = probe_run_template(call, &inputs[i]);
+		else if (looks_damage(errors[i]))
+			probe_skip_damaged(&inputs[i], errors[i], reports[i]->verdict);
 		else if (errors[i])
 			error = probe_fail_look(call, &inputs[i], errors[i]);
 		else
@@ -425,8 +468,11 @@ static int probe_take_attempt(struct service_call *call, struct probe *capture)
 
 int probe_conclude(struct service_call *call, struct faceworker *worker, struct probe *probe)
 {
+	const struct probe *unreadable = probe_find_unreadable(probe);
 	int error, rejection;
 
+	if (unreadable)
+		return probe_fail_look(call, unreadable, unreadable->damage);
 	fresh_sift(call, probe);
 	error = probe->n_frames ? frames_fuse(call, probe) : 0;
 	if (error)

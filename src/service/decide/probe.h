@@ -18,7 +18,8 @@ int probe_prepare_image(struct service_call *call, const Biomatch__V1__Image *fr
 int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe);
 /*
  * The steps of probe_run, in order. They hash the inputs that have no hash yet, read n frames or a
- * probe without frames, apply the rules of a whole capture, and add a second model's view.
+ * probe without frames, apply the rules of a whole capture, and add a second model's view. A
+ * damaged picture fails only in the third step, and only if the probe has no other.
  */
 int probe_hash(struct service_call *call, struct probe *probe) BM_MUST_CHECK;
 int probe_read(struct service_call *call, struct probe *inputs, size_t n) BM_MUST_CHECK;
@@ -29,7 +30,7 @@ int probe_look_again(struct service_call *call, struct probe *probe) BM_MUST_CHE
  * Two steps of reading a picture: the worker's reports, and what the purpose makes of one.
  * liveness_decide follows.
  */
-int probe_look(struct service_call *call, struct faceworker *worker, const struct probe *probe,
+int probe_look(struct service_call *call, struct faceworker *worker, struct probe *probe,
 	       struct face_report *reports) BM_MUST_CHECK;
 void probe_judge(struct service_call *call, struct probe *probe, struct face_report *report);
 /* The box of a picture's main face, in which another model finds the same face. */

@@ -15,6 +15,7 @@ const struct metrics_family metrics_families[METRICS_FAMILIES] = {
 	{"biomatch_recognisability", "How well faces can be distinguished, including refused ones", METRICS_SHARES, 64, {"class"}},
 	{"biomatch_liveness_total", "Captures by their liveness (live, attack, too_close, no_colour, no_verdict, pack_changed), and by the purpose's pad", METRICS_COUNTER, 1024, {"result", "mode", "class", "supplier"}},
 	{"biomatch_liveness_score", "How live the judged captures look", METRICS_SHARES, 128, {"class", "supplier"}},
+	{"biomatch_camera_faults_total", "Frames that a camera has delivered empty, damaged or padded", METRICS_COUNTER, 128, {"cause", "class"}},
 	{"biomatch_stale_captures_total", "Captures that were not fresh: same_picture, copy_of_reference, seen_before or frozen", METRICS_COUNTER, 256, {"cause", "class"}},
 	{"biomatch_live_fmr", "Verified probes compared with references of other people, drawn at random: share that reaches the threshold", METRICS_PROPORTION, 512, {"class", "site"}},
 	{"biomatch_estate_calls_total", "Calls from the endpoints of a site and class", METRICS_COUNTER, 2048, {"site", "class", "status"}},

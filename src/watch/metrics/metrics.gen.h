@@ -16,6 +16,7 @@ enum metrics_id {
 	METRICS_RECOGNISABILITY /* class */,
 	METRICS_LIVENESS /* result, mode, class, supplier */,
 	METRICS_LIVENESS_SCORE /* class, supplier */,
+	METRICS_CAMERA_FAULTS /* cause, class */,
 	METRICS_STALE_CAPTURES /* cause, class */,
 	METRICS_LIVE_FMR /* class, site */,
 	METRICS_ESTATE_CALLS /* site, class, status */,

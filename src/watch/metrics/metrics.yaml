@@ -76,6 +76,12 @@ biomatch_liveness_score:
   labels: [class, supplier]
   series: 128
   help: How live the judged captures look.
+biomatch_camera_faults_total:
+  id: CAMERA_FAULTS
+  kind: counter
+  labels: [cause, class]
+  series: 128
+  help: Frames that a camera has delivered empty, damaged or padded.
 biomatch_stale_captures_total:
   id: STALE_CAPTURES
   kind: counter

@@ -422,7 +422,8 @@ class Frame(_protobuf.Message, _checks.Base):
 class Frames(_protobuf.Message, _checks.Base):
     """Pictures that a camera took of one person within moments. A spoilt, crowded or repeated frame is skipped;
     the others are weighted by their quality. The threshold is corrected for the frames that are used or
-    unread, as for further attempts. Send the best frame first: a purpose may stop there."""
+    unread, as for further attempts. Send the best frame first: a purpose may stop there. A damaged or empty
+    frame is skipped, too. The call fails if no frame can be read."""
     FRAMES_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def frames(self) -> _protobuf.Messages[Frame]:
@@ -620,21 +621,26 @@ class FrameReport(_protobuf.Message, _checks.Base):
     REASON_FIELD_NUMBER: _t.ClassVar[int]
     WEIGHT_FIELD_NUMBER: _t.ClassVar[int]
     UNREAD_FIELD_NUMBER: _t.ClassVar[int]
+    DAMAGE_FIELD_NUMBER: _t.ClassVar[int]
     reason: Reason
     """Why the frame was skipped. Unset if it was used, or is unread."""
     weight: int
     """Its weight, 1 to 100: the overall quality of a picture, 50 for a template; 0 if it was not used."""
     unread: bool
     """An earlier frame was clearly live and clearly matched, so this one was not needed."""
+    damage: str
+    """If the frame is damaged: the reason of the error that it would cause alone, such as IMAGE_TRUNCATED, or
+    FIELD_MISSING if it is empty. It is skipped like a frame without a face."""
     def __init__(
         self,
         *,
         reason: _checks.Lenient[Reason | _types.ReasonName | None] = ...,
         weight: _checks.Lenient[int | None] = ...,
         unread: _checks.Lenient[bool | None] = ...,
+        damage: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["reason", "weight", "unread"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["reason", "weight", "unread", "damage"]]) -> None: ...
 
 class Quality(_protobuf.Message, _checks.Base):
     """The value of one component."""

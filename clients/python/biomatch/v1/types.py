@@ -505,6 +505,7 @@ FrameReportDict = _t.TypedDict("FrameReportDict", {
     "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
     "weight": "_checks.Lenient[int | None]",
     "unread": "_checks.Lenient[bool | None]",
+    "damage": "_checks.Lenient[str | None]",
 }, total=False)
 
 QualityDict = _t.TypedDict("QualityDict", {
