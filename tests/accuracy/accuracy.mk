@@ -65,9 +65,10 @@ build/accuracy/%/build/release/biomatchd: | all
 accuracy-journeys: all $(BEFORE)/build/release/biomatchd
 	TMPDIR=/dev/shm tests/accuracy/journeys.py $B "$(BEFORE)" $(dir $(FACES)) "$(or $(SETS),build/sets)" build/accuracy $(PARTS)
 
-accuracy-liveness: all
-	$(if $(and $(MSU),$(NUAA)),,$(error name the folders, as in "make $@ MSU=DIR NUAA=DIR"; see tests/accuracy/liveness.py))
-	tests/accuracy/liveness.py $B "$(MSU)" "$(NUAA)"
+CLONES ?= build/accuracy/clones
+
+accuracy-liveness: all $(BEFORE)/build/release/biomatchd
+	TMPDIR=/dev/shm tests/accuracy/liveness.py $B "$(BEFORE)" "$(CLONES)" $(PARTS)
 
 accuracy-lanes: all $B/bench/serve $B/bench/siblings
 	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)

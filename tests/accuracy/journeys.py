@@ -11,17 +11,17 @@ SETS    has these research sets in folders of their names, at any depth. A set t
           muct     the MUCT Face Database: i000qa-fn.jpg, ...
           cuhk     the student photographs of the CUHK Face Sketch database, who are the others in the register
           fgnet    the FG-NET Aging Database: 001A02.JPG, ...
-          msu      single frames of MSU-MFSD: real_client001_android_SD_scene01.jpg, attack_client001_..._printed_photo_scene01.jpg
 OUT     gets journeys.svg, drawn from the latest results of the parts cameras and press
 
-The parts are cameras, press, strangers, duplicates, returning, cost, attacks, liveness and faults.
+The parts are cameras, press, strangers, duplicates, returning, cost, attacks and faults.
 `journeys` stands for cameras, press and attacks.
-Of numbered people, only the odd ones are used; MSU is used whole.
+Of numbered people, only the odd ones are used.
 Every decision is a daemon's, with the pack sface unless TEST_PACK names the other. Draws are always the same.
 """
 
 import collections
 import concurrent.futures
+import functools
 import glob
 import itertools
 import json
@@ -29,6 +29,7 @@ import math
 import os
 import random
 import re
+import shutil
 import statistics
 import subprocess
 import sys
@@ -37,7 +38,7 @@ import tempfile
 import face_sets
 
 PARTS = {**{part: "Compared.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "cost")},
-         "attacks": "Attacks", "liveness": "Commissioned", "faults": "Faults"}
+         "attacks": "Attacks", "faults": "Faults"}
 if "journeys" in sys.argv[6:]:
     sys.argv[6:] = [part for part in sys.argv[6:] if part != "journeys"] + ["cameras", "press", "attacks"]
 if len(sys.argv) < 6 or set(sys.argv[6:]) - set(PARTS):
@@ -51,16 +52,13 @@ import unittest  # noqa: E402
 
 import admission  # noqa: E402
 import journeys_chart  # noqa: E402
-import learnt  # noqa: E402
 from harness import ROOT  # noqa: E402
 from messages import admin, matching  # noqa: E402
 from served import ADMIN, MATCHING, picture, read  # noqa: E402
-from border import AGAIN, BUDGETS, THROUGH, Border, Traveller, comparing, encoded, enrolling, opened, prepared, taken, word  # noqa: E402
+from border import BUDGETS, THROUGH, Border, Traveller, comparing, encoded, enrolling, opened, prepared, taken, word  # noqa: E402
 
 # The first picture of each person of Caltech's set, model-labelled. 388 to 392 are single pictures and drawings.
 CALTECH = (1, 22, 42, 47, 69, 90, 113, 133, 138, 159, 164, 169, 174, 194, 215, 240, 262, 267, 286, 306, 326, 346, 366, 393, 398, 418)
-SHOWN = {"printed_photo": "print", "iphone_video": "telephone", "ipad_video": "tablet"}
-ROUNDS = {"NUAA": 6, "Caltech": 4, "MUCT": 2}
 OTHERS = 400  # of LFW, in the register
 PRESS = 80  # people of LFW who travel
 DUPLICATES = 60  # people of LFW who apply under a second number
@@ -183,7 +181,7 @@ class Measure(Border):
             return seen.usable, sum(one.value for one in seen.quality if one.component in (1, 22))
         return max(paths[::max(len(paths) // 4, 1)], key=worth)
 
-    def people(self, rounds=None):
+    def people(self, rounds):
         """Yields a list of travellers for each set and round."""
         caltech = [match for match in find("caltech", r"/Faces/image_(\d{4})") if not 388 <= int(match[1]) <= 392]
         sets = {"NUAA": nuaa("ClientRaw"), "Caltech": by_person(caltech, lambda match: sum(first <= int(match[1]) for first in CALTECH)),
@@ -192,36 +190,31 @@ class Measure(Border):
         for name, people in sets.items():
             sources = {person: self.best(paths) for person, paths in people.items()}
             documents = {person: self.document(opened(path)) for person, path in sources.items()}
-            for _ in range(rounds or ROUNDS[name]):
+            for _ in range(rounds):
                 visits = {person: (video_visits if name == "NUAA" else photograph_visits)(paths, sources[person], draw) for person, paths in people.items()}
                 yield [Traveller(name + str(person), (name,), documents[person],
                                  *([[opened(path) for path in frames] for frames in visit] for visit in visits[person]), False) for person in people]
         yield list(self.sitters(FACES + "/london"))
 
     def presented(self):
-        """Enrols drivers, and yields the kind of an attack, the person whom it shows, their id, and its tries."""
-        real = {match[1]: match.string for match in find("msu", r"/real/real_client(\d+)_\w+")}
-        shown = [("MSU: " + SHOWN[match[2]], "MSU" + match[1], real[match[1]], [[match.string]])
-                 for match in find("msu", r"/attack_client(\d+)_\w+_SD_(\w+)_scene\d+") if match[1] in real]
-        shown += [("MSU: all three in turn", "MSU" + person, path, [tries[0] for _, who, _, tries in shown if who == "MSU" + person])
-                  for person, path in real.items()]
-        live = nuaa("ClientRaw")
+        """Enrols drivers, and yields the kind of an attack, the id of the person whom it shows, and its tries."""
+        live, shown = nuaa("ClientRaw"), []
         for person, paths in nuaa("ImposterRaw").items():
             for first in range(0, len(paths) - 25, len(paths) // 4) if person in live else ():
-                shown.append(("NUAA: print", "NUAA%d" % person, self.best(live[person]), [paths[at:at + 5:2] for at in range(first, first + 30, 10)]))
-        for number, (kind, person, reference, tries) in enumerate(shown):
+                shown.append(("NUAA: print", self.best(live[person]), [paths[at:at + 5:2] for at in range(first, first + 30, 10)]))
+        for number, (kind, reference, tries) in enumerate(shown):
             if word(self.office.enrols("preparation", "drivers", "shown-%d" % number, read(reference))) == THROUGH:
-                yield kind, person, "shown-%d" % number, [[opened(path) for path in frames] for frames in tries]
+                yield kind, "shown-%d" % number, [[opened(path) for path in frames] for frames in tries]
 
 
 class Attacks(Measure):
     def test_attacks(self):
-        """Prints and screens that show an enrolled driver, and pictures that no camera has just taken. An attacker uses every try."""
+        """Prints that show an enrolled driver, and pictures that no camera has just taken. An attacker uses every try."""
         results = collections.defaultdict(list)
-        for kind, _, subject, tries in self.presented():
+        for kind, subject, tries in self.presented():
             results[kind].append(self.transact(
                 "vehicle-echannel", tries, lambda lane, capture, name=subject: lane.verifies("vehicle-clearance", "drivers", name, capture),
-                frames=3, again=(*AGAIN, "PRESENTATION_ATTACK")))
+                frames=3, again=lambda answer: word(answer) != THROUGH))
         for who in self.sitters(FACES + "/london"):
             capture = taken(who.counter[0][0])
             self.office.enrols("preparation", "arrivals", who.person, who.document)
@@ -238,6 +231,13 @@ class Former(Border):
     """The release whose endpoints compare with the document first, and enrol in a second call."""
 
     installed = FORMER + "/build/release"
+
+    @functools.cached_property
+    def pack(self):
+        """It has that release's threshold of liveness."""
+        pack = shutil.copytree(super().pack, self.enterContext(tempfile.TemporaryDirectory()) + "/pack")
+        shutil.copy(FORMER + "/config/packs/liveness/three.yaml", pack + "/liveness.yaml")
+        return pack
 
     @property
     def policy(self):
@@ -372,38 +372,6 @@ class Compared(Measure):
         half = 2.26 * statistics.stdev(a / b for a, b in rounds) / math.sqrt(len(rounds))
         print_table(("processor time", "now, ms", "before, ms", "ratio"),
                     [("Verify", "%.1f" % now, "%.1f" % before, "%.3f (%.3f to %.3f)" % (now / before, now / before - half, now / before + half))])
-
-
-class Commissioned(Measure):
-    """A vehicle lane whose camera has the threshold of `pad_bpcer: 0.01`, and that captures again after a referral.
-
-    The daemon only records, and each person is then judged by the threshold from all captures of the set's other people."""
-
-    policy = Measure.policy.replace("    pad: refer", "    pad: record\n    raw_scores: true")
-
-    def scores(self, subject, tries):
-        """Returns the liveness of each try, or None if it did not match or was not judged."""
-        answers = [self.next("vehicle-echannel").verifies("vehicle-clearance", "drivers", subject, list(map(taken, frames))) for frames in tries]
-        return [one.probe.liveness.raw.score if word(one) == THROUGH and one.probe.liveness.HasField("raw") else None for one in answers]
-
-    def test_liveness(self):
-        played, honest = collections.defaultdict(list), collections.defaultdict(list)
-        for number, who in enumerate(who for travellers in self.people() for who in travellers if who.groups[0] in ROUNDS):
-            self.office.enrols("preparation", "drivers", "driver-%d" % number, who.document)
-            scores = self.scores("driver-%d" % number, (who.counter + who.gate)[:3])
-            played[who.groups[0] + ": honest"].append((who.person, scores))
-            honest[who.groups[0]] += [(who.person, score) for score in scores]
-        for match in find("msu", r"/real/real_client(\d+)_\w+"):
-            score = self.next("registration-kiosk").analyses("visitor-registration", read(match.string)).report.liveness.raw.score or None
-            played["MSU: honest"].append(("MSU" + match[1], [score]))
-            honest["MSU"].append(("MSU" + match[1], score))
-        for kind, person, subject, tries in self.presented():
-            played[kind].append((person, self.scores(subject, tries)))
-        rows = []
-        for kind, journeys in sorted(played.items()):
-            through = [[(score or 0) >= learnt.without(person, honest[kind.split(":")[0]], 0.01) for score in scores] for person, scores in journeys]
-            rows.append((kind, len(through), sum(tries[0] for tries in through), sum(map(any, through))))
-        print_table(("commissioned", "journeys", "through at the first try", "within three"), rows)
 
 
 class Faults(Border):

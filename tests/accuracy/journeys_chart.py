@@ -36,6 +36,6 @@ def draw(path, panels):
     for title, rows, budgets in panels:
         more, top = panel(top, title, rows, budgets, most)
         parts += more
-    parts.append(text(WIDTH - 10, top, "Until the cameras are commissioned, most prints and screens get through, too.", "end", BOLD))
+    parts.append(text(WIDTH - 10, top, "Good prints, good screens and masks can get through, too.", "end", BOLD))
     with open(path, "w", encoding="utf-8") as file:
         file.write(document(WIDTH, top + 12, parts))

@@ -1,114 +1,174 @@
 #!/usr/bin/python3 -B
-"""Whom liveness refers, and which attacks pass: the figures of docs/liveness.md#error-rates.
+"""Whom liveness refers on a camera's first day, and which attacks pass: the figures of docs/liveness.md#error-rates.
 
-Usage: liveness.py BUILD_DIR MSU NUAA
+Usage: liveness.py BUILD_DIR FORMER CLONES [PART...]
 
-MSU   has real/ and attack/ of MSU-MFSD, one picture of each video, as in github.com/sunny3/MSU-MFSD (pics)
-NUAA  has ClientRaw/ and ImposterRaw/, as in github.com/imironica/liveness (db); the odd-numbered people are used
+FORMER  is a built checkout of the release to compare with
+CLONES  gets a clone of each repository of webcams.csv. Their videos need ffmpeg
 
-BIOMATCH_DATA has Minivision's weights and the portraits. Every score is a daemon's. Each person, and each attack that shows them, is judged by
-the threshold that the unchanged pictures of the set's other people give.
+The parts are Transactions, Padding and Packs. Every answer is a daemon's, under config/hongkong.yaml.
 """
-import csv
-import glob
+import collections
+import itertools
 import os
-import re
+import statistics
 import sys
+import unittest
+from collections.abc import Callable, Iterable
+from typing import Any
 
-if len(sys.argv) != 4:
+import webcams
+
+if len(sys.argv) < 4:
     sys.exit(__doc__)
-NUAA, MSU = (glob.escape(os.path.abspath(sys.argv.pop())) for _ in range(2))
+FORMER, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
 
-import unittest  # noqa: E402
+from border import THROUGH, Border, may_try_again, prepared, reissued, word  # noqa: E402
+from harness import BUILD, DATA, FETCHED, new_pack  # noqa: E402
+from served import picture, read  # noqa: E402
+from shots import decoded, encoded, mirrored, padded  # noqa: E402
 
-import learnt  # noqa: E402
-from border import opened  # noqa: E402
-from harness import DATA, PACK, new_pack  # noqa: E402
-from messages import analysis  # noqa: E402
-from served import ANALYSIS, POLICY, Served, read  # noqa: E402
-from shots import encoded, lit  # noqa: E402
-
-BPCER = 0.01  # as in config/hongkong.yaml
-LIGHTS = {"warm": (1, 0.9, 0.7), "cool": (0.8, 0.9, 1), "pink": (1, 0.8, 1), "warm and clipped": (1.25, 1, 0.8), "darker": (0.6, 0.6, 0.6)}
-CHANGES = {**{name: lambda path, gains=gains: encoded(lit(opened(path), *gains)) for name, gains in LIGHTS.items()},
-           "JPEG quality 50": lambda path: encoded(opened(path), 50), "half the size": lambda path: encoded(opened(path).reduce(2)),
-           "grey, tinted purple": lambda path: encoded(lit(opened(path).convert("L"), 1, 0.8, 1))}
+AGAIN, STOPPED = "again", "stopped"
+KINDS = ("honest", "attack")
+# The widths at the left, top, right and bottom are shares of the picture's height.
+BARS = ((0, 0.17, 0, 0.17), (0.22, 0, 0.22, 0), (0, 0, 0, 0.33), (0, 0.1, 0, 0), (0.3, 0, 0, 0), (0, 0, 0.3, 0), (0.1, 0.1, 0.1, 0.1))
+COLOURS = ((0, 0, 0), (16, 16, 16), (128, 128, 128), (0, 135, 0), (255, 255, 255))
+QUALITIES = (95, 75)
 
 
-def msu(folder):
-    return [(re.search(r"client\d+", path)[0], path) for path in sorted(glob.glob("%s/%s/*.jpg" % (MSU, folder)))]
+def print_row(*cells: object) -> None:
+    print("| %s |" % " | ".join(map(str, cells)), flush=True)
 
 
-def nuaa(folder):
-    """Twelve frames of each person, evenly spread."""
-    people = {os.path.basename(one): sorted(glob.glob(glob.escape(one) + "/*.jpg")) for one in sorted(glob.glob("%s/%s/*[13579]" % (NUAA, folder)))}
-    return [(person, paths[at * len(paths) // 12]) for person, paths in people.items() for at in range(12)]
+def count(events: list[bool]) -> str:
+    return "%d of %d" % (sum(events), len(events))
 
 
-def london():
-    return [(path.split("/")[-2], path) for path in sorted(glob.glob(DATA + "/faces/london/*/*.jpg"))]
+def tutorials(kind: str) -> list[webcams.Capture]:
+    return [one for one in webcams.captures(CLONES) if one.kind == kind and one.camera != webcams.NUAA]
 
 
-def print_row(name, honest, attacks, threshold):
-    """A picture that is not judged does not pass. An attacker's tries are all the attacks that show one person."""
-    def passing(scores):
-        return [who for who, score in scores if score is not None and score >= threshold(who)]
-    print("| %s | %d of %d | %d | %d of %d | %d of %d |" % (
-        name, len(honest) - len(passing(honest)), len(honest), sum(score is None for _, score in honest), len(passing(attacks)), len(attacks),
-        len(set(passing(attacks))), len(dict(attacks))), flush=True)
+def within(tries: int, fates: list[str]) -> float:
+    """Returns the per cent who get through, if each try is drawn from these fates."""
+    return 100 * fates.count(THROUGH) / len(fates) * sum((fates.count(AGAIN) / len(fates)) ** earlier for earlier in range(tries))
 
 
-class Measure(Served):
-    policy = POLICY.replace("raw_scores: true", "raw_scores: true\n    pad: record\n    pad_bpcer: %g\n    pad_room: 1.3" % BPCER)
+class Transactions(Border):
+    """Each capture is sent once, under an id of its own. An honest person follows the hint. An attacker stops only if the id is referred."""
 
-    def setUp(self):
-        self.pack = {"test_three_networks": new_pack(), "test_one_network": new_pack(None)}.get(self._testMethodName, PACK)
+    @classmethod
+    def setUpClass(cls) -> None:
+        print_row("through, % (the worst camera)", "honest: one try", "three", "attackers: one try", "five", "honest people's other answers")
+
+    def setUp(self) -> None:
         super().setUp()
-        print("\n| %s | honest referred | of these not judged | attacks that pass | attackers who pass in any try |\n|---|--:|--:|--:|--:|"
-              % self._testMethodName[len("test_"):].replace("_", " "))
+        self.portrait = next(self.sitters(DATA + "/faces/london")).document
+        self.face = self.office.extracts(self.portrait)
 
-    def report(self, data):
-        return self.lane.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose="gate", image={"data": data}), analysis.AnalyseResponse).report
+    def fate(self, capture: webcams.Capture, answer: Any, gallery: str, subject: str) -> str:
+        if capture.kind == "honest":
+            return AGAIN if may_try_again(answer) else STOPPED
+        return STOPPED if word(self.office.enrols("preparation", gallery, subject, self.face)) == "EARLIER_FINDING" else AGAIN
 
-    def scores(self, pictures, change=read):
-        told = [(who, self.report(change(path)).liveness) for who, path in pictures]
-        return [(who, liveness.raw.score if liveness.HasField("raw") else None) for who, liveness in told]
+    def play(self, gallery: str, send: Callable[[webcams.Capture, str], tuple[Any, bool]]) -> None:
+        fates: dict[str, dict[str, list[str]]] = {kind: collections.defaultdict(list) for kind in KINDS}
+        words, cells = collections.Counter[str](), []
+        for number, capture in enumerate(tutorials("honest") + tutorials("attack")):
+            subject = "traveller-%d" % number
+            answer, is_through = send(capture, subject)
+            self.assertNotEqual(word(answer), "ATTEMPTS_EXCEEDED", "one face has come to one endpoint too often")
+            fates[capture.kind][capture.camera].append(THROUGH if is_through else self.fate(capture, answer, gallery, subject))
+            words[word(answer)] += capture.kind == "honest" and not is_through
+            self.office.erases(gallery, subject)
+        for kind, tries, worst in ("honest", 1, min), ("honest", 3, min), ("attack", 1, max), ("attack", 5, max):
+            shares = [within(tries, own) for own in fates[kind].values()]
+            cells.append("%.1f (%.0f)" % (statistics.mean(shares), worst(shares)))
+        print_row(self._testMethodName.removeprefix("test_").replace("_", " "), *cells, dict(+words))
 
-    def measure(self, name, honest, attacks=(), changes=None, only=None):
-        self.assertTrue(honest, "%s has no pictures" % name)
-        period, shown = self.scores(honest), self.scores(attacks)
-        judged = [(who, score) for who, score in period if not only or who in only]
-        lenient = self.report(self.ada[0]).liveness.raw.threshold
+    def gate(self, kind: str, purpose: str, gallery: str, frames: int) -> None:
+        """The mirrored first frame stands in for the enrolled photograph of whoever is shown. An attack need only look live."""
+        def send(capture: webcams.Capture, subject: str) -> tuple[Any, bool]:
+            self.face = self.office.extracts(mirrored(capture.frames[0])) or self.face
+            self.office.enrols("preparation", gallery, subject, self.face)
+            answer = self.next(kind).verifies(purpose, gallery, subject, capture.frames[:frames])
+            return answer, word(answer) == THROUGH if capture.kind == "honest" else answer.probe.liveness.live
+        self.play(gallery, send)
 
-        def own(who):
-            return learnt.without(who, period, BPCER)
-        print_row(name + ", lenient", judged, shown, lambda _: lenient)
-        print_row(name + ", commissioned", judged, shown, own)
-        if prints := [one for one, (_, path) in zip(shown, attacks) if "printed_photo" in path]:
-            print_row(name + ", lenient, prints alone", judged, prints, lambda _: lenient)
-        for what, change in (changes or {}).items():
-            print_row("%s, commissioned, then %s" % (name, what), self.scores(honest, change), self.scores(attacks, change), own)
+    def test_departure(self) -> None:
+        self.gate("echannel-departure", "departure", "arrivals", 3)
 
-    def close(self, path):
-        """Just above `pad_room`, as if a print were held so near that its edges are out of sight."""
-        box, image = self.report(read(path)).faces[0].box, opened(path)
-        side = 1.45 * box.height
-        x, y = (min(max(middle - side / 2, 0), end - side) for middle, end in ((box.x + box.width / 2, image.width), (box.y + box.height / 2, image.height)))
-        return encoded(image.crop((x, y, x + side, y + side)))
+    def test_registered_departure(self) -> None:
+        self.gate("echannel-departure", "registered-departure", "visitors", 3)
 
-    def test_three_networks(self):
-        self.measure("MSU", msu("real"), msu("attack"), CHANGES | {"cut to 1.45 times the face": self.close})
-        self.measure("NUAA", nuaa("ClientRaw"), nuaa("ImposterRaw"), {"warm": CHANGES["warm"]})
-        with open(DATA + "/faces/london/labels.csv", encoding="utf-8") as file:
-            rows = list(csv.DictReader(file))
-        for sex in ("female", "male"):
-            self.measure("London, " + sex, london(), only={row["person"] for row in rows if row["sex"] == sex})
+    def test_vehicle(self) -> None:
+        self.gate("vehicle-echannel", "vehicle-clearance", "drivers", 3)
 
-    def test_one_network(self):
-        self.measure("MSU", msu("real"), msu("attack"), {"warm": CHANGES["warm"]})
+    def test_card_collection(self) -> None:
+        self.gate("id-collection-kiosk", "id-collection", "residents", 1)
 
-    test_manifest_alone = test_one_network
+    def test_registration(self) -> None:
+        """These people have no documents, so they bring a stranger's. At the two kiosks, only liveness counts."""
+        def send(capture: webcams.Capture, subject: str) -> tuple[Any, bool]:
+            self.office.enrols("preparation", "visitors", subject, self.face)
+            answer = self.next("registration-kiosk").enrols("visitor-registration", "visitors", subject, capture.frames[0],
+                                                            document={"picture": picture(reissued(self.portrait))})
+            return answer, answer.probe.liveness.live
+        self.play("visitors", send)
+
+    def test_passport_kiosk(self) -> None:
+        def send(capture: webcams.Capture, subject: str) -> tuple[Any, bool]:
+            self.office.enrols("preparation", "residents", subject, self.face)
+            answer = self.next("passport-application-kiosk").compares("passport-photo", capture.frames[0], reissued(self.portrait))
+            return answer, answer.probe.liveness.live
+        self.play("residents", send)
+
+
+class Judge(Border):
+    """Says how live single frames look, by the pack's default threshold."""
+
+    pack = ""
+    policy = prepared(read(FORMER + "/config/hongkong.yaml").decode()).replace(
+        "{name: preparation,", "{name: preparation, pad: record, pad_bpcer: 0.01, pad_room: 1.3, raw_scores: true,")
+
+    def look(self, pictures: Iterable[bytes]) -> list[Any]:
+        return [self.office.analyses("preparation", data).report.liveness for data in pictures]
+
+    def passes(self, pictures: Iterable[bytes]) -> str:
+        return count([one.live for one in self.look(pictures)])
+
+
+def start_judge(case: unittest.TestCase, pack: str, build: str = BUILD) -> Judge:
+    judge = Judge()
+    judge.pack, judge.installed = pack, build
+    case.addCleanup(judge.doCleanups)
+    judge.setUp()
+    return judge
+
+
+class Padding(unittest.TestCase):
+    def test_padding(self) -> None:
+        """Both builds have the same threshold. Each capture's first frame gets one kind of bars."""
+        before, now = (start_judge(self, new_pack(), build) for build in (FORMER + "/build/release", BUILD))
+        print_row("frames that pass", "before", "now", "scores that have changed")
+        for kind in KINDS:
+            pictures = collections.defaultdict(list)
+            for capture, bars, colour, quality in zip(tutorials(kind), *map(itertools.cycle, (BARS, COLOURS, QUALITIES))):
+                image = decoded(capture.frames[0])
+                pictures["without bars"].append(encoded(image, quality))
+                pictures["with bars"].append(encoded(padded(image, [round(share * image.height) for share in bars], colour), quality))
+            for name, some in pictures.items():
+                both = before.look(some), now.look(some)
+                print_row(kind + ", " + name, *(count([one.live for one in seen]) for seen in both), sum(a.raw != b.raw for a, b in zip(*both)))
+
+
+class Packs(unittest.TestCase):
+    def test_packs(self) -> None:
+        print_row("first frames that pass", *KINDS, *("NUAA, " + kind for kind in KINDS))
+        nuaa = [[one for one in webcams.captures(CLONES) if one[:2] == (webcams.NUAA, kind)] for kind in KINDS]
+        for name, pack in ("three networks", new_pack()), ("one network", new_pack(None)), ("no liveness.yaml", FETCHED):
+            judge = start_judge(self, pack)
+            print_row(name, *(judge.passes(one.frames[0] for one in some) for some in (*map(tutorials, KINDS), *nuaa)))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,55 @@
+"""Captures of 14 tutorial projects, whose authors filmed themselves and their own prints and screens, and of NUAA.
+
+webcams.csv lists each capture's repository on GitHub and its frames, which meet a gate's min_quality. A frame is the id of a blob, or ID@N in a video.
+The projects' own labels were corrected by sight, so the kinds are model-labelled. Most projects state no licence: never copy their pictures.
+"""
+import csv
+import functools
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+NUAA = "imironica/liveness"
+
+
+class Capture(NamedTuple):
+    camera: str
+    kind: str  # honest or attack
+    person: str  # known only in NUAA
+    frames: list[bytes]
+
+
+def blob(clones: str, repository: str, name: str) -> bytes:
+    clone = os.path.join(clones, repository.replace("/", "+"))
+    if not os.path.exists(clone):
+        subprocess.run(["git", "clone", "--bare", "https://github.com/" + repository, clone], check=True)
+    return subprocess.check_output(["git", "-C", clone, "cat-file", "blob", name])
+
+
+def video_frames(video: bytes, numbers: list[int]) -> dict[int, bytes]:
+    """Returns a JPEG for each of the ascending numbers."""
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "video").write_bytes(video)
+        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", "video", "-vf", "select=" + "+".join(r"eq(n\,%d)" % n for n in numbers),
+                        "-fps_mode", "passthrough", "-q:v", "2", "%04d.jpg"], cwd=folder, check=True)
+        return dict(zip(numbers, (path.read_bytes() for path in sorted(Path(folder).glob("*.jpg"))), strict=True))
+
+
+@functools.cache
+def captures(clones: str) -> list[Capture]:
+    """Returns each camera's captures in the order of time. A repository that the folder lacks is cloned into it, as OWNER+NAME."""
+    with open(Path(__file__).with_suffix(".csv"), encoding="utf-8") as file:
+        rows = list(csv.DictReader(file))
+    names = {name for row in rows for name in row["frames"].split()}
+
+    @functools.cache
+    def video(repository: str, name: str) -> dict[int, bytes]:
+        return video_frames(blob(clones, repository, name), sorted(int(one.split("@")[1]) for one in names if one.startswith(name + "@")))
+
+    def frame(repository: str, name: str) -> bytes:
+        name, _, number = name.partition("@")
+        return video(repository, name)[int(number)] if number else blob(clones, repository, name)
+
+    return [Capture(row["repository"], row["kind"], row["person"], [frame(row["repository"], name) for name in row["frames"].split()]) for row in rows]
