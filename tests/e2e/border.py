@@ -14,6 +14,7 @@ from PIL import Image
 from harness import BUILD, ROOT, Place, new_pack, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, Client, picture, read
+from shots import warped
 
 PROFILE = read(ROOT + "/config/hongkong.yaml").decode()
 GALLERIES = ("arrivals", "visitors", "drivers", "residents")
@@ -217,13 +218,15 @@ class Border(Place):
         return journey.own, journey.other
 
     def sitters(self, folder):
-        """London's people. The neutral portrait is the document and the capture at a gate, the smiling one that at a counter."""
+        """London's people. The neutral portrait is the document and the capture at a gate, the smiling one that at a counter.
+
+        The other portrait is the second try. It is on file by then, so it is warped a little. There is no third."""
         with open(folder + "/labels.csv", encoding="utf-8") as file:
             rows = list(csv.DictReader(file))
         for row in rows:
             neutral, smiling = (opened("{0}/{1}/{1}_{2}.jpg".format(folder, row["person"], look)) for look in ("neutral", "smiling"))
             groups = ("London", "London, " + {"female": "women", "male": "men"}[row["sex"]], "London, " + row["origin"].replace("_", " "))
-            yield Traveller("london" + row["person"], groups, self.document(neutral), [[smiling]], [[neutral]], True)
+            yield Traveller("london" + row["person"], groups, self.document(neutral), [[smiling], [warped(neutral)]], [[neutral], [warped(smiling)]], True)
 
 
 def verifying(purpose, gallery, subject):

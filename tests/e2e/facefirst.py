@@ -25,9 +25,18 @@ def saved(picture):
     return out.getvalue()
 
 
+def hall(size):
+    """A plain wall. Shadows along its edges show that it is not a driver's padding."""
+    frame = Image.new("RGB", size, (120, 125, 130))
+    for corner in (0, 0), (size[0] // 2, size[1] // 2):
+        frame.paste((100, 105, 110), (*corner, corner[0] + size[0] // 2, corner[1] + size[1] // 2))
+    frame.paste((120, 125, 130), (2, 2, size[0] - 2, size[1] - 2))
+    return frame
+
+
 def scene(*people, size=(960, 540), height=260):
     """A frame with pictures of people, each (picture, x, y)."""
-    frame = Image.new("RGB", size, (120, 125, 130))
+    frame = hall(size)
     for data, x, y in people:
         one = opened(data)
         frame.paste(one.resize((one.width * height // one.height, height), Image.LANCZOS), (x, y))
@@ -36,7 +45,7 @@ def scene(*people, size=(960, 540), height=260):
 
 def tableau(*people, size=(1280, 720)):
     """The same with people at different distances, each (picture, height, x and y of the middle)."""
-    out = Image.new("RGB", size, (120, 125, 130))
+    out = hall(size)
     for data, height, x, y in people:
         one = opened(data)
         one = one.resize((one.width * height // one.height, height), Image.LANCZOS)

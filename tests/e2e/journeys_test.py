@@ -26,7 +26,7 @@ class JourneysTest(Border):
             # Every other traveller has a queue behind them.
             if at % 2:
                 queue = [(people[at - back].gate[0][0], 1 / (back + 1), x) for back, x in ((1, 220), (2, 1050))]
-                who = who._replace(counter=[[scene(*queue, (who.counter[0][0], 1, 640))]])
+                who = who._replace(counter=[[scene(*queue, (who.counter[0][0], 1, 640))], *who.counter[1:]])
             own, other = self.journey(who, people[at - 1] if at % 5 == 0 else None)
             for name, tries in own.items():
                 stopped[name].update({} if tries[-1] == THROUGH else {who.person: tries[-1]})

@@ -72,14 +72,18 @@ def masked(data, box):
 
 
 def moved(data, parts=200):
+    return encoded(warped(decoded(data), parts))
+
+
+def warped(image, parts=200):
     """Stands in for a second photograph of one sitting: the parts of the face have moved against each other."""
-    pixels = numpy.asarray(decoded(data))
+    pixels = numpy.asarray(image)
     height, width = pixels.shape[:2]
-    y, x = numpy.mgrid[:height, :width]
+    y, x = numpy.ogrid[:height, :width]
     far, wave = width / parts, 25 / width
     rows = numpy.rint(y + far * numpy.sin(wave * x)).astype(int).clip(0, height - 1)
     columns = numpy.rint(x + far * numpy.sin(wave * y)).astype(int).clip(0, width - 1)
-    return encoded(Image.fromarray(pixels[rows, columns]))
+    return Image.fromarray(pixels[rows, columns])
 
 
 def scaled(data):
