@@ -34,11 +34,12 @@
 # Retention. An arrival photograph is for one stay. The next arrival replaces it, and it is erased after 180 days, the longest
 # stay of any visitor. The other galleries hold people until they leave the scheme; headquarters then deletes them.
 #
-# Liveness. Unattended endpoints refer one honest capture in a hundred, once their cameras are commissioned. UNTIL THEN MOST GOOD
-# PRINTS PASS (34 of 35 in docs/liveness.md), so supervise them; the alert BiomatchNotCommissioned names them. After some days:
+# Liveness. GOOD PRINTS, GOOD SCREENS AND MASKS CAN PASS A COLOUR CAMERA, ALSO AFTER COMMISSIONING. So every gate and kiosk needs an
+# officer in sight, or a certified camera (judges_liveness in the estate). The pack's default threshold stops most casual attacks
+# (docs/liveness.md). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/commissioning.md):
 #
-#   biomatch liveness show --from=2026-12-01 --before=2026-12-04 --purpose=calibration
-#   biomatch liveness accept --from=2026-12-01 --before=2026-12-04 --purpose=calibration
+#   biomatch liveness show lo-wu --purpose=calibration
+#   biomatch liveness accept lo-wu --purpose=calibration
 #
 # Endpoints must send the camera's whole picture in colour, not a cut-out face or a template. Unattended ones and the arrival
 # counters refer a picture that the camera has not just taken.

@@ -17,7 +17,7 @@ from biomatch.v1 import common_pb2 as common
 from biomatch.v1.case_service_pb2 import WRITE_STATE_APPLIED, WRITE_STATE_DROPPED
 from biomatch.v1.enrolment_service_pb2 import ENROL_OUTCOME_CREATED, Document
 
-# Another capture can correct these. Every other reason is for an officer.
+# Another capture can correct these, and a narrow miss of liveness. Every other reason is for an officer.
 RETAKE = {common.REASON_NO_FACE, common.REASON_SEVERAL_FACES, common.REASON_FACE_TOO_SMALL, common.REASON_FACE_INCOMPLETE,
           common.REASON_LOW_QUALITY, common.REASON_FACE_NOT_RECOGNISABLE, common.REASON_LIVENESS_NOT_JUDGED,
           common.REASON_PHOTOGRAPH_DIFFERS}
@@ -49,7 +49,8 @@ def register(client: biomatch.Client, purpose: str, gallery: str, subject: str, 
         if answer.outcome == ENROL_OUTCOME_CREATED:
             report("enrolled", answer.receipt)
             return 0
-        if answer.case_id or answer.reason not in RETAKE or answer.comparison.reason_is_reference:
+        narrow_miss = answer.reason == common.REASON_PRESENTATION_ATTACK and answer.hint.kind != common.HINT_KIND_SEE_OFFICER
+        if answer.case_id or not (narrow_miss or answer.reason in RETAKE) or answer.comparison.reason_is_reference:
             break
         print(answer.hint.texts[0].text)
     report("an officer decides", answer.receipt)
