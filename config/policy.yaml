@@ -142,8 +142,10 @@
 #                    reject fails the call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record
 #                    changes no decision: the result is only in the answer, the audit log and the metrics. A capture
 #                    that its camera calls an attack passes in no mode. A pack without a liveness model refuses such a
-#                    purpose. See docs/liveness.md. One of off, refer, reject, record. Default: off. For verify,
-#                    compare, identify, enrol, analyse, extract, verify_document, update and walk.
+#                    purpose. Good prints, good screens and masks can pass a colour camera, also after commissioning, so
+#                    a gate needs an officer in sight or a certified camera (judges_liveness). See docs/liveness.md. One
+#                    of off, refer, reject, record. Default: off. For verify, compare, identify, enrol, analyse,
+#                    extract, verify_document, update and walk.
 #   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
 #                    liveness` proposes for each endpoint (docs/commissioning.md). Until that is accepted, the pack's
 #                    default applies. Good prints, good screens and masks can pass either. Unless pad is off, a purpose

@@ -264,7 +264,8 @@ pad:
     What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER, reject fails the
     call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record changes no decision: the result
     is only in the answer, the audit log and the metrics. A capture that its camera calls an attack passes in no mode. A
-    pack without a liveness model refuses such a purpose. See
+    pack without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a colour camera,
+    also after commissioning, so a gate needs an officer in sight or a certified camera (judges_liveness). See
     docs/liveness.md.
 pad_bpcer:
   words: honest captures referred as attacks

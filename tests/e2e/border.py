@@ -36,11 +36,11 @@ Traveller = collections.namedtuple("Traveller", "person groups document counter 
 
 
 class Tries(list):
-    """The word of each try of a transaction, and the cases that these tries have opened."""
+    """The word of each try of a transaction, the cases that these tries have opened, and whether a further try is allowed."""
 
     def __init__(self):
         super().__init__()
-        self.cases = set()
+        self.cases, self.may_go_on = set(), False
 
 
 def prepared(profile):
@@ -200,7 +200,8 @@ class Border(Place):
                 if word(answer) != THROUGH:
                     break
             words.append(word(answer))
-            if not again(answer):
+            words.may_go_on = again(answer)
+            if not words.may_go_on:
                 break
         return words
 
