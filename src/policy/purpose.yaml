@@ -264,7 +264,8 @@ pad:
     What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER, reject fails the
     call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record changes no decision: the result
     is only in the answer, the audit log and the metrics. A capture that its camera calls an attack passes in no mode. A
-    pack without a liveness model refuses such a purpose. See
+    pack without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a colour camera,
+    also after commissioning, so a gate needs an officer in sight or a certified camera (judges_liveness). See
     docs/liveness.md.
 pad_bpcer:
   words: honest captures referred as attacks
@@ -273,9 +274,9 @@ pad_bpcer:
   range: [0.001, 0.2]
   for: captures
   text: >-
-    The share of honest captures that may count as attacks. `biomatch liveness` learns the threshold for each kind of
-    camera and place. Until it is accepted, the pack's lenient one applies, which lets most good prints pass. Unless pad
-    is off, a purpose has either this or pad_threshold.
+    The share of honest captures that may count as attacks. It guides the threshold that `biomatch liveness` proposes
+    for each endpoint (docs/commissioning.md). Until that is accepted, the pack's default applies. Good prints, good
+    screens and masks can pass either. Unless pad is off, a purpose has either this or pad_threshold.
 pad_threshold:
   words: least liveness
   kind: number

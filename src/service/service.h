@@ -224,7 +224,7 @@ struct service_camera {
 #define SERVICE_CAMERAS_MAX 64
 size_t service_cameras(struct service *service, struct service_camera out[SERVICE_CAMERAS_MAX]);
 
-/* A camera whose captures have lately not been fresh, or could not be judged for liveness. */
+/* A camera whose captures have lately been stale, not judged for liveness, damaged or padded. */
 struct service_camera_fault {
 	char name[SERVICE_CAMERA_LEN]; /* as that of a camera */
 	const char *cause;             /* static */
@@ -233,21 +233,26 @@ struct service_camera_fault {
 #define SERVICE_CAMERA_FAULTS_MAX 128
 size_t service_stale_endpoints(struct service *service,
 			       struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
+size_t service_faulty_cameras(struct service *service,
+			      struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
 size_t service_unjudged_cameras(struct service *service,
 				struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
 
 /* Cameras of one kind and place, under a purpose that learns its thresholds of liveness. */
 struct service_commission {
 	const char *purpose, *cameras;
-	unsigned endpoints; /* 0 without an estate */
-	bool is_accepted;
-	const char
-		*drift; /* "more" or "fewer" are referred than the threshold promised; else NULL */
+	unsigned uncommissioned;        /* endpoints; at most 1 without an estate */
+	bool refers_more, refers_fewer; /* one of them does, since its threshold was accepted */
+};
+struct service_commissions {
+	struct service_commission *groups;
+	const char **dim; /* endpoints whose people look less live than their neighbours' */
+	size_t n_groups, n_dim;
 };
 struct arena;
-/* The list and its texts are in the arena. */
+/* The lists and their texts are in the arena. */
 int service_commissions(struct service *service, struct arena *arena,
-			struct service_commission **out, size_t *n) BM_MUST_CHECK;
+			struct service_commissions *out) BM_MUST_CHECK;
 
 /* Returns once all verifications that were answered are counted, or after two seconds. */
 void service_await_afterwork(struct service *service);

@@ -14,6 +14,7 @@ from PIL import Image
 from harness import BUILD, ROOT, Place, new_pack, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, Client, picture, read
+from shots import warped
 
 PROFILE = read(ROOT + "/config/hongkong.yaml").decode()
 GALLERIES = ("arrivals", "visitors", "drivers", "residents")
@@ -35,11 +36,11 @@ Traveller = collections.namedtuple("Traveller", "person groups document counter 
 
 
 class Tries(list):
-    """The word of each try of a transaction, and the cases that these tries have opened."""
+    """The word of each try of a transaction, the cases that these tries have opened, and whether a further try is allowed."""
 
     def __init__(self):
         super().__init__()
-        self.cases = set()
+        self.cases, self.may_go_on = set(), False
 
 
 def prepared(profile):
@@ -94,6 +95,11 @@ def word(answer):
     if isinstance(answer, enrolment.EnrolResponse):
         return THROUGH if answer.outcome == enrolment.ENROL_OUTCOME_CREATED else "DUPLICATE"
     return THROUGH if answer.decision == common.DECISION_MATCH else "NO_MATCH"
+
+
+def may_try_again(answer):
+    """After a suspected attack, the hint says whether the endpoint captures again."""
+    return word(answer) in AGAIN or (word(answer) == "PRESENTATION_ATTACK" and answer.hint.kind != common.HINT_KIND_SEE_OFFICER)
 
 
 class Endpoint(Client):
@@ -183,7 +189,7 @@ class Border(Place):
         box = max(x - high * 7 / 18, 0), max(y - 0.46 * high, 0), min(x + high * 7 / 18, image.width), min(y + 0.54 * high, image.height)
         return encoded(image.resize((round((box[2] - box[0]) * 617 / high), round((box[3] - box[1]) * 617 / high)), Image.LANCZOS, box=box))
 
-    def transact(self, kind, tries, *steps, frames=1, again=AGAIN, seed=None):
+    def transact(self, kind, tries, *steps, frames=1, again=may_try_again, seed=None):
         """Returns the Tries. All steps of a try get the same capture, and the same seed makes the same captures."""
         endpoint, words = self.next(kind), Tries()
         for images in tries:
@@ -194,7 +200,8 @@ class Border(Place):
                 if word(answer) != THROUGH:
                     break
             words.append(word(answer))
-            if words[-1] not in again:
+            words.may_go_on = again(answer)
+            if not words.may_go_on:
                 break
         return words
 
@@ -212,13 +219,15 @@ class Border(Place):
         return journey.own, journey.other
 
     def sitters(self, folder):
-        """London's people. The neutral portrait is the document and the capture at a gate, the smiling one that at a counter."""
+        """London's people. The neutral portrait is the document and the capture at a gate, the smiling one that at a counter.
+
+        The other portrait is the second try. It is on file by then, so it is warped a little. There is no third."""
         with open(folder + "/labels.csv", encoding="utf-8") as file:
             rows = list(csv.DictReader(file))
         for row in rows:
             neutral, smiling = (opened("{0}/{1}/{1}_{2}.jpg".format(folder, row["person"], look)) for look in ("neutral", "smiling"))
             groups = ("London", "London, " + {"female": "women", "male": "men"}[row["sex"]], "London, " + row["origin"].replace("_", " "))
-            yield Traveller("london" + row["person"], groups, self.document(neutral), [[smiling]], [[neutral]], True)
+            yield Traveller("london" + row["person"], groups, self.document(neutral), [[smiling], [warped(neutral)]], [[neutral], [warped(smiling)]], True)
 
 
 def verifying(purpose, gallery, subject):

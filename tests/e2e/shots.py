@@ -5,7 +5,7 @@ import math
 import subprocess
 
 import numpy
-from PIL import Image, ImageDraw, ImageFilter
+from PIL import Image, ImageDraw, ImageFilter, ImageOps
 
 SEEDS = itertools.count()
 
@@ -58,6 +58,11 @@ def lit(image, *gains):
     return image.convert("RGB").point([min(round(gain * value), 255) for gain in gains for value in range(256)])
 
 
+def padded(image, bars, colour=(0, 0, 0)):
+    """With a driver's bars of these widths at the left, top, right and bottom."""
+    return ImageOps.expand(image, tuple(bars), colour)
+
+
 def masked(data, box):
     """With a surgical mask on the face in the box."""
     image = decoded(data)
@@ -67,14 +72,18 @@ def masked(data, box):
 
 
 def moved(data, parts=200):
+    return encoded(warped(decoded(data), parts))
+
+
+def warped(image, parts=200):
     """Stands in for a second photograph of one sitting: the parts of the face have moved against each other."""
-    pixels = numpy.asarray(decoded(data))
+    pixels = numpy.asarray(image)
     height, width = pixels.shape[:2]
-    y, x = numpy.mgrid[:height, :width]
+    y, x = numpy.ogrid[:height, :width]
     far, wave = width / parts, 25 / width
     rows = numpy.rint(y + far * numpy.sin(wave * x)).astype(int).clip(0, height - 1)
     columns = numpy.rint(x + far * numpy.sin(wave * y)).astype(int).clip(0, width - 1)
-    return encoded(Image.fromarray(pixels[rows, columns]))
+    return Image.fromarray(pixels[rows, columns])
 
 
 def scaled(data):

@@ -186,6 +186,7 @@ static int gate_case_keep_face(struct service_call *call, struct db_txn *txn,
 {
 	Biomatch__Node__V1__RememberedFace face = BIOMATCH__NODE__V1__REMEMBERED_FACE__INIT;
 
+	remembered_note_liveness(call, call->request.probes, &face);
 	return remembered_views(call, call->request.probes, &face.views, &face.n_views)
 		       ?: case_write_face(call->service, txn, &call->arena, message, &face,
 					  (struct bytes){0});

@@ -66,7 +66,7 @@ struct service {
 	struct case_queue *case_queue;
 	struct case_waits *case_waits;
 	struct backlog *closing, *renewals, *suspicions, *camera_findings;
-	struct drift *drift;
+	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
 	struct feeder *feeder;
 	struct feeds *feeds;
@@ -81,7 +81,7 @@ struct service {
 	struct reflection *reflection;
 	struct roll *roll;
 	struct sign_in *sign_in; /* NULL without a provider */
-	struct camera_faults *stale_endpoints, *unjudged_cameras;
+	struct camera_faults *stale_endpoints, *unjudged_cameras, *faulty_cameras;
 	struct travellers *travellers;
 	struct staging *staging;            /* NULL where there is no second model */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
