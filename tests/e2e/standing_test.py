@@ -78,7 +78,8 @@ class StandingTest(Refusals):
             probe = common.Probe(frames={"frames": [{"image": {"data": one}} for one in (b"", data[:2000], data)]})
             return self.verify(expected, probe, "frames", subject_id="fay")
         last = [case("NO_MATCH", GWEN) for _ in range(3)][-1]
-        self.assertEqual([case("ATTEMPTS_EXCEEDED", data) == last for data in (GWEN, FAY)], [True, False])
+        self.assertEqual([case("ATTEMPTS_EXCEEDED", data) == last for data in (GWEN, FAY)], [True, True])
+        self.assertEqual([one.face_differs for one in self.senior("GetCase", last).found.captures], [True] + [False] * 4)
 
     def test_another_face_is_noticed_without_attempts(self):
         self.put(picture(FAY), subject_id="fay")

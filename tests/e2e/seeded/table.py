@@ -199,7 +199,8 @@ class Table(Place):
         self.mend()
         self.before_several_writes()
         self.pair.leader.tick()
-        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases", "old_referrals", "old_faces"), "the upkeep")
+        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases", "old_captures", "old_referrals", "old_faces"),
+                   "the upkeep")
         for gallery in self.model.galleries.values():
             gallery.erase_due()
 

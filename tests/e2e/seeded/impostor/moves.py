@@ -103,7 +103,8 @@ class Stage(Copies, Disks, Damage):
 
     def settle(self):
         """A suspicion without a case is stored by a job, and reaches the other daemon a moment later."""
-        self.until(lambda: not self.site().has_backlog("suspicions"), "the suspicions")
+        self.until(lambda: not self.site().has_backlog("suspicions", "closed_cases"), "the suspicions")
+        self.await_upkeep()
         self.heal()
 
     def mishap_of(self, name, *arguments):
