@@ -97,6 +97,8 @@ class Copies(Table):
             return
         if not lost:
             self.heal()
+            self.until(lambda: not pair.leader.has_backlog("liveness_scores", "closed_cases"), "the leader's notes")
+            self.heal()
         if how:
             pair.leader.stop(getattr(signal, how))
         # A leader that is not stopped in order may have made a template of the second model at the last moment.
