@@ -338,7 +338,7 @@ static bool clear_all(struct search *s, bool *had)
 	test_store_path(&s->place, "store/data.mdb", data);
 	before = sum_of_file(data);
 	if (db_open(dir, &(struct db_options){64 << 20, DB_SCRUB_ALL}, &db, message))
-		return fault(s, message);
+		return fault(s, "the store does not open again");
 	while (!error && more)
 		error = db_scrub(db, &more);
 	db_close(db);
