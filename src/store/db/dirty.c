@@ -14,5 +14,5 @@ uint64_t db_dirty_pages(const struct db_txn *txn)
 bool db_has_freed_enough(struct db_txn *txn)
 {
 	return txn->writes && internals_count_freed(txn->handle) >= DIRTY_FREED_ENOUGH &&
-	       env_has_long_free_list(txn);
+	       env_lacks_runs(txn);
 }

@@ -17,6 +17,8 @@
 #define ENV_SPLIT_SHARE 16
 /* A table of free pages with this many pages of its own lists about 16,000. */
 #define ENV_SHORT_FREE_LIST 32
+/* With fewer pages left at the end of the map, a run may not fit there. */
+#define ENV_LAST_PAGES 1024
 
 /* A line for each slot: process, thread, and the transaction or "-"; one of titles before. */
 static int env_count_reader(const char *line, void *ctx)
@@ -103,11 +105,16 @@ MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi)
 			  .ms_entries = tree.table.entries};
 }
 
-bool env_has_long_free_list(struct db_txn *txn)
+bool env_lacks_runs(struct db_txn *txn)
 {
 	const MDB_stat list = env_stat_table(txn, FREE_TABLE);
+	MDB_envinfo info;
 
-	return list.ms_leaf_pages + list.ms_overflow_pages > ENV_SHORT_FREE_LIST;
+	if (list.ms_leaf_pages + list.ms_overflow_pages > ENV_SHORT_FREE_LIST)
+		return true;
+	return !txn->error && !mdb_env_info(txn->db->env, &info) &&
+	       internals_forest(txn->handle).end + ENV_LAST_PAGES >
+		       info.me_mapsize / txn->db->page_size;
 }
 
 /* The key and the value may be in the page that the first step changes, so both are copied. */

@@ -92,8 +92,8 @@ struct forest env_forest(const struct db *db, MDB_txn *handle);
 int env_open_tree(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor) BM_MUST_CHECK;
 /* Returns zeros for DB_NO_TABLE, and after an error, which sticks to the transaction. */
 MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi);
-/* Returns whether so many pages are free that the search for a run of them may take long. */
-bool env_has_long_free_list(struct db_txn *txn);
+/* Returns whether the writer's search for a run of pages may take long, or fail. */
+bool env_lacks_runs(struct db_txn *txn);
 /* Like mdb_put, but MDB_APPEND is a hint: a key that is not the greatest is stored, too. */
 int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value,
 	    unsigned flags) BM_MUST_CHECK;

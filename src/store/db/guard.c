@@ -88,11 +88,12 @@ int guard_rewrite_header(struct db *db, const char *table, struct bytes key, siz
 {
 	const struct page_header header = {.number = first, .flags = PAGE_RUN, .run = (uint32_t)n};
 	const bool is_piece = !strcmp(table, PIECES_TABLE) && key.len == sizeof(uint64_t);
-	const size_t len = sizeof(header) + (is_piece ? key.len : 0);
+	const size_t len = sizeof(header) + (is_piece ? PIECES_TAG_LEN : 0);
 	uint8_t bytes[sizeof(header) + sizeof(uint64_t)];
 	ssize_t written;
 
-	memcpy(mempcpy(bytes, &header, sizeof(header)), key.data, len - sizeof(header));
+	memcpy(mempcpy(bytes, &header, sizeof(header)), key.data + (is_piece ? PIECES_TAG_AT : 0),
+	       len - sizeof(header));
 	written = pwrite(db->committed.fd, bytes, len, (off_t)(first * db->page_size));
 	if (written != (ssize_t)len)
 		return written < 0 ? errno : EIO;
@@ -105,10 +106,12 @@ int guard_rewrite_header(struct db *db, const char *table, struct bytes key, siz
 static bool guard_is_anothers(struct db_txn *txn, const struct tree_cursor *cursor)
 {
 	const struct page_node *node = &cursor->node;
-	const struct bytes tag = {node->value.data, sizeof(uint64_t)};
+	uint8_t number[sizeof(uint64_t)] = {0};
+	const struct bytes tag = {number, sizeof(number)};
 	const size_t run = page_run(node->value.data - PAGE_HEADER, node->page);
 	struct tree_cursor pieces;
 
+	memcpy(number + PIECES_TAG_AT, node->value.data, PIECES_TAG_LEN);
 	if (!strcmp(cursor->tree.name, PIECES_TABLE) && node->key.len == tag.len) {
 		const uint64_t found = bytes_get_be64(tag.data);
 		const int wrong_bits = __builtin_popcountll(found ^ bytes_get_be64(node->key.data));
@@ -118,8 +121,9 @@ static bool guard_is_anothers(struct db_txn *txn, const struct tree_cursor *curs
 		if (wrong_bits > 1 || !found)
 			return true;
 	}
-	return run == 1 && !tag.data[0] && !env_open_tree(txn, txn->db->pieces, &pieces) &&
-	       !tree_find(&pieces, tag) && pieces.node.page == node->page;
+	return run == 1 && !number[PIECES_TAG_AT] &&
+	       !env_open_tree(txn, txn->db->pieces, &pieces) && !tree_find(&pieces, tag) &&
+	       pieces.node.page == node->page;
 }
 
 /* An erasure must not fail for a header, whose every field the leaf has, too. */

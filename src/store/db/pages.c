@@ -47,7 +47,8 @@ static bool pages_has_wrong_header(const struct tour *tour, const struct tour_st
 	const uint8_t *value = tour->forest.map + run->first * tour->forest.page_size + PAGE_HEADER;
 
 	if (verdict == RUN_RIGHT && !strcmp(tour->tree.name, PIECES_TABLE))
-		return memcmp(value, run->key.data, run->key.len) != 0;
+		return !pieces_has_tag(run->key,
+				       (struct bytes){value, tour->forest.page_size - PAGE_HEADER});
 	return verdict == RUN_WRONG_HEADER;
 }
 

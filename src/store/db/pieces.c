@@ -7,8 +7,7 @@
 #include "damage.h"
 #include "env.h"
 
-#define PIECES_MARK    UINT64_C(0xff00c1a5fe00c05a)
-#define PIECES_KEY_LEN sizeof(uint64_t)
+#define PIECES_MARK UINT64_C(0xff00c1a5fe00c05a)
 /* A block of a segment has at most this many bytes. */
 #define PIECES_BLOCK_MAX ((size_t)32 << 10)
 /* A value of fewer pieces is read from disk without a hint, which would cost a system call. */
@@ -29,6 +28,12 @@ bool pieces_find_stub(struct bytes stored, struct pieces_stub *out)
 	       damage_correct(out, sizeof(*out), sizeof(*out));
 }
 
+bool pieces_has_tag(struct bytes key, struct bytes value)
+{
+	return key.len == sizeof(uint64_t) && value.len > PIECES_TAG_LEN &&
+	       !memcmp(value.data, key.data + PIECES_TAG_AT, PIECES_TAG_LEN);
+}
+
 static size_t pieces_room(const struct db_txn *txn)
 {
 	return txn->db->page_size - PAGE_HEADER;
@@ -42,7 +47,7 @@ static size_t pieces_room(const struct db_txn *txn)
 bool pieces_are_due(struct db_txn *txn, enum db_table table, size_t len)
 {
 	return len > pieces_room(txn) &&
-	       (table != DB_SEGMENTS || (len <= PIECES_BLOCK_MAX && env_has_long_free_list(txn)));
+	       (table != DB_SEGMENTS || (len <= PIECES_BLOCK_MAX && env_lacks_runs(txn)));
 }
 
 static size_t pieces_offset(const struct pieces_stub *stub, uint32_t i)
@@ -85,7 +90,7 @@ static struct pieces_stub pieces_new_stub(struct db_txn *txn, size_t len)
 	struct pieces_stub stub = {
 		.mark = PIECES_MARK,
 		.first = pieces_next_number(txn),
-		.n = (uint32_t)((len - 1) / (pieces_room(txn) - PIECES_KEY_LEN) + 1),
+		.n = (uint32_t)((len - 1) / (pieces_room(txn) - PIECES_TAG_LEN) + 1),
 		.len = (uint32_t)len};
 
 	if (stub.len != len)
@@ -99,14 +104,14 @@ static void pieces_write(struct db_txn *txn, const struct pieces_stub *stub, con
 	for (uint32_t i = 0; i < stub->n && !txn->error; i++) {
 		uint8_t room[8];
 		MDB_val key = pieces_key(stub, i, room);
-		MDB_val piece = {PIECES_KEY_LEN + pieces_len(stub, i), NULL};
+		MDB_val piece = {PIECES_TAG_LEN + pieces_len(stub, i), NULL};
 		const int rc =
 			env_put(txn, txn->db->pieces, &key, &piece, MDB_APPEND | MDB_RESERVE);
 
 		if (rc)
 			txn_fail(txn, rc, "put");
 		else
-			memcpy(mempcpy(piece.mv_data, room, PIECES_KEY_LEN),
+			memcpy(mempcpy(piece.mv_data, room + PIECES_TAG_AT, PIECES_TAG_LEN),
 			       data + pieces_offset(stub, i), pieces_len(stub, i));
 	}
 }
@@ -163,9 +168,9 @@ static struct bytes pieces_find(struct db_txn *txn, const struct pieces_stub *st
 
 	if (rc && rc != MDB_NOTFOUND)
 		txn_fail(txn, rc, "get");
-	if (rc || piece.mv_size != PIECES_KEY_LEN + pieces_len(stub, i))
+	if (rc || piece.mv_size != PIECES_TAG_LEN + pieces_len(stub, i))
 		return (struct bytes){0};
-	return (struct bytes){env_bytes(piece).data + PIECES_KEY_LEN, pieces_len(stub, i)};
+	return (struct bytes){env_bytes(piece).data + PIECES_TAG_LEN, pieces_len(stub, i)};
 }
 
 void pieces_fetch(struct db_txn *txn, const struct pieces_stub *stub, struct db_fetch *fetch)
@@ -246,8 +251,11 @@ bool db_is_copy(struct db_txn *txn, struct bytes value)
 
 void db_release(struct db_txn *txn, struct bytes value)
 {
-	if (db_is_copy(txn, value))
-		pieces_pop(pieces_link_to(txn, value.data));
+	struct pieces_value **link =
+		value.len > pieces_room(txn) ? pieces_link_to(txn, value.data) : NULL;
+
+	if (link && *link)
+		pieces_pop(link);
 }
 
 void db_forget(struct db_txn *txn)

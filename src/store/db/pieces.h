@@ -3,7 +3,7 @@
  * for such a run takes quadratic time. So a value that is longer than a page is cut into pieces of
  * nearly equal length, each with a page of its own. Its table holds a stub in its place.
  *
- *   pieces  running number, 8 bytes -> that number again, a piece
+ *   pieces  running number, 8 bytes -> its last 6 bytes, a piece
  *
  * By the second number, a wrong page number in a leaf cannot free another value's piece (guard.c).
  *
@@ -18,6 +18,9 @@
 #include "db.h"
 
 #define PIECES_TABLE "pieces"
+/* The end of the key that a piece repeats. With more, the largest portrait needs a seventh page. */
+#define PIECES_TAG_LEN 6
+#define PIECES_TAG_AT  (sizeof(uint64_t) - PIECES_TAG_LEN)
 
 struct pieces_stub {
 	uint64_t sum;
@@ -28,6 +31,8 @@ struct pieces_stub {
 
 /* Returns whether a stored value is a stub. One wrong bit is corrected in *out. */
 bool pieces_find_stub(struct bytes stored, struct pieces_stub *out);
+/* Returns whether a value begins as the piece of this key does. */
+bool pieces_has_tag(struct bytes key, struct bytes value);
 /* Returns whether a new value of this length is to be cut. */
 bool pieces_are_due(struct db_txn *txn, enum db_table table, size_t len);
 /* Stores the pieces of a value. */

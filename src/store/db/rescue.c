@@ -52,15 +52,14 @@ static int rescue_add(struct rescue_table *table, const struct page *page, bool 
 	return 0;
 }
 
-/* A piece begins with its key. Of the fronts, only that of the tail has anything to save. */
+/* Of the fronts, only that of the tail has anything to save. */
 static MDB_dbi rescue_recognise(const struct rescue *rescue, struct bytes key, struct bytes value)
 {
 	const enum db_table table = rescue->out->recognise(key, value);
 
 	if (table < DB_TABLES)
 		return rescue->db->tables[table];
-	if (key.len == sizeof(uint64_t) && value.len > key.len &&
-	    !memcmp(value.data, key.data, key.len))
+	if (pieces_has_tag(key, value))
 		return rescue->db->pieces;
 	if (key.data[0] == DB_TAIL &&
 	    rescue->out->recognise((struct bytes){key.data + 1, key.len - 1}, value) == DB_TAIL)

@@ -66,7 +66,7 @@ static size_t count_pieces(void)
 
 static void test_each_piece_has_one_page(void **state)
 {
-	const size_t room = db->page_size - PAGE_HEADER, piece = room - sizeof(uint64_t);
+	const size_t room = db->page_size - PAGE_HEADER, piece = room - PIECES_TAG_LEN;
 	const size_t lengths[][2] = {{room, 0},          {room + 1, 2},  {2 * piece, 2},
 				     {2 * piece + 1, 3}, {9 * piece, 9}, {32, 0}};
 
