@@ -4,7 +4,8 @@
  *
  * Thread: the store's only writer.
  * Errors: BM_EIMGSIZE, BM_ENOREFERENCE, BM_ENOENCOUNTER, BM_EEXISTS, and those of db. After an
- * error the store is to be thrown away. Owns: the ticket is in the arena.
+ * error the store is to be thrown away.
+ * Owns: the ticket is in the arena.
  */
 #ifndef STORE_GALLERY_STOWED_H
 #define STORE_GALLERY_STOWED_H
