@@ -51,14 +51,21 @@ static bool cursor_front_is_nearer(const struct db_cursor *cursor, MDB_cursor_op
 	return op == MDB_LAST ? order > 0 : order < 0;
 }
 
-/* A reader's place in the table has waited while the front's entry was the nearer one. */
+static bool cursor_is_stale(const struct db_cursor *cursor)
+{
+	const struct tree_cursor *table = cursor->handle;
+
+	return cursor->txn->writes && table->edits != cursor->txn->db->edits;
+}
+
+/* The place in the table has waited while the front's entry was the nearer one. */
 static int cursor_move_table(struct db_cursor *cursor, MDB_cursor_op op, MDB_val *key,
 			     MDB_val *value)
 {
 	struct tree_cursor *table = cursor->handle;
 	struct db_txn *txn = cursor->txn;
 
-	if (op != MDB_NEXT || txn->writes)
+	if (op != MDB_NEXT || cursor_is_stale(cursor))
 		return env_seek(txn, txn->db->tables[cursor->table], table, op, key, value);
 	if (!cursor->is_in_front)
 		return env_step(txn, table, op, key, value);
@@ -72,12 +79,12 @@ static int cursor_move_table(struct db_cursor *cursor, MDB_cursor_op op, MDB_val
 
 /*
  * Moves in the table and in its front, and takes the nearer entry. A write may move entries from
- * one to the other, so a writer finds its place again by the key.
+ * one to the other, so the place is then found again by the key.
  */
 static int cursor_move_both(struct db_cursor *cursor, MDB_cursor_op op, MDB_val *key,
 			    MDB_val *value)
 {
-	const bool is_in_place = op == MDB_NEXT && !cursor->is_in_front && !cursor->txn->writes;
+	const bool is_in_place = op == MDB_NEXT && !cursor->is_in_front && !cursor_is_stale(cursor);
 	const MDB_val from = *key;
 	const int rc = cursor_move_table(cursor, op, key, value);
 	const int front_rc = is_in_place ? 0 : cursor_move_front(cursor, op, from);

@@ -728,7 +728,7 @@ static int db_inspect_env(struct db *db, char message[256])
 		db_watch_map(db);
 	} else {
 		snprintf(message, 256,
-			 "%.100s has unknown structures; install LMDB 0.9.24 to 0.9.33",
+			 "%.100s has unknown structures; install LMDB 0.9.24 to 0.9.35",
 			 mdb_version(NULL, NULL, NULL));
 		txn.error = BM_ESTOREVER;
 	}

@@ -86,6 +86,7 @@ int env_open_tree(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor)
 		return rc;
 	fault_enter(cursor->tree.name);
 	cursor->forest = env_forest(txn->db, txn->handle);
+	cursor->edits = txn->writes ? txn->db->edits : 0;
 	cursor->forest.writer = txn->writes ? txn->handle : NULL;
 	return 0;
 }
@@ -163,6 +164,7 @@ int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value, unsig
 	bool is_last = false;
 	const int rc = guard_put(txn, dbi, env_bytes(*key), &is_last);
 
+	txn->db->edits++;
 	if (rc)
 		return rc;
 	return flags & MDB_APPEND && is_last
@@ -174,6 +176,7 @@ int env_delete(struct db_txn *txn, MDB_dbi dbi, MDB_val *key)
 {
 	const int rc = guard_delete(txn, dbi, env_bytes(*key));
 
+	txn->db->edits++;
 	return rc ? rc : mdb_del(txn->handle, dbi, key, NULL);
 }
 

@@ -81,6 +81,7 @@ static int reorder_at(struct db_txn *txn, MDB_dbi dbi, uint64_t position)
 
 	if (rc)
 		return rc;
+	txn->db->edits++;
 	for (uint64_t i = 0; !rc && i <= position; i++)
 		rc = mdb_cursor_get(cursor, &key, NULL, MDB_NEXT);
 	if (!rc)

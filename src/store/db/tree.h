@@ -59,6 +59,7 @@ struct tree_cursor {
 	struct tree tree;
 	struct page_node node; /* the current entry, with its value */
 	size_t fault;
+	uint64_t edits; /* of a writer's store, when env_open_tree has prepared the cursor */
 	bool is_verified;
 	unsigned depth;
 	struct tree_level path[MAX_DEPTH];
