@@ -30,6 +30,7 @@ struct db {
 		committed; /* of a snapshot, or the state that the writer's transaction began at */
 	atomic_size_t in_file; /* pages, as last measured */
 	size_t free_checked;   /* the writer's: pages at the head of the free list (guard.c) */
+	uint64_t edits;        /* the writer's: grows before each write, which moves entries */
 	struct faults faults;
 	atomic_bool is_unsafe; /* FAULT_UNSAFE was noted */
 	int lock_fd, dir_fd;
@@ -92,8 +93,8 @@ struct forest env_forest(const struct db *db, MDB_txn *handle);
 int env_open_tree(struct db_txn *txn, MDB_dbi dbi, struct tree_cursor *cursor) BM_MUST_CHECK;
 /* Returns zeros for DB_NO_TABLE, and after an error, which sticks to the transaction. */
 MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi);
-/* Returns whether so many pages are free that the search for a run of them may take long. */
-bool env_has_long_free_list(struct db_txn *txn);
+/* Returns whether the writer's search for a run of pages may take long, or fail. */
+bool env_lacks_runs(struct db_txn *txn);
 /* Like mdb_put, but MDB_APPEND is a hint: a key that is not the greatest is stored, too. */
 int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value,
 	    unsigned flags) BM_MUST_CHECK;
