@@ -63,7 +63,8 @@ area_picture crop_describe(const cv::Mat &of)
  * skip pixels: what falls between them would come out as detail that no face has.
  * The transform then starts from the part. Only crop_wide names a scene.
  */
-cv::Mat shrink(const canvas &picture, const cv::Size &size, cv::Matx23d &by, const cv::Rect *scene = nullptr)
+cv::Mat shrink(const canvas &picture, const cv::Size &size, cv::Matx23d &by,
+	       const cv::Rect *scene = nullptr)
 {
 	double scale = std::hypot(by(0, 0), by(1, 0));
 	cv::Rect box;
@@ -147,7 +148,8 @@ cv::Mat crop_part(const canvas &picture, cv::Matx23d by, const cv::Size &size, i
 	return part;
 }
 
-cv::Mat crop_wide(const canvas &picture, const cv::Rect &scene, cv::Matx23d by, const cv::Size &size)
+cv::Mat crop_wide(const canvas &picture, const cv::Rect &scene, cv::Matx23d by,
+		  const cv::Size &size)
 {
 	cv::Mat from = shrink(picture, size, by, &scene), part;
 

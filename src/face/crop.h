@@ -10,8 +10,7 @@
  * outside the picture. Throws.
  */
 cv::Mat crop_part(const canvas &picture, cv::Matx23d by, const cv::Size &size, int border);
-/* The same for a head's surroundings within a scene, with a replicated border, by crop_shrink_wide.
- * Throws. */
+/* The same for a head's surroundings, by crop_shrink_wide. It stays in the scene. Throws. */
 cv::Mat crop_wide(const canvas &picture, const cv::Rect &scene, cv::Matx23d by,
 		  const cv::Size &size);
 /* As crop_part, with a replicated border. Pixels outside the window may be left black. Throws. */

@@ -248,7 +248,8 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	report->quality_us = microseconds_since(start);
 }
 
-void judge_liveness(struct face_engine *engine, const sight &in, double step, struct face_report *report)
+void judge_liveness(struct face_engine *engine, const sight &in, double step,
+		    struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
 

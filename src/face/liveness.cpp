@@ -72,8 +72,8 @@ bool cuts_alike(const struct pack_liveness &a, const struct pack_liveness &b, do
 
 /* Cuts a part for each network, and returns the widest's index. It is first, so that it is decoded
  * once. */
-size_t cut_all(const canvas &picture, const cv::Rect &scene, const cv::Rect2d &box, const struct pack &pack,
-	       cv::Mat *parts)
+size_t cut_all(const canvas &picture, const cv::Rect &scene, const cv::Rect2d &box,
+	       const struct pack &pack, cv::Mat *parts)
 {
 	const struct pack_liveness *how = pack.liveness;
 	size_t widest = 0;
@@ -175,8 +175,8 @@ double find_log_odds(const network_output &logits, size_t live)
 }
 } // namespace
 
-void liveness_measure(struct network *const *networks, const struct pack &pack,
-		      const view &at, double jpeg_step, const face_found &face, struct face_report &report)
+void liveness_measure(struct network *const *networks, const struct pack &pack, const view &at,
+		      double jpeg_step, const face_found &face, struct face_report &report)
 {
 	const cv::Rect scene = padding_find_scene(at, jpeg_step);
 	const cv::Rect2d box = find_box(face, pack.liveness_cut);

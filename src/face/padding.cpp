@@ -42,7 +42,8 @@ int count_lines(const cv::Mat &pixels, side from)
 /* Returns brightness, since compression smears colour much further across an edge. */
 samples sample_line(const cv::Mat &pixels, side from, int depth)
 {
-	const int line = from == TOP || from == LEFT ? depth : count_lines(pixels, from) - 1 - depth;
+	const int line =
+		from == TOP || from == LEFT ? depth : count_lines(pixels, from) - 1 - depth;
 	const int length = from < LEFT ? pixels.cols : pixels.rows;
 	samples out;
 	int half = 1;

@@ -12,7 +12,7 @@ import numpy
 from PIL import Image, ImageDraw
 
 from facefirst import MATCH, Walk, outcome
-from harness import BUILD, ROOT, Place, run
+from harness import BUILD, ROOT, Place, needs, new_pack, run
 from messages import analysis, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, dg2, picture, read, tlv
 from shots import anew, cut, decoded, encoded, padded
@@ -41,6 +41,8 @@ class HabitsTest(Served):
     policy = POLICY + "".join(PURPOSE % each for each in PURPOSES.items())
 
     def setUp(self) -> None:
+        if "padding" in self.id():
+            self.pack = new_pack()  # The score of one network jumps with every small change of the face's box.
         super().setUp()
         self.lane.enrol("ada", picture(self.ada[1]))
         self.good, self.torn = self.ada[0], self.ada[0][:2000]
@@ -51,6 +53,7 @@ class HabitsTest(Served):
     def look(self, data: bytes) -> Any:
         return self.lane.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose="live", image={"data": data}), analysis.AnalyseResponse).report
 
+    @needs("data")
     def test_padding_is_no_part_of_the_scene(self) -> None:
         image = decoded(self.good).resize((400, 400 * decoded(self.good).height // decoded(self.good).width))
         large = image.resize((4 * image.width, 4 * image.height))
