@@ -120,7 +120,13 @@ class StandingTest(Refusals):
         serve(narrow=("refer", narrow), clear=("reject", clear))
         for subject, probe, hint in ("id", picture(data), common.HINT_KIND_LOOK_AT_CAMERA), ("other", ATTACK, common.HINT_KIND_SEE_OFFICER):
             self.assertEqual(self.expect("PRESENTATION_ATTACK", "Verify", "narrow", subject_id=subject, probe=probe).hint.kind, hint)
-        self.verify("MATCH", self.holder)
+        for is_awaited in False, True:
+            case = self.verify("PRESENTATION_ATTACK", picture(data), "narrow")
+            self.assertTrue(self.senior("GetCase", case).found.retrying)
+            if is_awaited:
+                self.call("AwaitCase", "narrow", case_id=case, wait_ms=1)
+            self.verify("MATCH", self.holder)
+            self.assertEqual(self.senior("GetCase", case).found.HasField("closed_at"), not is_awaited)
         self.verify("PRESENTATION_ATTACK", picture(data), "clear")
         self.is_referred()
 

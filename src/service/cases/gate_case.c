@@ -5,6 +5,7 @@
 #include "offer.h"
 #include "service/core/ids.h"
 #include "service/decide/kept.h"
+#include "service/decide/liveness.h"
 #include "service/standing/standing.h"
 
 /* The case is offered with this try, even if the gate does not ask. */
@@ -101,6 +102,8 @@ static bool gate_case_may_retry(const struct service_call *call, Biomatch__V1__R
 {
 	if (standing_suspicion(call))
 		return false;
+	if (reason == CASE_REASON(PRESENTATION_ATTACK))
+		return liveness_invites_retry(call, call->request.probes);
 	if (reason == CASE_REASON(LIVENESS_NOT_JUDGED))
 		return call->request.probes->liveness.result == LIVENESS_NO_ROOM;
 	return reason == CASE_REASON(FRAMES_DIFFER) ||

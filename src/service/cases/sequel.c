@@ -113,9 +113,14 @@ void sequel_note(struct service_call *call, int error)
 		log_warning("case_note_lost", "reason=%s", bm_error_reason(failed));
 }
 
-/* A match may be the very success of an attack, so it answers no suspicion. */
+/*
+ * A match may be the very success of an attack, so it answers no suspicion. A case that was never
+ * offered has at most a narrow miss of liveness, after which the gate asked for another try.
+ */
 static bool sequel_is_suspected(const Biomatch__V1__Case *message)
 {
+	if (message->retrying)
+		return case_is_contested(message);
 	for (size_t i = 0; i < message->n_captures; i++) {
 		if (message->captures[i]->reason == CASE_REASON(ATTEMPTS_EXCEEDED))
 			return true;
