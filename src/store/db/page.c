@@ -97,8 +97,7 @@ static bool page_read_meta(int fd, size_t number, size_t size, struct page_meta 
 	       (!out->txn || out->txn % META_PAGES == number);
 }
 
-/* Either page may be lost, so the size is found by trying. The place of the second one proves it.
- */
+/* Either page may be lost, so the size is found by trying. */
 unsigned page_read_metas(int fd, struct page_meta out[META_PAGES])
 {
 	for (size_t size = PAGE_SIZE_MIN; size <= PAGE_SIZE_MAX; size *= 2) {

@@ -67,8 +67,7 @@ int pages_open_wreck(const char *dir, struct db **out, char message[256]) BM_MUS
 
 struct pages_rescue {
 	struct pages_check check;
-	/* Returns the table that a record is of, or DB_TABLES if it is not sure or not interested.
-	 */
+	/* Returns a record's table, or DB_TABLES if that is unknown or not needed. */
 	enum db_table (*recognise)(struct bytes key, struct bytes value);
 	bool may_be_outdated; /* some records may be those of an earlier commit */
 };

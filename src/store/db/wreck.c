@@ -71,8 +71,7 @@ static bool wreck_count_logged(const struct forest *state, size_t *out)
 	return true;
 }
 
-/* No state is chosen that is older than the one it begins with, or that has more faults than given.
- */
+/* It chooses no state that is older than the meta page's, or has more faults. */
 static void wreck_search(struct db *db, size_t most_faults)
 {
 	struct wreck_score best = {most_faults, 0}, score;
