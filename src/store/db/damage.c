@@ -210,22 +210,6 @@ void damage_forget(const struct db *db)
 	pthread_mutex_unlock(&damage_lock);
 }
 
-bool damage_correct(void *record, size_t len, size_t span)
-{
-	const struct bytes value = {record, len};
-	uint8_t *bytes = record;
-
-	if (!db_record_check(value, 0))
-		return true;
-	for (size_t bit = 0; bit < 8 * MIN(len, span); bit++) {
-		bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		if (!db_record_check(value, 0))
-			return true;
-		bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-	}
-	return false;
-}
-
 bool damage_read(struct db_txn *txn, const char *kind, enum db_table table, struct bytes key,
 		 struct bytes value, void *out)
 {

@@ -35,27 +35,6 @@
  */
 #define MAX_READERS 2048
 
-static const char *const table_names[DB_TABLES] = {
-	[DB_META] = "meta",
-	[DB_GALLERIES] = "galleries",
-	[DB_SUBJECTS] = "subjects",
-	[DB_TAIL] = "tail",
-	[DB_SEGMENTS] = "segments",
-	[DB_REQUESTS] = "requests",
-	[DB_REQUEST_AGE] = "request_age",
-	[DB_AUDIT] = "audit",
-	[DB_CHANGES] = "changes",
-	[DB_CHANGE_OWNERS] = "change_owners",
-	[DB_EXPIRY] = "expiry",
-	[DB_HOLDS] = "holds",
-	[DB_REQUEST_OWNERS] = "request_owners",
-	[DB_IMAGES] = "images",
-	[DB_ITEMS] = "items",
-	[DB_ITEM_OWNERS] = "item_owners",
-	[DB_RATES] = "rates",
-	[DB_AUDIT_INDEX] = "audit_index",
-};
-
 /* Whoever looks at the map, in a transaction or for its figures, is a user of it. */
 static void db_enter(struct db *db)
 {
@@ -217,11 +196,6 @@ static struct db *new_db(const char *dir, bool writes)
 const char *db_path(const struct db *db)
 {
 	return db->path;
-}
-
-const char *db_table_name(enum db_table table)
-{
-	return table_names[table];
 }
 
 void db_close(struct db *db)
@@ -781,7 +755,7 @@ static int open_tables(struct db *db, bool create)
 	if (error)
 		return error;
 	for (int i = 0; i < DB_TABLES; i++)
-		db->tables[i] = open_table(&txn, table_names[i]);
+		db->tables[i] = open_table(&txn, db_table_name((enum db_table)i));
 	for (int i = 0; i < FRONTS; i++)
 		db->fronts[i] = open_table(&txn, front_names[i]);
 	db->pieces = open_table(&txn, PIECES_TABLE);

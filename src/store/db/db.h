@@ -26,7 +26,7 @@ struct db;
 
 #define DB_KEY_MAX 511
 
-/* The tables are fixed: their names, in db.c, and their numbers are part of the stored format. */
+/* The tables are fixed: their names, in env.c, and their numbers are part of the stored format. */
 enum db_table {
 	DB_META,          /* store version, identity, counters */
 	DB_GALLERIES,     /* gallery name -> gallery record */

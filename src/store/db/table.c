@@ -1,69 +1,7 @@
-/* Reads and writes the store's tables: single values, and records with checksums. */
+/* Reads and writes the store's tables, one value at a time. */
 #include "env.h"
 
 #include <string.h>
-#include <time.h>
-
-#include "base/priority.h"
-#include "watch.h"
-
-/* Reads count as sequential if the gap between values is at most this many bytes. */
-#define RUN_GAP    (8 << 10)
-#define RUN_LEAST  (64 << 10)
-#define AHEAD_MOST (128 << 10)
-
-void db_watch(struct db *snapshot, int (*watch)(void *ctx), void *ctx)
-{
-	snapshot->watch = watch;
-	snapshot->watch_ctx = ctx;
-}
-
-static void table_rest(struct db_txn *txn)
-{
-	struct db *snapshot = txn->db;
-	struct timespec rest = {0};
-	MDB_envinfo live;
-
-	if (snapshot->live && !mdb_env_info(snapshot->live->env, &live))
-		rest.tv_nsec =
-			rest_due_ns(&snapshot->rest, live.me_last_txnid, clock_monotonic_ns());
-	if (rest.tv_nsec)
-		(void)nanosleep(&rest, NULL);
-	if (snapshot->watch && !txn->error)
-		txn->error = snapshot->watch(snapshot->watch_ctx);
-}
-
-/* A quarter of a run's length is read ahead, so little is wasted when the run ends. */
-void db_read_ahead(struct db_txn *txn, struct bytes value)
-{
-	const uintptr_t at = (uintptr_t)value.data, end = at + value.len;
-	struct db *db = txn->db;
-	struct env_run *run = &db->runs[value.len > db->page_size / 2];
-	size_t ahead;
-
-	if (!db->is_snapshot)
-		return;
-	if (priority_work(value.len))
-		table_rest(txn);
-	if (at < run->start || at > run->end + RUN_GAP) {
-		run->start = run->fetched = at - at % RUN_GAP;
-		run->end = end;
-	}
-	run->end = end > run->end ? end : run->end;
-	ahead = end - run->start < RUN_LEAST ? 0 : (end - run->start) / 4;
-	ahead = ahead < AHEAD_MOST ? ahead : AHEAD_MOST;
-	if (end + ahead / 2 <= run->fetched || (!ahead && value.len < RUN_GAP))
-		return;
-	/* One hint covers no more than the disk's own readahead. */
-	for (uintptr_t from = at > run->fetched ? at : run->fetched; from < end + ahead;
-	     from += AHEAD_MOST) {
-		const size_t left = end + ahead - from;
-
-		db_prefetch((struct bytes){value.data + (from - at),
-					   left < AHEAD_MOST ? left : AHEAD_MOST});
-	}
-	run->fetched = end + ahead;
-}
 
 static bool table_find(struct db_txn *txn, enum db_table table, struct bytes key,
 		       struct front_slot *slot, MDB_val *value)
@@ -175,28 +113,6 @@ bool db_delete(struct db_txn *txn, enum db_table table, struct bytes key)
 	if (rc)
 		txn_fail(txn, rc, "delete");
 	return !rc;
-}
-
-static uint64_t table_record_sum(const void *record, size_t len)
-{
-	return bytes_checksum((const uint8_t *)record + sizeof(uint64_t), len - sizeof(uint64_t));
-}
-
-void db_record_stamp(void *record, size_t len)
-{
-	uint64_t sum = table_record_sum(record, len);
-
-	memcpy(record, &sum, sizeof(sum));
-}
-
-int db_record_check(struct bytes value, size_t min)
-{
-	uint64_t sum;
-
-	if (value.len < min || value.len < sizeof(sum))
-		return BM_ECORRUPT;
-	memcpy(&sum, value.data, sizeof(sum));
-	return sum == table_record_sum(value.data, value.len) ? 0 : BM_ECORRUPT;
 }
 
 void db_put_record(struct db_txn *txn, enum db_table table, struct bytes key, void *record,
