@@ -33,8 +33,8 @@ def spread(paths: list[str], n: int) -> list[str]:
     return [paths[at * len(paths) // n] for at in range(n)]
 
 
-def frames(folder: str, people: slice = slice(None)) -> list[str]:
-    return [path for person in sorted(glob.glob("%s/%s/*[13579]" % (NUAA, folder)))[people]
+def honest_frames(half: int) -> list[str]:
+    return [path for person in sorted(glob.glob(NUAA + "/ClientRaw/*[13579]"))[half::2]
             for path in spread(sorted(glob.glob(glob.escape(person) + "/*.jpg")), FRAMES)]
 
 
@@ -77,8 +77,8 @@ class Measure(Served):
         return float(row.accepted.threshold)
 
     def test_nuaa(self) -> None:
-        halves = [self.scores(frames("ClientRaw", slice(first, None, 2))) for first in (0, 1)]
-        prints = sorted(self.scores(frames("ImposterRaw")), reverse=True)
+        halves = [self.scores(honest_frames(half)) for half in (0, 1)]
+        prints = sorted(self.scores(glob.glob(NUAA + "/ImposterRaw/*[13579]/*.jpg")), reverse=True)
         print("| gate | threshold | log odds | honest frames referred | prints that pass |\n|---|--:|--:|--:|--:|")
         print_row("not commissioned", self.default, halves[0] + halves[1], prints)
         for number, (taught, judged) in enumerate((halves, halves[::-1]), 1):

@@ -172,7 +172,7 @@ class DimTest(Commissioning):
     pack = FETCHED  # the two scores are those of its network
 
     def test_officers_commission_a_dim_camera(self):
-        """Gate 2 refuses everybody. The page's reader then finds these gates."""
+        """Gate 2 refuses everybody. The page shows these gates."""
         self.supervise(range(30))
         gate = self.gate(2)
         refused = [self.score_low(gate, person, "fixed") for person in range(31)]

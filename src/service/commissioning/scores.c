@@ -112,7 +112,8 @@ static struct endpoint_scores *scores_enter(struct liveness_scores *scores,
 	snprintf(one->networks, sizeof(one->networks), "%s", source.networks);
 	snprintf(one->endpoint, sizeof(one->endpoint), "%s", source.endpoint);
 	scores->keys[scores->n] = scores_key(source);
-	return scores->all[scores->n++] = one;
+	scores->all[scores->n++] = one;
+	return one;
 }
 
 int scores_add(struct service *service, struct score_source source, struct bytes person,

@@ -47,8 +47,7 @@ int scores_count(struct service *service, struct score_source source, float scor
 /* Reads the stored scores and those that wait. It begins a transaction of its own. */
 int scores_read(struct service *service, struct score_source source, struct score_ring *ring,
 		struct recent_captures *captures) BM_MUST_CHECK;
-/* Returns the endpoints that have called, by number from 0, then NULL. Names last until the close.
- */
+/* Returns the endpoints that have called, by number from 0, then NULL. The names stay valid. */
 const char *scores_endpoint(struct service *service, size_t at);
 
 #endif

@@ -175,8 +175,8 @@ int thresholds_find(struct service_call *call, const char *cameras, float *thres
 	return error;
 }
 
-static int thresholds_put(const struct service *service, struct db_txn *txn, const char *networks,
-			  const Biomatch__V1__CameraGroup *item)
+static int thresholds_store(const struct service *service, struct db_txn *txn, const char *networks,
+			    const Biomatch__V1__CameraGroup *item)
 {
 	char name[ITEM_NAME_LEN];
 	const int error = *item->endpoint ? thresholds_name_endpoint(networks, item->endpoint, name)
@@ -208,5 +208,5 @@ int thresholds_apply(const struct service *service, struct db_txn *txn,
 		item.endpoint = entry->reasons[2];
 	if (!strcmp(entry->reasons[0], "accepted"))
 		item.accepted = &accepted;
-	return thresholds_put(service, txn, entry->liveness->networks, &item);
+	return thresholds_store(service, txn, entry->liveness->networks, &item);
 }

@@ -23,8 +23,7 @@ enum remembered_likeness { REMEMBERED_UNKNOWN, REMEMBERED_SAME, REMEMBERED_OTHER
 int remembered_compare(struct service_call *call, struct db_txn *txn, const char *prefix,
 		       const char *rest, const struct probe *probe,
 		       enum remembered_likeness *out) BM_MUST_CHECK;
-/* Adds the capture's liveness score to a face, if the networks have judged it. probe may be NULL.
- */
+/* Adds the capture's liveness score, if the networks have judged it. probe may be NULL. */
 void remembered_note_liveness(const struct service_call *call, const struct probe *probe,
 			      Biomatch__Node__V1__RememberedFace *face);
 
