@@ -48,7 +48,7 @@ static float drift_rise(struct overview_endpoint *one)
 		return 0;
 	if (row->accepted->median > 0)
 		return proposal_odds(row->median) - proposal_odds(row->accepted->median);
-	return fmaxf(proposal_threshold(one->odds, row->people, row->target) -
+	return fmaxf(proposal_threshold(one->odds, row->people, row->target, -INFINITY) -
 			     proposal_odds(row->accepted->threshold),
 		     0);
 }

@@ -33,6 +33,7 @@ bool overview_wants(const struct overview *overview, const char *name)
 int overview_learn(const struct overview *overview, float *odds, size_t n, double target,
 		   Biomatch__V1__LearntThreshold **out)
 {
+	const float usual = proposal_odds(overview->from.pack->liveness_lenient);
 	const float lowest = fminf(OVERVIEW_LOWEST, overview->from.pack->liveness_lenient);
 	Biomatch__V1__LearntThreshold *learnt;
 	Biomatch__V1__MeasuredShare *share;
@@ -47,7 +48,8 @@ int overview_learn(const struct overview *overview, float *odds, size_t n, doubl
 	if (!learnt || !share)
 		return BM_ENOMEM;
 	biomatch__v1__learnt_threshold__init(learnt);
-	learnt->threshold = fmaxf(proposal_score(proposal_threshold(odds, n, target)), lowest);
+	learnt->threshold =
+		fmaxf(proposal_score(proposal_threshold(odds, n, target, usual)), lowest);
 	learnt->median = proposal_score(proposal_median(odds, n));
 	learnt->referred = share;
 	while (below < n && proposal_score(odds[below]) < learnt->threshold)

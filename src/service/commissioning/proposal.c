@@ -90,7 +90,7 @@ static double proposal_quantile(double share)
 	return z;
 }
 
-float proposal_threshold(float *odds, size_t n, double bpcer)
+float proposal_threshold(float *odds, size_t n, double bpcer, float usual)
 {
 	const double scale = proposal_quantile(bpcer) / proposal_quantile(PROPOSAL_USUAL_TARGET);
 	float median = proposal_median(odds, n);
@@ -98,5 +98,6 @@ float proposal_threshold(float *odds, size_t n, double bpcer)
 	for (; *odds < median - PROPOSAL_LEAST_DISTANCE; n--)
 		odds++;
 	median = proposal_median(odds, n);
-	return median - (float)scale * proposal_distance(odds, n, median);
+	return fmaxf(median - (float)scale * proposal_distance(odds, n, median),
+		     fminf(median - (float)scale * PROPOSAL_LEAST_DISTANCE, usual));
 }

@@ -38,7 +38,10 @@ float proposal_score(float odds);
 
 /* Sorts the values, and returns their median. n must not be 0. */
 float proposal_median(float *odds, size_t n);
-/* Sorts the values, and returns their threshold for a target share. n must not be 0. */
-float proposal_threshold(float *odds, size_t n, double bpcer);
+/*
+ * Sorts the values, and returns their threshold for a target share. n must not be 0. Only a low
+ * median takes the threshold below `usual`, the pack's default; a wide spread does not.
+ */
+float proposal_threshold(float *odds, size_t n, double bpcer, float usual);
 
 #endif

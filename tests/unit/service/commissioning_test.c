@@ -38,7 +38,7 @@ static float propose(float step, size_t attacks, float attack, double bpcer)
 		odds[n++] = attack;
 	for (int i = 15; i >= -15; i--)
 		odds[n++] = 5 + step * (float)i;
-	return proposal_threshold(odds, n, bpcer);
+	return proposal_threshold(odds, n, bpcer, -1);
 }
 
 static void test_median_spread_and_target(void **state)
@@ -48,6 +48,15 @@ static void test_median_spread_and_target(void **state)
 	assert_float_equal(propose(0.125f, 0, 0, 0.01), (5 - 3 * 1.4826), 0.001);
 	assert_float_equal(propose(0, 0, 0, 0.2), (5 - 4 * 0.8416 / 2.3263), 0.001);
 	assert_float_equal(propose(0, 0, 0, 0.001), (5 - 4 * 3.0902 / 2.3263), 0.001);
+}
+
+static void test_only_a_low_median_goes_below_the_default(void **state)
+{
+	float dim[] = {0, 2, 4};
+
+	(void)state;
+	assert_float_equal(propose(0.25f, 0, 0, 0.01), -1, 0.001);
+	assert_float_equal(proposal_threshold(dim, 3, 0.01, -1), -2, 0.001);
 }
 
 static void test_a_few_attacks_do_not_move_it(void **state)
@@ -177,6 +186,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_person_has_one_place),
 		cmocka_unit_test(test_median_spread_and_target),
+		cmocka_unit_test(test_only_a_low_median_goes_below_the_default),
 		cmocka_unit_test(test_a_few_attacks_do_not_move_it),
 		cmocka_unit_test(test_drift_in_both_directions),
 		cmocka_unit_test(test_one_dim_camera_of_82),
