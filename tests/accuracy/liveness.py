@@ -26,10 +26,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../
 
 from border import THROUGH, Border, may_try_again, prepared, reissued, word  # noqa: E402
 from harness import BUILD, DATA, FETCHED, new_pack  # noqa: E402
-from served import picture, read  # noqa: E402
+from served import picture, png, read  # noqa: E402
 from shots import decoded, encoded, mirrored, padded  # noqa: E402
 
 AGAIN, STOPPED = "again", "stopped"
+KIOSK = "passport-application-kiosk"
 KINDS = ("honest", "attack")
 # The widths at the left, top, right and bottom are shares of the picture's height.
 BARS = ((0, 0.17, 0, 0.17), (0.22, 0, 0.22, 0), (0, 0, 0, 0.33), (0, 0.1, 0, 0), (0.3, 0, 0, 0), (0, 0, 0.3, 0), (0.1, 0.1, 0.1, 0.1))
@@ -55,7 +56,7 @@ def within(tries: int, fates: list[str]) -> float:
 
 
 class Transactions(Border):
-    """Each capture is sent once, under an id of its own. An honest person follows the hint. An attacker stops only if the id is referred."""
+    """Each capture is sent once, under an id of its own. An honest person follows the hint. An attacker goes on while he can."""
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -63,13 +64,14 @@ class Transactions(Border):
 
     def setUp(self) -> None:
         super().setUp()
+        self.used_up = set[str]()
         self.portrait = next(self.sitters(DATA + "/faces/london")).document
         self.face = self.office.extracts(self.portrait)
 
     def fate(self, capture: webcams.Capture, answer: Any, gallery: str, subject: str) -> str:
         if capture.kind == "honest":
             return AGAIN if may_try_again(answer) else STOPPED
-        return STOPPED if word(self.office.enrols("preparation", gallery, subject, self.face)) == "EARLIER_FINDING" else AGAIN
+        return STOPPED if subject in self.used_up or word(self.office.enrols("preparation", gallery, subject, self.face)) == "EARLIER_FINDING" else AGAIN
 
     def play(self, gallery: str, send: Callable[[webcams.Capture, str], tuple[Any, bool]]) -> None:
         fates: dict[str, dict[str, list[str]]] = {kind: collections.defaultdict(list) for kind in KINDS}
@@ -119,7 +121,16 @@ class Transactions(Border):
     def test_passport_kiosk(self) -> None:
         def send(capture: webcams.Capture, subject: str) -> tuple[Any, bool]:
             self.office.enrols("preparation", "residents", subject, self.face)
-            answer = self.next("passport-application-kiosk").compares("passport-photo", capture.frames[0], reissued(self.portrait))
+            photograph = reissued(self.portrait)
+            answer = self.next(KIOSK).compares("passport-photo", capture.frames[0], photograph)
+            if word(answer) == "ATTEMPTS_EXCEEDED":  # This face has attacked this kiosk before. A new daemon has no counts.
+                self.daemon.stop()
+                self.daemon = self.start()
+                self.endpoints.clear()
+                self.office = self.next("admin")
+                answer = self.next(KIOSK).compares("passport-photo", capture.frames[0], photograph)
+            if capture.kind == "attack" and word(self.next(KIOSK).compares("passport-photo", png(64, 64), photograph)) == "ATTEMPTS_EXCEEDED":
+                self.used_up.add(subject)
             return answer, answer.probe.liveness.live
         self.play("residents", send)
 

@@ -107,6 +107,13 @@ class StandingTest(Refusals):
         self.expect("EARLIER_FINDING", "MergeSubjects", "registrar", gallery="others", target_subject_id="new")
         self.expect("EARLIER_FINDING", "MoveEncounter", "registrar", encounter_id=self.encounters()[0], target_subject_id="new")
 
+    def test_a_clear_attack_is_the_last_attempt_of_a_comparison(self):
+        self.write("policy.yaml", self.policy + PURPOSE % ("photo", GATE.replace("verify", "verify, compare") % "refer_for: 1h" + LIVE % ("refer", 0.001)))
+        self.restart()
+        for probe, reference, answer in (ATTACK, FAY, "PRESENTATION_ATTACK"), (picture(GWEN), FAY, "ATTEMPTS_EXCEEDED"):
+            self.expect(answer, "Compare", "photo", probe=probe, reference=picture(reference))
+        self.assertNotEqual(word(self.call("Compare", "photo", probe=picture(GWEN), reference=picture(GWEN))), "ATTEMPTS_EXCEEDED")
+
     def test_only_a_clear_attack_refers(self):
         def serve(**purposes):
             self.write("policy.yaml", self.policy + "".join(PURPOSE % (name, GATE % "refer_for: 1h" + LIVE % rule) for name, rule in purposes.items()))

@@ -99,10 +99,24 @@ static int attempt_face_owner(const struct service_call *call, const char *endpo
 	return error;
 }
 
+/* A comparison has no subject whom a clear attack could refer, so that attack is its last attempt.
+ */
+static bool attempt_is_last(const struct service_call *call)
+{
+	const enum policy_operation operation = call->rpc->operation;
+	const struct probe *probe = call->request.probes;
+
+	while (probe && !probe->is_clear_attack)
+		probe = probe->next;
+	return probe && attempts_guard_liveness(call) &&
+	       (operation == POLICY_COMPARE || operation == POLICY_VERIFY_DOCUMENT);
+}
+
 static int attempt_of_face(const struct service_call *call, const struct probe *capture,
 			   struct face_attempt *out)
 {
 	*out = (struct face_attempt){.face = probe_face(call->pack, capture),
+				     .is_last = attempt_is_last(call),
 				     .limit = call->purpose->attempts.limit,
 				     .window_ms = call->purpose->attempts.window_ms};
 	return attempt_face_owner(call, call->client.uri, call->purpose->name, &out->owner);
@@ -223,6 +237,19 @@ static void attempt_settle(struct service *service, const struct attempt *attemp
 	}
 }
 
+static void attempt_use_up(const struct service_call *call, const struct attempt *attempt)
+{
+	const struct policy_purpose *purpose = call->purpose;
+
+	for (unsigned i = 1; i < purpose->attempts.limit; i++) {
+		if (attempt_counts_take(call->service->attempts, attempt->name,
+					purpose->attempts.limit, purpose->attempts.window_ms,
+					clock_monotonic_ns()))
+			return;
+		attempt_settle(call->service, attempt);
+	}
+}
+
 void attempts_settle(struct service_call *call)
 {
 	/* A repeated request gets its first answer, and learns nothing. */
@@ -230,6 +257,8 @@ void attempts_settle(struct service_call *call)
 		attempts_end(call, ATTEMPT_RETURNED);
 	for (size_t i = 0; i < call->attempts.n; i++)
 		attempt_settle(call->service, &call->attempts.list[i]);
+	if (call->attempts.n && attempt_is_last(call))
+		attempt_use_up(call, call->attempts.list);
 	if (call->attempts.face && call->attempts.face_returns)
 		face_counts_return(call->service->face_counts, call->attempts.face);
 }

@@ -133,7 +133,7 @@ int face_counts_take(struct face_counts *counts, const struct face_attempt *atte
 	count = face_counts_find(counts, attempt, now_ns)
 			?: face_counts_add(counts, attempt, now_ns);
 	if (count && count->taken < attempt->limit) {
-		count->taken++;
+		count->taken = attempt->is_last ? attempt->limit : count->taken + 1;
 		*ticket = count->ticket;
 	} else if (count) {
 		*wait_ms = (uint32_t)((count->ends_ns - now_ns - 1) / CLOCK_NS_PER_MS + 1);

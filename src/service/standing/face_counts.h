@@ -19,6 +19,7 @@ struct face_attempt {
 	struct model_view face;
 	unsigned limit;
 	uint64_t window_ms;
+	bool is_last; /* it uses up all that are left */
 };
 
 int face_counts_open(struct face_counts **out) BM_MUST_CHECK;
