@@ -174,7 +174,7 @@ struct image_record {
 	uint64_t sum;
 	uint32_t version;
 	uint32_t generation; /* of the key; 0 before version 14 */
-			     /* sealed picture */
+	/* sealed picture */
 };
 
 struct item_record {
@@ -182,7 +182,7 @@ struct item_record {
 	uint32_t version;
 	uint16_t n_owners;
 	uint16_t generation; /* of the key; 0 before version 14 */
-			     /* owners, then the sealed content */
+	/* owners, then the sealed content */
 };
 
 /*
