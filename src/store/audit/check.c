@@ -74,6 +74,7 @@ static int check_take_entry(struct check_walk *walk, uint64_t first)
 	int error;
 
 	arena_reset(&walk->arena);
+	db_forget(walk->txn);
 	if (!audit_get(walk->txn, walk->chain.next, &packed))
 		return walk->txn->error ? walk->txn->error : check_skip_missing(walk);
 	if (entry_fails_checksum(packed))

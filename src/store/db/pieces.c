@@ -264,12 +264,11 @@ void db_forget(struct db_txn *txn)
 		pieces_pop(&txn->top->joined);
 }
 
+/* A snapshot's transaction has no handle, and neither has one that has ended already. */
 void pieces_end(struct db_txn *txn)
 {
-	if (!txn->handle)
-		return;
-	if (txn->top->reserved)
+	if (txn->handle && txn->top->reserved)
 		pieces_pop(&txn->top->reserved);
-	if (!txn->parent)
+	if (txn->top == txn)
 		db_forget(txn);
 }

@@ -151,6 +151,24 @@ static void test_a_walk_leaves_no_copies(void **state)
 	assert_int_equal(n, 4);
 }
 
+static void test_a_snapshot_frees_its_copies(void **state)
+{
+	struct db_txn reader;
+	struct bytes value;
+	struct db *snapshot;
+
+	(void)state;
+	put("a", 0, LONGEST);
+	assert_int_equal(db_commit(&txn), 0);
+	assert_int_equal(db_snapshot_open(db, &snapshot), 0);
+	assert_int_equal(db_begin_read(snapshot, &reader), 0);
+	assert_true(db_get(&reader, DB_IMAGES, bytes_of_text("a"), &value));
+	assert_true(db_is_copy(&reader, value));
+	db_abort(&reader);
+	assert_null(reader.joined);
+	db_close(snapshot);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -161,6 +179,7 @@ int main(void)
 		TEST(test_reserved_values_follow_their_transaction),
 		TEST(test_a_wrong_bit_in_a_stub_harms_nobody),
 		TEST(test_a_walk_leaves_no_copies),
+		TEST(test_a_snapshot_frees_its_copies),
 	};
 
 	return cmocka_run_group_tests_name("pieces", tests, NULL, NULL);
