@@ -98,7 +98,9 @@ async function darkCapture() {
   assert(bright.mean > 3 * before.mean, JSON.stringify([before, bright]));
   await press(ho, 'c');
   assert((await light('adjusted')).spread > bright.spread);
-  assert.deepEqual(await light('live'), before);
+  // The browser may round a few pixels differently when it paints again.
+  const after = await light('live');
+  assert(Math.hypot(after.mean - before.mean, after.spread - before.spread) < 0.01, JSON.stringify([before, after]));
   await fits(ho, 'dark');
   await forGuide('dark', '#case');
   await ho.focus('#brightness');
