@@ -124,10 +124,9 @@ class Transactions(Border):
             photograph = reissued(self.portrait)
             answer = self.next(KIOSK).compares("passport-photo", capture.frames[0], photograph)
             if word(answer) == "ATTEMPTS_EXCEEDED":  # This face has attacked this kiosk before. A new daemon has no counts.
-                self.daemon.stop()
-                self.daemon = self.start()
-                self.endpoints.clear()
-                self.office = self.next("admin")
+                self.doCleanups()
+                self.setUp()
+                self.office.enrols("preparation", "residents", subject, self.face)
                 answer = self.next(KIOSK).compares("passport-photo", capture.frames[0], photograph)
             if capture.kind == "attack" and word(self.next(KIOSK).compares("passport-photo", png(64, 64), photograph)) == "ATTEMPTS_EXCEEDED":
                 self.used_up.add(subject)
