@@ -25,6 +25,9 @@ class Lanes(Table):
                 stream = channel.stream_stream("/biomatch.v1.LaneService/Walk", lanes.WalkRequest.SerializeToString, lanes.WalkResponse.FromString)
                 (passage,) = [news.passage for news in stream(iter([frame]), timeout=WAIT) if news.HasField("passage")]
             self.assertIn(passage.known.subject_id or passage.error.reason or decision(passage), expected)
+            if passage.known.subject_id:
+                self.let_pass(site, gallery, passage.known.subject_id)
+                self.heal()
 
     def show_passport(self, person, photograph, is_forged):
         """A forged chip has the signature of another picture. Its face is compared all the same."""

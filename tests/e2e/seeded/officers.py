@@ -37,12 +37,18 @@ class Officers(Table):
         for score in range(27, 60, 3):
             answer = self.answer(leader, "Verify", purpose=purpose, gallery=gallery, subject_id=subject, probe=self.faces.faint(face, score / 100))
             if decision(answer) == "MATCH":
-                self.until(lambda: not leader.has_backlog("closed_cases"), "the cases to close")
-                held.let_pass(subject)
+                self.let_pass(leader, gallery, subject)
             else:
                 self.ask_for_officer(gallery, subject, purpose, answer)
             if decision(answer) != "NO_MATCH":
                 break
+
+    def let_pass(self, site, gallery, subject):
+        """A daemon closes the traveller's cases after it has answered."""
+        if site.has_backlog("closed_cases"):
+            self.free_disk()
+            self.until(lambda: not site.has_backlog("closed_cases"), "the cases to close")
+        self.model.galleries[gallery].let_pass(subject)
 
     def ask_for_officer(self, gallery, subject, purpose, answer):
         """A NO_MATCH does not wait for a slow shared log. Its capture is then stored before the next write, or never."""
