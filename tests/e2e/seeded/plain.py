@@ -8,6 +8,7 @@ import dataclasses
 import itertools
 
 CASE_PERIODS = 3  # for which a case is kept
+CAPTURES = 8  # that a case holds
 REFERRAL_PERIODS = 2  # for which an adverse finding refers its subject
 GATES = ("gate", "guarded")  # purposes; the second needs two officers
 TIE = 1e-4  # scores that are closer than this may come in either order
@@ -195,9 +196,9 @@ class Gallery:
         return [case for case in self.cases if (case.subject, case.finding, case.ends) == (subject, "", self.now + CASE_PERIODS)]
 
     def join_case(self, name, subject, candidates, about):
-        """A gate's capture joins the latest case of the same attempt, or opens one."""
+        """A gate's capture joins the latest case of the same attempt, or opens one. Under a hold, a full case cannot make room."""
         earlier = [case for case in self.waiting(subject) if case.about == about and not case.is_closed]
-        if earlier:
+        if earlier and not (earlier[-1].joined + 1 >= CAPTURES and earlier[-1].people() & set(self.holds)):
             case = earlier[-1]
             case.joined, case.candidates = case.joined + 1, case.candidates | candidates
             if case.opinions == ("UNDECIDED",):
