@@ -282,11 +282,11 @@ class Upkeep(Table):
         self.await_templates(self.site().call("GetModels").staged.all_references)
         self.need("DropModel", model=self.faces.seal.model)
         self.model.second_model = "alone"
-        for case in [case for gallery in self.model.galleries.values() for case in gallery.cases if case.write]:
-            case.is_readable = case.write.encounters[0].face.has_picture
         for site in self.pair.running():
             self.until(lambda: site.call("Extract", image={"data": self.faces.pictures["P0"]}).template.model == "turned/2.0", "the new model")
         self.faces = self.sites.faces(self.pair.leader, self.path("turned"))
+        for gallery in self.model.galleries.values():
+            gallery.change_model(self.faces.face)
 
 
 class Audits(Table):

@@ -493,6 +493,16 @@ class Gallery:
         self.referrals = {name: one for name, one in self.referrals.items() if one[1] > self.now}
         self.cases = [case for case in self.cases if case.ends > self.now or case.id in self.referrals or case.people() & set(self.holds)]
 
+    def change_model(self, face_of):
+        """Kept pictures get new templates, also those of writes that wait."""
+        def remade(one):
+            return dataclasses.replace(one, face=face_of(one.face.name))
+        self.subjects = {subject: {one.id: remade(one) for one in self.encounters(subject)} for subject in self.subjects}
+        for case in self.cases:
+            if case.write:
+                case.is_readable = case.write.encounters[0].face.has_picture
+                case.write = case.write._replace(encounters=[remade(one) if one.face.has_picture else one for one in case.write.encounters])
+
     def pass_dump(self):
         """What the manual lists as lost: marks, and records of those whom the store knows only by a pseudonym."""
         named = set(self.subjects).union(*(case.people() for case in self.cases), (whose for whose, _ in self.referrals.values()))
