@@ -224,9 +224,16 @@ class Table(Place):
         self.behind = None
 
     def end_moves(self):
+        """Templates move in any case. Pictures wait while the disk is full or a backup keeps its snapshot."""
+        def is_done(*jobs):
+            return not any(site.has_backlog(*jobs) for site in self.pair.running())
         dials.moves = ENDLESS
         self.nudge()
-        self.until(lambda: not any(site.has_backlog("rotation", "resealing") for site in self.pair.running()), "the move to another key")
+        self.until(lambda: is_done("rotation"), "the move to another key")
+        if not is_done("resealing"):
+            self.free_disk()
+            self.end_backup()
+        self.until(lambda: is_done("rotation", "resealing"), "the new seals")
 
     def nudge(self):
         """A daemon does not know that its upkeep was held up. It looks for work after a commit."""
