@@ -7,6 +7,7 @@ from served import read
 
 VICTIM = {"gallery": "clock", "subject_id": "X1"}  # spoil.c finds their records
 NEIGHBOUR = {"gallery": "clock", "subject_id": "X2"}
+NO_POLICY = "the version of the policy in force cannot be used: a stored record fails its checksum"
 
 
 class Damage(Table):
@@ -27,8 +28,16 @@ class Damage(Table):
         return site
 
     def flip(self, of_leader, table, bit):
-        """One bit of any record is wrong during the next writes. A call may be refused for it, but no answer is wrong."""
-        self.damaged = self.spoil(of_leader, table, bit)
+        """One bit of any record is wrong during the next writes. A call may be refused for it, but no answer is wrong.
+
+        No daemon may serve without its approved policy, so a wrong bit there has to be mended before the start."""
+        try:
+            self.damaged = self.spoil(of_leader, table, bit)
+        except AssertionError as refusal:
+            if table != "items" or NO_POLICY not in str(refusal):
+                raise
+            self.damaged = self.pair.leader if of_leader else self.pair.follower
+            self.mend()
 
     def mend(self):
         """One wrong bit loses nothing."""
