@@ -8,6 +8,7 @@ import dataclasses
 import itertools
 
 CASE_PERIODS = 3  # for which a case is kept
+CAPTURES = 8  # that a case holds
 REFERRAL_PERIODS = 2  # for which an adverse finding refers its subject
 GATES = ("gate", "guarded")  # purposes; the second needs two officers
 TIE = 1e-4  # scores that are closer than this may come in either order
@@ -195,9 +196,9 @@ class Gallery:
         return [case for case in self.cases if (case.subject, case.finding, case.ends) == (subject, "", self.now + CASE_PERIODS)]
 
     def join_case(self, name, subject, candidates, about):
-        """A gate's capture joins the latest case of the same attempt, or opens one."""
+        """A gate's capture joins the latest case of the same attempt, or opens one. Under a hold, a full case cannot make room."""
         earlier = [case for case in self.waiting(subject) if case.about == about and not case.is_closed]
-        if earlier:
+        if earlier and not (earlier[-1].joined + 1 >= CAPTURES and earlier[-1].people() & set(self.holds)):
             case = earlier[-1]
             case.joined, case.candidates = case.joined + 1, case.candidates | candidates
             if case.opinions == ("UNDECIDED",):
@@ -491,6 +492,16 @@ class Gallery:
         self.lists = {name: one for name, one in self.lists.items() if one[0] > self.now}
         self.referrals = {name: one for name, one in self.referrals.items() if one[1] > self.now}
         self.cases = [case for case in self.cases if case.ends > self.now or case.id in self.referrals or case.people() & set(self.holds)]
+
+    def change_model(self, face_of):
+        """Kept pictures get new templates, also those of writes that wait."""
+        def remade(one):
+            return dataclasses.replace(one, face=face_of(one.face.name))
+        self.subjects = {subject: {one.id: remade(one) for one in self.encounters(subject)} for subject in self.subjects}
+        for case in self.cases:
+            if case.write:
+                case.is_readable = case.write.encounters[0].face.has_picture
+                case.write = case.write._replace(encounters=[remade(one) if one.face.has_picture else one for one in case.write.encounters])
 
     def pass_dump(self):
         """What the manual lists as lost: marks, and records of those whom the store knows only by a pseudonym."""
