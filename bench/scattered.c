@@ -67,6 +67,8 @@ static struct nation_store scattered_open(const char *dir, uint32_t pages)
 	for (uint64_t i = 0; i < (uint64_t)TURNS * SEGMENT_SIZE; i += IN_ONE_TXN)
 		scattered_commit(&o, years_arrive, i, IN_ONE_TXN);
 	must(scatter_free_pages(o.db, pages), "free pages");
+	/* That may have pushed the newest rows out of memory, which a new store has there. */
+	scattered_commit(&o, scattered_search, 0, 1);
 	must(chdir("..") ? BM_EIO : 0, dir);
 	return o;
 }
