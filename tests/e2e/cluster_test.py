@@ -791,6 +791,8 @@ class ClusterTest(Served):
         self.assertFalse(a.serving("biomatch.v1.EnrolmentService"))
         wait_for(lambda: not b.serving("biomatch.v1.MatchingService"), "the node to be stale")
         refused(self, grpc.StatusCode.UNAVAILABLE, "LOG_STALE", "", b.lane.verify, "ada", self.template("ada"))
+        unknown = admin.ApproveSubjectExportRequest(purpose="office", request_id="x", gallery="people", subject_id="new", recipient_key=self.key_pair("x"))
+        refused(self, grpc.StatusCode.UNAVAILABLE, "LOG_STALE", "", b.office.call, ADMIN + "ApproveSubjectExport", unknown, admin.ApproveSubjectExportResponse)
         self.assertIn("LOG_STALE", b.daemon.page("/readyz")[1])
         self.postgres.start("primary")
         for node in self.nodes:

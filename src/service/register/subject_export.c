@@ -113,15 +113,17 @@ static int access_load(struct service_call *call, const char *gallery, const cha
 	return export_items_exist(call, gallery, subject);
 }
 
-/* The person must exist when its export is approved. */
+/* The person must exist when its export is approved. A stale node cannot know that it does not. */
 static int approve_read(struct service_call *call, struct outcome *outcome)
 {
 	const struct wanted wanted = approve_wanted(call);
+	const int stale = call_may_read(call);
 	struct gallery_subject subject;
 	struct gallery_info info;
+	const int error = access_load(call, wanted.gallery, wanted.subject, &info, &subject);
 
 	(void)outcome;
-	return access_load(call, wanted.gallery, wanted.subject, &info, &subject);
+	return error && stale ? stale : error;
 }
 
 /* All daemons that share a log have it, so that each of them can make the export. */
