@@ -432,7 +432,7 @@ class ClusterTest(Served):
             require("browser", "node")
             found = look_at(a.daemon, "All is well", "wide-light", looks=self.path("looks"))["wide-light"]
             self.assertEqual([row[:4] for row in found["nodes"]], [["hall-1", "serving", "4", "0"], ["hall-2", "serving", "4", "0"],
-                                                                  ["hall-3", "silent", "1", "3"]])
+                                                                   ["hall-3", "silent", "1", "3"]])
             self.assertEqual((found["overflow"], found["cut"]), (0, []))
         os.kill(c.daemon.process.pid, signal.SIGCONT)
         self.wait_for_states(a, "serving", "serving", "serving")
