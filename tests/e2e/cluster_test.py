@@ -432,7 +432,7 @@ class ClusterTest(Served):
             require("browser", "node")
             found = look_at(a.daemon, "All is well", "wide-light", looks=self.path("looks"))["wide-light"]
             self.assertEqual([row[:4] for row in found["nodes"]], [["hall-1", "serving", "4", "0"], ["hall-2", "serving", "4", "0"],
-                                                                  ["hall-3", "silent", "1", "3"]])
+                                                                   ["hall-3", "silent", "1", "3"]])
             self.assertEqual((found["overflow"], found["cut"]), (0, []))
         os.kill(c.daemon.process.pid, signal.SIGCONT)
         self.wait_for_states(a, "serving", "serving", "serving")
@@ -791,6 +791,8 @@ class ClusterTest(Served):
         self.assertFalse(a.serving("biomatch.v1.EnrolmentService"))
         wait_for(lambda: not b.serving("biomatch.v1.MatchingService"), "the node to be stale")
         refused(self, grpc.StatusCode.UNAVAILABLE, "LOG_STALE", "", b.lane.verify, "ada", self.template("ada"))
+        unknown = admin.ApproveSubjectExportRequest(purpose="office", request_id="x", gallery="people", subject_id="new", recipient_key=self.key_pair("x"))
+        refused(self, grpc.StatusCode.UNAVAILABLE, "LOG_STALE", "", b.office.call, ADMIN + "ApproveSubjectExport", unknown, admin.ApproveSubjectExportResponse)
         self.assertIn("LOG_STALE", b.daemon.page("/readyz")[1])
         self.postgres.start("primary")
         for node in self.nodes:
