@@ -173,7 +173,8 @@ struct stored_hold {
 struct image_record {
 	uint64_t sum;
 	uint32_t version;
-	uint32_t generation; /* of the key; 0 before version 14 */
+	/* The generation of the key is 0 before version 14. */
+	uint32_t generation;
 	/* sealed picture */
 };
 
@@ -181,7 +182,8 @@ struct item_record {
 	uint64_t sum;
 	uint32_t version;
 	uint16_t n_owners;
-	uint16_t generation; /* of the key; 0 before version 14 */
+	/* The generation of the key is 0 before version 14. */
+	uint16_t generation;
 	/* owners, then the sealed content */
 };
 
