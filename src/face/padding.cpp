@@ -23,6 +23,8 @@ constexpr double EDGE_LEVELS = 6, EDGE_TIMES = 4;
 constexpr int EDGE_SAMPLES = SAMPLES / 3;
 /* A driver may pad a picture that the camera has padded in another colour. */
 constexpr int LAYERS = 2;
+/* A scene below this share of the file may be a print on a plain wall, unless the rest is black. */
+constexpr double LEAST_SHARE = 0.25, BLACK = 24;
 
 enum side { TOP, BOTTOM, LEFT, RIGHT, SIDES };
 using depths = std::array<int, SIDES>;
@@ -170,6 +172,9 @@ cv::Rect padding_find_scene(const view &at, double jpeg_step)
 			break;
 		scene = inside + scene.tl();
 	}
+	if (scene.area() < LEAST_SHARE * pixels.size().area() &&
+	    find_outer_level(pixels, scene.y ? TOP : BOTTOM) > BLACK)
+		return picture.bounds();
 	/* An overview may lack a last line that is only partly filled. */
 	const cv::Point end(scene.br().x == pixels.cols ? picture.cols : scene.br().x * by,
 			    scene.br().y == pixels.rows ? picture.rows : scene.br().y * by);
