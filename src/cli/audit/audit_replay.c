@@ -4,22 +4,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-static const struct method restores_method = {"/biomatch.v1.RecoveryService/ListRestores",
-					      &biomatch__v1__list_restores_response__descriptor,
-					      false};
-
-int replay_ask_restores(struct replay *replay, Biomatch__V1__ListRestoresRequest *request,
-			const Biomatch__V1__ListRestoresResponse **page)
-{
-	ProtobufCMessage *reply = NULL;
-	int result;
-
-	request->purpose = (char *)replay->cli->options.purpose;
-	result = cli_call(replay->cli, &restores_method, &request->base, &reply);
-	*page = (const Biomatch__V1__ListRestoresResponse *)reply;
-	return result;
-}
-
 /* With --from, this only learns what the service can repeat. */
 static int replay_list_restores(struct replay *replay)
 {

@@ -54,7 +54,7 @@ int replay_warn(struct replay *replay, const char *format, ...)
 int replay_count(struct replay *replay,
 		 const Biomatch__V1__RepeatErasuresResponse *response) BM_MUST_CHECK;
 
-/* audit_replay.c: the page is in the arena of cli. */
+/* audit_replay_list.c: the page is in the arena of cli. */
 int replay_ask_restores(struct replay *replay, Biomatch__V1__ListRestoresRequest *request,
 			const Biomatch__V1__ListRestoresResponse **page) BM_MUST_CHECK;
 

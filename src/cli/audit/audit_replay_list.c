@@ -15,6 +15,22 @@ struct replay_write {
 	json_t *group;
 };
 
+static const struct method restores_method = {"/biomatch.v1.RecoveryService/ListRestores",
+					      &biomatch__v1__list_restores_response__descriptor,
+					      false};
+
+int replay_ask_restores(struct replay *replay, Biomatch__V1__ListRestoresRequest *request,
+			const Biomatch__V1__ListRestoresResponse **page)
+{
+	ProtobufCMessage *reply = NULL;
+	int result;
+
+	request->purpose = (char *)replay->cli->options.purpose;
+	result = cli_call(replay->cli, &restores_method, &request->base, &reply);
+	*page = (const Biomatch__V1__ListRestoresResponse *)reply;
+	return result;
+}
+
 /* Returns NULL if memory is out. replay->groups owns the group. */
 static json_t *replay_group_for(struct replay *replay, const Biomatch__V1__AuditEntry *entry,
 				const char *advice)
