@@ -48,6 +48,8 @@ void replay_sort(struct replay_array *array, size_t size,
 		 int (*compare)(const void *a, const void *b));
 /* Compares two pointers to events by the order in which they happened. */
 int replay_compare_times(const void *a, const void *b);
+int replay_compare_hashes(const void *a, const void *b);
+bool replay_is_withdrawn(const struct replay *replay, const uint8_t *hash);
 int replay_warn(struct replay *replay, const char *format, ...)
 	__attribute__((format(printf, 2, 3))) BM_MUST_CHECK;
 /* Adds a response to the result. */
@@ -75,7 +77,6 @@ int replay_list(struct replay *replay) BM_MUST_CHECK;
 
 /* audit_replay_read.c: collects the events of the files that the arguments name. */
 int replay_read(struct replay *replay) BM_MUST_CHECK;
-bool replay_is_withdrawn(const struct replay *replay, const uint8_t *hash);
 /* audit_replay_send.c: has the service find their subjects and repeat them. */
 int replay_send(struct replay *replay) BM_MUST_CHECK;
 

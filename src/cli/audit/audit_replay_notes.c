@@ -99,3 +99,14 @@ int replay_count(struct replay *replay, const Biomatch__V1__RepeatErasuresRespon
 	}
 	return EXIT_DONE;
 }
+
+int replay_compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, AUDIT_HASH_LEN);
+}
+
+bool replay_is_withdrawn(const struct replay *replay, const uint8_t *hash)
+{
+	return replay->withdrawn.n && bsearch(hash, replay->withdrawn.at, replay->withdrawn.n,
+					      AUDIT_HASH_LEN, replay_compare_hashes);
+}

@@ -295,17 +295,6 @@ static void replay_set_times(const struct replay *replay, struct replay_event *e
 	event->message.latest = &event->latest;
 }
 
-static int replay_compare_hashes(const void *a, const void *b)
-{
-	return memcmp(a, b, AUDIT_HASH_LEN);
-}
-
-bool replay_is_withdrawn(const struct replay *replay, const uint8_t *hash)
-{
-	return replay->withdrawn.n && bsearch(hash, replay->withdrawn.at, replay->withdrawn.n,
-					      AUDIT_HASH_LEN, replay_compare_hashes);
-}
-
 /* Sorts events, and drops those that came twice or were withdrawn. */
 static void replay_settle(const struct replay_reading *r, struct replay_array *array)
 {
