@@ -250,6 +250,8 @@ class ColumnsTest(unittest.TestCase):
         fields = {".biomatch.v1." + message.name: message.field for file in files for message in file.message_type}
 
         def has(kind, *wanted):
+            if kind.endswith(".CaseCapture"):  # a case only recalls what Verify has answered
+                return False
             return kind.rpartition(".")[2] in wanted or any(has(field.type_name, *wanted) for field in fields.get(kind, ()))
         found = {rpc.name for file in files for service in file.service for rpc in service.method
                  if has(rpc.input_type, "Image", "Template") or has(rpc.output_type, "Decision")}

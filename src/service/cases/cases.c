@@ -237,18 +237,6 @@ void case_join(struct service_call *call, Biomatch__V1__Case *message,
 	message->trial = correction_join(call, message->trial, now->trial);
 }
 
-bool case_is_contested(const Biomatch__V1__Case *message)
-{
-	Biomatch__V1__Case trial = *message;
-
-	for (size_t i = 0; i < message->n_opinions; i++) {
-		trial.finding = message->opinions[i]->finding;
-		if (case_refuses(&trial))
-			return true;
-	}
-	return false;
-}
-
 const char *case_finding_name(Biomatch__V1__CaseFinding finding)
 {
 	const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(

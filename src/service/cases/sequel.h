@@ -8,6 +8,14 @@
 
 #include "cases.h"
 
+#define SEQUEL_ENDPOINT_LEN 320
+
+struct sequel {
+	char case_id[CASE_ID_LEN + 1], endpoint[SEQUEL_ENDPOINT_LEN];
+	int64_t ms;
+	bool has_passed;
+};
+
 int sequel_open(struct service *service) BM_MUST_CHECK;
 /* The hook call_ends. */
 void sequel_note(struct service_call *call, int error);
