@@ -60,7 +60,9 @@ class Store(Lasting):
         self.find_all(standby)
 
     def test_a_standby_follows_a_rotation(self) -> None:
-        self.follow_a_rotation(self.site, Site(self, "standby", follow(self.site)).copy_from(self.site))
+        standby = Site(self, "standby", follow(self.site)).copy_from(self.site)
+        self.follow_a_rotation(self.site, standby)
+        standby.stop()  # It would tell the loaded store that it has gone back.
         self.save(self.site, "--dump")
         self.bring_back(self.site, "--load")
         self.find_all(self.site, has_note=False)
