@@ -108,7 +108,8 @@ class StandingTest(Refusals):
         self.expect("EARLIER_FINDING", "MoveEncounter", "registrar", encounter_id=self.encounters()[0], target_subject_id="new")
 
     def test_a_clear_attack_is_the_last_attempt_of_a_comparison(self):
-        self.write("policy.yaml", self.policy + PURPOSE % ("photo", GATE.replace("verify", "verify, compare") % "refer_for: 1h" + LIVE % ("refer", 0.001)))
+        limits = "operations: [verify, compare], target_fmr: 0.0001, attempts: {limit: 3, window: 1h, operations: [compare]}"
+        self.write("policy.yaml", self.policy + PURPOSE % ("photo", limits + LIVE % ("refer", 0.001)))
         self.restart()
         for probe, reference, answer in (ATTACK, FAY, "PRESENTATION_ATTACK"), (picture(GWEN), FAY, "ATTEMPTS_EXCEEDED"):
             self.expect(answer, "Compare", "photo", probe=probe, reference=picture(reference))

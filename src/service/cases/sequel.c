@@ -31,9 +31,12 @@ static bool sequel_awaits_pass(const void *ctx, const Biomatch__V1__Case *messag
 	const struct service_call *call = ctx;
 	const bool is_news = !message->passed_at ||
 			     (!message->overtaken && !strcmp(message->endpoint, call->client.uri));
+	const bool is_on_desk = clock_wall_ms() < case_ms(message->claimed_until);
 
+	/* A case of an earlier version lists no captures, and stays with its officer as it did
+	 * then. */
 	return case_is_of_gate(message) && is_news && !message->closed_at &&
-	       (case_waits(message->state) || clock_wall_ms() < case_ms(message->claimed_until));
+	       (is_on_desk ? message->n_captures > 0 : case_waits(message->state));
 }
 
 static int sequel_note_pass(struct service_call *call, struct db_txn *txn)
