@@ -392,11 +392,10 @@ purposes:
     priority: bulk
 
   # Officers decide the cases: travellers whom a gate has referred, faces that are not the subject's, and applications.
-  # With `history` they see when and where a person was checked, and why she was refused. Each look is audited.
   - name: casework
     legal_basis: Immigration Ordinance (Cap. 115), examination by an officer
     classes: [officer]
-    operations: [cases, history]
+    operations: [cases]
     galleries: ["*"]
     officers: authenticated
     pictures_on_file: true

@@ -457,7 +457,7 @@ purposes:
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
     classes: [officer]
-    operations: [cases, history]
+    operations: [cases]
     galleries: ["*"]
     officers: authenticated
     pictures_on_file: true

@@ -35,7 +35,6 @@ CASE_ID = r"[0-9a-f]+-[0-9a-f]{16}"
 # The class, the purpose and the command of each task. The number tells two people apart.
 TASKS = """registrar/1 registrar subject show residents a
 registrar/1 registrar subject history residents a
-officer/1 casework subject history residents a
 registrar/1 registrar subject image residents a a a.jpg
 registrar/1 registrar encounter move residents b b a
 registrar/1 registrar subject merge residents c a
