@@ -13,7 +13,10 @@
 #include "file.h"
 #include "priority.h"
 
-/* Later runs are longer than earlier ones, so that their number grows with the square root. */
+/*
+ * Each run is longer than the last, so the number of runs grows only with the square root of the
+ * input.
+ */
 #define FIRST_RUN  ((size_t)1 << 20)
 #define RUN_GROWTH ((size_t)64 << 10)
 #define BLOCK      ((size_t)32 << 10)
@@ -222,7 +225,10 @@ static int sorter_write_run(struct sorter *s)
 	return error;
 }
 
-/* Empties the buffer. New memory costs a page fault for each page, so it grows only by halves. */
+/*
+ * Writes the buffer out. A new buffer costs a page fault for each page, so it is replaced only if
+ * it can grow by half.
+ */
 static int sorter_make_room(struct sorter *s, size_t len)
 {
 	const int error = s->n ? sorter_write_run(s) : 0;

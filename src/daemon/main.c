@@ -237,7 +237,7 @@ static int main_fail(int error, const char *message)
 	return process_exit_status(error);
 }
 
-/* Whatever has stumbled over a damaged page, the operator needs its table and the next step. */
+/* If a damaged page has caused the error, the message names its table and the next step. */
 static int main_fail_with_store(const struct conf *conf, int error,
 				char message[DAEMON_MESSAGE_LEN])
 {

@@ -121,7 +121,9 @@ static int offline_read_dump(struct feed *feed, const struct conf *conf, const c
 	error = dump_load_from(offline->store, offline->db, clock_wall_ms(), conf->changes.entries,
 			       (struct dump_source){offline_feed_load, feed}, &feed->counts);
 	envelope_free(feed->envelope);
-	/* A wrong seal ends the dump early. */
+	/*
+	 * A failed decryption looks like a truncated dump to the loader, so its error comes first.
+	 */
 	if ((!error || error == BM_EDUMP) && feed->error && feed->error != BM_EIO)
 		error = feed->error;
 	return offline_fail_sorting(offline, error, file);

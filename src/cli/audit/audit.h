@@ -71,15 +71,15 @@ int audit_restores_query(struct cli *cli, struct audit_restores *restores,
 			 struct biomatch_status *status) BM_MUST_CHECK;
 
 /* audit_line.c: these return 0 or a BM_E* code, and print nothing. */
-/* Completes the JSON of an entry that has its `hash`. */
+/* Adds the field `digest` to the JSON of an entry. The field `hash` must be set already. */
 int audit_line_add_digest(json_t *object, struct arena *arena) BM_MUST_CHECK;
-/* Begin with all zeros, and use one for all lines of a file. */
+/* Initialise this to zeros, and reuse it for all lines of a file. */
 struct audit_line {
 	const Biomatch__V1__AuditEntry *entry; /* points into the arena and the JSON */
 	uint8_t hash[AUDIT_HASH_LEN];
 	int32_t ms; /* the millisecond that is tried first if a line has no digest */
 };
-/* Returns BM_EAUDIT if the object is no line, or was changed. */
+/* Returns BM_EAUDIT if the object is not a line of `audit follow`, or was changed. */
 int audit_line_read(const json_t *object, struct arena *arena,
 		    struct audit_line *line) BM_MUST_CHECK;
 

@@ -43,7 +43,7 @@ static uint64_t line_number(const json_t *value)
 				     : (uint64_t)json_integer_value(value);
 }
 
-/* A line has nine digits. */
+/* `audit follow` prints nine significant digits, so the number is rounded in the same way. */
 static double line_real(const json_t *value)
 {
 	char digits[32];
@@ -186,7 +186,10 @@ int audit_line_add_digest(json_t *object, struct arena *arena)
 		       : 0;
 }
 
-/* Packs the entry as the log did, with the checksum last. It tries each millisecond. */
+/*
+ * Packs the entry as the log did, with the checksum last, and compares its hash. A line has only
+ * whole seconds, so each millisecond is tried.
+ */
 static int line_check_hash(struct audit_line *line, struct arena *arena)
 {
 	Biomatch__V1__AuditEntry entry = *line->entry, end = BIOMATCH__V1__AUDIT_ENTRY__INIT;
@@ -215,8 +218,9 @@ static int line_check_hash(struct audit_line *line, struct arena *arena)
 }
 
 /*
- * Older followers write no digest. A line that is repeated is then checked by its entry's hash,
- * unless it lacks the salt, or has a second time or a rate, which it shows only rounded.
+ * Before version 1.3, lines had no digest. If the replay would repeat such a line, it is checked
+ * against its entry's hash instead. That is impossible if the line lacks the salt, or has
+ * `final_at` or `target_rate`, which are printed rounded.
  */
 static int line_check_older(struct audit_line *line, struct arena *arena)
 {

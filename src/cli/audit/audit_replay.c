@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* With --from, this only learns what the service can repeat. */
+/*
+ * Lists the store's restores. With --from, it only asks whether the service can repeat protections.
+ */
 static int replay_list_restores(struct replay *replay)
 {
 	struct audit_restores *restores = &replay->restores;

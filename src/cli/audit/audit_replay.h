@@ -7,7 +7,9 @@
 
 #define ACTION(name) BIOMATCH__V1__LOST_ACTION__LOST_ACTION_##name
 
-/* An entry for the service. Its message points into it and into the arena. */
+/*
+ * A lost entry that is sent to the service. `message` points into this struct and into the arena.
+ */
 struct replay_event {
 	Biomatch__V1__LostEntry message;
 	Biomatch__V1__Receipt receipt;

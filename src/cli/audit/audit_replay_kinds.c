@@ -69,7 +69,7 @@ static bool replay_is_complete(const struct replay_kind *kind,
 				      : scope == kind->scope);
 }
 
-/* A write is listed unless something repeats it. Returns NULL if the entry is not listed. */
+/* Returns the advice for a lost write that the replay cannot repeat, or NULL if none is needed. */
 static const char *replay_advice(const Biomatch__V1__AuditEntry *entry,
 				 const struct replay_kind *kind)
 {
@@ -86,7 +86,7 @@ static const char *replay_advice(const Biomatch__V1__AuditEntry *entry,
 			       : NULL;
 	if (row->advice)
 		return row->advice;
-	/* Putting a face into use needs the checks of an enrolment. */
+	/* An activation is never repeated, because the face would have to pass admission again. */
 	if (row->how == POLICY_REPLAY_PROTECTIONS ? entry->replay && entry->replay->has_protections
 						  : kind && kind->action != ACTION(ACTIVATE))
 		return NULL;

@@ -62,7 +62,7 @@ void document_print_band(Biomatch__V1__ScoreBand band)
 			enum_text(&biomatch__v1__score_band__descriptor, (int)band, "SCORE_BAND_"));
 }
 
-/* What was found beside the first line's finding, which comes first there. */
+/* Prints the findings other than the main one, which the line `document` has shown. */
 static void document_print_remarks(const Biomatch__V1__DocumentVerdict *document)
 {
 	for (size_t i = 0; i < document->n_remarks; i++) {

@@ -553,7 +553,10 @@ static void *cases_copy(const ProtobufCMessage *message, struct arena *arena)
 static int cases_ask(struct cli *cli, const ProtobufCMessage *request, bool has_answered,
 		     ProtobufCMessage **reply)
 {
-	/* A case that is gone is no adverse finding. */
+	/*
+	 * NOT_FOUND must not exit with 1 here, since scripts read that status as an adverse
+	 * finding.
+	 */
 	static const struct method method = {"/biomatch.v1.CaseService/AwaitCase",
 					     &biomatch__v1__await_case_response__descriptor, false};
 	const uint32_t timeout_ms = cli->options.timeout_ms;
@@ -605,7 +608,10 @@ static int cases_await(struct cli *cli, char *case_id, struct arena *kept,
 	return *out ? EXIT_DONE : cli_fail_file(cli, "keep the verdict", BM_ENOMEM);
 }
 
-/* The verdict stays that of the named case. Only its write comes from further cases. */
+/*
+ * Prints the verdict of the named case. If its write moves on to further cases, this waits for
+ * them, too, and reports the write's final state.
+ */
 static int cases_follow(struct cli *cli, struct arena *kept)
 {
 	Biomatch__V1__AwaitCaseResponse *verdict = NULL, *further = NULL;

@@ -44,7 +44,10 @@ static int admission_load(struct service_call *call, struct db_txn *txn)
 	return error;
 }
 
-/* An encounter that was set aside is a further face when it is used again. */
+/*
+ * Returns whether the write adds a face to the target. Reactivating an encounter counts as adding
+ * one.
+ */
 static bool admission_brings_face(const struct admission *write,
 				  const struct admission_target *target)
 {
@@ -86,7 +89,7 @@ int admission_face(struct service_call *call, struct faceworker *worker)
 	if (error)
 		return error;
 	error = admission_load(call, &txn);
-	/* The write may yet correct a damaged subject. */
+	/* The writer may be able to correct a damaged subject, so the call continues. */
 	if (error == BM_ECORRUPT)
 		error = 0;
 	for (size_t i = 0; !error && i < write->n_targets; i++) {
@@ -98,7 +101,7 @@ int admission_face(struct service_call *call, struct faceworker *worker)
 	return error == BM_ENOGALLERY ? 0 : error;
 }
 
-/* Without scan_alike, a call is alone in its pass. */
+/* These RPCs have no scan_alike, so `calls` holds exactly one call. */
 void admission_scan(struct service *service, struct service_call *const *calls, size_t n,
 		    int *errors)
 {
@@ -123,7 +126,7 @@ bool admission_refers(int error)
 	       error == BM_EUNCERTAIN || error == BM_ENEWER || error == BM_ENODOCUMENT;
 }
 
-/* Refers the write in a case that exists. The endpoint does not learn of a suspected morph. */
+/* Refers the write to an existing case. A suspected morph is reported only as UNCERTAIN. */
 static int admission_refer_again(struct admission *write, Biomatch__V1__Case *earlier)
 {
 	write->result.case_id = earlier->case_id;
@@ -134,7 +137,10 @@ static int admission_refer_again(struct admission *write, Biomatch__V1__Case *ea
 	return report_finding(earlier->reason) == BM_EEARLIER ? BM_EEARLIER : BM_EFACESDIFFER;
 }
 
-/* Returns the reason, unless the case cannot be made. on_file is NULL for the target's gallery. */
+/*
+ * Opens a case for the write, and returns `reason` or an error. on_file is the gallery that has the
+ * compared face, or NULL for the target's own.
+ */
 static int admission_refer(struct service_call *call, const struct admission_target *target,
 			   int reason, const char *on_file)
 {
@@ -158,7 +164,9 @@ static int admission_refer(struct service_call *call, const struct admission_tar
 		write, target, 1u << (is_duplicate ? CASE_OF_DUPLICATE : CASE_OF_FACE));
 
 	source.subject_id = write->source;
-	/* A duplicate joins its case only if it has no further candidate. */
+	/*
+	 * An undecided duplicate may have new candidates, so call_refers decides whether it joins.
+	 */
 	if (earlier && (!is_duplicate || earlier->decided_at))
 		return admission_refer_again(write, earlier);
 	return FEATURES_ASK(call->service, call_refers, call, &referral) ?: reason;
@@ -198,7 +206,10 @@ static int admission_check_match(struct service_call *call, const struct admissi
 	return 0;
 }
 
-/* A face that officers have refused gets no new case, in which a single one could allow it. */
+/*
+ * Checks the face against its subject. A face that officers have refused gets no new case, since a
+ * single officer could then overrule them.
+ */
 static int admission_check_subject(struct service_call *call, struct db_txn *txn,
 				   const struct admission_target *target)
 {
@@ -275,7 +286,10 @@ static int admission_check(struct service_call *call, struct db_txn *txn,
 	return error ?: admission_check_newest(call, write, target);
 }
 
-/* A program may send a new picture for the encounter that a verdict has stored. It has to match. */
+/*
+ * Finds the case whose verdict has already stored this encounter. If the request has another
+ * picture than that case, the picture must match the subject.
+ */
 static int admission_find_applied(struct service_call *call, struct db_txn *txn,
 				  const struct admission_target *target, int finding,
 				  Biomatch__V1__Case **out)
@@ -294,7 +308,10 @@ static int admission_find_applied(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
-/* A picture that its endpoint sends again for the outcome is no sign of a frozen camera. */
+/*
+ * Answers a repeated request with the outcome of its case. Endpoints resend the same picture to
+ * learn that outcome, so the picture does not count as stale.
+ */
 static int admission_recall(struct service_call *call, struct db_txn *txn,
 			    const struct admission_target *target, int finding)
 {

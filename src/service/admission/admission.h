@@ -14,13 +14,13 @@
 #include "service/standing/history.h"
 #include "store/gallery/faces.h"
 
-/* A gallery that is to get the face. Only a copy has several. */
+/* A gallery that is to get the face. Only a copy has several targets. */
 struct admission_target {
 	char *gallery;
 	struct policy_purpose rules;
 	struct search search; /* for duplicates; it has no probe if none was planned */
 	bool is_vouched;      /* the face is the subject's by a verdict alone */
-	/* As the writer's transaction has them. */
+	/* The subject's faces and cases, as read in the writer's transaction. */
 	struct gallery_faces has;
 	struct history *history;
 };
@@ -50,7 +50,7 @@ struct admission {
 	size_t n_galleries, n_others;
 	const char *verdict; /* of the audit entry, if the write is made; NULL for DONE */
 
-	/* Who asks. After a verdict these are not the call's own. */
+	/* The original caller. If a verdict resumes the write, the call itself is the officer's. */
 	const struct policy_purpose *purpose;
 	const char *endpoint, *method;
 
@@ -80,8 +80,9 @@ bool admission_refers(int error);
 /* The settle stage. */
 void admission_settle(struct service_call *call);
 
-/* Returns the change that takes a stored encounter out of use. That admits nobody, so it has no
- * checks. */
+/*
+ * Returns the change that deactivates a stored encounter. That adds no face, so it needs no checks.
+ */
 struct gallery_change admission_deactivation(const char *gallery, const char *subject,
 					     struct gallery_encounter stored);
 

@@ -13,20 +13,26 @@ bool further_is_written(const struct admission *write, const struct gallery_enco
 /* Returns whether a subject has a reference that a search can find. */
 bool further_has_reference(const struct gallery_faces *faces);
 /*
- * Compares each face of the write with a subject, as Verify does, and returns the claim that fared
- * worst. That has compared nothing if the subject has no face. `except` may be NULL.
+ * Compares each face of the write with a subject, as Verify does, and returns the worst result.
+ * out->compared is 0 if the subject has no face. `except` names an encounter to skip, or is NULL.
  */
 int further_compare(struct service_call *call, struct db_txn *txn,
 		    const struct policy_purpose *rules, const struct gallery_faces *with,
 		    const char *except, struct claim *out) BM_MUST_CHECK;
-/* The same with the target's subject, in the first gallery of its standing that has them. */
+/*
+ * The same for the target's subject. If the target has no face of this subject, the other galleries
+ * with the same standing are tried.
+ */
 int further_judge(struct service_call *call, struct db_txn *txn,
 		  const struct admission_target *target, struct claim *out) BM_MUST_CHECK;
 
 /* doubles.c */
 int doubles_plan(struct service_call *call, struct db_txn *txn,
 		 struct admission_target *target) BM_MUST_CHECK;
-/* Returns BM_EDUPLICATE, with the result's candidates. If the id is barred, it has that case. */
+/*
+ * Returns BM_EDUPLICATE for a duplicate, and sets result.candidates. If the id is barred,
+ * result.case_id names the case that has barred it.
+ */
 int doubles_check(struct service_call *call, struct db_txn *txn,
 		  struct admission_target *target) BM_MUST_CHECK;
 
@@ -38,13 +44,19 @@ bool earlier_is_about(const struct admission *write, const struct admission_targ
 /* Returns the case whose verdict has made this write or this encounter already, or NULL. */
 Biomatch__V1__Case *earlier_applied(const struct admission *write,
 				    const struct admission_target *target);
-/* Returns the case of this face that waits or has refused it, or NULL. `matters` has a bit each. */
+/*
+ * Returns an undecided or adverse case about this face, or NULL. `matters` has a bit for each
+ * wanted enum case_matter.
+ */
 Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 				      const struct admission_target *target, unsigned matters);
 /* Finds the latest case in which an officer has allowed this face for the subject. */
 int earlier_allowing(struct service_call *call, struct db_txn *txn,
 		     const struct admission_target *target, Biomatch__V1__Case **out) BM_MUST_CHECK;
-/* Finds a case in which an officer has refused the face; with any_picture, also another of it. */
+/*
+ * Finds a case in which an officer has refused this picture. With any_picture, another picture of
+ * the same face counts, too.
+ */
 int earlier_refusing(struct service_call *call, struct db_txn *txn,
 		     const struct admission_target *target, bool any_picture,
 		     Biomatch__V1__Case **out) BM_MUST_CHECK;

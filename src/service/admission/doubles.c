@@ -10,7 +10,9 @@
 /* Candidates of earlier cases that an answer names beside those of its search. */
 #define DOUBLES_EARLIER_MAX 16
 
-/* Returns whether no search has covered this face under this id. */
+/*
+ * Returns whether the face is new to this id, so that no earlier search for duplicates covers it.
+ */
 static bool doubles_is_new(const struct admission_target *target)
 {
 	return target->is_vouched || !further_has_reference(&target->has);
@@ -51,7 +53,10 @@ static void doubles_choose_face(const struct service_call *call, struct admissio
 	}
 }
 
-/* One officer's SAME must not give a face a second id, so a face that needs it is searched. */
+/*
+ * Sets is_vouched if the face fails to match its subject, and only a verdict admits it. Such a face
+ * is searched for duplicates, or one officer could give it a second id.
+ */
 static int doubles_find_vouched(struct service_call *call, struct db_txn *txn,
 				struct admission_target *target)
 {
@@ -109,8 +114,8 @@ int doubles_plan(struct service_call *call, struct db_txn *txn, struct admission
 }
 
 /*
- * A duplicate that was deleted since the search does not count, and one that it kept out of the
- * list may: then everything is searched again.
+ * If a candidate was deleted since the search, it may have pushed a real duplicate off the list.
+ * The whole gallery is then searched again.
  */
 static int doubles_check_found(struct service_call *call, struct db_txn *txn, struct search *search)
 {
@@ -162,7 +167,10 @@ static int doubles_search_newcomers(struct service_call *call, struct db_txn *tx
 	return error ? error : search_merge(call, search, search->names[0], &how.result);
 }
 
-/* If duplicates need two officers, one alone cannot make look-alikes that pass this check. */
+/*
+ * If duplicates need two officers, only look-alikes from a case count, because a single officer can
+ * call SetLookAlikes.
+ */
 static int doubles_are_lookalikes(struct service_call *call, struct db_txn *txn,
 				  const struct admission_target *target, const char *other,
 				  bool *out)

@@ -45,8 +45,8 @@ static void earlier_add_pictures(struct earlier_digest *digest, const struct pro
 }
 
 /*
- * Names the face and who is to get it. Stored cases have this digest, so it must not change. An
- * encounter whose picture is replaced gets another time of enrolment.
+ * Computes the digest of the face and its subject. Stored cases have this digest, so its form must
+ * not change. A stored face is identified by its time of enrolment, which changes with its picture.
  */
 static int earlier_digest_face(struct service_call *call, struct admission *write)
 {
@@ -134,7 +134,9 @@ Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 	return NULL;
 }
 
-/* A counter may verify before it enrols. Its verdict counts, unless the write needs more officers.
+/*
+ * A counter may call Verify before Enrol. The verdict on that Verify also allows the write, unless
+ * the write needs a second officer and that case had none.
  */
 static bool earlier_has_verified(const struct admission *write, const Biomatch__V1__Case *message)
 {
@@ -191,8 +193,9 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 }
 
 /*
- * Verify and Compare have asked for no write. A duplicate in the same gallery is a matter for the
- * duplicate check, unless it is undecided and that check does not apply.
+ * Returns whether an earlier write's case blocks the id. Cases of Verify and Compare do not.
+ * Duplicates in the same gallery are left to doubles.c, except undecided ones if that check will
+ * not run.
  */
 static bool earlier_holds_id(const struct history *all, const struct gallery_faces *faces,
 			     bool is_unsearched, int64_t after_ms)

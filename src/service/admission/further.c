@@ -36,8 +36,8 @@ bool further_has_reference(const struct gallery_faces *faces)
 }
 
 /*
- * References of every type count. The loader has not checked a purpose without Verify for several
- * references, so the rate is limited to what the calibration supports.
+ * Compares with references of every type. The policy's loader checks a rate for several references
+ * only if the purpose has Verify, so a rate beyond the calibration is limited here.
  */
 static int further_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 			  const struct gallery_info *gallery, const struct model_view *view)
@@ -71,7 +71,7 @@ static int further_decide_new(const struct service_call *call, struct gallery_sn
 	return claim_is_undecided(error) ? further_decide(claim, snapshot, gallery, &first) : error;
 }
 
-/* Faces that are set aside are judged, too, because they can be used again. */
+/* Inactive encounters are judged, too, because they can be activated later. */
 static int further_decide_stored(const struct admission *write, struct gallery_snapshot *snapshot,
 				 const struct gallery_info *gallery, struct claim *worst)
 {
@@ -123,7 +123,10 @@ int further_compare(struct service_call *call, struct db_txn *txn,
 			    : further_decide_stored(write, snapshot, &gallery, out);
 }
 
-/* A picture that is replaced counts only if the subject has no other in use. */
+/*
+ * Returns the encounter to skip. An update's own encounter is compared only if the subject has no
+ * other.
+ */
 static const char *further_left_out(const struct admission *write, const struct gallery_faces *has)
 {
 	const char *id = write->encounter.id;

@@ -9,7 +9,10 @@
 #include "service/core/items.h"
 #include "service/core/times.h"
 
-/* The verdict is about the faces that the source had. A replaced picture has another time. */
+/*
+ * Returns a checksum of the source's faces, so that a verdict can detect a change since the case
+ * was opened.
+ */
 static uint64_t pending_source_sum(const struct admission *write)
 {
 	uint64_t sum = 0;
@@ -185,7 +188,10 @@ int pending_face(struct service_call *call, struct faceworker *worker, struct pe
 	return pending->obstacle ? 0 : admission_face(call, worker);
 }
 
-/* Makes the call stand for the request of the write, so that its audit entry reads like that. */
+/*
+ * Replaces the officer's request by the original one, so that the write's audit entry describes the
+ * write.
+ */
 static void pending_enter(struct service_call *call, const Biomatch__V1__Case *decided)
 {
 	const struct admission *write = call->admission;
@@ -249,7 +255,10 @@ static int pending_admit(struct service_call *call, struct db_txn *parent,
 	return error;
 }
 
-/* With BM_EMODEL the call begins again, under the model that has just taken over. */
+/*
+ * Returns whether a retry cannot help. BM_EMODEL is not final: the call restarts with the new
+ * model.
+ */
 static bool pending_is_final(int error)
 {
 	const enum grpc_status status = bm_error_grpc(error);

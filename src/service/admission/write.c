@@ -124,8 +124,8 @@ static int write_limit_copy(struct service_call *call, struct db_txn *txn,
 }
 
 /*
- * Copies the encounter to each gallery where it is missing. To the last one it moves where it is
- * not to stay: so its holds do not keep it from leaving.
+ * Copies the encounter to each gallery that lacks it. If it is to leave its source, the last copy
+ * is a move, because a legal hold would prevent a deletion.
  */
 static int write_copies(struct service_call *call, struct db_txn *txn, bool *moved)
 {
@@ -155,7 +155,10 @@ static int write_copies(struct service_call *call, struct db_txn *txn, bool *mov
 	return error;
 }
 
-/* It need not be a copy: another picture may have been enrolled there under the same ids. */
+/*
+ * Deletes the encounter from a gallery. That needs the operation `delete`, since another picture
+ * may be enrolled there under the same ids.
+ */
 static int write_leave(struct service_call *call, struct db_txn *txn, const char *gallery,
 		       bool *was_there)
 {

@@ -7,7 +7,9 @@
 
 #define CAPTURES_FACES_MAX 8
 
-/* The gate's purpose may not see the score, so the response does not have it. */
+/*
+ * The score comes from the outcome, since the response lacks it unless the purpose has raw_scores.
+ */
 static Biomatch__V1__RawScore *captures_score(struct service_call *call)
 {
 	Biomatch__V1__RawScore *out = call_message(call, &biomatch__v1__raw_score__descriptor);
@@ -109,7 +111,10 @@ static enum capture_worth captures_worth(const Biomatch__V1__CaseCapture *captur
 	return capture->face_differs || capture->number == 1 ? WORTH_NEW_FACE : WORTH_RETAKE;
 }
 
-/* Of equal captures the oldest is dropped. Of attacks it is the newest, so the first one stays. */
+/*
+ * Returns the capture to drop: the oldest of those with the least worth. If all are attacks, a
+ * recent one is dropped, so that the first attack stays.
+ */
 static size_t captures_least_needed(const Biomatch__V1__Case *message)
 {
 	enum capture_worth least = WORTH_ATTACK;

@@ -24,7 +24,10 @@ int captures_adopt(struct service_call *call, Biomatch__V1__Case *message) BM_MU
  */
 int captures_add(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message,
 		 Biomatch__V1__CaseCapture *capture, struct bytes picture) BM_MUST_CHECK;
-/* The writer's thread: the case names a further person, with whom its pictures are erased, too. */
+/*
+ * The writer's thread: stores the pictures again after the case has got a further candidate, so
+ * that erasing this person erases them, too.
+ */
 int captures_share(const struct service *service, struct db_txn *txn,
 		   const Biomatch__V1__Case *message) BM_MUST_CHECK;
 

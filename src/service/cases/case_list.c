@@ -51,7 +51,10 @@ static int list_cases_prepare(struct service_call *call)
 	return queue_check_filter(call, &list->filter);
 }
 
-/* Returns whether a program has got the case's id as `case_id`, and may look for it. */
+/*
+ * Returns whether an answer has had this case as its `case_id`. Programs expect such a case in the
+ * list.
+ */
 static bool list_cases_is_referral(const Biomatch__V1__Case *message)
 {
 	for (size_t i = 0; i < message->n_captures; i++) {

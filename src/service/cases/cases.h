@@ -61,7 +61,7 @@ int case_write_face(const struct service *service, struct db_txn *txn, struct ar
 /* An entry in the audit log about a case that no call changed. */
 int case_leave_entry(const struct service *service, struct db_txn *txn,
 		     const Biomatch__V1__Case *message, const char *operation) BM_MUST_CHECK;
-/* Counts a further call in a case. `now` is the case that the call would have by itself. */
+/* Counts a further call in a case. `now` is the case that the call would have opened otherwise. */
 void case_join(struct service_call *call, Biomatch__V1__Case *message,
 	       const Biomatch__V1__Case *now);
 /* Returns whether an officer has given an opinion against the person at a gate. */

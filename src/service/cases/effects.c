@@ -35,7 +35,10 @@ int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch_
 	return referrals_begin(call->service, txn, referral, now_ms, now_ms + for_ms);
 }
 
-/* An application shows only that a person fits their own photograph, and not whose the id is. */
+/*
+ * Returns whether the verdict shows that the id belongs to this person. An application only shows
+ * that they match their own photograph.
+ */
 static bool effects_clears_id(const Biomatch__V1__Case *decided)
 {
 	return case_allows(decided) &&
@@ -77,7 +80,9 @@ static int effects_on_standing(struct service_call *call, struct db_txn *txn, bo
 		       : standing_clear(call, txn, gallery, subject, case_latest_ms(decided));
 }
 
-/* A kiosk that has compared in one call enrols the cleared applicant in its next. */
+/*
+ * If an officer clears the applicant of a Compare, the kiosk may enrol that face in its next call.
+ */
 static int effects_on_comparison(struct service_call *call, struct db_txn *txn,
 				 const Biomatch__V1__Case *decided)
 {
@@ -102,7 +107,9 @@ static int effects_pass_picture(struct service_call *call, struct db_txn *txn,
 	return error == BM_ECORRUPT ? txn->error : error;
 }
 
-/* The write's templates and picture leave the case. An applicant's face stays, to be known again.
+/*
+ * Erases the write's templates and picture. An applicant's template stays, so that the verdict
+ * applies if they come again.
  */
 static int effects_forget_write(struct service_call *call, struct db_txn *txn,
 				const Biomatch__V1__Case *decided)

@@ -11,8 +11,9 @@ bool effects_has_write(const Biomatch__V1__Case *message);
 int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
 		  Biomatch__V1__Reason reason, int64_t for_ms) BM_MUST_CHECK;
 /*
- * The writer's thread: makes all that follows from a new verdict. The caller stores the case.
- * A merge changes the case, so *decided may be replaced. `refused` is about the verdict before.
+ * The writer's thread: applies the effects of a new verdict. The caller stores the case. A merge
+ * changes the case, so *decided may be replaced. `refused` says whether the previous verdict was
+ * adverse.
  */
 int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
 		  struct pending *pending, Biomatch__V1__Case **decided) BM_MUST_CHECK;

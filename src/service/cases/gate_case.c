@@ -67,8 +67,9 @@ bool gate_case_is_open(struct service_call *call)
 }
 
 /*
- * Returns whether the traveller has come from the gate of this case. Nobody may take a case from a
- * person who waits for it. A print has the holder's face, so an attack stays at its gate.
+ * Returns whether a case from another gate moves to this one. A queued case moves only with the
+ * same face, so that nobody can take it from a waiting traveller. An attack never moves, since a
+ * print has the holder's face.
  */
 static bool gate_case_follows(const struct gate_attempt *attempt)
 {
@@ -138,7 +139,9 @@ static int gate_case_add_rival(struct service_call *call, struct db_txn *txn,
 	return captures_share(call->service, txn, message);
 }
 
-/* Among poor pictures the latest counts. Among doubts it is the first, or one that names a rival.
+/*
+ * Returns whether the new capture's reason replaces the case's. At equal gravity it does so only
+ * for a poor picture, or if it names a rival.
  */
 static bool gate_case_is_graver(const Biomatch__V1__Case *now, const Biomatch__V1__Case *earlier)
 {
@@ -148,7 +151,10 @@ static bool gate_case_is_graver(const Biomatch__V1__Case *now, const Biomatch__V
 	return after > before || (after == before && (after == CASE_POOR || now->n_candidates));
 }
 
-/* A first officer's SAME is not about the new capture. No retake removes an adverse opinion. */
+/*
+ * A new capture discards a first officer's SAME, since that officer has not seen it. An adverse
+ * opinion stays.
+ */
 static void gate_case_revise(Biomatch__V1__Case *message)
 {
 	message->revision++;
@@ -170,7 +176,10 @@ static int gate_case_join(struct service_call *call, struct db_txn *txn,
 		error = gate_case_add_rival(call, txn, message, now->candidates[0]);
 	if (error)
 		return error;
-	/* The finding is about the latest face, and must not correct the counts of another. */
+	/*
+	 * The verdict will be about this face, so it must not correct the error counts of the
+	 * earlier face.
+	 */
 	if (attempt->likeness == REMEMBERED_OTHER)
 		message->trial = (ProtobufCBinaryData){0};
 	case_join(call, message, now);
@@ -219,7 +228,10 @@ static bool gate_case_may_open_gate(const void *ctx, const Biomatch__V1__Case *m
 	       (message->decided_at || clock_wall_ms() < case_ms(message->decide_by));
 }
 
-/* A call under another purpose is another matter, unless its face is known to be another. */
+/*
+ * Adds the case to *out if it shows another face. Under the same purpose, a face that cannot be
+ * compared counts as another.
+ */
 static int gate_case_keep_overtaken(struct service_call *call, struct db_txn *txn,
 				    struct history *one, struct history **out)
 {

@@ -16,8 +16,8 @@ bool gate_case_is_open(struct service_call *call);
 int gate_case_add(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *now,
 		  bool may_open, Biomatch__V1__Case **out) BM_MUST_CHECK;
 /*
- * Lists the subject's cases at the call's gate whose verdict must not open it any more, because
- * they do not show the call's face. `except` is the id of the case that has the capture, or "".
+ * Lists the subject's cases at the call's gate that do not show the call's face. Their verdicts
+ * must no longer open the gate. `except` is the id of the case that has this capture, or "".
  */
 int gate_case_overtaken(struct service_call *call, struct db_txn *txn, const char *subject,
 			const char *except, struct history **out) BM_MUST_CHECK;

@@ -21,7 +21,7 @@ int offer_make(struct service_call *call, struct db_txn *txn,
 
 /* Any thread: returns whether the case's own gate calls, and the case waits to be offered. */
 bool offer_is_asked(const struct service_call *call, const Biomatch__V1__Case *message);
-/* Reads the case that the request names, offers it under that condition, and stores it. */
+/* Offers and stores the case that the request names, if offer_is_asked holds for it. */
 extern const struct outcome_change offer_change;
 
 #endif

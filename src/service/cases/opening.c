@@ -13,7 +13,10 @@
 #include "service/rates/correction.h"
 #include "service/standing/standing.h"
 
-/* A NO_MATCH that refers nobody gives up its case sooner than a referral, if a shared log hangs. */
+/*
+ * If a shared log hangs, a plain NO_MATCH waits only this long, and is then answered without a
+ * case.
+ */
 #define OPENING_NO_MATCH_MS 250
 
 struct opening {
@@ -172,7 +175,10 @@ static int opening_apply(struct service_call *call, struct db_txn *txn,
 	return error ?: standing_suspect(call, txn, opening->id);
 }
 
-/* Programs take `case_id` to mean that an officer will look, so an early NO_MATCH has none. */
+/*
+ * Programs read `case_id` as a promise that an officer will look. So a NO_MATCH has only
+ * `attempt_case_id` until its case is queued.
+ */
 static int opening_apply_at_gate(struct service_call *call, struct db_txn *txn,
 				 const struct outcome_change *change)
 {

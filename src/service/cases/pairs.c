@@ -137,7 +137,10 @@ static int set_look_alikes_check(struct service_call *call, struct db_txn *txn)
 	return names_check_subject(call, txn, "other_id", request->other_id);
 }
 
-/* The finding of a case keeps its origin. With a standing, only a senior withdraws it. */
+/*
+ * Look-alikes that a case has found are not overwritten. If the gallery has a standing, only a
+ * senior may withdraw them.
+ */
 static int set_look_alikes_change(struct service_call *call, struct db_txn *txn,
 				  const struct pair *pair)
 {

@@ -25,7 +25,10 @@ static void sequel_add(const struct service_call *call, const char *id, bool has
 		log_warning("case_note_lost", "peer=%s", call->client.uri);
 }
 
-/* An expired case has left the queue, and stays for a late finding unless it is on a desk. */
+/*
+ * Returns whether a pass has to be noted in this case. An expired case is skipped unless an officer
+ * has claimed it, so that it can still get a late finding.
+ */
 static bool sequel_awaits_pass(const void *ctx, const Biomatch__V1__Case *message)
 {
 	const struct service_call *call = ctx;

@@ -1,7 +1,7 @@
 /*
- * What follows a gate's case and is no capture of it: the subject passes, or the gate sends a face
- * that no case could store. No decision waits for a shared log on that account. It leaves a note,
- * which this daemon's readers see at once, and which a job stores.
+ * Two events change a gate's case without adding a capture: the subject passes, or the gate sends a
+ * face that could not be stored. The decision must not wait for a shared log, so it leaves a note
+ * in memory. This daemon's readers see the note at once, and a job stores it.
  */
 #ifndef SERVICE_CASES_SEQUEL_H
 #define SERVICE_CASES_SEQUEL_H
@@ -19,7 +19,7 @@ struct sequel {
 int sequel_open(struct service *service) BM_MUST_CHECK;
 /* The hook call_ends. */
 void sequel_note(struct service_call *call, int error);
-/* Changes a case as its notes will. */
+/* Applies the notes that are not stored yet to a case that was just read. */
 int sequel_show(const struct service *service, struct arena *arena,
 		Biomatch__V1__Case *message) BM_MUST_CHECK;
 extern const struct job closed_cases_job;

@@ -4,8 +4,8 @@
 #include "service/core/backlog.h"
 
 /*
- * A match may be the very success of an attack, so it answers no suspicion. A case that was never
- * offered has at most a narrow miss of liveness, after which the gate asked for another try.
+ * Returns whether the case stays open after a pass, since the pass may be a successful attack. A
+ * case that was never queued holds at most a narrow miss of liveness, which is no suspicion.
  */
 static bool sequel_is_suspected(const Biomatch__V1__Case *message)
 {

@@ -136,7 +136,10 @@ static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message
 			(!request->known_state || request->known_state == state) &&
 			clock_monotonic_ns() < wait->until_ns &&
 			!atomic_load(&call->service->case_waits->drains);
-	/* A standby cannot offer. It waits, since it may be promoted, and then names its leader. */
+	/*
+	 * A standby cannot queue the case. It waits in case it is promoted; at the end of the wait,
+	 * the call fails and names the leader.
+	 */
 	wait->must_offer = offer_is_asked(call, message) &&
 			   (!wait->goes_on || !writer_may_change(call->service->options.writer));
 	return state == CASE_STATE(DECIDED) ? waits_give_finding(wait, message) : 0;
@@ -252,7 +255,10 @@ static void waits_offered(struct writer_job *job, int error)
 		call_conclude(call);
 }
 
-/* If the case cannot enter the queue, the call fails, so that no gate waits for nobody. */
+/*
+ * If the case cannot enter the queue, the call fails. Otherwise the gate would wait for a verdict
+ * that never comes.
+ */
 static int waits_offer(struct case_wait *wait)
 {
 	struct service_call *call = wait->call;

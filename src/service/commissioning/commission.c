@@ -25,7 +25,7 @@ struct commission {
 	const Biomatch__V1__CameraGroup *borrower; /* the last one; NULL before the first */
 };
 
-/* The period selects nothing, but an invalid one is still refused. */
+/* The period has no effect since version 1.3, but an invalid one is still refused. */
 static int commission_prepare(struct service_call *call, enum commission_action action,
 			      const Google__Protobuf__Timestamp *from,
 			      const Google__Protobuf__Timestamp *before)
@@ -46,7 +46,10 @@ static int commission_prepare(struct service_call *call, enum commission_action 
 	return error;
 }
 
-/* A forced endpoint with hardly any people borrows those of all endpoints with its cameras. */
+/*
+ * With `force`, an endpoint with too few people uses the scores of all endpoints with the same
+ * cameras.
+ */
 static int commission_borrow(struct commission *commission, Biomatch__V1__CameraGroup *row)
 {
 	const Biomatch__V1__CameraGroup *last = commission->borrower;

@@ -6,13 +6,22 @@
 #include "base/ascending.h"
 #include "match/accuracy/accuracy.h"
 
-/* Two medians differ from this distance on, in log odds. Less is usual from one day to the next. */
+/*
+ * Two medians count as different from this distance on, in log odds. Smaller changes are usual from
+ * day to day.
+ */
 #define DRIFT_DISTANCE 3.0f
-/* People try again, and many endpoints are watched. So a capture counts as half a trial. */
+/*
+ * A capture counts as half a trial, which widens the interval. Retries are not independent, and
+ * many endpoints are tested at once.
+ */
 #define DRIFT_WEIGHT 0.5
 /* One person's attempts raise no alert. */
 #define DRIFT_LEAST_REFERRED 10
-/* An endpoint's few captures cannot show that a lower share is exceeded. */
+/*
+ * The expected share of referrals is at least this. An endpoint has too few captures to test a
+ * lower one.
+ */
 #define DRIFT_LEAST_SHARE 0.1
 
 static void drift_count(struct overview_endpoint *one, const struct recent_captures *captures,
@@ -39,7 +48,10 @@ static void drift_count(struct overview_endpoint *one, const struct recent_captu
 		accuracy_share(DRIFT_WEIGHT * below, DRIFT_WEIGHT * one->captures).low > usual;
 }
 
-/* Returns how far the scores have risen. A group's threshold has no median, and shows no fall. */
+/*
+ * Returns how far the scores have risen. A threshold from version 1.2 has no median, so a fall
+ * cannot be detected for it.
+ */
 static float drift_rise(struct overview_endpoint *one)
 {
 	const Biomatch__V1__CameraGroup *row = &one->row;

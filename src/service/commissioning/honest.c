@@ -21,7 +21,10 @@ static bool honest_name_endpoint(const struct service_call *call, const char *ur
 	       policy_next_learner(call->policy->policy, out, &at, &cameras);
 }
 
-/* The person is the subject who was claimed or found. Otherwise their document stands for them. */
+/*
+ * Identifies the person by the subject who was claimed or found, or else by the hash of their
+ * document.
+ */
 static struct bytes honest_person(const struct service_call *call)
 {
 	const struct outcome *outcome = &call->outcome;
@@ -39,7 +42,9 @@ static struct bytes honest_person(const struct service_call *call)
 	return bytes_of_text("");
 }
 
-/* An enrolment has matched if it was compared with a document. That score names no subject. */
+/*
+ * An enrolment counts if it has matched a document. The score of that comparison names no subject.
+ */
 static bool honest_has_matched(const Biomatch__V1__AuditEntry *entry)
 {
 	return !strcmp(entry->outcome, "MATCH") ||
@@ -47,7 +52,7 @@ static bool honest_has_matched(const Biomatch__V1__AuditEntry *entry)
 		!entry->scores[0]->subject.len);
 }
 
-/* Guidance sees many frames of one person, and decides nothing. */
+/* Analyse does not count, since it sees many frames of one person and decides nothing. */
 static bool honest_was_judged(const struct service_call *call)
 {
 	const Biomatch__V1__AuditLiveness *liveness = call->entry ? call->entry->liveness : NULL;

@@ -10,7 +10,7 @@
 #include "scores.h"
 #include "thresholds.h"
 
-/* From this many people on, an endpoint's own median says something. */
+/* An endpoint's own median is used from this many people on. */
 #define OVERVIEW_SOME_PEOPLE 10
 
 struct overview_endpoint {

@@ -16,7 +16,10 @@
  */
 #define SCORES_INTERVAL_MS 2000
 #define SCORES_AHEAD       16
-/* Log odds are rounded to this fraction of 1. An exact score would point to its audit entry. */
+/*
+ * Log odds are rounded to sixteenths. An exact score could be linked to its audit entry, and so to
+ * a person.
+ */
 #define SCORES_STEPS 16
 
 struct endpoint_scores {
@@ -230,7 +233,7 @@ int scores_read(struct service *service, struct score_source source, struct scor
 	return error;
 }
 
-/* A standby keeps its scores until it is promoted. They are no work that it could do now. */
+/* A standby cannot store its scores until it is promoted, so they do not count as a backlog. */
 static uint64_t scores_backlog(void *ctx, struct db_txn *txn)
 {
 	const struct service *service = ctx;
@@ -300,7 +303,10 @@ static int scores_step(struct job_step *step)
 	return error;
 }
 
-/* After a failure all scores wait again. If the commit was made after all, none counts twice. */
+/*
+ * After a failure all scores stay in memory. If the commit has succeeded after all, their tickets
+ * prevent double counting.
+ */
 static void scores_done(void *ctx, int error)
 {
 	struct liveness_scores *scores = ((struct service *)ctx)->liveness_scores;

@@ -88,8 +88,9 @@ int thresholds_load_groups(struct thresholds *from, struct db_txn *txn)
 }
 
 /*
- * A group's item does not list its endpoints, but has their number. Cameras of another name may
- * have belonged to the group if it has vanished from the estate, or has lost as many endpoints.
+ * Returns whether these cameras may be a stored group under a new name. The group's item has only
+ * the number of its endpoints, so the group must have left the estate, or have shrunk by the number
+ * of these cameras.
  */
 static bool thresholds_was_renamed(const struct policy *policy,
 				   const Biomatch__V1__CameraGroup *group, const char *cameras)

@@ -11,7 +11,7 @@
 #define FAILURES  30
 #define LINES     100
 #define WINDOW_MS 60000
-/* A sum names the first reasons. */
+/* The entry that sums up a minute names this many different reasons. */
 #define REASONS 3
 
 /* An endpoint's denials, or its failures. */

@@ -219,7 +219,10 @@ static bool ending_is_about_person(const struct service_call *call)
 	       (call->request.subject || call->request.n_subjects == 1);
 }
 
-/* An overload or a failing disk must not make work for the writer, so they do not count. */
+/*
+ * Returns whether a failure gets an audit entry. An overload or a failing disk gets none, since the
+ * entry would make it worse.
+ */
 static bool ending_is_own_failure(int error)
 {
 	return bm_error_grpc(error) == GRPC_INVALID_ARGUMENT || error == BM_EATTEMPTS ||
@@ -278,7 +281,7 @@ static void ending_record(struct service_call *call, int error, const char *verd
 		call_write(call);
 }
 
-/* Nobody has learnt anything of the call yet. */
+/* Restarts the call. That is safe, because it has neither an answer nor an audit entry yet. */
 static int ending_begin_again(struct service_call *call)
 {
 	const struct call_request *request = &call->request;

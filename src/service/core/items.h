@@ -38,7 +38,10 @@ int items_name_random(char out[ITEM_RANDOM_LEN + 1]) BM_MUST_CHECK;
 /* Names an item that ends at a time. Such items are in the order of their ends. */
 void items_name_timed(const char *prefix, int64_t end_ms, const char *rest,
 		      char out[ITEM_NAME_LEN]);
-/* The two halves of a job that erases them. The list of prefixes ends with NULL. */
+/*
+ * These are `is_due` and `step` of a job that erases such items. The list of prefixes ends with
+ * NULL.
+ */
 bool items_have_ended(struct db_txn *txn, const char *const *prefixes);
 int items_erase_ended(struct job_step *step, const char *const *prefixes) BM_MUST_CHECK;
 

@@ -24,8 +24,9 @@ struct outcome_change {
 	int (*apply)(struct service_call *call, struct db_txn *txn,
 		     const struct outcome_change *change);
 	/*
-	 * The decision of an RPC that is no write stands even if its change cannot be stored. This
-	 * then takes the change out of the response. It is NULL if the response does not show it.
+	 * A decision such as Verify is answered even if its change cannot be stored. This function
+	 * then removes the change from the response. It is NULL if the response does not mention
+	 * the change.
 	 */
 	void (*forgo)(const struct outcome_change *change);
 };

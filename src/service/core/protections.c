@@ -14,7 +14,10 @@ static const struct protection_kind protections_kinds[] = {
 	{"crl/", "revocation list", 0, true},      {0},
 };
 
-/* A change is sealed for the pseudonyms of its entry: those of the record and of the people. */
+/*
+ * These pseudonyms are the associated data of a sealed change, so that it cannot be moved to
+ * another entry.
+ */
 struct protections_names {
 	uint8_t record[KEYS_PSEUDONYM_LEN], people[PROTECTION_PEOPLE][KEYS_PSEUDONYM_LEN];
 };

@@ -27,7 +27,10 @@ const struct protection_kind *protections_kind(const char *item);
 struct protection_people {
 	const char *gallery, *ids[PROTECTION_PEOPLE];
 };
-/* Enters a change before it is made. Empty content removes the item. It must hold no subject id. */
+/*
+ * Writes the audit entry of a change, before the change is made. Empty content means a removal. The
+ * content must hold no subject id.
+ */
 int protections_leave(const struct service *service, struct db_txn *txn, const char *item,
 		      struct protection_people people, struct bytes content) BM_MUST_CHECK;
 /* The same for a message, or with NULL for a removal. */

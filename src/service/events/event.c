@@ -40,12 +40,12 @@ static Biomatch__V1__HistoryKind event_kind(const Biomatch__V1__AuditEntry *entr
 		if (!strcmp(trail_method(entry), event_kinds[i].method))
 			kind = event_kinds[i].kind;
 	}
-	/* An officer's failed call has stopped no traveller. */
+	/* An officer's failed call is not listed, since it did not affect the traveller. */
 	if (kind != EVENT_KIND(DECISION) && kind != EVENT_KIND(ENROLMENT))
 		return has_failed ? EVENT_KIND(UNSPECIFIED) : kind;
 	if (has_failed)
 		return EVENT_KIND(FAILURE);
-	/* A further search of the passage follows, or an update has brought no face. */
+	/* Neither an interim search of Walk nor an update without a picture is an event. */
 	if (event_has_outcome(entry, "UNDECIDED") ||
 	    (event_has_outcome(entry, "DONE") && !entry->n_inputs && !*entry->case_id))
 		return EVENT_KIND(UNSPECIFIED);

@@ -73,7 +73,7 @@ static int events_take(void *ctx, struct bytes packed)
 		return error == BM_ENOMEM ? error : 0;
 	}
 	entry = (const void *)message;
-	/* Most entries are matches, which stand whether or not the shared log can be written. */
+	/* A MATCH is never withdrawn, so most entries need no further search. */
 	if (strcmp(entry->outcome, "MATCH") != 0)
 		error = log_gaps_is_withdrawn(call->service, &events->txn, entry->sequence, packed,
 					      &is_withdrawn);

@@ -119,8 +119,9 @@ static const struct trail_name *trail_find_stored(const struct trail *trail,
 }
 
 /*
- * Returns the name that ends at this entry, or NULL. This log has no entry of an erasure at another
- * node, so a name also ends at the last sign of a face that the store no longer has.
+ * Returns the pseudonym whose history ends at this entry, or NULL. An erasure at another node
+ * leaves no entry here. So a history also ends at an entry about a stored face that the store no
+ * longer has.
  */
 static const struct trail_name *trail_find_ended(const struct trail *trail,
 						 const Biomatch__V1__AuditEntry *entry)

@@ -32,7 +32,7 @@ struct trail {
 int trail_begin(struct service_call *call, struct db_txn *txn, struct trail *out) BM_MUST_CHECK;
 /* Returns NULL if the pseudonym is not the person's. */
 const struct trail_name *trail_find(const struct trail *trail, ProtobufCBinaryData pseudonym);
-/* Takes the trail past an entry, and returns whether that has changed its names. */
+/* Updates the trail for the next older entry, and returns whether its pseudonyms have changed. */
 bool trail_pass(struct trail *trail, const Biomatch__V1__AuditEntry *entry);
 
 /* A token is valid only in the same log, and while trail_begin returns the same `begun`. */

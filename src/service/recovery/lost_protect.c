@@ -9,8 +9,8 @@ struct protect_item {
 };
 
 /*
- * The store may have lost a person's id. Their former pseudonym then serves, so the protection
- * holds when the id returns. Returns BM_ENOGALLERY if the gallery is no longer the same.
+ * If the restore has lost the person's id, their logged pseudonym is used, so the protection holds
+ * when the id is enrolled again. Returns BM_ENOGALLERY if the gallery was deleted or created anew.
  */
 static int protect_find_owner(const struct service *service, struct db_txn *txn,
 			      const struct lost_event *event, size_t i, uint8_t *out)
@@ -42,7 +42,10 @@ static int protect_find_item(const struct service *service, struct db_txn *txn,
 	return error;
 }
 
-/* A pair needs room, and one enrolled person with whom it is erased some day. */
+/*
+ * Both people must be below the limit of look-alikes. One of them must be enrolled, or nothing
+ * would ever erase the pair.
+ */
 static bool protect_fits_pair(const struct lost *lost, struct db_txn *txn,
 			      const struct lost_event *event, const struct protect_item *item)
 {
@@ -55,7 +58,10 @@ static bool protect_fits_pair(const struct lost *lost, struct db_txn *txn,
 	       lookalikes_count(txn, item->owners[1]) < LOOKALIKES_MAX;
 }
 
-/* Content that no lost change has replaced may be newer, and only in the log of another node. */
+/*
+ * Returns whether a lost change has written or replaced the stored content. Any other content may
+ * be newer, and come from another node.
+ */
 static bool protect_has_replaced(const struct lost *lost, const struct lost_event *event,
 				 uint64_t stored)
 {

@@ -10,7 +10,7 @@
 
 #define OPERATIONS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* A look at the changes that the log has from a time on. */
+/* A search of the audit log for changes since `from_ms`. */
 struct weighing {
 	const struct lost *lost;
 	struct db_txn *txn;
@@ -242,7 +242,10 @@ static int weigh_protection(const struct lost *lost, struct db_txn *txn,
 	return error;
 }
 
-/* An update since the restore may have left the encounter in use without meaning to. */
+/*
+ * An update since the restore cancels the lost deactivation. If it may not have been meant to, the
+ * operator gets a task.
+ */
 static int weigh_logged_update(struct weighing *w, const Biomatch__V1__AuditEntry *entry)
 {
 	struct lost_encounter *one = w->encounter;

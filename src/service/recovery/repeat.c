@@ -288,7 +288,10 @@ static int repeat_apply(struct service_call *call, struct db_txn *txn, struct ou
 	return error;
 }
 
-/* A repeated revocation holds before the answer. After a failure, the next tick tries again. */
+/*
+ * Puts repeated revocation lists into force before the answer. After a failure, the next tick tries
+ * again.
+ */
 static void repeat_settle(struct service_call *call)
 {
 	(void)!stored_lists_load(call->service);

@@ -50,7 +50,7 @@ static int update_face(struct service_call *call, struct faceworker *worker)
 	return error ? error : admission_face(call, worker);
 }
 
-/* The facts as they are to be: what the request leaves out stays. */
+/* Sets the encounter's new facts. A field that the request leaves out keeps its value. */
 static int update_facts(struct service_call *call, struct db_txn *txn, struct admission *write)
 {
 	const Biomatch__V1__UpdateEncounterRequest *request = (const void *)call->request.message;
@@ -88,7 +88,10 @@ static int update_admit(struct service_call *call, struct db_txn *txn, struct up
 						  write->encounter.id);
 	if (!error)
 		error = admission_apply(call, txn, update->reference.finding);
-	/* A referral must outlast the former picture, which its verdict may replace. */
+	/*
+	 * The remembered answer belongs to the subject, since the verdict may replace the
+	 * encounter.
+	 */
 	if (owner && admission_refers(error))
 		*owner->tag = '\0';
 	return error;

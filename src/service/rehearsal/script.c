@@ -298,8 +298,10 @@ static int script_add_document(struct service_call *call, struct scene *scene,
 		       : 0;
 }
 
-/* As in service, a chip that is not authentic refers whatever the face, and DUPLICATE is an
- * outcome. */
+/*
+ * As in a real enrolment, a chip that is not authentic causes a referral, and DUPLICATE is an
+ * outcome instead of a reason.
+ */
 static void script_fit_enrolment(struct service_call *call, struct scene *scene,
 				 Biomatch__V1__Rehearsal *played)
 {

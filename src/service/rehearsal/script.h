@@ -7,7 +7,7 @@
 #include "biomatch/v1/common.pb-c.h"
 #include "service/core/call.h"
 
-/* What stands for ids. */
+/* A rehearsed answer has this text in place of any id. */
 #define SCRIPT_NAME ((char *)(uintptr_t) "rehearsal")
 
 /* Makes the response; or sets *fault to the error that the call is to fail with. */

@@ -115,7 +115,9 @@ static bool verdict_read_id(const char *id, struct staged_case *out)
 	return out->matter <= STAGED_DUPLICATE && verdict_is_end(out->end);
 }
 
-/* A further case is about the other matter, and ends at the same time. */
+/*
+ * A duplicate's further case is about the face, and the other way round. It ends at the same time.
+ */
 static int verdict_make_write(struct service_call *call, struct staged_case *staged)
 {
 	const struct staged_case further = {

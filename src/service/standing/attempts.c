@@ -11,7 +11,7 @@ struct attempt {
 	bool is_of_standing; /* it is on a subject, and all endpoints count it together */
 };
 
-/* Whose attempts are counted together, and on what. A part is "" if it makes no difference. */
+/* Attempts with the same key are counted together. A part is "" if it does not separate them. */
 struct attempt_key {
 	const char *endpoint, *purpose, *gallery;
 	struct bytes whom;
@@ -35,7 +35,10 @@ const char *attempts_sole_subject(const struct service_call *call)
 	return request->n_subjects == 1 && request->n_galleries == 1 ? request->subjects[0] : NULL;
 }
 
-/* Most subjects of a longer list are not at the gate, so the failure is not held against them. */
+/*
+ * With a standing, all endpoints count together, but only if the call names one subject. Most
+ * people on a longer list are not at the gate.
+ */
 static struct attempt_key attempt_on_subject(const struct service_call *call, const char *gallery,
 					     const char *subject)
 {
@@ -99,8 +102,7 @@ static int attempt_face_owner(const struct service_call *call, const char *endpo
 	return error;
 }
 
-/* A comparison has no subject whom a clear attack could refer, so that attack is its last attempt.
- */
+/* A comparison has no subject to refer, so a clear attack uses up all its attempts instead. */
 static bool attempt_is_last(const struct service_call *call)
 {
 	const enum policy_operation operation = call->rpc->operation;
@@ -154,7 +156,10 @@ int attempts_take_face(struct service_call *call, const struct probe *capture)
 	return error;
 }
 
-/* A match with a document does not show whose the id is, so it resets no count of the subject. */
+/*
+ * A match with a document does not prove that the id is this person's, so it does not reset the
+ * subject's count.
+ */
 void attempts_end(struct service_call *call, enum attempt_end end)
 {
 	for (size_t i = 0; i < call->attempts.n; i++) {
@@ -165,7 +170,10 @@ void attempts_end(struct service_call *call, enum attempt_end end)
 				? ATTEMPT_RETURNED
 				: end;
 	}
-	/* A match keeps the face's earlier attempts, or an honest photograph would buy new ones. */
+	/*
+	 * A match does not reset the face's count, or an attacker could reset it with their own
+	 * photograph.
+	 */
 	call->attempts.face_returns = end != ATTEMPT_STAYS;
 }
 
@@ -202,7 +210,7 @@ void attempts_match(struct service_call *call, const char *gallery, const char *
 	const struct attempts *attempts = &call->attempts;
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 
-	/* Without memory for the name the attempt stays. */
+	/* If the name cannot be computed, the attempt counts as failed. */
 	if (!attempts->n || attempt_name(call, attempt_on_subject(call, gallery, subject), name))
 		return;
 	call->attempts.face_returns = true;

@@ -15,19 +15,19 @@
 /* The most subjects that one call may name where attempts are limited. */
 #define ATTEMPTS_MAX 64
 
-/* Takes one on a subject. Where there is none left, call->attempts.wait_ms is set. */
+/* Takes an attempt on a subject. If none is left, call->attempts.wait_ms is set. */
 int attempts_take_subject(struct service_call *call, const char *gallery, const char *subject);
 /* The same on a picture or template. */
 int attempts_take_input(struct service_call *call, struct bytes data);
 /*
- * A call that has taken some also takes one on its capture's face, if the purpose has
- * fresh_captures. Under attempts_guard_liveness, so does any call whose face looks presented.
+ * Takes an attempt on the capture's face. That happens if the call has other attempts and the
+ * purpose has fresh_captures, or if the face looks presented and attempts_guard_liveness holds.
  */
 int attempts_take_face(struct service_call *call, const struct probe *capture) BM_MUST_CHECK;
-/* Whether that would find one left. The capture has a template. */
+/* Returns whether the face has an attempt left. The capture must have a template. */
 bool attempts_remain_for_face(const struct service_call *call, const struct probe *capture);
 
-/* Returns whether no call of the purpose may learn for free whether a face looks live. */
+/* Returns whether each answer that reveals a failed liveness check must use up an attempt. */
 static inline bool attempts_guard_liveness(const struct service_call *call)
 {
 	const struct policy_purpose *purpose = call->purpose;
@@ -46,22 +46,26 @@ enum attempt_end {
 	ATTEMPT_FORGOTTEN /* with all before it: it was the subject */
 };
 void attempts_end(struct service_call *call, enum attempt_end end);
-/* After that: returns whether the call uses the last attempt that all endpoints had on a subject.
+/*
+ * After attempts_end: returns whether the call uses up the subject's last attempt at all endpoints.
  */
 bool attempts_use_last(const struct service_call *call);
-/* An officer has cleared the call's subject, who gets new attempts. So does a face at its gate. */
+/*
+ * After an officer has cleared a person, these reset the counts of the subject, and of the faces at
+ * their gate.
+ */
 void attempts_forget_subject(const struct service_call *call, const char *gallery,
 			     const char *subject);
 void attempts_forget_faces(const struct service_call *call, const char *endpoint,
 			   const char *purpose);
-/* This subject alone was matched. */
+/* Notes a match of one among several subjects. Only that subject's count is reset. */
 void attempts_match(struct service_call *call, const char *gallery, const char *subject);
-/* Makes the counts say so; after the commit. */
+/* Applies these results to the counts, after the commit. */
 void attempts_settle(struct service_call *call);
-/* Returns them all, of a call from which nobody has learnt anything. */
+/* Gives all attempts back. Use it only if the caller has learnt nothing from the call. */
 void attempts_return(struct service_call *call);
 
-/* What all daemons have counted together; ctx is a struct attempt_counts. */
+/* Sets the count that all daemons have reached together. `attempts` is a struct attempt_counts. */
 void attempts_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
 			   int64_t ends_ms);
 

@@ -38,11 +38,16 @@ struct history {
 	Biomatch__V1__Case *message;
 };
 
-/* Reads an id's cases in all galleries that share it. A gate's counts once it is SAME or DIFFERENT.
+/*
+ * Reads an id's cases in all galleries that share it. A gate's case is included only with the
+ * finding SAME or DIFFERENT.
  */
 int history_read(struct service_call *call, struct db_txn *txn, const char *gallery,
 		 const char *subject, struct history **out) BM_MUST_CHECK;
-/* Returns whether a case still holds its id: neither its verdict nor a later one has cleared it. */
+/*
+ * Returns whether a case still blocks its id: neither its own verdict nor a later one has cleared
+ * it.
+ */
 bool history_holds(const struct history *all, const Biomatch__V1__Case *message);
 /* Returns when a case was decided, or else when it was opened. */
 int64_t history_time_ms(const Biomatch__V1__Case *message);

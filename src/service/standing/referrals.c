@@ -64,7 +64,7 @@ Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk)
 	return referral;
 }
 
-/* A referral's name ends as the id of its case does. */
+/* A referral's name ends with the random part of its case's id. */
 bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id)
 {
 	return strstr(walk->name, case_id + ITEM_TIME_LEN);

@@ -47,9 +47,12 @@ bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_
 
 /* The writer's thread: removes the referral at hand. The walk must have a subject. */
 void referrals_remove(struct referrals_walk *walk);
-/* The same for all that a case has begun, or with NULL for all. */
+/* The same for all referrals that a case has begun. */
 int referrals_end(struct referrals_walk walk, const char *case_id) BM_MUST_CHECK;
-/* The writer's thread: stores a referral with these times. With the reason DUPLICATE, it bars. */
+/*
+ * The writer's thread: stores a referral with these times. The reason DUPLICATE bars the id
+ * instead.
+ */
 int referrals_begin(const struct service *service, struct db_txn *txn,
 		    Biomatch__V1__StandingReferral referral, int64_t since_ms,
 		    int64_t until_ms) BM_MUST_CHECK;

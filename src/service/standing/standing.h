@@ -10,7 +10,10 @@
 
 #include "referrals.h"
 
-/* Returns BM_EEARLIER if the subject has a referral that began after a time, or with 0 any. */
+/*
+ * Returns BM_EEARLIER if the subject has a referral that began after after_ms. With 0, any referral
+ * counts.
+ */
 int standing_check(struct service_call *call, struct db_txn *txn, const char *gallery,
 		   const char *subject, int64_t after_ms) BM_MUST_CHECK;
 

@@ -53,7 +53,7 @@ static void standing_close(struct service *service)
 	backlog_free(service->suspicions);
 }
 
-/* A client repeats a write that the store could not take, and has learnt nothing from it. */
+/* A write that ends with UNAVAILABLE reveals nothing and will be retried, so it uses no attempt. */
 static void standing_end_call(struct service_call *call, int error)
 {
 	standing_remember(call, error);

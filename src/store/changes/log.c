@@ -94,7 +94,7 @@ int changes_get(struct db_txn *txn, uint64_t sequence, struct changes_entry *out
 	return BM_ECORRUPT;
 }
 
-/* Like changes_get without the body. A damaged change has its place, too. */
+/* Like changes_get, but without the body. It also succeeds for a change whose body is damaged. */
 static int log_get_place(struct db_txn *txn, uint64_t sequence, struct changes_entry *out)
 {
 	struct change_record record;

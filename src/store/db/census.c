@@ -17,7 +17,7 @@
 
 /* A file that is cut off may have millions of faults. */
 #define CENSUS_LINES 200
-/* A start waits for this many pages at most. */
+/* The census runs at the start only if it has to read at most this many pages. */
 #define CENSUS_SMALL 4096
 
 __attribute__((format(printf, 2, 3))) static void census_say(struct census *census,
@@ -83,10 +83,12 @@ static void census_count_leaf(struct census *census, const struct tree *tree,
 	}
 }
 
-/* A page that the disk has never replaced looks valid, but most often has other entries. */
+/* After a lost write, a stale page looks valid. It most often shows as a wrong count of entries. */
 static void census_end_tree(struct census *census, const struct tree *tree)
 {
-	/* A key that is out of order is its record's fault. Otherwise a branch has a wrong one. */
+	/*
+	 * If the leaves' keys are in order, a misplaced leaf means that a branch has a wrong key.
+	 */
 	if (census->tree.astray && !census->tree.has_disorder) {
 		census->has_astray = true;
 		census_fault(census, FAULT_LOST, tree->name, census->tree.astray,

@@ -8,7 +8,9 @@
 
 /* A longer value has pages of its own, which a walk through the keys does not touch. */
 #define INLINE_MOST 2000
-/* A damaged key may look like the end of a prefix. A salvage looks at so many entries behind it. */
+/*
+ * A damaged key may look like the end of a prefix, so a salvage reads this many entries beyond it.
+ */
 #define LOOK_BEHIND 16
 
 void db_cursor_open(struct db_txn *txn, enum db_table table, struct db_cursor *cursor)
@@ -58,7 +60,10 @@ static bool cursor_is_stale(const struct db_cursor *cursor)
 	return cursor->txn->writes && table->edits != cursor->txn->db->edits;
 }
 
-/* The place in the table has waited while the front's entry was the nearer one. */
+/*
+ * Moves in the table. If the last entry came from the front, the table's current entry is still
+ * due.
+ */
 static int cursor_move_table(struct db_cursor *cursor, MDB_cursor_op op, MDB_val *key,
 			     MDB_val *value)
 {
@@ -69,7 +74,7 @@ static int cursor_move_table(struct db_cursor *cursor, MDB_cursor_op op, MDB_val
 		return env_seek(txn, txn->db->tables[cursor->table], table, op, key, value);
 	if (!cursor->is_in_front)
 		return env_step(txn, table, op, key, value);
-	/* After MDB_LAST there is no front key, and the table's place is behind. */
+	/* After MDB_LAST, front_key is empty and the table has no further entry. */
 	if (!table->depth || !cursor->front_key.len)
 		return MDB_NOTFOUND;
 	*key = env_val(table->node.key);

@@ -647,7 +647,10 @@ void db_abort(struct db_txn *txn)
 		db_leave(txn->db);
 }
 
-/* LMDB accepts most wrong bits in a meta page. It judges a file without a valid one itself. */
+/*
+ * Returns whether exactly one meta page is damaged. LMDB would overlook most such damage. If both
+ * are damaged, LMDB reports the error.
+ */
 static bool db_lacks_a_meta_page(const struct db *db)
 {
 	struct page_meta metas[META_PAGES];
@@ -710,7 +713,9 @@ static int db_inspect_env(struct db *db, char message[256])
 	return txn.error;
 }
 
-/* A snapshot numbers its tables itself. One that it lacks is empty. */
+/*
+ * A snapshot has no LMDB handles, so it numbers its tables itself. A missing table reads as empty.
+ */
 static MDB_dbi open_kept_table(struct db *db, const char *name)
 {
 	MDB_dbi dbi = MAIN_TABLE + 1;

@@ -3,7 +3,10 @@
 #include "env.h"
 #include "internals.h"
 
-/* One page lists 509 freed ones. The rest is left for the last write and for the commit. */
+/*
+ * One page of the free list holds 509 page numbers. The margin is for the last write and the
+ * commit.
+ */
 #define DIRTY_FREED_ENOUGH 400
 
 uint64_t db_dirty_pages(const struct db_txn *txn)

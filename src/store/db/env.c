@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "internals.h"
 
-/* A table of free pages with this many pages of its own lists about 16,000. */
+/* A free list that fills this many pages has about 16,000 entries. */
 #define ENV_SHORT_FREE_LIST 32
 /* With fewer pages left at the end of the map, a run may not fit there. */
 #define ENV_LAST_PAGES 1024

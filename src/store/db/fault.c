@@ -9,7 +9,9 @@
 #include "env.h"
 #include "tour.h"
 
-/* A program has a store and a few snapshots. A fault in any further map ends it by the signal. */
+/*
+ * This many maps are watched. A memory fault in any further map kills the program without advice.
+ */
 #define FAULT_MAPS 16
 
 #define STEP_MEND "stop the daemon, and run biomatchd --mend"
@@ -194,7 +196,10 @@ static bool fault_map_zeros(uint8_t *address)
 		    MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) != MAP_FAILED;
 }
 
-/* After the return, any other fault happens again, and meets the former handler. */
+/*
+ * For a fault outside the maps, this restores the former handler and returns, so that the fault
+ * happens again.
+ */
 static void fault_on_signal(int number, siginfo_t *info, void *context)
 {
 	const bool was_sent = info->si_code <= 0;

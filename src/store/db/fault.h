@@ -36,8 +36,8 @@ void fault_forget(struct db *db, size_t page);
 /* Names the table that this thread reads from now on. The name is borrowed. */
 void fault_enter(const char *table);
 /*
- * Makes a store's map known to pages_exit_on_faults; no bytes end that. In a lax map, a page that
- * the disk cannot return reads as zeros.
+ * Registers a store's map for pages_exit_on_faults; an empty map unregisters it. In a lax map, a
+ * page that the disk cannot return reads as zeros.
  */
 void fault_watch(const struct db *db, struct bytes map, bool is_lax);
 /* LMDB calls this before it aborts. */

@@ -12,7 +12,9 @@
 /* A visitor returns this to end the walk without an error. */
 #define FREE_LIST_ENOUGH MDB_NOTFOUND
 
-/* Its pages are known to descend, and to belong to the state. */
+/*
+ * An entry of the free list. Its page numbers were checked: they descend, and are inside the state.
+ */
 struct free_entry {
 	size_t txn, n;
 	const uint8_t *pages;

@@ -94,7 +94,9 @@ static unsigned front_split_key(MDB_val *key)
 	return bytes[0];
 }
 
-/* It also checks the front's page, which front_empty then gives to LMDB's own cursor. */
+/*
+ * Measures a front. That also checks its page, before front_empty lets LMDB's own cursor read it.
+ */
 static int front_measure(struct db_txn *txn, MDB_dbi dbi, size_t *used)
 {
 	struct tree_cursor cursor;

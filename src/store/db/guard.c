@@ -11,7 +11,9 @@
 
 /* No release has stored a value of this many bytes. */
 #define GUARD_VALUE_MAX ((size_t)32 << 20)
-/* So many of the oldest free pages are checked ahead: twice a transaction's budget. */
+/*
+ * The number of the oldest free pages that are checked ahead. It is twice a transaction's budget.
+ */
 #define GUARD_FREE_AHEAD 32768
 
 /* The free pages next to a page. */
@@ -102,7 +104,10 @@ int guard_rewrite_header(struct db *db, const char *table, struct bytes key, siz
 	return fdatasync(db->committed.fd) ? errno : 0;
 }
 
-/* A wrong page number in a leaf most often leads to a valid piece, which begins with its key. */
+/*
+ * Returns whether the leaf points to another value's piece. Each piece begins with its key, which
+ * shows that.
+ */
 static bool guard_is_anothers(struct db_txn *txn, const struct tree_cursor *cursor)
 {
 	const struct page_node *node = &cursor->node;
@@ -126,7 +131,10 @@ static bool guard_is_anothers(struct db_txn *txn, const struct tree_cursor *curs
 	       pieces.node.page == node->page;
 }
 
-/* An erasure must not fail for a header, whose every field the leaf has, too. */
+/*
+ * Checks a value's overflow pages. A wrong header is rewritten from the leaf, so that an erasure
+ * does not fail.
+ */
 static int guard_run(struct db_txn *txn, struct tree_cursor *cursor)
 {
 	struct db *db = txn->db;
@@ -258,7 +266,7 @@ static int guard_oldest_free(struct db_txn *txn)
 	return fault_of_free_list(db, rc);
 }
 
-/* The way to a tree's last entry checks each of its pages completely. */
+/* Checks the pages on the path to a tree's last entry, as tree_last does. */
 static int guard_last(struct db *db, struct tree tree)
 {
 	struct tree_cursor cursor = {.forest = db->committed, .tree = tree};

@@ -137,7 +137,7 @@ uint64_t internals_count_freed(MDB_txn *txn)
 	return pages;
 }
 
-/* A page that was given back has more flags, and fails the check. */
+/* A page that the transaction has freed again has further flags, so page_parse skips it. */
 void internals_clear_dirty(MDB_txn *txn)
 {
 	const struct internals_txn *inside = internals_of(txn);

@@ -63,7 +63,10 @@ bool page_node(const struct page *page, size_t i, struct page_node *out)
 	return true;
 }
 
-/* Each node ends where another begins, or with the page. So the two sums of squares are equal. */
+/*
+ * In an intact page, the nodes' beginnings and ends are the same set of offsets. The sets are
+ * compared by their sums of squares.
+ */
 __attribute__((flatten)) bool page_is_whole(const struct page *page)
 {
 	size_t begins = page->size * page->size, ends = page->upper * page->upper;

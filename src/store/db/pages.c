@@ -1,4 +1,4 @@
-/* The patrol of pages, and the two faults below the records that can be mended. */
+/* The patrol of pages, and the repair of wrong overflow headers and of stray pieces. */
 #include "pages.h"
 
 #include "env.h"

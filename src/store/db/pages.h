@@ -14,7 +14,9 @@
 #define PAGES_ADVICE_LEN 200
 
 struct pages_check {
-	/* Otherwise no page is read that points to no other, and leaks are not found. */
+	/*
+	 * If this is false, only pages that point to other pages are read, and leaks are not found.
+	 */
 	bool is_thorough;
 	void (*report)(void *ctx, const char *line); /* may be NULL */
 	void *ctx;

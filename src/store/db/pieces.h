@@ -18,7 +18,10 @@
 #include "db.h"
 
 #define PIECES_TABLE "pieces"
-/* The end of the key that a piece repeats. With more, the largest portrait needs a seventh page. */
+/*
+ * A piece begins with the last bytes of its key. With more than 6, the largest portrait would need
+ * a seventh page.
+ */
 #define PIECES_TAG_LEN 6
 #define PIECES_TAG_AT  (sizeof(uint64_t) - PIECES_TAG_LEN)
 

@@ -52,7 +52,7 @@ static int rescue_add(struct rescue_table *table, const struct page *page, bool 
 	return 0;
 }
 
-/* Of the fronts, only that of the tail has anything to save. */
+/* Returns a record's table. The tail's front is the only front that a dump needs. */
 static MDB_dbi rescue_recognise(const struct rescue *rescue, struct bytes key, struct bytes value)
 {
 	const enum db_table table = rescue->out->recognise(key, value);

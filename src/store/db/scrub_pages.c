@@ -93,7 +93,10 @@ static int read_link(const struct page *page, size_t i, struct node_link *out)
 	return 0;
 }
 
-/* A link that leads out of the file is damage for its readers to report. It stops no commit. */
+/*
+ * A link that leads out of the file is skipped, so that it stops no commit. Readers report the
+ * damage.
+ */
 static bool is_page(const struct scrub *s, size_t number)
 {
 	return number >= META_PAGES && number < s->pages;
@@ -132,7 +135,9 @@ static int clear_run(struct scrub *s, size_t first, size_t len)
 	return rc;
 }
 
-/* A commit of this run has just written its pages. Those of an earlier run may be damaged. */
+/*
+ * Pages that this process has just written are trusted. Those from before its start may be damaged.
+ */
 static bool scrub_trusts_run(const struct scrub *s, struct node_link link)
 {
 	return !s->opening || guard_judge_run(s->opening, link.page,

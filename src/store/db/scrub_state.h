@@ -40,8 +40,10 @@ struct scrub {
 	bool is_unknown; /* there was no note, and the first step is yet to take all free pages */
 	bool wrote;      /* since the last sync */
 	bool is_noted;   /* the note describes the file */
-	/* The sweep has pages that only the free list vouches for. It waits for a tour of the
-	 * trees. */
+	/*
+	 * The free list may be damaged, so the sweep waits until a tour has shown that its pages
+	 * are unused.
+	 */
 	bool needs_proof;
 	struct pages_place proof;
 	const struct forest

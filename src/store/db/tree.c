@@ -33,7 +33,7 @@ int tree_fail(struct tree_cursor *cursor, size_t page)
 	return MDB_CORRUPTED;
 }
 
-/* A lax reader does without one wrong bit of number and flags, and without the upper bound. */
+/* A lax reader tolerates one wrong bit in the number or the flags, and ignores the upper bound. */
 static struct page_header tree_forgive(struct page_header header, size_t number, uint16_t kind)
 {
 	if (__builtin_popcountl(header.number ^ number) + __builtin_popcount(header.flags ^ kind) >
@@ -100,7 +100,9 @@ static struct tree_level *tree_top(struct tree_cursor *cursor)
 	return &cursor->path[cursor->depth - 1];
 }
 
-/* Checks what a search has skipped. */
+/*
+ * Checks the pages of the cursor's path as a whole. A search checks only the nodes that it reads.
+ */
 static int tree_verify(struct tree_cursor *cursor)
 {
 	struct tree_bounds bounds = {0};
@@ -133,7 +135,7 @@ static int tree_push(struct tree_cursor *cursor, size_t number)
 	return 0;
 }
 
-/* A list of leaves acts as a root without bytes. */
+/* In a rescued table, the list of leaves replaces the root. Its `bytes` is NULL. */
 static int tree_push_root(struct tree_cursor *cursor)
 {
 	const struct page_table *table = &cursor->tree.table;

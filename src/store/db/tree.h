@@ -96,7 +96,10 @@ bool tree_load(const struct forest *forest, const struct tree *tree, size_t numb
 	       struct tree_level *out);
 bool tree_key_fits(const struct tree *tree, const struct page *page, size_t i,
 		   struct tree_bounds bounds);
-/* Returns whether a page belongs between the bounds. One damaged key is its record's fault. */
+/*
+ * Returns whether a page belongs between the bounds. Either its first or its last key must fit, so
+ * one damaged key does not cost the page.
+ */
 bool tree_fits(const struct tree *tree, const struct page *page, struct tree_bounds bounds);
 /* Returns the bounds of child i of a branch with the given bounds. */
 struct tree_bounds tree_narrow(const struct page *branch, size_t i, struct tree_bounds bounds);

@@ -14,7 +14,7 @@
 
 #include "tour.h"
 
-/* So many pages of each table are read to judge a state. */
+/* This many pages of each table are read to judge a state. */
 #define WRECK_SAMPLE 1024
 
 struct wreck_score {
@@ -25,7 +25,7 @@ struct wreck_trial {
 	size_t faults, most_faults, entries;
 };
 
-/* A table that is read as damaged. */
+/* Every read of this table fails, since its root is a meta page. */
 static const struct page_table wreck_lost = {.depth = 1};
 
 static int wreck_visit(struct tour *tour, const struct tour_stop *stop)

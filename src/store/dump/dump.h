@@ -64,7 +64,7 @@ struct dump_source {
 	struct bytes (*next)(void *ctx);
 	void *ctx;
 };
-/* Like dump_load, for a dump that is decrypted on the way. */
+/* Like dump_load, but it reads from a function, which may decrypt. */
 int dump_load_from(struct gallery_store *store, struct db *db, int64_t now_ms,
 		   uint64_t changes_kept, struct dump_source source,
 		   struct dump_counts *counts) BM_MUST_CHECK;

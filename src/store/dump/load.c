@@ -18,7 +18,7 @@
 
 /* Encounters that one transaction takes. */
 #define AT_ONCE 2048
-/* The largest picture counts like this many, and a smaller one in proportion. */
+/* In a batch, the largest picture counts as this many records, and a smaller one in proportion. */
 #define PICTURE_COUNTS 1024
 /* Templates that are rotated together, which is several times as fast as one by one. */
 #define ROTATED_AT_ONCE 64

@@ -56,7 +56,7 @@ struct bytes stream_next_of_file(void *file)
 	return (struct bytes){stream->buffer, n > 0 ? (size_t)n : 0};
 }
 
-/* The owner of the source knows why it ended early. */
+/* An early end is BM_EDUMP. The caller that provides the source has the real cause. */
 int stream_read(struct dump_stream *stream, void *data, size_t len)
 {
 	struct bytes *unread = &stream->unread;

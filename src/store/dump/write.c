@@ -12,7 +12,7 @@
 #define ITEMS_AT_ONCE 384
 /* The tag and the length before an item. */
 #define ITEM_FRAME 8
-/* An item with so much content fits into a record beside any other. */
+/* An item of at most this size fits into a record beside any other item. */
 #define ITEM_SMALL ((DUMP_RECORD_MAX - GALLERY_IMAGE_MAX) / 4)
 
 /* What a subject's record is made in. */
@@ -91,7 +91,7 @@ static int add_item(struct writer *writer, const struct carried *from, size_t *r
 }
 
 /*
- * Release 1.2 refuses a record in which it knows nothing. So a record that would begin with an
+ * Release 1.2 refuses a record that has only unknown fields. So a record that would begin with an
  * optional item first repeats a small ordinary item of the gallery.
  */
 static int write_lead_item(struct writer *writer, size_t *room, Biomatch__V1__DumpRecord *record)

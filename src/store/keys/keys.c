@@ -25,7 +25,7 @@
 /* So many dated keys are derived from one at most: a number that is not true takes no time. */
 #define DATED_AHEAD 10000
 
-/* What is derived of a generation's key for rotations and seals; its fingerprint. */
+/* The keys that are derived from one generation of the store key, and its fingerprint. */
 struct generation {
 	uint8_t rotation[KEY_LEN];
 	uint8_t aead[KEYS_USES][KEY_LEN];

@@ -10,7 +10,10 @@
 #include "group.h"
 #include "store/sharedlog/sharedlog.h"
 
-/* From one look at the log to the next, and from one proof that the look was true to the next. */
+/*
+ * The intervals between two polls of the log, and between two heartbeats that prove the connection
+ * current.
+ */
 #define LOOK_MS 100
 #define BEAT_MS 1000
 

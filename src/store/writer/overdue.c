@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "log_thread.h"
 
-/* An optional job waits for the patience divided by this. */
+/* An optional job waits at most options.patience_ms divided by this number. */
 #define OVERDUE_DIVISOR 10
 /* The pause before the next try, if the log's thread is using its group. */
 #define OVERDUE_RETRY_NS (10 * CLOCK_NS_PER_MS)
@@ -39,7 +39,7 @@ struct overdue {
 	struct writer_job *jobs;
 };
 
-/* Takes the job if its time is over, and returns whether it is. */
+/* If the job is overdue, this adds it to the list and returns true. */
 static bool overdue_take(struct overdue *overdue, struct writer_job *job)
 {
 	const int64_t due_ns = job->optional_ns ?: CLOCK_FOREVER;

@@ -208,8 +208,8 @@ void writer_listen(struct writer *writer, void (*committed)(void *ctx, uint64_t 
 void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
 			  int64_t ends_ms, bool matched);
 /*
- * Tells the other daemons a name in the same way, with the next exchange. Such names get only a
- * quarter of the room, so that they cannot push attempts out while the log is away.
+ * Sends a name to the other daemons with the next exchange. Such names get only a quarter of the
+ * buffer, so that they cannot push attempts out while the log is unreachable.
  */
 void writer_share_name(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
 		       int64_t ends_ms);

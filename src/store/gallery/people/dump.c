@@ -116,7 +116,10 @@ static int dump_sort_segment(struct show *show, const struct segment *segment)
 	return error;
 }
 
-/* Without a head, every place is tried in both shapes. Only a live row has the right checksums. */
+/*
+ * If a segment's head is lost, every row is read in both layouts. Only a live row has valid
+ * checksums.
+ */
 static int dump_sort_headless(struct show *show, uint64_t last_row)
 {
 	struct segment segment = {.head = {.last_row = last_row, .rows = SEGMENT_ROWS},
@@ -226,7 +229,7 @@ static bool dump_lacks_holds(struct show *show)
 	return n < show->gallery->held;
 }
 
-/* Only a hold keeps an encounter that expires out of the order of expiry. */
+/* If an encounter has an expiry date but no entry in the table of expiry, its subject was held. */
 static bool dump_has_lost_hold(struct show *show)
 {
 	const struct subject *subject = &show->subject;

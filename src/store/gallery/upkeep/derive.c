@@ -9,7 +9,10 @@
 #include "store/gallery/segments/salvage.h"
 #include "store/gallery/templates/drop_note.h"
 
-/* The templates of so many subjects are looked for, in so many sets after the gallery's first. */
+/*
+ * The number of subjects whose templates are looked for, and of sets that are tried after the
+ * gallery's first.
+ */
 #define DERIVE_SUBJECTS 64
 #define DERIVE_SETS     1024
 

@@ -302,7 +302,7 @@ const struct job gallery_jobs[] = {
 	 .backlog = maintain_count_unconverted,
 	 .step = maintain_conversion},
 	{.name = "saved_heads", .yields = true, .step = maintain_heads},
-	/* It may take a day, so no other job waits for it. */
+	/* This job may take a day. It comes last, so that no other job waits for it. */
 	{.name = "resealing",
 	 .yields = true,
 	 .backlog = maintain_count_old_seals,

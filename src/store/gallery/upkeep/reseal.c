@@ -13,7 +13,7 @@
 #include "store/gallery/templates/move.h"
 #include "store/gallery/templates/reencode.h"
 
-/* The bytes of one step. It is small whenever the steps of the templates are. */
+/* The bytes of one step. The smaller size applies while decisions have priority. */
 #define RESEAL_BYTES        ((size_t)1 << 20)
 #define RESEAL_BYTES_GENTLE ((size_t)96 << 10)
 

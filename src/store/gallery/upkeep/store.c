@@ -127,7 +127,10 @@ static int store_open(struct gallery_store *store)
 		return error;
 	error = catalog_read_store(&txn, &record);
 	db_abort(&txn);
-	/* Every record has its own version, and under a wrong key no subject can be read. */
+	/*
+	 * A salvage can do without the store's own record. Each record has a version, and a wrong
+	 * key would decrypt no subject.
+	 */
 	if ((error == BM_ENOREFERENCE || error == BM_ECORRUPT) && pages_are_rescued(store->db)) {
 		store->version = STORE_VERSION;
 		return 0;
