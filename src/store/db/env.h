@@ -87,6 +87,14 @@ static inline struct bytes env_bytes(MDB_val v)
 	return (struct bytes){v.mv_data, v.mv_size};
 }
 
+/* db.c: these two enclose each use of the map, so that it cannot grow and move meanwhile. */
+void db_enter(struct db *db);
+void db_leave(struct db *db);
+/* Call these after the map or the file has changed its size. */
+void db_watch_map(struct db *db);
+void db_measure_file(struct db *db);
+int db_clear_dead_readers(struct db *db);
+
 /* Returns the committed state that a transaction has begun at. A snapshot needs no handle. */
 struct forest env_forest(const struct db *db, MDB_txn *handle);
 /* Prepares a cursor for a table as it is now. After a write it has to be prepared again. */

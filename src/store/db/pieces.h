@@ -5,7 +5,7 @@
  *
  *   pieces  running number, 8 bytes -> its last 6 bytes, a piece
  *
- * By the second number, a wrong page number in a leaf cannot free another value's piece (guard.c).
+ * A piece repeats its key, so that guard.c can detect a leaf that points to another value's piece.
  *
  * Stores before version 14 have runs. They are read as they are, and cut when they are replaced.
  *
