@@ -37,15 +37,13 @@ int offline_check(struct offline_store *offline, const char *dir)
 	if (fsck.has_leak && fsck.faults == 1)
 		snprintf(offline->message, DAEMON_MESSAGE_LEN,
 			 "%.300s: table free lacks pages, which may hold erased data; all records "
-			 "are "
-			 "intact, so make a --backup and --restore it",
+			 "are intact, so make a --backup and --restore it",
 			 dir);
 	else
 		snprintf(offline->message, DAEMON_MESSAGE_LEN,
 			 "%.300s: a stored record fails its checksum (%" PRIu64
 			 " fault%s); --mend mends a store, and with --salvage a backup, restore or "
-			 "dump "
-			 "carries what is intact",
+			 "dump carries what is intact",
 			 dir, fsck.faults, fsck.faults == 1 ? "" : "s");
 	return BM_ECORRUPT;
 }

@@ -83,8 +83,8 @@ void offline_tell_loss(const struct dump_loss *loss)
 		       loss->holds);
 	if (loss->items)
 		puts("officers' findings, revocations or liveness thresholds may be among the "
-		     "missing records; "
-		     "check them against the audit log's feed before the gates open");
+		     "missing records; check them against the audit log's feed before the "
+		     "gates open");
 	if (loss->may_be_outdated)
 		puts("these counts may be too low, and the last writes may be missing, with "
 		     "findings or legal holds; repeat them with `biomatch audit replay --from`");

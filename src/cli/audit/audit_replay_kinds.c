@@ -8,7 +8,7 @@ static const struct replay_kind {
 	const char *operation;
 	Biomatch__V1__LostAction action;
 	enum replay_scope scope;
-	const char *status; /* that it must have given its encounter; NULL for any entry */
+	const char *status; /* the encounter's new status; NULL if it does not matter */
 } replay_kinds[] = {
 	{"DeleteSubject", ACTION(ERASE), OF_SUBJECT, NULL},
 	{"DeleteEncounter", ACTION(ERASE), OF_ENCOUNTER, NULL},
@@ -31,13 +31,12 @@ static const struct replay_kind {
 
 static const struct replay_kind *replay_kind_of(const Biomatch__V1__AuditEntry *entry)
 {
-	const char *slash = strrchr(entry->operation, '/');
 	const char *status = entry->replay ? entry->replay->encounter_status : entry->outcome;
 
 	for (size_t i = 0; i < sizeof(replay_kinds) / sizeof(*replay_kinds); i++) {
 		const struct replay_kind *kind = &replay_kinds[i];
 
-		if (!strcmp(slash ? slash + 1 : entry->operation, kind->operation) &&
+		if (!strcmp(audit_method(entry->operation), kind->operation) &&
 		    (kind->status ? !strcmp(status, kind->status)
 				  : !strcmp(entry->outcome, "DONE")))
 			return kind;

@@ -138,8 +138,7 @@ static const char *replay_text_of(const json_t *group, const char *key)
 static void replay_print_group(const json_t *group)
 {
 	const json_int_t count = json_integer_value(json_object_get(group, "count"));
-	const char *operation = replay_text_of(group, "operation"),
-		   *slash = strrchr(operation, '/');
+	const char *method = audit_method(replay_text_of(group, "operation"));
 	const char *gallery = replay_text_of(group, "gallery");
 	char which[32 * LIST_PRINTED];
 	size_t len = (size_t)snprintf(which, sizeof(which), "%s", count == 1 ? "entry" : "entries");
@@ -151,9 +150,8 @@ static void replay_print_group(const json_t *group)
 	if (count > LIST_PRINTED)
 		snprintf(which, sizeof(which), "%" JSON_INTEGER_FORMAT " entries from %s to %s",
 			 count, replay_text_of(group, "from"), replay_text_of(group, "to"));
-	print_fact("not repeated", "%s (%s)%s%s, %s: %s", slash ? slash + 1 : operation,
-		   replay_text_of(group, "outcome"), *gallery ? " in " : "", gallery, which,
-		   replay_text_of(group, "advice"));
+	print_fact("not repeated", "%s (%s)%s%s, %s: %s", method, replay_text_of(group, "outcome"),
+		   *gallery ? " in " : "", gallery, which, replay_text_of(group, "advice"));
 }
 
 int replay_list(struct replay *replay)

@@ -57,10 +57,7 @@ static bool replay_is_before(const struct replay_reading *r, int64_t ms,
 static int replay_copy_fields(struct arena *arena, const Biomatch__V1__AuditEntry *from,
 			      Biomatch__V1__LostEntry *to)
 {
-	ProtobufCMessage *copy;
-	uint8_t *packed = NULL;
-	size_t len;
-	int error;
+	const Biomatch__V1__LostEntry *copy;
 
 	biomatch__v1__lost_entry__init(to);
 	to->galleries = from->galleries;
@@ -78,13 +75,11 @@ static int replay_copy_fields(struct arena *arena, const Biomatch__V1__AuditEntr
 		to->subject_stays = from->replay->subject_stays;
 	}
 	to->subject_stays |= !strcmp(from->operation, "retention");
-	error = wire_pack(&to->base, &packed, &len);
-	if (!error)
-		error = wire_unpack(to->base.descriptor, arena, (struct bytes){packed, len}, &copy);
-	if (!error)
-		*to = *(Biomatch__V1__LostEntry *)copy;
-	free(packed);
-	return error;
+	copy = wire_copy(&to->base, arena);
+	if (!copy)
+		return BM_ENOMEM;
+	*to = *copy;
+	return 0;
 }
 
 static int replay_add_event(struct replay_reading *r, const Biomatch__V1__AuditEntry *entry,

@@ -532,20 +532,6 @@ static int cases_verdict_exit(const Biomatch__V1__AwaitCaseResponse *verdict)
 	}
 }
 
-/* Returns NULL if there is no memory. */
-static void *cases_copy(const ProtobufCMessage *message, struct arena *arena)
-{
-	ProtobufCMessage *copy = NULL;
-	uint8_t *packed = NULL;
-	size_t len = 0;
-	int error = wire_pack(message, &packed, &len);
-
-	if (!error)
-		error = wire_unpack(message->descriptor, arena, (struct bytes){packed, len}, &copy);
-	bytes_discard(packed, len);
-	return error ? NULL : copy;
-}
-
 /*
  * Repeats AwaitCase while the service is away. Before its first answer, the address or a
  * certificate may be wrong, so the command gives up sooner. Returns an exit code.
@@ -604,7 +590,7 @@ static int cases_await(struct cli *cli, char *case_id, struct arena *kept,
 		*out = (void *)reply;
 	} while ((*out)->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN ||
 		 (*out)->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED);
-	*out = cases_copy(reply, kept);
+	*out = wire_copy(reply, kept);
 	return *out ? EXIT_DONE : cli_fail_file(cli, "keep the verdict", BM_ENOMEM);
 }
 

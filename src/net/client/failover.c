@@ -254,17 +254,11 @@ failover_await_case(struct biomatch_service *service, const char *purpose, const
 static void *failover_copy(const ProtobufCMessage *message, struct arena *arena,
 			   struct biomatch_status *status)
 {
-	ProtobufCMessage *copy = NULL;
-	uint8_t *packed = NULL;
-	size_t len = 0;
-	int error = wire_pack(message, &packed, &len);
+	void *copy = wire_copy(message, arena);
 
-	if (!error)
-		error = wire_unpack(message->descriptor, arena, (struct bytes){packed, len}, &copy);
-	bytes_discard(packed, len);
-	if (error)
-		*status = failover_status_of(error);
-	return error ? NULL : copy;
+	if (!copy)
+		*status = failover_status_of(BM_ENOMEM);
+	return copy;
 }
 
 static bool failover_write_goes_on(const Biomatch__V1__CaseWrite *write)

@@ -64,6 +64,20 @@ int wire_pack(const ProtobufCMessage *message, uint8_t **data, size_t *len)
 	return 0;
 }
 
+void *wire_copy(const ProtobufCMessage *message, struct arena *arena)
+{
+	ProtobufCMessage *copy = NULL;
+	uint8_t *packed;
+	size_t len;
+	int error = wire_pack(message, &packed, &len);
+
+	if (error)
+		return NULL;
+	error = wire_unpack_trusted(message->descriptor, arena, (struct bytes){packed, len}, &copy);
+	bytes_discard(packed, len);
+	return error ? NULL : copy;
+}
+
 size_t wire_value_size(const ProtobufCFieldDescriptor *field)
 {
 	switch (field->type) {

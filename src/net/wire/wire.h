@@ -41,6 +41,8 @@ int wire_unpack_trusted(const ProtobufCMessageDescriptor *type, struct arena *ar
 bool wire_text_is_valid(struct bytes s);
 /* Packs into malloc'ed memory, which the caller frees or hands on. */
 int wire_pack(const ProtobufCMessage *message, uint8_t **data, size_t *len) BM_MUST_CHECK;
+/* Returns a deep copy in the arena, or NULL if memory is out. */
+void *wire_copy(const ProtobufCMessage *message, struct arena *arena) BM_MUST_CHECK;
 /* Returns the size of one value of the field in a C struct. */
 size_t wire_value_size(const ProtobufCFieldDescriptor *field);
 

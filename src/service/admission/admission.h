@@ -45,7 +45,7 @@ struct admission {
 	struct gallery_encounter encounter; /* as it is to be; only its id for a move or a copy */
 	struct probe *probe;                /* a new face; NULL for a stored one */
 	bool asks_search;
-	bool needs_match;           /* in an earlier call (matched.h) */
+	bool needs_match;           /* the face must have matched a document (matched.h) */
 	char **galleries, **others; /* in which a copy is to be, and which it is to leave */
 	size_t n_galleries, n_others;
 	const char *verdict; /* of the audit entry, if the write is made; NULL for DONE */

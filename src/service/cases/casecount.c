@@ -41,8 +41,7 @@ static void count_add_purposes(struct service *service,
 
 static double count_time_used(const Biomatch__V1__Case *message, int64_t now_ms)
 {
-	const int64_t from_ms =
-		case_ms(message->offered_at ? message->offered_at : message->opened_at);
+	const int64_t from_ms = case_queued_ms(message);
 	const int64_t by_ms = case_ms(message->decide_by);
 
 	if (message->passed_at || !from_ms || by_ms <= from_ms || now_ms <= from_ms)

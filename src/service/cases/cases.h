@@ -64,8 +64,6 @@ int case_leave_entry(const struct service *service, struct db_txn *txn,
 /* Counts a further call in a case. `now` is the case that the call would have opened otherwise. */
 void case_join(struct service_call *call, Biomatch__V1__Case *message,
 	       const Biomatch__V1__Case *now);
-/* Returns whether an officer has given an opinion against the person at a gate. */
-bool case_is_contested(const Biomatch__V1__Case *message);
 /* Where it stands. */
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms);
 /* The same for its officer, who may still decide an expired case if the finding has an effect. */

@@ -11,15 +11,15 @@
 static int case_examine(const struct service *service, struct db_txn *txn,
 			Biomatch__V1__Case *message)
 {
-	struct gallery_encounter none;
+	bool is_enrolled = true;
 	const int error = message->n_candidates || message->is_application
 				  ? 0
-				  : gallery_encounter_in(service->options.store, txn,
-							 case_gallery_on_file(message),
-							 message->subject_id, "", &none);
+				  : gallery_is_enrolled(service->options.store, txn,
+							case_gallery_on_file(message),
+							message->subject_id, &is_enrolled);
 
 	message->state = case_state_for_officer(message);
-	message->nobody_on_file = error == BM_ENOREFERENCE || error == BM_ENOGALLERY;
+	message->nobody_on_file = !is_enrolled;
 	if (message->is_application)
 		message->question = QUESTION(APPLICATION);
 	else if (message->nobody_on_file)
@@ -28,10 +28,7 @@ static int case_examine(const struct service *service, struct db_txn *txn,
 		message->question = QUESTION(FURTHER_FACE);
 	else
 		message->question = case_reason_row(message->reason).question;
-	/* A subject whose record is damaged is on file, and must not block the queue. */
-	return message->nobody_on_file || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
-		       ? txn->error
-		       : error;
+	return error == BM_ENOGALLERY ? txn->error : error;
 }
 
 int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)

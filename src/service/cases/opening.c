@@ -40,14 +40,13 @@ static int opening_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
 static int opening_forget_erased(const struct service *service, struct db_txn *txn,
 				 const char *gallery, char **subject)
 {
-	struct gallery_encounter none;
-	int error = gallery_encounter_in(service->options.store, txn, gallery, *subject, "", &none);
+	bool is_enrolled;
+	const int error =
+		gallery_is_enrolled(service->options.store, txn, gallery, *subject, &is_enrolled);
 
-	if (error == BM_ENOREFERENCE)
+	if (!error && !is_enrolled)
 		*subject = (char *)(uintptr_t) "";
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
-		       ? txn->error
-		       : error;
+	return error;
 }
 
 /* The people of an application were found in an earlier snapshot. */

@@ -75,18 +75,10 @@ static int64_t waits_until_ns(const struct service_call *call)
 /* The case is not in the call's memory, so its write is copied. */
 static int waits_give_write(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
-	ProtobufCMessage *copy = NULL;
-	uint8_t *packed;
-	size_t len;
-	int error = message->write ? wire_pack(&message->write->base, &packed, &len) : 0;
-
-	if (error || !message->write)
-		return error;
-	error = wire_unpack(&biomatch__v1__case_write__descriptor, &wait->call->arena,
-			    (struct bytes){packed, len}, &copy);
-	bytes_discard(packed, len);
-	wait->response.write = (Biomatch__V1__CaseWrite *)copy;
-	return error;
+	if (!message->write)
+		return 0;
+	wait->response.write = wire_copy(&message->write->base, &wait->call->arena);
+	return wait->response.write ? 0 : BM_ENOMEM;
 }
 
 /* A verdict is for the gate of the latest capture, and only while that face is in the gate. */

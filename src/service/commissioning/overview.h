@@ -15,7 +15,7 @@
 
 struct overview_endpoint {
 	Biomatch__V1__CameraGroup row;
-	bool has_item;   /* so no threshold of a group applies */
+	bool has_item;   /* it has its own item, so no group's threshold applies */
 	bool is_damaged; /* that item cannot be read */
 	bool refers_many;
 	unsigned captures;          /* that this node has lately judged */

@@ -37,15 +37,8 @@ int ids_normal_form(const struct id_rule *rule, const char *id, char out[GALLERY
 
 static int ids_is_enrolled(const struct ids_place *place, const char *id, bool *out)
 {
-	struct gallery_encounter none;
-	const int error = gallery_encounter_in(place->call->service->options.store, place->txn,
-					       place->gallery, id, "", &none);
-
-	*out = error != BM_ENOREFERENCE;
-	/* A damaged subject is enrolled, and has to be found to be erased. */
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
-		       ? place->txn->error
-		       : error;
+	return gallery_is_enrolled(place->call->service->options.store, place->txn, place->gallery,
+				   id, out);
 }
 
 static int ids_has_normal_form(const struct id_rule *rule, const char *id, const char *normal,

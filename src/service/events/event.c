@@ -37,7 +37,7 @@ static Biomatch__V1__HistoryKind event_kind(const Biomatch__V1__AuditEntry *entr
 	Biomatch__V1__HistoryKind kind = EVENT_KIND(UNSPECIFIED);
 
 	for (size_t i = 0; i < sizeof(event_kinds) / sizeof(*event_kinds); i++) {
-		if (!strcmp(trail_method(entry), event_kinds[i].method))
+		if (!strcmp(audit_method(entry->operation), event_kinds[i].method))
 			kind = event_kinds[i].kind;
 	}
 	/* An officer's failed call is not listed, since it did not affect the traveller. */
@@ -100,7 +100,7 @@ static int event_copy_texts(struct service_call *call, const Biomatch__V1__Audit
 		char **to;
 		const char *from;
 	} texts[] = {
-		{&event->method, trail_method(entry)},
+		{&event->method, audit_method(entry->operation)},
 		{&event->outcome, entry->outcome},
 		{&event->reason, reason},
 		{&event->reason_text, event_explain(reason)},
@@ -150,7 +150,7 @@ int event_make(struct service_call *call, struct db_txn *txn, const struct trail
 	event->hint = event_hint(entry);
 	event->under_former_id = name->is_former;
 	/* The entry of a search lacks the threshold that its candidate had to reach. */
-	if (call->purpose->raw_scores && !strcmp(trail_method(entry), "Verify") &&
+	if (call->purpose->raw_scores && !strcmp(audit_method(entry->operation), "Verify") &&
 	    entry->n_scores) {
 		event->score = entry->scores[0]->score;
 		event->threshold = entry->threshold;

@@ -3,13 +3,6 @@
 #include "service/core/ids.h"
 #include "service/standing/history.h"
 
-const char *trail_method(const Biomatch__V1__AuditEntry *entry)
-{
-	const char *slash = strrchr(entry->operation, '/');
-
-	return slash ? slash + 1 : entry->operation;
-}
-
 const struct trail_name *trail_find(const struct trail *trail, ProtobufCBinaryData pseudonym)
 {
 	for (size_t i = 0; pseudonym.len == KEYS_PSEUDONYM_LEN && i < trail->n_names; i++) {
@@ -37,22 +30,19 @@ static void trail_add(struct trail *trail, ProtobufCBinaryData pseudonym, const 
 	name->is_former = is_former;
 }
 
-/* A subject whose record is damaged is on file. */
 static int trail_find_on_file(const struct service_call *call, struct db_txn *txn,
 			      const struct gallery_target *place, int64_t *on_file_ms)
 {
-	struct gallery_encounter none;
+	bool is_enrolled;
 	struct gallery_info gallery;
 	int error = gallery_find_in(txn, place->gallery, &gallery);
 
 	if (error)
 		return error;
-	error = gallery_encounter_in(call->service->options.store, txn, place->gallery,
-				     place->subject, "", &none);
-	*on_file_ms = error == BM_ENOREFERENCE ? INT64_MAX : gallery.created_ms;
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
-		       ? txn->error
-		       : error;
+	error = gallery_is_enrolled(call->service->options.store, txn, place->gallery,
+				    place->subject, &is_enrolled);
+	*on_file_ms = is_enrolled ? gallery.created_ms : INT64_MAX;
+	return error;
 }
 
 /* Entries from before the gallery's rule for ids have the id as it was written. */
@@ -92,7 +82,7 @@ int trail_begin(struct service_call *call, struct db_txn *txn, struct trail *out
 
 static bool trail_is_done(const Biomatch__V1__AuditEntry *entry, const char *method)
 {
-	return !strcmp(entry->outcome, "DONE") && !strcmp(trail_method(entry), method);
+	return !strcmp(entry->outcome, "DONE") && !strcmp(audit_method(entry->operation), method);
 }
 
 /* Returns the name into which the entry merges another id, or NULL. */

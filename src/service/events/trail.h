@@ -41,7 +41,4 @@ int trail_write_token(struct service_call *call, struct db_txn *txn, const struc
 int trail_read_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
 		     const char *token, struct trail *out) BM_MUST_CHECK;
 
-/* Returns an entry's operation without its service. */
-const char *trail_method(const Biomatch__V1__AuditEntry *entry);
-
 #endif

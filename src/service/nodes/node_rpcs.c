@@ -236,16 +236,8 @@ static void rows_done_entry(struct writer_job *job, int error)
 /* The entry outlives the call. */
 static int rows_copy_entry(const Biomatch__V1__AuditEntry *from, struct rows_entry *to)
 {
-	uint8_t *packed;
-	size_t len;
-	int error = wire_pack(&from->base, &packed, &len);
-
-	if (error)
-		return error;
-	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &to->arena,
-			    (struct bytes){packed, len}, &to->entry);
-	free(packed);
-	return error;
+	to->entry = wire_copy(&from->base, &to->arena);
+	return to->entry ? 0 : BM_ENOMEM;
 }
 
 static int rows_record(struct service_call *call)

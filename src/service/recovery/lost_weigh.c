@@ -80,9 +80,7 @@ static int weigh_take_entry(void *ctx, struct bytes packed)
 
 static bool weigh_is(const Biomatch__V1__AuditEntry *entry, const char *method)
 {
-	const char *slash = strrchr(entry->operation, '/');
-
-	return slash && !strcmp(slash + 1, method);
+	return !strcmp(audit_method(entry->operation), method);
 }
 
 /* A repeated change keeps the time at which it was first made. */

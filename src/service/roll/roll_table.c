@@ -143,9 +143,8 @@ static int roll_add_traveller(const struct roll_making *m, const struct roll_tra
 static int roll_add_case(const struct roll_making *m, const Biomatch__V1__Case *message)
 {
 	const Biomatch__V1__CaseState state = case_state(message, m->now_ms);
-	struct roll_traveller traveller = {
-		.since_ms = case_ms(message->offered_at ? message->offered_at : message->opened_at),
-		.is_claimed = state == CASE_STATE(CLAIMED)};
+	struct roll_traveller traveller = {.since_ms = case_queued_ms(message),
+					   .is_claimed = state == CASE_STATE(CLAIMED)};
 	const int64_t wait_ms = m->now_ms - traveller.since_ms;
 	struct roll_group *group;
 

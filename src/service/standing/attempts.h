@@ -43,7 +43,7 @@ const char *attempts_sole_subject(const struct service_call *call);
 enum attempt_end {
 	ATTEMPT_STAYS,
 	ATTEMPT_RETURNED, /* it told nothing about the subject */
-	ATTEMPT_FORGOTTEN /* with all before it: it was the subject */
+	ATTEMPT_FORGOTTEN /* a match, which resets the count */
 };
 void attempts_end(struct service_call *call, enum attempt_end end);
 /*

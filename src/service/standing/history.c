@@ -35,6 +35,18 @@ bool case_refuses(const Biomatch__V1__Case *message)
 	       message->finding == FINDING(TURNED_AWAY);
 }
 
+bool case_is_contested(const Biomatch__V1__Case *message)
+{
+	Biomatch__V1__Case trial = *message;
+
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		trial.finding = message->opinions[i]->finding;
+		if (case_refuses(&trial))
+			return true;
+	}
+	return false;
+}
+
 int64_t case_ms(const Google__Protobuf__Timestamp *time)
 {
 	int64_t ms = 0;
@@ -45,6 +57,11 @@ int64_t case_ms(const Google__Protobuf__Timestamp *time)
 int64_t case_latest_ms(const Biomatch__V1__Case *message)
 {
 	return case_ms(message->joined_at ?: message->opened_at);
+}
+
+int64_t case_queued_ms(const Biomatch__V1__Case *message)
+{
+	return case_ms(message->offered_at ?: message->opened_at);
 }
 
 bool case_lists(char *const *list, size_t n, const char *text)

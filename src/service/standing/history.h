@@ -15,10 +15,14 @@ enum case_matter case_matter(const Biomatch__V1__Case *message);
 /* Whether the verdict is for or against the person. Both are false for UNDECIDED, and before it. */
 bool case_allows(const Biomatch__V1__Case *message);
 bool case_refuses(const Biomatch__V1__Case *message);
+/* Returns whether an officer has given an opinion against the person at a gate. */
+bool case_is_contested(const Biomatch__V1__Case *message);
 /* Returns 0 for a time that is not set. */
 int64_t case_ms(const Google__Protobuf__Timestamp *time);
 /* Returns the time of the case's latest capture. A verdict says nothing about what came later. */
 int64_t case_latest_ms(const Biomatch__V1__Case *message);
+/* Returns the time at which the case entered the officers' queue. */
+int64_t case_queued_ms(const Biomatch__V1__Case *message);
 bool case_lists(char *const *list, size_t n, const char *text);
 
 static inline bool case_waits(Biomatch__V1__CaseState state)

@@ -65,7 +65,7 @@ Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk)
 }
 
 /* A referral's name ends with the random part of its case's id. */
-bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id)
+static bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id)
 {
 	return strstr(walk->name, case_id + ITEM_TIME_LEN);
 }
@@ -97,7 +97,7 @@ void referrals_remove(struct referrals_walk *walk)
 int referrals_end(struct referrals_walk walk, const char *case_id)
 {
 	while (referrals_next(&walk)) {
-		if (!case_id || referrals_is_of_case(&walk, case_id))
+		if (referrals_is_of_case(&walk, case_id))
 			referrals_remove(&walk);
 	}
 	return walk.error;

@@ -40,7 +40,6 @@ struct referrals_walk referrals_barring(struct service_call *call, struct db_txn
 bool referrals_next(struct referrals_walk *walk);
 /* Returns NULL for a damaged referral, which still refers, and after an error. */
 Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk);
-bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id);
 /* Returns whether a case still refers the subject with this pseudonym. */
 bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 			 const char *case_id);

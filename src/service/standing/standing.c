@@ -161,12 +161,12 @@ static uint64_t standing_count_notes(void *ctx, struct db_txn *txn)
 static int standing_store_note(struct service *service, struct db_txn *txn, const void *note)
 {
 	const struct suspicion *suspicion = note;
-	struct gallery_encounter none;
-	const int error = gallery_encounter_in(service->options.store, txn, suspicion->gallery,
-					       suspicion->subject, "", &none);
+	bool is_enrolled;
+	const int error = gallery_is_enrolled(service->options.store, txn, suspicion->gallery,
+					      suspicion->subject, &is_enrolled);
 
-	if (error == BM_ENOREFERENCE || error == BM_ENOGALLERY)
-		return 0;
+	if (error || !is_enrolled)
+		return error == BM_ENOGALLERY ? 0 : error;
 	return standing_store(service, txn, suspicion, "");
 }
 

@@ -46,6 +46,14 @@
 #define AUDIT_DEACTIVATION "deactivation"
 #define AUDIT_PROTECTION   "protection"
 
+/* Returns an entry's operation without its service. */
+static inline const char *audit_method(const char *operation)
+{
+	const char *slash = strrchr(operation, '/');
+
+	return slash ? slash + 1 : operation;
+}
+
 /* SHA-256, as of entries and of what they name. BM_ENOMEM. */
 int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN]) BM_MUST_CHECK;
 

@@ -153,6 +153,9 @@ int gallery_find_in(struct db_txn *txn, const char *name, struct gallery_info *o
 int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 const char *subject, const char *encounter,
 			 struct gallery_encounter *out) BM_MUST_CHECK;
+/* Finds out whether a subject has an encounter. A subject whose record is damaged counts. */
+int gallery_is_enrolled(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+			const char *subject, bool *out) BM_MUST_CHECK;
 /*
  * Returns the key that links cached replies to a subject, so that they are erased with it. The tag
  * in requests_remember is then an encounter's id. Without a subject, returns the gallery's own key.

@@ -344,3 +344,13 @@ int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const 
 	out->has_image = image_exists(txn, record.id, pseudonym, found);
 	return txn->error;
 }
+
+int gallery_is_enrolled(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+			const char *subject, bool *out)
+{
+	struct gallery_encounter none;
+	const int error = gallery_encounter_in(store, txn, gallery, subject, "", &none);
+
+	*out = error == BM_ENOENCOUNTER || error == BM_ECORRUPT;
+	return *out || error == BM_ENOREFERENCE ? txn->error : error;
+}
