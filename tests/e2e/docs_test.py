@@ -8,6 +8,8 @@ import os
 import re
 import unittest
 
+import yaml
+
 from harness import ROOT, run
 from served import read
 
@@ -73,6 +75,15 @@ class LinksTest(unittest.TestCase):
         index = text_of(os.path.join(ROOT, "docs/README.md"))
         missing = [os.path.basename(page) for page in glob.glob(ROOT + "/docs/*.md") if "](%s" % os.path.basename(page) not in index]
         self.assertEqual(missing, ["README.md"])
+
+    def test_every_address_is_in_the_table_of_ports(self):
+        rows = text_of(ROOT + "/docs/ports.md").splitlines()
+        addresses = [("`%s.%s`" % (section, name), option.get("default", "closed"))
+                     for path in glob.glob(ROOT + "/src/**/options.yaml", recursive=True)
+                     for section, content in yaml.safe_load(text_of(path)).items()
+                     for name, option in content["options"].items() if option.get("kind", "").startswith("listen")]
+        self.assertGreater(len(addresses), 7)
+        self.assertEqual([(name, default) for name, default in addresses if not any(name in row and default in row for row in rows)], [])
 
     def test_quoted_messages(self):
         """Each entry of runbook.md#error-messages begins with a message that stands in the sources."""
