@@ -145,8 +145,9 @@ FROM ?= 0a13809
 bench-upgrade: all $B/bench/nation $B/bench/nation_fill-$(FROM) ## upgrade a released store of 8 million; FROM=bee9207 BENCH_ARGS="--people=N --seconds=S"
 	bench/upgrade $B build/packs/faceplugin-0.0.1 $(FROM) $(BENCH_ARGS)
 
-bench-misses: all $(NATION_PACK) ## estimate what a search of 8 million misses with each pack; BIOMATCH_DATA has the pictures
-	bench/misses $B $(BIOMATCH_DATA)/faces/lfw_dev build/packs/faceplugin-0.0.1 $(NATION_PACK) $(BENCH_ARGS)
+bench-misses: all $(NATION_PACK) ## estimate what a search of 8 million misses with each pack; BIOMATCH_DATA and SETS have the pictures
+	bench/misses $B $(BIOMATCH_DATA)/faces/lfw_dev build/packs/faceplugin-0.0.1 $(NATION_PACK) \
+		--studio $(BIOMATCH_DATA)/faces/london --sets "$(or $(SETS),build/sets)" $(BENCH_ARGS)
 
 bench-audit: $B/bench/audit $B/bench/audit_search ## measure entries and queries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
 	rm -rf $B/bench/log

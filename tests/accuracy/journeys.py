@@ -13,7 +13,7 @@ SETS    has these research sets in folders of their names, at any depth. A set t
           fgnet    the FG-NET Aging Database: 001A02.JPG, ...
 OUT     gets journeys.svg, drawn from the latest results of the parts cameras and press
 
-The parts are cameras, press, strangers, duplicates, returning, cost, attacks and faults.
+The parts are cameras, press, strangers, duplicates, returning, cost, attacks, faults and unknown.
 `journeys` stands for cameras, press and attacks.
 Of numbered people, only the odd ones are used.
 Every decision is a daemon's, with the pack sface unless TEST_PACK names the other. Draws are always the same.
@@ -38,7 +38,7 @@ import tempfile
 import face_sets
 
 PARTS = {**{part: "Compared.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "cost")},
-         "attacks": "Attacks", "faults": "Faults"}
+         "attacks": "Attacks", "faults": "Faults", "unknown": "UnknownCameras"}
 if "journeys" in sys.argv[6:]:
     sys.argv[6:] = [part for part in sys.argv[6:] if part != "journeys"] + ["cameras", "press", "attacks"]
 if len(sys.argv) < 6 or set(sys.argv[6:]) - set(PARTS):
@@ -86,6 +86,13 @@ def by_person(found, number=lambda match: int(match[1])):
 def nuaa(folder):
     """Frames of video in their order. A name is person_glasses_light_sitting_frame."""
     return by_person(sorted(find("nuaa", folder + r"/(\d{4})/\d{4}_\d\d_\d\d_(\d\d)_(\d+)"), key=lambda match: (match[2], int(match[3]))))
+
+
+def camera_sets():
+    """Returns the paths by set and person."""
+    caltech = [match for match in find("caltech", r"/Faces/image_(\d{4})") if not 388 <= int(match[1]) <= 392]
+    return {"NUAA": nuaa("ClientRaw"), "Caltech": by_person(caltech, lambda match: sum(first <= int(match[1]) for first in CALTECH)),
+            "MUCT": by_person(find("muct", r"/i(\d{3})[q-z][a-e]-[fm][gn]"))}
 
 
 def video_visits(paths, document, draw):
@@ -183,11 +190,8 @@ class Measure(Border):
 
     def people(self, rounds):
         """Yields a list of travellers for each set and round."""
-        caltech = [match for match in find("caltech", r"/Faces/image_(\d{4})") if not 388 <= int(match[1]) <= 392]
-        sets = {"NUAA": nuaa("ClientRaw"), "Caltech": by_person(caltech, lambda match: sum(first <= int(match[1]) for first in CALTECH)),
-                "MUCT": by_person(find("muct", r"/i(\d{3})[q-z][a-e]-[fm][gn]"))}
         draw = random.Random(1)
-        for name, people in sets.items():
+        for name, people in camera_sets().items():
             sources = {person: self.best(paths) for person, paths in people.items()}
             documents = {person: self.document(opened(path)) for person, path in sources.items()}
             for _ in range(rounds):
@@ -372,6 +376,35 @@ class Compared(Measure):
         half = 2.26 * statistics.stdev(a / b for a, b in rounds) / math.sqrt(len(rounds))
         print_table(("processor time", "now, ms", "before, ms", "ratio"),
                     [("Verify", "%.1f" % now, "%.1f" % before, "%.3f (%.3f to %.3f)" % (now / before, now / before - half, now / before + half))])
+
+
+class UnknownCameras(Border):
+    """Strangers who share a camera that the register lacks. They are compared at the rate of `departure`, with the register's correction."""
+
+    policy = Border.policy.replace("\npurposes:\n", """
+purposes:
+  - {name: compare, legal_basis: test, classes: [admin], operations: [compare, verify], galleries: [arrivals], priority: kiosk,
+     target_fmr: 0.0005, poor_pictures: compare}
+""")
+
+    def matches(self, probe, reference):
+        answer = self.office.call(MATCHING + "Compare", matching.CompareRequest(purpose="compare", probe=probe, reference=reference), matching.CompareResponse)
+        self.assertTrue(answer.reason or answer.basis.sample_id)
+        return word(answer) == THROUGH
+
+    def pairs(self, name, people):
+        """Returns the two people of each pair of pictures, and whether they match. A person has up to four pictures."""
+        faces = [(person, face) for person, paths in people.items() for path in paths[::max(len(paths) // 4, 1)][:4]
+                 if (face := self.office.extracts(read(path)))]
+        return [((name, one, other), self.matches(a, b)) for (one, a), (other, b) in itertools.combinations(faces, 2) if one != other]
+
+    def test_unknown(self):
+        self.fill([self.office.extracts(read(one.path)) for one in students() + others()], ["arrivals"])
+        found = {name: self.pairs(name, people) for name, people in camera_sets().items()}
+        found["all"] = sum(found.values(), [])
+        matched = {name: [people for people, match in pairs if match] for name, pairs in found.items() if pairs}
+        print_table(("strangers at one camera", "pairs of pictures", "matched", "pairs of people who cause that", "times the target"),
+                    [(name, len(found[name]), len(some), len(set(some)), "%.1f" % (len(some) / len(found[name]) / 0.0005)) for name, some in matched.items()])
 
 
 class Faults(Border):
