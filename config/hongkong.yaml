@@ -22,7 +22,8 @@
 #
 #   biomatch calibrate --gallery=residents --purpose=calibration
 #
-# docs/search.md states what a search of eight million misses with the shipped packs: it may need a licensed recogniser.
+# Among eight million, the shipped packs may miss a second identity half of the time (extrapolated; docs/search.md). So the search
+# cannot be the only check, and the register may need a licensed recogniser.
 # Every gallery keeps portraits of about 25 KB: officers compare with them, and a later model makes its templates from them.
 #
 # First applicants. The service searches for every face that gets a new subject id (duplicate_check), whatever the client asks.
@@ -72,7 +73,7 @@ deployment: hongkong
 # These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
 # Galleries with the same standing share their ids.
 galleries:
-  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d}
+  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d, supersede: true}
   visitors: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
   drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
   # Residents are known by the number of their identity card. A123456(3), A1234563 and a123456 (3) are one person.
@@ -324,13 +325,17 @@ purposes:
     cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate]}
     priority: kiosk
 
-  # The existing register is imported once, without a search for each person (docs/import.md). Remove this purpose afterwards,
-  # and look for duplicates. Until then `biomatch doctor` warns of it.
+  # The former system's people are imported once, without a search for each person (docs/import.md). List the day of each
+  # capture, since an arrival's 180 days count from it. Import the residents' earlier portraits, too: searches then miss fewer.
+  # Remove this purpose afterwards, and look for duplicates. Until then `biomatch doctor` warns of it.
   - name: register-import
-    legal_basis: Registration of Persons Ordinance (Cap. 177) and Regulations (Cap. 177A)
+    legal_basis: >-
+      Registration of Persons Ordinance (Cap. 177) and Regulations (Cap. 177A);
+      Immigration Ordinance (Cap. 115), records of arrivals and of self-service clearance
     classes: [admin]
-    operations: [enrol]
-    galleries: [residents]
+    operations: [enrol, read]
+    galleries: [arrivals, visitors, drivers, residents]
+    poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
     cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
@@ -412,6 +417,7 @@ purposes:
     galleries: ["*"]
     officers: authenticated
     senior_rank: 3
+    poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
     target_fpir: 0.01

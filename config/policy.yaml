@@ -281,6 +281,7 @@
 #       residents: {pattern: '[A-Z][0-9]{7}', case: upper, ignore: '() '}
 #
 # A gallery may also have target_fmr, faces_differ, duplicate_check and retention. They hold for every purpose that writes to it.
+# Its supersede holds for every purpose that enrols there.
 # With `standing: NAME`, a refusal holds at every endpoint, and in all galleries with that NAME. See docs/guards.md.
 #
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
@@ -474,6 +475,7 @@ purposes:
     galleries: ["*"]
     officers: authenticated
     senior_rank: 3
+    poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
     target_fpir: 0.05
@@ -531,6 +533,7 @@ purposes:
     keep_image: portrait
     faces_differ: refer
     cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
+    poor_pictures: compare
     priority: bulk
 
   # Thresholds are measured on the service's own people (docs/search.md) and cameras (docs/liveness.md).

@@ -9,7 +9,7 @@
 
 /* The options of a purpose that a gallery can have. */
 static const char *const admission_keys[] = {"target_fmr", "faces_differ", "duplicate_check",
-					     "retention", NULL};
+					     "retention",  "supersede",    NULL};
 
 bool policy_is_admission_key(const char *key)
 {
@@ -146,6 +146,8 @@ struct policy_purpose policy_admission(const struct policy *policy,
 		out.duplicate_check = rules->duplicate_check;
 	if (rules->retention_ms && (!out.retention_ms || rules->retention_ms < out.retention_ms))
 		out.retention_ms = rules->retention_ms;
+	/* A registrar's move or merge erases nothing, unless that purpose says so. */
+	out.supersede |= rules->supersede && policy_has_operation(purpose, POLICY_ENROL);
 	return out;
 }
 

@@ -105,7 +105,7 @@ def may_try_again(answer):
 class Endpoint(Client):
     def __init__(self, place, site, kind, number):
         name = "%s-%s-%d" % (site, kind, number)
-        person = ["--officer=" + name] if kind in ("admin", "officer") else []
+        person = ["--officer=" + name] if kind in ("admin", "officer", "registrar") else []
         place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://hongkong/%s/%s/%d" % (site, kind, number), *person)
         super().__init__(place, place.daemon.port, name)
 

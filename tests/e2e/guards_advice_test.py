@@ -46,7 +46,8 @@ class AdviceTest(Place):
         return {one["found"]: one["fix"] for one in findings}
 
     def test_shipped_policies_lack_nothing(self):
-        for path, expected in (("config/policy.yaml", []), ("src/tools/try/policy.yaml", []), ("config/hongkong.yaml", [IMPORT])):
+        imports = [IMPORT.replace("residents", gallery) for gallery in ("visitors", "drivers", "residents")]
+        for path, expected in (("config/policy.yaml", []), ("src/tools/try/policy.yaml", []), ("config/hongkong.yaml", imports)):
             self.assertEqual(list(self.advice(read(ROOT + "/" + path).decode())), expected)
 
     def test_its_lines_mend_a_released_policy(self):

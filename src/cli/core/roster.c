@@ -12,6 +12,8 @@
 
 /* Numbers up to here may count rows, even if some rows were taken out. */
 #define ROSTER_MAX_ROW_NUMBER 99999
+/* Databases write a day of the year 9999 for "never". */
+#define ROSTER_NEVER_S INT64_C(253370764800)
 
 static const char *const roster_headings[ROSTER_COLUMNS][10] = {
 	{"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"},
@@ -20,6 +22,8 @@ static const char *const roster_headings[ROSTER_COLUMNS][10] = {
 	 "taken", "date taken"},
 	{"type", "encounter type"},
 	{"site", "location"},
+	/* A heading like "expiry date" may be about the passport, and must erase nobody. */
+	{"expires", "expires at", "keep until", "retain until"},
 };
 
 struct roster {
@@ -81,7 +85,7 @@ static const char *roster_read_options(struct roster *roster, enum roster_kind k
 			return "--column gives one NAME two headings; give it once";
 		if (!roster_choose_column(roster, o->columns.items[i]))
 			return pictures ? "--column is NAME=HEADING, where NAME is file, subject, "
-					  "captured, type or site"
+					  "captured, expires, type or site"
 					: "--column is subject=HEADING";
 	}
 	if (o->dates && !strcasecmp(o->dates, "dmy"))
@@ -110,7 +114,8 @@ static void roster_survey_subject(struct roster *roster, const char *subject)
 static int roster_survey(void *ctx, const struct csv_row *row)
 {
 	struct roster *roster = ctx;
-	const enum date_order order = date_order_of(row->cells[ROSTER_CAPTURED]);
+	const enum date_order order = date_order_of(row->cells[ROSTER_CAPTURED]) |
+				      date_order_of(row->cells[ROSTER_EXPIRES]);
 
 	roster->rows++;
 	if (row->fault)
@@ -198,6 +203,17 @@ size_t roster_rows(const struct roster *roster)
 	return roster->rows;
 }
 
+bool roster_has_expiry(const struct roster *roster)
+{
+	int c;
+
+	for (size_t i = 0; csv_heading(roster->csv, i, &c); i++) {
+		if (c == ROSTER_EXPIRES)
+			return true;
+	}
+	return false;
+}
+
 bool roster_has_rival(const struct roster *roster)
 {
 	const char *used;
@@ -246,7 +262,9 @@ static void roster_check_subject(const struct roster *roster, struct roster_row 
 		roster_refuse(row, ROSTER_SUBJECT_INVALID, "%s", message);
 }
 
-static void roster_read_date(const struct roster *roster, struct roster_row *row)
+/* Returns false if the cell is empty, or if the row is refused for it. */
+static bool roster_read_date(const struct roster *roster, struct roster_row *row,
+			     enum roster_column column, int64_t *seconds)
 {
 	static const char *const faults[] = {
 		[DATE_MALFORMED] = "is not a date; write it as in 2026-01-31",
@@ -254,19 +272,22 @@ static void roster_read_date(const struct roster *roster, struct roster_row *row
 		[DATE_NO_SUCH_DAY] = "is not a day of the calendar",
 		[DATE_AMBIGUOUS] = "may have the day or the month first; give --dates=dmy or mdy",
 	};
-	const char *text = row->plain[ROSTER_CAPTURED];
-	const enum date_fault fault = date_parse(text, roster->order, &row->captured_s);
-	const char *why = faults[fault];
+	const char *text = row->plain[column], *why;
+	enum date_fault fault;
 
-	if (!why && row->captured_s > time(NULL) + ROSTER_ZONE_S)
+	if (!*text)
+		return false;
+	fault = date_parse(text, roster->order, seconds);
+	why = faults[fault];
+	if (!why && column == ROSTER_CAPTURED && *seconds > time(NULL) + ROSTER_ZONE_S)
 		why = "is in the future";
-	else if (!why && date_is_filler(row->captured_s))
+	else if (!why && date_is_filler(*seconds))
 		why = "stands for a missing date; fill it in, or empty the cell";
-	row->dated = !why;
 	if (why)
 		roster_refuse(row,
 			      fault == DATE_AMBIGUOUS ? ROSTER_DATE_AMBIGUOUS : ROSTER_DATE_INVALID,
 			      "\"%s\" %s", text, why);
+	return !why;
 }
 
 /* Whether a cell has text on several lines, which its plain spelling would join. */
@@ -309,8 +330,10 @@ static int roster_check_row(void *ctx, const struct csv_row *cells)
 	if (row.fault)
 		row.plain[ROSTER_SUBJECT] = "";
 	roster_check_subject(v->roster, &row);
-	if (*row.plain[ROSTER_CAPTURED])
-		roster_read_date(v->roster, &row);
+	row.dated = roster_read_date(v->roster, &row, ROSTER_CAPTURED, &row.captured_s);
+	if (!roster_read_date(v->roster, &row, ROSTER_EXPIRES, &row.expires_s) ||
+	    row.expires_s >= ROSTER_NEVER_S)
+		row.expires_s = 0;
 	return v->visit(v->ctx, &row);
 }
 
@@ -341,6 +364,23 @@ static void roster_print_columns(const struct roster *roster, const char *name, 
 		print_fact(name, "one without a header, as subject");
 }
 
+static void roster_print_unused_expiry(const struct roster *roster)
+{
+	const char *heading;
+	int c;
+
+	if (roster->format.columns[ROSTER_EXPIRES].names != roster_headings[ROSTER_EXPIRES] ||
+	    roster_has_expiry(roster))
+		return;
+	for (size_t i = 0; (heading = csv_heading(roster->csv, i, &c)); i++) {
+		if (c < 0 && (strcasestr(heading, "expir") || strcasestr(heading, "until")))
+			print_fact("check",
+				   "if \"%s\" says when to erase a picture, give "
+				   "--column='expires=%s'",
+				   heading, heading);
+	}
+}
+
 void roster_print(const struct roster *roster)
 {
 	const char *used, *rival = roster_find_rival(roster, &used);
@@ -350,6 +390,7 @@ void roster_print(const struct roster *roster)
 	if (rival)
 		print_fact("check", "if the subjects are not in \"%s\", give --column='subject=%s'",
 			   used, rival);
+	roster_print_unused_expiry(roster);
 	if (roster->order == DATE_MIXED)
 		print_fact("dates", "some rows have the day first, others the month");
 	else if (roster->order_row)

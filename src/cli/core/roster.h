@@ -16,6 +16,7 @@ enum roster_column {
 	ROSTER_CAPTURED,
 	ROSTER_TYPE,
 	ROSTER_SITE,
+	ROSTER_EXPIRES,
 	ROSTER_COLUMNS
 };
 
@@ -37,6 +38,7 @@ struct roster_row {
 	const char *written[ROSTER_COLUMNS], *plain[ROSTER_COLUMNS];
 	bool dated;
 	int64_t captured_s;
+	int64_t expires_s;       /* 0 if the row sets no expiry */
 	enum roster_fault fault; /* the first */
 	char message[256];
 };
@@ -52,6 +54,7 @@ int roster_open(const struct cli *cli, const char *path, enum roster_kind kind,
 void roster_close(struct roster *roster);
 /* At least one. */
 size_t roster_rows(const struct roster *roster);
+bool roster_has_expiry(const struct roster *roster);
 /* Whether the subjects have a vague heading, and another column may have them instead. */
 bool roster_has_rival(const struct roster *roster);
 /* Visits every row, whose texts last until visit returns. Returns the error of visit, or BM_EIO. */

@@ -4,6 +4,7 @@
  * stored. So every run asks it, and a run that was interrupted needs no state to continue.
  */
 #include <stdlib.h>
+#include <time.h>
 
 #include "lookup.h"
 #include "report.h"
@@ -12,6 +13,8 @@
 #include "upload.h"
 
 #define IMPORT_BATCH 1024
+/* A full batch still takes the next rows of its last subject. */
+#define IMPORT_ROOM  (IMPORT_BATCH + 64)
 #define IMPORT_TEXTS ((size_t)1 << 30) /* more than a batch of the longest rows has */
 
 struct import {
@@ -23,7 +26,7 @@ struct import {
 	struct summary summary;
 	struct arena texts; /* of the items */
 	size_t n, reported;
-	struct item items[IMPORT_BATCH];
+	struct item items[IMPORT_ROOM];
 };
 
 /* Under the folder's lock. */
@@ -75,6 +78,46 @@ static void import_rehearse(struct import *import)
 	}
 }
 
+/* This follows the lookup, which reports a picture that is stored beyond its expiry. */
+static void import_refuse_expired(struct import *import)
+{
+	for (size_t i = 0; i < import->n; i++) {
+		if (import->items[i].expires_s && import->items[i].expires_s <= time(NULL))
+			item_end_expired(&import->items[i]);
+	}
+}
+
+static bool import_is_dated_and_due(const struct item *item)
+{
+	return item->outcome == OUTCOME_NOT_DONE && item->dated == DATED_LIST;
+}
+
+static bool import_has_newer(const struct import *import, const struct item *item)
+{
+	for (size_t i = 0; import_is_dated_and_due(item) && i < import->n; i++) {
+		const struct item *other = &import->items[i];
+
+		if (import_is_dated_and_due(other) && other->captured_s > item->captured_s &&
+		    !strcmp(other->subject, item->subject))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Sends each subject's newest picture before the others. If the faces differ, the service refers
+ * the one that comes second, and the gates need the newest.
+ */
+static void import_upload(struct import *import, const struct upload_job *job)
+{
+	for (size_t i = 0; i < import->n; i++)
+		import->items[i].waits = import_has_newer(import, &import->items[i]);
+	upload_items(import->worker, job);
+	for (size_t i = 0; i < import->n; i++)
+		import->items[i].waits = false;
+	upload_items(import->worker, job);
+}
+
 static void import_run_batch(struct import *import)
 {
 	struct upload_job job = {.items = import->items,
@@ -83,23 +126,24 @@ static void import_run_batch(struct import *import)
 				 .ctx = import};
 
 	lookup_items(&import->lookup, import->items, import->n);
+	import_refuse_expired(import);
 	/* Without the right to read, the service recognises a file only by its encounter's name. */
 	job.former_names = import->report.is_former && atomic_load(&import->lookup.denied);
 	if (import->folder.cli->options.dry_run)
 		import_rehearse(import);
-	else
-		upload_items(import->worker, &job);
+	else if (folder_goes_on(&import->folder))
+		import_upload(import, &job);
 	import_report(import, true);
 	import->n = import->reported = 0;
 	arena_reset(&import->texts);
 }
 
-static int import_take(void *ctx, const struct item *from)
+static int import_add(struct import *import, const struct item *from)
 {
-	struct import *import = ctx;
 	struct item *item = &import->items[import->n];
-	const char **texts[] = {&item->file, &item->subject,         &item->type,
-				&item->site, &item->written_subject, &item->written_date};
+	const char **texts[] = {&item->file,          &item->subject,         &item->type,
+				&item->site,          &item->written_subject, &item->written_date,
+				&item->written_expiry};
 
 	/* The report of a list gets the remaining rows, too: it may be the next list. */
 	if (!(import->report.is_list && import->report.file) && !folder_goes_on(&import->folder))
@@ -110,9 +154,19 @@ static int import_take(void *ctx, const struct item *from)
 		if (!*texts[i])
 			return BM_ENOMEM;
 	}
-	if (++import->n == IMPORT_BATCH)
-		import_run_batch(import);
+	import->n++;
 	return 0;
+}
+
+static int import_take(void *ctx, const struct item *from)
+{
+	struct import *import = ctx;
+	const size_t n = import->n;
+
+	if (n == IMPORT_ROOM ||
+	    (n >= IMPORT_BATCH && strcmp(import->items[n - 1].subject, from->subject) != 0))
+		import_run_batch(import);
+	return import_add(import, from);
 }
 
 static void import_work(struct folder_worker *worker)
@@ -152,7 +206,7 @@ static int import_open(struct import *import, const struct cli *cli)
 						  "nothing was enrolled: the folder has no files"});
 	result = cli->options.list ? list_open(source) : tree_open(source);
 	import->folder.n = source->n;
-	return result ? result : report_open(&import->report, cli);
+	return result ? result : report_open(&import->report, cli, source->list);
 }
 
 static void import_print(struct import *import)

@@ -32,7 +32,9 @@ void item_init(struct item *item, const struct options *o, const char *file)
 		.site = o->sites.n ? o->sites.items[0] : "",
 		.written_subject = "",
 		.written_date = "",
+		.written_expiry = "",
 		.captured_s = o->captured_s,
+		.expires_s = o->expires_s,
 		.dated = o->captured_s ? DATED_OPTION : DATED_NOT_YET,
 	};
 }
@@ -57,15 +59,26 @@ void item_end_unreadable(struct item *item, int fault)
 	item_end(item, OUTCOME_ERROR, "FILE_UNREADABLE", "%s", folder_fault_text(fault));
 }
 
+void item_end_expired(struct item *item)
+{
+	item_end(item, OUTCOME_REFUSED, ITEM_EXPIRED, "the picture would already be expired: %s",
+		 item->expires_s && item->expires_s <= time(NULL)
+			 ? "its expiry has passed"
+			 : "its capture is older than the policy's retention");
+}
+
 void item_end_status(struct item *item, const struct biomatch_status *status)
 {
 	const bool lasting = status->code == GRPC_INVALID_ARGUMENT ||
 			     status->code == GRPC_FAILED_PRECONDITION ||
 			     status->code == GRPC_OUT_OF_RANGE;
 
-	item_end(item, lasting ? OUTCOME_REFUSED : OUTCOME_ERROR,
-		 *status->reason ? status->reason : grpc_status_name((int)status->code), "%s",
-		 status->message);
+	if (status->code == GRPC_INVALID_ARGUMENT && !strcmp(status->field, "encounter.expires_at"))
+		item_end_expired(item);
+	else
+		item_end(item, lasting ? OUTCOME_REFUSED : OUTCOME_ERROR,
+			 *status->reason ? status->reason : grpc_status_name((int)status->code),
+			 "%s", status->message);
 }
 
 int item_former_encounter(const struct item *item, const struct options *options,
@@ -126,6 +139,8 @@ void item_request(struct item *item, const struct options *options, struct probe
 	out->encounter.encounter_id = item->encounter;
 	out->encounter.encounter_type = (char *)item->type;
 	out->encounter.site = (char *)item->site;
+	out->expires.seconds = item->expires_s;
+	out->encounter.expires_at = item->expires_s ? &out->expires : NULL;
 	if (item->undated_ms) {
 		wire_set_time(&out->captured, item->undated_ms);
 		out->encounter.captured_at = &out->captured;

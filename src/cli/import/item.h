@@ -6,6 +6,8 @@
 #include "cli/core/roster.h"
 
 #define ITEM_ZONE_S ROSTER_ZONE_S
+/* The reason for refusing a picture that may no longer be kept. */
+#define ITEM_EXPIRED "EXPIRED"
 
 enum outcome {
 	OUTCOME_NOT_DONE,
@@ -27,13 +29,16 @@ enum dated { DATED_NOT_YET, DATED_LIST, DATED_OPTION, DATED_EXIF, DATED_TODAY, D
 struct item {
 	size_t row; /* of the list; 0 for none */
 	const char *file, *subject, *type, *site;
-	const char *written_subject, *written_date; /* as the list or the folder has them */
+	/* These texts are as the list or the folder has them. */
+	const char *written_subject, *written_date, *written_expiry;
 	int64_t captured_s;
+	int64_t expires_s; /* 0 if only the policy limits how long the picture is kept */
 	enum dated dated;
 	/* Of an undated file: the time that it has in the service, or is to get; 0 for now. */
 	int64_t undated_ms;
 
 	enum outcome outcome;
+	bool waits; /* for the answer about a newer picture of its subject */
 	bool sent;
 	unsigned superseded;
 	/* Why it was not stored; with CREATED, EXISTS and READY, a warning. "" for none. */
@@ -50,6 +55,7 @@ void item_init(struct item *item, const struct options *options, const char *fil
 void item_end(struct item *item, enum outcome outcome, const char *reason, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 void item_end_unreadable(struct item *item, int fault);
+void item_end_expired(struct item *item);
 void item_end_status(struct item *item, const struct biomatch_status *status);
 
 /* Reads the picture, dates it and names its encounter. False where that has ended the item. */

@@ -68,6 +68,9 @@ static void list_read_cells(const struct roster_row *row, struct item *item)
 	item->subject = row->plain[ROSTER_SUBJECT];
 	item->written_subject = row->written[ROSTER_SUBJECT];
 	item->written_date = row->plain[ROSTER_CAPTURED];
+	item->written_expiry = row->plain[ROSTER_EXPIRES];
+	if (*item->written_expiry)
+		item->expires_s = row->expires_s;
 	if (*row->plain[ROSTER_TYPE])
 		item->type = row->plain[ROSTER_TYPE];
 	if (*row->plain[ROSTER_SITE])

@@ -53,8 +53,7 @@ lookup_subject(struct lookup_thread *t, struct item *item, const char *subject)
 }
 
 /* The first fact that was asked for and is stored otherwise; NULL for none. */
-static const char *lookup_difference(const struct item *item, const struct options *o,
-				     const Biomatch__V1__Encounter *stored)
+static const char *lookup_difference(const struct item *item, const Biomatch__V1__Encounter *stored)
 {
 	const bool dated = item->dated == DATED_LIST || item->dated == DATED_OPTION;
 
@@ -62,7 +61,8 @@ static const char *lookup_difference(const struct item *item, const struct optio
 		return "type";
 	if (*item->site && strcmp(item->site, stored->site) != 0)
 		return "site";
-	if (o->expires_s && (!stored->expires_at || stored->expires_at->seconds > o->expires_s))
+	if (item->expires_s &&
+	    (!stored->expires_at || stored->expires_at->seconds > item->expires_s))
 		return "expiry";
 	if (dated && stored->captured_at &&
 	    llabs(stored->captured_at->seconds - item->captured_s) > ITEM_ZONE_S)
@@ -70,10 +70,9 @@ static const char *lookup_difference(const struct item *item, const struct optio
 	return NULL;
 }
 
-static void lookup_found(struct item *item, const struct options *o,
-			 const Biomatch__V1__Encounter *stored)
+static void lookup_found(struct item *item, const Biomatch__V1__Encounter *stored)
 {
-	const char *fact = lookup_difference(item, o, stored);
+	const char *fact = lookup_difference(item, stored);
 
 	snprintf(item->encounter, sizeof(item->encounter), "%s", stored->encounter_id);
 	if (item->dated == DATED_TODAY && stored->captured_at &&
@@ -105,7 +104,7 @@ static void lookup_compare(const struct folder *folder, struct item *item,
 
 		if (!strcmp(stored->encounter_id, item->encounter) ||
 		    !strcmp(stored->encounter_id, former))
-			lookup_found(item, &folder->cli->options, stored);
+			lookup_found(item, stored);
 	}
 	if (item->outcome == OUTCOME_EXISTS && subject->faces_differ && !*item->reason) {
 		item->outcome = OUTCOME_NOT_DONE;

@@ -74,15 +74,16 @@ static int report_create(struct report *report)
 		return BM_EIO;
 	}
 	if (report->is_list)
-		fputs(CSV_BYTE_ORDER_MARK "file,subject,captured,type,site,row,outcome,reason,"
-					  "message,captured_from,encounter\n",
-		      report->file);
+		fprintf(report->file,
+			CSV_BYTE_ORDER_MARK "file,subject,captured,type,site,row,outcome,reason,"
+					    "message,captured_from,encounter%s\n",
+			report->has_expiry ? ",expires" : "");
 	else
 		report_continue(report, fd);
 	return report_flush(report);
 }
 
-int report_open(struct report *report, const struct cli *cli)
+int report_open(struct report *report, const struct cli *cli, const struct roster *list)
 {
 	const struct options *o = &cli->options;
 	char message[PATH_MAX + 128];
@@ -90,7 +91,8 @@ int report_open(struct report *report, const struct cli *cli)
 					.hint = "name another file with --report"};
 	int error;
 
-	*report = (struct report){.is_list = o->list != NULL};
+	*report = (struct report){.is_list = list != NULL,
+				  .has_expiry = list && roster_has_expiry(list)};
 	if (o->dry_run && !o->report)
 		return EXIT_DONE;
 	error = report_name(o, report->path);
@@ -115,6 +117,14 @@ static const char *report_date(const struct item *item, char out[32])
 	return out;
 }
 
+static const char *report_expiry(const struct item *item, char out[32])
+{
+	if (!item->expires_s)
+		return item->written_expiry;
+	time_format(&(Google__Protobuf__Timestamp){.seconds = item->expires_s}, out);
+	return out;
+}
+
 /* A name that is not UTF-8 would make the whole report unreadable. */
 static void report_write_name(FILE *out, const char *name)
 {
@@ -127,8 +137,9 @@ static void report_write_name(FILE *out, const char *name)
 	csv_write_text(out, (const char *)text, ',');
 }
 
-static void report_add_row(FILE *out, const struct item *item)
+static void report_add_row(const struct report *report, const struct item *item)
 {
+	FILE *out = report->file;
 	char date[32];
 
 	report_write_name(out, item->file);
@@ -139,7 +150,9 @@ static void report_add_row(FILE *out, const struct item *item)
 	fprintf(out, "%.0zu,%s,%s,", item->row, outcome_name(item->outcome), item->reason);
 	csv_write_text(out, item->message, ',');
 	fprintf(out, "%s,", dated_name(item->dated));
-	csv_write_text(out, item->encounter, '\n');
+	csv_write_text(out, item->encounter, report->has_expiry ? ',' : '\n');
+	if (report->has_expiry)
+		csv_write_text(out, report_expiry(item, date), '\n');
 }
 
 static int report_add_line(FILE *out, const struct item *item)
@@ -169,7 +182,7 @@ int report_add(const struct report *report, const struct item *item)
 		return 0;
 	if (!report->is_list)
 		return is_news ? report_add_line(report->file, item) : 0;
-	report_add_row(report->file, item);
+	report_add_row(report, item);
 	return ferror(report->file) ? BM_EIO : 0;
 }
 

@@ -15,10 +15,12 @@ struct report {
 	bool is_list;
 	bool is_former; /* version 0.1.0 began it */
 	char path[PATH_MAX];
+	bool has_expiry; /* the list has that column */
 };
 
-/* Prints what is wrong, and returns an exit code. */
-int report_open(struct report *report, const struct cli *cli) BM_MUST_CHECK;
+/* list is NULL for a folder without one. Prints what is wrong, and returns an exit code. */
+int report_open(struct report *report, const struct cli *cli,
+		const struct roster *list) BM_MUST_CHECK;
 /* BM_EIO with errno, BM_ENOMEM. */
 int report_add(const struct report *report, const struct item *item) BM_MUST_CHECK;
 int report_flush(const struct report *report) BM_MUST_CHECK;

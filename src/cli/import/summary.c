@@ -33,6 +33,7 @@ void summary_add(struct summary *summary, const struct item *item)
 	summary->dated[item->dated] += is_new;
 	summary->skipped += item->outcome == OUTCOME_EXISTS && !item->sent;
 	summary->superseded += item->superseded;
+	summary->expired += !strcmp(item->reason, ITEM_EXPIRED);
 	if (!*item->message || item->outcome == OUTCOME_NOT_DONE)
 		return;
 	summary->warnings += is_good;
@@ -145,6 +146,11 @@ void summary_print(const struct summary *summary, const char *report)
 	}
 	summary_print_outcome(summary, "refused", OUTCOME_REFUSED,
 			      "correct them, and run the command again");
+	if (summary->expired)
+		print_fact("expired",
+			   "%zu of the refused may no longer be kept; if their dates are right, "
+			   "leave them out",
+			   summary->expired);
 	summary_print_outcome(summary, "failed", OUTCOME_ERROR,
 			      "run the same command again to retry them");
 	if (summary->counts[OUTCOME_LEFT_OUT])

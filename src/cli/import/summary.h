@@ -9,7 +9,7 @@ struct summary {
 	size_t counts[OUTCOMES], dated[DATED_SOURCES];
 	size_t skipped; /* those that exist and were not sent */
 	size_t named;   /* items with a reason */
-	size_t warnings, superseded;
+	size_t warnings, superseded, expired;
 	struct folder_tally tally;
 };
 

@@ -95,7 +95,7 @@ static struct item *upload_next_item(struct upload *u)
 	while (u->next < u->job->n) {
 		struct item *item = &u->job->items[u->next++];
 
-		if (item->outcome == OUTCOME_NOT_DONE)
+		if (item->outcome == OUTCOME_NOT_DONE && !item->waits)
 			return item;
 	}
 	return NULL;

@@ -6,7 +6,7 @@
 #include "item.h"
 
 struct upload_job {
-	struct item *items; /* those that have an outcome are skipped */
+	struct item *items; /* those that have an outcome, or wait, are skipped */
 	size_t n;
 	bool former_names; /* see item_former_encounter */
 	void (*answered)(void *ctx);

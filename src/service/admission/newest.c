@@ -24,7 +24,7 @@ int newest_check(const struct service_call *call, const struct gallery_faces *ha
 	const struct gallery_encounter *replaced = gallery_faces_find(has, coming->id);
 	const int64_t now_ms = clock_wall_ms();
 
-	if (!call->purpose->supersede || has->is_held)
+	if (!call->admission->targets->rules.supersede || has->is_held)
 		return 0;
 	if (replaced && replaced->expires_ms > now_ms &&
 	    replaced->captured_ms > coming->captured_ms)
@@ -53,7 +53,7 @@ int newest_keep(struct service_call *call, struct db_txn *txn, const char *subje
 	int error;
 
 	*erased = 0;
-	if (!call->purpose->supersede)
+	if (!call->admission->targets->rules.supersede)
 		return 0;
 	error = further_load(call, txn, change.gallery, subject, &has);
 	for (size_t i = 0; !error && !has.is_held && i < has.n; i++) {

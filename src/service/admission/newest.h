@@ -1,6 +1,7 @@
 /*
- * Under a purpose with supersede, a subject keeps the newest capture of each type, in whatever
- * order they arrive. A legal hold keeps all. Other purposes pass here without effect.
+ * If its purpose or gallery has supersede, a write leaves the subject the newest capture of each
+ * type, in whatever order they arrive. A legal hold keeps all. Other writes pass here without
+ * effect.
  */
 #ifndef SERVICE_ADMISSION_NEWEST_H
 #define SERVICE_ADMISSION_NEWEST_H

@@ -65,7 +65,7 @@ static int write_face(struct service_call *call, struct db_txn *txn)
 	change.embedding = write->probe->embedding;
 	change.dim = call->pack->dim;
 	change.digest = call->pack->digest;
-	change.supersede = is_new && write->purpose->supersede;
+	change.supersede = is_new && write->targets->rules.supersede;
 	if (!error)
 		error = gallery_apply(call->service->options.store, txn, &change, made);
 	if (error)
