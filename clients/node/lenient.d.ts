@@ -919,6 +919,21 @@ export type SearchPoint = Answer<{
   fnir: any;
 }>;
 
+export type ThresholdPair = Answer<{
+  /** The subject who was searched for. */
+  get subject_id(): string; set subject_id(value: any);
+  /** The encounter that was the probe. */
+  get encounter_id(): string; set encounter_id(value: any);
+  /** The closest other subject. */
+  get other_id(): string; set other_id(value: any);
+  /** The encounter of that subject which was found. */
+  get other_encounter_id(): string; set other_encounter_id(value: any);
+  /** Their score on the scale of SearchPoint.threshold, rounded to hundredths. */
+  get score(): number; set score(value: any);
+  /** The pair raises the threshold of the point with this target, and of all points with a larger one. */
+  get target_fpir(): number; set target_fpir(value: any);
+}>;
+
 export type MeasureGalleryResponse = Answer<{
   /** What was measured so far, sealed: for the next call, or for AdminService.KeepCalibration. */
   get measurement(): exact.Bytes; set measurement(value: any);
@@ -943,6 +958,12 @@ export type MeasureGalleryResponse = Answer<{
   get least_fpir(): number; set least_fpir(value: any);
   /** Where the time went. */
   times: any;
+  /**
+   * The pairs that set the thresholds, closest first and at most 300. Only the last part has them. They cover the
+   * targets up to 0.05, or up to the largest one of a purpose that uses the measurement. A pair no longer counts
+   * after CaseService.SetLookAlikes, a merge or a deletion.
+   */
+  get threshold_pairs(): List<ThresholdPair>; set threshold_pairs(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;

@@ -3174,6 +3174,25 @@ export interface SearchPoint {
   fnir: MeasuredShare | null;
 }
 
+/**
+ * Two subjects whose likeness raises the thresholds of a measured gallery. They may be strangers, twins, or one
+ * person under two ids.
+ */
+export interface ThresholdPair {
+  /** The subject who was searched for. */
+  subject_id: string;
+  /** The encounter that was the probe. */
+  encounter_id: string;
+  /** The closest other subject. */
+  other_id: string;
+  /** The encounter of that subject which was found. */
+  other_encounter_id: string;
+  /** Their score on the scale of SearchPoint.threshold, rounded to hundredths. */
+  score: number;
+  /** The pair raises the threshold of the point with this target, and of all points with a larger one. */
+  target_fpir: number;
+}
+
 /** A part of a measurement; with the last one, what it says. */
 export interface MeasureGalleryResponse {
   /** What was measured so far, sealed: for the next call, or for AdminService.KeepCalibration. */
@@ -3199,6 +3218,12 @@ export interface MeasureGalleryResponse {
   least_fpir: number;
   /** Where the time went. */
   times: StageTimes | null;
+  /**
+   * The pairs that set the thresholds, closest first and at most 300. Only the last part has them. They cover the
+   * targets up to 0.05, or up to the largest one of a purpose that uses the measurement. A pair no longer counts
+   * after CaseService.SetLookAlikes, a merge or a deletion.
+   */
+  threshold_pairs: ThresholdPair[];
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

@@ -127,7 +127,7 @@ options:
   list:
     value: FILE
     field: lists
-    help: "A table that says who is who in the folder: file, subject, captured, type, site"
+    help: "A table that says who is who in the folder: file, subject, captured, expires, type, site"
   column:
     value: NAME=HEADING
     field: columns
@@ -594,6 +594,7 @@ commands:
         Measures how strictly a gallery has to be searched: searches for `--probes=N` of its people (3000 by default, 60
         to 30000), each among all others, and prints the share for whom somebody was found (FPIR) and the share who were
         missed (FNIR) by threshold, with 95 % intervals. Lists whoever looks like the same person under another name.
+        It also lists the pairs that set the thresholds; record twins with `cases look-alikes`, and measure again.
         The service keeps the result, and searches by it for purposes with `calibration: gallery`; with `--dry-run` it
         keeps nothing. Other searches come first. The purpose needs the operation `calibrate`.
       PACK PICTURES: >-

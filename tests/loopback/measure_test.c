@@ -23,6 +23,8 @@
 #define CHANGED 3
 /* The smallest gallery that can be measured. */
 #define MEASURED 60
+/* With two names each, these people are more suspects than one response holds. */
+#define RENAMED 500
 
 struct people {
 	struct loopback *l;
@@ -136,10 +138,10 @@ static double sphere_above(double cosine)
 	return above / all;
 }
 
-/* All parts of a measurement; the last one stays open in x. */
-static const Biomatch__V1__MeasureGalleryResponse *measure(struct loopback *l, struct exchange *x,
-							   const char *gallery, uint32_t probes,
-							   size_t *suspects)
+/* All parts of a measurement; the last one stays open in x. `between` writes after the first. */
+static const Biomatch__V1__MeasureGalleryResponse *
+measure_around(struct loopback *l, struct exchange *x, const char *gallery, uint32_t probes,
+	       size_t *suspects, void (*between)(struct db_txn *, void *))
 {
 	Biomatch__V1__MeasureGalleryRequest request = BIOMATCH__V1__MEASURE_GALLERY_REQUEST__INIT;
 	const Biomatch__V1__MeasureGalleryResponse *part;
@@ -163,7 +165,17 @@ static const Biomatch__V1__MeasureGalleryResponse *measure(struct loopback *l, s
 		memcpy(sealed, part->measurement.data, part->measurement.len);
 		request.measurement.len = part->measurement.len;
 		exchange_close(x);
+		if (between)
+			loopback_write(l, between, l);
+		between = NULL;
 	}
+}
+
+static const Biomatch__V1__MeasureGalleryResponse *measure(struct loopback *l, struct exchange *x,
+							   const char *gallery, uint32_t probes,
+							   size_t *suspects)
+{
+	return measure_around(l, x, gallery, probes, suspects, NULL);
 }
 
 static void keep(struct loopback *l, const char *gallery, ProtobufCBinaryData measurement,
@@ -576,12 +588,60 @@ static void test_goes_with_its_gallery(void **state)
 	exchange_close(&x);
 }
 
+static void erase_even_second_names(struct db_txn *txn, void *ctx)
+{
+	const struct loopback *l = ctx;
+	struct gallery_outcome outcome;
+	char subject[32];
+	const struct gallery_change change = {.kind = GALLERY_DELETE_SUBJECT,
+					      .now_ms = clock_wall_ms(),
+					      .gallery = "people",
+					      .subject = subject};
+
+	for (int i = 0; i < RENAMED; i += 2) {
+		snprintf(subject, sizeof(subject), "also-s%d", i);
+		assert_int_equal(gallery_apply(l->store, txn, &change, &outcome), 0);
+	}
+}
+
+static void check_names_nobody(Biomatch__Node__V1__Measurement *measurement)
+{
+	assert_int_equal(measurement->n_closest, 0);
+	assert_string_equal(measurement->after, "");
+}
+
+static void test_pairs_name_nobody_who_was_erased(void **state)
+{
+	struct loopback *l = *state;
+	struct people p = {l, "people", l->pack->dim, 19};
+	const Biomatch__V1__MeasureGalleryResponse *all;
+	struct exchange x;
+	size_t suspects;
+	char id[96];
+
+	people_make(&p, 0, RENAMED, 0, 1);
+	all = measure_around(l, &x, "people", 0, &suspects, erase_even_second_names);
+	assert_true(all->n_threshold_pairs > 1);
+	for (size_t i = 0; i < all->n_threshold_pairs; i++) {
+		const Biomatch__V1__ThresholdPair *pair = all->threshold_pairs[i];
+		const char *number = strrchr(pair->subject_id, 's') + 1;
+
+		assert_string_equal(strrchr(pair->other_id, 's') + 1, number);
+		assert_int_equal(strtol(number, NULL, 10) % 2, 1);
+		assert_true(!i || pair->score <= all->threshold_pairs[i - 1]->score);
+	}
+	keep(l, "people", all->measurement, id);
+	alter(l, check_names_nobody);
+	exchange_close(&x);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		LOOPBACK_TEST(test_measures_what_is_true),
 		LOOPBACK_TEST(test_extrapolates_where_allowed),
 		LOOPBACK_TEST(test_names_who_is_there_twice),
+		LOOPBACK_TEST(test_pairs_name_nobody_who_was_erased),
 		LOOPBACK_TEST(test_ends_at_its_bounds),
 		LOOPBACK_TEST(test_refuses_what_it_did_not_measure),
 		LOOPBACK_TEST(test_goes_with_its_gallery),

@@ -109,7 +109,39 @@ static void measured_print_suspects(const json_t *suspects)
 	}
 }
 
-static void measured_print(const Biomatch__V1__MeasureGalleryResponse *all, const json_t *suspects)
+static void measured_print_pairs(const Biomatch__V1__MeasureGalleryResponse *all)
+{
+	struct table *table = table_new(4);
+
+	puts("\nThese pairs set the thresholds. Each raises the one for its FPIR, and for every "
+	     "larger FPIR:\n");
+	table_add(table, "subject", "other", "score", "FPIR", NULL);
+	for (size_t i = 0; i < all->n_threshold_pairs; i++) {
+		const Biomatch__V1__ThresholdPair *pair = all->threshold_pairs[i];
+		char score[32], target[32];
+
+		snprintf(score, sizeof(score), "%.2f", pair->score);
+		snprintf(target, sizeof(target), "%.3g", pair->target_fpir);
+		table_add(table, pair->subject_id, pair->other_id, score, target, NULL);
+	}
+	table_print(table);
+	table_free(table);
+}
+
+static void measured_print_advice(const char *gallery)
+{
+	printf("\nTwins and second identities raise a threshold, and searches then miss more "
+	       "people.\n"
+	       "Have an officer check these pairs, and measure again:\n"
+	       "  twins       biomatch cases look-alikes %s SUBJECT OTHER\n"
+	       "  one person  biomatch subject merge %s SUBJECT OTHER\n"
+	       "Leave unrelated people as they are: the threshold has to keep such strangers "
+	       "apart.\n",
+	       gallery, gallery);
+}
+
+static void measured_print(const Biomatch__V1__MeasureGalleryResponse *all, const json_t *suspects,
+			   const char *gallery)
 {
 	printf("%u people searched for among %llu references, %u of them with several "
 	       "encounters\n\n",
@@ -120,6 +152,10 @@ static void measured_print(const Biomatch__V1__MeasureGalleryResponse *all, cons
 	if (all->n_points && !all->points[0]->fnir)
 		puts("The FNIR is not stated: too few people have several encounters in use.");
 	measured_print_suspects(suspects);
+	if (all->n_threshold_pairs)
+		measured_print_pairs(all);
+	if (all->n_threshold_pairs || json_array_size(suspects))
+		measured_print_advice(gallery);
 }
 
 static int measured_keep(struct cli *cli, const struct measured *m, json_t **out)
@@ -171,7 +207,7 @@ int run_calibrate(struct cli *cli)
 	int result = m.suspects ? measured_measure(cli, &m, &all) : EXIT_LOCAL;
 
 	if (!result && !cli->options.json)
-		measured_print(all, m.suspects);
+		measured_print(all, m.suspects, cli->options.gallery);
 	if (!result && !cli->options.dry_run)
 		result = measured_keep(cli, &m, &kept);
 	if (!result && cli->options.json)

@@ -9,12 +9,13 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "closest.h"
 #include "measurement.h"
 #include "service/decide/report.h"
 #include "service/decide/search.h"
 
 #define MEASURE_SLICE_NS ((int64_t)1000000000)
-/* Suspects of one response. */
+/* The pairs of one response: its suspects, and at the end the closest ones. */
 #define MEASURE_PAGE  1000
 #define MEASURE_ARENA ((size_t)16 << 20)
 /* Strangers that a search lists: the best may be the person under other names. */
@@ -33,7 +34,7 @@ struct measure {
 	Biomatch__Node__V1__Measurement *all;
 	struct measure_scores strangers, others, mates;
 	Biomatch__V1__DuplicatePair **suspects;
-	struct outcome_score *scores; /* two for each of them */
+	struct outcome_score *scores; /* two for each pair of the response */
 	size_t n_suspects;
 	Biomatch__V1__SearchPoint **points;
 	size_t n_points;
@@ -98,6 +99,8 @@ static int measure_prepare(struct service_call *call)
 		error = measure_load_scores(call, m->all->others, m->all->wanted, &m->others);
 	if (!error)
 		error = measure_load_scores(call, m->all->mates, m->all->wanted, &m->mates);
+	if (!error)
+		error = closest_prepare(call, m->all);
 	if (error)
 		return error;
 	m->suspects = call_alloc(call, MEASURE_PAGE * sizeof(*m->suspects));
@@ -278,6 +281,19 @@ static int measure_add_suspect(struct service_call *call, const struct measure_p
 	return 0;
 }
 
+static int measure_add_closest(struct service_call *call, const struct measure_probe *probe,
+			       const struct gallery_candidate *found, float score)
+{
+	Biomatch__Node__V1__MeasuredPair pair = BIOMATCH__NODE__V1__MEASURED_PAIR__INIT;
+
+	pair.subject = (char *)(uintptr_t)probe->subject;
+	pair.encounter = (char *)(uintptr_t)probe->encounter;
+	pair.other = (char *)(uintptr_t)found->subject;
+	pair.other_encounter = (char *)(uintptr_t)found->encounter;
+	pair.score = score;
+	return closest_add(call, ((struct measure *)call->state)->all, &pair);
+}
+
 /*
  * Candidates come by their scores, not by what these are worth. What a full list leaves out is
  * worth no more than its last score, so that counts as found where nothing better was: an error is
@@ -287,9 +303,10 @@ static int measure_keep(struct service_call *call, const struct measure_probe *p
 			const struct gallery_result *result)
 {
 	const float alike = call->pack->band_mate;
-	const struct gallery_candidate *suspect = NULL;
+	const struct gallery_candidate *closest = NULL;
 	float best = call->pack->band_stranger, other = best, most = 0;
 	struct measure *m = call->state;
+	int error;
 
 	if (result->n == MEASURE_STRANGERS)
 		best = other = fmaxf(best, result->candidates[result->n - 1].score);
@@ -299,10 +316,10 @@ static int measure_keep(struct service_call *call, const struct measure_probe *p
 							       found->recognisability);
 
 		best = fmaxf(best, worth);
-		if (worth < alike) {
+		if (worth < alike)
 			other = fmaxf(other, worth);
-		} else if (worth > most) {
-			suspect = found;
+		if (!closest || worth > most) {
+			closest = found;
 			most = worth;
 		}
 	}
@@ -311,7 +328,10 @@ static int measure_keep(struct service_call *call, const struct measure_probe *p
 	if (probe->has_mate)
 		m->mates.best[m->mates.n++] = probe->mate;
 	m->search.compared += result->compared;
-	return suspect ? measure_add_suspect(call, probe, suspect) : 0;
+	if (!closest || best <= call->pack->band_stranger)
+		return 0;
+	error = measure_add_closest(call, probe, closest, best);
+	return error || most < alike ? error : measure_add_suspect(call, probe, closest);
 }
 
 static int measure_pass(struct service_call *call, struct gallery_snapshot *snapshot,
@@ -345,7 +365,7 @@ static bool measure_go_on(const struct service_call *call, int64_t until_ns)
 	const struct measure *m = call->state;
 	struct batch_stat others;
 
-	if (m->all->complete || m->n_suspects + GALLERY_MAX_SEARCHES > MEASURE_PAGE ||
+	if (m->all->complete || m->n_suspects + GALLERY_MAX_SEARCHES + CLOSEST_MAX > MEASURE_PAGE ||
 	    clock_monotonic_ns() >= until_ns)
 		return false;
 	batch_pool_stat(call->service->scan, &others);
@@ -493,6 +513,8 @@ static int measure_run(struct service_call *call, struct gallery_snapshot *snaps
 	} while (!error && measure_go_on(call, until_ns));
 	if (!error && m->all->complete)
 		error = measure_conclude(call);
+	if (!error && m->all->complete)
+		error = closest_drop_erased(call, snapshot, &m->gallery, m->all);
 	measure_store(m);
 	return error;
 }
@@ -510,10 +532,10 @@ static int measure_decide(struct service_call *call, struct outcome *outcome)
 	const struct measure *m = call->state;
 	Biomatch__V1__MeasureGalleryResponse *out =
 		call_message(call, &biomatch__v1__measure_gallery_response__descriptor);
-	int error = out ? measurement_seal(call, m->all, &out->measurement) : BM_ENOMEM;
+	int error;
 
-	if (error)
-		return error;
+	if (!out)
+		return BM_ENOMEM;
 	out->complete = m->all->complete;
 	out->searched = m->all->probes;
 	out->probes = m->all->complete ? m->all->probes : m->all->wanted;
@@ -530,7 +552,10 @@ static int measure_decide(struct service_call *call, struct outcome *outcome)
 	outcome->n_scores = 2 * m->n_suspects;
 	outcome->compared = m->search.compared;
 	outcome->listed = m->all->probes;
-	return out->times ? 0 : BM_ENOMEM;
+	error = out->times ? 0 : BM_ENOMEM;
+	if (!error && out->complete)
+		error = closest_report(call, m->all, out, outcome);
+	return error ? error : measurement_seal(call, m->all, &out->measurement);
 }
 
 const struct rpc measure_gallery_rpc = {

@@ -991,6 +991,40 @@ class SearchPoint(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["fpir", "fpir_without_suspects", "fnir"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["target_fpir", "threshold", "fpir", "fpir_without_suspects", "fnir"]]) -> None: ...
 
+class ThresholdPair(_protobuf.Message, _checks.Base):
+    """Two subjects whose likeness raises the thresholds of a measured gallery. They may be strangers, twins, or
+    one person under two ids."""
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    OTHER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    OTHER_ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    SCORE_FIELD_NUMBER: _t.ClassVar[int]
+    TARGET_FPIR_FIELD_NUMBER: _t.ClassVar[int]
+    subject_id: str
+    """The subject who was searched for."""
+    encounter_id: str
+    """The encounter that was the probe."""
+    other_id: str
+    """The closest other subject."""
+    other_encounter_id: str
+    """The encounter of that subject which was found."""
+    score: float
+    """Their score on the scale of SearchPoint.threshold, rounded to hundredths."""
+    target_fpir: float
+    """The pair raises the threshold of the point with this target, and of all points with a larger one."""
+    def __init__(
+        self,
+        *,
+        subject_id: _checks.Lenient[str | None] = ...,
+        encounter_id: _checks.Lenient[str | None] = ...,
+        other_id: _checks.Lenient[str | None] = ...,
+        other_encounter_id: _checks.Lenient[str | None] = ...,
+        score: _checks.Lenient[float | None] = ...,
+        target_fpir: _checks.Lenient[float | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "encounter_id", "other_id", "other_encounter_id", "score", "target_fpir"]]) -> None: ...
+
 class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
     """A part of a measurement; with the last one, what it says."""
     MEASUREMENT_FIELD_NUMBER: _t.ClassVar[int]
@@ -1003,6 +1037,7 @@ class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
     POINTS_FIELD_NUMBER: _t.ClassVar[int]
     LEAST_FPIR_FIELD_NUMBER: _t.ClassVar[int]
     TIMES_FIELD_NUMBER: _t.ClassVar[int]
+    THRESHOLD_PAIRS_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     measurement: bytes
     """What was measured so far, sealed: for the next call, or for AdminService.KeepCalibration."""
@@ -1029,6 +1064,11 @@ class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
     def times(self) -> _common.StageTimes:
         """Where the time went."""
     @property
+    def threshold_pairs(self) -> _protobuf.Messages[ThresholdPair]:
+        """The pairs that set the thresholds, closest first and at most 300. Only the last part has them. They cover
+        the targets up to 0.05, or up to the largest one of a purpose that uses the measurement. A pair no longer
+        counts after CaseService.SetLookAlikes, a merge or a deletion."""
+    @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
     def __init__(
@@ -1044,7 +1084,8 @@ class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
         points: _checks.Lenient[_t.Iterable[SearchPoint | _types.SearchPointDict] | None] = ...,
         least_fpir: _checks.Lenient[float | None] = ...,
         times: _checks.Lenient[_common.StageTimes | _types.StageTimesDict | None] = ...,
+        threshold_pairs: _checks.Lenient[_t.Iterable[ThresholdPair | _types.ThresholdPairDict] | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["times", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["measurement", "complete", "searched", "probes", "mated", "references", "suspects", "points", "least_fpir", "times", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["measurement", "complete", "searched", "probes", "mated", "references", "suspects", "points", "least_fpir", "times", "threshold_pairs", "receipt"]]) -> None: ...

@@ -1136,6 +1136,15 @@ SearchPointDict = _t.TypedDict("SearchPointDict", {
     "fnir": "_checks.Lenient[_common.MeasuredShare | MeasuredShareDict | None]",
 }, total=False)
 
+ThresholdPairDict = _t.TypedDict("ThresholdPairDict", {
+    "subject_id": "_checks.Lenient[str | None]",
+    "encounter_id": "_checks.Lenient[str | None]",
+    "other_id": "_checks.Lenient[str | None]",
+    "other_encounter_id": "_checks.Lenient[str | None]",
+    "score": "_checks.Lenient[float | None]",
+    "target_fpir": "_checks.Lenient[float | None]",
+}, total=False)
+
 MeasureGalleryResponseDict = _t.TypedDict("MeasureGalleryResponseDict", {
     "measurement": "_checks.Lenient[bytes | None]",
     "complete": "_checks.Lenient[bool | None]",
@@ -1147,6 +1156,7 @@ MeasureGalleryResponseDict = _t.TypedDict("MeasureGalleryResponseDict", {
     "points": "_checks.Lenient[_t.Iterable[_matching_service.SearchPoint | SearchPointDict] | None]",
     "least_fpir": "_checks.Lenient[float | None]",
     "times": "_checks.Lenient[_common.StageTimes | StageTimesDict | None]",
+    "threshold_pairs": "_checks.Lenient[_t.Iterable[_matching_service.ThresholdPair | ThresholdPairDict] | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
