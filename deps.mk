@@ -146,7 +146,7 @@ DEPS_fsck := base audit changes db gallery wire
 DEPS_dump := base audit changes db gallery wire
 
 DEPS_policy    := base conf pack batch quality
-HEADERS_policy := cameras.h galleries.h members.h policy.h replay.h review.h posts.h
+HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h
 
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h

@@ -555,9 +555,9 @@ estate:
   - {site: branch-offices, class: passport-application-kiosk, count: 25}
   - {site: immigration-headquarters, class: passport-application-kiosk, count: 8}
 
-  # Administration
+  # Administration. An officer's certificate may name any of the sites above.
   - {site: immigration-headquarters, class: admin, count: 4}
-  - {site: immigration-headquarters, class: officer, count: 500}
+  - {site: immigration-headquarters, class: officer, count: 500, any_site: true}
   - {site: immigration-headquarters, class: auditor, count: 2}
   - {site: immigration-headquarters, class: standby, count: 2}
   - {site: immigration-headquarters, class: registrar, count: 20}

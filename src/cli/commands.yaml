@@ -330,6 +330,8 @@ options:
     help: Only this class; repeatable [all that serve travellers]
   renew:
     help: Renew the certificates even if they do not end soon, and make no keys
+  update:
+    help: Give an existing service the options that its policy needs, and make no keys
   use-key:
     value: KEY
     help: Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI
@@ -1194,6 +1196,18 @@ commands:
     manual: >-
       Proposes a version of the policy and shows what it changes. Another person has to approve it at another endpoint.
 
+  policy close:
+    usage: PURPOSE...
+    summary: Take purposes out of the policy's file, as after an import
+    run: run_policy_close
+    needs: nothing
+    options: [config, policy]
+    examples: policy close register-import
+    manual: >-
+      Puts `#` in front of the lines of these purposes in the policy's file. Remove the marks to open a purpose again.
+      The service uses the file after `reload`, or after `policy propose` and its approval. If one purpose cannot be
+      closed, or no administrator would be left, nothing is changed.
+
   policy rollback:
     usage: NUMBER
     summary: Propose an earlier version once more
@@ -1456,7 +1470,8 @@ commands:
       - config
       - request
       - pack
-      - policy: Install this policy, and make its galleries
+      - policy: Install this file, or the shipped policy of this name, and make its galleries
+      - update
       - force: Accept a policy without an administrator
       - officer: Make the administrator's certificate the personal one of this officer
       - rank
@@ -1464,7 +1479,8 @@ commands:
       - days: Days of validity of the certificates [365]
     examples:
       - init biomatch.example
-      - init biomatch.example --policy=hongkong.yaml
+      - init biomatch.example --policy=hongkong
+      - init --update
     manual: >-
       Makes what a new service on this machine needs, beside its configuration: the store key, the key of the audit log,
       a certification authority, the server's certificate for these names and addresses (by default this machine's name)
@@ -1475,6 +1491,11 @@ commands:
       The administrator is the policy's first endpoint with the operation `admin`. `--policy` replaces `policy.file`,
       whose former text is kept with the suffix `.before`. It also makes the store, with each gallery that the policy
       names and its rule for ids. With `--request` or a shared log, `gallery create --policy` makes them later.
+
+      It adds the options that the policy needs to the configuration, and changes none that is stated. If a purpose
+      opens cases, the officers' page listens two ports above the service. If a purpose checks passports and `pki/csca`
+      exists, that becomes `documents.csca`. It also writes `profiles.yaml`, with which root calls as the administrator.
+      `--update` does only this, for an existing service. With `--officer`, it also makes `pki/admin.pem` personal.
 
       It also fetches the pack `sface` and writes its directory into `face.pack`. If the pack cannot be fetched, it says
       so and keeps `faceplugin`. A service that has a store, or whose configuration names another pack, keeps its pack.
@@ -1516,6 +1537,10 @@ commands:
       Checks the service on this machine: kernel, clock, configuration, models, certificates and when they end, disk,
       open files, readiness, your name in your certificate, and the purposes that you may use. Each line that begins
       with `warn` or `WRONG` is followed by what to do. The exit status is 1 if something is wrong.
+
+      It also names what the policy's file needs and the service lacks: officers and their page, commissioned cameras,
+      measured galleries, trusted issuers of passports, a backup and a standby. It warns of an import purpose that is
+      still open. The last line, `go live`, sums this up. A lack does not change the exit status.
 
   renew:
     usage: "[FILE...]"

@@ -86,7 +86,7 @@ static bool compare_has_group(const struct policy *policy, const struct estate_g
 		    g->count == group->count && g->from_ms == group->from_ms &&
 		    g->until_ms == group->until_ms && g->n_retired == group->n_retired &&
 		    compare_is_same_region(&g->region, &group->region) &&
-		    !strcmp(g->camera, group->camera) &&
+		    !strcmp(g->camera, group->camera) && g->any_site == group->any_site &&
 		    g->judges_liveness == group->judges_liveness &&
 		    (!g->n_retired ||
 		     !memcmp(g->retired, group->retired, g->n_retired * sizeof(*g->retired))))
@@ -117,6 +117,8 @@ static void compare_groups(const struct policy *policy, const struct policy *oth
 			fprintf(out, ", supplier %s", g->supplier);
 		if (*g->camera)
 			fprintf(out, ", camera %s", g->camera);
+		if (g->any_site)
+			fputs(", at any site", out);
 		if (g->judges_liveness)
 			fputs(", judges liveness", out);
 		if (g->region.right > 0)

@@ -1,4 +1,5 @@
 /* Reads and checks the endpoints that a policy lists, and looks them up. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -8,6 +9,26 @@
 
 #define PART_MAX   63
 #define MAX_NUMBER 100000
+#define ESTATE_DECISIONS                                                                           \
+	(1u << POLICY_VERIFY | 1u << POLICY_COMPARE | 1u << POLICY_VERIFY_DOCUMENT |               \
+	 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_WALK)
+
+bool estate_serves(const struct policy *policy, const struct estate_group *group)
+{
+	uint32_t urgent = 0, bulk = 0;
+
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *p = &policy->purposes[i];
+
+		if (p->rehearsal || !policy_is_for(p, group->class, group->supplier))
+			continue;
+		if (p->priority == BATCH_BULK)
+			bulk |= p->operations;
+		else
+			urgent |= p->operations;
+	}
+	return urgent & ESTATE_DECISIONS && !(bulk & 1u << POLICY_ADMIN);
+}
 
 static bool estate_has_class(const struct policy *policy, const char *class)
 {
@@ -21,9 +42,10 @@ static bool estate_has_class(const struct policy *policy, const char *class)
 /* Groups of one site and class may share numbers only at different times. */
 static bool estate_overlaps(const struct estate_group *a, const struct estate_group *b)
 {
-	return !strcmp(a->site, b->site) && !strcmp(a->class, b->class) &&
-	       a->first < b->first + b->count && b->first < a->first + a->count &&
-	       a->from_ms < b->until_ms && b->from_ms < a->until_ms;
+	return (!strcmp(a->site, b->site) || a->any_site || b->any_site) &&
+	       !strcmp(a->class, b->class) && a->first < b->first + b->count &&
+	       b->first < a->first + a->count && a->from_ms < b->until_ms &&
+	       b->from_ms < a->until_ms;
 }
 
 static int estate_read_name(const struct yaml_value *v, const char **out)
@@ -100,6 +122,8 @@ static int estate_read_value(struct policy *policy, const struct yaml_value *v,
 		return estate_read_name(v, &group->camera);
 	if (!strcmp(v->key, "judges_liveness"))
 		return parse_bool(v->text, &group->judges_liveness);
+	if (!strcmp(v->key, "any_site"))
+		return parse_bool(v->text, &group->any_site);
 	if (!strcmp(v->key, "count"))
 		return parse_uint(v->text, 1, MAX_NUMBER, &group->count);
 	if (!strcmp(v->key, "first"))
@@ -109,6 +133,62 @@ static int estate_read_value(struct policy *policy, const struct yaml_value *v,
 	if (!strcmp(v->key, "until"))
 		return estate_read_day(v->text, &group->until_ms);
 	return BM_EINVAL;
+}
+
+#define ESTATE_NAME                                                                                \
+	"must be 1 to 63 letters of ASCII, digits, '-', '_' or '.', without spaces, as in "
+#define ESTATE_DAY "is not a day of the calendar, as in 2026-12-31"
+
+static const struct estate_rule {
+	const char *key, *rule;
+} estate_rules[] = {
+	{"site", ESTATE_NAME "north-hall"},
+	{"class", ESTATE_NAME "arrival-counter"},
+	{"camera", ESTATE_NAME "acme-4k"},
+	{"count", "must be a number from 1 to 100000"},
+	{"first", "must be a number from 1 to 100000"},
+	{"judges_liveness", "must be true or false"},
+	{"any_site", "must be true or false"},
+	{"from", ESTATE_DAY},
+	{"until", ESTATE_DAY},
+	{"retired", "must be a list of one or more numbers from 1 to 100000, as in [3, 17]"},
+};
+
+static int estate_refuse_rule(const struct policy *policy, const struct yaml_value *v,
+			      const char *rule, char *message)
+{
+	if (!v->text)
+		return yaml_fail(policy->tree, v, message, "%s %s", v->key, rule);
+	return yaml_fail(policy->tree, v, message, "%s: \"%.80s\" %s", v->key, v->text, rule);
+}
+
+/* Says which rule an option of a group breaks. */
+static int estate_refuse_value(const struct policy *policy, const struct yaml_value *v,
+			       char *message)
+{
+	const bool is_supplier = !strcmp(v->key, "supplier");
+	const char *name;
+
+	for (size_t i = 0; i < sizeof(estate_rules) / sizeof(estate_rules[0]); i++) {
+		if (!strcmp(v->key, estate_rules[i].key))
+			return estate_refuse_rule(policy, v, estate_rules[i].rule, message);
+	}
+	if (!strcmp(v->key, "region"))
+		return yaml_fail(policy->tree, v, message,
+				 "region needs left before right and top before bottom, in shares "
+				 "of the picture from 0 to 1, and no other option, as in {left: 0, "
+				 "right: 0.5}");
+	if (is_supplier && estate_read_name(v, &name))
+		return estate_refuse_rule(policy, v, ESTATE_NAME "acme", message);
+	if (is_supplier || !strcmp(v->key, "groups"))
+		return yaml_fail(policy->tree, v, message,
+				 "a supplier comes first, and then the list of its groups, as in "
+				 "{supplier: acme, groups: [{site: hall, class: lane, count: 1}]}");
+	return yaml_fail(
+		policy->tree, v, message,
+		"a group of the estate has no option \"%.64s\"; it has site, class, count, "
+		"first, retired, from, until, any_site, region, camera and judges_liveness",
+		v->key);
 }
 
 static int estate_load_group(struct policy *policy, const struct yaml_value *map,
@@ -127,35 +207,34 @@ static int estate_load_group(struct policy *policy, const struct yaml_value *map
 
 		if (error == BM_ENOMEM)
 			return error;
-		if (error && v->text && (!strcmp(v->key, "from") || !strcmp(v->key, "until")))
-			return yaml_fail(
-				policy->tree, v, message,
-				"%s: \"%.32s\" is not a day of the calendar, as in 2026-12-31",
-				v->key, v->text);
-		if (error && !strcmp(v->key, "region"))
-			return yaml_fail(policy->tree, v, message,
-					 "region needs left before right and top before bottom, in "
-					 "shares of the picture, as in {left: 0, right: 0.5}");
 		if (error)
-			return yaml_fail(
-				policy->tree, v, message,
-				"a group of the estate has a site, a class and a count of 1 to %d, "
-				"and may have first, region, camera (a name), judges_liveness "
-				"(true or false), from, until (days, as in 2026-12-31) and retired "
-				"(numbers), no such %s",
-				MAX_NUMBER, v->key);
+			return estate_refuse_value(policy, v, message);
 	}
 	if (!group->site || !group->class || !group->count)
-		return yaml_fail(policy->tree, map, message,
-				 "a group of the estate needs site, class and count");
+		return yaml_fail(
+			policy->tree, map, message,
+			"a group of the estate needs site, class and count, as in {site: hall, "
+			"class: lane, count: 1}; this one has no %s",
+			!group->site    ? "site"
+			: !group->class ? "class"
+					: "count");
 	if (group->from_ms >= group->until_ms)
 		return yaml_fail(policy->tree, map, message,
-				 "a group of the estate ends before it begins");
+				 "a group of the estate ends before it begins; until must be a "
+				 "later day than from");
 	for (size_t i = 0; i < policy->n_groups; i++) {
-		if (estate_overlaps(&policy->groups[i], group))
-			return yaml_fail(policy->tree, map, message,
-					 "the estate lists %s at %s twice", group->class,
-					 group->site);
+		const struct estate_group *other = &policy->groups[i];
+
+		if (estate_overlaps(other, group))
+			return yaml_fail(
+				policy->tree, map, message,
+				"the estate lists %s at %s twice%s: an earlier group has the "
+				"numbers "
+				"%" PRIu64 " to %" PRIu64 "; give this one `first: %" PRIu64 "`",
+				group->class, group->site,
+				strcmp(other->site, group->site) ? ", because of any_site" : "",
+				other->first, other->first + other->count - 1,
+				other->first + other->count);
 	}
 	policy->n_groups++;
 	return 0;
@@ -225,6 +304,22 @@ static bool estate_has_supplier(const struct policy *policy, const char *supplie
 	return false;
 }
 
+/* Opening hours, cameras and waiting travellers belong to one site. */
+static int estate_check_any_site(const struct policy *policy, const struct yaml_value *at,
+				 char *message)
+{
+	for (size_t i = 0; i < policy->n_groups; i++) {
+		const struct estate_group *group = &policy->groups[i];
+
+		if (group->any_site && estate_serves(policy, group))
+			return yaml_fail(policy->tree, at, message,
+					 "class %s serves travellers, so it cannot have any_site; "
+					 "list a group for each site",
+					 group->class);
+	}
+	return 0;
+}
+
 int estate_check(const struct policy *policy, const struct yaml_value *at, char *message)
 {
 	for (size_t i = 0; i < policy->n_purposes; i++) {
@@ -255,7 +350,7 @@ int estate_check(const struct policy *policy, const struct yaml_value *at, char 
 						 p->name, supplier);
 		}
 	}
-	return 0;
+	return estate_check_any_site(policy, at, message);
 }
 
 static bool estate_is_retired(const struct estate_group *group, uint64_t number)
@@ -267,9 +362,38 @@ static bool estate_is_retired(const struct estate_group *group, uint64_t number)
 	return false;
 }
 
+static bool estate_covers(const struct estate_group *group, const char *class, uint64_t number,
+			  int64_t now_ms)
+{
+	return !strcmp(group->class, class) && number >= group->first &&
+	       number < group->first + group->count && now_ms >= group->from_ms &&
+	       now_ms < group->until_ms;
+}
+
+const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer)
+{
+	const int64_t now_ms = clock_wall_ms();
+	const char *home = peer->site;
+	bool has_site = false;
+	uint64_t number;
+
+	if (parse_uint(peer->number, 1, MAX_NUMBER, &number))
+		return home;
+	for (size_t i = 0; i < policy->n_groups; i++) {
+		const struct estate_group *group = &policy->groups[i];
+
+		if (group->any_site && estate_covers(group, peer->class, number, now_ms))
+			home = group->site;
+	}
+	for (size_t i = 0; home != peer->site && !has_site && i < policy->n_groups; i++)
+		has_site = !strcmp(policy->groups[i].site, peer->site);
+	return has_site ? home : peer->site;
+}
+
 const struct estate_group *estate_find(const struct policy *policy,
 				       const struct policy_endpoint *peer)
 {
+	const char *site = estate_home(policy, peer);
 	int64_t now_ms = clock_wall_ms();
 	uint64_t number;
 
@@ -278,9 +402,7 @@ const struct estate_group *estate_find(const struct policy *policy,
 	for (size_t i = 0; i < policy->n_groups; i++) {
 		const struct estate_group *group = &policy->groups[i];
 
-		if (!strcmp(group->class, peer->class) && !strcmp(group->site, peer->site) &&
-		    number >= group->first && number < group->first + group->count &&
-		    now_ms >= group->from_ms && now_ms < group->until_ms)
+		if (!strcmp(group->site, site) && estate_covers(group, peer->class, number, now_ms))
 			return estate_is_retired(group, number) ? NULL : group;
 	}
 	return NULL;

@@ -22,6 +22,7 @@ struct estate_group {
 	struct face_region region; /* of the traveller in their pictures */
 	const char *camera;        /* the kind of their cameras; "" if none is named */
 	bool judges_liveness;
+	bool any_site; /* its numbers also hold at the other sites of the estate */
 };
 
 /* An entry of the option `galleries`. Its rules are options that a purpose can have, too. */
@@ -59,6 +60,10 @@ int estate_load(struct policy *policy, const struct yaml_value *list, char *mess
 /* The estate must have endpoints of every class and supplier that a purpose names. */
 int estate_check(const struct policy *policy, const struct yaml_value *at,
 		 char *message) BM_MUST_CHECK;
+/* Returns the site that lists an endpoint: its own, or that of its group with any_site. */
+const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer);
+/* Returns whether people wait for the group's decisions, and it does not run the service. */
+bool estate_serves(const struct policy *policy, const struct estate_group *group);
 /* The group of an endpoint that is in service now; NULL where there is none. */
 const struct estate_group *estate_find(const struct policy *policy,
 				       const struct policy_endpoint *peer);

@@ -7,7 +7,6 @@
 #include "base/clock.h"
 #include "base/parse.h"
 #include "loaded.h"
-#include "posts.h"
 
 static bool members_in_range(const struct estate_group *group, uint64_t number)
 {
@@ -38,18 +37,17 @@ static size_t members_first_group(const struct policy *policy, const char *site,
 }
 
 /* Completes a member from its group and number. */
-static void members_describe(const struct policy *policy, struct policy_member *member)
+static void members_describe(const struct policy *policy, const char *site,
+			     struct policy_member *member)
 {
 	const struct estate_group *group = &policy->groups[member->group];
-	size_t at = member->group;
-	struct policy_post post;
 
-	member->site = group->site;
+	member->site = site;
 	member->class = group->class;
-	member->serves_travellers = policy_next_post(policy, MAX(group->from_ms, 0), &at, &post) &&
-				    post.duty != POLICY_OFFICE;
+	member->serves_travellers = estate_serves(policy, group);
+	member->any_site = group->any_site;
 	snprintf(member->uri, sizeof(member->uri), "biomatch://%s/%s/%s/%" PRIu64,
-		 policy->deployment, group->site, group->class, member->number);
+		 policy->deployment, site, group->class, member->number);
 }
 
 bool policy_next_member(const struct policy *policy, struct policy_member *member)
@@ -63,11 +61,21 @@ bool policy_next_member(const struct policy *policy, struct policy_member *membe
 			member->number = 0;
 		} else if (members_first_group(policy, group->site, group->class, member->number) ==
 			   member->group) {
-			members_describe(policy, member);
+			members_describe(policy, group->site, member);
 			return true;
 		}
 	}
 	return false;
+}
+
+/* Returns the policy's copy of a site's name, or "" if the estate has no such site. */
+static const char *members_own_site(const struct policy *policy, const char *site)
+{
+	for (size_t i = 0; i < policy->n_groups; i++) {
+		if (!strcmp(policy->groups[i].site, site))
+			return policy->groups[i].site;
+	}
+	return "";
 }
 
 bool policy_find_member(const struct policy *policy, const char *uri, struct policy_member *out)
@@ -77,10 +85,11 @@ bool policy_find_member(const struct policy *policy, const char *uri, struct pol
 	if (policy_endpoint_parse(uri, &peer) ||
 	    parse_uint(peer.number, 1, UINT64_MAX, &out->number))
 		return false;
-	out->group = members_first_group(policy, peer.site, peer.class, out->number);
+	out->group =
+		members_first_group(policy, estate_home(policy, &peer), peer.class, out->number);
 	if (out->group == policy->n_groups)
 		return false;
-	members_describe(policy, out);
+	members_describe(policy, members_own_site(policy, peer.site), out);
 	return !strcmp(out->uri, uri);
 }
 
@@ -90,7 +99,7 @@ static unsigned members_agreement(const struct estate_group *group,
 {
 	uint64_t number;
 
-	if (strcmp(group->site, peer->site) != 0)
+	if (!group->any_site && strcmp(group->site, peer->site) != 0)
 		return 0;
 	if (strcmp(group->class, peer->class) != 0)
 		return 1;
@@ -116,6 +125,8 @@ const char *policy_why_unlisted(const struct policy *policy, const char *uri)
 		return "the policy is for another deployment";
 	if (!policy->n_groups || estate_find(policy, &peer))
 		return NULL;
+	if (!*members_own_site(policy, peer.site))
+		return reasons[0];
 	for (size_t i = 0; i < policy->n_groups; i++) {
 		const unsigned agreement = members_agreement(&policy->groups[i], &peer);
 

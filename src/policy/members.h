@@ -14,13 +14,13 @@ struct policy_member {
 	char uri[POLICY_URI_LEN];
 	const char *site, *class;
 	uint64_t number;
-	bool serves_travellers;
+	bool serves_travellers, any_site;
 	size_t group;
 };
 
 /* Steps to the next member. The walk begins with all zeros, and meets each name once. */
 bool policy_next_member(const struct policy *policy, struct policy_member *member);
-/* Returns false for a name that the walk does not meet. */
+/* Returns false for a name that the walk does not meet, unless its group has any_site. */
 bool policy_find_member(const struct policy *policy, const char *uri, struct policy_member *out);
 /* Returns why the service refuses this name today, or NULL if it accepts the name. */
 const char *policy_why_unlisted(const struct policy *policy, const char *uri);

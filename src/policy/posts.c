@@ -4,28 +4,6 @@
 
 #include "loaded.h"
 
-#define POSTS_DECISIONS                                                                            \
-	(1u << POLICY_VERIFY | 1u << POLICY_COMPARE | 1u << POLICY_VERIFY_DOCUMENT |               \
-	 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_WALK)
-
-/* A group serves travellers if people wait for its decisions, unless it also runs the service. */
-static bool posts_serve(const struct policy *policy, const struct estate_group *group)
-{
-	uint32_t urgent = 0, bulk = 0;
-
-	for (size_t i = 0; i < policy->n_purposes; i++) {
-		const struct policy_purpose *p = &policy->purposes[i];
-
-		if (p->rehearsal || !policy_is_for(p, group->class, group->supplier))
-			continue;
-		if (p->priority == BATCH_BULK)
-			bulk |= p->operations;
-		else
-			urgent |= p->operations;
-	}
-	return urgent & POSTS_DECISIONS && !(bulk & 1u << POLICY_ADMIN);
-}
-
 bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 		      struct policy_post *out)
 {
@@ -40,8 +18,9 @@ bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 					    .count = group->count,
 					    .retired = group->retired,
 					    .n_retired = group->n_retired,
+					    .any_site = group->any_site,
 					    .duty = POLICY_OFFICE};
-		if (posts_serve(policy, group))
+		if (estate_serves(policy, group))
 			out->duty = hours_duty(&policy->opening, group->site, group->class, now_ms);
 		return true;
 	}
@@ -57,5 +36,5 @@ bool policy_serves_travellers(const struct policy *policy, const char *peer_uri)
 	    strcmp(peer.deployment, policy->deployment) != 0)
 		return false;
 	group = estate_find(policy, &peer);
-	return group && posts_serve(policy, group);
+	return group && estate_serves(policy, group);
 }

@@ -22,6 +22,7 @@ struct policy_post {
 	uint64_t first, count; /* of its numbers, the retired ones included */
 	const uint64_t *retired;
 	size_t n_retired;
+	bool any_site; /* its endpoints may name any site of the estate */
 	enum policy_duty duty;
 };
 

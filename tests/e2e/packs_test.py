@@ -22,6 +22,7 @@ FALLBACK = "SFace could not be fetched, so the pack faceplugin is used; 'biomatc
 CONFIGURATION = """# Mine.
 server: {listen: '127.0.0.1:0', wait: 1m}
 ops: {listen: '127.0.0.1:0'}
+officers: {listen: '127.0.0.1:0'}
 store: {path: store, map_size: 256MiB}
 face: {pack: "%s", program: %s/biomatch-face, workers: 1, start: 5m, run: 1m} # the pack
 """

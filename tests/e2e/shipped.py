@@ -15,6 +15,7 @@ import pages  # noqa: E402  pylint: disable=wrong-import-position
 
 CONFIGURATION = """server: {listen: "127.0.0.1:%d", drain: 5s, wait: 1m}
 ops: {listen: "127.0.0.1:0"}
+officers: {listen: "127.0.0.1:0"}
 store:
   path: store
   map_size: 1GiB

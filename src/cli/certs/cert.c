@@ -289,6 +289,16 @@ out:
 	return cert_files_finish(cli, &files, result);
 }
 
+X509 *cert_read_file(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	X509 *cert = file ? PEM_read_X509(file, NULL, pem_no_pass_phrase, NULL) : NULL;
+
+	if (file)
+		fclose(file);
+	return cert;
+}
+
 /* The certificate of this key: the next CA may be in the same file. NULL where it is not there. */
 static X509 *cert_read_fitting(FILE *from, const EVP_PKEY *key)
 {
@@ -354,14 +364,18 @@ static const char *cert_common_name(const char *name)
 	return len > COMMON_NAME_MAX ? last + len - COMMON_NAME_MAX : last;
 }
 
-X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri, unsigned days)
+X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri,
+			 const struct cert_person *person, unsigned days)
 {
 	const ASN1_TIME *last = X509_get0_notAfter(by->cert);
-	const struct request request = {.purpose = &endpoint_purpose,
-					.common_name = cert_common_name(uri),
-					.names = (char *[]){(char *)uri},
-					.n_names = 1,
-					.days = days};
+	const struct request request = {
+		.purpose = &endpoint_purpose,
+		.common_name = person ? person->name : cert_common_name(uri),
+		.title = person ? person->title : NULL,
+		.staff_id = person && *person->staff_id ? person->staff_id : NULL,
+		.names = (char *[]){(char *)uri},
+		.n_names = 1,
+		.days = days};
 	X509 *cert = X509_new();
 
 	if (cert && cert_fill_in(cert, key, by, &request) &&
@@ -416,7 +430,7 @@ static bool cert_dns_name_valid(const char *s)
 	       !s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.*")];
 }
 
-static bool cert_staff_id_valid(const char *id)
+bool cert_staff_id_valid(const char *id)
 {
 	size_t len = 0;
 

@@ -4,6 +4,7 @@
 
 #include <openssl/x509.h>
 
+#include "base/certname.h"
 #include "cli/cli.h"
 
 /* Clocks of endpoints differ. */
@@ -16,6 +17,11 @@ struct issuer {
 	const char *base; /* the name of its files, without a suffix; borrowed */
 };
 
+/* The holder of a personal certificate. All texts are empty for a device. */
+struct cert_person {
+	char name[ub_common_name + 1], title[ub_title + 1], staff_id[CERTNAME_MAX];
+};
+
 /* Reads base.pem and base.key. An exit code; close the issuer after a failure, too. */
 int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out) BM_MUST_CHECK;
 void cert_close_issuer(struct issuer *issuer);
@@ -25,9 +31,15 @@ void cert_close_issuer(struct issuer *issuer);
  */
 int cert_certify(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
 		 size_t first_name) BM_MUST_CHECK;
-/* Returns the certificate of a device, or NULL if OpenSSL fails. It ends with its CA at the latest.
+/*
+ * Returns an endpoint's certificate, or NULL if OpenSSL fails. It ends with its CA at the latest.
+ * person is NULL for a device.
  */
-X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri, unsigned days);
+X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri,
+			 const struct cert_person *person, unsigned days);
+bool cert_staff_id_valid(const char *id);
+/* Returns the first certificate of a PEM file, or NULL. */
+X509 *cert_read_file(const char *path);
 /* Returns NULL if the file has no request, in PEM or DER. */
 X509_REQ *cert_read_request(FILE *file);
 /* Returns why a request, which may be NULL, cannot be signed; or NULL if it can. */

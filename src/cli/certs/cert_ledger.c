@@ -27,7 +27,7 @@ bool cert_ledger_init(struct cert_ledger *ledger, const struct cert_record *reco
 	for (size_t i = 0; done && i < record->n; i++) {
 		const struct cert_entry *entry = &record->entries[i];
 
-		if (entry->revoked_s || cert_record_lists(record, X509_get_subject_name(ca), entry))
+		if (cert_entry_is_revoked(record, ca, entry))
 			done = !json_object_set_new(ledger->revoked, entry->key, json_true());
 		else if (entry->until_s > now_s && !strcmp(entry->ca, own) &&
 			 certname_is_endpoint(entry->name))

@@ -13,10 +13,11 @@
 
 #include "base/file.h"
 #include "base/pem.h"
+#include "base/text/spelling.h"
 #include "base/utc.h"
-#include "cert.h"
 
 #define RECORD_FIELDS "{s:s,s:s,s:I,s:I,s:I,s:s,s:s}"
+#define RECORD_PERSON "{s:s,s:s,s:s}"
 
 bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX])
 {
@@ -58,6 +59,52 @@ static void record_other_name(const X509 *cert, char out[CERTNAME_MAX])
 	GENERAL_NAMES_free(names);
 }
 
+/* out stays empty if the text is missing or too long. */
+static void record_copy_text(const ASN1_STRING *text, char *out, size_t room)
+{
+	unsigned char *utf8 = NULL;
+	const int len = text ? ASN1_STRING_to_UTF8(&utf8, text) : 0;
+
+	if (len > 0 && (size_t)len < room)
+		text_clean((char *)utf8, out, room);
+	OPENSSL_free(utf8);
+}
+
+static const ASN1_STRING *record_subject_field(const X509 *cert, int nid)
+{
+	const X509_NAME *subject = X509_get_subject_name(cert);
+	const int at = X509_NAME_get_index_by_NID(subject, nid, -1);
+
+	return at < 0 ? NULL : X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+}
+
+static void record_read_person(const X509 *cert, struct cert_person *out)
+{
+	GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++)
+		record_copy_text(certname_upn(sk_GENERAL_NAME_value(names, i)), out->staff_id,
+				 sizeof(out->staff_id));
+	GENERAL_NAMES_free(names);
+	record_copy_text(record_subject_field(cert, NID_title), out->title, sizeof(out->title));
+	if (*out->title || *out->staff_id)
+		record_copy_text(record_subject_field(cert, NID_commonName), out->name,
+				 sizeof(out->name));
+}
+
+bool cert_same_person(const struct cert_person *a, const struct cert_person *b)
+{
+	if (*a->staff_id && *b->staff_id)
+		return !strcasecmp(a->staff_id, b->staff_id);
+	return *a->name && *b->name && spelling_alike(a->name, b->name);
+}
+
+bool cert_entry_is_revoked(const struct cert_record *record, const X509 *ca,
+			   const struct cert_entry *entry)
+{
+	return entry->revoked_s || cert_record_lists(record, X509_get_subject_name(ca), entry);
+}
+
 bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca)
 {
 	BIGNUM *number = ASN1_INTEGER_to_BN(X509_get0_serialNumber(cert), NULL);
@@ -71,6 +118,8 @@ bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca)
 	       !certname_endpoint(cert, NULL, entry->name);
 	if (done && !*entry->name)
 		record_other_name(cert, entry->name);
+	record_read_person(cert, &entry->person);
+	entry->is_person_known = true;
 	OPENSSL_free(hex);
 	BN_free(number);
 	return done;
@@ -84,6 +133,19 @@ ASN1_INTEGER *cert_entry_serial(const struct cert_entry *entry)
 
 	BN_free(number);
 	return serial;
+}
+
+static bool record_parse_person(json_t *object, struct cert_person *out)
+{
+	const char *name, *title, *staff_id;
+
+	if (json_unpack(object, RECORD_PERSON, "officer", &name, "rank", &title, "staff_id",
+			&staff_id))
+		return false;
+	text_clean(name, out->name, sizeof(out->name));
+	text_clean(title, out->title, sizeof(out->title));
+	text_clean(staff_id, out->staff_id, sizeof(out->staff_id));
+	return true;
 }
 
 static bool record_parse(const char *line, struct cert_entry *out)
@@ -101,6 +163,7 @@ static bool record_parse(const char *line, struct cert_entry *out)
 		text_clean(name, out->name, sizeof(out->name));
 		snprintf(out->key, sizeof(out->key), "%s", key);
 		snprintf(out->ca, sizeof(out->ca), "%s", ca);
+		out->is_person_known = record_parse_person(object, &out->person);
 	}
 	json_decref(object);
 	return done;
@@ -251,13 +314,28 @@ void cert_record_close(struct cert_record *record)
 	*record = (struct cert_record){0};
 }
 
-int cert_record_append(const struct cli *cli, struct cert_record *record,
-		       const struct cert_entry *entry)
+/* Returns NULL if memory is out. */
+static json_t *record_pack(const struct cert_entry *entry)
 {
+	const struct cert_person *person = &entry->person;
 	json_t *object =
 		json_pack(RECORD_FIELDS, "serial", entry->serial, "name", entry->name, "from",
 			  (json_int_t)entry->from_s, "until", (json_int_t)entry->until_s, "revoked",
 			  (json_int_t)entry->revoked_s, "key", entry->key, "ca", entry->ca);
+
+	if (!entry->is_person_known ||
+	    !json_object_update_new(object,
+				    json_pack(RECORD_PERSON, "officer", person->name, "rank",
+					      person->title, "staff_id", person->staff_id)))
+		return object;
+	json_decref(object);
+	return NULL;
+}
+
+int cert_record_append(const struct cli *cli, struct cert_record *record,
+		       const struct cert_entry *entry)
+{
+	json_t *object = record_pack(entry);
 	const int fd = fileno(record->file);
 	const off_t end = lseek(fd, 0, SEEK_END);
 	char line[2048];

@@ -11,8 +11,7 @@
 #include <limits.h>
 #include <openssl/x509.h>
 
-#include "base/certname.h"
-#include "cli/cli.h"
+#include "cert.h"
 
 #define CERT_HEX_MAX 65
 
@@ -21,6 +20,8 @@ struct cert_entry {
 	char name[CERTNAME_MAX];                  /* its endpoint, else its first other name */
 	char key[CERT_HEX_MAX], ca[CERT_HEX_MAX]; /* SHA-256 of its public key and of the CA's */
 	int64_t from_s, until_s, revoked_s;       /* Unix time; revoked_s is 0 unless revoked */
+	struct cert_person person;
+	bool is_person_known; /* earlier versions did not record the holder */
 	size_t line;
 };
 
@@ -55,6 +56,11 @@ bool cert_record_lists(const struct cert_record *record, const X509_NAME *issuer
 		       const struct cert_entry *entry);
 /* Returns whether the certificate is revoked, or another one with the same key. */
 bool cert_record_revokes(const struct cert_record *record, const X509 *cert);
+/* Returns whether the record or a list of this CA has revoked the entry. */
+bool cert_entry_is_revoked(const struct cert_record *record, const X509 *ca,
+			   const struct cert_entry *entry);
+/* Returns whether two holders are one person: by staff id if both have one, or else by name. */
+bool cert_same_person(const struct cert_person *a, const struct cert_person *b);
 /* Returns NULL if memory is out. */
 ASN1_INTEGER *cert_entry_serial(const struct cert_entry *entry);
 

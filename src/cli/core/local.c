@@ -23,6 +23,28 @@ const struct yaml_value *local_option(const struct yaml_tree *config, const char
 	return v && v->text ? v : NULL;
 }
 
+const char *local_next_line(const char *text)
+{
+	text += strcspn(text, "\n");
+	return *text ? text + 1 : text;
+}
+
+const char *local_quote(const char *text, char out[PATH_MAX])
+{
+	char *to = out;
+
+	if (*text && !strpbrk(text, " \t\n!\"#$&'()*;<>?[\\]^`{|}~"))
+		return text;
+	*to++ = '\'';
+	for (; *text && to < out + PATH_MAX - 6; text++) {
+		if (*text == '\'')
+			to = stpcpy(to, "'\\'");
+		*to++ = *text;
+	}
+	memcpy(to, "'", 2);
+	return out;
+}
+
 int local_rewrite(const char *path, const char *text)
 {
 	char target[PATH_MAX];

@@ -2,6 +2,7 @@
 #ifndef CLI_LOCAL_H
 #define CLI_LOCAL_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
@@ -12,6 +13,8 @@
 #define LOCAL_MESSAGE 512
 /* Where packages put the service's configuration. */
 #define LOCAL_CONFIG "/etc/biomatchd/biomatchd.yaml"
+/* The default of officers.purpose. */
+#define LOCAL_CASEWORK "casework"
 
 /*
  * Runs another program of the project, of this build or installed, in place of this one. Returns
@@ -31,6 +34,12 @@ bool local_ask_daemon(const char *option, const char *config,
 /* Returns an option as the configuration's file has it, or NULL. */
 const struct yaml_value *local_option(const struct yaml_tree *config, const char *section,
 				      const char *name);
+/* Returns the beginning of the next line, or the end of the text. */
+const char *local_next_line(const char *text);
+/* Returns a text as one word for the shell, in quotes if it needs them. */
+const char *local_quote(const char *text, char out[PATH_MAX]);
+/* The result is valid until the end of the caller's block. */
+#define QUOTED(text) local_quote(text, (char[PATH_MAX]){0})
 /* Replaces the text of a file, and keeps its owner and mode. Returns BM_EIO with errno. */
 int local_rewrite(const char *path, const char *text) BM_MUST_CHECK;
 

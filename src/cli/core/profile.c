@@ -12,7 +12,8 @@
 #include "base/keysource.h"
 #include "cli/command.h"
 
-#define PATH_LEN 4096
+#define PATH_LEN        4096
+#define PROFILE_OF_INIT "/etc/biomatchd/profiles.yaml"
 
 static const struct field {
 	const char *key;
@@ -29,11 +30,16 @@ static const struct field {
 
 #define FIELDS (sizeof(fields) / sizeof(fields[0]))
 
-/* The user's file, or else the machine's; false where there is neither. */
+/* Finds the named file, or else the user's, the machine's, or that of init. */
 static bool profile_path(char path[PATH_LEN])
 {
 	const char *home = getenv("HOME"), *config = getenv("XDG_CONFIG_HOME");
+	const char *named = getenv("BIOMATCH_PROFILES");
 
+	if (named && *named) {
+		snprintf(path, PATH_LEN, "%s%s", strchr(named, '/') ? "" : "./", named);
+		return true;
+	}
 	if (config && *config)
 		snprintf(path, PATH_LEN, "%s/biomatch/profiles.yaml", config);
 	else
@@ -41,6 +47,8 @@ static bool profile_path(char path[PATH_LEN])
 	if (!access(path, F_OK))
 		return true;
 	snprintf(path, PATH_LEN, "/etc/biomatch/profiles.yaml");
+	if (access(path, F_OK) && !access(PROFILE_OF_INIT, R_OK))
+		snprintf(path, PATH_LEN, PROFILE_OF_INIT);
 	return !access(path, F_OK);
 }
 
@@ -89,6 +97,9 @@ int profile_read(struct options *o, char message[YAML_MESSAGE_LEN])
 			 name, path);
 		return o->profile ? BM_ECONF : 0;
 	}
+	/* A script that names its own service and certificate gets nothing of the administrator. */
+	if (!o->profile && o->target && o->certificate && !strcmp(path, PROFILE_OF_INIT))
+		return 0;
 	error = tree ? 0 : yaml_tree_open(path, &tree, message);
 	if (error)
 		return error;

@@ -9,7 +9,6 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/pem.h"
 #include "cli/certs/cert_files.h"
 #include "issuing.h"
 
@@ -22,11 +21,8 @@ struct holder {
 
 static void holder_read(const struct issuing *run, struct holder *holder)
 {
-	FILE *file = fopen(holder->files.public_path, "re");
-	X509 *cert = file ? PEM_read_X509(file, NULL, pem_no_pass_phrase, NULL) : NULL;
+	X509 *cert = cert_read_file(holder->files.public_path);
 
-	if (file)
-		fclose(file);
 	if (cert && X509_verify(cert, X509_get0_pubkey(run->ca.cert)) == 1 &&
 	    cert_entry_init(&holder->entry, cert, run->ca.cert) &&
 	    !strcmp(holder->entry.name, holder->uri))
@@ -113,8 +109,9 @@ static int holder_count(struct issuing *run, const struct holder *holder, json_t
 static int holder_issue(struct issuing *run, const struct holder *holder, EVP_PKEY *key)
 {
 	const struct options *o = &run->cli->options;
-	X509 *cert =
-		o->dry_run ? NULL : cert_make_endpoint(key, &run->ca, holder->uri, cert_days(o));
+	X509 *cert = o->dry_run
+			     ? NULL
+			     : cert_make_endpoint(key, &run->ca, holder->uri, NULL, cert_days(o));
 	const int result = o->dry_run ? EXIT_DONE : holder_write(run, holder, cert);
 
 	X509_free(cert);

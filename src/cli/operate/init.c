@@ -9,10 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/certname.h"
 #include "base/keyfile.h"
-#include "cli/cli.h"
+#include "cli/certs/cert.h"
 #include "cli/core/local.h"
 #include "init_policy.h"
+#include "init_settings.h"
 #include "packs.h"
 
 #define SERVICE_GROUP "biomatch"
@@ -164,16 +166,19 @@ static int init_hand_over(const struct cli *cli)
 static void init_tell_next(const struct cli *cli, const char *config)
 {
 	bool is_unit = !strcmp(config, LOCAL_CONFIG);
+	char profiles[PATH_MAX];
 
 	if (cli->options.json)
 		return;
+	if (!is_unit && realpath(INIT_PROFILES, profiles))
+		printf("To use the profile: export BIOMATCH_PROFILES=%s\n", QUOTED(profiles));
 	if (cli->options.request)
 		puts("Have your CA sign pki/server.csr for serverAuth. Write that certificate to "
 		     "pki/server.pem and the\nCA's own to pki/ca.pem.");
 	printf("%s: %s%s\n", cli->options.request ? "Then" : "Next",
 	       is_unit ? "systemctl start biomatchd" : "biomatchd --config=",
 	       is_unit ? "" : config);
-	puts("'biomatch doctor' says what is wrong where something is.");
+	puts("'biomatch doctor' says what the service still lacks before it goes live.");
 }
 
 /* Makes all or nothing. The store comes last, since it is never removed. */
@@ -181,12 +186,17 @@ static int init_make_all(const struct cli *cli, const char *config, struct init_
 {
 	const struct options *o = &cli->options;
 	char message[LOCAL_MESSAGE], *before = NULL;
+	bool has_profile = false;
 	int result = o->policy ? init_policy_install(cli, policy) : EXIT_DONE;
 
 	if (!result)
 		result = init_make(cli, policy->administrator) ?: init_hand_over(cli);
 	if (!result)
 		result = packs_choose(cli, config, &before);
+	if (!result)
+		result = init_switch_on(cli, config, policy->policy, &before);
+	if (!result)
+		result = init_write_profile(cli, config, &has_profile);
 	if (!result && !o->request && !local_check(config, message))
 		result = cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
 	if (!result && o->policy)
@@ -195,6 +205,8 @@ static int init_make_all(const struct cli *cli, const char *config, struct init_
 		if (init_makes(cli, &all_made[i]))
 			unlink(all_made[i].name);
 	}
+	if (result && has_profile)
+		unlink(INIT_PROFILES);
 	if (result)
 		packs_undo(config, before);
 	if (result && !o->json)
@@ -203,7 +215,58 @@ static int init_make_all(const struct cli *cli, const char *config, struct init_
 	return result;
 }
 
-/* Changes to the configuration's directory, which must have none of the files yet. */
+/* Makes the administrator's certificate a personal one, for the same endpoint and key. */
+static int init_name_administrator(const struct cli *cli)
+{
+	struct cli one = {.options = cli->options};
+	X509 *cert = cert_read_file("pki/admin.pem");
+	char uri[CERTNAME_MAX];
+	int result;
+
+	one.options.args[0] = uri;
+	one.options.n_args = 1;
+	if (!cert || certname_endpoint(cert, NULL, uri) || !*uri) {
+		result = init_fail(cli, "pki/admin.pem", "is no certificate of an endpoint", NULL);
+	} else if (rename("pki/admin.pem", "pki/admin.pem.before")) {
+		result = init_fail(cli, "pki/admin.pem", strerror(errno), NULL);
+	} else {
+		result = cert_certify(&one, "pki/ca", "pki/admin", X509_get0_pubkey(cert), 0);
+		if (result && rename("pki/admin.pem.before", "pki/admin.pem"))
+			perror("pki/admin.pem.before cannot be put back");
+	}
+	X509_free(cert);
+	return result;
+}
+
+/* init --update: gives an existing service what its policy needs. */
+static int init_update(const struct cli *cli, const char *config, const struct policy *policy)
+{
+	const struct options *o = &cli->options;
+	char message[LOCAL_MESSAGE], *before = NULL;
+	bool has_profile = false;
+	int result = init_switch_on(cli, config, policy, &before);
+
+	if (!result && before && !local_check(config, message))
+		result = cli_fail(
+			cli, EXIT_LOCAL,
+			&(struct failure){.message = message, .hint = "nothing was changed"});
+	if (!result && (o->officer || o->rank || o->staff_id))
+		result = init_name_administrator(cli);
+	if (!result)
+		result = init_write_profile(cli, config, &has_profile);
+	if (result)
+		packs_undo(config, before);
+	else if (o->json)
+		result = json_tell(
+			json_pack("{s:b,s:b}", "restart", before != NULL, "profile", has_profile));
+	else
+		puts(before ? "The service uses the new options after a restart."
+			    : "The configuration stays as it is.");
+	free(before);
+	return result;
+}
+
+/* Changes to the configuration's directory. A new service must have none of the files yet. */
 static int init_enter(const struct cli *cli, const char *config)
 {
 	char place[PATH_MAX];
@@ -214,6 +277,8 @@ static int init_enter(const struct cli *cli, const char *config)
 	directory = dirname(place);
 	if (chdir(directory) || access(".", W_OK))
 		return init_fail(cli, directory, strerror(errno), "run this with sudo");
+	if (cli->options.update)
+		return EXIT_DONE;
 	result = init_refuse_existing(cli);
 	if (!result && mkdir("pki", 0750) && errno != EEXIST)
 		result = init_fail(cli, "pki", strerror(errno), NULL);
@@ -224,10 +289,18 @@ static int init_enter(const struct cli *cli, const char *config)
 
 int run_init(struct cli *cli)
 {
+	const struct options *o = &cli->options;
 	struct init_policy policy;
 	char config[PATH_MAX];
 	int result;
 
+	if (o->update && (o->n_args || o->policy || o->pack || o->request))
+		return cli_fail(
+			cli, EXIT_USAGE,
+			&(struct failure){
+				.message =
+					"--update keeps the service's names, policy, pack and CA",
+				.hint = "leave out NAME, --policy, --pack and --request"});
 	umask(022);
 	/* A relative path must outlive the change of directory. */
 	if (!realpath(local_config(&cli->options), config))
@@ -237,9 +310,10 @@ int run_init(struct cli *cli)
 						   "its configuration with --config");
 	result = init_policy_begin(cli, config, &policy) ?: init_enter(cli, config);
 	if (!result)
-		result = init_make_all(cli, config, &policy);
+		result = o->update ? init_update(cli, config, policy.policy)
+				   : init_make_all(cli, config, &policy);
 	init_policy_end(&policy, result);
-	if (!result)
+	if (!result && !o->update)
 		init_tell_next(cli, config);
 	return result;
 }

@@ -68,16 +68,41 @@ static bool roll_is_retired(const struct policy_post *post, uint64_t number)
 	return false;
 }
 
+static struct roll_endpoint roll_look_up(const struct roll_making *m, const char *site,
+					 const char *class, unsigned number)
+{
+	struct roll_endpoint endpoint = {.number = number};
+	char uri[CERTNAME_MAX];
+
+	snprintf(uri, sizeof(uri), "biomatch://%s/%s/%s/%u", policy_deployment(m->policy), site,
+		 class, number);
+	sightings_describe(m->service->roll->sightings, uri, &endpoint);
+	return endpoint;
+}
+
+/* An endpoint that sits at another site counts in the group that lists it. */
+static void roll_look_elsewhere(const struct roll_making *m, const char *class,
+				struct roll_endpoint *endpoint)
+{
+	for (const struct roll_site *site = m->table->sites; site && !endpoint->is_connected;
+	     site = site->next) {
+		const struct roll_endpoint there =
+			roll_look_up(m, site->name, class, endpoint->number);
+
+		if (there.is_connected || endpoint->certificate == ROLL_UNKNOWN ||
+		    there.certified_until_ms > endpoint->certified_until_ms)
+			*endpoint = there;
+	}
+}
+
 static void roll_add_endpoint(const struct roll_making *m, const struct policy_post *post,
 			      unsigned number, struct roll_group *group)
 {
 	struct roll_endpoint *endpoint = &group->endpoints[group->counts.expected++];
-	char uri[CERTNAME_MAX];
 
-	snprintf(uri, sizeof(uri), "biomatch://%s/%s/%s/%u", policy_deployment(m->policy),
-		 post->site, post->class, number);
-	endpoint->number = number;
-	sightings_describe(m->service->roll->sightings, uri, endpoint);
+	*endpoint = roll_look_up(m, post->site, post->class, number);
+	if (post->any_site)
+		roll_look_elsewhere(m, post->class, endpoint);
 	group->counts.certified += endpoint->certificate == ROLL_VALID;
 	group->counts.connected += endpoint->is_connected;
 	group->duty = MIN(group->duty, post->duty);

@@ -1,0 +1,23 @@
+/*
+ * What init writes besides keys and policy. The configuration is in the working directory. The
+ * functions return an exit code.
+ */
+#ifndef CLI_INIT_SETTINGS_H
+#define CLI_INIT_SETTINGS_H
+
+#include "cli/cli.h"
+#include "policy/policy.h"
+
+#define INIT_CSCA     "pki/csca"
+#define INIT_PROFILES "profiles.yaml"
+
+/*
+ * Adds the options that the policy needs to the configuration, and changes none that is stated. If
+ * it changes the file and *before is NULL, *before gets the former text, which the caller frees.
+ */
+int init_switch_on(const struct cli *cli, const char *config, const struct policy *policy,
+		   char **before) BM_MUST_CHECK;
+/* Writes the profile of pki/admin.pem, unless the file of profiles exists. */
+int init_write_profile(const struct cli *cli, const char *config, bool *is_written) BM_MUST_CHECK;
+
+#endif
