@@ -1651,7 +1651,8 @@ commands:
     manual: >-
       Certifies the key in a device's request (PKCS #10, PEM or DER), and writes `OUT.pem`. NAME is an endpoint's URI,
       or a server's DNS name or IP address. The names and extensions in the request are ignored, so a device cannot
-      choose its own rights. A weak or revoked key is refused.
+      choose its own rights. A key is refused if it is weak or revoked, or if TLS does not accept its kind. A file with
+      several requests is refused, too.
 
   cert estate:
     usage: FOLDER
@@ -1684,9 +1685,10 @@ commands:
       by a URI among its alternative names, or by being stored as `SITE/CLASS/NUMBER.csr`. Nothing else is copied from
       it. Classes that serve no travellers, such as administrators, are certified only if `--class` names them.
 
-      It names and skips a request that the estate does not list, a name or key that is there twice, and a weak or
-      revoked key. It also names earlier certificates that the estate does not list or that are there twice. The exit
-      status is then 3; the other endpoints have their certificates.
+      It names and skips a request that the estate does not list, a name or key that is there twice, and a key that is
+      weak, revoked or unable to connect. It also names earlier certificates that the estate does not list or that are
+      there twice. The exit status is then 3; the other endpoints have their certificates. A file may have several
+      requests. Files without a request are listed as skipped.
 
   cert revoke:
     usage: CA ENDPOINT...

@@ -184,7 +184,10 @@ static bool cert_fill_in(X509 *cert, EVP_PKEY *key, const struct issuer *by,
 
 const EVP_MD *cert_digest(const EVP_PKEY *key)
 {
-	return EVP_PKEY_is_a(key, "ED25519") ? NULL : EVP_sha256();
+	return EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_is_a(key, "ED448") ||
+			       EVP_PKEY_is_a(key, "RSA-PSS")
+		       ? NULL
+		       : EVP_sha256();
 }
 
 static void cert_drop_extension(X509 *cert, int nid)
@@ -223,14 +226,20 @@ static X509 *cert_make_cert(EVP_PKEY *key, const struct issuer *by, const struct
 }
 
 /* Loads the key of --use-key, or makes a new one. */
-static int cert_choose_key(const struct cli *cli, const struct cert_files *files, EVP_PKEY **out)
+static int cert_choose_key(const struct cli *cli, const struct cert_files *files, bool is_ca,
+			   EVP_PKEY **out)
 {
 	const char *name = cli->options.use_key;
 
 	if (name) {
 		const int error = keysource_open_private(name, NULL, out);
+		char shown[KEYSOURCE_SHOWN_MAX];
 
-		return error ? cert_fail_key(cli, name, error) : cert_refer_to_token(cli, files);
+		if (error)
+			return cert_fail_key(cli, name, error);
+		return cert_refuse(cli, keysource_shown(name, shown),
+				   is_ca ? cert_judge_ca_key(*out) : cert_judge_key(*out))
+			       ?: cert_refer_to_token(cli, files);
 	}
 	*out = cert_make_key(cli->options.ed25519);
 	if (*out &&
@@ -274,7 +283,7 @@ static int cert_issue(const struct cli *cli, const char *base, const struct issu
 	int result = cert_files_init(cli, &files, base, ".pem");
 
 	if (!result && !given)
-		result = cert_choose_key(cli, &files, &chosen);
+		result = cert_choose_key(cli, &files, !by, &chosen);
 	if (result)
 		goto out;
 	cert = cert_make_cert(given ? given : chosen, by, request);
@@ -310,7 +319,7 @@ static X509 *cert_read_fitting(FILE *from, const EVP_PKEY *key)
 	return cert;
 }
 
-int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out)
+int cert_read_issuer(const struct cli *cli, const char *base, struct issuer *out)
 {
 	char path[PATH_MAX], key[PATH_MAX];
 	FILE *file;
@@ -336,6 +345,12 @@ int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out
 			&(struct failure){.message =
 						  "the first argument names no CA's certificate; "
 						  "make one with 'cert ca'"});
+}
+
+int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out)
+{
+	return cert_read_issuer(cli, base, out)
+		       ?: cert_refuse(cli, base, cert_judge_ca_key(X509_get0_pubkey(out->cert)));
 }
 
 void cert_close_issuer(struct issuer *issuer)
@@ -542,7 +557,7 @@ int run_cert_request(struct cli *cli)
 	if (!result)
 		result = cert_check_server_names(cli, 1);
 	if (!result)
-		result = cert_choose_key(cli, &files, &key);
+		result = cert_choose_key(cli, &files, false, &key);
 	if (result)
 		goto out;
 	if (request && cert_request_fill(request, key, o->args + 1, o->n_args - 1) &&

@@ -23,6 +23,8 @@ struct cert_person {
 };
 
 /* Reads base.pem and base.key. An exit code; close the issuer after a failure, too. */
+int cert_read_issuer(const struct cli *cli, const char *base, struct issuer *out) BM_MUST_CHECK;
+/* The same, but refuses a CA whose certificates could not connect. */
 int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out) BM_MUST_CHECK;
 void cert_close_issuer(struct issuer *issuer);
 /*
@@ -40,8 +42,10 @@ X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri
 bool cert_staff_id_valid(const char *id);
 /* Returns the first certificate of a PEM file, or NULL. */
 X509 *cert_read_file(const char *path);
-/* Returns NULL if the file has no request, in PEM or DER. */
-X509_REQ *cert_read_request(FILE *file);
+/* Returns why a certificate for this key could not connect, or NULL if it could. */
+const struct failure *cert_judge_key(EVP_PKEY *key);
+/* The same for a CA's key. It signs no handshake, so more kinds work. */
+const struct failure *cert_judge_ca_key(EVP_PKEY *key);
 /* Returns why a request, which may be NULL, cannot be signed; or NULL if it can. */
 const struct failure *cert_judge_request(X509_REQ *request);
 /* Returns the days of validity that the options ask for, or the default. */
@@ -57,10 +61,12 @@ int cert_replace(const struct cli *cli, const char *path, BIO *from) BM_MUST_CHE
 EVP_PKEY *cert_make_key(bool ed25519);
 /* Signs a certificate again, valid for `seconds`. With 0 it keeps its end date. */
 bool cert_sign_again(X509 *cert, const struct issuer *by, long seconds);
-/* The hash to sign with; Ed25519 hashes by itself. */
+/* Returns the hash to sign with, or NULL if the key prescribes its own, as Ed25519 does. */
 const EVP_MD *cert_digest(const EVP_PKEY *key);
 /* Print what failed: "cannot read lane.key: No such file or directory". They give the exit code. */
 int cert_fail(const struct cli *cli, const char *file, const char *why, const char *hint);
+/* Reports the result of a cert_judge function. Returns EXIT_DONE if fault is NULL. */
+int cert_refuse(const struct cli *cli, const char *file, const struct failure *fault) BM_MUST_CHECK;
 /* Reports a key that keysource.h has refused. */
 int cert_fail_key(const struct cli *cli, const char *name, int error);
 int cert_fail_openssl(const struct cli *cli, const char *what);

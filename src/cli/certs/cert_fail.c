@@ -16,6 +16,11 @@ int cert_fail(const struct cli *cli, const char *file, const char *why, const ch
 	return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message, .hint = hint});
 }
 
+int cert_refuse(const struct cli *cli, const char *file, const struct failure *fault)
+{
+	return fault ? cert_fail(cli, file, fault->message, fault->hint) : EXIT_DONE;
+}
+
 int cert_fail_key(const struct cli *cli, const char *name, int error)
 {
 	char shown[KEYSOURCE_SHOWN_MAX], what[KEYSOURCE_SHOWN_MAX + 16];

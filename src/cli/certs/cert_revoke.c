@@ -245,7 +245,7 @@ static int revoke_all(struct revoking *r)
 int run_cert_revoke(struct cli *cli)
 {
 	struct revoking r = {.cli = cli};
-	int result = cert_open_issuer(cli, cli->options.args[0], &r.ca);
+	int result = cert_read_issuer(cli, cli->options.args[0], &r.ca);
 
 	if (!result)
 		result = cert_entry_init(&r.own, r.ca.cert, r.ca.cert)

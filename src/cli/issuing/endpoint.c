@@ -160,6 +160,10 @@ static int holder_keep(struct issuing *run, const struct holder *holder)
 
 	if (!why && cert_record_lists(&run->record, X509_get_issuer_name(holder->cert), entry))
 		why = "it has been revoked; remove its files, and certify a new key";
+	if (!why && cert_judge_key(X509_get0_pubkey(holder->cert))) {
+		why = "its key cannot connect; revoke it, remove its files, and certify a new key";
+		run->lacking += json_object_get(run->ledger.names, holder->uri) != NULL;
+	}
 	if (why)
 		return issuing_remark(run, holder->files.public_path, holder->uri, why);
 	if (!o->dry_run)

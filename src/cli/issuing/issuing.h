@@ -15,7 +15,7 @@ struct issuing {
 	int64_t ca_until_s;
 	struct cert_record record; /* locked, except in a dry run */
 	struct cert_ledger ledger;
-	json_t *issued, *renewed, *remarks; /* arrays */
+	json_t *issued, *renewed, *remarks, *skipped; /* arrays */
 	size_t chosen, lacking; /* endpoints; those of them without a valid certificate */
 };
 
@@ -27,6 +27,8 @@ const char *issuing_why_unlisted(const struct issuing *run, const char *uri);
 /* Either file or uri may be "". */
 int issuing_remark(struct issuing *run, const char *file, const char *uri,
 		   const char *why) BM_MUST_CHECK;
+/* Names a file that has no request. Unlike a remark, this does not change the exit code. */
+int issuing_skip(struct issuing *run, const char *file) BM_MUST_CHECK;
 int issuing_report(const struct issuing *run) BM_MUST_CHECK;
 
 /* endpoint.c */

@@ -40,11 +40,24 @@ int issuing_remark(struct issuing *run, const char *file, const char *uri, const
 	return EXIT_DONE;
 }
 
+int issuing_skip(struct issuing *run, const char *file)
+{
+	char name[PATH_MAX];
+
+	text_clean(file, name, sizeof(name));
+	if (!run->cli->options.json)
+		printf("%s: skipped, because it has no certificate request in PEM or DER\n", name);
+	if (json_array_append_new(run->skipped, text_json(file)))
+		return cli_fail_file(run->cli, "list the files", BM_ENOMEM);
+	return EXIT_DONE;
+}
+
 static int issuing_report_json(const struct issuing *run)
 {
-	json_t *root = json_pack("{s:I,s:I,s:O,s:O,s:O}", "endpoints", (json_int_t)run->chosen,
+	json_t *root = json_pack("{s:I,s:I,s:O,s:O,s:O,s:O*}", "endpoints", (json_int_t)run->chosen,
 				 "certified", (json_int_t)(run->chosen - run->lacking), "issued",
-				 run->issued, "renewed", run->renewed, "remarks", run->remarks);
+				 run->issued, "renewed", run->renewed, "remarks", run->remarks,
+				 "skipped", run->skipped);
 	const int result = root ? json_print(root, JSON_INDENT(2))
 				: cli_fail_file(run->cli, "list the endpoints", BM_ENOMEM);
 

@@ -5,14 +5,13 @@
 #include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "cli/certs/cert_requests.h"
 #include "issuing.h"
-
-#define PETITION_MAX_BYTES (64 << 10)
 
 struct petition {
 	char *path;
+	size_t index, in_file; /* its place among the requests of the file, and their number */
 	X509_REQ *request;
 	struct policy_member member;
 	char key[CERT_HEX_MAX];
@@ -21,7 +20,7 @@ struct petition {
 
 struct petitions {
 	struct petition *list;
-	size_t n, room, files;
+	size_t n, room, seen;
 };
 
 /* Copies a text that is an endpoint's name. */
@@ -114,6 +113,15 @@ static int petition_keep(struct petitions *all, const char *path, struct petitio
 	return 0;
 }
 
+static int petition_remark(struct issuing *run, const struct petition *p, const char *path,
+			   const char *uri, const char *why)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "request %zu of %zu: %s", p->index + 1, p->in_file, why);
+	return issuing_remark(run, path, uri, p->in_file > 1 ? text : why);
+}
+
 static int petition_accept(struct issuing *run, struct petitions *all, const FTSENT *file,
 			   struct petition *p)
 {
@@ -121,32 +129,42 @@ static int petition_accept(struct issuing *run, struct petitions *all, const FTS
 	char uri[CERTNAME_MAX] = "", text[256];
 	const char *why = fault ? text : petition_judge(run, file, p, uri);
 
-	all->files++;
+	all->seen++;
+	if (fault && p->request)
+		(void)petition_asked_name(p->request, uri);
 	if (fault)
 		snprintf(text, sizeof(text), "%s; %s", fault->message, fault->hint);
 	if (why)
-		return issuing_remark(run, file->fts_path, uri, why);
+		return petition_remark(run, p, file->fts_path, uri, why);
 	return petition_keep(all, file->fts_path, p)
 		       ? cert_fail_path(run->cli, "read", file->fts_path, BM_ENOMEM)
 		       : EXIT_DONE;
 }
 
-/* A file without a request is passed over, unless its name says that it has one. */
+/* A file without a request is a fault only if its name says that it has one. */
+static int petition_miss(struct issuing *run, struct petitions *all, const FTSENT *file)
+{
+	if (fnmatch("*.@(csr|req|p10)", file->fts_name, FNM_EXTMATCH | FNM_CASEFOLD | FNM_PERIOD))
+		return issuing_skip(run, file->fts_path);
+	return petition_accept(run, all, file, &(struct petition){0});
+}
+
 static int petition_read(struct issuing *run, struct petitions *all, const FTSENT *file)
 {
-	FILE *from = fopen(file->fts_path, "re");
-	struct petition p = {0};
+	struct cert_requests found;
 	int result = EXIT_DONE;
 
-	if (!from)
-		return issuing_remark(run, file->fts_path, "", strerror(errno));
-	if (file->fts_statp->st_size <= PETITION_MAX_BYTES)
-		p.request = cert_read_request(from);
-	fclose(from);
-	if (p.request ||
-	    !fnmatch("*.@(csr|req|p10)", file->fts_name, FNM_EXTMATCH | FNM_CASEFOLD | FNM_PERIOD))
+	if (cert_requests_init(&found, file->fts_path))
+		result = issuing_remark(run, file->fts_path, "", strerror(errno));
+	else if (!found.n)
+		result = petition_miss(run, all, file);
+	for (size_t i = 0; !result && i < found.n; i++) {
+		struct petition p = {.index = i, .in_file = found.n, .request = found.list[i]};
+
 		result = petition_accept(run, all, file, &p);
-	X509_REQ_free(p.request);
+		found.list[i] = p.request; /* NULL if the request was moved */
+	}
+	cert_requests_deinit(&found);
 	return result;
 }
 
@@ -167,6 +185,8 @@ static int petitions_read(struct issuing *run, struct petitions *all)
 	while (!result && (file = fts_read(walk))) {
 		if (file->fts_info == FTS_F)
 			result = petition_read(run, all, file);
+		else if (file->fts_info == FTS_DEFAULT)
+			result = petition_miss(run, all, file);
 		else if (file->fts_errno || file->fts_info == FTS_SLNONE)
 			result = issuing_remark(run, file->fts_path, "",
 						strerror(file->fts_errno ?: ENOENT));
@@ -174,7 +194,7 @@ static int petitions_read(struct issuing *run, struct petitions *all)
 	if (!result && errno)
 		result = cert_fail_path(run->cli, "read", *folders, BM_EIO);
 	fts_close(walk);
-	if (!result && !all->files)
+	if (!result && !all->seen)
 		return cert_fail(run->cli, *folders, "has no certificate request",
 				 "correct --requests");
 	return result;
@@ -214,9 +234,10 @@ int issuing_sign_requests(struct issuing *run)
 		struct petition *p = &all.list[i];
 
 		if (!result)
-			result = p->twice ? issuing_remark(run, p->path, p->member.uri, p->twice)
-					  : issuing_sign(run, &p->member,
-							 X509_REQ_get0_pubkey(p->request), p->key);
+			result = p->twice
+					 ? petition_remark(run, p, p->path, p->member.uri, p->twice)
+					 : issuing_sign(run, &p->member,
+							X509_REQ_get0_pubkey(p->request), p->key);
 		X509_REQ_free(p->request);
 		free(p->path);
 	}

@@ -133,6 +133,7 @@ static void issuing_close(struct issuing *run)
 	json_decref(run->issued);
 	json_decref(run->renewed);
 	json_decref(run->remarks);
+	json_decref(run->skipped);
 	cert_ledger_deinit(&run->ledger);
 	cert_record_close(&run->record);
 	cert_close_issuer(&run->ca);
@@ -146,7 +147,8 @@ int run_cert_estate(struct cli *cli)
 	struct issuing run = {.cli = cli,
 			      .issued = json_array(),
 			      .renewed = json_array(),
-			      .remarks = json_array()};
+			      .remarks = json_array(),
+			      .skipped = o->requests ? json_array() : NULL};
 	char config[PATH_MAX], ca[PATH_MAX];
 	int result = *o->args[0]
 			     ? issuing_open_policy(&run)

@@ -354,6 +354,8 @@ static int renew_certificate(struct renewal *r)
 	snprintf(ca_key, sizeof(ca_key), "%s.key", r->all->ca);
 	if (!result)
 		result = renew_refuse_revoked(r, &r->all->known);
+	if (!result)
+		result = cert_refuse(r->cli, r->path, cert_judge_key(X509_get0_pubkey(r->cert)));
 	if (result)
 		return result;
 	renew_read_key(r);
