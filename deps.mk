@@ -90,7 +90,7 @@ LIBS_outbound := -lcurl
 DEPS_protojson := base wire
 
 DEPS_net := base http1 protojson
-LIBS_net := -levent_core -lnghttp2 -lssl
+LIBS_net := -levent_core -lnghttp2 -lssl -lz
 
 DEPS_wire := base
 LIBS_wire := -lprotobuf-c

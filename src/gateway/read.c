@@ -1,5 +1,7 @@
 #include "endpoint.h"
 
+#include "base/unicode.h"
+
 /*
  * A value takes tens of bytes of memory and as few as two in the text; the largest requests have
  * some hundred.
@@ -27,7 +29,14 @@ static bool read_is_small(struct bytes text)
 
 json_t *endpoint_read_json(struct bytes text, json_error_t *where)
 {
-	return read_is_small(text) ? json_loadb((const char *)text.data, text.len,
-						JSON_REJECT_DUPLICATES, where)
-				   : NULL;
+	struct unicode_text unicode;
+	json_t *root = NULL;
+
+	if (unicode_text_init(&unicode, text))
+		return NULL;
+	if (read_is_small(unicode.utf8))
+		root = json_loadb((const char *)unicode.utf8.data, unicode.utf8.len,
+				  JSON_REJECT_DUPLICATES, where);
+	unicode_text_deinit(&unicode);
+	return root;
 }

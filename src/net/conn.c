@@ -226,10 +226,13 @@ static bool conn_send(struct conn *conn)
 	if (!conn_write_pending(conn))
 		return false;
 	while (!conn->pending) {
-		ssize_t len = conn->protocol->gather(&conn->streams, scratch);
+		ssize_t len;
 		bool ok;
 		size_t sent;
 
+		/* Every event that adds a message or frees memory leads here. */
+		streams_decompress(&conn->streams);
+		len = conn->protocol->gather(&conn->streams, scratch);
 		if (len <= 0)
 			return len == 0;
 		ok = conn_write(conn, scratch, (size_t)len, &sent) &&

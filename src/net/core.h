@@ -16,11 +16,15 @@
 /* Buckets of endpoints that are connected. */
 #define CORE_PLACES 1024
 
+struct loop;
 struct place;
 
 struct net_core {
 	struct net_options options;
 	struct net_handler handler;
+
+	struct loop **gzip; /* options.threads threads that decompress requests */
+	atomic_uint gzip_turn;
 
 	pthread_mutex_t tls_lock;
 	SSL_CTX *tls;

@@ -185,7 +185,8 @@ static int grpc_begin_message(struct grpc_reader *reader)
 	reader->filled = 0;
 	if (reader->prefix[0] > 1)
 		return BM_EPROTO;
-	if (reader->prefix[0])
+	reader->is_compressed = reader->prefix[0];
+	if (reader->is_compressed && !reader->allows_compressed)
 		return BM_EUNIMPL;
 	if (reader->len > reader->max_message)
 		return BM_ETOOBIG;
@@ -197,6 +198,7 @@ int grpc_reader_expect(struct grpc_reader *reader, const uint64_t *len)
 	if (len && *len > reader->max_message)
 		return BM_ETOOBIG;
 	reader->is_bare = true;
+	reader->is_compressed = reader->allows_compressed;
 	reader->prefix_len = GRPC_PREFIX;
 	reader->len = len ? *len : reader->max_message;
 	return 0;

@@ -42,6 +42,8 @@ struct grpc_reader {
 	size_t room;     /* in memory: follows what arrives, not what is announced */
 	size_t reserved; /* the size of the allocation */
 	bool is_bare;    /* see grpc_reader_expect; len is then an upper limit */
+	bool allows_compressed;
+	bool is_compressed; /* the message that is being read, or was just returned */
 };
 
 /*
@@ -55,7 +57,7 @@ int grpc_reader_end(struct grpc_reader *reader, uint8_t **data, size_t *len) BM_
 /*
  * Takes bytes from the front of *in. 1 and a malloc'ed message, the caller's,
  * when one is whole; 0 when *in is used up. BM_ETOOBIG, BM_EUNIMPL for a
- * compressed message, BM_EPROTO, BM_ENOMEM.
+ * compressed message that is not allowed, BM_EPROTO, BM_ENOMEM.
  */
 int grpc_reader_take(struct grpc_reader *reader, struct bytes *in, uint8_t **data,
 		     size_t *len) BM_MUST_CHECK;

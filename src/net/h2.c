@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "protocol.h"
+#include "stream_call.h"
 
 #define CONNECTION_WINDOW (4 << 20)
 #define LEAST_WINDOW      (64 << 10)
@@ -84,6 +85,18 @@ static int h2_on_reset(struct streams *streams)
 	return NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
+static void h2_begin_call(struct streams *streams, struct net_call *call,
+			  const nghttp2_frame_hd *head)
+{
+	const nghttp2_nv status = stream_header(":status", "100");
+
+	stream_begin(call);
+	if (call->expects_continue && !call->answered && !(head->flags & NGHTTP2_FLAG_END_STREAM))
+		streams_check_queued(streams,
+				     nghttp2_submit_headers(streams->session, NGHTTP2_FLAG_NONE,
+							    call->id, NULL, &status, 1, NULL));
+}
+
 static int h2_on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *ctx)
 {
 	struct net_call *call = h2_call(session, frame->hd.stream_id);
@@ -93,7 +106,7 @@ static int h2_on_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
 	if (!call || (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA))
 		return 0;
 	if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
-		stream_begin(call);
+		h2_begin_call(ctx, call, &frame->hd);
 	if (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)
 		stream_half_close(call);
 	return 0;

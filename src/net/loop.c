@@ -56,7 +56,8 @@ void loop_post(struct loop *loop, struct loop_post *post)
 
 void loop_settle(struct loop *loop)
 {
-	loop->options.settle(loop->options.ctx);
+	if (loop->options.settle)
+		loop->options.settle(loop->options.ctx);
 }
 
 bool loop_do_inbox(struct loop *loop)
@@ -111,7 +112,7 @@ static int loop_make_events(struct loop *loop)
 	loop->wake = event_new(loop->base, loop->wake_fd, EV_READ | EV_PERSIST, loop_woken, loop);
 	loop->sweep = event_new(loop->base, -1, EV_PERSIST, loop_sweep, loop);
 	if (!loop->wake || !loop->sweep || event_add(loop->wake, NULL) ||
-	    event_add(loop->sweep, &every))
+	    (loop->options.sweep && event_add(loop->sweep, &every)))
 		return BM_ENOMEM;
 	return 0;
 }

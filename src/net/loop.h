@@ -31,6 +31,7 @@ struct loop_options {
 	char name[16]; /* the thread's */
 	bool behind;   /* lets other threads go first; see priority.h */
 	void *ctx;
+	/* Both callbacks are NULL for a thread that only works through its inbox. */
 	void (*sweep)(void *ctx, int64_t now_ns);
 	/* After the inbox, and after loop_settle: what was gathered meanwhile is done. */
 	void (*settle)(void *ctx);

@@ -29,16 +29,36 @@ static void server_join(struct net_server *server)
 		if (server->conns[i])
 			conns_join(server->conns[i]);
 	}
+	for (unsigned i = 0; server->core.gzip && i < server->core.options.threads; i++) {
+		if (server->core.gzip[i])
+			loop_join(server->core.gzip[i]);
+	}
 }
 
 static void server_free(struct net_server *server)
 {
 	for (unsigned i = 0; server->conns && i < server->core.options.threads; i++)
 		conns_close(server->conns[i]);
+	for (unsigned i = 0; server->core.gzip && i < server->core.options.threads; i++)
+		loop_close(server->core.gzip[i]);
+	free(server->core.gzip);
 	lobby_close(server->lobby);
 	core_deinit(&server->core);
 	free(server->conns);
 	free(server);
+}
+
+static int server_start_gzip(struct net_core *core)
+{
+	const struct loop_options options = {.name = "gzip", .behind = true};
+	int error = 0;
+
+	core->gzip = calloc(core->options.threads, sizeof(struct loop *));
+	if (!core->gzip)
+		return BM_ENOMEM;
+	for (unsigned i = 0; !error && i < core->options.threads; i++)
+		error = loop_open(&options, &core->gzip[i]) ?: loop_start(core->gzip[i]);
+	return error;
 }
 
 static int server_start(struct net_server *server, char message[256])
@@ -69,6 +89,8 @@ int net_server_open(const struct net_options *options, const struct net_handler 
 		return BM_ENOMEM;
 	core_init(&server->core, options, handler);
 	error = tls_context(options, NULL, &server->core.tls, message);
+	if (!error)
+		error = server_start_gzip(&server->core);
 	if (!error)
 		error = server_start(server, message);
 	if (error) {

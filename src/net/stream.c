@@ -65,6 +65,9 @@ void streams_end(struct streams *streams)
 		next = call->next;
 		stream_end(call);
 	}
+	if (streams->inflating)
+		streams->inflating->streams = NULL;
+	streams->inflating = NULL;
 }
 
 void streams_note_abuse(struct streams *streams, const char *what)
@@ -131,6 +134,8 @@ static void stream_sweep(struct net_call *call, int64_t now_ns)
 		stream_reset(call, NGHTTP2_CANCEL);
 	else if (streams->session && stream_has_discarded_enough(call, now_ns))
 		stream_reset(call, NGHTTP2_NO_ERROR);
+	else if (call->backlog && now_ns >= call->upload_until_ns)
+		stream_refuse_message(call, BM_EBUSY);
 	else if (stream_is_owed_request(call) && now_ns >= call->upload_until_ns)
 		stream_refuse(call, GRPC_DEADLINE_EXCEEDED, "the request took too long to arrive");
 	else if (stream_is_owed_request(call) && streams->goaway_sent &&

@@ -32,11 +32,13 @@ struct streams {
 	int64_t idle_since_ns;
 	uint64_t bytes_held;
 	size_t reserved;  /* for messages being received */
-	size_t given;     /* of requests that the handler has */
+	size_t given;     /* of requests that the handler has, and of backlogs */
 	bool goaway_sent; /* the client has been told to go elsewhere */
 	bool closing;     /* the connection ends once what is queued is sent */
 	bool is_full;     /* nothing is read until an answer has left */
 	bool had_call;
+	size_t backlog_bytes;
+	struct backlog_item *inflating; /* the message that a gzip thread has, or NULL */
 };
 
 /* Logs what the peer has sent too much of, and sets closing. */
@@ -46,6 +48,8 @@ void streams_note_abuse(struct streams *streams, const char *what);
  * because the client would wait for that frame.
  */
 void streams_check_queued(struct streams *streams, int rc);
+/* Sends the next compressed message to a gzip thread, if there is room. This may refuse calls. */
+void streams_decompress(struct streams *streams);
 /* Ends them all: their connection is gone. */
 void streams_end(struct streams *streams);
 /* Several times a second: limits of time. */

@@ -200,8 +200,8 @@ static void stream_begin_response(struct net_call *call)
 
 	if (web)
 		nva[n++] = stream_header("cache-control", "no-store");
-	if (call->encoded)
-		nva[n++] = stream_header("grpc-accept-encoding", "identity");
+	if (call->encoding != STREAM_IDENTITY)
+		nva[n++] = stream_header("grpc-accept-encoding", STREAM_ENCODINGS);
 	if (whole)
 		n = stream_add_trailers(call, nva, n, code);
 	call->headers_sent = true;
@@ -331,6 +331,32 @@ void stream_refuse_as(struct net_call *call, int status, enum grpc_status code, 
 	if (!call->answered)
 		call->connect.status = status;
 	stream_refuse(call, code, message);
+}
+
+void stream_refuse_message(struct net_call *call, int error)
+{
+	switch (error) {
+	case BM_ETOOBIG:
+		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
+			      "the message is larger than the service accepts");
+		break;
+	case BM_EUNIMPL:
+		stream_refuse(call, GRPC_UNIMPLEMENTED,
+			      "a compressed message needs the header grpc-encoding: gzip");
+		break;
+	case BM_EINVAL:
+		stream_refuse(call, GRPC_INVALID_ARGUMENT,
+			      "the request is marked as gzip, but it is damaged, incomplete or not "
+			      "compressed");
+		break;
+	case BM_EPROTO:
+		stream_refuse(call, GRPC_INTERNAL, "the request is not framed as gRPC");
+		break;
+	default:
+		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
+			      "the service is at capacity; retry later");
+		break;
+	}
 }
 
 void stream_refuse_http(struct net_call *call, const char *status)

@@ -48,6 +48,16 @@ bool stream_header_number(struct bytes value, uint64_t max, uint64_t *out)
 	return !parse_uint(text, 0, max, out);
 }
 
+void stream_header_encoding(struct bytes value, enum stream_encoding *encoding)
+{
+	const bool is_gzip = stream_header_is_any_case(value, "gzip") ||
+			     stream_header_is_any_case(value, "x-gzip");
+
+	if (value.len && !stream_header_is_any_case(value, "identity"))
+		*encoding =
+			is_gzip && *encoding == STREAM_IDENTITY ? STREAM_GZIP : STREAM_UNSUPPORTED;
+}
+
 void stream_free_if_over(struct net_call *call)
 {
 	if (call->streams || (call->state && !call->finished))
@@ -70,9 +80,25 @@ void stream_tell_cancelled(struct net_call *call)
 		handler->cancel(handler->ctx, call->state);
 }
 
+void stream_count_item(struct backlog_item *item, size_t bytes)
+{
+	const size_t change = bytes - item->counted; /* wraps around if the item shrinks */
+
+	item->counted = bytes;
+	item->call->backlog_bytes += change;
+	item->streams->backlog_bytes += change;
+	item->streams->given += change;
+}
+
+void stream_free_item(struct backlog_item *item)
+{
+	bytes_discard(item->data, item->len);
+	free(item);
+}
+
 bool stream_count_room(struct net_call *call)
 {
-	size_t room = call->reader.room + call->given;
+	size_t room = call->reader.room + call->backlog_bytes + call->given;
 
 	if (room > call->held && !stream_hold(call, room - call->held))
 		return false;
@@ -120,14 +146,14 @@ void stream_reset(struct net_call *call, nghttp2_error_code code)
 
 void stream_open_window(struct net_call *call)
 {
-	if (!call->streams->session || !call->owed || !stream_may_go_on(call))
+	if (!call->streams->session || !call->owed || call->backlog || !stream_may_go_on(call))
 		return;
 	streams_check_queued(call->streams, nghttp2_session_consume_stream(call->streams->session,
 									   call->id, call->owed));
 	call->owed = 0;
 }
 
-static void stream_open_windows(struct streams *streams)
+void stream_open_windows(struct streams *streams)
 {
 	for (struct net_call *call = streams->first; call; call = call->next)
 		stream_open_window(call);
@@ -142,11 +168,29 @@ void stream_give_turn(struct net_call *call)
 	stream_open_windows(call->streams);
 }
 
+/* An item that a gzip thread has is freed when it returns. */
+static void stream_drop_backlog(struct net_call *call)
+{
+	while (call->backlog) {
+		struct backlog_item *item = call->backlog;
+
+		call->backlog = item->next;
+		stream_count_item(item, 0);
+		if (item == call->streams->inflating)
+			atomic_store(&item->is_dropped, true);
+		else
+			stream_free_item(item);
+	}
+	stream_open_windows(call->streams);
+}
+
 void stream_drop_message(struct net_call *call)
 {
 	if (!call->streams)
 		return;
 	grpc_reader_deinit(&call->reader);
+	if (call->backlog)
+		stream_drop_backlog(call);
 	(void)stream_count_room(call); /* less than before */
 	stream_give_turn(call);
 }

@@ -1,7 +1,8 @@
 /*
  * One call, as the parts of stream.h know it. stream_call.c has what it holds, stream_connect.c the
  * headers of Connect, stream_answer.c what goes, stream_web.c what only browsers ask for,
- * stream_request.c what comes, and stream.c its life and limits of time; each uses those before it.
+ * stream_backlog.c the compressed messages, stream_request.c what comes, and stream.c its life and
+ * limits of time; each uses those before it.
  *
  * Thread: the loop's of the connection.
  */
@@ -9,6 +10,7 @@
 #define NET_STREAM_CALL_H
 
 #include <string.h>
+#include <strings.h>
 
 #include "grpc.h"
 #include "stream.h"
@@ -33,9 +35,32 @@ struct finish_post {
 	uint64_t position;
 };
 
+enum stream_encoding { STREAM_IDENTITY, STREAM_GZIP, STREAM_UNSUPPORTED };
+#define STREAM_ENCODINGS "gzip,identity"
+
+/* A whole message that waits for its decompression, or for that of an earlier message. */
+struct backlog_item {
+	struct loop_post post;
+	struct backlog_item *next;
+	struct net_call *call;   /* invalid once is_dropped is set */
+	struct streams *streams; /* NULL once the connection is gone */
+	struct loop *home;       /* the connection's thread */
+	int64_t since_ns;
+	size_t counted;
+	atomic_bool is_dropped;
+
+	/* A gzip thread owns these fields while the item is streams->inflating. */
+	uint8_t *data;
+	size_t len;
+	size_t limit, room; /* the largest and the expected size after decompression */
+	bool is_compressed;
+	int error;
+};
+
 /* What a request says by the Connect protocol. It counts only if is_used is set. */
 struct connect_call {
-	bool is_used, is_json, is_proto, is_encoded, is_from_browser, has_length, has_timeout;
+	bool is_used, is_json, is_proto, is_from_browser, has_length, has_timeout;
+	enum stream_encoding encoding;
 	uint64_t length, timeout_ms;
 	const char *bad_header; /* why one is refused; NULL if none is */
 	int status;             /* of HTTP; 0 if it follows from the call's code */
@@ -81,14 +106,17 @@ struct net_call {
 	/* The request. */
 	char *path;
 	size_t header_bytes, headers;
-	bool is_grpc, is_post, encoded, bad_timeout, bad_at_least, too_large, begun, half_closed;
+	bool is_grpc, is_post, bad_timeout, bad_at_least, too_large, begun, half_closed;
 	bool is_get, from_page, says_web; /* of a server for a page: see stream_web.c */
-	bool is_head;
+	bool is_head, expects_continue;
+	enum stream_encoding encoding;
 	struct connect_call connect;
 	struct grpc_reader reader;
 	bool got_message;
+	struct backlog_item *backlog, *backlog_last;
+	size_t backlog_bytes;
 	size_t bytes; /* counted for the call, both ways */
-	size_t held;  /* of the reader's room and of given, counted */
+	size_t held;  /* of the reader's room, the backlog and given, counted */
 	size_t given; /* bytes of the request that the handler keeps until it finishes the call */
 	size_t reserved; /* of the connection's bytes, for the message on its way */
 	size_t owed;     /* bytes taken that the stream's window has not got back */
@@ -116,11 +144,17 @@ void stream_free_if_over(struct net_call *call);
 void stream_wipe_text(char *text);
 /* Returns false unless the value is a decimal number up to max. */
 bool stream_header_number(struct bytes value, uint64_t max, uint64_t *out);
+/* Adds the value of a header that names the request's compression. */
+void stream_header_encoding(struct bytes value, enum stream_encoding *encoding);
 
+/* Sets the bytes that an item counts for. stream_count_room must follow. */
+void stream_count_item(struct backlog_item *item, size_t bytes);
+void stream_free_item(struct backlog_item *item);
 /* Follows the memory of what comes; false when a cap is reached. */
 bool stream_count_room(struct net_call *call);
 /* Lets the client send more of the stream, if it may. */
 void stream_open_window(struct net_call *call);
+void stream_open_windows(struct streams *streams);
 /* The message is whole: others may have its place. */
 void stream_give_turn(struct net_call *call);
 /* What there is of the request is of no use any more. */
@@ -138,11 +172,17 @@ int connect_expect_body(struct net_call *call) BM_MUST_CHECK;
 /* For a call that is answered. The fields point into the head and the call. */
 void connect_make_head(struct net_call *call, struct connect_head *head);
 
+/* Takes over a malloc'ed message. After BM_EBUSY or BM_ENOMEM, the caller refuses the call. */
+int stream_backlog_add(struct net_call *call, uint8_t *data, size_t len,
+		       bool is_compressed) BM_MUST_CHECK;
+
 /* Ends the call with an error, unless it is answered already. */
 void stream_refuse(struct net_call *call, enum grpc_status code, const char *message);
 /* The same with an HTTP status of its own, for Connect. */
 void stream_refuse_as(struct net_call *call, int status, enum grpc_status code,
 		      const char *message);
+/* The same for an error of grpc.h or gzip.h. */
+void stream_refuse_message(struct net_call *call, int error);
 /* Sends these headers of HTTP/2, and then call->body. */
 void stream_submit_body(struct net_call *call, const nghttp2_nv *nva, size_t n);
 /* Copies the next part of call->body, and returns its length. */
@@ -161,6 +201,10 @@ static inline nghttp2_nv stream_header(const char *name, const char *value)
 static inline bool stream_header_is(struct bytes text, const char *what)
 {
 	return text.len == strlen(what) && !memcmp(text.data, what, text.len);
+}
+static inline bool stream_header_is_any_case(struct bytes text, const char *what)
+{
+	return text.len == strlen(what) && !strncasecmp((const char *)text.data, what, text.len);
 }
 void stream_drop_output(struct net_call *call);
 /*

@@ -34,7 +34,7 @@ void connect_take_header(struct net_call *call, struct bytes name, struct bytes 
 	} else if (stream_header_is(name, "content-length")) {
 		connect->has_length = stream_header_number(value, UINT64_MAX, &connect->length);
 	} else if (stream_header_is(name, "content-encoding")) {
-		connect->is_encoded |= !stream_header_is(value, "identity");
+		stream_header_encoding(value, &connect->encoding);
 	} else if (stream_header_is(name, "connect-timeout-ms")) {
 		connect->has_timeout =
 			stream_header_number(value, CONNECT_TIMEOUT_MAX, &connect->timeout_ms);
@@ -86,7 +86,7 @@ struct connect_fault connect_begin(struct net_call *call)
 		connect->is_used |= !call->is_grpc && (options->json || connect->is_json);
 	if (!connect->is_used)
 		return (struct connect_fault){0};
-	call->encoded = connect->is_encoded;
+	call->encoding = connect->encoding;
 	if (connect->has_timeout)
 		call->deadline_ns =
 			clock_monotonic_ns() + (int64_t)connect->timeout_ms * CLOCK_NS_PER_MS;
@@ -160,8 +160,8 @@ void connect_make_head(struct net_call *call, struct connect_head *head)
 	connect_add(head, "x-content-type-options", "nosniff");
 	if (connect->status == 405)
 		connect_add(head, "allow", "POST");
-	if (call->encoded)
-		connect_add(head, "accept-encoding", "identity");
+	if (call->encoding != STREAM_IDENTITY)
+		connect_add(head, "accept-encoding", STREAM_ENCODINGS);
 	if (*call->position)
 		connect_add(head, "trailer-biomatch-position", call->position);
 	if (call->is_head)

@@ -42,26 +42,6 @@ static int stream_start_deadline(struct net_call *call)
 	return call->deadline && !evtimer_add(call->deadline, &wait) ? 0 : BM_ENOMEM;
 }
 
-static void stream_refuse_message(struct net_call *call, int error)
-{
-	switch (error) {
-	case BM_ETOOBIG:
-		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
-			      "the message is larger than the service accepts");
-		break;
-	case BM_EUNIMPL:
-		stream_refuse(call, GRPC_UNIMPLEMENTED, "messages must not be compressed");
-		break;
-	case BM_EPROTO:
-		stream_refuse(call, GRPC_INTERNAL, "the request is not framed as gRPC");
-		break;
-	default:
-		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
-			      "the service is at capacity; retry later");
-		break;
-	}
-}
-
 static void stream_open_handler(struct net_call *call)
 {
 	struct net_core *core = call->core;
@@ -79,6 +59,7 @@ static void stream_open_handler(struct net_call *call)
 	net_meter_give_call(&call->streams->meter);
 	atomic_fetch_add(&core->calls, 1);
 	atomic_fetch_add(&core->calls_open, 1);
+	call->reader.allows_compressed = call->encoding == STREAM_GZIP;
 	if (call->connect.is_used && connect_expect_body(call))
 		stream_refuse_message(call, BM_ETOOBIG);
 }
@@ -119,7 +100,9 @@ static int stream_take_known_header(struct net_call *call, struct bytes name, st
 		call->is_grpc = grpc_content_type(
 			call->core->options.web ? GRPC_WEB_TYPE : GRPC_TYPE, text, value.len);
 	else if (stream_header_is(name, "grpc-encoding"))
-		call->encoded = !stream_header_is(value, "identity");
+		stream_header_encoding(value, &call->encoding);
+	else if (stream_header_is(name, "expect"))
+		call->expects_continue = stream_header_is_any_case(value, "100-continue");
 	else if (stream_header_is(name, "grpc-timeout"))
 		stream_take_timeout(call, text, value.len);
 	else if (stream_header_is(name, "biomatch-at-least"))
@@ -182,8 +165,10 @@ void stream_begin(struct net_call *call)
 		stream_refuse(call, GRPC_INTERNAL, "grpc-timeout is malformed");
 	} else if (call->bad_at_least) {
 		stream_refuse(call, GRPC_INVALID_ARGUMENT, "biomatch-at-least must be a number");
-	} else if (call->encoded) {
-		stream_refuse(call, GRPC_UNIMPLEMENTED, "messages must not be compressed");
+	} else if (call->encoding == STREAM_UNSUPPORTED) {
+		stream_refuse(call, GRPC_UNIMPLEMENTED,
+			      "this encoding is not supported; send the request compressed with "
+			      "gzip, or as it is (identity)");
 	} else if (stream_start_deadline(call)) {
 		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED, "out of memory");
 	} else {
@@ -191,21 +176,37 @@ void stream_begin(struct net_call *call)
 	}
 }
 
-static void stream_give_message(struct net_call *call, uint8_t *data, size_t len)
+/* Counts a message until the handler finishes its call. Returns BM_EBUSY if there is no room. */
+static int stream_count_given(struct net_call *call, size_t bytes)
 {
-	const struct net_handler *handler = &call->core->handler;
-
-	call->got_message = true;
-	stream_give_turn(call);
-	handler->message(handler->ctx, call->state, data, len);
+	call->given += bytes;
+	call->streams->given += bytes;
+	if (stream_count_room(call))
+		return 0;
+	call->given -= bytes;
+	call->streams->given -= bytes;
+	return BM_EBUSY;
 }
 
-/* A message that came whole, but behind others of its call that have taken all room. */
-static void stream_take_back(struct net_call *call, uint8_t *data, size_t len)
+/* Takes over a whole message, which occupies room bytes. An empty one is never compressed. */
+static int stream_give_message(struct net_call *call, uint8_t *data, size_t len, size_t room)
 {
-	call->given -= len;
-	call->streams->given -= len;
-	bytes_discard(data, len);
+	const struct net_handler *handler = &call->core->handler;
+	const bool is_compressed = len && call->reader.is_compressed;
+	int error;
+
+	call->got_message = true;
+	if (is_compressed || call->backlog) {
+		error = stream_backlog_add(call, data, len, is_compressed);
+	} else {
+		error = stream_count_given(call, call->streaming ? 0 : room);
+		if (error)
+			bytes_discard(data, len);
+		else
+			handler->message(handler->ctx, call->state, data, len);
+	}
+	stream_give_turn(call);
+	return error;
 }
 
 void stream_data(struct net_call *call, const uint8_t *data, size_t len)
@@ -224,19 +225,12 @@ void stream_data(struct net_call *call, const uint8_t *data, size_t len)
 		if (call->got_message && !grpc_reader_inside(&call->reader))
 			call->upload_until_ns = stream_upload_limit(call);
 		result = grpc_reader_take(&call->reader, &in, &message, &len);
-		if (result > 0 && !call->streaming) {
-			call->given += len;
-			call->streams->given += len;
-		}
-		if (!stream_count_room(call) && result >= 0) {
-			if (result)
-				stream_take_back(call, message, len);
+		if (result > 0)
+			result = stream_give_message(call, message, len, len);
+		else if (!result && !stream_count_room(call))
 			result = BM_EBUSY;
-		}
-		if (result < 0)
+		if (result)
 			stream_refuse_message(call, result);
-		else if (result)
-			stream_give_message(call, message, len);
 	}
 	stream_open_window(call);
 }
@@ -247,20 +241,18 @@ bool stream_should_stop_upload(const struct net_call *call)
 	return !call->half_closed && !call->connect.is_used;
 }
 
-/* The whole body of a call of Connect is its message. Its room is counted already. */
+/* The whole body of a call of Connect is its message. */
 static void stream_give_body(struct net_call *call)
 {
 	const size_t room = call->reader.room;
 	uint8_t *message;
 	size_t len;
+	int result = grpc_reader_end(&call->reader, &message, &len);
 
-	if (grpc_reader_end(&call->reader, &message, &len) < 0) {
-		stream_refuse_message(call, BM_ENOMEM);
-		return;
-	}
-	call->given += room;
-	call->streams->given += room;
-	stream_give_message(call, message, len);
+	if (result > 0)
+		result = stream_give_message(call, message, len, room);
+	if (result)
+		stream_refuse_message(call, result);
 }
 
 void stream_half_close(struct net_call *call)
@@ -276,5 +268,6 @@ void stream_half_close(struct net_call *call)
 		stream_refuse(call, GRPC_INTERNAL, "the request ends inside a message");
 		return;
 	}
-	handler->half_close(handler->ctx, call->state);
+	if (!call->backlog)
+		handler->half_close(handler->ctx, call->state);
 }

@@ -91,7 +91,7 @@ class Framing(Hostile):
             (fields(**{"content-type": None}), "http 415"), (fields(**{":path": "/x"}), UNIMPLEMENTED),
             (fields(**{":path": "/" + "a" * 120}), UNIMPLEMENTED), (fields(**{"grpc-timeout": "1"}), INTERNAL),
             (fields(**{"grpc-timeout": "999999999S"}), INTERNAL), (fields(**{"grpc-timeout": "-1S"}), INTERNAL),
-            (fields(**{"grpc-encoding": "gzip"}), UNIMPLEMENTED), (fields(**{"grpc-timeout": "0n"}), LATE),
+            (fields(**{"grpc-encoding": "snappy"}), UNIMPLEMENTED), (fields(**{"grpc-timeout": "0n"}), LATE),
             (fields(**{":path": None}), "reset"), (fields(**{":method": None}), "reset"), (fields(**{"Upper": "x"}), "reset"),
             (fields(**{"connection": "close"}), "reset"), (fields(**{":status": "200"}), "reset"),
             (fields(**{"a\nb": "x"}), "reset"), (fields(**{"te": "gzip"}), "reset"),

@@ -184,7 +184,7 @@ class MappingTest(unittest.TestCase):
                 (EXPORT, "first", "integer", "18446744073709551616 2e19"), (EXPORT, "withIdRules", "true or false", '1 "true" True'),
                 (EXPORT, "purpose", "UTF-8", '"a\\u0000" "\udcff" "\udcc0\udc80"'), (EXPORT, "purpose", "string", '1 ["a"] "\x01"'),
                 (EXPORT, "purpose", "escape", r'"\x" "\u12" "\ud800" "\udc00" "\ud800\u0041"'),
-                (IMAGE, "data", "base64", '"A" "AA=" "A===" "AA==AAAA" "data:image/jpeg;base64,AAAA" "AAAA\\nAAA"'),
+                (IMAGE, "data", "base64", '"A" "AA=" "A===" "AA==AAAA" "data:image/jpeg;base64,AAAA" "AAAA\\u0020AAA"'),
                 (IMAGE, "cameraVerdict", "CAMERA_VERDICT_LIVE", '"LIVE" 1.5 true'), (ENCOUNTER, "recognisability", "float", '1e39 NaN "inf" .5'),
                 (ENCOUNTER, "capturedAt", "a time", '1 {} "2030-01-01" "2030-01-01T00:00:00" "2030-02-29T00:00:00Z" "2030-01-01T24:00:00Z" '
                  '"2030-13-01T00:00:00Z" "0001-01-01T00:00:00+01:00" "2030-01-01T00:00:00.1234567890Z" "2030-01-01T00:00:00Zx"')):

@@ -3,10 +3,12 @@
 """Calls in JSON at the real daemon: stock clients, the same rules as for gRPC, and the bounds."""
 import base64
 import contextlib
+import gzip
 import json
 import os
 import re
 import shutil
+import sys
 import unittest
 from typing import Any
 
@@ -16,8 +18,8 @@ from google.protobuf import json_format
 
 import http2
 from harness import ROOT, WAIT, needs, run, stopped, wait_for
-from json_calls import TYPE, UNARY, Json, JsonServed, image
-from messages import audit
+from json_calls import MESSAGES, TYPE, UNARY, Json, JsonServed, image
+from messages import audit, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, picture, read, told
 
 VERIFY, HEALTH = MATCHING + "Verify", "/grpc.health.v1.Health/Check"
@@ -37,6 +39,9 @@ class Calls(JsonServed):
     def post(self, path: str, body: Json | None, who: str = "lane", **more: Any) -> requests.Response:
         return requests.post(self.url(path), json=body, verify=self.path("pki/ca.pem"), timeout=WAIT,
                              cert=(self.path(f"pki/{who}.pem"), self.path(f"pki/{who}.key")), **more)
+
+    def send(self, path: str, body: bytes, encoding: str = "gzip") -> requests.Response:
+        return self.post(path, None, data=body, headers={**TYPE, "Content-Encoding": encoding})
 
     def curl(self, path: str, body: Json, *options: str) -> tuple[int, Json]:
         done = run("curl", "-sS", "--cacert", "ca.pem", "--cert", "lane.pem", "--key", "lane.key", "-w", "%{http_code}", *options,
@@ -78,6 +83,26 @@ class ClientsTest(Calls):
         done = run("node", ROOT + "/tests/e2e/json_connect.mjs", self.url(), self.path("pki"), PEOPLE + "/ada/02.jpg")
         self.assertEqual((done.returncode, done.stdout), (0, "DECISION_MATCH\n" * 4), done.stderr)
 
+    def test_encodings_of_a_body(self) -> None:
+        request = {**ADA, "subjectId": "陳é𠮷", "requestId": "one", "reference": image(self.ada[0])}
+        first = self.post(ENROLMENT + "Enrol", request).json()
+        self.assertEqual(first["outcome"], "ENROL_OUTCOME_CREATED")
+        for mark, end in (("", "\n"), ("\ufeff", "\r\n")):
+            request["reference"] = {"image": {"data": base64.encodebytes(self.ada[0]).decode().replace("\n", end)}}
+            for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+                body = (mark + json.dumps(request, ensure_ascii=False)).encode(encoding)
+                self.assertEqual(self.send(ENROLMENT + "Enrol", body, "identity").json(), first, "the same write")
+        for packed in (gzip.compress(body), gzip.compress(body[:-9]) + gzip.compress(body[-9:])):
+            self.assertEqual(self.send(ENROLMENT + "Enrol", packed, "GZip").json(), first)
+        for bad in (b"{\0}", b"{\0\0\xd8}\0"):
+            self.assertIn("UTF-16", self.send(HEALTH, bad, "identity").json()["message"])
+
+    def test_expect_continue(self) -> None:
+        for version in VERSIONS:
+            for path, expected in ((HEALTH, [b"100", b"200"]), ("/x", [b"501"])):
+                self.curl(path, {}, version, "-HExpect: 100-Continue", "-D", "heads")
+                self.assertEqual(re.findall(rb"^HTTP/\S+ (\d+)", read(self.path("pki/heads")), re.M), expected)
+
     def test_the_page(self) -> None:
         for name, source in (("document", "01"), ("live", "02")):
             shutil.copy(f"{PEOPLE}/ada/{source}.jpg", self.path(f"pki/{name}.jpg"))
@@ -116,7 +141,7 @@ class ClientsTest(Calls):
             for path, option, status, said in (
                     (HEALTH, "-HOrigin: https://other.example", 403, "web pages"), (HEALTH, "-HSec-Fetch-Site: cross-site", 403, "web pages"),
                     (HEALTH, "-HContent-Type: text/plain;application/json", 415, "Content-Type"), (HEALTH, "-XOPTIONS", 405, "POST"),
-                    (HEALTH, "-HContent-Encoding: gzip", 501, "compressed"), (HEALTH, "-HConnect-Protocol-Version: 2", 400, "Version"),
+                    (HEALTH, "-HContent-Encoding: br", 501, "compressed"), (HEALTH, "-HConnect-Protocol-Version: 2", 400, "Version"),
                     (HEALTH, "-HConnect-Timeout-Ms: 1s", 400, "Timeout"), (HEALTH, "-HConnect-Timeout-Ms: 0", 504, "deadline"),
                     (HEALTH, "-HX: " + "x" * 17000, 431, "headers"), (ADMIN + "Backup", "-s", 501, "streams"), ("/x", "-s", 501, "no such")):
                 with self.subTest(version=version, option=option[:50]):
@@ -170,6 +195,9 @@ class ClientsTest(Calls):
             wait_for(lambda: self.in_memory(secrets[2]), "the search to find an unfinished request")
         for version in VERSIONS:
             self.assertEqual([self.curl(VERIFY, body, version)[0] for body in (request, {**request, "x": 1})], [200, 400])
+        for encoding in ("utf-8", "utf-16"):
+            packed = gzip.compress(json.dumps(request).encode(encoding))
+            self.assertEqual([self.send(VERIFY, body).status_code for body in (packed, packed[:-1])], [200, 400])
         wait_for(lambda: not self.in_memory(*secrets), "the requests to be wiped")
 
 
@@ -189,6 +217,52 @@ class SizeTest(Calls):
             wait_for(lambda: self.held() >= 399999, "the upload to be counted")
             self.assertIn("capacity", self.post(VERIFY, fits).json()["message"])
             self.assertEqual(self.post(HEALTH, {}).status_code, 200)
+
+
+class GzipTest(Calls):
+    server = SizeTest.server
+
+    @needs("connect")
+    def test_the_stock_client_for_python(self) -> None:
+        self.lane.enrol("ada", picture(self.ada[0]))
+        done = run(sys.executable, "-B", ROOT + "/tests/e2e/json_connect.py", self.url(), self.path("pki"), ROOT + "/build/gen/descriptor_set.pb",
+                   input=json.dumps({**ADA, "probe": image(self.ada[1])}), env={"PYTHONPATH": ROOT + "/build/connect"})
+        self.assertEqual(re.findall("DECISION_MATCH|larger", done.stdout), ["DECISION_MATCH", "larger"] * 3, done.stdout + done.stderr)
+
+    def test_limits_and_damage(self) -> None:
+        fits, large = (gzip.compress(b"{}".ljust(size)) for size in (400 << 10, (400 << 10) + 1))
+        self.assertEqual(self.send(HEALTH, fits).status_code, 200)
+        for body in (large, large[:-4] + b"\2\0\0\0", fits * 500):
+            self.assertIn("larger", self.send(HEALTH, body).json()["message"])
+        for body in (b"{}", fits[:-1], fits[:100], fits + b"more", fits[:-8] + bytes(4) + fits[-4:]):
+            self.assertIn("damaged", self.send(HEALTH, body).json()["message"])
+        for encoding in ("zstd", "gzip, gzip"):
+            answer = self.send(HEALTH, fits, encoding)
+            self.assertEqual((answer.status_code, answer.headers["Accept-Encoding"]), (501, "gzip,identity"))
+
+    def test_memory_is_counted_after_decompression(self) -> None:
+        self.lane.enrol("ada", picture(self.ada[0]))
+        busy, body = self.connect(), gzip.compress(json.dumps({**ADA, "probe": image(self.ada[1])}).encode().ljust(400000))
+        with stopped(self.daemon.workers()):
+            busy.request("POST", VERIFY, body, {**TYPE, "Content-Encoding": "gzip"})
+            wait_for(lambda: self.held() == 400000, "the request to be counted")
+            self.assertIn("capacity", self.send(VERIFY, body).json()["message"])
+            self.assertEqual(self.send(HEALTH, gzip.compress(b"{}")).status_code, 200)
+        self.assertEqual(json.load(busy.getresponse())["decision"], "DECISION_MATCH")
+
+    def test_calls_of_a_connection_wait_for_memory(self) -> None:
+        verify = self.lane.method(VERIFY, matching.VerifyResponse)
+        request = matching.VerifyRequest(purpose="none", probe=picture(bytes(290 << 10)))
+        calls = [verify.future(request, timeout=WAIT, compression=grpc.Compression.Gzip) for _ in range(30)]
+        self.assertEqual({call.details() for call in calls}, {"a required field is missing: gallery"})
+
+    def test_a_stream_keeps_its_order(self) -> None:
+        """gRPC sends a message as it is if compression would not make it smaller."""
+        names = ["a" * 5000, "b", "c" * 5000, "d", "e"]
+        ask = self.lane.channel.stream_stream("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")
+        request, response = (MESSAGES["grpc.reflection.v1.ServerReflection" + name] for name in ("Request", "Response"))
+        answers = ask((request(list_services=name).SerializeToString() for name in names), timeout=WAIT, compression=grpc.Compression.Gzip)
+        self.assertEqual([response.FromString(answer).original_request.list_services for answer in answers], names)
 
 
 class TimeTest(Calls):

@@ -1,8 +1,10 @@
 #!/usr/bin/python3 -B
 # Needs: modules
 """OSIA's ABIS interface as a client of HTTPS and JSON sees it: the real gateway before the real daemon."""
+import base64
 import concurrent.futures
 import contextlib
+import gzip
 import json
 import os
 import signal
@@ -36,6 +38,14 @@ class OsiaTest(Osia):
             self.assertEqual((verified.status, verified.json["decision"]), (200, decision))
         self.assertEqual(self.ask("DELETE", "persons/ada/encounters/first").status, 204)
         self.assertEqual(self.ask("GET", "persons/ada/encounters/first").status, 404)
+
+    def test_encodings_of_a_body(self):
+        face = [{"biometricType": "FACE", "image": base64.encodebytes(self.ada[0]).decode().replace("\n", "\r\n")}]
+        text = json.dumps(self.encounter(biometricData=face))
+        for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+            self.assertEqual(self.ask("POST", "persons/ada/encounters", text.encode(encoding)).status, 200, encoding)
+        packed = self.ask("POST", "persons", gzip.compress(text.encode()), headers={"Content-Encoding": "gzip"})
+        self.assertIn("send it uncompressed", packed.json["message"])
 
     def test_another_face_is_stored_with_a_warning(self):
         answers = [self.ask("POST", "persons/ada/encounters", self.encounter(data)) for data in (self.ada[0], self.strangers[0])]

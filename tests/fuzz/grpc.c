@@ -2,6 +2,7 @@
  */
 #include "net/grpc.h"
 #include "fuzz.h"
+#include "net/gzip.h"
 
 #define MAX_MESSAGE 100000
 
@@ -76,11 +77,28 @@ static void read_headers(const char *s, size_t len)
 	free(encoded);
 }
 
+/* The result of a decompression does not depend on the room that it gets. */
+static void decompress(struct bytes in)
+{
+	static uint8_t whole[MAX_MESSAGE];
+	const size_t room = gzip_announced_size(in, MAX_MESSAGE);
+	uint8_t *part = malloc(room ? room : 1);
+	size_t size, again;
+	const int error = gzip_inflate(in, MAX_MESSAGE, whole, sizeof(whole), &size);
+
+	REQUIRE(part && room <= MAX_MESSAGE);
+	REQUIRE(gzip_inflate(in, MAX_MESSAGE, part, room, &again) == error);
+	REQUIRE(error || (size == again && room <= size && size <= MAX_MESSAGE &&
+			  !memcmp(part, whole, room)));
+	free(part);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	if (size < 4)
 		return 0;
 	read_in_pieces(data, 4, (struct bytes){data + 4, size - 4});
+	decompress((struct bytes){data, size});
 	read_headers((const char *)data, size);
 	return 0;
 }

@@ -31,6 +31,7 @@
 static struct net_core core;
 static struct lobby *lobby;
 static struct conns *conns;
+static struct loop *gzip_loop;
 
 /* What the peer has sent and TLS has not read; and what it will take. */
 static struct {
@@ -232,6 +233,8 @@ static void played_open(size_t most_bytes, const struct net_web *web,
 			  .cancel = handler_cancel,
 			  .close = handler_close,
 		  });
+	REQUIRE(!loop_open(&(struct loop_options){0}, &gzip_loop));
+	core.gzip = &gzip_loop;
 	core.tls = SSL_CTX_new(TLS_server_method());
 	REQUIRE(core.tls && !crls_attach(crls_new(), SSL_CTX_get_cert_store(core.tls)));
 	certificate = X509_new();
@@ -255,6 +258,7 @@ static uint64_t most_held(void)
 
 static void turn(void)
 {
+	loop_do_inbox(gzip_loop);
 	/* The socket is always ready, so a loop without an end would never come back. */
 	REQUIRE(event_base_loop(loop_base(conns_loop(conns)), EVLOOP_NONBLOCK | EVLOOP_ONCE) >= 0);
 	REQUIRE(core.bytes_held <= most_held());
@@ -324,7 +328,7 @@ static void end(void)
 	conns_end(conns);
 	for (struct held *held = calls; held < calls + CALLS_MAX; held++)
 		finish(held, GRPC_INTERNAL, NULL, 0);
-	while (loop_do_inbox(conns_loop(conns)))
+	while (loop_do_inbox(gzip_loop) || loop_do_inbox(conns_loop(conns)))
 		;
 	for (struct held *held = calls; held < calls + CALLS_MAX; held++)
 		REQUIRE(!held->in_use);

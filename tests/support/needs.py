@@ -51,6 +51,7 @@ NEEDS = {
     "analysers": (programs("clang-tidy", "cppcheck"), SETUP),
     "artemis": (lambda build: programs("java")(build) and files("build/artemis")(build), SETUP),
     "browser": (programs("chromium", "certutil", "curl"), SETUP),
+    "connect": (files("build/connect/requirements.txt"), SETUP),
     "data": (lambda _: os.path.isdir(DATA), "set BIOMATCH_DATA to the folder of outside files (CONTRIBUTING.md#data)"),
     "ffmpeg": (programs("ffmpeg"), SETUP),
     "fips": (files("/usr/lib/*/ossl-modules/fips.so"), "run make test-fips, or install openssl-provider-fips of Debian 13"),

@@ -98,6 +98,8 @@ int ask_read_body(struct ask *ask, struct bytes body)
 
 	if (!body.len && ask->operation->traits & OPERATION_BODY_OPTIONAL)
 		body = bytes_of_text("{}");
+	if (body.len >= 2 && !memcmp(body.data, "\x1f\x8b", 2))
+		return ask_invalid(ask, "the body is compressed with gzip; send it uncompressed");
 	ask->body = endpoint_read_json(body, &where);
 	if (!ask->body && where.line > 0)
 		return read_refuse_syntax(ask, &where);

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/unicode.h"
 #include "tokens.h"
 #include "values.h"
 
@@ -97,7 +98,7 @@ static int decode_bytes(struct decoder *d, ProtobufCBinaryData *out)
 	if (cause)
 		return decode_fail_syntax(d, cause);
 	if (!values_parse_base64(out))
-		return decode_fail(d, "expected base64, without line breaks or a data: prefix");
+		return decode_fail(d, "expected base64, without spaces or a data: prefix");
 	if (out->len)
 		return decode_keep(d, out);
 	out->data = NULL;
@@ -383,8 +384,9 @@ static int decode_message(struct decoder *d, const ProtobufCMessageDescriptor *t
 	return error;
 }
 
-int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
-		   ProtobufCBinaryData text, ProtobufCMessage **out, struct protojson_fault *fault)
+static int decode_utf8(const ProtobufCMessageDescriptor *type, struct arena *arena,
+		       ProtobufCBinaryData text, ProtobufCMessage **out,
+		       struct protojson_fault *fault)
 {
 	struct decoder d = {.tokens = {text.data, text.data + text.len},
 			    .text = text.data,
@@ -393,11 +395,29 @@ int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
 	ProtobufCMessage *message = NULL;
 	int error;
 
-	*fault->path = *fault->cause = '\0';
 	error = decode_message(&d, type, &message);
 	if (!error && tokens_peek(&d.tokens) >= 0)
 		error = decode_fail_syntax(&d, "expected nothing after the object");
 	if (!error)
 		*out = message;
+	return error;
+}
+
+int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
+		   ProtobufCBinaryData text, ProtobufCMessage **out, struct protojson_fault *fault)
+{
+	struct unicode_text unicode;
+	int error = unicode_text_init(&unicode, (struct bytes){text.data, text.len});
+
+	*fault->path = *fault->cause = '\0';
+	if (error == BM_EINVAL)
+		return decode_fail(&(struct decoder){.fault = fault},
+				   "the JSON begins as UTF-16, but is malformed; send it as UTF-8");
+	if (error)
+		return error;
+	text.data = unicode.copy ? unicode.copy : text.data + (text.len - unicode.utf8.len);
+	text.len = unicode.utf8.len;
+	error = decode_utf8(type, arena, text, out, fault);
+	unicode_text_deinit(&unicode);
 	return error;
 }

@@ -2,6 +2,8 @@
 
 #include <ctype.h>
 
+#include "base/unicode.h"
+
 int tokens_peek(struct tokens *tokens)
 {
 	for (; tokens->at < tokens->end; tokens->at++) {
@@ -76,16 +78,6 @@ static bool tokens_escape(struct tokens *tokens, uint32_t *code)
 	return true;
 }
 
-static void tokens_append_utf8(ProtobufCBinaryData *to, uint32_t code)
-{
-	static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-	int follow = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-	to->data[to->len++] = (uint8_t)(leads[follow] | code >> 6 * follow);
-	while (follow--)
-		to->data[to->len++] = (uint8_t)(0x80 | (code >> 6 * follow & 0x3f));
-}
-
 /* Appends the characters before the next escape or the quote. Text has no control characters. */
 static bool tokens_append_plain(struct tokens *tokens, const uint8_t *quote, bool is_text,
 				ProtobufCBinaryData *to)
@@ -120,7 +112,7 @@ static const char *tokens_unescape(struct tokens *tokens, bool is_text, Protobuf
 			return NULL;
 		if (!tokens_escape(tokens, &code))
 			return "the string has an invalid escape";
-		tokens_append_utf8(to, code);
+		to->len += unicode_put_utf8(to->data + to->len, code);
 	}
 }
 

@@ -199,12 +199,34 @@ static bool values_decode_groups(uint8_t *text, size_t n)
 	return all < VALUES_NOT_BASE64;
 }
 
+static void values_remove(ProtobufCBinaryData *text, int unwanted)
+{
+	const uint8_t *end = text->data + text->len;
+	uint8_t *to = memchr(text->data, unwanted, text->len);
+
+	if (!to)
+		return;
+	for (const uint8_t *found = to; found;) {
+		const uint8_t *from = found + 1;
+		size_t len;
+
+		found = memchr(from, unwanted, (size_t)(end - from));
+		len = (size_t)((found ? found : end) - from);
+		memmove(to, from, len);
+		to += len;
+	}
+	text->len = (size_t)(to - text->data);
+}
+
 bool values_parse_base64(ProtobufCBinaryData *text)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	uint8_t last[4] = {'A', 'A', 'A', 'A'};
-	size_t len = text->len;
+	size_t len;
 
+	values_remove(text, '\n');
+	values_remove(text, '\r');
+	len = text->len;
 	pthread_once(&once, values_make_base64);
 	if (len && len % 4 == 0 && text->data[len - 1] == '=')
 		len -= 1 + (text->data[len - 2] == '=');

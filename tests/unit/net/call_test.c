@@ -227,8 +227,8 @@ static void test_headers_that_are_refused(void **state)
 	(void)state;
 	check_refused(c, 1, "content-type", "text/plain", ":status: 415\n");
 	check_refused(c, 3, ":method", "GET", ":status: 405\n");
-	check_refused(c, 5, "grpc-encoding", "gzip", "grpc-status: 12\n");
-	assert_true(client_has(c, 5, "grpc-accept-encoding: identity\n"));
+	check_refused(c, 5, "grpc-encoding", "snappy", "grpc-status: 12\n");
+	assert_true(client_has(c, 5, "grpc-accept-encoding: gzip,identity\n"));
 	check_refused(c, 7, "grpc-timeout", "5", "grpc-status: 13\n");
 	check_refused(c, 9, "grpc-timeout", "123456789S", "grpc-status: 13\n");
 	assert_int_equal(b.record.opens, 0);
