@@ -21,12 +21,14 @@ class ThresholdPairsTest(Border):
         return str(done.stdout)
 
     def measure(self) -> tuple[float, list[set[str]]]:
-        """Returns the threshold at an FPIR of 5 %, and the listed pairs. No pair is close enough to be a suspect."""
+        """Returns the threshold at an FPIR of 5 %, and the pairs that set it. No pair is close enough to be a suspect."""
         found: Any = json.loads(self.command("admin", "calibration", "calibrate", "--gallery=drivers", "--json"))
         threshold = next(point["threshold"] for point in found["points"] if point["target_fpir"] == 0.05)
         self.assertEqual(found["suspects"], [])
-        self.assertAlmostEqual(found["threshold_pairs"][-1]["score"], threshold, delta=0.0051)
-        return threshold, [{pair["subject_id"], pair["other_id"]} for pair in found["threshold_pairs"]]
+        setting = [pair for pair in found["threshold_pairs"] if pair["target_fpir"] <= 0.05]
+        self.assertEqual(len(found["threshold_pairs"]), len(setting) + 10)
+        self.assertAlmostEqual(setting[-1]["score"], threshold, delta=0.0051)
+        return threshold, [{pair["subject_id"], pair["other_id"]} for pair in setting]
 
     def test_twins_and_a_second_identity(self) -> None:
         seal, crowd = Seal(self.path("store.key")), Crowd(0.15, 127)

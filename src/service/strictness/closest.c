@@ -4,6 +4,8 @@
 
 /* Pairs are listed for the targets up to this one, even if no purpose has such a target yet. */
 #define CLOSEST_LEAST_FPIR 0.05
+/* Some further pairs are listed, since they set the threshold once closer ones are settled. */
+#define CLOSEST_FURTHER 10
 
 int closest_prepare(struct service_call *call, Biomatch__Node__V1__Measurement *all)
 {
@@ -156,6 +158,7 @@ int closest_report(struct service_call *call, Biomatch__Node__V1__Measurement *a
 	const struct accuracy_strangers strangers = measurement_strangers(all);
 	const double target = fmin(closest_largest_target(call->policy->policy, all->gallery),
 				   out->points[0]->target_fpir);
+	size_t further = 0;
 	float lowest;
 	int error;
 
@@ -164,7 +167,10 @@ int closest_report(struct service_call *call, Biomatch__Node__V1__Measurement *a
 		return BM_ENOMEM;
 	error = accuracy_search_threshold(&strangers, target, &lowest);
 	for (size_t i = 0; !error && i < all->n_closest; i++) {
-		if (closest_raises(all->closest[i]->score, lowest))
+		const float score = all->closest[i]->score;
+
+		further += !closest_raises(score, lowest);
+		if (further <= CLOSEST_FURTHER && closest_smallest_target(out, score) > 0)
 			error = closest_report_pair(call, all->closest[i], out, outcome);
 	}
 	all->n_closest = 0;
