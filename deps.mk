@@ -145,7 +145,7 @@ DEPS_fsck := base audit changes db gallery wire
 
 DEPS_dump := base audit changes db gallery wire
 
-DEPS_policy    := base conf pack batch quality
+DEPS_policy    := base conf text pack batch quality
 HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h
 
 DEPS_passport    := base
@@ -159,7 +159,7 @@ LIBS_service := -ljansson
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump fsck client
 
-DEPS_cli := policy text alerts passport accuracy base conf client outbound wire audit keys
+DEPS_cli := policy pack text alerts passport accuracy base conf client outbound wire audit keys
 LIBS_cli := -ljansson -lncurses -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core

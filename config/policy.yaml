@@ -4,8 +4,10 @@
 #
 #     biomatch://<deployment>/<site>/<endpoint-class>/<number>
 #
-# and every call names its purpose. A call is allowed if the purpose lists the endpoint's class, the operation and the
-# gallery. The file is read again on SIGHUP. If it is not valid, all of it is refused and the former one stays in force.
+# and every call has a purpose. A call is allowed if the purpose lists the endpoint's class, the operation and the
+# gallery. A call that names no purpose gets the only one that allows it. For a small start, see doors.yaml.
+#
+# The file is read again on SIGHUP. If it is not valid, all of it is refused and the former one stays in force.
 # With policy.activation: two_persons it is only the first version; see docs/operate.md#policy.
 #
 # The options of a purpose:
@@ -65,12 +67,12 @@
 #   target_fpir      The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the
 #                    duplicate check, verify with better_fit. From 1e-12 to 0.5. For verify, identify, enrol, update,
 #                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
-#   gallery_size     The number of references for which the searched galleries are designed. A search of n references
-#                    needs a false match rate f with 1 - (1 - f)^n = target_fpir, and the model pack's calibration must
-#                    support it. This is checked for this size when the file is read, and for each search. A search is
-#                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
-#                    From 1 to 1000000000000. For verify, identify, enrol, update, identify_stored, duplicates and walk.
-#                    Required by identify, identify_stored, duplicates and walk.
+#   gallery_size     The number of references to which the searched galleries may grow. It sets no threshold: each
+#                    search of n references uses the false match rate f with 1 - (1 - f)^n = target_fpir, and is refused
+#                    (TARGET_UNSUPPORTED) if the calibration does not support that. With this option, the size is
+#                    checked when the file is read, and an alert begins at 80 % of it. Another begins at 80 % of what
+#                    the calibration supports, also without this option. Needs target_fpir. From 1 to 1000000000000.
+#                    Default: none. For verify, identify, enrol, update, identify_stored, duplicates and walk.
 #   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
 #                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
 #                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
@@ -83,9 +85,8 @@
 #                    it has compared, in memory. A purpose that states `calibration: pack` has it off, unless it states
 #                    this option, too. See docs/accuracy.md#your-own-people. One of on, off. Default: on. For verify,
 #                    compare, identify, enrol, verify_document, update, identify_stored, duplicates and walk.
-#   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For verify, identify, enrol,
-#                    update, identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and
-#                    walk.
+#   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. Default: 10. For verify,
+#                    identify, enrol, update, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
 #                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
@@ -150,9 +151,10 @@
 #                    extract, verify_document, update and walk.
 #   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
 #                    liveness` proposes for each endpoint (docs/commissioning.md). Until that is accepted, the pack's
-#                    default applies. Good prints, good screens and masks can pass either. Unless pad is off, a purpose
-#                    has either this or pad_threshold. From 0.001 to 0.2. Default: none. For verify, compare, identify,
-#                    enrol, analyse, extract, verify_document, update and walk.
+#                    default applies. Good prints, good screens and masks can pass either. A purpose cannot have both
+#                    this and pad_threshold. From 0.001 to 0.2. Default: 0.01, unless pad is off or the purpose has
+#                    pad_threshold. For verify, compare, identify, enrol, analyse, extract, verify_document, update and
+#                    walk.
 #   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. From 0.001 to 0.999. Default:
 #                    none. For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   pad_thresholds   [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: the threshold of some
@@ -197,8 +199,9 @@
 #   morphs           {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
 #                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are
-#                    referred; it is checked for gallery_size references. Needs refer_fmr, and cases that open for
-#                    uncertain. See docs/pictures.md#morphs. Default: none. For compare and verify_document.
+#                    referred; it is checked for gallery_size references, if that is stated. Needs refer_fmr, and cases
+#                    that open for uncertain. See docs/pictures.md#morphs. Default: none. For compare and
+#                    verify_document.
 #   portrait         true: a photograph that an applicant brings must meet the rules for passport portraits
 #                    (NOT_A_PORTRAIT). So must a picture for Analyse, so that a kiosk can take the photograph itself.
 #                    See docs/pictures.md#portraits. Default: false. For compare and analyse.
@@ -246,7 +249,9 @@
 #                    compare, identify, enrol, analyse, verify_document and walk.
 #   priority         Who is served first. bulk never gets the last thread of a pool, and its writes pause for the
 #                    decisions of lanes and kiosks. The operations list, audit, report, duplicates, calibrate and backup
-#                    are always bulk. One of lane, kiosk, bulk. Required.
+#                    are always bulk. One of lane, kiosk, bulk. Default: the first of these that applies: bulk for a
+#                    rehearsal; lane with identify; bulk with admin; lane with verify, compare, verify_document, walk or
+#                    share; kiosk with enrol, analyse, extract or expect; bulk.
 #
 # An estate can be listed beside the purposes: groups of a site, a class and a count, as in
 #

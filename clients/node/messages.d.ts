@@ -693,7 +693,7 @@ export interface GetCasePictureRequest {
 export interface ClaimCaseRequest {
   /** The purpose under which the caller asks; it must allow `cases` in the case's gallery. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The case. */
@@ -725,7 +725,7 @@ export interface ClaimCaseRequest {
 export interface NextCaseRequest {
   /** The purpose under which the caller asks; it must allow `cases`. Only its galleries count. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** Cases that the officer does not want, 64 at most. */
@@ -768,7 +768,7 @@ export interface RenewClaimRequest {
 export interface ReleaseCaseRequest {
   /** The purpose under which the caller asks; it must allow `cases` in the case's gallery. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The case. */
@@ -786,7 +786,7 @@ export interface ReleaseCaseRequest {
 export interface DecideCaseRequest {
   /** The purpose under which the caller asks; it must allow `cases` in the case's gallery. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The case, claimed before by this officer at this endpoint. */
@@ -821,7 +821,7 @@ export interface DecideCaseRequest {
 export interface ReviewCaseRequest {
   /** The purpose under which the caller asks; it must allow `cases` in the case's gallery. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The case. */
@@ -861,7 +861,7 @@ export interface ListReferralsRequest {
 export interface LiftReferralRequest {
   /** The purpose under which the caller asks; it must allow `cases` in the gallery. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -881,7 +881,7 @@ export interface LiftReferralRequest {
 export interface SetLookAlikesRequest {
   /** The purpose under which the caller asks; it must allow `cases` in the gallery. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -951,7 +951,7 @@ export interface VerifyRequest {
 
 /** Asks whether two captures show the same person. */
 export interface CompareRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The live capture. */
   probe?: ProbeInput | null | undefined;
@@ -968,7 +968,7 @@ export interface CompareRequest {
 
 /** Asks whether the probe shows the person of an electronic passport, and whether the passport is authentic. */
 export interface VerifyDocumentRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The live capture. */
   probe?: ProbeInput | null | undefined;
@@ -1039,7 +1039,7 @@ export interface IdentifyRequest {
 
 /** Asks who else looks like a subject. */
 export interface IdentifySubjectRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery that holds the subject. */
   gallery?: string | null | undefined;
@@ -1057,7 +1057,7 @@ export interface IdentifySubjectRequest {
 
 /** Asks who else looks like the subject of an encounter. */
 export interface IdentifyEncounterRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery that holds the subject. */
   gallery?: string | null | undefined;
@@ -1078,7 +1078,7 @@ export interface IdentifyEncounterRequest {
 
 /** Asks who is in a gallery under two names. */
 export interface FindDuplicatesRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. What is enrolled after the first call may be left out. */
   gallery?: string | null | undefined;
@@ -1089,7 +1089,7 @@ export interface FindDuplicatesRequest {
 
 /** Asks for a part of a measurement. */
 export interface MeasureGalleryRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   gallery?: string | null | undefined;
@@ -1158,9 +1158,9 @@ export interface DocumentInput {
 
 /** Asks to store a face. */
 export interface EnrolRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes, for instance a UUID. */
+  /** Names this write, up to 64 bytes, as a UUID does. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery to store it in. */
@@ -1202,9 +1202,9 @@ export interface EnrolRequest {
 
 /** One face to store. The fields are those of EnrolRequest. */
 export interface BulkEnrolRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery to store it in. */
@@ -1237,7 +1237,7 @@ export interface BulkEnrolRequest {
 
 /** Asks what is stored about a subject. */
 export interface GetSubjectRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery that holds the subject. */
   gallery?: string | null | undefined;
@@ -1250,7 +1250,7 @@ export interface GetSubjectRequest {
 
 /** Asks for the stored picture of an encounter. */
 export interface GetImageRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery that holds the subject. */
   gallery?: string | null | undefined;
@@ -1272,9 +1272,9 @@ export interface GetImageRequest {
 
 /** Asks to delete one encounter. */
 export interface DeleteEncounterRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery that holds the subject. */
@@ -1291,9 +1291,9 @@ export interface DeleteEncounterRequest {
 
 /** Asks to delete a subject. */
 export interface DeleteSubjectRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery that holds the subject. */
@@ -1307,9 +1307,9 @@ export interface DeleteSubjectRequest {
 
 /** Asks to change an encounter. */
 export interface UpdateEncounterRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery that holds the subject. */
@@ -1330,9 +1330,9 @@ export interface UpdateEncounterRequest {
 
 /** Asks to use an encounter no longer, or again. */
 export interface UpdateEncounterStatusRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery that holds the subject. */
@@ -1351,9 +1351,9 @@ export interface UpdateEncounterStatusRequest {
 
 /** Asks for an encounter to be in these galleries and in no others. */
 export interface UpdateEncounterGalleriesRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** A gallery that holds the encounter. Its facts, template and picture are copied. */
@@ -1372,9 +1372,9 @@ export interface UpdateEncounterGalleriesRequest {
 
 /** Asks to move an encounter. */
 export interface MoveEncounterRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery that holds the subjects. */
@@ -1394,9 +1394,9 @@ export interface MoveEncounterRequest {
 
 /** Asks to merge two subjects. */
 export interface MergeSubjectsRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery that holds the subjects. */
@@ -1413,7 +1413,7 @@ export interface MergeSubjectsRequest {
 
 /** Asks who is in a gallery. */
 export interface ListSubjectsRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   gallery?: string | null | undefined;
@@ -1427,7 +1427,7 @@ export interface ListSubjectsRequest {
 
 /** Asks which subjects need attention. */
 export interface CheckSubjectsRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   gallery?: string | null | undefined;
@@ -1441,7 +1441,7 @@ export interface CheckSubjectsRequest {
 
 /** Asks for a stored template. */
 export interface ReadTemplateRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery that holds the subject. */
   gallery?: string | null | undefined;
@@ -1455,7 +1455,7 @@ export interface ReadTemplateRequest {
 
 /** Asks whose references should be renewed. */
 export interface ListRenewalsRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   gallery?: string | null | undefined;
@@ -1466,9 +1466,9 @@ export interface ListRenewalsRequest {
 
 /** Names who is expected. */
 export interface ExpectRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery of the subjects. May be empty if the purpose has only one. */
@@ -1501,7 +1501,7 @@ export interface ExpectRequest {
 
 /** Asks for the lists of a gallery. */
 export interface ListExpectedRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. May be empty if the purpose has only one. */
   gallery?: string | null | undefined;
@@ -1518,7 +1518,7 @@ export interface ZoneInput {
 
 /** One frame of one camera. A passage keeps the purpose, gallery and list of its first frame. */
 export interface WalkRequest {
-  /** The purpose under which the lane asks. */
+  /** The purpose under which the lane asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery to search. */
   gallery?: string | null | undefined;
@@ -1563,9 +1563,9 @@ export interface IdRuleInput {
 
 /** Asks to change the rule for a gallery's subject ids. */
 export interface SetIdRuleRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -1577,9 +1577,9 @@ export interface SetIdRuleRequest {
 
 /** Asks for a new gallery. */
 export interface CreateGalleryRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The name. An existing name is ALREADY_EXISTS. */
@@ -1591,7 +1591,7 @@ export interface CreateGalleryRequest {
 
 /** Asks for the galleries that the purpose may use. */
 export interface ListGalleriesRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The most galleries to return, 1 to 1000; 0 for 100. */
   page_size?: number | null | undefined;
@@ -1603,7 +1603,7 @@ export interface ListGalleriesRequest {
 
 /** Asks for one gallery. */
 export interface GetGalleryRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   name?: string | null | undefined;
@@ -1611,9 +1611,9 @@ export interface GetGalleryRequest {
 
 /** Asks to delete a gallery. */
 export interface DeleteGalleryRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. It must be empty, unless `subjects` is set. */
@@ -1629,9 +1629,9 @@ export interface DeleteGalleryRequest {
 
 /** Asks for a gallery to be moved to the newest generation of the key. */
 export interface RotateGalleryRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /**
@@ -1643,24 +1643,24 @@ export interface RotateGalleryRequest {
 
 /** Asks for a second model. */
 export interface StageModelRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
 }
 
 /** Asks for the models in use. */
 export interface GetModelsRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
 }
 
 /** Asks for the second model to decide verifications. */
 export interface CutOverModelRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** Who decides, by name or staff number, 1 to 64 bytes; empty for an authenticated officer. */
@@ -1678,18 +1678,18 @@ export interface CutOverModelRequest {
 
 /** Asks for the first model to decide again. */
 export interface RollBackModelRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
 }
 
 /** Asks to end a model. */
 export interface DropModelRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** Its name, as GetModels returns it, so that no other one is dropped by mistake. */
@@ -1698,16 +1698,16 @@ export interface DropModelRequest {
 
 /** Asks for a checkpoint. */
 export interface CreateAuditCheckpointRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
 }
 
 /** Asks for entries. */
 export interface ExportAuditRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The first entry to return; 0 for the oldest. */
   first?: Int64Input | null | undefined;
@@ -1745,9 +1745,9 @@ export interface FollowAuditRequest {
 
 /** Asks to delete the entries before a checkpoint. */
 export interface PruneAuditRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /**
@@ -1786,7 +1786,7 @@ export interface PeerHistoryInput {
 
 /** Asks for the changes. */
 export interface StreamChangesRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /**
    * The first change to return; 0 for the oldest. If it was pruned, the call fails with OUT_OF_RANGE and the
@@ -1819,9 +1819,9 @@ export interface StreamChangesRequest {
 
 /** Asks a standby to become the leader. */
 export interface PromoteStandbyRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /**
@@ -1833,9 +1833,9 @@ export interface PromoteStandbyRequest {
 
 /** Asks for an approval to be stored. */
 export interface ApproveSubjectExportRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -1852,7 +1852,7 @@ export interface ApproveSubjectExportRequest {
 
 /** Asks for all data of a subject. */
 export interface ExportSubjectRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   gallery?: string | null | undefined;
@@ -1879,9 +1879,9 @@ export interface ExportSubjectRequest {
 
 /** Asks for a legal hold. */
 export interface PlaceLegalHoldRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -1900,9 +1900,9 @@ export interface PlaceLegalHoldRequest {
 
 /** Asks for the release of a legal hold. */
 export interface ReleaseLegalHoldRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -1918,7 +1918,7 @@ export interface ReleaseLegalHoldRequest {
 
 /** Asks for the legal holds on a subject. */
 export interface ListLegalHoldsRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. */
   gallery?: string | null | undefined;
@@ -1931,7 +1931,7 @@ export interface ListLegalHoldsRequest {
 
 /** Asks for files to be read again. */
 export interface ReloadRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** Loads the policy even if it leaves the caller without the operation `admin`. */
   force?: boolean | null | undefined;
@@ -1967,7 +1967,7 @@ export interface QueryAuditRequest {
 export interface RunRetentionRequest {
   /** The purpose under which the caller asks; it must allow `admin`. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
 }
@@ -1985,9 +1985,9 @@ export interface BackupRequest {
 
 /** Asks to search a gallery by a measurement. */
 export interface KeepCalibrationRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The gallery. */
@@ -2006,7 +2006,7 @@ export interface GetErrorRatesRequest {
 
 /** Asks what is in a picture. */
 export interface AnalyseRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The picture. */
   image?: ImageInput | null | undefined;
@@ -2016,7 +2016,7 @@ export interface AnalyseRequest {
 
 /** Asks for a template. */
 export interface ExtractRequest {
-  /** The purpose under which the endpoint asks. */
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The picture. */
   image?: ImageInput | null | undefined;
@@ -2044,7 +2044,7 @@ export interface AcceptLivenessRequest {
   from?: TimestampInput | null | undefined;
   /** Has no effect, but must be later than `from`. */
   before?: TimestampInput | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The session of an officer who has signed in, if there is one. */
@@ -2062,7 +2062,7 @@ export interface WithdrawLivenessRequest {
   purpose?: string | null | undefined;
   /** Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Required. */
   cameras?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The session of an officer who has signed in, if there is one. */
@@ -2113,7 +2113,7 @@ export interface SignOutRequest {
 export interface EndSignInRequest {
   /** The purpose under which the caller asks; it must allow `admin`. */
   purpose?: string | null | undefined;
-  /** Makes the call safe to repeat; 1 to 64 bytes. */
+  /** Makes the call safe to repeat; up to 64 bytes. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /** The officer's `staff_id`, `id` or `name`, in any case. A name includes all namesakes. */
@@ -2146,7 +2146,7 @@ export interface ListHistoryRequest {
 export interface ProposePolicyRequest {
   /** The purpose under which the caller asks; it must allow `propose_policy`. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /**
@@ -2169,7 +2169,7 @@ export interface ProposePolicyRequest {
 export interface ApprovePolicyRequest {
   /** The purpose under which the caller asks; it must allow `approve_policy`. */
   purpose?: string | null | undefined;
-  /** Names this write, 1 to 64 bytes. */
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /**
@@ -2199,7 +2199,7 @@ export interface ListPoliciesRequest {
 
 /** Asks for the restores. */
 export interface ListRestoresRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** `next` of the page before; 0 for the first page. */
   first?: Int64Input | null | undefined;
@@ -2209,7 +2209,7 @@ export interface ListRestoresRequest {
 
 /** Asks for subjects by their pseudonyms in the audit log. */
 export interface FindPseudonymsRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** The gallery. One that does not exist has nobody. */
   gallery?: string | null | undefined;
@@ -2261,7 +2261,7 @@ export interface LostEntryInput {
  * repeated, and needs no request id.
  */
 export interface RepeatErasuresRequest {
-  /** The purpose under which the caller asks. */
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
   /** All lost entries of some subjects and of those that moves join them with, oldest first; at most 500. */
   entries?: readonly LostEntryInput[] | null | undefined;

@@ -6,7 +6,7 @@ from text import Files, Row, SourceError, c_block, c_text, check, listed, load, 
 
 SOURCE = "src/cli/commands.yaml"
 NEEDS = {"purpose": "NEEDS_BOTH", "connection": "NEEDS_CONNECTION", "nothing": "0"}
-SHARED = {"common": "Every command accepts:", "purpose": "Every command that calls the service, except `health`, needs:",
+SHARED = {"common": "Every command accepts:", "purpose": "Every command that calls the service, except `health`, accepts:",
           "connect": "Every command that calls the service accepts:"}
 
 
@@ -50,7 +50,7 @@ def command_row(name: str, command: Row) -> str:
     run = f"run_call, &{command['call']}" if "call" in command else command["run"] + ", NULL"
     return (f"{{{c_text(name)}, {c_text(usage)}, {c_text(command['summary'])},\n"
             f"\t {counts}, {NEEDS[command.get('needs', 'purpose')]}, (const struct argp_option[]){{\n\t\t{options}}},\n"
-            f"\t {run}, {c_text(examples)}}}")
+            f"\t {run}, {c_text(examples)}, {c_text(command['purpose'])}, {c_text(command['topic'])}}}")
 
 
 def tables(source: Row) -> Iterator[str]:
@@ -115,6 +115,20 @@ def mdoc_commands(commands: Row, files: Files) -> Iterator[str]:
     yield ".El"
 
 
+def by_topic(source: Row) -> Row:
+    """Returns the commands in the order of the help, each with its heading."""
+    headings = {word: heading for heading, words in source["topics"].items() for word in words}
+    for name, command in source["commands"].items():
+        command["topic"] = headings.setdefault(name.split()[0], list(source["topics"])[-1])
+    return dict(sorted(source["commands"].items(), key=lambda item: list(headings).index(item[0].split()[0])))
+
+
+def mdoc_topics(source: Row, files: Files) -> Iterator[str]:
+    for heading in source["topics"]:
+        yield ".Ss " + heading
+        yield from mdoc_commands({name: command for name, command in source["commands"].items() if command["topic"] == heading}, files)
+
+
 def generate(files: Files) -> None:
     source = load(SOURCE)
     options, commands = source["options"], source["commands"]
@@ -126,10 +140,12 @@ def generate(files: Files) -> None:
         if ("run" in command) == ("call" in command):
             raise SourceError(f"{SOURCE}: {name} needs either run or call")
         command["options"] = resolve(command.get("options", []), options)
+        command["purpose"] = "with:" + source["leading_operations"][name] if name in source["leading_operations"] else ""
+    commands = source["commands"] = by_topic(source)
     files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
     files.put_section("biomatch.1", "SYNOPSIS", SOURCE,
                       (f".Nm\n.{mdoc_form(name, form)}" for name, command in commands.items() for form in descriptions(command)))
-    files.put_section("biomatch.1", "COMMANDS", SOURCE, mdoc_commands(commands, files))
+    files.put_section("biomatch.1", "COMMANDS", SOURCE, mdoc_topics(source, files))
     shared = [line for name, uses in source["shared"].items()
               for line in (".Pp", *roff(SHARED[name]), *mdoc_options(resolve(uses, options)))]
     files.put_section("biomatch.1", "OPTIONS", SOURCE, shared[1:])

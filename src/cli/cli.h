@@ -222,6 +222,8 @@ json_t *message_json(const ProtobufCMessage *message);
 json_t *text_json(const char *text);
 
 /* print.c */
+/* Writes a message without control characters. Only an indented line may continue it. */
+void print_lines(const char *text, FILE *out);
 struct table;
 struct table *table_new(size_t columns);
 void table_free(struct table *table);

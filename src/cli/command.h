@@ -68,6 +68,8 @@ struct command {
 	int (*run)(struct cli *cli);
 	const struct call *call; /* that run_call makes */
 	const char *examples;    /* a command line each, without "biomatch" */
+	const char *purpose;     /* sent if the user names none; the service then chooses */
+	const char *topic;       /* its heading in the help */
 };
 
 /* Commands of several words have their first in common. */

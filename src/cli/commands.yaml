@@ -14,7 +14,8 @@ options:
       reported as text on standard error.
   purpose:
     value: NAME
-    help: The purpose of the call, as the policy names it (BIOMATCH_PURPOSE)
+    help: The purpose of the call, as the policy names it (BIOMATCH_PURPOSE) [the only one that fits]
+    manual: If several purposes allow this endpoint the call, the error lists them.
   profile:
     value: NAME
     help: Use this profile for options that are not given, see biomatch(1) (BIOMATCH_PROFILE) [default]
@@ -343,6 +344,23 @@ shared:
   common: [json]
   purpose: [purpose]
   connect: [profile, target, cert, key, ca, server-name, timeout]
+
+# The headings of the help and the manual, each with the first words of its commands. A command whose first word is not
+# listed comes under the last heading.
+topics:
+  Start here: [try, evaluate, init, doctor, enrol, verify, identify, compare]
+  Pictures, passports and lanes: [analyse, extract, verify-document, walk, expect, expected]
+  People and their records: [subject, encounter, duplicates, renewals, retention]
+  Galleries: [gallery]
+  Officers: [cases, sign-in, sign-out, end-sign-in]
+  Accuracy and models: [report, calibrate, liveness, packs, model]
+  Policy: [policy]
+  Audit log: [audit]
+  Certificates and keys: [cert, renew, key, csca]
+  Running the service: [health, top, estate, reload, backup, standby, version]
+
+# These commands make calls of several operations. Without --purpose, all use the purpose that allows this one.
+leading_operations: {enrol: enrol, duplicates: duplicates}
 
 # The first words of commands that have two.
 groups:

@@ -52,10 +52,13 @@ static void help_print_command(FILE *out, const char *name, const char *summary)
 static void help_print_all(FILE *out)
 {
 	fputs("Usage: biomatch COMMAND [OPTION...] ARGUMENT...\n"
-	      "Command line of biomatchd, the face-matching service.\n\n",
+	      "Command line of biomatchd, the face-matching service.\n",
 	      out);
-	for (const struct command *c = commands; c->name; c++)
+	for (const struct command *c = commands; c->name; c++) {
+		if (c == commands || strcmp(c->topic, c[-1].topic) != 0)
+			fprintf(out, "\n%s:\n", c->topic);
 		help_print_command(out, c->name, c->summary);
+	}
 	fputs("\n'biomatch COMMAND --help' has options and examples; biomatch(1) has everything.\n",
 	      out);
 }

@@ -232,9 +232,6 @@ static const char *options_option_missing(const struct command *command, const s
 			return "which CA signed the service's certificate? Give --ca=FILE, "
 			       "BIOMATCH_CA or a profile";
 	}
-	if (command->needs & NEEDS_PURPOSE && !o->purpose)
-		return "what is the call for? Give --purpose=NAME, BIOMATCH_PURPOSE or a profile; "
-		       "the operator knows the names";
 	return NULL;
 }
 
@@ -368,6 +365,8 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 		options_fail_arguments(command, name, "there are too many arguments");
 	if (connection && profile_read(o, message))
 		options_fail_usage(name, message);
+	if (purpose && !o->purpose)
+		o->purpose = command->purpose;
 	missing = options_option_missing(command, o);
 	if (missing)
 		options_fail_usage(name, missing);

@@ -270,7 +270,7 @@ static int daemon_load_policy(struct daemon *d, char message[DAEMON_MESSAGE_LEN]
 
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN,
-			 "the version of the policy in force cannot be used: %.300s; "
+			 "the version of the policy in force cannot be used: %.8000s; "
 			 "policy.activation: file starts the daemon with policy.file",
 			 *reason ? reason : bm_error_text(error));
 	return error;
@@ -315,7 +315,7 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 			   .certificate = conf->follow.certificate,
 			   .private_key = conf->follow.private_key,
 			   .ca = conf->follow.ca,
-			   .purpose = conf->follow.purpose},
+			   .purpose = conf->follow.purpose ?: ""},
 		.provider = daemon_provider_of(conf),
 		.version = bm_version,
 		.reload = daemon_ask_reload,

@@ -13,7 +13,7 @@
 #include "offline_store.h"
 #include "store/backup/nightly.h"
 
-_Static_assert(BACKUP_MESSAGE_LEN == DAEMON_MESSAGE_LEN, "one buffer serves both");
+_Static_assert(BACKUP_MESSAGE_LEN <= DAEMON_MESSAGE_LEN, "one buffer serves both");
 
 /* A backup that is being made. */
 struct backup_job {

@@ -89,12 +89,13 @@ int outgrown_scrape(const struct ops *ops, FILE *out)
 	metrics_write_head(out, &metric_gallery_size_used_ratio);
 	while (n < 2 * OUTGROWN_GALLERIES && outgrown_next(snapshot, &gallery, &error)) {
 		error = service_limits(ops->service, snapshot, &gallery, &limits);
-		if (error || !*limits.designed.purpose ||
+		if (error || !*limits.calibrated.purpose ||
 		    (n >= OUTGROWN_GALLERIES &&
 		     fmax(outgrown_used(&gallery, &limits.designed),
 			  outgrown_used(&gallery, &limits.calibrated)) <= OUTGROWN_WARN))
 			continue;
-		outgrown_write(&gallery, &limits.designed, "gallery_size", out);
+		if (*limits.designed.purpose)
+			outgrown_write(&gallery, &limits.designed, "gallery_size", out);
 		outgrown_write(&gallery, &limits.calibrated, "calibration", out);
 		n++;
 	}

@@ -16,6 +16,7 @@
 #include "base/stamp.h"
 #include "lockout.h"
 #include "policy/policy.h"
+#include "policy/review.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
 
@@ -161,7 +162,7 @@ static void daemon_reload_policy(struct daemon *daemon)
 	if (!error && (error = daemon_check_senders(daemon, policy, message)))
 		policy_close(policy);
 	if (error) {
-		log_error("policy_refused", "message=%s", message);
+		policy_log_refusal(message);
 	} else {
 		log_notice("policy_taken", "version=%s", policy_version(policy));
 		service_set_policy(daemon->service, policy);

@@ -52,6 +52,8 @@ static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *
 			    policy_search_fmr(out->rules.target_fmr, POLICY_DEFAULT_REFERENCES),
 			    &score, &smallest))
 		return error;
+	policy_propose(l, map, "target_fmr", "%g",
+		       policy_least_target(smallest, POLICY_DEFAULT_REFERENCES));
 	return POLICY_FAIL(l, map,
 			   "gallery \"%s\": target_fmr %g is beyond what calibration %s supports "
 			   "for %d references; raise it above %g",

@@ -75,12 +75,14 @@ static int cases_load(struct policy_loader *l, const struct policy_option *o,
 		return POLICY_FAIL(
 			l, map, "cases needs open and keep, as in {open: [uncertain], keep: 30d}");
 	if (out->second_officer & ~out->open)
-		return POLICY_FAIL(l, map, "second_officer names a kind of case that open lacks");
+		return POLICY_FAIL_UNWANTED(l, yaml_find(map, "second_officer"),
+					    "second_officer names a kind of case that open lacks");
 	if (!out->within_ms)
 		out->within_ms = out->keep_ms;
 	if (out->within_ms > out->keep_ms)
-		return POLICY_FAIL(l, map,
-				   "cases are erased before the time to decide them is over");
+		return POLICY_FAIL_UNWANTED(
+			l, yaml_find(map, "within"),
+			"cases are erased before the time to decide them is over");
 	return 0;
 }
 

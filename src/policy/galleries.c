@@ -18,8 +18,9 @@ static const struct yaml_value *rules_of(const struct policy *policy)
 	return yaml_find(yaml_tree_root(policy->tree), "galleries") ?: &none;
 }
 
-/* Returns NULL, or a sentence about what is wrong. */
-static const char *rules_read(const struct yaml_value *map, struct id_rule *out)
+/* Returns NULL, or a sentence about what is wrong. *at is then the value that it is about. */
+static const char *rules_read(const struct yaml_value *map, const struct yaml_value **at,
+			      struct id_rule *out)
 {
 	const char *pattern = "", *ignored = "";
 	unsigned letter_case = ID_RULE_AS_WRITTEN;
@@ -27,6 +28,7 @@ static const char *rules_read(const struct yaml_value *map, struct id_rule *out)
 	if (map->kind != YAML_MAP)
 		return RULES_USAGE;
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
+		*at = v;
 		if (!v->text)
 			return RULES_USAGE;
 		if (!strcmp(v->key, "pattern"))
@@ -40,6 +42,8 @@ static const char *rules_read(const struct yaml_value *map, struct id_rule *out)
 		else if (!policy_is_admission_key(v->key))
 			return RULES_USAGE;
 	}
+	*at = yaml_find(map, id_rule_init(out, "", letter_case, ignored) ? "ignore" : "pattern")
+		      ?: map;
 	return id_rule_init(out, pattern, letter_case, ignored);
 }
 
@@ -53,11 +57,12 @@ int policy_check_galleries(const struct policy *policy, char *message)
 			policy->tree, map, message,
 			"galleries needs a rule for each name, as in {staff: {case: upper}}");
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
-		const char *fault =
-			name_is_of_gallery(v->key) ? rules_read(v, &rule) : NAME_OF_GALLERY_RULE;
+		const struct yaml_value *at = v;
+		const char *fault = name_is_of_gallery(v->key) ? rules_read(v, &at, &rule)
+							       : NAME_OF_GALLERY_RULE;
 
 		if (fault)
-			return yaml_fail(policy->tree, v, message, "gallery \"%.64s\": %s", v->key,
+			return yaml_fail(policy->tree, at, message, "gallery \"%.64s\": %s", v->key,
 					 fault);
 	}
 	return 0;
@@ -65,10 +70,10 @@ int policy_check_galleries(const struct policy *policy, char *message)
 
 static struct id_rule rules_find(const struct policy *policy, const char *name)
 {
-	const struct yaml_value *map = yaml_find(rules_of(policy), name);
+	const struct yaml_value *map = yaml_find(rules_of(policy), name), *at;
 	struct id_rule rule = {0};
 
-	return map && !rules_read(map, &rule) ? rule : (struct id_rule){0};
+	return map && !rules_read(map, &at, &rule) ? rule : (struct id_rule){0};
 }
 
 /* Keeps the first name that sorts behind `after`. */

@@ -66,7 +66,7 @@ static struct policy_purpose gaps_rules_of(const struct policy *policy, const ch
 static void gaps_report_rule(const struct policy_adviser *to, const char *gallery, const char *key,
 			     const char *value, const char *danger)
 {
-	char fix[POLICY_MESSAGE_LEN];
+	char fix[YAML_MESSAGE_LEN];
 
 	snprintf(fix, sizeof(fix), "add to the policy's galleries: `%s: {%s: %s}`", gallery, key,
 		 value);
@@ -128,7 +128,7 @@ static void gaps_review_endpoint(const struct policy_purpose *p, const struct po
 static void gaps_report_case(const struct policy_adviser *to, const struct policy_purpose *p,
 			     const char *kind, const char *further)
 {
-	char fix[POLICY_MESSAGE_LEN];
+	char fix[YAML_MESSAGE_LEN];
 
 	if (p->cases.open)
 		snprintf(fix, sizeof(fix), "add to its cases: `open: [%s]`%s", kind, further);
@@ -146,22 +146,20 @@ static void gaps_report_case(const struct policy_adviser *to, const struct polic
 static void gaps_report_unsearched(const struct policy *policy, const struct policy_purpose *p,
 				   const char *gallery, const struct policy_adviser *to)
 {
-	const struct policy_purpose *like = &(struct policy_purpose){
-		.target_fpir = 0.05, .gallery_size = 1000, .max_candidates = 5};
-	char fix[POLICY_MESSAGE_LEN];
+	const struct policy_purpose *like = &(struct policy_purpose){.target_fpir = 0.05};
+	char fix[YAML_MESSAGE_LEN];
 
 	for (size_t i = 0; i < policy->n_purposes; i++) {
 		const struct policy_purpose *other = &policy->purposes[i];
 
-		if (other->operations & BIT(ENROL) && other->gallery_size > like->gallery_size &&
+		if (other->operations & BIT(ENROL) && other->target_fpir &&
+		    (!like->name || other->gallery_size > like->gallery_size) &&
 		    (policy_has_gallery(other, gallery) || policy_has_gallery(p, "*")))
 			like = other;
 	}
 	snprintf(fix, sizeof(fix),
-		 "if it is for an import, remove it afterwards; otherwise add `target_fpir: %g`, "
-		 "`gallery_size: %" PRIu64 "`, `max_candidates: %u`%s",
-		 like->target_fpir, like->gallery_size, like->max_candidates,
-		 policy_goes_by_gallery(like) ? ", `calibration: gallery`" : "");
+		 "if it is for an import, remove it afterwards; otherwise add `target_fpir: %g`%s",
+		 like->target_fpir, policy_goes_by_gallery(like) ? ", `calibration: gallery`" : "");
 	policy_advise(to, fix, "purpose %s writes to gallery %s without its duplicate check",
 		      p->name, gallery);
 }

@@ -11,7 +11,7 @@
 
 void policy_advise(const struct policy_adviser *to, const char *fix, const char *format, ...)
 {
-	char found[POLICY_MESSAGE_LEN];
+	char found[YAML_MESSAGE_LEN];
 	va_list arguments;
 
 	va_start(arguments, format);
@@ -67,7 +67,7 @@ static uint32_t guards_ignoring(const struct policy_purpose *p, const struct pol
 static void guards_report(const struct policy_adviser *to, const struct policy_purpose *p,
 			  const char *key, uint32_t ignoring, const char *fix)
 {
-	char names[POLICY_MESSAGE_LEN];
+	char names[YAML_MESSAGE_LEN];
 	size_t len = 0;
 
 	for (unsigned i = 0; i < POLICY_OPERATIONS && len < sizeof(names); i++) {

@@ -52,8 +52,6 @@ extern const char *const policy_operation_names[POLICY_OPERATIONS];
 bool policy_is_for(const struct policy_purpose *purpose, const char *class, const char *supplier);
 /* BM_EINVAL unless s is 1 to max bytes of a-z A-Z 0-9 '-' '_' '.'. */
 int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
-/* The operation of this name; BM_EINVAL. */
-int policy_operation_parse(const char *name, enum policy_operation *out) BM_MUST_CHECK;
 
 /* Reads the list of groups, whose arrays come from the policy's arena. */
 int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;

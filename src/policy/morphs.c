@@ -1,10 +1,11 @@
 /* The option `morphs` of a purpose: where the remainder of a brought photograph is searched. */
+#include <math.h>
 #include <string.h>
 
 #include "base/parse.h"
 #include "option.h"
 
-#define MORPHS_EXAMPLE   "{gallery: residents, bpcer: 0.01, gallery_size: 5000}"
+#define MORPHS_EXAMPLE   "{gallery: residents, bpcer: 0.01}"
 #define MORPHS_MAX_BPCER 0.5
 #define MORPHS_MAX_SIZE  UINT64_C(10000000000)
 
@@ -37,7 +38,7 @@ static int morphs_load(struct policy_loader *l, const struct policy_option *o,
 	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; !error && v;
 	     v = v->next)
 		error = morphs_load_value(l, v, out);
-	if (!error && (!out->gallery || out->bpcer <= 0 || !out->gallery_size))
+	if (!error && (!out->gallery || out->bpcer <= 0))
 		return POLICY_FAIL(l, map, "morphs needs all of " MORPHS_EXAMPLE);
 	return error;
 }
@@ -46,11 +47,17 @@ static int morphs_check_rate(struct policy_loader *l, const struct yaml_value *a
 			     const struct policy_morphs *morphs)
 {
 	const double share = policy_search_fmr(morphs->bpcer, morphs->gallery_size);
-	double smallest;
+	double smallest, least;
 	float score;
 
 	if (!l->pack || !pack_remainder_threshold(l->pack, share, &score, &smallest))
 		return 0;
+	least = policy_least_target(smallest, morphs->gallery_size ?: 1);
+	if (least <= MORPHS_MAX_BPCER)
+		policy_propose(l, at, "bpcer", "%g", least);
+	else
+		policy_propose(l, at, "gallery_size", "%.0f",
+			       fmax(1, floor(morphs->bpcer / smallest)));
 	return POLICY_FAIL(
 		l, at,
 		"morphs: bpcer %g among %llu references needs a rate of %.3g for each, "
@@ -60,26 +67,33 @@ static int morphs_check_rate(struct policy_loader *l, const struct yaml_value *a
 		smallest);
 }
 
-int policy_check_morphs(struct policy_loader *l, const struct yaml_value *at,
+int policy_check_morphs(struct policy_loader *l, const struct yaml_value *map,
 			const struct policy_purpose *p)
 {
 	const uint32_t others = 1u << POLICY_VERIFY | 1u << POLICY_ENROL | 1u << POLICY_UPDATE;
+	const struct yaml_value *at = yaml_find(map, "morphs");
 
 	if (!p->morphs.gallery)
 		return p->cases.open && !(p->operations & others)
-			       ? POLICY_FAIL(l, at,
-					     "cases has no use with these operations, unless the "
-					     "purpose has morphs")
+			       ? POLICY_FAIL_UNWANTED(
+					 l, yaml_find(map, "cases"),
+					 "cases has no use with these operations, unless the "
+					 "purpose has morphs")
 			       : 0;
 	if (p->rehearsal)
-		return POLICY_FAIL(l, at,
-				   "a rehearsal searches for no morphs; ask it for the reason "
-				   "UNCERTAIN, which is what an endpoint gets for one");
-	if (!p->refer_fmr || !(p->cases.open >> POLICY_CASE_UNCERTAIN & 1))
-		return POLICY_FAIL(l, at,
-				   "morphs needs refer_fmr, and cases with open: [uncertain], so "
-				   "that an endpoint cannot tell a morph from an uncertain score");
-	return morphs_check_rate(l, at, &p->morphs);
+		return POLICY_FAIL_UNWANTED(
+			l, at,
+			"a rehearsal searches for no morphs; ask it for the reason "
+			"UNCERTAIN, which is what an endpoint gets for one");
+	if (!p->refer_fmr)
+		policy_propose_refer_fmr(l, map, p);
+	else if (!(p->cases.open >> POLICY_CASE_UNCERTAIN & 1))
+		policy_propose_case(l, map, "uncertain");
+	else
+		return morphs_check_rate(l, at, &p->morphs);
+	return POLICY_FAIL(l, at,
+			   "morphs needs refer_fmr, and cases with open: [uncertain], so "
+			   "that an endpoint cannot tell a morph from an uncertain score");
 }
 
 static bool morphs_put(const struct policy_option *o, const struct policy_purpose *p, FILE *out)
@@ -87,8 +101,9 @@ static bool morphs_put(const struct policy_option *o, const struct policy_purpos
 	(void)o;
 	if (!p->morphs.gallery)
 		return false;
-	fprintf(out, "%s, BPCER %g among %llu", p->morphs.gallery, p->morphs.bpcer,
-		(unsigned long long)p->morphs.gallery_size);
+	fprintf(out, "%s, BPCER %g", p->morphs.gallery, p->morphs.bpcer);
+	if (p->morphs.gallery_size)
+		fprintf(out, " among %llu", (unsigned long long)p->morphs.gallery_size);
 	return true;
 }
 

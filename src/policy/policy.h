@@ -24,7 +24,9 @@
 #include "operations.gen.h"
 #include "purpose.gen.h"
 
-#define POLICY_MESSAGE_LEN 512
+/* A message has a line for each fault. This text separates them. */
+#define POLICY_NEXT_FAULT  "\n  "
+#define POLICY_MESSAGE_LEN 8192
 /* The most attempts that a window may allow, and the longest window. */
 #define POLICY_MAX_ATTEMPTS  1000
 #define POLICY_MAX_WINDOW_MS (UINT64_C(7) * 24 * 3600 * 1000)
@@ -33,6 +35,8 @@
 
 /* The name used in policy files: "verify", "compare", ... */
 const char *policy_operation_name(enum policy_operation operation);
+/* The operation of this name; BM_EINVAL. */
+int policy_operation_parse(const char *name, enum policy_operation *out) BM_MUST_CHECK;
 
 /* An endpoint, from its certificate: biomatch://deployment/site/class/number. */
 struct policy_endpoint {
@@ -142,7 +146,7 @@ struct policy_purpose {
 	double refer_fmr;      /* scores between the two are referred; 0 for none */
 	double target_fpir;    /* Identify and its like and the duplicate check, over all references
 				  searched */
-	uint64_t gallery_size; /* references that target_fpir was checked for */
+	uint64_t gallery_size; /* references that target_fpir was checked for; 0 if not stated */
 	enum policy_calibration calibration;
 	bool without_neighbours; /* no sample of people corrects its scores */
 	unsigned max_candidates;
@@ -219,7 +223,8 @@ struct policy;
  * the smallest that it can. target_fpir is
  * checked for a search of gallery_size references, unless the galleries are measured; a search of
  * more is for the service to check again. Both are checked for probes of max_frames frames, and
- * target_fmr for subjects of max_references references.
+ * target_fmr for subjects of max_references references. The message lists all faults, each with a
+ * value that works.
  */
 int policy_open(const char *path, const struct pack *pack, struct policy **out,
 		char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
@@ -227,6 +232,8 @@ int policy_open(const char *path, const struct pack *pack, struct policy **out,
 int policy_parse(struct bytes text, const struct pack *pack, struct policy **out,
 		 char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
 void policy_close(struct policy *policy);
+/* Drops the last faults of a message until it fits into room bytes, at least 128, and says so. */
+void policy_shorten_faults(char *message, size_t room);
 
 /*
  * Checks the purpose of this index against another pack, as policy_open would. Returns BM_ECONF if

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/names.h"
-#include "loaded.h"
+#include "option.h"
 
 /* The first entry of a map's list; NULL for none. */
 static const struct yaml_value *review_list(const struct yaml_value *map, const char *key)
@@ -44,7 +44,7 @@ static int review_retired(const struct yaml_tree *tree, const struct estate_grou
 	return 0;
 }
 
-int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
+int policy_review_first(const struct policy *policy, char *message)
 {
 	int error = review_galleries(policy->tree, message);
 
@@ -62,9 +62,9 @@ static void review_log_guard(void *ctx, const char *found, const char *fix)
 void policy_warn(const struct policy *policy)
 {
 	const struct yaml_value *map = review_list(yaml_tree_root(policy->tree), "purposes");
-	char message[POLICY_MESSAGE_LEN];
+	char message[YAML_MESSAGE_LEN];
 
-	if (policy_review(policy, message))
+	if (policy_review_first(policy, message))
 		log_warning("policy_doubtful", "message=%s", message);
 	policy_review_guards(policy, &(struct policy_adviser){.say = review_log_guard});
 	for (size_t i = 0; i < policy->n_purposes; i++, map = map->next) {
@@ -79,5 +79,19 @@ void policy_warn(const struct policy *policy)
 				    "`calibration: pack` switches the correction by neighbours "
 				    "off, so strangers may match far above the target; add "
 				    "`neighbours: on`, or `neighbours: off` if you mean it");
+	}
+}
+
+void policy_log_refusal(const char *message)
+{
+	char line[2 * YAML_MESSAGE_LEN];
+
+	for (const char *at = message; at; at = strchr(at, '\n')) {
+		at += strspn(at, POLICY_NEXT_FAULT);
+		snprintf(line, sizeof(line), "%.*s", (int)strcspn(at, "\n"), at);
+		if (at == message)
+			log_error("policy_refused", "message=%s", line);
+		else
+			log_error("policy_fault", "message=%s", line);
 	}
 }

@@ -16,6 +16,8 @@ int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
  * of a purpose that has lost the correction by neighbours without saying so.
  */
 void policy_warn(const struct policy *policy);
+/* Logs the first fault of a message as policy_refused, and each further one as policy_fault. */
+void policy_log_refusal(const char *message);
 /* Writes a line of warning for each cause that would keep officers from deciding a purpose's cases.
  */
 void policy_review_cases(const struct policy *policy, FILE *out);

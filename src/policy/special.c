@@ -144,10 +144,11 @@ static int load_pad(struct policy_loader *l, const struct policy_option *o,
 {
 	int error = policy_kind_choice.load(l, o, v, p);
 
-	if (!error && p->pad && l->pack && !l->pack->n_liveness)
-		return POLICY_FAIL(l, v, "model pack %s cannot tell who is live: pad must be off",
-				   l->pack->model);
-	return error;
+	if (error || !p->pad || !l->pack || l->pack->n_liveness)
+		return error;
+	policy_propose(l, v->parent, o->key, "off");
+	return POLICY_FAIL(l, v, "model pack %s cannot tell who is live: pad must be off",
+			   l->pack->model);
 }
 
 static int load_minimum(struct policy_loader *l, const struct yaml_value *v, struct quality *asked)

@@ -40,7 +40,7 @@ struct service_call;
 struct service_reloaded {
 	const char *part;
 	bool taken;
-	char message[512];
+	char message[POLICY_MESSAGE_LEN];
 };
 #define SERVICE_RELOADED_MAX 8
 

@@ -30,6 +30,12 @@ class HelpTest(unittest.TestCase):
         self.assertEqual(biomatch("help", "gallery", "create").stdout, biomatch("gallery", "create", "--help").stdout)
         self.assertIn("\n  biomatch gallery create residents\n", biomatch("gallery", "create", "--help").stdout)
 
+    def test_first_commands(self):
+        first, *others = ([line[2:28].strip() for line in part.splitlines()[1:]] for part in biomatch("--help").stdout.split("\n\n")[1:-1])
+        self.assertEqual(first[0], "try")
+        self.assertLessEqual(len(first), 8)
+        self.assertLessEqual(max(map(len, others)), 25)
+
     def test_mistakes(self):
         for command, said in ((("idnetify",), "no command 'idnetify'; did you mean 'identify'?"),
                               (("gallery", "crate"), "no command 'gallery crate'; did you mean 'gallery create'?"),

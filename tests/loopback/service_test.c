@@ -307,16 +307,15 @@ static void test_fields_are_checked(void **state)
 	expect_refusal(l, MATCHING "Verify", &verify.base, LOOPBACK_LANE, "INVALID_ARGUMENT",
 		       "subject_id");
 	verify.subject_id = (char *)"ada";
-	expect_refusal(l, MATCHING "Verify", &verify.base, LOOPBACK_LANE, "FIELD_MISSING",
-		       "purpose");
+	expect_refusal(l, MATCHING "Verify", &verify.base, LOOPBACK_ADMIN, "PURPOSE_DENIED", "");
 	verify.purpose = (char *)"gate";
 	expect_refusal(l, MATCHING "Verify", &verify.base, LOOPBACK_LANE, "FIELD_MISSING", "probe");
 	verify.probe = &p.probe;
 	expect_refusal(l, MATCHING "Verify", &verify.base, LOOPBACK_LANE, "GALLERY_UNKNOWN",
 		       "gallery");
 
-	enrol = enrol_request(&p, "ada", "");
-	expect_refusal(l, ENROLMENT "Enrol", &enrol.base, LOOPBACK_LANE, "FIELD_MISSING",
+	enrol = enrol_request(&p, "ada", long_subject);
+	expect_refusal(l, ENROLMENT "Enrol", &enrol.base, LOOPBACK_LANE, "INVALID_ARGUMENT",
 		       "request_id");
 	enrol.request_id = (char *)"r";
 	past.seconds = 1;

@@ -68,7 +68,8 @@ static int conf_check_follow(const struct conf_table *l)
 		{"certificate", c->follow.certificate},
 		{"private_key", c->follow.private_key},
 		{"ca", c->follow.ca},
-		{"purpose", c->follow.purpose},
+		{"purpose",
+		 c->follow.leader ? "" : c->follow.purpose}, /* the leader can choose it */
 	};
 
 	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++) {

@@ -604,7 +604,9 @@ follow:
       text: The name in the leader's certificate, where it is not HOST.
     purpose:
       kind: text_maybe
-      text: The purpose of its calls. Needed with a leader, whose policy must allow it to `follow`.
+      text: >-
+        The purpose of its calls, which must allow `follow`. It may be left out if the leader's policy has only one such
+        purpose for the standby. Leaders of earlier releases need it.
     max_age:
       kind: duration
       default: 10s

@@ -96,10 +96,10 @@ static void connect_print_failure_json(const struct failure *f)
 
 static void connect_print_failure_text(const struct failure *f)
 {
-	char message[1024], field[256];
+	char field[256];
 
-	text_clean(f->message, message, sizeof(message));
-	fprintf(stderr, "biomatch: %s", message);
+	fputs("biomatch: ", stderr);
+	print_lines(f->message, stderr);
 	/* The service names some fields in its text. */
 	if (f->field && !strstr(f->message, f->field)) {
 		text_clean(f->field, field, sizeof(field));
@@ -140,7 +140,7 @@ static const char *connect_or_null(const char *text)
 int cli_fail_status(const struct cli *cli, const struct method *method,
 		    const struct biomatch_status *status)
 {
-	const struct failure failure = {
+	struct failure failure = {
 		.status = grpc_status_name((int)status->code),
 		.reason = connect_or_null(status->reason),
 		.message = *status->message ? status->message : "the service gave no reason",
@@ -153,10 +153,15 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	    !strcmp(status->field, "officer"))
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){.message = "who decides? Give --officer=NAME"});
-	if (method->missing_is_no && status->code == GRPC_NOT_FOUND)
+	if (!strcmp(status->reason, bm_error_reason(BM_EMISSING)) &&
+	    !strcmp(status->field, "purpose")) {
+		failure.hint = "--purpose=NAME, BIOMATCH_PURPOSE or a profile names the purpose";
+		code = EXIT_USAGE;
+	} else if (method->missing_is_no && status->code == GRPC_NOT_FOUND) {
 		code = EXIT_NO;
-	else if (reason_is_finding(status->reason) || connect_refers_write(status->reason))
+	} else if (reason_is_finding(status->reason) || connect_refers_write(status->reason)) {
 		code = EXIT_REFER;
+	}
 	return cli_fail(cli, code, &failure);
 }
 

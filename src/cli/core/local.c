@@ -126,15 +126,20 @@ pid_t local_daemon(const char *store)
 	return (pid_t)found;
 }
 
-/* Keeps the last line that is not empty. */
+/* Keeps the last line that is not empty, with the indented lines that continue it. */
 static void local_read_last_line(FILE *from, char message[LOCAL_MESSAGE])
 {
 	char line[LOCAL_MESSAGE];
 
 	while (fgets(line, sizeof(line), from)) {
-		line[strcspn(line, "\n")] = '\0';
-		if (*line)
-			memcpy(message, line, sizeof(line));
+		const size_t len = strcspn(line, "\n"), at = *line == ' ' ? strlen(message) + 1 : 0;
+
+		line[len] = '\0';
+		if (!len || at + len >= LOCAL_MESSAGE)
+			continue;
+		if (at)
+			message[at - 1] = '\n';
+		memcpy(message + at, line, len + 1);
 	}
 }
 

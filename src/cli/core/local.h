@@ -10,7 +10,7 @@
 #include "base/conf/yaml.h"
 #include "cli/cli.h"
 
-#define LOCAL_MESSAGE 512
+#define LOCAL_MESSAGE 8448 /* room for all faults of a policy */
 /* Where packages put the service's configuration. */
 #define LOCAL_CONFIG "/etc/biomatchd/biomatchd.yaml"
 /* The default of officers.purpose. */

@@ -1,18 +1,21 @@
 #include "policy_file.h"
 
+#include <glob.h>
 #include <libgen.h>
 #include <unistd.h>
 
 #include "base/conf/yaml.h"
 #include "local.h"
 
-void policy_file_locate(const char *config, char out[PATH_MAX])
+/* Returns the path in an option of the configuration, or else the usual one beside that file. */
+static void policy_file_find(const char *config, const char *section, const char *key,
+			     const char *usual, char out[PATH_MAX])
 {
 	char message[YAML_MESSAGE_LEN], copy[PATH_MAX];
 	struct yaml_tree *tree = NULL;
 	const bool is_read = !yaml_tree_open(config, &tree, message);
-	const struct yaml_value *file = is_read ? local_option(tree, "policy", "file") : NULL;
-	const char *name = file ? file->text : "policy.yaml";
+	const struct yaml_value *file = is_read ? local_option(tree, section, key) : NULL;
+	const char *name = file ? file->text : usual;
 
 	snprintf(copy, sizeof(copy), "%s", config);
 	if (*name == '/')
@@ -21,6 +24,41 @@ void policy_file_locate(const char *config, char out[PATH_MAX])
 		snprintf(out, PATH_MAX, "%.2000s/%.2000s", dirname(copy), name);
 	if (is_read)
 		yaml_tree_close(tree);
+}
+
+void policy_file_locate(const char *config, char out[PATH_MAX])
+{
+	policy_file_find(config, "policy", "file", "policy.yaml", out);
+}
+
+/* face.pack names a pack, or a folder of packs. Returns NULL if none can be read. */
+static struct pack *policy_file_open_pack(const char *config)
+{
+	char dir[PATH_MAX], pattern[PATH_MAX + 32], message[PACK_MESSAGE_LEN];
+	struct pack *pack = NULL;
+	glob_t found = {0};
+
+	policy_file_find(config, "face", "pack", "packs", dir);
+	snprintf(pattern, sizeof(pattern), "%s/{,*/}manifest.yaml", dir);
+	if (glob(pattern, GLOB_BRACE, NULL, &found) ||
+	    pack_open(dirname(found.gl_pathv[0]), false, &pack, message))
+		pack = NULL;
+	globfree(&found);
+	return pack;
+}
+
+/* Lists the faults again, now with the targets that the service's pack would refuse next. */
+static void policy_file_add_targets(const struct cli *cli, const char *path,
+				    char message[POLICY_MESSAGE_LEN])
+{
+	struct pack *pack = policy_file_open_pack(local_config(&cli->options));
+	struct policy *policy;
+
+	if (!pack)
+		return;
+	if (!policy_open(path, pack, &policy, message))
+		policy_close(policy);
+	pack_close(pack);
 }
 
 struct policy *policy_file_read(const char *path, char message[POLICY_MESSAGE_LEN])
@@ -38,6 +76,7 @@ int policy_file_open(const struct cli *cli, const char *path, struct policy **ou
 	*out = policy_file_read(path, message);
 	if (*out)
 		return EXIT_DONE;
+	policy_file_add_targets(cli, path, message);
 	cli_fail(cli, EXIT_LOCAL,
 		 &(struct failure){.message = message,
 				   .hint = !cli->options.policy && access(path, R_OK) ? hint

@@ -162,6 +162,19 @@ void table_print(struct table *table)
 	}
 }
 
+void print_lines(const char *text, FILE *out)
+{
+	char line[1024], clean[1024];
+
+	for (const char *end; text; text = end ? end + 1 : NULL) {
+		end = strstr(text, "\n  ");
+		snprintf(line, sizeof(line), "%.*s",
+			 (int)(end ? (size_t)(end - text) : strlen(text)), text);
+		text_clean(line, clean, sizeof(clean));
+		fprintf(out, "%s%s", clean, end ? "\n" : "");
+	}
+}
+
 void print_fact(const char *name, const char *format, ...)
 {
 	char text[512], clean[512];

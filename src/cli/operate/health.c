@@ -34,6 +34,19 @@ int run_health(struct cli *cli)
 	return result ? result : serving ? EXIT_DONE : EXIT_SERVICE;
 }
 
+/* A refused policy has a further line for each further fault. */
+static void health_print_part(const Biomatch__V1__ReloadedPart *part)
+{
+	const size_t first = strcspn(part->message, "\n");
+
+	print_fact(part->part, "%s%.*s", part->taken ? "taken" : "refused: ", (int)first,
+		   part->message);
+	if (part->message[first]) {
+		print_lines(part->message + first + 1, stdout);
+		putchar('\n');
+	}
+}
+
 int run_reload(struct cli *cli)
 {
 	Biomatch__V1__ReloadRequest request = BIOMATCH__V1__RELOAD_REQUEST__INIT;
@@ -55,8 +68,7 @@ int run_reload(struct cli *cli)
 
 		all = all && part->taken;
 		if (!cli->options.json)
-			print_fact(part->part, "%s%s",
-				   part->taken ? "taken" : "refused: ", part->message);
+			health_print_part(part);
 	}
 	if (!cli->options.json)
 		print_receipt(response->receipt);

@@ -182,6 +182,9 @@ static void read_details(struct call *call, struct arena *arena, struct biomatch
 	if (!call->details[0] || call_decode_base64(call->details, &len) ||
 	    wire_unpack_error((struct bytes){(uint8_t *)call->details, len}, arena, &told))
 		return;
+	/* grpc-message is cut sooner than the text in the details. */
+	if (strlen(told.message) > strlen(status->message))
+		status->message = told.message;
 	status->reason = told.reason;
 	status->field = told.field;
 	status->retry_ms = told.retry_ms;

@@ -56,7 +56,7 @@ struct wire_error {
 	const char *detail; /* more than the code's text, plain ASCII; NULL for none */
 	uint32_t retry_ms;  /* RetryInfo; 0 for none */
 };
-#define WIRE_MESSAGE_MAX 512
+#define WIRE_MESSAGE_MAX 1900 /* a status has it twice, within NET_STATUS_DETAILS_MAX */
 /*
  * The text of an error: what the code says, then the detail. Clients compare the
  * status of the call with the packed one, so both must carry this text.

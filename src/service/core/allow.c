@@ -1,5 +1,6 @@
 #include "allow.h"
 
+#include "implied.h"
 #include "policy/members.h"
 
 static int allow_explain(struct service_call *call, enum policy_operation operation)
@@ -48,15 +49,17 @@ static enum batch_priority allow_priority(const struct service_call *call)
 int call_allow(struct service_call *call, const char *purpose, const char *gallery)
 {
 	struct call_request *request = &call->request;
-	int error = call_check_text(call, "purpose", purpose, 1, 64);
+	int error = call_check_text(call, "purpose", purpose, 0, 64);
 
 	if (error)
 		return error;
-	request->purpose = purpose;
+	request->purpose = implied_is_open(purpose) ? "" : purpose;
 	if (gallery) {
 		assert(request->n_galleries < CALL_MAX_GALLERIES);
 		request->galleries[request->n_galleries++] = gallery;
 	}
+	if (!*request->purpose)
+		return implied_refuse(call);
 	error = allow_operation(call, call->rpc->operation, gallery);
 	if (error)
 		return error;

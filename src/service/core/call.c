@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -62,6 +63,13 @@ int call_failf(struct service_call *call, int code, const char *field, const cha
 	if ((size_t)len >= sizeof(text))
 		len = sizeof(text) - 1;
 	return call_fail(call, code, field, arena_strndup(&call->arena, text, (size_t)len));
+}
+
+int call_fail_policy(struct service_call *call, int code, const char *field, char *message)
+{
+	policy_shorten_faults(message, WIRE_MESSAGE_MAX - strlen(bm_error_text(code)) -
+					       strlen(field ?: "") - strlen(": : "));
+	return call_fail(call, code, field, arena_strndup(&call->arena, message, strlen(message)));
 }
 
 void *call_alloc(struct service_call *call, size_t size)
@@ -148,10 +156,18 @@ int call_check_request_id(struct service_call *call, const char *request_id)
 		{(const uint8_t *)call->client.uri, strlen(call->client.uri)},
 		{(const uint8_t *)request_id, strlen(request_id)},
 	};
-	int error = call_check_text(call, "request_id", request_id, 1, 64);
+	int error = call_check_text(call, "request_id", request_id, 0, 64);
+	uint8_t drawn[16];
 
 	if (error)
 		return error;
+	/* The writer needs an id, too: with it, a node finds out whether the shared log has a
+	 * write. */
+	if (!*request_id) {
+		if (getrandom(drawn, sizeof(drawn), 0) != (ssize_t)sizeof(drawn))
+			return BM_EIO;
+		parts[1] = (struct bytes){drawn, sizeof(drawn)};
+	}
 	error = keys_pseudonym(call->service->options.keys, KEYS_REQUEST, parts, 2,
 			       call->job.id.request);
 	call->job.has_request = !error;

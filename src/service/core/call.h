@@ -157,6 +157,8 @@ int call_fail(struct service_call *call, int code, const char *field, const char
 /* The same with a printf format. */
 int call_failf(struct service_call *call, int code, const char *field, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
+/* The same with the faults of a policy. It shortens the message to those that fit an error. */
+int call_fail_policy(struct service_call *call, int code, const char *field, char *message);
 
 /* A zeroed, initialised message in the call's arena; NULL when memory is out. */
 void *call_message(struct service_call *call, const ProtobufCMessageDescriptor *type);
@@ -176,7 +178,7 @@ const char *call_text(const struct service_call *call, const char *field);
 /* Checks a text field: min to max bytes. */
 int call_check_text(struct service_call *call, const char *field, const char *text, size_t min,
 		    size_t max);
-/* Checks the request id and marks the write as repeatable under it. */
+/* Checks the request id and marks the write as repeatable under it. "" gets a random one. */
 int call_check_request_id(struct service_call *call, const char *request_id);
 /*
  * Asks policy, and notes who asked for what: once for each gallery that the request names, with

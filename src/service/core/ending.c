@@ -97,6 +97,10 @@ static void ending_explain(struct service_call *call, int code)
 	const char *subject = call->request.subject;
 	char cause[SPELLING_CAUSE_LEN];
 
+	if ((code == BM_ELOG || bm_error_grpc(code) == GRPC_DEADLINE_EXCEEDED) &&
+	    call->job.has_request && !*(call_text(call, "request_id") ?: ""))
+		call_fail(call, code, NULL,
+			  "this request had no request_id, so a repeat may write twice");
 	if (!subject || call->error.detail)
 		return;
 	if (code == BM_ENOREFERENCE && spelling_is_odd(subject, cause))

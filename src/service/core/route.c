@@ -6,6 +6,7 @@
 #include "ending.h"
 #include "feature.h"
 #include "ids.h"
+#include "implied.h"
 #include "officer.h"
 #include "packs.h"
 #include "questions.h"
@@ -67,6 +68,8 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 	switch (call->stage) {
 	case ROUTE_PREPARE:
 		error = call_unpack(call);
+		if (!error)
+			error = implied_fill(call);
 		if (!error)
 			error = ids_normalise(call);
 		if (!error && rpc->prepare)

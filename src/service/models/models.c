@@ -102,7 +102,7 @@ static int drop_model_check_successor(struct service_call *call,
 	if (!pack || memcmp(pack->digest, models->digest, sizeof(models->digest)) != 0)
 		return BM_ENOPACK;
 	error = models_try_policy(call, message);
-	return error == BM_ECONF ? call_failf(call, BM_ETARGET, NULL, "%s", message) : error;
+	return error == BM_ECONF ? call_fail_policy(call, BM_ETARGET, NULL, message) : error;
 }
 
 static int drop_model_read(struct service_call *call, struct outcome *outcome)

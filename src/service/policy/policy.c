@@ -53,7 +53,7 @@ static int policy_parse_text(struct service_call *call, const char *text, struct
 	char message[POLICY_MESSAGE_LEN];
 	int error = policy_parse(bytes_of_text(text), call->pack, out, message);
 
-	return error == BM_ECONF ? call_failf(call, BM_ECONF, "policy", "%s", message) : error;
+	return error == BM_ECONF ? call_fail_policy(call, BM_ECONF, "policy", message) : error;
 }
 
 static int policy_prepare_proposal(struct service_call *call)
@@ -117,7 +117,7 @@ static int policy_review_proposal(struct service_call *call, const struct policy
 	char message[POLICY_MESSAGE_LEN];
 
 	if (*call_text(call, "policy") && policy_review(proposed, message))
-		return call_failf(call, BM_EINVAL, "policy", "%s", message);
+		return call_fail_policy(call, BM_EINVAL, "policy", message);
 	return 0;
 }
 

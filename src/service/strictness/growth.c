@@ -64,7 +64,8 @@ int service_limits_under(const struct policy *policy, const struct pack *pack,
 	for (size_t i = 0; !error && i < n; i++) {
 		if (!growth_searches(&purposes[i], gallery->name))
 			continue;
-		growth_tighten(&out->designed, &purposes[i], purposes[i].gallery_size);
+		if (purposes[i].gallery_size)
+			growth_tighten(&out->designed, &purposes[i], purposes[i].gallery_size);
 		growth_tighten(&out->calibrated, &purposes[i],
 			       growth_calibrated(&purposes[i], pack, measurement));
 	}

@@ -9,7 +9,7 @@
 
 #include "daemon/reload.h"
 
-#define INSIDE_TEXT 4096
+#define INSIDE_TEXT 8192
 
 struct inside {
 	struct conf *conf;

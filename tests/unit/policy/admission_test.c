@@ -114,7 +114,7 @@ static void test_mistakes_are_named(void **state)
 		{"a: {standing: 'x y'}", "standing"},
 		{"a: {standing: ''}", "standing"},
 		{"a: {standing: [x]}", "a gallery may have"},
-		{"a: {supersede: true}", "a gallery may have"},
+		{"a: {keep_image: true}", "a gallery may have"},
 		{"a: {faces_differ: ask}", "store or refer"},
 		{"a: {duplicate_check: true}", "new_subjects"},
 		{"a: {retention: 0s}", "retention"},

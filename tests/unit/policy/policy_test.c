@@ -351,9 +351,9 @@ static const struct {
 	{4, "needs target_fpir",
 	 GATE_WITH(BASICS "    operations: [identify]\n"
 			  "    galleries: [x]\n")},
-	{4, "needs all of",
+	{10, "gallery_size has no use without target_fpir",
 	 GATE_WITH(BASICS "    operations: [enrol]\n    galleries: [x]\n"
-			  "    target_fpir: 0.01\n")},
+			  "    gallery_size: 10\n")},
 	{9, "target_fmr has no use",
 	 GATE_WITH(BASICS "    operations: [analyse]\n"
 			  "    target_fmr: 0.001\n")},
@@ -444,8 +444,7 @@ static const struct {
 	{5, "pad_threshold needs", GATE_WITH("    pad_threshold: 0\n")},
 	{5, "pad_threshold needs", GATE_WITH("    pad_threshold: 1\n")},
 	{5, "pad_threshold needs", GATE_WITH("    pad_threshold: 50%\n")},
-	{4, "needs pad_threshold", GATE_WITH(BASICS "    operations: [analyse]\n    pad: refer\n")},
-	{4, "and only then",
+	{10, "pad_threshold has no use with pad: off",
 	 GATE_WITH(BASICS "    operations: [analyse]\n    pad: off\n    pad_threshold: 0.5\n")},
 	{5, "min_quality needs", GATE_WITH("    min_quality: 40\n")},
 	{5, "min_quality needs", GATE_WITH("    min_quality: {}\n")},
@@ -490,8 +489,8 @@ static const struct {
 		   "2026-12-30}\n"},
 	{12, "supplier must be 1 to 63",
 	 HEAD GATE "estate:\n  - {supplier: [x], groups: [{site: a, class: lane, count: 1}]}\n"},
-	{1, "supplier new, of whom", HEAD GATE "    suppliers: [new]\n"},
-	{1, "class counter, of which", HEAD GATE "estate:\n  - {site: a, class: lane, count: 1}\n"},
+	{4, "supplier new, of whom", HEAD GATE "    suppliers: [new]\n"},
+	{4, "class counter, of which", HEAD GATE "estate:\n  - {site: a, class: lane, count: 1}\n"},
 	{10, "the smallest is 0.0001",
 	 GATE_WITH(BASICS "    operations: [verify]\n"
 			  "    galleries: [x]\n"
@@ -534,6 +533,9 @@ static void test_refused(void **state)
 		assert_int_equal(sscanf(message + strlen(place->path), ":%u: ", &line), 1);
 		if (!strstr(message, refused[i].reason) || line != refused[i].line)
 			fail_msg("case %zu: %s", i, message);
+		/* Each fault has a mend, with which the rest of the policy was checked. */
+		if (strstr(message, "further faults"))
+			fail_msg("case %zu is not mended: %s", i, message);
 	}
 }
 

@@ -378,9 +378,9 @@ type SetIdRuleRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
@@ -512,9 +512,9 @@ type CreateGalleryRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The name. An existing name is ALREADY_EXISTS.
 	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
@@ -646,7 +646,7 @@ type ListGalleriesRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The most galleries to return, 1 to 1000; 0 for 100.
 	PageSize uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -780,7 +780,7 @@ type GetGalleryRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
@@ -1076,9 +1076,9 @@ type DeleteGalleryRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery. It must be empty, unless `subjects` is set.
 	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
@@ -1229,9 +1229,9 @@ type RotateGalleryRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery. Refused with KEY_NEWEST if it is under the newest key already, and with REENCODING
 	// while it is still moving.
@@ -1355,9 +1355,9 @@ type StageModelRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 }
 
@@ -1471,7 +1471,7 @@ type GetModelsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 }
 
@@ -1972,9 +1972,9 @@ type CutOverModelRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Who decides, by name or staff number, 1 to 64 bytes; empty for an authenticated officer.
 	Officer string `protobuf:"bytes,3,opt,name=officer,proto3" json:"officer,omitempty"`
@@ -2126,9 +2126,9 @@ type RollBackModelRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 }
 
@@ -2300,9 +2300,9 @@ type DropModelRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Its name, as GetModels returns it, so that no other one is dropped by mistake.
 	Model string `protobuf:"bytes,3,opt,name=model,proto3" json:"model,omitempty"`
@@ -2416,9 +2416,9 @@ type CreateAuditCheckpointRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 }
 
@@ -2532,7 +2532,7 @@ type ExportAuditRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The first entry to return; 0 for the oldest.
 	First uint64 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
@@ -2927,9 +2927,9 @@ type PruneAuditRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The checkpoint at the end of the export that holds these entries. Its hash proves that the
 	// export exists. It becomes the log's first entry.
@@ -3292,7 +3292,7 @@ type StreamChangesRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The first change to return; 0 for the oldest. If it was pruned, the call fails with
 	// OUT_OF_RANGE and the reason CHANGES_PRUNED.
@@ -3479,9 +3479,9 @@ type PromoteStandbyRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Also promotes a standby that is stale, pruned or diverged, or a daemon whose store went back.
 	// The changes that it lacks are lost.
@@ -3643,9 +3643,9 @@ type ApproveSubjectExportRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -3795,7 +3795,7 @@ type ExportSubjectRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -4278,9 +4278,9 @@ type PlaceLegalHoldRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -4431,9 +4431,9 @@ type ReleaseLegalHoldRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -4583,7 +4583,7 @@ type ListLegalHoldsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -4775,7 +4775,7 @@ type ReloadRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// Loads the policy even if it leaves the caller without the operation `admin`.
 	Force bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
@@ -5177,7 +5177,7 @@ type RunRetentionRequest struct {
 
 	// The purpose under which the caller asks; it must allow `admin`.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 }
 
@@ -5521,9 +5521,9 @@ type KeepCalibrationRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`

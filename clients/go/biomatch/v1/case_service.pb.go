@@ -2230,7 +2230,7 @@ type ClaimCaseRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases` in the case's gallery.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The case.
 	CaseId string `protobuf:"bytes,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -2412,7 +2412,7 @@ type NextCaseRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases`. Only its galleries count.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Cases that the officer does not want, 64 at most.
 	Skip []string `protobuf:"bytes,3,rep,name=skip,proto3" json:"skip,omitempty"`
@@ -2743,7 +2743,7 @@ type ReleaseCaseRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases` in the case's gallery.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The case.
 	CaseId string `protobuf:"bytes,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -2895,7 +2895,7 @@ type DecideCaseRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases` in the case's gallery.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The case, claimed before by this officer at this endpoint.
 	CaseId string `protobuf:"bytes,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -3086,7 +3086,7 @@ type ReviewCaseRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases` in the case's gallery.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The case.
 	CaseId string `protobuf:"bytes,3,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -3427,7 +3427,7 @@ type LiftReferralRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases` in the gallery.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -3646,7 +3646,7 @@ type SetLookAlikesRequest struct {
 
 	// The purpose under which the caller asks; it must allow `cases` in the gallery.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`

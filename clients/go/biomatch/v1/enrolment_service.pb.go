@@ -356,9 +356,9 @@ type EnrolRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes, for instance a UUID.
+	// Names this write, up to 64 bytes, as a UUID does. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery to store it in.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -715,9 +715,9 @@ type BulkEnrolRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery to store it in.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -1055,7 +1055,7 @@ type GetSubjectRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -1216,7 +1216,7 @@ type GetImageRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -1369,9 +1369,9 @@ type DeleteEncounterRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -1521,9 +1521,9 @@ type DeleteSubjectRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -1664,9 +1664,9 @@ type UpdateEncounterRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -1898,9 +1898,9 @@ type UpdateEncounterStatusRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -2059,9 +2059,9 @@ type UpdateEncounterGalleriesRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// A gallery that holds the encounter. Its facts, template and picture are copied.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -2238,9 +2238,9 @@ type MoveEncounterRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery that holds the subjects.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -2417,9 +2417,9 @@ type MergeSubjectsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery that holds the subjects.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -2587,7 +2587,7 @@ type ListSubjectsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -2789,7 +2789,7 @@ type CheckSubjectsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -3017,7 +3017,7 @@ type ReadTemplateRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the endpoint asks.
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery that holds the subject.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -3151,7 +3151,7 @@ type ListRenewalsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`

@@ -27,9 +27,9 @@ type ExpectRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The gallery of the subjects. May be empty if the purpose has only one.
 	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -348,7 +348,7 @@ type ListExpectedRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery. May be empty if the purpose has only one.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -522,7 +522,7 @@ type WalkRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the lane asks.
+	// The purpose under which the lane asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery to search.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`

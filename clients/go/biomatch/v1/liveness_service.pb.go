@@ -496,7 +496,7 @@ type AcceptLivenessRequest struct {
 	From *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
 	// Has no effect, but must be later than `from`.
 	Before *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The session of an officer who has signed in, if there is one.
 	Session string `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"`
@@ -663,7 +663,7 @@ type WithdrawLivenessRequest struct {
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Required.
 	Cameras string `protobuf:"bytes,2,opt,name=cameras,proto3" json:"cameras,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The session of an officer who has signed in, if there is one.
 	Session string `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"`

@@ -966,7 +966,7 @@ type EndSignInRequest struct {
 
 	// The purpose under which the caller asks; it must allow `admin`.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Makes the call safe to repeat; 1 to 64 bytes.
+	// Makes the call safe to repeat; up to 64 bytes.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The officer's `staff_id`, `id` or `name`, in any case. A name includes all namesakes.
 	SignedOut string `protobuf:"bytes,3,opt,name=signed_out,json=signedOut,proto3" json:"signed_out,omitempty"`

@@ -317,7 +317,7 @@ type ProposePolicyRequest struct {
 
 	// The purpose under which the caller asks; it must allow `propose_policy`.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Who proposes it, by name or staff number, 1 to 64 bytes; empty for an authenticated officer.
 	// Another person has to approve it.
@@ -488,7 +488,7 @@ type ApprovePolicyRequest struct {
 
 	// The purpose under which the caller asks; it must allow `approve_policy`.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
-	// Names this write, 1 to 64 bytes.
+	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Who approves it, by name or staff number, 1 to 64 bytes; empty for an authenticated officer.
 	// Not who proposed it.

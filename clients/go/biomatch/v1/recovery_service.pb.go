@@ -173,7 +173,7 @@ type ListRestoresRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// `next` of the page before; 0 for the first page.
 	First uint64 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
@@ -325,7 +325,7 @@ type FindPseudonymsRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The gallery. One that does not exist has nobody.
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -760,7 +760,7 @@ type RepeatErasuresRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The purpose under which the caller asks.
+	// The purpose under which the caller asks. It may be left out if only one fits.
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// All lost entries of some subjects and of those that moves join them with, oldest first; at most 500.
 	Entries []*LostEntry `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`

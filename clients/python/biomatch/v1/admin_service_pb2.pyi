@@ -144,9 +144,9 @@ class SetIdRuleRequest(_protobuf.Message, _checks.Base):
     NAME_FIELD_NUMBER: _t.ClassVar[int]
     ID_RULE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     name: str
     """The gallery."""
     @property
@@ -189,9 +189,9 @@ class CreateGalleryRequest(_protobuf.Message, _checks.Base):
     NAME_FIELD_NUMBER: _t.ClassVar[int]
     ID_RULE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     name: str
     """The name. An existing name is ALREADY_EXISTS."""
     @property
@@ -233,7 +233,7 @@ class ListGalleriesRequest(_protobuf.Message, _checks.Base):
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     page_size: int
     """The most galleries to return, 1 to 1000; 0 for 100."""
     page_token: str
@@ -276,7 +276,7 @@ class GetGalleryRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     NAME_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     name: str
     """The gallery."""
     def __init__(
@@ -384,9 +384,9 @@ class DeleteGalleryRequest(_protobuf.Message, _checks.Base):
     SUBJECTS_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     name: str
     """The gallery. It must be empty, unless `subjects` is set."""
     subjects: int
@@ -434,9 +434,9 @@ class RotateGalleryRequest(_protobuf.Message, _checks.Base):
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     NAME_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     name: str
     """The gallery. Refused with KEY_NEWEST if it is under the newest key already, and with REENCODING while it
     is still moving."""
@@ -474,9 +474,9 @@ class StageModelRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     def __init__(
         self,
         *,
@@ -508,7 +508,7 @@ class GetModelsRequest(_protobuf.Message, _checks.Base):
     """Asks for the models in use."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     def __init__(
         self,
         *,
@@ -701,9 +701,9 @@ class CutOverModelRequest(_protobuf.Message, _checks.Base):
     COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     officer: str
     """Who decides, by name or staff number, 1 to 64 bytes; empty for an authenticated officer."""
     model: str
@@ -749,9 +749,9 @@ class RollBackModelRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     def __init__(
         self,
         *,
@@ -804,9 +804,9 @@ class DropModelRequest(_protobuf.Message, _checks.Base):
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     MODEL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     model: str
     """Its name, as GetModels returns it, so that no other one is dropped by mistake."""
     def __init__(
@@ -838,9 +838,9 @@ class CreateAuditCheckpointRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     def __init__(
         self,
         *,
@@ -875,7 +875,7 @@ class ExportAuditRequest(_protobuf.Message, _checks.Base):
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     WITH_ID_RULES_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     first: int
     """The first entry to return; 0 for the oldest."""
     page_size: int
@@ -1017,9 +1017,9 @@ class PruneAuditRequest(_protobuf.Message, _checks.Base):
     CHECKPOINT_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     @property
     def checkpoint(self) -> _common.Receipt:
         """The checkpoint at the end of the export that holds these entries. Its hash proves that the export exists.
@@ -1142,7 +1142,7 @@ class StreamChangesRequest(_protobuf.Message, _checks.Base):
     HISTORY_FIELD_NUMBER: _t.ClassVar[int]
     COMPARE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     first: int
     """The first change to return; 0 for the oldest. If it was pruned, the call fails with OUT_OF_RANGE and the
     reason CHANGES_PRUNED."""
@@ -1217,9 +1217,9 @@ class PromoteStandbyRequest(_protobuf.Message, _checks.Base):
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     FORCE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     force: bool
     """Also promotes a standby that is stale, pruned or diverged, or a daemon whose store went back. The changes
     that it lacks are lost."""
@@ -1280,9 +1280,9 @@ class ApproveSubjectExportRequest(_protobuf.Message, _checks.Base):
     RECIPIENT_KEY_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery."""
     subject_id: str
@@ -1334,7 +1334,7 @@ class ExportSubjectRequest(_protobuf.Message, _checks.Base):
     PAGED_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     gallery: str
     """The gallery."""
     subject_id: str
@@ -1528,9 +1528,9 @@ class PlaceLegalHoldRequest(_protobuf.Message, _checks.Base):
     MATTER_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery."""
     subject_id: str
@@ -1580,9 +1580,9 @@ class ReleaseLegalHoldRequest(_protobuf.Message, _checks.Base):
     MATTER_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery."""
     subject_id: str
@@ -1629,7 +1629,7 @@ class ListLegalHoldsRequest(_protobuf.Message, _checks.Base):
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     gallery: str
     """The gallery."""
     subject_id: str
@@ -1689,7 +1689,7 @@ class ReloadRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     FORCE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     force: bool
     """Loads the policy even if it leaves the caller without the operation `admin`."""
     def __init__(
@@ -1831,7 +1831,7 @@ class RunRetentionRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `admin`."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     def __init__(
         self,
         *,
@@ -1946,9 +1946,9 @@ class KeepCalibrationRequest(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     MEASUREMENT_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery."""
     measurement: bytes

@@ -51,7 +51,7 @@ class AnalyseRequest(_protobuf.Message, _checks.Base):
     IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     @property
     def image(self) -> _common.Image:
         """The picture."""
@@ -127,7 +127,7 @@ class ExtractRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     @property
     def image(self) -> _common.Image:
         """The picture."""

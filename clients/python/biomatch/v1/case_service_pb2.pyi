@@ -885,7 +885,7 @@ class ClaimCaseRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     case_id: str
     """The case."""
     officer: str
@@ -952,7 +952,7 @@ class NextCaseRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases`. Only its galleries count."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     @property
     def skip(self) -> _protobuf.Scalars[str]:
         """Cases that the officer does not want, 64 at most."""
@@ -1067,7 +1067,7 @@ class ReleaseCaseRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     case_id: str
     """The case."""
     officer: str
@@ -1123,7 +1123,7 @@ class DecideCaseRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     case_id: str
     """The case, claimed before by this officer at this endpoint."""
     officer: str
@@ -1194,7 +1194,7 @@ class ReviewCaseRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     case_id: str
     """The case."""
     officer: str
@@ -1315,7 +1315,7 @@ class LiftReferralRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the gallery."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery."""
     officer: str
@@ -1389,7 +1389,7 @@ class SetLookAlikesRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the gallery."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery."""
     subject_id: str

@@ -136,9 +136,9 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
     AGE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes, for instance a UUID."""
+    """Names this write, up to 64 bytes, as a UUID does. Without it, a repeated call writes again."""
     gallery: str
     """The gallery to store it in."""
     subject_id: str
@@ -296,9 +296,9 @@ class BulkEnrolRequest(_protobuf.Message, _checks.Base):
     AGE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery to store it in."""
     subject_id: str
@@ -411,7 +411,7 @@ class GetSubjectRequest(_protobuf.Message, _checks.Base):
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -469,7 +469,7 @@ class GetImageRequest(_protobuf.Message, _checks.Base):
     FOR_DISPLAY_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -521,9 +521,9 @@ class DeleteEncounterRequest(_protobuf.Message, _checks.Base):
     ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -571,9 +571,9 @@ class DeleteSubjectRequest(_protobuf.Message, _checks.Base):
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -620,9 +620,9 @@ class UpdateEncounterRequest(_protobuf.Message, _checks.Base):
     REFERENCE_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -713,9 +713,9 @@ class UpdateEncounterStatusRequest(_protobuf.Message, _checks.Base):
     STATUS_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -768,9 +768,9 @@ class UpdateEncounterGalleriesRequest(_protobuf.Message, _checks.Base):
     GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """A gallery that holds the encounter. Its facts, template and picture are copied."""
     subject_id: str
@@ -834,9 +834,9 @@ class MoveEncounterRequest(_protobuf.Message, _checks.Base):
     TARGET_SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery that holds the subjects."""
     subject_id: str
@@ -896,9 +896,9 @@ class MergeSubjectsRequest(_protobuf.Message, _checks.Base):
     TARGET_SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery that holds the subjects."""
     subject_id: str
@@ -953,7 +953,7 @@ class ListSubjectsRequest(_protobuf.Message, _checks.Base):
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery."""
     page_size: int
@@ -1020,7 +1020,7 @@ class CheckSubjectsRequest(_protobuf.Message, _checks.Base):
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery."""
     page_size: int
@@ -1098,7 +1098,7 @@ class ReadTemplateRequest(_protobuf.Message, _checks.Base):
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -1141,7 +1141,7 @@ class ListRenewalsRequest(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     gallery: str
     """The gallery."""
     page_token: str

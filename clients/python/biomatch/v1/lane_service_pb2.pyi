@@ -20,9 +20,9 @@ class ExpectRequest(_protobuf.Message, _checks.Base):
     DRY_RUN_FIELD_NUMBER: _t.ClassVar[int]
     SKIP_BAD_IDS_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     gallery: str
     """The gallery of the subjects. May be empty if the purpose has only one."""
     name: str
@@ -138,7 +138,7 @@ class ListExpectedRequest(_protobuf.Message, _checks.Base):
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     gallery: str
     """The gallery. May be empty if the purpose has only one."""
     def __init__(
@@ -198,7 +198,7 @@ class WalkRequest(_protobuf.Message, _checks.Base):
     ZONE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the lane asks."""
+    """The purpose under which the lane asks. It may be left out if only one fits."""
     gallery: str
     """The gallery to search."""
     expected_list: str

@@ -192,7 +192,7 @@ class AcceptLivenessRequest(_protobuf.Message, _checks.Base):
     def before(self) -> _protobuf.Timestamp:
         """Has no effect, but must be later than `from`."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     session: str
     """The session of an officer who has signed in, if there is one."""
     force: bool
@@ -246,7 +246,7 @@ class WithdrawLivenessRequest(_protobuf.Message, _checks.Base):
     cameras: str
     """Only these cameras: a site, "site/class", an endpoint, or a whole name of cameras. Required."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     session: str
     """The session of an officer who has signed in, if there is one."""
     def __init__(

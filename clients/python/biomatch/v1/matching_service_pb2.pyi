@@ -308,7 +308,7 @@ class CompareRequest(_protobuf.Message, _checks.Base):
     REFERENCE_CAPTURED_AT_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     @property
     def probe(self) -> _common.Probe:
         """The live capture."""
@@ -424,7 +424,7 @@ class VerifyDocumentRequest(_protobuf.Message, _checks.Base):
     REFERENCE_CAPTURED_AT_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     @property
     def probe(self) -> _common.Probe:
         """The live capture."""
@@ -710,7 +710,7 @@ class IdentifySubjectRequest(_protobuf.Message, _checks.Base):
     MAX_CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     FILTER_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -779,7 +779,7 @@ class IdentifyEncounterRequest(_protobuf.Message, _checks.Base):
     MAX_CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     FILTER_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -847,7 +847,7 @@ class FindDuplicatesRequest(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery. What is enrolled after the first call may be left out."""
     page_token: str
@@ -940,7 +940,7 @@ class MeasureGalleryRequest(_protobuf.Message, _checks.Base):
     PROBES_FIELD_NUMBER: _t.ClassVar[int]
     MEASUREMENT_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the endpoint asks."""
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
     """The gallery."""
     probes: int

@@ -326,7 +326,7 @@ class EndSignInRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `admin`."""
     request_id: str
-    """Makes the call safe to repeat; 1 to 64 bytes."""
+    """Makes the call safe to repeat; up to 64 bytes."""
     signed_out: str
     """The officer's `staff_id`, `id` or `name`, in any case. A name includes all namesakes."""
     session: str

@@ -125,7 +125,7 @@ class ProposePolicyRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `propose_policy`."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     officer: str
     """Who proposes it, by name or staff number, 1 to 64 bytes; empty for an authenticated officer. Another
     person has to approve it."""
@@ -185,7 +185,7 @@ class ApprovePolicyRequest(_protobuf.Message, _checks.Base):
     purpose: str
     """The purpose under which the caller asks; it must allow `approve_policy`."""
     request_id: str
-    """Names this write, 1 to 64 bytes."""
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     officer: str
     """Who approves it, by name or staff number, 1 to 64 bytes; empty for an authenticated officer. Not who
     proposed it."""

@@ -69,7 +69,7 @@ class ListRestoresRequest(_protobuf.Message, _checks.Base):
     FIRST_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPTS_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     first: int
     """`next` of the page before; 0 for the first page."""
     @property
@@ -123,7 +123,7 @@ class FindPseudonymsRequest(_protobuf.Message, _checks.Base):
     PREFIXES_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     gallery: str
     """The gallery. One that does not exist has nobody."""
     prefixes: bytes
@@ -282,7 +282,7 @@ class RepeatErasuresRequest(_protobuf.Message, _checks.Base):
     RESTORE_ENTRY_FIELD_NUMBER: _t.ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
-    """The purpose under which the caller asks."""
+    """The purpose under which the caller asks. It may be left out if only one fits."""
     @property
     def entries(self) -> _protobuf.Messages[LostEntry]:
         """All lost entries of some subjects and of those that moves join them with, oldest first; at most 500."""

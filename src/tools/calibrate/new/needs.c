@@ -49,7 +49,7 @@ int needs_open(struct draft *d)
 					.n_liveness = 1,
 					.calibration = {{1, 0}, {1e-300, 1}},
 					.calibration_len = 2};
-	char message[PACK_MESSAGE_LEN], given[PATH_MAX];
+	char message[POLICY_MESSAGE_LEN], given[PATH_MAX];
 
 	needs_find(d);
 	if (pack_open_draft(d->in_use_dir, true, &d->in_use, message))

@@ -1,0 +1,189 @@
+#include "implied.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "policy/members.h"
+
+#define BIT(operation) (1u << POLICY_##operation)
+
+/* As in "with:enrol": the purpose must also allow that operation. No name has a colon. */
+#define IMPLIED_WITH "with:"
+/* A call that corrects or erases always names its gallery. */
+#define IMPLIED_GALLERY  (BIT(VERIFY) | BIT(IDENTIFY) | BIT(WALK) | BIT(ENROL) | BIT(READ))
+#define IMPLIED_LIST_LEN 1024
+
+bool implied_is_open(const char *purpose)
+{
+	return !*purpose || !strncmp(purpose, IMPLIED_WITH, strlen(IMPLIED_WITH));
+}
+
+/* Returns the number of texts in the request's field `galleries`; NULL if it has no such field. */
+static size_t *implied_count_galleries(const ProtobufCMessage *request)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(request->descriptor, "galleries");
+
+	return field && field->type == PROTOBUF_C_TYPE_STRING
+		       ? (void *)((uintptr_t)request + field->quantifier_offset)
+		       : NULL;
+}
+
+static bool implied_has_galleries(const struct service_call *call, const struct policy_purpose *p)
+{
+	const enum policy_operation operation = call->rpc->operation;
+	const size_t *n = implied_count_galleries(call->request.message);
+	char **const *list = call_field(call->request.message, "galleries");
+	const char *one = call_text(call, "gallery");
+
+	/* To an auditor, a gallery is only a filter. */
+	if (!p->n_galleries || operation == POLICY_AUDIT)
+		return true;
+	if (!one && operation == POLICY_ADMIN)
+		one = call_text(call, "name");
+	for (size_t i = 0; n && list && i < *n; i++) {
+		if (!policy_has_gallery(p, (*list)[i]))
+			return false;
+	}
+	return !one || !*one || policy_has_gallery(p, one);
+}
+
+/* AwaitCase needs no operation, but the purpose under which its case was opened. */
+static bool implied_awaits_case(const struct service_call *call)
+{
+	return call->rpc->operation == POLICY_VERIFY && call_text(call, "case_id");
+}
+
+static bool implied_fits(const struct service_call *call, const struct policy_purpose *p)
+{
+	const char *asked = call_text(call, "purpose");
+	void *const *rehearsal = call_field(call->request.message, "rehearsal");
+	enum policy_operation operation = call->rpc->operation, further;
+	const struct policy_purpose *found;
+
+	if (implied_awaits_case(call)) {
+		if (!p->cases.open)
+			return false;
+		operation = (enum policy_operation)__builtin_ctz(p->operations);
+	}
+	if (asked && *asked &&
+	    (policy_operation_parse(asked + strlen(IMPLIED_WITH), &further) ||
+	     !policy_has_operation(p, further)))
+		return false;
+	return p->rehearsal == (rehearsal && *rehearsal) && implied_has_galleries(call, p) &&
+	       !policy_decide(call->policy->policy, call->client.uri, p->name, operation, NULL,
+			      &found);
+}
+
+/* Returns the next purpose that fits, or NULL. *at begins at 0. */
+static const struct policy_purpose *implied_next(const struct service_call *call, size_t *at)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
+
+	while (*at < n) {
+		const struct policy_purpose *p = &purposes[(*at)++];
+
+		if (implied_fits(call, p))
+			return p;
+	}
+	return NULL;
+}
+
+/*
+ * Returns whether the request has nothing but the request id that client packages add. If such a
+ * call cannot succeed, it keeps the answer of earlier releases: the purpose is missing.
+ */
+static bool implied_is_blank(const struct service_call *call)
+{
+	const size_t id_len = strlen(call_text(call, "request_id") ?: ""), tag_and_length = 2;
+
+	return protobuf_c_message_get_packed_size(call->request.message) ==
+	       (id_len ? id_len + tag_and_length : 0);
+}
+
+static int implied_set(struct service_call *call, const char *text, char **field)
+{
+	char *copy = arena_strndup(&call->arena, text, strlen(text));
+
+	if (!copy)
+		return BM_ENOMEM;
+	*field = copy;
+	return 0;
+}
+
+static int implied_fill_purpose(struct service_call *call, char **field)
+{
+	size_t at = 0;
+	const struct policy_purpose *first = implied_next(call, &at);
+
+	if (!first || implied_next(call, &at) ||
+	    ((call->rpc->face || implied_awaits_case(call)) && implied_is_blank(call)))
+		return 0;
+	return implied_set(call, first->name, field);
+}
+
+static int implied_fill_gallery(struct service_call *call, const char *purpose)
+{
+	char **one = call_field(call->request.message, "gallery");
+	char ***list = call_field(call->request.message, "galleries");
+	size_t *n = implied_count_galleries(call->request.message);
+	const struct policy_purpose *p;
+	int error;
+
+	if (one ? **one : !list || !n || *n)
+		return 0;
+	if (policy_decide(call->policy->policy, call->client.uri, purpose, call->rpc->operation,
+			  NULL, &p) ||
+	    p->n_galleries != 1 || !strcmp(p->galleries[0], "*"))
+		return 0;
+	if (one)
+		return implied_set(call, p->galleries[0], one);
+	*list = call_alloc(call, sizeof(**list));
+	error = *list ? implied_set(call, p->galleries[0], *list) : BM_ENOMEM;
+	*n = !error;
+	return error;
+}
+
+int implied_fill(struct service_call *call)
+{
+	char **purpose = call_field(call->request.message, "purpose");
+	int error;
+
+	if (!purpose)
+		return 0;
+	error = implied_is_open(*purpose) ? implied_fill_purpose(call, purpose) : 0;
+	if (error || !(IMPLIED_GALLERY >> call->rpc->operation & 1))
+		return error;
+	return implied_fill_gallery(call, *purpose);
+}
+
+static int implied_refuse_unfit(struct service_call *call)
+{
+	const char *unlisted = policy_why_unlisted(call->policy->policy, call->client.uri);
+	const bool is_blank = implied_is_blank(call);
+
+	if (unlisted && !is_blank)
+		return call_fail(call, call_deny(call, BM_EPEER), NULL, unlisted);
+	return call_failf(call, is_blank ? BM_EMISSING : call_deny(call, BM_EDENIED),
+			  is_blank ? "purpose" : NULL,
+			  "no purpose gives this endpoint the operation %s here",
+			  policy_operation_name(call->rpc->operation));
+}
+
+int implied_refuse(struct service_call *call)
+{
+	char *names = call_alloc(call, IMPLIED_LIST_LEN);
+	const struct policy_purpose *p;
+	size_t at = 0, len = 0, n = 0;
+
+	if (!names)
+		return BM_ENOMEM;
+	while (len < IMPLIED_LIST_LEN && (p = implied_next(call, &at)))
+		len += (size_t)snprintf(names + len, IMPLIED_LIST_LEN - len, "%s%s",
+					n++ ? ", " : "several fit, so name one of ", p->name);
+	if (!n)
+		return implied_refuse_unfit(call);
+	return call_fail(call, BM_EMISSING, "purpose",
+			 n > 1 ? names : "the whole request is empty");
+}

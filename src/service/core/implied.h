@@ -1,0 +1,20 @@
+/*
+ * Fields that a request may leave out because only one value fits: its purpose, and the gallery of
+ * an endpoint's call.
+ *
+ * Thread: the call's owner.  Owns: nothing; texts are in the call's arena.
+ */
+#ifndef SERVICE_CORE_IMPLIED_H
+#define SERVICE_CORE_IMPLIED_H
+
+#include "call.h"
+
+/* Writes those values into the request, so that all later steps see them. Returns BM_ENOMEM or 0.
+ */
+int implied_fill(struct service_call *call) BM_MUST_CHECK;
+/* Returns whether a request with this purpose leaves the choice to the service. */
+bool implied_is_open(const char *purpose);
+/* Fails a call for which no purpose was chosen, and lists those that fit. */
+int implied_refuse(struct service_call *call) BM_MUST_CHECK;
+
+#endif

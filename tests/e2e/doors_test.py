@@ -1,0 +1,92 @@
+#!/usr/bin/python3 -B
+# Build: release
+"""docs/doors.md as it is printed, with config/doors.yaml, and then with 2,000 people."""
+import json
+import os
+import re
+import shutil
+import tempfile
+import unittest
+import urllib.request
+
+import numpy
+
+from drawn import DIM, Seal
+from harness import BUILD, PACK, ROOT, WAIT, Folder, own_port, run
+from messages import enrolment
+from served import ENROLMENT, PEOPLE, Client, read
+from shipped import CONFIGURATION, DAEMON, SYSTEMCTL, pages
+from shots import stamped
+
+# The commands that work on the service's files get the configuration of this test.
+BIOMATCH = """#!/bin/sh
+case $1 in init|cert|doctor) set -- "$@" --config=%s ;; *) set -- "$@" --timeout=3m ;; esac
+exec %s/biomatch "$@"
+"""
+# The shipped purposes store portraits, and so refuse computed templates.
+DRAWING = "\npurposes:\n  - {name: drawing, legal_basis: test, classes: [admin], operations: [enrol], galleries: [people]}\n"
+IDENTIFY = "biomatch identify people again.png --cert=certificates/office/door/5.pem --key=certificates/office/door/5.key"
+
+
+class Doors(Folder, unittest.TestCase):
+    def setUp(self) -> None:
+        self.dir, self.port, self.ops = tempfile.mkdtemp(prefix="biomatch-doors-"), own_port(self), own_port(self)
+        self.addCleanup(shutil.rmtree, self.dir)
+        for name in ("store", "bin", "photos/E1001"):
+            os.makedirs(self.path(name))
+        for source, name in (("ada/02", "photos/E1001/portrait"), ("ada/01", "live"), ("bea/01", "portrait")):
+            shutil.copy("%s/%s.jpg" % (PEOPLE, source), self.path(name + ".jpg"))
+        shutil.copy(ROOT + "/config/policy.yaml", self.dir)
+        config = self.path("biomatchd.yaml")
+        self.write(config, (CONFIGURATION % (self.port, PACK, BUILD)).replace(":0", ":%d" % self.ops, 1))
+        self.write("pid", "none")
+        for name, text in (("biomatch", BIOMATCH % (config, BUILD)), ("biomatchd", DAEMON % (BUILD, config)), ("systemctl", SYSTEMCTL)):
+            self.write("bin/" + name, text)
+            os.chmod(self.path("bin/" + name), 0o755)
+        self.addCleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
+
+    def shell(self, *commands: str) -> list[str]:
+        environment = {**os.environ, "PATH": self.path("bin") + ":" + os.environ["PATH"], "BIOMATCH_PROFILES": self.path("profiles.yaml")}
+        return pages.run(commands, self.dir, self.dir, environment, 5 * WAIT)
+
+    def add_people(self, n: int) -> None:
+        shipped, seal = read(self.path("policy.yaml")).decode(), Seal(self.path("store.key"))
+        self.write("policy.yaml", shipped.replace("\npurposes:\n", DRAWING))
+        self.shell("biomatch reload")
+        requests = (enrolment.EnrolRequest(purpose="drawing", subject_id="D%d" % i, reference=seal.probe(face))
+                    for i, face in enumerate(numpy.random.default_rng(1).normal(size=(n, DIM))))
+        enrol = Client(self, self.port, "admin").method(ENROLMENT + "Enrol", enrolment.EnrolResponse)
+        for _ in range(n // 25):
+            for call in [enrol.future(next(requests), timeout=WAIT) for _ in range(25)]:
+                call.result()
+        self.write("policy.yaml", shipped)
+        self.shell("biomatch reload")
+
+    def page(self, path: str) -> str:
+        with urllib.request.urlopen("http://127.0.0.1:%d%s" % (self.ops, path), timeout=WAIT) as answer:
+            return str(answer.read().decode())
+
+    def test_page(self) -> None:
+        text = pages.read("docs/doors.md")
+        five, refused = (block[1] for block in pages.blocks(text))
+        _, certified, _, _, found = self.shell(*five.splitlines())
+        self.assertIn("5 issued", certified)
+        self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
+
+        self.add_people(2000)
+        with open(self.path("again.png"), "wb") as file:
+            file.write(stamped(read(self.path("live.jpg"))))
+        found, checked, doctor = self.shell(IDENTIFY, "biomatchd --check-config", "biomatch doctor || true")
+        self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
+        self.assertNotRegex(checked, "guard_ignored|warning:")
+        self.assertNotRegex(doctor, r"warn +(guards|galler|policy)")
+        used, = re.findall(r"^biomatch_gallery_size_used_ratio\S+ (.*)", self.page("/metrics"), re.M)
+        self.assertAlmostEqual(float(used), 0.4, 1)
+        self.assertEqual(json.loads(self.page("/status"))["alerts"], [])
+
+        self.assertRegex(self.shell(*refused.splitlines())[-1], "(?i)same")
+        self.shell(*sorted(re.findall(r"\| `(biomatch [^`]*)` \|", text), key=lambda command: "delete" in command))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

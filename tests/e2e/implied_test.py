@@ -1,0 +1,105 @@
+#!/usr/bin/python3 -B
+"""What a call and a policy may leave out, and a policy's faults at every place that loads one."""
+import os
+import re
+import shutil
+import unittest
+
+import grpc
+
+from harness import BUILD, Place, run, wait_for
+from messages import common, enrolment, matching
+from served import ENROLMENT, MATCHING, PEOPLE, Served, picture
+
+POLICY = """version: test
+deployment: example
+purposes:
+  - {name: gate, legal_basis: t, classes: [lane], operations: [verify, identify, enrol, read], galleries: [people], target_fmr: 0.001, target_fpir: 0.01}
+  - {name: other, legal_basis: t, classes: [lane], operations: [verify], galleries: [others], target_fmr: 0.01}
+  - {name: drill, legal_basis: t, classes: [lane], operations: [verify, compare], galleries: ["*"], target_fmr: 0.01, rehearsal: true}
+  - {name: office, legal_basis: t, classes: [admin], operations: [admin, read, audit, propose_policy], galleries: ["*"]}
+  - {name: import, legal_basis: t, classes: [admin], operations: [enrol, read], galleries: [people]}
+"""
+# Its faults are longer than gRPC's message. Two of them show only with a model pack.
+WRONG = POLICY + """  - name: door
+    legal_basis: t
+    classes: door
+    operations: [verfy, identify]
+    galleries: [People]
+    target_fmr: 0.0000001
+    target_fpir: 0.0001
+    gallery_size: 2000
+    atempts: {limit: 3, window: 1m}
+    one_face: yes
+"""
+
+
+class Calls(Served):
+    policy, workers = POLICY, 1
+
+    def test_calls(self) -> None:
+        first, second = map(picture, self.ada)
+        for _ in range(2):
+            self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(subject_id="ada", reference=first), enrolment.EnrolResponse)
+        stored = self.lane.call(ENROLMENT + "GetSubject", enrolment.GetSubjectRequest(subject_id="ada"), enrolment.GetSubjectResponse)
+        self.assertEqual(len(stored.encounters), 2)
+        self.assertEqual(self.lane.verify("ada", second, purpose="").decision, common.DECISION_MATCH)
+        implied = self.lane.call(MATCHING + "Identify", matching.IdentifyRequest(probe=second), matching.IdentifyResponse)
+        self.assertEqual([found.subject_id for found in implied.candidates], ["ada"])
+        self.refused(grpc.StatusCode.INVALID_ARGUMENT, "FIELD_MISSING", "gallery", self.lane.verify, "ada", second, purpose="", gallery="")
+        # Only a rehearsal would allow this.
+        self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", self.lane.verify, "ada", second, purpose="", gallery="third")
+        log = self.ask_for(self.daemon, "audit", "query").stdout
+        self.assertRegex(log, r"Verify +\S+ +gate +MATCH")
+        self.assertRegex(log, r"Verify .*DENIED PURPOSE_DENIED")
+        self.assertEqual(re.findall(r'gallery_size_used_ratio\{.*limit="(\w+)"', self.daemon.page("/metrics")[1]), ["calibration"])
+
+    def test_commands(self) -> None:
+        shutil.copytree(PEOPLE + "/ada", self.path("photos/ada"))
+        done = self.ask_for(self.daemon, "enrol", "people", self.path("photos"))
+        self.assertEqual(done.returncode, 0, done)
+        done = self.ask_for(self.daemon, "subject", "show", "people", "ada")
+        self.assertEqual(done.returncode, 2)
+        self.assertRegex(done.stderr, "name one of office, import .*--purpose")
+
+
+class Faults(Place):
+    policy = POLICY
+
+    def corrected(self, said: str) -> str:
+        lines = WRONG.splitlines(True)
+        advice = re.findall(r"policy(?:\.yaml)?:(\d+): .*; write `(.*)`", said)
+        self.assertEqual(len(advice), 7, said)
+        for number, entry in advice:
+            lines[int(number) - 1] = "    %s\n" % entry
+        return "".join(lines)
+
+    def test_everywhere(self) -> None:
+        daemon = self.start()
+        self.write("policy.yaml", WRONG)
+        reloaded = self.ask_for(daemon, "reload").stdout
+        self.assertEqual((daemon.events("policy_refused"), daemon.events("policy_fault")), (1, 6))
+        daemon.stop()
+        os.mkdir(self.path("new"))
+        self.write("new/biomatchd.yaml", self.configuration())
+        begun = run(BUILD + "/biomatch", "init", "--config=" + self.path("new/biomatchd.yaml"), "--policy=" + self.path("policy.yaml"))
+        right, = set(map(self.corrected, (reloaded, begun.stderr, self.biomatchd("--check-config").stderr, self.biomatchd().stderr)))
+        self.write("policy.yaml", right)
+        self.write("wrong.yaml", WRONG)
+        self.write("biomatchd.yaml", self.configuration("policy:\n  activation: two_persons\n"))
+        daemon = self.start()
+        wait_for(lambda: re.search(r"Z +policy ", self.ask_for(daemon, "audit", "query").stdout), "the first version")
+        proposed = self.ask_for(daemon, "policy", "propose", self.path("wrong.yaml"), "--officer=Chan")
+        self.assertEqual(self.corrected(proposed.stderr), right)
+
+    def test_init_with_targets_alone(self) -> None:
+        """The daemon finds these faults, and init passes them on."""
+        os.makedirs(self.path("new/store"))
+        self.write("new/biomatchd.yaml", self.configuration())
+        self.write("policy.yaml", POLICY.replace("target_fmr: 0.01", "target_fmr: 1e-9"))
+        done = run(BUILD + "/biomatch", "init", "--config=" + self.path("new/biomatchd.yaml"), "--policy=" + self.path("policy.yaml"))
+        self.assertEqual(re.findall(r"yaml:(\d+): .*write `target_fmr", done.stderr), ["5", "6"], done)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
