@@ -404,7 +404,7 @@ const struct command commands[] = {
 	 run_verify_document, NULL, "verify-document EF.DG2 EF.SOD live.jpg", "", "Pictures, passports and lanes"},
 	{"walk", "CAMERA=SOURCE...", "Who walks past these cameras?",
 	 1, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
-		{"gallery", KEY_GALLERY, "NAME", 0, "The gallery to search (required)", 0},
+		{"gallery", KEY_GALLERY, "NAME", 0, "The gallery to search [the purpose's only one]", 0},
 		{"expected", KEY_EXPECTED, "LIST", 0, "Only the subjects on this list of expected travellers", 0},
 		{"zone", KEY_ZONE, "CAMERA=AREA", 0, "Follow only faces whose middle is in X,Y,WIDTH,HEIGHT, in pixels; a fifth number is their least width", 0},
 		{"sightings", KEY_SIGHTINGS, NULL, 0, "Also print a line for each frame, with its faces and their passages", 0},

@@ -537,7 +537,7 @@ commands:
     summary: Who walks past these cameras?
     run: run_walk
     options:
-      - gallery: The gallery to search (required)
+      - gallery: The gallery to search [the purpose's only one]
       - expected
       - zone
       - sightings

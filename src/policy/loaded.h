@@ -48,6 +48,8 @@ struct policy {
 /* As policies write them. */
 extern const char *const policy_operation_names[POLICY_OPERATIONS];
 
+/* Returns whether a list has this name, or "*". */
+bool policy_lists(const char *const *list, size_t n, const char *name);
 /* Returns whether a purpose is for endpoints of this class and supplier. */
 bool policy_is_for(const struct policy_purpose *purpose, const char *class, const char *supplier);
 /* BM_EINVAL unless s is 1 to max bytes of a-z A-Z 0-9 '-' '_' '.'. */

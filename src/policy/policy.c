@@ -77,15 +77,6 @@ double policy_search_fmr(double fpir, uint64_t n)
 	return -expm1(log1p(-fpir) / (double)(n ? n : 1));
 }
 
-static bool names(const char *const *list, size_t n, const char *name)
-{
-	for (size_t i = 0; i < n; i++) {
-		if (!strcmp(list[i], name) || !strcmp(list[i], "*"))
-			return true;
-	}
-	return false;
-}
-
 bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_operation operation)
 {
 	uint32_t limited = purpose->attempts.operations;
@@ -97,7 +88,7 @@ bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_op
 
 bool policy_has_gallery(const struct policy_purpose *purpose, const char *gallery)
 {
-	return names(purpose->galleries, purpose->n_galleries, gallery);
+	return policy_lists(purpose->galleries, purpose->n_galleries, gallery);
 }
 
 const struct policy_purpose *policy_find(const struct policy *policy, const char *name)
@@ -137,13 +128,7 @@ static bool purpose_lets(const struct policy_purpose *purpose, const char *class
 			 enum policy_operation operation)
 {
 	return policy_has_operation(purpose, operation) &&
-	       names(purpose->classes, purpose->n_classes, class);
-}
-
-bool policy_is_for(const struct policy_purpose *purpose, const char *class, const char *supplier)
-{
-	return names(purpose->classes, purpose->n_classes, class) &&
-	       (!purpose->n_suppliers || names(purpose->suppliers, purpose->n_suppliers, supplier));
+	       policy_lists(purpose->classes, purpose->n_classes, class);
 }
 
 enum batch_priority policy_priority(const struct policy *policy, const char *peer_uri,

@@ -91,7 +91,7 @@ static int targets_check_fpir(struct policy_loader *l, const struct yaml_value *
 		"match rate of %.3g, calibration %s supports %g; the smallest target is %g, one "
 		"stranger in %.0f, unless you measure the gallery and state calibration: "
 		"extrapolated",
-		p->target_fpir, (unsigned long long)(n / p->max_frames), p->max_frames, fmr,
+		p->target_fpir, (unsigned long long)(p->gallery_size ?: 1), p->max_frames, fmr,
 		l->pack->calibration_id, smallest, least, 1 / least);
 }
 

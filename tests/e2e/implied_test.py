@@ -7,6 +7,7 @@ import unittest
 
 import grpc
 
+from daemons import Site, follow
 from harness import BUILD, Place, run, wait_for
 from messages import common, enrolment, matching
 from served import ENROLMENT, MATCHING, PEOPLE, Served, picture
@@ -14,11 +15,12 @@ from served import ENROLMENT, MATCHING, PEOPLE, Served, picture
 POLICY = """version: test
 deployment: example
 purposes:
-  - {name: gate, legal_basis: t, classes: [lane], operations: [verify, identify, enrol, read], galleries: [people], target_fmr: 0.001, target_fpir: 0.01}
+  - {name: gate, legal_basis: t, classes: [lane], operations: [verify, identify, enrol, read, walk], galleries: [people], target_fmr: 0.001, target_fpir: 0.01}
   - {name: other, legal_basis: t, classes: [lane], operations: [verify], galleries: [others], target_fmr: 0.01}
   - {name: drill, legal_basis: t, classes: [lane], operations: [verify, compare], galleries: ["*"], target_fmr: 0.01, rehearsal: true}
   - {name: office, legal_basis: t, classes: [admin], operations: [admin, read, audit, propose_policy], galleries: ["*"]}
   - {name: import, legal_basis: t, classes: [admin], operations: [enrol, read], galleries: [people]}
+  - {name: second, legal_basis: t, classes: [standby], operations: [follow]}
 """
 # Its faults are longer than gRPC's message. Two of them show only with a model pack.
 WRONG = POLICY + """  - name: door
@@ -61,6 +63,16 @@ class Calls(Served):
         done = self.ask_for(self.daemon, "subject", "show", "people", "ada")
         self.assertEqual(done.returncode, 2)
         self.assertRegex(done.stderr, "name one of office, import .*--purpose")
+        walk = "walk", "front=" + PEOPLE + "/ada/01.jpg", "--timeout=3m"
+        done = run(BUILD + "/biomatch", *walk, *self.client_options(self.daemon.port, "lane"))
+        self.assertIn('"ada"', done.stdout, done)
+        done = self.ask_for(self.daemon, *walk)
+        self.assertEqual((done.returncode, "--gallery=NAME" in done.stderr), (2, True), done)
+
+    def test_standby(self) -> None:
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
+        standby = Site(self, "standby", follow(self.daemon).replace("  purpose: standby\n", "")).copy_from(self).start()
+        wait_for(lambda: "people" in self.ask_for(standby, "gallery", "list").stdout, "the standby to follow")
 
 
 class Faults(Place):

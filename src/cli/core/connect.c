@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/cli.h"
+#include "net/wire/wire.h"
 
 #define CONNECT_MS  10000
 #define REPLY_LIMIT ((size_t)32 << 20)
@@ -137,6 +138,18 @@ static const char *connect_or_null(const char *text)
 	return *text ? text : NULL;
 }
 
+/* An error within a stream names the missing field only in its text. */
+static bool connect_lacks(const struct biomatch_status *status, const char *field)
+{
+	char text[WIRE_MESSAGE_MAX];
+
+	if (strcmp(status->reason, bm_error_reason(BM_EMISSING)) != 0)
+		return false;
+	wire_error_message(&(struct wire_error){.code = BM_EMISSING, .field = field}, text);
+	return *status->field ? !strcmp(status->field, field)
+			      : !strncmp(status->message, text, strlen(text));
+}
+
 int cli_fail_status(const struct cli *cli, const struct method *method,
 		    const struct biomatch_status *status)
 {
@@ -149,13 +162,14 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	enum exit_code code = EXIT_SERVICE;
 
 	/* Only the service knows whether the certificate names a person. */
-	if (!strcmp(status->reason, bm_error_reason(BM_EMISSING)) &&
-	    !strcmp(status->field, "officer"))
+	if (connect_lacks(status, "officer"))
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){.message = "who decides? Give --officer=NAME"});
-	if (!strcmp(status->reason, bm_error_reason(BM_EMISSING)) &&
-	    !strcmp(status->field, "purpose")) {
+	if (connect_lacks(status, "purpose")) {
 		failure.hint = "--purpose=NAME, BIOMATCH_PURPOSE or a profile names the purpose";
+		code = EXIT_USAGE;
+	} else if (connect_lacks(status, "gallery") && strstr(method->path, "/Walk")) {
+		failure.hint = "which gallery has the travellers? Give --gallery=NAME";
 		code = EXIT_USAGE;
 	} else if (method->missing_is_no && status->code == GRPC_NOT_FOUND) {
 		code = EXIT_NO;

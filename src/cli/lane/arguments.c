@@ -132,8 +132,6 @@ int cameras_parse(const struct options *o, struct camera *cameras)
 	if (o->n_args > CAMERAS_MAX)
 		return cameras_refuse(
 			"a lane has at most 16 cameras; run one command for each lane");
-	if (!o->gallery)
-		return cameras_refuse("which gallery has the travellers? Give --gallery=NAME");
 	for (size_t i = 0; !result && i < o->n_args; i++)
 		result = cameras_add(o, cameras, i);
 	for (size_t i = 0; !result && i < o->zones.n; i++)

@@ -51,8 +51,9 @@ void camera_advise_ffmpeg(struct camera *c, enum exit_code code, const char *inp
 {
 	camera_fail(c, code,
 		    "the source is not MJPEG; convert it: "
-		    "ffmpeg -loglevel error %s -q:v 3 -f mjpeg - | biomatch walk %s=- --gallery=%s",
-		    input, c->name, c->options->gallery);
+		    "ffmpeg -loglevel error %s -q:v 3 -f mjpeg - | biomatch walk %s=-%s%s",
+		    input, c->name, c->options->gallery ? " --gallery=" : "",
+		    c->options->gallery ?: "");
 }
 
 static void camera_fail_format(struct camera *c)

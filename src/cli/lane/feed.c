@@ -66,7 +66,7 @@ static void feed_make_request(struct feed *f, struct camera *c)
 	biomatch__v1__image__init(&f->image);
 	google__protobuf__timestamp__init(&f->captured_at);
 	cli_set_text(&f->request.base, "purpose", o->purpose);
-	cli_set_text(&f->request.base, "gallery", o->gallery);
+	cli_set_text(&f->request.base, "gallery", o->gallery ?: "");
 	cli_set_text(&f->request.base, "expected_list", o->expected ?: "");
 	wire_set_time(&f->captured_at, f->frame.captured_ms);
 	f->image.data = (ProtobufCBinaryData){f->frame.len, f->frame.data};
