@@ -266,6 +266,7 @@
 #                seat; also top and bottom. Faces elsewhere are never the main face. Walk has zones instead
 #     camera     a name for their kind of camera, which then gets its own threshold of liveness (docs/liveness.md)
 #     judges_liveness  true: their cameras' verdict "live" counts in place of the networks, and a capture needs a verdict
+#     any_site   true: their certificates may name any site of the estate, as those of officers do. Not for gates and counters
 #     from       the first day in service, as in 2026-12-31, UTC
 #     until      the first day out of service
 #     retired    numbers that are no longer in service, as in [3, 17]

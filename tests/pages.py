@@ -1,6 +1,7 @@
 """The commands of a page: what is run as it is printed, and what the page says that it prints."""
 import os
 import re
+import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
 
@@ -51,6 +52,20 @@ def steady(text: str) -> list[str]:
     text = re.sub(r"^(good|warn) +(kernel|clock) .*\n( +do: .*\n)?", "", text, flags=re.M)
     text = re.sub(r"\d+(\.\d+)?", "0", text)
     return [re.sub(r"\s+", " ", line).strip() for line in text.splitlines()]
+
+
+def shortened(text: str, shown: str) -> str:
+    """Keeps the lines that a page shows."""
+    return "".join(line for line in text.splitlines(True) if set(steady(line)) & set(steady(shown)))
+
+
+def bring_people(samples: str, directory: str) -> None:
+    """Puts the photographs and the list that the operators' pages expect into a directory."""
+    os.mkdir(directory + "/photos")
+    for name, person in (("arrival", "ada/01"), ("gate", "ada/02"), ("stranger", "bea/01"), ("photos/resident", "ada/02")):
+        shutil.copy("%s/%s.jpg" % (samples, person), "%s/%s.jpg" % (directory, name))
+    with open(directory + "/people.csv", "w", encoding="utf-8") as file:
+        file.write("subject,file\na123456 (3),resident.jpg\n")
 
 
 def run(commands: Sequence[str], place: str, directory: str, environment: Mapping[str, str], limit: float, *,

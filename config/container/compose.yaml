@@ -8,6 +8,7 @@ services:
     stop_grace_period: 60s
     ports:
       - "8443:8443"
+      - "8445:8445"
     volumes:
       - configuration:/etc/biomatchd
       - store:/var/lib/biomatchd

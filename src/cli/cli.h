@@ -73,6 +73,7 @@ struct options {
 	const char *policy, *requests;
 	struct list classes;
 	bool renew, update;
+	bool is_step; /* of another command, which prints the one JSON object */
 	const char *pack, *source, *into, *liveness;
 	bool is_default, no_browser;
 	unsigned port;
@@ -315,6 +316,7 @@ int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);
 int run_walk(struct cli *cli);
+int run_standby_prepare(struct cli *cli);
 int run_standby_promote(struct cli *cli);
 int run_liveness_show(struct cli *cli);
 int run_liveness_accept(struct cli *cli);

@@ -875,6 +875,20 @@ const struct command commands[] = {
 		{"staff-id", KEY_STAFF_ID, "ID", 0, "The officer's staff id, as cards and provider have it", 0},
 		{0}},
 	 run_cert_sign, NULL, "cert sign test-ca lane.csr lane biomatch://example/hall/lane/1", "", "Certificates and keys"},
+	{"cert officers", "LIST FOLDER", "Issue or renew the personal certificates of a list of officers",
+	 2, 2, 0, (const struct argp_option[]){
+		{"class", KEY_CLASS, "CLASS", 0, "The class of these people, as in registrar [that of the officers]", 0},
+		{"column", KEY_COLUMN, "NAME=HEADING", 0, "The list's heading for name, staff-id, rank, senior or site, as in rank=Grade; repeatable", 0},
+		{"encoding", KEY_ENCODING, "NAME", 0, "Of a list that is neither UTF-8 nor UTF-16, as in windows-1252 or big5-hkscs", 0},
+		{"renew", KEY_RENEW, NULL, 0, "Renew the certificates even if they do not end soon", 0},
+		{"replace", KEY_REPLACE, NULL, 0, "Also certify people whose certificate was revoked", 0},
+		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
+		{"dry-run", KEY_DRY_RUN, NULL, 0, "List who would get a certificate, and write nothing", 0},
+		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
+		{0}},
+	 run_cert_officers, NULL, "cert officers officers.csv officers\ncert officers registrars.csv officers --class=registrar", "", "Certificates and keys"},
 	{"cert estate", "FOLDER", "Issue, sign or renew the certificates of the policy's endpoints",
 	 1, 1, 0, (const struct argp_option[]){
 		{"requests", KEY_REQUESTS, "DIR", 0, "Sign the devices' own requests in this folder, and make no keys", 0},
@@ -956,6 +970,12 @@ const struct command commands[] = {
 		{"salvage", KEY_SALVAGE, NULL, 0, "Go on past damaged records, and list them", 0},
 		{0}},
 	 run_backup, NULL, "backup backup.pub node.backup\nbackup backup.pub >node.backup", "", "Running the service"},
+	{"standby prepare", "FOLDER HOST", "Make the keys and the configuration of a standby for the service on this machine",
+	 2, 2, 0, (const struct argp_option[]){
+		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
+		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
+		{0}},
+	 run_standby_prepare, NULL, "standby prepare standby two.example", "", "Running the service"},
 	{"standby promote", "", "Make a standby the leader; stop the old leader first",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"force", KEY_FORCE, NULL, 0, "Promote a standby that is stale, pruned or diverged; what it lacks is lost", 0},

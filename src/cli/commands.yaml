@@ -1419,6 +1419,19 @@ commands:
       HTML, CSV and JSON. It also shows how many travellers got through, and what stopped the others; their CSV file
       replaces an earlier one. The counts of further nodes are added up. Needs the operation `report` of the purpose.
 
+  standby prepare:
+    usage: FOLDER HOST
+    summary: Make the keys and the configuration of a standby for the service on this machine
+    run: run_standby_prepare
+    needs: nothing
+    options: [config, days]
+    examples: standby prepare standby two.example
+    manual: >-
+      Makes the new FOLDER with all files of the second machine, which endpoints reach as HOST. These are its own keys
+      and certificates, the store key, the policy, and this configuration with a section `follow`. The leader's address
+      is the first name in its certificate. The command then prints the steps that copy the store and start the standby.
+      It needs the CA that `init` has made, whose key stays on this machine.
+
   standby promote:
     summary: Make a standby the leader; stop the old leader first
     run: run_standby_promote
@@ -1671,6 +1684,39 @@ commands:
       or a server's DNS name or IP address. The names and extensions in the request are ignored, so a device cannot
       choose its own rights. A key is refused if it is weak or revoked, or if TLS does not accept its kind. A file with
       several requests is refused, too.
+
+  cert officers:
+    usage: LIST FOLDER
+    summary: Issue or renew the personal certificates of a list of officers
+    run: run_cert_officers
+    needs: nothing
+    options:
+      - class: The class of these people, as in registrar [that of the officers]
+      - column: The list's heading for name, staff-id, rank, senior or site, as in rank=Grade; repeatable
+      - encoding
+      - renew: Renew the certificates even if they do not end soon
+      - replace: Also certify people whose certificate was revoked
+      - days
+      - dry-run: List who would get a certificate, and write nothing
+      - config
+      - policy
+      - signer
+    examples:
+      - cert officers officers.csv officers
+      - cert officers registrars.csv officers --class=registrar
+    manual: >-
+      LIST is a table as spreadsheets save it. It has the column `name`, and may have `staff id`, `rank`, `senior` and
+      `site`. A rank is a number, or a title in the policy's `ranks`. Without one, a senior (`yes`) has the
+      policy's `senior_rank`, and others have 1, or 0 if 1 makes a senior.
+      Each person gets a free number of the estate. A site needs a group of the
+      class there, or one with `any_site: true`.
+
+      The files are `FOLDER/SITE/CLASS/NUMBER.p12` and `.password` for a browser, and `.pem` and `.key` for commands.
+      The CA's record knows each person by staff id, or else by name. So the command can be repeated with a changed
+      list, also after FOLDER was deleted. A certificate that ends soon is renewed with a new key.
+
+      It names and skips a row that is wrong, that is there twice, or that differs from the person's valid certificate.
+      The exit status is then 3. It also names certified people who are not in the list. It never revokes anything.
 
   cert estate:
     usage: FOLDER

@@ -7,6 +7,7 @@
 #include "galleries.h"
 #include "guards.h"
 #include "loaded.h"
+#include "needs.h"
 
 #define BIT(operation) (1u << POLICY_##operation)
 #define GAPS_WRITES    (BIT(ENROL) | BIT(UPDATE))
@@ -176,7 +177,8 @@ static void gaps_review_writer(const struct policy *policy, const struct policy_
 			continue;
 		refers |= gallery->standing || gallery->rules.refers_other_face;
 		searches |= gallery->rules.duplicate_check && p->target_fpir;
-		if (gallery->rules.duplicate_check && !p->target_fpir)
+		if (gallery->rules.duplicate_check && !p->target_fpir &&
+		    !policy_is_import(policy, p))
 			gaps_report_unsearched(policy, p, gallery->name, to);
 	}
 	if (refers && !(p->cases.open & BIT(CASE_FACES_DIFFER)))

@@ -45,7 +45,6 @@ static void members_describe(const struct policy *policy, const char *site,
 	member->site = site;
 	member->class = group->class;
 	member->serves_travellers = estate_serves(policy, group);
-	member->any_site = group->any_site;
 	snprintf(member->uri, sizeof(member->uri), "biomatch://%s/%s/%s/%" PRIu64,
 		 policy->deployment, site, group->class, member->number);
 }

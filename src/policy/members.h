@@ -14,7 +14,7 @@ struct policy_member {
 	char uri[POLICY_URI_LEN];
 	const char *site, *class;
 	uint64_t number;
-	bool serves_travellers, any_site;
+	bool serves_travellers;
 	size_t group;
 };
 

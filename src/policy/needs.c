@@ -40,6 +40,16 @@ const struct policy_purpose *policy_casework(const struct policy *policy, const 
 	return best;
 }
 
+bool policy_has_class(const struct policy_purpose *purpose, const char *class)
+{
+	return policy_is_for(purpose, class, purpose->n_suppliers ? purpose->suppliers[0] : "");
+}
+
+const char *policy_officers_class(const struct policy_purpose *casework)
+{
+	return policy_has_class(casework, "officer") ? "officer" : casework->classes[0];
+}
+
 const struct policy_purpose *policy_first_user(const struct policy *policy,
 					       enum policy_operation operation)
 {

@@ -20,6 +20,9 @@ struct policy_staff policy_needed_staff(const struct policy *policy);
  * cases, or else the one with the fewest other operations. Returns NULL if there is none.
  */
 const struct policy_purpose *policy_casework(const struct policy *policy, const char *preferred);
+bool policy_has_class(const struct policy_purpose *purpose, const char *class);
+/* Returns "officer" if the purpose is for that class, and otherwise its first class. */
+const char *policy_officers_class(const struct policy_purpose *casework);
 /* Returns the first purpose that has the operation and is no rehearsal, or NULL. */
 const struct policy_purpose *policy_first_user(const struct policy *policy,
 					       enum policy_operation operation);

@@ -106,6 +106,8 @@ class EstateTest(Commissioning):
         wait_for(lambda: "BiomatchNotCommissioned" in self.a.daemon.page("/status")[1], "the alert")
         self.assertIn("cameras hall/lane:wide", run(BUILD + "/biomatch", "doctor", "--config", self.a.path("doctor.yaml")).stdout)
         threshold = self.commission()
+        self.assertRegex(run(BUILD + "/biomatch", "doctor", "--config", self.a.path("doctor.yaml")).stdout,
+                         r"warn +commissioning .*: 1399\n.*biomatch liveness accept --purpose=")
         self.check_attacks()
         self.check_standby_and_estate(threshold)
 

@@ -3,12 +3,13 @@
 """A register that grows: the warnings before it outgrows its purposes, and the long search for duplicates."""
 import json
 import os
+import signal
 import unittest
 
 import numpy
 
 from drawn import DIM, Seal, unit
-from harness import BUILD, run
+from harness import BUILD, run, wait_for
 from messages import enrolment
 from served import ENROLMENT, POLICY, Client, Served, read
 
@@ -66,6 +67,20 @@ class GrowthTest(Served):
             "ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % self.daemon.ops_port()))
         self.assertIn("gallery people has 90 % of the references that the gallery_size of purpose twins allows",
                       run(BUILD + "/biomatch", "doctor", "--config=" + config).stdout)
+        self.check_measurement(config)
+
+    def check_measurement(self, config):
+        def finding():
+            return next(one for one in json.loads(run(BUILD + "/biomatch", "doctor", "--json", "--config=" + config).stdout) if one["part"] == "measurement")
+
+        lack = finding()
+        self.assertEqual(lack["found"], "gallery people is not measured, so searches of it are refused")
+        done = run("sh", "-c", lack["fix"], env={**os.environ, "PATH": BUILD + ":" + os.environ["PATH"], "BIOMATCH_TARGET": "127.0.0.1:%d" % self.daemon.port})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("raise target_fpir", finding()["fix"])
+        self.write("policy.yaml", self.policy.replace("target_fpir: 0.0001", "target_fpir: 0.1"))
+        self.daemon.process.send_signal(signal.SIGHUP)
+        wait_for(lambda: finding()["found"] == "gallery people is measured", "the new target")
 
     def test_duplicates_go_on(self):
         # 60 names of one face are 1,770 pairs, and so two pages.

@@ -12,7 +12,7 @@ import yaml
 from harness import BUILD, ROOT, Place, run
 from served import POLICY, read
 
-IMPORT = "purpose register-import writes to gallery residents without its duplicate check"
+IMPORT = "purpose register-import is still open, and enrols without the checks of a counter"
 
 
 def follow(policy, found, fix):
@@ -41,13 +41,12 @@ class AdviceTest(Place):
         self.write("policy.yaml", policy)
         findings = json.loads(run(BUILD + "/biomatch", "doctor", "--json", "--config", self.path("biomatchd.yaml")).stdout)
         self.assertEqual([one["verdict"] for one in findings if one["part"] == "configuration"], ["good"], findings)
-        findings = [one for one in findings if one["part"] == "guards"]
+        findings = [one for one in findings if one["part"] == "guards" or one["found"] == IMPORT]
         self.assertLessEqual({one["verdict"] for one in findings}, {"warn"})
         return {one["found"]: one["fix"] for one in findings}
 
     def test_shipped_policies_lack_nothing(self):
-        imports = [IMPORT.replace("residents", gallery) for gallery in ("visitors", "drivers", "residents")]
-        for path, expected in (("config/policy.yaml", []), ("src/tools/try/policy.yaml", []), ("config/hongkong.yaml", imports)):
+        for path, expected in (("config/policy.yaml", []), ("src/tools/try/policy.yaml", []), ("config/hongkong.yaml", [IMPORT])):
             self.assertEqual(list(self.advice(read(ROOT + "/" + path).decode())), expected)
 
     def test_its_lines_mend_a_released_policy(self):

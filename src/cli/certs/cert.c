@@ -402,6 +402,16 @@ X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri
 	return NULL;
 }
 
+int cert_run(const struct cli *cli, int (*run)(struct cli *), const char *const *args, size_t n)
+{
+	struct cli one = {.options = cli->options};
+
+	one.options.n_args = n;
+	for (size_t i = 0; i < n; i++)
+		one.options.args[i] = (char *)args[i];
+	return run(&one);
+}
+
 int run_cert_ca(struct cli *cli)
 {
 	const struct request request = {.purpose = &ca_purpose,

@@ -39,6 +39,9 @@ int cert_certify(const struct cli *cli, const char *ca, const char *base, EVP_PK
  */
 X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri,
 			 const struct cert_person *person, unsigned days);
+/* Runs one of the commands of `biomatch cert` with these arguments. */
+int cert_run(const struct cli *cli, int (*run)(struct cli *), const char *const *args,
+	     size_t n) BM_MUST_CHECK;
 bool cert_staff_id_valid(const char *id);
 /* Returns the first certificate of a PEM file, or NULL. */
 X509 *cert_read_file(const char *path);

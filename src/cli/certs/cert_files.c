@@ -133,8 +133,10 @@ void cert_files_deinit(struct cert_files *files)
 int cert_files_finish(const struct cli *cli, struct cert_files *files, int result)
 {
 	if (!result && cli->options.json)
-		result =
-			json_tell(json_pack("{s:i}", "written", 1 + cert_files_have_secret(files)));
+		result = cli->options.is_step
+				 ? EXIT_DONE
+				 : json_tell(json_pack("{s:i}", "written",
+						       1 + cert_files_have_secret(files)));
 	else if (!result && cert_files_have_secret(files))
 		printf("wrote %s and %s\n", files->public_path, files->secret_path);
 	else if (!result)

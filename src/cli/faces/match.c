@@ -52,6 +52,8 @@ static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t 
 	print_decision(r->decision);
 	print_reason("reason", r->reason);
 	print_hint(r->hint);
+	if (*r->case_id)
+		print_fact("case", "%s", r->case_id);
 	match_print_renew(r->renew, r->reason);
 	document_print_band(r->band);
 	if (*r->encounter_id)

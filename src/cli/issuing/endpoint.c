@@ -221,13 +221,13 @@ int issuing_provide(struct issuing *run, const struct policy_member *member)
 	return result;
 }
 
-int issuing_copy_ca(const struct issuing *run)
+int issuing_copy_ca(const struct issuing *run, const char *folder)
 {
 	struct cert_files files;
 	char base[PATH_MAX];
 	int result;
 
-	snprintf(base, sizeof(base), "%s/ca", run->cli->options.args[0]);
+	snprintf(base, sizeof(base), "%s/ca", folder);
 	result = cert_files_init(run->cli, &files, base, ".pem");
 	if (!result && access(files.public_path, F_OK))
 		result = PEM_write_bio_X509(files.public, run->ca.cert) == 1

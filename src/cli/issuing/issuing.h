@@ -1,6 +1,7 @@
 /*
- * One run of `cert estate`. Functions that return an int return an exit code. A fault of one
- * endpoint is a remark, and the run continues. A file that cannot be written ends the run.
+ * One run of `cert estate` or `cert officers`. Functions that return an int return an exit code. A
+ * fault of one endpoint is a remark, and the run continues. A file that cannot be written ends the
+ * run.
  */
 #ifndef CLI_ISSUING_ISSUING_H
 #define CLI_ISSUING_ISSUING_H
@@ -11,13 +12,21 @@
 struct issuing {
 	const struct cli *cli;
 	struct policy *policy;
+	char policy_path[PATH_MAX], ca_base[PATH_MAX];
 	struct issuer ca;
+	char ca_key[CERT_HEX_MAX]; /* as in the record */
 	int64_t ca_until_s;
 	struct cert_record record; /* locked, except in a dry run */
 	struct cert_ledger ledger;
 	json_t *issued, *renewed, *remarks, *skipped; /* arrays */
 	size_t chosen, lacking; /* endpoints; those of them without a valid certificate */
 };
+
+/* run.c */
+/* Reads the policy. Call issuing_close after a failure, too. */
+int issuing_open(struct issuing *run, const struct cli *cli, const char *folder) BM_MUST_CHECK;
+int issuing_open_ca(struct issuing *run) BM_MUST_CHECK;
+void issuing_close(struct issuing *run);
 
 /* report.c */
 /* Returns whether the options choose this endpoint. */
@@ -38,7 +47,7 @@ int issuing_sign(struct issuing *run, const struct policy_member *member, EVP_PK
 /* Renews the endpoint's certificate in the folder, or makes a key and its first certificate. */
 int issuing_provide(struct issuing *run, const struct policy_member *member) BM_MUST_CHECK;
 /* Puts the CA's certificate into the folder, unless that has a ca.pem. */
-int issuing_copy_ca(const struct issuing *run) BM_MUST_CHECK;
+int issuing_copy_ca(const struct issuing *run, const char *folder) BM_MUST_CHECK;
 
 /* requests.c */
 int issuing_sign_requests(struct issuing *run) BM_MUST_CHECK;

@@ -7,19 +7,26 @@
 #include "cli/core/policy_file.h"
 #include "issuing.h"
 
-static int issuing_open_policy(struct issuing *run)
+int issuing_open(struct issuing *run, const struct cli *cli, const char *folder)
 {
-	const struct options *o = &run->cli->options;
-	char own[PATH_MAX];
-	const char *path = o->policy ?: own;
-	int result;
+	const struct options *o = &cli->options;
+	char config[PATH_MAX];
 
-	policy_file_locate(local_config(o), own);
-	result = policy_file_open(run->cli, path, &run->policy);
-	if (result || policy_has_estate(run->policy))
-		return result;
-	return cert_fail(run->cli, path, "has no estate",
-			 "list the endpoints there, or certify each with 'biomatch cert endpoint'");
+	*run = (struct issuing){.cli = cli,
+				.issued = json_array(),
+				.renewed = json_array(),
+				.remarks = json_array(),
+				.skipped = o->requests ? json_array() : NULL};
+	if (!*folder)
+		return cli_fail(cli, EXIT_USAGE,
+				&(struct failure){.message = "FOLDER is empty; name one"});
+	snprintf(config, sizeof(config), "%s", local_config(o));
+	snprintf(run->ca_base, PATH_MAX, "%.4000s/pki/ca", dirname(config));
+	if (o->policy)
+		snprintf(run->policy_path, PATH_MAX, "%s", o->policy);
+	else
+		policy_file_locate(local_config(o), run->policy_path);
+	return policy_file_open(cli, run->policy_path, &run->policy);
 }
 
 static bool issuing_finds(const struct issuing *run, const char *name, bool is_site)
@@ -54,9 +61,10 @@ static int issuing_check_names(const struct issuing *run, const struct list *nam
 	return EXIT_DONE;
 }
 
-static int issuing_open_ca(struct issuing *run, const char *base)
+int issuing_open_ca(struct issuing *run)
 {
 	const struct cli *cli = run->cli;
+	const char *base = cli->options.signer ? cli->options.signer : run->ca_base;
 	struct cert_entry own;
 	const int result =
 		cert_open_issuer(cli, base, &run->ca)
@@ -67,11 +75,29 @@ static int issuing_open_ca(struct issuing *run, const char *base)
 	if (!cert_entry_init(&own, run->ca.cert, run->ca.cert) ||
 	    !cert_ledger_init(&run->ledger, &run->record, run->ca.cert))
 		return cert_fail_path(cli, "read", run->record.path, BM_ENOMEM);
+	memcpy(run->ca_key, own.key, sizeof(own.key));
 	run->ca_until_s = own.until_s;
 	if (own.until_s > clock_wall_ms() / 1000)
 		return EXIT_DONE;
 	return cert_fail(cli, base, "this CA has ended",
 			 "make a new one with 'biomatch cert ca', and name it with --signer");
+}
+
+/* A renewed officer has a new key, and keeps the former one until its certificate ends. */
+static bool issuing_has_one_holder(const struct issuing *run, const json_t *keys)
+{
+	const struct cert_person *first = NULL;
+
+	for (size_t i = 0; i < run->record.n; i++) {
+		const struct cert_entry *entry = &run->record.entries[i];
+
+		if (!json_object_get(keys, entry->key))
+			continue;
+		first = first ? first : &entry->person;
+		if (!cert_same_person(first, &entry->person))
+			return false;
+	}
+	return true;
 }
 
 /* Checks an endpoint that the CA has certified earlier, for these keys. */
@@ -85,7 +111,7 @@ static int issuing_review(struct issuing *run, const char *uri, json_t *keys)
 	if (!policy_find_member(run->policy, uri, &member))
 		snprintf(why, sizeof(why), "certified, but %s; list it or revoke it",
 			 issuing_why_unlisted(run, uri));
-	else if (json_object_size(keys) > 1)
+	else if (json_object_size(keys) > 1 && !issuing_has_one_holder(run, keys))
 		snprintf(why, sizeof(why),
 			 "the name is there twice: it is certified for %zu keys; revoke the others "
 			 "by their serial numbers",
@@ -113,7 +139,7 @@ static int issuing_work(struct issuing *run)
 {
 	const struct options *o = &run->cli->options;
 	struct policy_member member = {0};
-	int result = o->dry_run ? EXIT_DONE : issuing_copy_ca(run);
+	int result = o->dry_run ? EXIT_DONE : issuing_copy_ca(run, o->args[0]);
 
 	while (!result && policy_next_member(run->policy, &member)) {
 		if (!issuing_chooses(run, &member))
@@ -128,7 +154,7 @@ static int issuing_work(struct issuing *run)
 	return result ?: issuing_review_all(run) ?: issuing_report(run);
 }
 
-static void issuing_close(struct issuing *run)
+void issuing_close(struct issuing *run)
 {
 	json_decref(run->issued);
 	json_decref(run->renewed);
@@ -144,24 +170,18 @@ static void issuing_close(struct issuing *run)
 int run_cert_estate(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	struct issuing run = {.cli = cli,
-			      .issued = json_array(),
-			      .renewed = json_array(),
-			      .remarks = json_array(),
-			      .skipped = o->requests ? json_array() : NULL};
-	char config[PATH_MAX], ca[PATH_MAX];
-	int result = *o->args[0]
-			     ? issuing_open_policy(&run)
-			     : cli_fail(cli, EXIT_USAGE,
-					&(struct failure){.message = "FOLDER is empty; name one"});
+	struct issuing run;
+	int result = issuing_open(&run, cli, o->args[0]);
 
-	snprintf(config, sizeof(config), "%s", local_config(o));
-	snprintf(ca, sizeof(ca), "%.4000s/pki/ca", dirname(config));
+	if (!result && !policy_has_estate(run.policy))
+		result = cert_fail(
+			cli, run.policy_path, "has no estate",
+			"list the endpoints there, or certify each with 'biomatch cert endpoint'");
 	if (!result)
 		result = issuing_check_names(&run, &o->classes, false)
 				 ?: issuing_check_names(&run, &o->sites, true);
 	if (!result)
-		result = issuing_open_ca(&run, o->signer ?: ca) ?: issuing_work(&run);
+		result = issuing_open_ca(&run) ?: issuing_work(&run);
 	issuing_close(&run);
 	return result;
 }

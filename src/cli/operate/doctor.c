@@ -7,8 +7,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <math.h>
-#include <netdb.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -34,6 +32,7 @@
 #include "cli/certs/cert.h"
 #include "cli/core/fetch.h"
 #include "cli/core/local.h"
+#include "init_settings.h"
 #include "policy/members.h"
 #include "roll.h"
 
@@ -81,21 +80,11 @@ static void doctor_clock(struct doctor *d)
 		doctor_say(d, DOCTOR_GOOD, "clock", NULL, "%s, synchronised", text);
 }
 
-static X509 *doctor_read_certificate(const char *path)
-{
-	FILE *file = fopen(path, "re");
-	X509 *cert = file ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
-
-	if (file)
-		fclose(file);
-	return cert;
-}
-
 /* Whether a certificate can be read and how long it is valid. */
 static X509 *doctor_certificate(struct doctor *d, const char *part, const char *path,
 				const char *fix)
 {
-	X509 *cert = doctor_read_certificate(path);
+	X509 *cert = cert_read_file(path);
 	int days = 0, seconds = 0, all_days = 0, all_seconds = 0;
 	bool is_soon;
 	char text[UTC_SIZE];
@@ -168,31 +157,30 @@ static void doctor_purposes(struct doctor *d, const char *deployment, const char
 /* If two persons change the policy, the version in force may list more than the file. */
 static bool doctor_is_listed(struct doctor *d, const char *uri)
 {
-	char message[POLICY_MESSAGE_LEN];
-	struct policy *policy;
-	const char *why;
+	const char *why = d->policy && policy_has_estate(d->policy)
+				  ? policy_why_unlisted(d->policy, uri)
+				  : NULL;
 
-	if (!d->conf || policy_open(d->conf->policy.file, NULL, &policy, message))
-		return true;
-	why = policy_has_estate(policy) ? policy_why_unlisted(policy, uri) : NULL;
 	if (why)
 		doctor_say(d,
 			   strcmp(d->conf->policy.activation, "file") ? DOCTOR_WARN : DOCTOR_WRONG,
 			   "purposes",
 			   "biomatch cert estate FOLDER --class=admin, and name one with --cert",
 			   "none in %s: %s", d->conf->policy.file, why);
-	policy_close(policy);
 	return !why;
 }
 
 /* Who the caller is to the service: its own certificate, or the administrator's that init makes. */
-static void doctor_identity(struct doctor *d, const char *directory)
+static void doctor_identity(struct doctor *d)
 {
 	char own[PATH_MAX], fix[PATH_MAX + 32], uri[256], deployment[64], class[64];
 	const char *path = d->cli->options.certificate;
 	X509 *cert;
 
-	snprintf(own, sizeof(own), "%s/pki/admin.pem", directory);
+	file_join(own, d->folder, "pki/admin.pem");
+	/* A standby gets no administrator of its own. */
+	if (!path && d->conf && d->conf->follow.leader && access(own, F_OK))
+		path = d->conf->follow.certificate;
 	path = path ? path : own;
 	snprintf(fix, sizeof(fix), "biomatch renew %s", path);
 	cert = doctor_certificate(
@@ -211,6 +199,8 @@ static void doctor_identity(struct doctor *d, const char *directory)
 		doctor_say(d, DOCTOR_GOOD, "you", NULL, "%s", uri);
 		if (doctor_is_listed(d, uri))
 			doctor_purposes(d, deployment, class);
+		if (path == own)
+			doctor_administrator(d, cert);
 	}
 	X509_free(cert);
 }
@@ -284,23 +274,11 @@ static void doctor_descriptors(struct doctor *d)
 /* The daemon listens at an address before the machine has it, and nobody gets there. */
 static void doctor_address(struct doctor *d, const char *option, const char *address)
 {
-	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM}, *at;
-	char host[PARSE_HOST_MAX + 1];
-	uint16_t port;
-	int fd;
-
-	if (!address || parse_address(address, host, &port) || !*host ||
-	    getaddrinfo(host, NULL, &hints, &at))
-		return;
-	fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd >= 0 && bind(fd, at->ai_addr, at->ai_addrlen) && errno == EADDRNOTAVAIL)
+	if (doctor_try_address(address) == EADDRNOTAVAIL)
 		doctor_say(d, DOCTOR_WRONG, "address",
 			   "give the machine that address, or correct the configuration; 'ip "
 			   "address' lists those it has",
 			   "%s is %s, which this machine does not have", option, address);
-	if (fd >= 0)
-		close(fd);
-	freeaddrinfo(at);
 }
 
 /* After an upgrade, the former program may still run. */
@@ -419,6 +397,26 @@ static double doctor_metric(const char *metrics, const char *name)
 	return line ? strtod(line + len, NULL) : -1;
 }
 
+/* Returns the commands for a backup, and for its key if there is none. */
+static const char *doctor_fix_backup(struct doctor *d)
+{
+	const char *path = PATH_IN(d->folder, "backup.pub"), *key = QUOTED(path);
+	char backup[2 * PATH_MAX + 128] = "systemctl start biomatchd-backup";
+
+	if (!doctor_has_units(d))
+		snprintf(backup, sizeof(backup),
+			 "biomatchd --backup=$(date +%%Y%%m%%d-%%H%%M%%S).backup --key=%s%s", key,
+			 d->config_option);
+	if (!access(path, F_OK))
+		return doctor_fix(d, "%s", backup);
+	return doctor_fix(d,
+			  "(test -e backup.key || openssl genpkey -algorithm EC -pkeyopt "
+			  "group:P-256 -out backup.key) && "
+			  "openssl pkey -in backup.key -pubout -out %s && chmod 644 %s && %s  # "
+			  "then move backup.key to another machine",
+			  key, key, backup);
+}
+
 static void doctor_backup(struct doctor *d, const char *metrics)
 {
 	static const char *const is_failed[] = {"systemctl", "--quiet", "is-failed",
@@ -426,6 +424,7 @@ static void doctor_backup(struct doctor *d, const char *metrics)
 	static const char *const has_timer[] = {"systemctl", "--quiet", "is-enabled",
 						"biomatchd-backup.timer", NULL};
 	const double age = doctor_metric(metrics, "biomatch_backup_age_seconds");
+	const bool is_old = age > BACKUP_OLD_SECONDS;
 	char last[64] = "there is no good one yet";
 
 	/* Earlier versions of the service do not have this metric. */
@@ -436,19 +435,21 @@ static void doctor_backup(struct doctor *d, const char *metrics)
 		snprintf(last, sizeof(last), "the last good one is %.0f hours old",
 			 floor(age / 3600));
 	if (doctor_has_units(d) && access(BACKUP_KEY, F_OK) && local_run(has_timer))
-		doctor_say(d, DOCTOR_WARN, "backup",
-			   "make that key (install.md, Back it up); if another machine takes the "
-			   "backups, systemctl disable --now biomatchd-backup.timer",
+		doctor_say(d, is_old ? DOCTOR_LACKS : DOCTOR_WARN, "backup",
+			   is_old ? doctor_fix_backup(d)
+				  : "systemctl disable --now biomatchd-backup.timer  # if another "
+				    "machine takes the backups",
 			   "the timer makes none without " BACKUP_KEY "; %s", last);
 	else if (doctor_metric(metrics, "biomatch_backup_failed") > 0 ||
 		 (doctor_has_units(d) && local_run(is_failed)))
-		doctor_say(d, DOCTOR_WARN, "backup",
-			   "journalctl -u biomatchd-backup says why; then systemctl start "
-			   "biomatchd-backup",
+		doctor_say(d, DOCTOR_LACKS, "backup",
+			   doctor_has_units(d) ? "systemctl start biomatchd-backup || journalctl "
+						 "-n 20 -u biomatchd-backup"
+					       : doctor_fix_backup(d),
 			   "the last one has failed; %s", last);
 	else
-		doctor_say(d, age > BACKUP_OLD_SECONDS ? DOCTOR_WARN : DOCTOR_GOOD, "backup",
-			   "systemctl start biomatchd-backup, or biomatchd --backup", "%s", last);
+		doctor_say(d, is_old ? DOCTOR_LACKS : DOCTOR_GOOD, "backup", doctor_fix_backup(d),
+			   "%s", last);
 }
 
 static void doctor_failing_job(struct doctor *d, const struct reading *all,
@@ -497,15 +498,13 @@ static void doctor_jobs(struct doctor *d, const struct reading *all)
 static void doctor_reading(struct doctor *d, const char *metrics)
 {
 	char *text = strdup(metrics);
-	struct reading all = {0};
 
-	if (text && !reading_parse(text, &all)) {
-		doctor_jobs(d, &all);
-		doctor_galleries(d, &all);
-		doctor_feed(d, &all);
-		doctor_camera_faults(d, &all);
-	}
-	reading_deinit(&all);
+	if (!text || reading_parse(text, &d->metrics))
+		return;
+	doctor_jobs(d, &d->metrics);
+	doctor_galleries(d, &d->metrics);
+	doctor_feed(d, &d->metrics);
+	doctor_camera_faults(d, &d->metrics);
 }
 
 static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
@@ -690,18 +689,65 @@ static void doctor_configuration(struct doctor *d)
 	doctor_service(d);
 }
 
+static void doctor_conclude(struct doctor *d)
+{
+	if (*d->lacks)
+		doctor_say(d, DOCTOR_WARN, "go live",
+			   "run the commands above, and then the doctor again",
+			   "not yet; mend: %s%s", d->lacks,
+			   d->metrics.n ? ""
+					: "; backup, measurement, commissioning and standby are "
+					  "checked once the service runs");
+	else if (*d->unseen || !d->metrics.n)
+		doctor_say(d, DOCTOR_WARN, "go live",
+			   "check that yourself, with the list in deploy.md",
+			   "this machine cannot check: %s",
+			   *d->unseen ? d->unseen : "the service's metrics");
+	else
+		doctor_say(d, DOCTOR_GOOD, "go live", NULL,
+			   "the service has all that its policy needs");
+}
+
+/* The printed commands have to reach this service, even if an earlier init wrote no profile. */
+static void doctor_prepare_commands(struct doctor *d)
+{
+	const char *profiles = PATH_IN(d->folder, INIT_PROFILES);
+	const bool has_administrator = !access(PATH_IN(d->folder, "pki/admin.pem"), F_OK);
+	int len = 0;
+
+	if (d->cli->options.config)
+		snprintf(d->config_option, sizeof(d->config_option), " --config=%s",
+			 QUOTED(d->path));
+	if (has_administrator && access(profiles, F_OK))
+		len = snprintf(d->caller, sizeof(d->caller), "biomatch init --update%s && ",
+			       d->config_option);
+	if (has_administrator && d->cli->options.config)
+		len += snprintf(d->caller + len, sizeof(d->caller) - (size_t)len,
+				"BIOMATCH_PROFILES=%s ", QUOTED(profiles));
+	snprintf(d->caller + len, sizeof(d->caller) - (size_t)len, "biomatch");
+}
+
 int run_doctor(struct cli *cli)
 {
 	struct doctor d = {.cli = cli, .path = local_config(&cli->options)};
-	char directory[PATH_MAX];
+	char copy[PATH_MAX];
 
 	if (cli->options.json)
 		d.findings = json_array();
-	snprintf(directory, sizeof(directory), "%s", d.path);
+	snprintf(copy, sizeof(copy), "%s", d.path);
+	snprintf(d.folder, sizeof(d.folder), "%s", dirname(copy));
+	doctor_prepare_commands(&d);
 	doctor_kernel(&d);
 	doctor_clock(&d);
 	doctor_configuration(&d);
-	doctor_identity(&d, dirname(directory));
+	doctor_identity(&d);
+	if (d.policy) {
+		doctor_officers(&d);
+		doctor_needs(&d);
+		policy_close(d.policy);
+	}
+	doctor_conclude(&d);
+	reading_deinit(&d.metrics);
 	if (d.conf)
 		conf_close(d.conf);
 	if (d.findings && json_tell(d.findings))

@@ -2,25 +2,52 @@
 #ifndef CLI_DOCTOR_H
 #define CLI_DOCTOR_H
 
+#include <openssl/types.h>
+
 #include "base/conf/conf.h"
 #include "base/conf/yaml.h"
-#include "cli/cli.h"
+#include "cli/core/local.h"
 #include "policy/policy.h"
 #include "watch/alerts/reading.h"
 
-enum verdict { DOCTOR_GOOD, DOCTOR_WARN, DOCTOR_WRONG };
+#define DOCTOR_LIST_LEN 512
+
+enum verdict {
+	DOCTOR_GOOD,
+	DOCTOR_WARN,
+	DOCTOR_UNSEEN, /* a warning of a need that this machine cannot check */
+	DOCTOR_LACKS,  /* a warning that keeps the service from going live */
+	DOCTOR_WRONG,
+};
 
 struct doctor {
 	const struct cli *cli;
-	const char *path;  /* of the configuration */
-	struct conf *conf; /* NULL where it cannot be read */
-	json_t *findings;  /* NULL for text */
+	const char *path;                  /* of the configuration */
+	struct conf *conf;                 /* NULL where it cannot be read */
+	json_t *findings;                  /* NULL for text */
+	struct policy *policy;             /* of policy.file; NULL if it cannot be read */
+	struct reading metrics;            /* empty if the service does not answer */
+	char folder[PATH_MAX];             /* of the configuration */
+	char config_option[PATH_MAX + 16]; /* " --config=FILE", or empty */
+	char caller[3 * PATH_MAX]; /* the command that calls the service as its administrator */
+	char fix[6 * PATH_MAX];
+	char lacks[DOCTOR_LIST_LEN], unseen[DOCTOR_LIST_LEN]; /* the parts with these verdicts */
 	bool wrong;
 };
 
 /* Says what was found; fix is a command or what to do, NULL where nothing has to be done. */
 void doctor_say(struct doctor *d, enum verdict verdict, const char *part, const char *fix,
 		const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* Returns a fix, which lasts until the next call. A command has its remarks behind "#". */
+const char *doctor_fix(struct doctor *d, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+/* Returns the end of a command that changes the configuration. */
+const char *doctor_then_restart(const struct doctor *d);
+/* Returns the purpose under which the administrator has an operation. gallery may be NULL. */
+const char *doctor_purpose(const struct doctor *d, enum policy_operation operation,
+			   const char *gallery);
+/* Returns 0 if nobody listens at this fixed address of the machine, and otherwise an errno. */
+int doctor_try_address(const char *address);
 /* Returns whether the packaged systemd units use this configuration. */
 bool doctor_has_units(const struct doctor *d);
 
@@ -28,7 +55,14 @@ bool doctor_has_units(const struct doctor *d);
 void doctor_estate(struct doctor *d, const json_t *table);
 void doctor_galleries(struct doctor *d, const struct reading *metrics);
 
-/* doctor_policy.c */
+/* doctor_officers.c. cert is pki/admin.pem. */
+void doctor_officers(struct doctor *d);
+void doctor_administrator(struct doctor *d, const X509 *cert);
+
+/* doctor_needs.c */
+void doctor_needs(struct doctor *d);
+
+/* doctor_policy.c. It opens d->policy. */
 void doctor_policy(struct doctor *d);
 
 /* doctor_cameras.c */

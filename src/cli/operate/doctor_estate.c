@@ -48,9 +48,11 @@ void doctor_estate(struct doctor *d, const json_t *table)
 	if (!expected)
 		return;
 	if (uncertified)
-		doctor_say(d, DOCTOR_WARN, "estate",
-			   "biomatch cert estate FOLDER --site=SITE; another CA's count once they "
-			   "connect",
+		doctor_say(d, DOCTOR_LACKS, "estate",
+			   doctor_fix(d,
+				      "biomatch cert estate certificates%s  # another CA's count "
+				      "once they connect",
+				      d->config_option),
 			   "%lld of %lld endpoints have no known valid certificate%s", uncertified,
 			   expected, doctor_name_groups(table, "uncertified", names));
 	doctor_say(d, roll_number(table, "missing") ? DOCTOR_WARN : DOCTOR_GOOD, "estate",
@@ -103,7 +105,7 @@ void doctor_galleries(struct doctor *d, const struct reading *metrics)
 	const struct yaml_value *purposes;
 	struct yaml_tree *tree;
 
-	if (reading_sum(metrics, "biomatch_estate_expected", NULL) < 1 ||
+	if (!d->policy || reading_sum(metrics, "biomatch_estate_expected", NULL) < 1 ||
 	    yaml_tree_open(d->conf->policy.file, &tree, message))
 		return;
 	purposes = yaml_find(yaml_tree_root(tree), "purposes");
@@ -112,7 +114,9 @@ void doctor_galleries(struct doctor *d, const struct reading *metrics)
 	yaml_tree_close(tree);
 	names[strlen(names) - 1] = '\0';
 	if (*names)
-		doctor_say(d, DOCTOR_WARN, "galleries",
-			   "biomatch gallery create --policy=FILE --purpose=PURPOSE",
+		doctor_say(d, DOCTOR_LACKS, "galleries",
+			   doctor_fix(d, "%s gallery create --policy=%s --purpose=%s", d->caller,
+				      QUOTED(d->conf->policy.file),
+				      doctor_purpose(d, POLICY_ADMIN, NULL)),
 			   "the policy names galleries that do not exist:%s", names);
 }

@@ -17,8 +17,8 @@ void doctor_policy(struct doctor *d)
 	/* The daemon's check reports a file that cannot be loaded. */
 	if (policy_open(d->conf->policy.file, NULL, &policy, message))
 		return;
+	d->policy = policy;
 	policy_review_guards(policy, &adviser);
 	policy_review_gaps(policy, &adviser);
 	doctor_liveness(d, policy);
-	policy_close(policy);
 }

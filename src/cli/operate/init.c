@@ -68,18 +68,6 @@ static int init_refuse_existing(const struct cli *cli)
 	return EXIT_DONE;
 }
 
-/* One of the commands of `biomatch cert`, with these arguments. */
-static int init_cert(const struct cli *cli, int (*run)(struct cli *), const char *const *args,
-		     size_t n)
-{
-	struct cli one = {.options = cli->options};
-
-	one.options.n_args = n;
-	for (size_t i = 0; i < n; i++)
-		one.options.args[i] = (char *)args[i];
-	return run(&one);
-}
-
 /* The names by which endpoints reach the service: those given, or this machine's. */
 static int init_server(const struct cli *cli, int (*run)(struct cli *), const char *const *before,
 		       size_t n_before)
@@ -95,7 +83,7 @@ static int init_server(const struct cli *cli, int (*run)(struct cli *), const ch
 	if (!o->n_args && !gethostname(host, sizeof(host) - 1) && strcmp(host, "localhost"))
 		args[n++] = host;
 	args[n++] = "localhost";
-	return init_cert(cli, run, args, n);
+	return cert_run(cli, run, args, n);
 }
 
 /* The CA outlives what it signs. */
@@ -104,7 +92,7 @@ static int init_ca(const struct cli *cli)
 	struct cli one = {.options = cli->options};
 
 	one.options.days = CA_DAYS;
-	return init_cert(&one, run_cert_ca, (const char *[]){"pki/ca"}, 1);
+	return cert_run(&one, run_cert_ca, (const char *[]){"pki/ca"}, 1);
 }
 
 static int init_make_service(const struct cli *given)
@@ -115,9 +103,9 @@ static int init_make_service(const struct cli *given)
 	/* These are about the administrator alone. */
 	cli.options.officer = cli.options.staff_id = NULL;
 	cli.options.rank = 0;
-	result = init_cert(&cli, run_cert_key, (const char *[]){"store.key"}, 1);
+	result = cert_run(&cli, run_cert_key, (const char *[]){"store.key"}, 1);
 	if (!result)
-		result = init_cert(&cli, run_cert_audit, (const char *[]){"audit"}, 1);
+		result = cert_run(&cli, run_cert_audit, (const char *[]){"audit"}, 1);
 	if (result)
 		return result;
 	if (cli.options.request)
@@ -133,8 +121,8 @@ static int init_make(const struct cli *cli, const char *administrator)
 	int result = init_make_service(cli);
 
 	if (!result && !o->request)
-		result = init_cert(cli, run_cert_endpoint,
-				   (const char *[]){"pki/ca", "pki/admin", administrator}, 3);
+		result = cert_run(cli, run_cert_endpoint,
+				  (const char *[]){"pki/ca", "pki/admin", administrator}, 3);
 	if (!result && o->policy && !o->json)
 		printf("the administrator %s %s\n", o->request ? "needs a certificate for" : "is",
 		       administrator);
@@ -223,6 +211,7 @@ static int init_name_administrator(const struct cli *cli)
 	char uri[CERTNAME_MAX];
 	int result;
 
+	one.options.is_step = true;
 	one.options.args[0] = uri;
 	one.options.n_args = 1;
 	if (!cert || certname_endpoint(cert, NULL, uri) || !*uri) {

@@ -10,6 +10,7 @@
 #include "cli/core/local.h"
 #include "policy/needs.h"
 
+#define SETTINGS_SERVER      "0.0.0.0:8443" /* the default of server.listen */
 #define SETTINGS_ADDRESS_LEN (PARSE_HOST_MAX + 16)
 /* The usual ports are 8443 for the service and 8445 for the officers' page. */
 #define SETTINGS_PAGE_AFTER 2
@@ -36,6 +37,11 @@ static struct settings_address settings_read_address(const struct yaml_tree *tre
 	if (parse_address(stated ? stated->text : usual, address.host, &address.port))
 		address.port = 0;
 	return address;
+}
+
+static bool settings_is_everywhere(const struct settings_address *address)
+{
+	return !*address->host || !strcmp(address->host, "0.0.0.0") || !strcmp(address->host, "::");
 }
 
 static const char *settings_write_address(const char *host, unsigned port,
@@ -142,7 +148,7 @@ static void settings_add(struct settings *s, const char *section, const char *na
 static void settings_add_page(struct settings *s, const struct policy_purpose *casework)
 {
 	const struct settings_address server =
-		settings_read_address(s->tree, "server", "0.0.0.0:8443");
+		settings_read_address(s->tree, "server", SETTINGS_SERVER);
 	const struct settings_address ops = settings_read_address(s->tree, "ops", "127.0.0.1:8444");
 	const int step = server.port < UINT16_MAX - 2 * SETTINGS_PAGE_AFTER ? SETTINGS_PAGE_AFTER
 									    : -SETTINGS_PAGE_AFTER;
@@ -192,11 +198,34 @@ int init_switch_on(const struct cli *cli, const char *config, const struct polic
 	return EXIT_DONE;
 }
 
+int init_add_follow(const struct cli *cli, const char *config, const char *leader,
+		    const char *purpose)
+{
+	struct settings s = {.cli = cli, .path = config};
+	char address[SETTINGS_ADDRESS_LEN];
+	struct settings_address server;
+
+	if (settings_open(cli, config, &s.tree))
+		return EXIT_LOCAL;
+	server = settings_read_address(s.tree, "server", SETTINGS_SERVER);
+	settings_add(&s, "follow", "max_age", "15m");
+	settings_add(&s, "follow", "purpose", purpose);
+	settings_add(&s, "follow", "ca", "pki/ca.pem");
+	settings_add(&s, "follow", "private_key", "pki/standby.key");
+	settings_add(&s, "follow", "certificate", "pki/standby.pem");
+	settings_add(&s, "follow", "leader", settings_write_address(leader, server.port, address));
+	yaml_tree_close(s.tree);
+	if (!settings_is_everywhere(&server))
+		fprintf(stderr, "warning: %s listens at %s; write the standby's address there\n",
+			config, server.host);
+	return s.has_failed ? cert_fail(cli, config, "an option could not be added", NULL)
+			    : EXIT_DONE;
+}
+
 /* The certificate of init always names localhost, but not each address of the machine. */
 static void settings_describe_target(const struct settings_address *server, char *out, size_t room)
 {
-	const bool is_local = !*server->host || !strcmp(server->host, "0.0.0.0") ||
-			      !strcmp(server->host, "::") || !strcmp(server->host, "127.0.0.1");
+	const bool is_local = settings_is_everywhere(server) || !strcmp(server->host, "127.0.0.1");
 	char address[SETTINGS_ADDRESS_LEN];
 
 	settings_write_address(is_local ? "localhost" : server->host, server->port, address);
@@ -215,7 +244,7 @@ int init_write_profile(const struct cli *cli, const char *config, bool *is_writt
 		return EXIT_DONE;
 	if (settings_open(cli, config, &tree))
 		return EXIT_LOCAL;
-	server = settings_read_address(tree, "server", "0.0.0.0:8443");
+	server = settings_read_address(tree, "server", SETTINGS_SERVER);
 	yaml_tree_close(tree);
 	if (server.port)
 		settings_describe_target(&server, target, sizeof(target));

@@ -17,6 +17,9 @@
  */
 int init_switch_on(const struct cli *cli, const char *config, const struct policy *policy,
 		   char **before) BM_MUST_CHECK;
+/* Makes a copy of the leader's configuration that of its standby, in any directory. */
+int init_add_follow(const struct cli *cli, const char *config, const char *leader,
+		    const char *purpose) BM_MUST_CHECK;
 /* Writes the profile of pki/admin.pem, unless the file of profiles exists. */
 int init_write_profile(const struct cli *cli, const char *config, bool *is_written) BM_MUST_CHECK;
 

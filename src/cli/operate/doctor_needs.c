@@ -1,0 +1,274 @@
+/* doctor: what the policy needs before the service goes live, besides officers and a backup. */
+#include <math.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "doctor.h"
+#include "init_settings.h"
+#include "policy/members.h"
+#include "policy/needs.h"
+
+/* An estate of this size needs a second machine, even if its policy provides for none. */
+#define DOCTOR_LARGE_ESTATE 50
+/* The default and the limit of calibrate --probes. */
+#define DOCTOR_USUAL_PROBES 3000
+#define DOCTOR_MOST_PROBES  30000
+
+static size_t doctor_count_samples(const struct doctor *d, const char *name, const char *gallery)
+{
+	char label[READING_LABEL_MAX];
+	size_t n = 0;
+
+	for (size_t i = 0; i < d->metrics.n; i++) {
+		if (strcmp(d->metrics.samples[i].name, name) != 0)
+			continue;
+		reading_label(&d->metrics.samples[i], "gallery", label);
+		n += !strcmp(label, gallery);
+	}
+	return n;
+}
+
+static void doctor_issuers(struct doctor *d)
+{
+	const struct policy_purpose *user = policy_first_user(d->policy, POLICY_VERIFY_DOCUMENT);
+	const char *stated = d->conf->documents.csca;
+	const char *folder = stated ? stated : PATH_IN(d->folder, INIT_CSCA);
+	const size_t states = doctor_count_samples(d, "biomatch_csca_end_seconds", "");
+	char import[PATH_MAX + 96];
+
+	if (!user || (stated && !d->metrics.n))
+		return;
+	snprintf(import, sizeof(import),
+		 "biomatch csca import masterlist.ml --signer=signer.pem --out=%s", QUOTED(folder));
+	if (!stated)
+		doctor_say(d, DOCTOR_LACKS, "passports",
+			   doctor_fix(d, "%s%sbiomatch init --update%s%s",
+				      access(folder, F_OK) ? import : "",
+				      access(folder, F_OK) ? " && " : "", d->config_option,
+				      doctor_then_restart(d)),
+			   "purpose %s checks passports' chips, but no issuer is trusted",
+			   user->name);
+	else if (!states)
+		doctor_say(d, DOCTOR_LACKS, "passports", "systemctl restart biomatchd",
+			   "the running service has not loaded the issuers in %s", stated);
+	else if (reading_sum(&d->metrics, "biomatch_csca_first_end_seconds", NULL) < 1)
+		doctor_say(d, DOCTOR_LACKS, "passports", import,
+			   "the certificates of all trusted issuers have ended");
+	else
+		doctor_say(d, DOCTOR_GOOD, "passports", NULL,
+			   "states whose issuers are trusted: %zu", states);
+}
+
+/* Returns the commands that take a purpose out of the policy in force. */
+static const char *doctor_fix_close(struct doctor *d, const char *name)
+{
+	if (strcmp(d->conf->policy.activation, "file") != 0)
+		return doctor_fix(d,
+				  "biomatch policy close %s%s && %s policy propose %s --purpose=%s "
+				  " # after the import; a second person approves it",
+				  name, d->config_option, d->caller, QUOTED(d->conf->policy.file),
+				  doctor_purpose(d, POLICY_PROPOSE_POLICY, NULL));
+	return doctor_fix(
+		d, "biomatch policy close %s%s && %s reload --purpose=%s  # after the import", name,
+		d->config_option, d->caller, doctor_purpose(d, POLICY_ADMIN, NULL));
+}
+
+static void doctor_imports(struct doctor *d)
+{
+	size_t n;
+	const struct policy_purpose *all = policy_purposes(d->policy, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (policy_is_import(d->policy, &all[i]))
+			doctor_say(d, DOCTOR_LACKS, "import", doctor_fix_close(d, all[i].name),
+				   "purpose %s is still open, and enrols without the checks of a "
+				   "counter",
+				   all[i].name);
+	}
+}
+
+/* Each purpose of a group of cameras has a sample with the same endpoints. */
+static bool doctor_repeats_cameras(const struct reading *metrics, const struct sample *one)
+{
+	char cameras[READING_LABEL_MAX], other[READING_LABEL_MAX];
+
+	reading_label(one, "cameras", cameras);
+	for (const struct sample *at = one;
+	     at > metrics->samples && !strcmp(at[-1].name, one->name); at--) {
+		reading_label(at - 1, "cameras", other);
+		if (at[-1].value > 0 && !strcmp(cameras, other))
+			return true;
+	}
+	return false;
+}
+
+static bool doctor_learns_thresholds(const struct policy *policy)
+{
+	size_t n;
+	const struct policy_purpose *all = policy_purposes(policy, &n);
+
+	while (n--) {
+		if (!all[n].rehearsal && all[n].pad_bpcer > 0)
+			return true;
+	}
+	return false;
+}
+
+static void doctor_commissioning(struct doctor *d)
+{
+	static const char name[] = "biomatch_liveness_uncommissioned";
+	const char *fix = doctor_fix(d,
+				     "%s liveness accept --purpose=%s  # once 30 people have used "
+				     "each, with an officer watching",
+				     d->caller, doctor_purpose(d, POLICY_CALIBRATE, NULL));
+	const bool has_estate = policy_has_estate(d->policy);
+	double lacking = 0;
+
+	for (size_t i = 0; i < d->metrics.n; i++) {
+		const struct sample *one = &d->metrics.samples[i];
+
+		if (!strcmp(one->name, name) && !doctor_repeats_cameras(&d->metrics, one))
+			lacking += one->value;
+	}
+	if (lacking > 0)
+		doctor_say(d, DOCTOR_LACKS, "commissioning", fix,
+			   "%s that are not commissioned, so that prints pass more easily: %.0f",
+			   has_estate ? "cameras" : "groups of cameras", lacking);
+	else if (doctor_count_samples(d, name, ""))
+		doctor_say(d, DOCTOR_GOOD, "commissioning", NULL, "all cameras are commissioned");
+	else if (!has_estate && doctor_learns_thresholds(d->policy))
+		doctor_say(d, DOCTOR_LACKS, "commissioning", fix, "no camera is commissioned yet");
+}
+
+/* Returns the strictest purpose whose searches of the gallery go by its measurement, or NULL. */
+static const struct policy_purpose *doctor_find_searcher(const struct policy *policy,
+							 const char *gallery)
+{
+	size_t n;
+	const struct policy_purpose *all = policy_purposes(policy, &n), *found = NULL;
+
+	for (const struct policy_purpose *p = all; p < all + n; p++) {
+		if (!p->rehearsal && p->target_fpir > 0 && policy_goes_by_gallery(p) &&
+		    policy_has_gallery(p, gallery) &&
+		    (!found || p->target_fpir < found->target_fpir))
+			found = p;
+	}
+	return found;
+}
+
+/* A rate of p needs 3/p people, and twice as many to hold until the gallery doubles. */
+static const char *doctor_fix_measure(struct doctor *d, const char *gallery, double fpir,
+				      const char *remark)
+{
+	const double people = fmin(ceil(6 / fpir), DOCTOR_MOST_PROBES);
+	char probes[32] = "";
+
+	if (people > DOCTOR_USUAL_PROBES)
+		snprintf(probes, sizeof(probes), " --probes=%.0f", people);
+	return doctor_fix(d, "%s calibrate --gallery=%s%s --purpose=%s%s", d->caller, gallery,
+			  probes, doctor_purpose(d, POLICY_CALIBRATE, gallery), remark);
+}
+
+static double doctor_used(const struct doctor *d, const char *name, const char *gallery,
+			  const char *limit)
+{
+	return reading_sum(&d->metrics, name,
+			   (const char *[]){"gallery", gallery, "limit", limit, NULL});
+}
+
+/* The pack's calibration covers a small gallery, which may have too few people to measure. */
+static void doctor_measurement(struct doctor *d, const char *gallery, bool is_empty)
+{
+	static const char kept[] = "biomatch_gallery_calibration_used_ratio";
+	const struct policy_purpose *searcher = doctor_find_searcher(d->policy, gallery);
+	const bool is_measured = doctor_count_samples(d, kept, gallery);
+	const char *remark = is_empty ? "  # after its import" : "", *fix;
+
+	if (!searcher)
+		return;
+	if (is_measured)
+		remark = "  # if it has too few people for that, raise target_fpir";
+	fix = doctor_fix_measure(d, gallery, searcher->target_fpir, remark);
+	if (doctor_used(d, "biomatch_gallery_size_used_ratio", gallery, "calibration") > 1 ||
+	    doctor_used(d, kept, gallery, "age") > 1 ||
+	    doctor_used(d, kept, gallery, "model") > 0 ||
+	    doctor_used(d, kept, gallery, "references") > 1)
+		doctor_say(d, DOCTOR_LACKS, "measurement", fix,
+			   "gallery %s %s, so searches of it are refused", gallery,
+			   is_measured ? "is beyond its measurement" : "is not measured");
+	else if (is_empty && !is_measured)
+		doctor_say(d, DOCTOR_WARN, "measurement", fix,
+			   "gallery %s is empty and not measured; purpose %s searches it", gallery,
+			   searcher->name);
+	else
+		doctor_say(d, DOCTOR_GOOD, "measurement", NULL, "gallery %s is %s", gallery,
+			   is_measured ? "measured"
+				       : "not measured, but still small enough for the pack's "
+					 "calibration");
+}
+
+static void doctor_measurements(struct doctor *d)
+{
+	char gallery[READING_LABEL_MAX];
+
+	for (size_t i = 0; i < d->metrics.n; i++) {
+		const struct sample *one = &d->metrics.samples[i];
+
+		if (strcmp(one->name, "biomatch_gallery_subjects") != 0)
+			continue;
+		reading_label(one, "gallery", gallery);
+		if (doctor_count_samples(d, "biomatch_gallery_size_used_ratio", gallery))
+			doctor_measurement(d, gallery, one->value < 1);
+	}
+}
+
+static bool doctor_has_large_estate(const struct policy *policy)
+{
+	struct policy_member member = {0};
+	unsigned n = 0;
+
+	while (n < DOCTOR_LARGE_ESTATE && policy_next_member(policy, &member))
+		n += member.serves_travellers;
+	return n == DOCTOR_LARGE_ESTATE;
+}
+
+static void doctor_standby(struct doctor *d)
+{
+	const struct policy_purpose *follows = policy_first_user(d->policy, POLICY_FOLLOW);
+
+	if (!strcmp(d->conf->store.log, "postgresql"))
+		doctor_say(d, DOCTOR_GOOD, "standby", NULL, "none is needed with a shared log");
+	else if (reading_sum(&d->metrics, "biomatch_followers", NULL) > 0)
+		doctor_say(d, DOCTOR_GOOD, "standby", NULL, "one follows this daemon");
+	else if (reading_sum(&d->metrics, "biomatch_standby_connected", NULL) > 0)
+		doctor_say(d, DOCTOR_GOOD, "standby", NULL, "this daemon follows its leader");
+	else if (doctor_count_samples(d, "biomatch_standby_connected", ""))
+		doctor_say(d, DOCTOR_LACKS, "standby",
+			   "journalctl -u biomatchd -p warning  # says why",
+			   "this standby does not reach its leader");
+	else if (follows)
+		doctor_say(d, DOCTOR_LACKS, "standby",
+			   doctor_fix(d,
+				      "biomatch standby prepare standby SECOND.HOST%s  # it prints "
+				      "the steps for the second machine",
+				      d->config_option),
+			   "none follows this daemon, so all endpoints stop if this machine fails");
+	else if (doctor_has_large_estate(d->policy))
+		doctor_say(d, DOCTOR_LACKS, "standby",
+			   "add to the policy's purposes, and two of its class to the estate: "
+			   "`{name: standby, legal_basis: YOURS, classes: [standby], operations: "
+			   "[follow], priority: bulk}`",
+			   "the policy allows none, so all endpoints stop if this machine fails");
+}
+
+void doctor_needs(struct doctor *d)
+{
+	doctor_issuers(d);
+	doctor_imports(d);
+	if (!d->metrics.n)
+		return;
+	doctor_measurements(d);
+	doctor_commissioning(d);
+	doctor_standby(d);
+}
