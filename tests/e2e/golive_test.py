@@ -217,6 +217,7 @@ class Stopped(unittest.TestCase):
         self.assertEqual(self.one.certify(rows, encoding="utf-16"), planned)
         self.assertEqual([(one["officer"], one["rank"], one["name"]) for one in planned["issued"]],
                          [("陳大文", "3", "biomatch://d/north-hall/guard/1"), ("陳大文", "1", "biomatch://d/office/guard/3")])
+        self.assertEqual(self.one.certify("name\n陳大文", "--class=chief")["issued"][0]["name"], "biomatch://d/office/chief/1")
         for suffix in ("key", "password"):
             self.assertEqual((self.one.home / ("officers/office/guard/3." + suffix)).stat().st_mode & 0o077, 0)
 
