@@ -90,7 +90,7 @@ LIBS_outbound := -lcurl
 DEPS_protojson := base wire
 
 DEPS_net := base http1 protojson
-LIBS_net := -levent_core -lnghttp2 -lssl
+LIBS_net := -levent_core -lnghttp2 -lssl -lz
 
 DEPS_wire := base
 LIBS_wire := -lprotobuf-c
@@ -145,8 +145,8 @@ DEPS_fsck := base audit changes db gallery wire
 
 DEPS_dump := base audit changes db gallery wire
 
-DEPS_policy    := base conf pack batch quality
-HEADERS_policy := cameras.h galleries.h members.h policy.h replay.h review.h posts.h
+DEPS_policy    := base conf text pack batch quality
+HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h
 
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
@@ -159,7 +159,7 @@ LIBS_service := -ljansson
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump fsck client
 
-DEPS_cli := policy text alerts passport accuracy base conf client outbound wire audit keys
+DEPS_cli := policy pack text alerts passport accuracy base conf client outbound wire audit keys
 LIBS_cli := -ljansson -lncurses -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core

@@ -72,7 +72,8 @@ struct options {
 	const char *use_key;
 	const char *policy, *requests;
 	struct list classes;
-	bool renew;
+	bool renew, update;
+	bool is_step; /* of another command, which prints the one JSON object */
 	const char *pack, *source, *into, *liveness;
 	bool is_default, no_browser;
 	unsigned port;
@@ -222,6 +223,8 @@ json_t *message_json(const ProtobufCMessage *message);
 json_t *text_json(const char *text);
 
 /* print.c */
+/* Writes a message without control characters. Only an indented line may continue it. */
+void print_lines(const char *text, FILE *out);
 struct table;
 struct table *table_new(size_t columns);
 void table_free(struct table *table);
@@ -295,6 +298,7 @@ int run_policy_propose(struct cli *cli);
 int run_policy_rollback(struct cli *cli);
 int run_policy_approve(struct cli *cli);
 int run_policy_show(struct cli *cli);
+int run_policy_close(struct cli *cli);
 int run_policy_list(struct cli *cli);
 int run_sign_in(struct cli *cli);
 int run_sign_out(struct cli *cli);
@@ -312,6 +316,7 @@ int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);
 int run_walk(struct cli *cli);
+int run_standby_prepare(struct cli *cli);
 int run_standby_promote(struct cli *cli);
 int run_liveness_show(struct cli *cli);
 int run_liveness_accept(struct cli *cli);
@@ -327,6 +332,7 @@ int run_gallery_list(struct cli *cli);
 int run_key_add(struct cli *cli);
 int run_key_wrap(struct cli *cli);
 int run_cert_estate(struct cli *cli);
+int run_cert_officers(struct cli *cli);
 int run_cert_sign(struct cli *cli);
 int run_cert_revoke(struct cli *cli);
 int run_cert_list(struct cli *cli);

@@ -14,7 +14,8 @@ options:
       reported as text on standard error.
   purpose:
     value: NAME
-    help: The purpose of the call, as the policy names it (BIOMATCH_PURPOSE)
+    help: The purpose of the call, as the policy names it (BIOMATCH_PURPOSE) [the only one that fits]
+    manual: If several purposes allow this endpoint the call, the error lists them.
   profile:
     value: NAME
     help: Use this profile for options that are not given, see biomatch(1) (BIOMATCH_PROFILE) [default]
@@ -127,7 +128,7 @@ options:
   list:
     value: FILE
     field: lists
-    help: "A table that says who is who in the folder: file, subject, captured, type, site"
+    help: "A table that says who is who in the folder: file, subject, captured, expires, type, site"
   column:
     value: NAME=HEADING
     field: columns
@@ -330,6 +331,8 @@ options:
     help: Only this class; repeatable [all that serve travellers]
   renew:
     help: Renew the certificates even if they do not end soon, and make no keys
+  update:
+    help: Give an existing service the options that its policy needs, and make no keys
   use-key:
     value: KEY
     help: Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI
@@ -341,6 +344,23 @@ shared:
   common: [json]
   purpose: [purpose]
   connect: [profile, target, cert, key, ca, server-name, timeout]
+
+# The headings of the help and the manual, each with the first words of its commands. A command whose first word is not
+# listed comes under the last heading.
+topics:
+  Start here: [try, evaluate, init, doctor, enrol, verify, identify, compare]
+  Pictures, passports and lanes: [analyse, extract, verify-document, walk, expect, expected]
+  People and their records: [subject, encounter, duplicates, renewals, retention]
+  Galleries: [gallery]
+  Officers: [cases, sign-in, sign-out, end-sign-in]
+  Accuracy and models: [report, calibrate, liveness, packs, model]
+  Policy: [policy]
+  Audit log: [audit]
+  Certificates and keys: [cert, renew, key, csca]
+  Running the service: [health, top, estate, reload, backup, standby, version]
+
+# These commands make calls of several operations. Without --purpose, all use the purpose that allows this one.
+leading_operations: {enrol: enrol, duplicates: duplicates}
 
 # The first words of commands that have two.
 groups:
@@ -517,7 +537,7 @@ commands:
     summary: Who walks past these cameras?
     run: run_walk
     options:
-      - gallery: The gallery to search (required)
+      - gallery: The gallery to search [the purpose's only one]
       - expected
       - zone
       - sightings
@@ -594,6 +614,7 @@ commands:
         Measures how strictly a gallery has to be searched: searches for `--probes=N` of its people (3000 by default, 60
         to 30000), each among all others, and prints the share for whom somebody was found (FPIR) and the share who were
         missed (FNIR) by threshold, with 95 % intervals. Lists whoever looks like the same person under another name.
+        It also lists the pairs that set the thresholds; record twins with `cases look-alikes`, and measure again.
         The service keeps the result, and searches by it for purposes with `calibration: gallery`; with `--dry-run` it
         keeps nothing. Other searches come first. The purpose needs the operation `calibrate`.
       PACK PICTURES: >-
@@ -1193,6 +1214,18 @@ commands:
     manual: >-
       Proposes a version of the policy and shows what it changes. Another person has to approve it at another endpoint.
 
+  policy close:
+    usage: PURPOSE...
+    summary: Take purposes out of the policy's file, as after an import
+    run: run_policy_close
+    needs: nothing
+    options: [config, policy]
+    examples: policy close register-import
+    manual: >-
+      Puts `#` in front of the lines of these purposes in the policy's file. Remove the marks to open a purpose again.
+      The service uses the file after `reload`, or after `policy propose` and its approval. If one purpose cannot be
+      closed, or no administrator would be left, nothing is changed.
+
   policy rollback:
     usage: NUMBER
     summary: Propose an earlier version once more
@@ -1386,6 +1419,19 @@ commands:
       HTML, CSV and JSON. It also shows how many travellers got through, and what stopped the others; their CSV file
       replaces an earlier one. The counts of further nodes are added up. Needs the operation `report` of the purpose.
 
+  standby prepare:
+    usage: FOLDER HOST
+    summary: Make the keys and the configuration of a standby for the service on this machine
+    run: run_standby_prepare
+    needs: nothing
+    options: [config, days]
+    examples: standby prepare standby two.example
+    manual: >-
+      Makes the new FOLDER with all files of the second machine, which endpoints reach as HOST. These are its own keys
+      and certificates, the store key, the policy, and this configuration with a section `follow`. The leader's address
+      is the first name in its certificate. The command then prints the steps that copy the store and start the standby.
+      It needs the CA that `init` has made, whose key stays on this machine.
+
   standby promote:
     summary: Make a standby the leader; stop the old leader first
     run: run_standby_promote
@@ -1455,7 +1501,8 @@ commands:
       - config
       - request
       - pack
-      - policy: Install this policy, and make its galleries
+      - policy: Install this file, or the shipped policy of this name, and make its galleries
+      - update
       - force: Accept a policy without an administrator
       - officer: Make the administrator's certificate the personal one of this officer
       - rank
@@ -1463,7 +1510,8 @@ commands:
       - days: Days of validity of the certificates [365]
     examples:
       - init biomatch.example
-      - init biomatch.example --policy=hongkong.yaml
+      - init biomatch.example --policy=hongkong
+      - init --update
     manual: >-
       Makes what a new service on this machine needs, beside its configuration: the store key, the key of the audit log,
       a certification authority, the server's certificate for these names and addresses (by default this machine's name)
@@ -1474,6 +1522,11 @@ commands:
       The administrator is the policy's first endpoint with the operation `admin`. `--policy` replaces `policy.file`,
       whose former text is kept with the suffix `.before`. It also makes the store, with each gallery that the policy
       names and its rule for ids. With `--request` or a shared log, `gallery create --policy` makes them later.
+
+      It adds the options that the policy needs to the configuration, and changes none that is stated. If a purpose
+      opens cases, the officers' page listens two ports above the service. If a purpose checks passports and `pki/csca`
+      exists, that becomes `documents.csca`. It also writes `profiles.yaml`, with which root calls as the administrator.
+      `--update` does only this, for an existing service. With `--officer`, it also makes `pki/admin.pem` personal.
 
       It also fetches the pack `sface` and writes its directory into `face.pack`. If the pack cannot be fetched, it says
       so and keeps `faceplugin`. A service that has a store, or whose configuration names another pack, keeps its pack.
@@ -1515,6 +1568,10 @@ commands:
       Checks the service on this machine: kernel, clock, configuration, models, certificates and when they end, disk,
       open files, readiness, your name in your certificate, and the purposes that you may use. Each line that begins
       with `warn` or `WRONG` is followed by what to do. The exit status is 1 if something is wrong.
+
+      It also names what the policy's file needs and the service lacks: officers and their page, commissioned cameras,
+      measured galleries, trusted issuers of passports, a backup and a standby. It warns of an import purpose that is
+      still open. The last line, `go live`, sums this up. A lack does not change the exit status.
 
   renew:
     usage: "[FILE...]"
@@ -1625,7 +1682,41 @@ commands:
     manual: >-
       Certifies the key in a device's request (PKCS #10, PEM or DER), and writes `OUT.pem`. NAME is an endpoint's URI,
       or a server's DNS name or IP address. The names and extensions in the request are ignored, so a device cannot
-      choose its own rights. A weak or revoked key is refused.
+      choose its own rights. A key is refused if it is weak or revoked, or if TLS does not accept its kind. A file with
+      several requests is refused, too.
+
+  cert officers:
+    usage: LIST FOLDER
+    summary: Issue or renew the personal certificates of a list of officers
+    run: run_cert_officers
+    needs: nothing
+    options:
+      - class: The class of these people, as in registrar [that of the officers]
+      - column: The list's heading for name, staff-id, rank, senior or site, as in rank=Grade; repeatable
+      - encoding
+      - renew: Renew the certificates even if they do not end soon
+      - replace: Also certify people whose certificate was revoked
+      - days
+      - dry-run: List who would get a certificate, and write nothing
+      - config
+      - policy
+      - signer
+    examples:
+      - cert officers officers.csv officers
+      - cert officers registrars.csv officers --class=registrar
+    manual: >-
+      LIST is a table as spreadsheets save it. It has the column `name`, and may have `staff id`, `rank`, `senior` and
+      `site`. A rank is a number, or a title in the policy's `ranks`. Without one, a senior (`yes`) has the
+      policy's `senior_rank`, and others have 1, or 0 if 1 makes a senior.
+      Each person gets a free number of the estate. A site needs a group of the
+      class there, or one with `any_site: true`.
+
+      The files are `FOLDER/SITE/CLASS/NUMBER.p12` and `.password` for a browser, and `.pem` and `.key` for commands.
+      The CA's record knows each person by staff id, or else by name. So the command can be repeated with a changed
+      list, also after FOLDER was deleted. A certificate that ends soon is renewed with a new key.
+
+      It names and skips a row that is wrong, that is there twice, or that differs from the person's valid certificate.
+      The exit status is then 3. It also names certified people who are not in the list. It never revokes anything.
 
   cert estate:
     usage: FOLDER
@@ -1658,9 +1749,10 @@ commands:
       by a URI among its alternative names, or by being stored as `SITE/CLASS/NUMBER.csr`. Nothing else is copied from
       it. Classes that serve no travellers, such as administrators, are certified only if `--class` names them.
 
-      It names and skips a request that the estate does not list, a name or key that is there twice, and a weak or
-      revoked key. It also names earlier certificates that the estate does not list or that are there twice. The exit
-      status is then 3; the other endpoints have their certificates.
+      It names and skips a request that the estate does not list, a name or key that is there twice, and a key that is
+      weak, revoked or unable to connect. It also names earlier certificates that the estate does not list or that are
+      there twice. The exit status is then 3; the other endpoints have their certificates. A file may have several
+      requests. Files without a request are listed as skipped.
 
   cert revoke:
     usage: CA ENDPOINT...

@@ -22,6 +22,7 @@ struct estate_group {
 	struct face_region region; /* of the traveller in their pictures */
 	const char *camera;        /* the kind of their cameras; "" if none is named */
 	bool judges_liveness;
+	bool any_site; /* its numbers also hold at the other sites of the estate */
 };
 
 /* An entry of the option `galleries`. Its rules are options that a purpose can have, too. */
@@ -47,18 +48,22 @@ struct policy {
 /* As policies write them. */
 extern const char *const policy_operation_names[POLICY_OPERATIONS];
 
+/* Returns whether a list has this name, or "*". */
+bool policy_lists(const char *const *list, size_t n, const char *name);
 /* Returns whether a purpose is for endpoints of this class and supplier. */
 bool policy_is_for(const struct policy_purpose *purpose, const char *class, const char *supplier);
 /* BM_EINVAL unless s is 1 to max bytes of a-z A-Z 0-9 '-' '_' '.'. */
 int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
-/* The operation of this name; BM_EINVAL. */
-int policy_operation_parse(const char *name, enum policy_operation *out) BM_MUST_CHECK;
 
 /* Reads the list of groups, whose arrays come from the policy's arena. */
 int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
 /* The estate must have endpoints of every class and supplier that a purpose names. */
 int estate_check(const struct policy *policy, const struct yaml_value *at,
 		 char *message) BM_MUST_CHECK;
+/* Returns the site that lists an endpoint: its own, or that of its group with any_site. */
+const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer);
+/* Returns whether people wait for the group's decisions, and it does not run the service. */
+bool estate_serves(const struct policy *policy, const struct estate_group *group);
 /* The group of an endpoint that is in service now; NULL where there is none. */
 const struct estate_group *estate_find(const struct policy *policy,
 				       const struct policy_endpoint *peer);

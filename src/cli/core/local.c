@@ -23,6 +23,28 @@ const struct yaml_value *local_option(const struct yaml_tree *config, const char
 	return v && v->text ? v : NULL;
 }
 
+const char *local_next_line(const char *text)
+{
+	text += strcspn(text, "\n");
+	return *text ? text + 1 : text;
+}
+
+const char *local_quote(const char *text, char out[PATH_MAX])
+{
+	char *to = out;
+
+	if (*text && !strpbrk(text, " \t\n!\"#$&'()*;<>?[\\]^`{|}~"))
+		return text;
+	*to++ = '\'';
+	for (; *text && to < out + PATH_MAX - 6; text++) {
+		if (*text == '\'')
+			to = stpcpy(to, "'\\'");
+		*to++ = *text;
+	}
+	memcpy(to, "'", 2);
+	return out;
+}
+
 int local_rewrite(const char *path, const char *text)
 {
 	char target[PATH_MAX];
@@ -104,15 +126,20 @@ pid_t local_daemon(const char *store)
 	return (pid_t)found;
 }
 
-/* Keeps the last line that is not empty. */
+/* Keeps the last line that is not empty, with the indented lines that continue it. */
 static void local_read_last_line(FILE *from, char message[LOCAL_MESSAGE])
 {
 	char line[LOCAL_MESSAGE];
 
 	while (fgets(line, sizeof(line), from)) {
-		line[strcspn(line, "\n")] = '\0';
-		if (*line)
-			memcpy(message, line, sizeof(line));
+		const size_t len = strcspn(line, "\n"), at = *line == ' ' ? strlen(message) + 1 : 0;
+
+		line[len] = '\0';
+		if (!len || at + len >= LOCAL_MESSAGE)
+			continue;
+		if (at)
+			message[at - 1] = '\n';
+		memcpy(message + at, line, len + 1);
 	}
 }
 

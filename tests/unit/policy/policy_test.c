@@ -351,9 +351,9 @@ static const struct {
 	{4, "needs target_fpir",
 	 GATE_WITH(BASICS "    operations: [identify]\n"
 			  "    galleries: [x]\n")},
-	{4, "needs all of",
+	{10, "gallery_size has no use without target_fpir",
 	 GATE_WITH(BASICS "    operations: [enrol]\n    galleries: [x]\n"
-			  "    target_fpir: 0.01\n")},
+			  "    gallery_size: 10\n")},
 	{9, "target_fmr has no use",
 	 GATE_WITH(BASICS "    operations: [analyse]\n"
 			  "    target_fmr: 0.001\n")},
@@ -444,8 +444,7 @@ static const struct {
 	{5, "pad_threshold needs", GATE_WITH("    pad_threshold: 0\n")},
 	{5, "pad_threshold needs", GATE_WITH("    pad_threshold: 1\n")},
 	{5, "pad_threshold needs", GATE_WITH("    pad_threshold: 50%\n")},
-	{4, "needs pad_threshold", GATE_WITH(BASICS "    operations: [analyse]\n    pad: refer\n")},
-	{4, "and only then",
+	{10, "pad_threshold has no use with pad: off",
 	 GATE_WITH(BASICS "    operations: [analyse]\n    pad: off\n    pad_threshold: 0.5\n")},
 	{5, "min_quality needs", GATE_WITH("    min_quality: 40\n")},
 	{5, "min_quality needs", GATE_WITH("    min_quality: {}\n")},
@@ -462,9 +461,18 @@ static const struct {
 	 GATE_WITH(BASICS "    operations: [read]\n    pad: off\n    galleries: [x]\n")},
 	{5, "raw_scores needs", GATE_WITH("    raw_scores: yes\n")},
 	{11, "estate needs a list", HEAD GATE "estate: {}\n"},
-	{12, "no such site", HEAD GATE "estate:\n  - {site: a b, class: lane, count: 1}\n"},
-	{12, "no such count", HEAD GATE "estate:\n  - {site: a, class: lane, count: 0}\n"},
-	{12, "no such number", HEAD GATE "estate:\n  - {site: a, class: lane, number: 1}\n"},
+	{12, "site: \"a b\" must be 1 to 63 letters",
+	 HEAD GATE "estate:\n  - {site: a b, class: lane, count: 1}\n"},
+	{12, "count: \"0\" must be a number from 1",
+	 HEAD GATE "estate:\n  - {site: a, class: lane, count: 0}\n"},
+	{12, "without spaces, as in acme-4k", HEAD GATE "estate:\n  - {camera: Acme 4K}\n"},
+	{12, "\"yes\" must be true or false", HEAD GATE "estate:\n  - {judges_liveness: yes}\n"},
+	{12, "a supplier comes first", HEAD GATE "estate:\n  - {site: a, supplier: acme}\n"},
+	{15, "twice, because of any_site",
+	 HEAD GATE ESTATE "  - {site: b, class: lane, count: 1, any_site: true}\n"},
+	{1, "cannot have any_site",
+	 HEAD GATE ESTATE "  - {site: b, class: lane, first: 900, count: 1, any_site: true}\n"},
+	{12, "no option \"number\"", HEAD GATE "estate:\n  - {site: a, class: lane, number: 1}\n"},
 	{12, "needs site, class and count", HEAD GATE "estate:\n  - {site: a, class: lane}\n"},
 	{12, "needs site, class and count", HEAD GATE "estate:\n  - pier\n"},
 	{12, "needs site, class and count", HEAD GATE "estate:\n  - [pier]\n"},
@@ -474,15 +482,15 @@ static const struct {
 	 HEAD GATE ESTATE "  - {site: pier, class: lane, first: 12, count: 2}\n"},
 	{12, "is not a day",
 	 HEAD GATE "estate:\n  - {site: a, class: lane, count: 1, from: 2026-02-31}\n"},
-	{12, "no such retired",
+	{12, "must be a list of one or more numbers",
 	 HEAD GATE "estate:\n  - {site: a, class: lane, count: 1, retired: 3}\n"},
 	{12, "ends before it begins",
 	 HEAD GATE "estate:\n  - {site: a, class: lane, count: 1, from: 2026-12-31, until: "
 		   "2026-12-30}\n"},
-	{12, "no such supplier",
+	{12, "supplier must be 1 to 63",
 	 HEAD GATE "estate:\n  - {supplier: [x], groups: [{site: a, class: lane, count: 1}]}\n"},
-	{1, "supplier new, of whom", HEAD GATE "    suppliers: [new]\n"},
-	{1, "class counter, of which", HEAD GATE "estate:\n  - {site: a, class: lane, count: 1}\n"},
+	{4, "supplier new, of whom", HEAD GATE "    suppliers: [new]\n"},
+	{4, "class counter, of which", HEAD GATE "estate:\n  - {site: a, class: lane, count: 1}\n"},
 	{10, "the smallest is 0.0001",
 	 GATE_WITH(BASICS "    operations: [verify]\n"
 			  "    galleries: [x]\n"
@@ -525,6 +533,9 @@ static void test_refused(void **state)
 		assert_int_equal(sscanf(message + strlen(place->path), ":%u: ", &line), 1);
 		if (!strstr(message, refused[i].reason) || line != refused[i].line)
 			fail_msg("case %zu: %s", i, message);
+		/* Each fault has a mend, with which the rest of the policy was checked. */
+		if (strstr(message, "further faults"))
+			fail_msg("case %zu is not mended: %s", i, message);
 	}
 }
 
