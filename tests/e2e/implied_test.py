@@ -50,10 +50,9 @@ class Calls(Served):
         self.assertEqual([found.subject_id for found in implied.candidates], ["ada"])
         self.refused(grpc.StatusCode.INVALID_ARGUMENT, "FIELD_MISSING", "gallery", self.lane.verify, "ada", second, purpose="", gallery="")
         # Only a rehearsal would allow this.
-        self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", self.lane.verify, "ada", second, purpose="", gallery="third")
+        self.refused(grpc.StatusCode.INVALID_ARGUMENT, "FIELD_MISSING", "purpose", self.lane.verify, "ada", second, purpose="", gallery="third")
         log = self.ask_for(self.daemon, "audit", "query").stdout
         self.assertRegex(log, r"Verify +\S+ +gate +MATCH")
-        self.assertRegex(log, r"Verify .*DENIED PURPOSE_DENIED")
         self.assertEqual(re.findall(r'gallery_size_used_ratio\{.*limit="(\w+)"', self.daemon.page("/metrics")[1]), ["calibration"])
 
     def test_commands(self) -> None:

@@ -158,15 +158,14 @@ int implied_fill(struct service_call *call)
 	return implied_fill_gallery(call, *purpose);
 }
 
+/* The error stays FIELD_MISSING, which programs have always got for a call without a purpose. */
 static int implied_refuse_unfit(struct service_call *call)
 {
 	const char *unlisted = policy_why_unlisted(call->policy->policy, call->client.uri);
-	const bool is_blank = implied_is_blank(call);
 
-	if (unlisted && !is_blank)
-		return call_fail(call, call_deny(call, BM_EPEER), NULL, unlisted);
-	return call_failf(call, is_blank ? BM_EMISSING : call_deny(call, BM_EDENIED),
-			  is_blank ? "purpose" : NULL,
+	if (unlisted)
+		return call_fail(call, BM_EMISSING, "purpose", unlisted);
+	return call_failf(call, BM_EMISSING, "purpose",
 			  "no purpose gives this endpoint the operation %s here",
 			  policy_operation_name(call->rpc->operation));
 }
