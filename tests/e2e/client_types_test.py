@@ -19,7 +19,7 @@ from shipped import pages
 
 HOME = Path(tempfile.mkdtemp(prefix="biomatch-types-"))
 MODULES = ROOT + "/build/node/node_modules"
-PAGES = "README.md", "docs/integrate.md", "clients/python/README.md", "clients/node/README.md"
+PAGES = "clients/README.md", "docs/integrate.md", "clients/python/README.md", "clients/node/README.md"
 
 
 def setUpModule() -> None:

@@ -35,8 +35,8 @@ class Pages(unittest.TestCase):
         self.install()
 
     def readme(self) -> None:
-        """The programs of the README, by what integrate.md has installed."""
-        for name, body in pages.files(read(ROOT + "/README.md").decode()).items():
+        """The programs of the clients' README, by what integrate.md has installed."""
+        for name, body in pages.files(read(ROOT + "/clients/README.md").decode()).items():
             with self.subTest(program=name):
                 with open(self.service.home + "/" + name, "w", encoding="utf-8") as file:
                     file.write(self.service.here(body))
