@@ -12,6 +12,9 @@ from PIL import Image
 ROOT = Path(__file__).resolve().parent.parent
 DATA = Path(os.environ.get("BIOMATCH_DATA") or ROOT.parent / "shared/data").resolve()
 SIZES = {"480p": (640, 480), "720p": (1280, 720), "1080p": (1920, 1080), "4K": (3840, 2160)}
+# The width and height of a frame, and the height of the portrait in it.
+VIEWS = {**{name: (width, height, height * 9 // 10) for name, (width, height) in SIZES.items()},
+         "far": (1920, 1080, 300), "upright": (1080, 1920, 400), "empty": (1920, 1080, 900)}
 NOISE, QUALITY = 3, 88  # grey levels; of JPEG
 SWAY = 20  # pixels by which a person moves between frames
 DRAW = random.Random(1)
@@ -43,14 +46,21 @@ def make_noise(width: int, height: int) -> np.ndarray:
     return np.random.default_rng(1).normal(0, NOISE, (height + 256, width, 1)).round().astype(np.int16).repeat(3, axis=2)
 
 
-def film(portrait: Path, size: str, frames: int = 1) -> list[bytes]:
-    """The portrait has nine tenths of the frame's height, and its edges fill the rest."""
-    width, height = SIZES[size]
-    high = height * 9 // 10
+def scan(path: Path) -> bytes:
+    """Returns the picture of a document."""
+    with Image.open(path) as image:
+        return encode(image.resize((image.width * 600 // image.height, 600)))
+
+
+def film(portrait: Path, view: str, frames: int = 1) -> list[bytes]:
+    """The portrait's edges fill the rest of the frame. An empty frame shows only the wall in the portrait's corner."""
+    width, height, high = VIEWS[view]
     with Image.open(portrait) as image:
-        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), Image.BILINEAR))
-    beside = (width - person.shape[1]) // 2 + SWAY + 1
-    scene = np.pad(person, ((height - high, 0), (beside, beside), (0, 0)), "edge")
+        part = (0, 0, image.width // 10, image.height // 10) if view == "empty" else None
+        sampling = Image.BILINEAR if view in SIZES else Image.LANCZOS  # A small face that is blurred looks like a print.
+        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), sampling, part))
+    beside, below = (width - person.shape[1]) // 2 + SWAY + 1, 0 if view in SIZES else (height - high) // 2
+    scene = np.pad(person, ((height - high - below, below), (beside, beside), (0, 0)), "edge")
     moments = [(DRAW.randrange(2 * SWAY), DRAW.randrange(256)) for _ in range(frames)]
     return [encode(Image.fromarray((scene[:, x:x + width] + make_noise(width, height)[y:y + height]).clip(0, 255).astype(np.uint8))) for x, y in moments]
 

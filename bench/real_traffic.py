@@ -6,13 +6,11 @@ import random
 import sys
 import threading
 import time
-from pathlib import Path
 from typing import Any, NamedTuple
 
 import grpc
-from PIL import Image
 
-from crossing_frames import Traveller, encode, film, retake
+from crossing_frames import Traveller, film, retake, scan
 from crossing_site import Endpoint, outcome, probe
 
 CALLERS = 32  # calls that can be under way at once
@@ -55,11 +53,6 @@ class Person:
     def enrolment(self, gallery: str) -> dict[str, Any]:
         """Returns the pictures of an Enrol. A kiosk needs a document, whose picture must not be the capture."""
         return {"reference": capture(self.earlier), "document": {"picture": probe([self.later_document])} if gallery == "visitors" else None}
-
-
-def scan(path: Path) -> bytes:
-    with Image.open(path) as image:
-        return encode(image.resize((image.width * 600 // image.height, 600)))
 
 
 def capture(frames: list[bytes]) -> dict[str, Any]:
