@@ -57,8 +57,7 @@ def film(portrait: Path, view: str, frames: int = 1) -> list[bytes]:
     width, height, high = VIEWS[view]
     with Image.open(portrait) as image:
         part = (0, 0, image.width // 10, image.height // 10) if view == "empty" else None
-        sampling = Image.BILINEAR if view in SIZES else Image.LANCZOS  # A small face that is blurred looks like a print.
-        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), sampling, part))
+        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), Image.BILINEAR, part))
     beside, below = (width - person.shape[1]) // 2 + SWAY + 1, 0 if view in SIZES else (height - high) // 2
     scene = np.pad(person, ((height - high - below, below), (beside, beside), (0, 0)), "edge")
     moments = [(DRAW.randrange(2 * SWAY), DRAW.randrange(256)) for _ in range(frames)]

@@ -14,35 +14,19 @@ namespace
 {
 constexpr double DISPLAY_SIDE = 1600;
 
-/* Returns a report with the faces and the turn alone. */
-face_report drawing_find_faces(struct face_engine *engine, const view &original, face_region region)
+/* Returns the quarter turns clockwise that make the main face upright. */
+int drawing_find_turn(struct face_engine *engine, const cv::Mat &pixels)
 {
-	const std::vector<view> sizes = view_sizes(original.picture.whole(), original.scale);
+	const std::vector<view> sizes = view_sizes(pixels, 1);
 	face_report report = {};
 
-	report.width = static_cast<uint32_t>(original.picture.cols * original.scale);
-	report.height = static_cast<uint32_t>(original.picture.rows * original.scale);
-	engine->area = choose_find_area(&report, region);
+	report.width = static_cast<uint32_t>(pixels.cols);
+	report.height = static_cast<uint32_t>(pixels.rows);
+	engine->area = choose_find_area(&report, {});
 	sight found = find_faces(engine, sizes, 0, &report);
 	if (!report.n_faces)
 		find_large_face(engine, sizes, found, &report);
-	return report;
-}
-
-/* Returns no pixels if the picture has no face. */
-cv::Mat drawing_make_portrait(struct face_engine *engine, const view &original,
-			      const face_drawing &drawing)
-{
-	std::vector<face_found> faces(drawing.faces, drawing.faces + drawing.n_faces);
-
-	if (faces.empty()) {
-		const face_report report = drawing_find_faces(engine, original, drawing.region);
-
-		faces.assign(report.faces, report.faces + report.n_faces);
-	}
-	for (face_found &face : faces)
-		face = view_map({canvas(), 1, 0}, face, original);
-	return faces.empty() ? cv::Mat() : portrait_draw(engine, original.picture, faces);
+	return static_cast<int>(report.turned / 90);
 }
 
 cv::Mat drawing_make_display(struct face_engine *engine, const cv::Mat &picture)
@@ -56,9 +40,15 @@ cv::Mat drawing_make_display(struct face_engine *engine, const cv::Mat &picture)
 			     std::max(1, cvRound(by * picture.rows))});
 	else
 		pixels = picture;
-	const view shown = {canvas(pixels), 1, 0};
-	const uint32_t degrees = drawing_find_faces(engine, shown, {}).turned;
-	return view_turn(shown, static_cast<int>(degrees / 90)).picture.whole();
+	return view_turn({canvas(pixels), 1, 0}, drawing_find_turn(engine, pixels)).picture.whole();
+}
+
+cv::Mat drawing_make(struct face_engine *engine, const std::vector<view> &sizes,
+		     const face_drawing &drawing)
+{
+	if (drawing.kind == FACE_DRAW_DISPLAY)
+		return drawing_make_display(engine, sizes[0].picture.whole());
+	return portrait_draw(engine, sizes, {drawing.faces, drawing.faces + drawing.n_faces});
 }
 
 int drawing_encode(const cv::Mat &pixels, size_t limit, uint8_t *jpeg, size_t *len)
@@ -78,26 +68,24 @@ int drawing_encode(const cv::Mat &pixels, size_t limit, uint8_t *jpeg, size_t *l
 int face_engine_draw(struct face_engine *engine, const uint8_t *data, size_t len,
 		     const struct face_drawing *drawing, uint8_t *jpeg, size_t *jpeg_len)
 {
-	struct picture picture;
-	int error = picture_decode({data, len}, &picture);
+	std::unique_ptr<reading> read = std::move(engine->held);
+	int error = 0;
 
-	if (error)
-		return error;
 	try {
-		const cv::Mat pixels(static_cast<int>(picture.height),
-				     static_cast<int>(picture.width), CV_8UC3, picture.pixels);
-		const view original = {canvas(pixels), picture_scale(&picture), 0};
-		const cv::Mat drawn = drawing->kind == FACE_DRAW_PORTRAIT
-					      ? drawing_make_portrait(engine, original, *drawing)
-					      : drawing_make_display(engine, pixels);
-
-		error = drawing_encode(drawn, face_drawing_limit(drawing), jpeg, jpeg_len);
+		if (!read || read->file.data != data || read->file.len != len) {
+			read = std::make_unique<reading>();
+			error = read->open({data, len}, drawing->kind == FACE_DRAW_DISPLAY
+								? picture_wish{}
+								: READING_OVERVIEW);
+		}
+		if (!error)
+			error = drawing_encode(drawing_make(engine, read->sizes, *drawing),
+					       face_drawing_limit(drawing), jpeg, jpeg_len);
 	} catch (const std::bad_alloc &) {
 		error = BM_ENOMEM;
 	} catch (const std::exception &e) {
 		log_error("model_run_failed", "reason=%s", e.what());
 		error = BM_EINTERNAL;
 	}
-	picture_deinit(&picture);
 	return error;
 }

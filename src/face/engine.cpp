@@ -29,8 +29,6 @@ namespace
 {
 /* The tip of the nose on that template. */
 constexpr double NOSE_X = 56, NOSE_Y = 72;
-/* With fewer pixels, it is cheaper to keep them all than to decode the face again. */
-constexpr uint32_t OVERVIEW_FROM = 2000000;
 
 /* A measure of a map, 0 without weights. Its features stay in the report, if there is one. */
 float measure_map(const network_output &map, const float *weights, size_t n_features,
@@ -299,6 +297,8 @@ void look(struct face_engine *engine, const std::vector<view> &sizes, double ste
 	if ((report->finding == BM_ENOFACE || report->finding == BM_EFACECUT) &&
 	    find_large_face(engine, sizes, found, report))
 		check_faces(engine, found, wanted, report);
+	if (wanted & FACE_PLACES)
+		return;
 	report->pixels = view_checksum(sizes, report->n_faces ? report->faces : nullptr);
 	measure(engine, found, step, wanted, report);
 	if (!report->finding)
@@ -488,28 +488,29 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 		       struct face_region region, struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
-	struct picture picture;
-	int error = picture_decode_overview({data, len}, {VIEW_LONGEST, OVERVIEW_FROM}, &picture);
+	int error;
 
 	std::memset(report, 0, sizeof(*report));
-	report->verdict = picture.verdict;
-	if (error)
-		return error;
-	begin_report(engine, picture, report);
-	engine->area = choose_find_area(report, region);
+	engine->held.reset();
 	try {
-		std::vector<canvas_parts> parts;
-		const std::vector<view> sizes = view_sizes(picture, parts);
+		auto read = std::make_unique<reading>();
 
+		error = read->open({data, len});
+		report->verdict = read->picture.verdict;
+		if (error)
+			return error;
+		begin_report(engine, read->picture, report);
+		engine->area = choose_find_area(report, region);
 		report->decode_us = microseconds_since(start);
-		(wanted & FACE_EACH ? look_at_each : look)(engine, sizes, picture.jpeg_step, wanted,
-							   report);
+		(wanted & FACE_EACH ? look_at_each : look)(engine, read->sizes,
+							   read->picture.jpeg_step, wanted, report);
+		if (wanted & FACE_HOLD)
+			engine->held = std::move(read);
 	} catch (const std::bad_alloc &) {
 		error = BM_ENOMEM;
 	} catch (const std::exception &e) {
 		log_error("model_run_failed", "reason=%s", e.what());
 		error = BM_EINTERNAL;
 	}
-	picture_deinit(&picture);
 	return error;
 }

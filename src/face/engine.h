@@ -2,9 +2,12 @@
 #ifndef FACE_ENGINE_H
 #define FACE_ENGINE_H
 
+#include <memory>
+
 #include "choose.h"
 #include "crop.h"
 #include "feed.h"
+#include "reading.h"
 
 extern "C" {
 #include "base/clock.h"
@@ -15,8 +18,9 @@ struct face_engine {
 	struct nn_room *room;
 	struct network *detector, *landmarks, *embedding; /* NULL: not in the pack */
 	struct network *liveness[PACK_MAX_LIVENESS];
-	struct network *overprints; /* the embedding network again, read at another map */
-	struct choose_area area;    /* of the picture that is being looked at */
+	struct network *overprints;    /* the embedding network again, read at another map */
+	struct choose_area area;       /* of the picture that is being looked at */
+	std::unique_ptr<reading> held; /* the last picture, if it had FACE_HOLD */
 };
 
 inline uint32_t microseconds_since(int64_t start)

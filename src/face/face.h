@@ -66,6 +66,10 @@
  * later look at the whole picture could take it for the main face.
  */
 #define FACE_STORED (1u << 10)
+/* The picture stays decoded until the next one, so that drawing it needs no second reading. */
+#define FACE_HOLD (1u << 20)
+/* Only the places of the faces are wanted. The report has no template, even without a finding. */
+#define FACE_PLACES (1u << 21)
 
 struct face_point {
 	float x, y;
@@ -133,10 +137,9 @@ enum face_drawing_kind {
 /* What is to be drawn. The struct is flat, since it crosses the process boundary. */
 struct face_drawing {
 	enum face_drawing_kind kind;
-	/* The faces of the picture's report. Without any, the region's main face is searched. */
+	/* The faces of the picture's report. A portrait needs at least one. */
 	uint32_t n_faces;
 	struct face_found faces[FACE_MAX_FACES];
-	struct face_region region;
 };
 
 /* Returns the most bytes that the JPEG can have. */

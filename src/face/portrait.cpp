@@ -40,11 +40,20 @@ constexpr float SUSPICION = 0.5f;
 constexpr float SMALL = 30, SMALL_SUSPICION = 0.65f;
 constexpr uint8_t GREY = 128;
 
-/* `by` maps the picture to the template. */
-cv::Mat portrait_cut(const canvas &picture, const cv::Matx23d &by, const window &part, int filter)
+/* `by` maps the file's pixels to the template. The smallest view with enough pixels is read. */
+cv::Mat portrait_cut(const std::vector<view> &sizes, const cv::Matx23d &by, const window &part,
+		     int filter)
 {
-	return crop_part_on(picture,
-			    (by - cv::Matx23d(0, 0, part.left, 0, 0, part.top)) * part.zoom,
+	const cv::Matx23d to = (by - cv::Matx23d(0, 0, part.left, 0, 0, part.top)) * part.zoom;
+	const view *from = &sizes[0];
+
+	for (const view &smaller : sizes) {
+		if (smaller.scale * std::hypot(to(0, 0), to(1, 0)) <= 1)
+			from = &smaller;
+	}
+	const double scale = from->scale, shift = (scale - 1) / 2;
+	return crop_part_on(from->picture,
+			    to * cv::Matx33d(scale, 0, shift, 0, scale, shift, 0, 0, 1),
 			    {cvRound(part.width * part.zoom), cvRound(part.height * part.zoom)},
 			    filter, cv::Scalar::all(GREY));
 }
@@ -74,7 +83,7 @@ double portrait_cover(const oval &of, double x, double y)
 }
 
 /* Returns the known heads, and those that a closer and more suspicious look finds. */
-std::vector<oval> portrait_find_heads(struct face_engine *engine, const canvas &picture,
+std::vector<oval> portrait_find_heads(struct face_engine *engine, const std::vector<view> &sizes,
 				      const cv::Matx23d &by, const std::vector<face_found> &known)
 {
 	const cv::Matx23d back(1, 0, SURROUNDINGS.left, 0, 1, SURROUNDINGS.top);
@@ -84,7 +93,7 @@ std::vector<oval> portrait_find_heads(struct face_engine *engine, const canvas &
 	suspicious.detector_confidence *= SUSPICION;
 	const std::vector<face_found> near =
 		detect_faces(engine->detector, suspicious,
-			     portrait_cut(picture, by, SURROUNDINGS, cv::INTER_LINEAR));
+			     portrait_cut(sizes, by, SURROUNDINGS, cv::INTER_LINEAR));
 	heads.reserve(known.size() + near.size());
 	for (const face_found &face : known)
 		heads.push_back(portrait_find_head(face, by));
@@ -146,16 +155,16 @@ void portrait_blur_around(cv::Mat &portrait, const oval &head)
 }
 } // namespace
 
-cv::Mat portrait_draw(struct face_engine *engine, const canvas &picture,
+cv::Mat portrait_draw(struct face_engine *engine, const std::vector<view> &sizes,
 		      const std::vector<face_found> &faces)
 {
 	double transform[2][3];
 
-	if (align_find_transform(faces[0].landmarks, transform))
+	if (faces.empty() || align_find_transform(faces[0].landmarks, transform))
 		return {};
 	const cv::Matx23d by(&transform[0][0]);
-	const std::vector<oval> heads = portrait_find_heads(engine, picture, by, faces);
-	cv::Mat portrait = portrait_cut(picture, by, PORTRAIT, cv::INTER_CUBIC);
+	const std::vector<oval> heads = portrait_find_heads(engine, sizes, by, faces);
+	cv::Mat portrait = portrait_cut(sizes, by, PORTRAIT, cv::INTER_CUBIC);
 	oval head = HEAD, face = FACE;
 
 	/* A head that is turned lies to one side of its landmarks, and so does its box. */

@@ -7,10 +7,10 @@
 #include "engine.h"
 
 /*
- * The faces are in pixels of the picture, the main one first. Returns no pixels if its landmarks
- * coincide. Throws.
+ * The faces are in pixels of the file, the main one first. Returns no pixels if there is none, or
+ * if its landmarks coincide. Throws.
  */
-cv::Mat portrait_draw(struct face_engine *engine, const canvas &picture,
+cv::Mat portrait_draw(struct face_engine *engine, const std::vector<view> &sizes,
 		      const std::vector<face_found> &faces);
 
 #endif

@@ -108,7 +108,11 @@ static int worker_look(struct face_engine *engine, struct faceworker_answer *ans
 	if (!answer->result)
 		answer->result = face_engine_run_in(engine, picture, order.len, order.wanted,
 						    order.region, &answer->report);
-	return !worker_send_all(answer, sizeof(*answer));
+	if (!worker_send_all(answer, sizeof(*answer)))
+		return 1;
+	/* If the daemon wants no drawing, it kills the process while that waits. */
+	return !answer->result && order.wanted & FACE_HOLD &&
+	       !worker_draw(engine, picture, order.len);
 }
 
 /* In the new process: nothing of the template's is left in reach but its memory. */

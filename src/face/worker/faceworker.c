@@ -51,8 +51,10 @@ struct faceworker {
 	pid_t template; /* and the process group of all that it forks; -1 for none */
 	int control;    /* the socket to it */
 	struct said said;
-	struct looker next; /* gets the next picture */
-	pid_t killed;       /* the last that got one, until it is reaped; else -1 */
+	struct looker next;        /* gets the next picture */
+	pid_t killed;              /* the last that got one, until it is reaped; else -1 */
+	struct looker held;        /* has answered, and may be asked to draw */
+	struct bytes held_picture; /* all zeros if no process is held */
 	unsigned n_lost;
 	struct faceworker_answer answer;
 };
@@ -138,6 +140,15 @@ static void end_looker(struct faceworker *worker, struct looker *looker)
 	looker->pid = -1;
 }
 
+static void faceworker_end_held(struct faceworker *worker)
+{
+	if (!worker->held_picture.len)
+		return;
+	end_looker(worker, &worker->held);
+	said_read(&worker->said, worker->template);
+	worker->held_picture = (struct bytes){0};
+}
+
 /* Returns how it ended. */
 static int reap_killed(struct faceworker *worker)
 {
@@ -184,6 +195,7 @@ static bool has_ended(struct faceworker *worker)
 /* Ends the template and all that it forked; none is left, not even as a zombie. */
 static void end_template(struct faceworker *worker)
 {
+	faceworker_end_held(worker);
 	if (worker->template > 0) {
 		kill(-worker->template, SIGKILL); /* its group */
 		while (waitpid(-worker->template, NULL, 0) > 0 || errno == EINTR)
@@ -483,6 +495,7 @@ int faceworker_ready(struct faceworker *worker)
 {
 	int64_t until = clock_monotonic_ns() + worker->options.start_ms * CLOCK_NS_PER_MS;
 
+	faceworker_end_held(worker);
 	if (worker->template > 0 && has_ended(worker)) {
 		lose_template(worker, "died idle");
 	} else if (worker->n_lost >= MAX_LOST) {
@@ -500,8 +513,10 @@ int faceworker_ready(struct faceworker *worker)
 
 static int take_looker(struct faceworker *worker, int64_t until_ns, struct looker *looker)
 {
-	int error = worker->template <= 0 ? BM_EWORKER : meet_looker(worker, until_ns);
+	int error;
 
+	faceworker_end_held(worker);
+	error = worker->template <= 0 ? BM_EWORKER : meet_looker(worker, until_ns);
 	if (error)
 		return error;
 	*looker = worker->next;
@@ -581,20 +596,24 @@ static int faceworker_receive_jpeg(struct visit *visit, size_t limit, struct are
 	return 0;
 }
 
+static struct visit faceworker_plan_visit(const struct faceworker *worker, int64_t deadline_ns)
+{
+	const int64_t limit_ns = clock_monotonic_ns() + worker->options.run_ms * CLOCK_NS_PER_MS;
+
+	if (deadline_ns < limit_ns)
+		return (struct visit){.until_ns = deadline_ns, .late = BM_EDEADLINE, .why = "died"};
+	return (struct visit){.until_ns = limit_ns, .late = BM_EWORKERTIME, .why = "died"};
+}
+
 /* Takes a process for a picture of `len` bytes. If that succeeds, faceworker_end_visit follows. */
 static int faceworker_begin_visit(struct faceworker *worker, size_t len, int64_t deadline_ns,
 				  struct visit *visit)
 {
-	const int64_t limit_ns = clock_monotonic_ns() + worker->options.run_ms * CLOCK_NS_PER_MS;
 	int error;
 
 	if (len > FACE_MAX_IMAGE_BYTES)
 		return BM_EIMGSIZE;
-	*visit = (struct visit){.until_ns = limit_ns, .late = BM_EWORKERTIME, .why = "died"};
-	if (deadline_ns < limit_ns) {
-		visit->until_ns = deadline_ns;
-		visit->late = BM_EDEADLINE;
-	}
+	*visit = faceworker_plan_visit(worker, deadline_ns);
 	error = take_looker(worker, visit->until_ns, &visit->looker);
 	return error == BM_EDEADLINE ? visit->late : error;
 }
@@ -650,7 +669,12 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 		error = receive_reports(worker, &visit.looker, wanted, visit.until_ns, report,
 					&visit.why);
 	bytes_wipe(&worker->answer, sizeof(worker->answer));
-	error = faceworker_end_visit(worker, &visit, error);
+	if (!error && len && wanted & FACE_HOLD) {
+		worker->held = visit.looker;
+		worker->held_picture = (struct bytes){data, len};
+	} else {
+		error = faceworker_end_visit(worker, &visit, error);
+	}
 	if (!error)
 		faceworker_complete_times(report, wanted, start_ns);
 	return error;
@@ -662,11 +686,19 @@ int faceworker_draw(struct faceworker *worker, struct bytes picture,
 {
 	struct faceworker_order order = {.len = (uint32_t)picture.len, .wanted = FACEWORKER_DRAW};
 	struct visit visit;
-	int error = faceworker_begin_visit(worker, picture.len, deadline_ns, &visit);
+	int error = 0;
 
-	if (error)
-		return error;
-	error = send_order(&visit.looker, picture.data, order, visit.until_ns);
+	if (picture.len && picture.len == worker->held_picture.len &&
+	    picture.data == worker->held_picture.data) {
+		visit = faceworker_plan_visit(worker, deadline_ns);
+		visit.looker = worker->held;
+		worker->held_picture = (struct bytes){0};
+	} else {
+		error = faceworker_begin_visit(worker, picture.len, deadline_ns, &visit);
+		if (error)
+			return error;
+		error = send_order(&visit.looker, picture.data, order, visit.until_ns);
+	}
 	if (!error)
 		error = faceworker_send_all(visit.looker.socket, drawing, sizeof(*drawing),
 					    visit.until_ns);

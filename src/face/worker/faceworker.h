@@ -59,6 +59,9 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 /*
  * Draws a JPEG of a picture, into the arena. Only its length and its first and last marker are
  * checked, so its content deserves no more trust than the picture's.
+ *
+ * After a run with FACE_HOLD, that process draws its picture, which must be unchanged and at the
+ * same address. Any other picture, and faceworker_ready, kill that process first.
  */
 int faceworker_draw(struct faceworker *worker, struct bytes picture,
 		    const struct face_drawing *drawing, int64_t deadline_ns, struct arena *arena,
@@ -95,7 +98,9 @@ struct faceworker_order {
 	struct face_region region;
 };
 
-/* If an order wants this, a struct face_drawing follows the picture, and faceworker_drawn answers.
+/*
+ * If an order wants this, a struct face_drawing follows the picture, and faceworker_drawn answers.
+ * With FACE_HOLD, the same two may follow the answer.
  */
 #define FACEWORKER_DRAW (1u << 31)
 

@@ -101,7 +101,7 @@ bool report_valid(const struct face_report *report, uint32_t dim, unsigned wante
 	}
 	switch (report->finding) {
 	case 0:
-		return embedding_valid(report, dim);
+		return wanted & FACE_PLACES || embedding_valid(report, dim);
 	case BM_ENOFACE:
 	case BM_EMANYFACES:
 		return !(wanted & FACE_EACH) || !report->n_faces;

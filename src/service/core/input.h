@@ -84,10 +84,11 @@ struct probe {
 	float recognisability;  /* of the embedding, 0..1 */
 	/* By the second model, once it decides; all zeros where it saw no such face. */
 	struct model_view second;
-	struct model_view glimpse; /* of a capture that was looked at only for its case */
-	int finding;               /* 0, or BM_E* of the face */
-	int shortfall;             /* the finding of a poor picture that is compared all the same */
-	struct probe *frames;      /* of a probe of several; the rest is then what they make */
+	struct face_report *second_report; /* of one picture; NULL until that model has read it */
+	struct model_view glimpse;         /* of a capture that was looked at only for its case */
+	int finding;                       /* 0, or BM_E* of the face */
+	int shortfall;        /* the finding of a poor picture that is compared all the same */
+	struct probe *frames; /* of a probe of several; the rest is then what they make */
 	size_t n_frames;
 	size_t n_unread; /* frames after those, which were not needed and have only a hash */
 	unsigned weight; /* of a frame that was used */

@@ -71,6 +71,14 @@ static int compare_take(struct service_call *call, const struct probe *probe)
 	return error;
 }
 
+/* Thumbnails show whether both sides are copies of one picture, so only a comparison needs them. */
+static void compare_want_thumbnails(struct probe *probe)
+{
+	probe->wanted |= FACE_THUMBNAIL;
+	for (size_t i = 0; i < probe->n_frames; i++)
+		probe->frames[i].wanted |= FACE_THUMBNAIL;
+}
+
 int compare_run(struct service_call *call, struct faceworker *worker, struct compare *compare)
 {
 	int error = compare_take(call, &compare->probe);
@@ -80,6 +88,10 @@ int compare_run(struct service_call *call, struct faceworker *worker, struct com
 	if (!error && call->attempts.wait_ms) {
 		compare->probe.finding = BM_EATTEMPTS;
 		return 0;
+	}
+	if (call->purpose->fresh_captures) {
+		compare_want_thumbnails(&compare->probe);
+		compare_want_thumbnails(&compare->reference);
 	}
 	if (!error)
 		error = probe_run(call, worker, &compare->probe);

@@ -97,6 +97,8 @@ static int early_try(struct service_call *call, struct probe *probe, const struc
 	if (*need != EARLY_NONE)
 		return error;
 	error = probe_look_again(call, &trial);
+	for (size_t i = 0; i < probe->n_frames; i++)
+		probe->frames[i].second_report = frames[i].second_report;
 	if (!error && trial.second.pack && early_compare(call, &trial, claim) != EARLY_NONE)
 		*need = EARLY_ALL;
 	else

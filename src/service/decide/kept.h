@@ -1,6 +1,7 @@
 /*
- * What is stored of a call's pictures: the file, a portrait, or nothing. A portrait takes a second
- * pass through the worker, so calls that store none do not pay for it.
+ * What is stored of a call's pictures: the file, a portrait, or nothing. The process that has read
+ * a picture also draws its portrait, if one is needed. A worker has one process at a time, so a
+ * picture is decoded again if the call has since read another one, or has left the face thread.
  */
 #ifndef SERVICE_DECIDE_KEPT_H
 #define SERVICE_DECIDE_KEPT_H
@@ -9,6 +10,8 @@
 
 /* Returns what the probe's encounter keeps. Only a request's first probe becomes an encounter. */
 enum policy_keep kept_with_encounter(const struct service_call *call, const struct probe *probe);
+/* Returns FACE_HOLD if the picture may have to be drawn, else 0. */
+unsigned kept_wanted(const struct service_call *call, const struct probe *picture);
 /* The face stage: draws the portrait that Enrol or UpdateEncounter may store. */
 int kept_draw_for_write(struct service_call *call, struct faceworker *worker,
 			struct probe *probe) BM_MUST_CHECK;

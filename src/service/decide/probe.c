@@ -55,8 +55,7 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 	probe->wanted |= requirements_wanted(call, probe) | requirements_rules(call, probe);
 	if (call->purpose->compare_cameras && probe->role == PROBE_CAPTURE)
 		probe->wanted |= FACE_QUALITY;
-	if (call->purpose->fresh_captures)
-		probe->wanted |= FACE_THUMBNAIL;
+	probe->wanted |= kept_wanted(call, probe);
 	call->needs_worker = true;
 	return probe_prepare_region(call, from->region, field, probe)
 		       ?: liveness_prepare(call, from->camera_verdict, probe);
@@ -278,21 +277,33 @@ struct face_region probe_face_region(const struct probe *picture)
 				    (face->y + face->height) / height};
 }
 
-/* Adds the second model's view of the face that the first one has chosen, if it can read that. */
-static void probe_look_at_face(struct service_call *call, const struct probe *picture,
-			       int64_t until_ns, struct face_report *report, struct fusion *fusion)
+/* The second model reads the face that the first one has chosen. A failure becomes its finding. */
+static int probe_read_second(struct service_call *call, struct probe *picture, int64_t until_ns)
 {
-	const struct pack *pack = call->service->options.staged;
+	struct face_report *report = call_alloc(call, sizeof(*report));
+	int error;
 
-	if (faceworker_run_in(call->second, picture->picture.data, picture->picture.len, 0,
-			      probe_face_region(picture), until_ns, report) ||
-	    report->finding)
-		return;
-	report->recognisability = requirements_limit(call, picture, pack, report->recognisability);
-	if (!pack_is_unreadable(pack, report->recognisability))
-		fusion_add(fusion,
-			   &(struct model_view){pack, report->embedding, report->recognisability},
-			   picture->weight ?: 1);
+	if (!report)
+		return BM_ENOMEM;
+	error = faceworker_run_in(call->second, picture->picture.data, picture->picture.len, 0,
+				  probe_face_region(picture), until_ns, report);
+	if (error)
+		report->finding = error;
+	picture->second_report = report;
+	return 0;
+}
+
+static void probe_fuse_second(const struct service_call *call, const struct probe *picture,
+			      struct fusion *fusion)
+{
+	const struct face_report *report = picture->second_report;
+	const struct pack *pack = call->service->options.staged;
+	const struct model_view view = {
+		pack, report->embedding,
+		requirements_limit(call, picture, pack, report->recognisability)};
+
+	if (!report->finding && !pack_is_unreadable(pack, view.recognisability))
+		fusion_add(fusion, &view, picture->weight ?: 1);
 }
 
 /* The second model gets half of the time that is left: if it hangs, the first one still answers. */
@@ -300,21 +311,21 @@ int probe_look_again(struct service_call *call, struct probe *probe)
 {
 	const int64_t now_ns = clock_monotonic_ns();
 	const int64_t until_ns = now_ns + (call->client.deadline_ns - now_ns) / 2;
-	const struct probe *pictures;
-	const size_t n = probe_pictures(probe, &pictures);
-	struct face_report *report;
+	struct probe *pictures = probe->n_frames ? probe->frames : probe;
 	struct fusion *fusion;
 
 	if (!call->second || probe->finding || probe->role != call->request.probes->role ||
 	    !(1u << call->rpc->operation & PROBE_BY_BOTH))
 		return 0;
-	report = call_alloc(call, sizeof(*report));
 	fusion = call_alloc(call, sizeof(*fusion));
-	if (!report || !fusion)
+	if (!fusion)
 		return BM_ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		if (pictures[i].report && !pictures[i].finding)
-			probe_look_at_face(call, &pictures[i], until_ns, report, fusion);
+	for (size_t i = 0; i < (probe->n_frames ?: 1); i++) {
+		if (!pictures[i].report || pictures[i].finding)
+			continue;
+		if (!pictures[i].second_report && probe_read_second(call, &pictures[i], until_ns))
+			return BM_ENOMEM;
+		probe_fuse_second(call, &pictures[i], fusion);
 	}
 	return fusion->weight ? fusion_end(fusion, &probe->second) : 0;
 }
