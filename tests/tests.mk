@@ -58,7 +58,9 @@ $B/tests/crash/%.so: tests/crash/%.c tests/crash/%.h
 	@echo '  LINK    $@'
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize%,$(CFLAGS)) -shared $< -o $@ -ldl
 
-# Hide the warnings of PostgreSQL from a daemon, and slow its disk down.
+# Hide the warnings of PostgreSQL from a daemon, slow its disk down, and list its orders to face workers.
+$B/tests/e2e/orders.so: private CPPFLAGS += $(INCLUDES)
+$B/tests/e2e/orders.so: $(wildcard src/face/*.h) src/face/worker/faceworker.h
 $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
@@ -66,7 +68,7 @@ $B/tests/e2e/%.so: tests/e2e/%.c
 include tests/e2e/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
-                 $B/tests/e2e/large_pages.so $(SEEDED)
+                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)

@@ -5,10 +5,13 @@
 #include <string.h>
 
 #include "bytes.h"
+#include "populate.h"
 
 #define ARENA_ALIGN 64
 /* Large enough that a call without pictures needs one block. */
 #define ARENA_BLOCK (16 * 1024)
+/* A block of this size holds one value, such as a picture, and usually gets new pages. */
+#define ARENA_LARGE (128 * 1024)
 /* What no process can have, and what sums of sizes do not overflow with. */
 #define ARENA_MOST (SIZE_MAX / 2)
 
@@ -32,6 +35,8 @@ static struct arena_block *block_new(size_t size)
 	block = aligned_alloc(ARENA_ALIGN, total);
 	if (!block)
 		return NULL;
+	if (size >= ARENA_LARGE)
+		populate_pages((uint8_t *)block, total);
 	block->next = NULL;
 	block->size = total - sizeof(*block);
 	block->used = 0;

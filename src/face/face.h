@@ -70,6 +70,8 @@
 #define FACE_HOLD (1u << 20)
 /* Only the places of the faces are wanted. The report has no template, even without a finding. */
 #define FACE_PLACES (1u << 21)
+/* With FACE_LIVENESS: room and colour are measured, but no network runs, and the score is 0. */
+#define FACE_UNSCORED (1u << 22)
 
 struct face_point {
 	float x, y;

@@ -39,19 +39,26 @@ constexpr float SUSPICION = 0.5f;
 /* Curls of hair can look like a face below this height, so such a face needs a larger share. */
 constexpr float SMALL = 30, SMALL_SUSPICION = 0.65f;
 constexpr uint8_t GREY = 128;
+/* If pixels are reduced by this factor or more, a bilinear filter keeps the detail that can show.
+ */
+constexpr double REDUCED = 0.75;
 
 /* `by` maps the file's pixels to the template. The smallest view with enough pixels is read. */
 cv::Mat portrait_cut(const std::vector<view> &sizes, const cv::Matx23d &by, const window &part,
 		     int filter)
 {
 	const cv::Matx23d to = (by - cv::Matx23d(0, 0, part.left, 0, 0, part.top)) * part.zoom;
+	const double zoom = std::hypot(to(0, 0), to(1, 0));
 	const view *from = &sizes[0];
 
 	for (const view &smaller : sizes) {
-		if (smaller.scale * std::hypot(to(0, 0), to(1, 0)) <= 1)
+		if (smaller.scale * zoom <= 1)
 			from = &smaller;
 	}
 	const double scale = from->scale, shift = (scale - 1) / 2;
+	/* Below a half, crop_part_on shrinks the pixels first, and then no longer reduces them. */
+	if (scale * zoom >= 0.5 && scale * zoom <= REDUCED)
+		filter = cv::INTER_LINEAR;
 	return crop_part_on(from->picture,
 			    to * cv::Matx33d(scale, 0, shift, 0, scale, shift, 0, 0, 1),
 			    {cvRound(part.width * part.zoom), cvRound(part.height * part.zoom)},
@@ -115,43 +122,66 @@ bool portrait_is_bystander(const oval &head, const oval &face)
 	return !(box & shown).empty() && portrait_radius(face, head.x, head.y) > 0.7;
 }
 
-/* Mixes other pixels into the portrait, by the share that a function returns for each place. */
-template <typename function>
-void portrait_mix(cv::Mat &portrait, const cv::Mat &other, function share)
+/* Returns the columns of a row of the portrait that are within a radius of an oval's middle. */
+cv::Range portrait_chord(const oval &of, double radius, int row)
 {
-	for (int y = 0; y < portrait.rows; y++) {
-		uint8_t *to = portrait.ptr(y);
-		const uint8_t *from = other.ptr(y);
+	const double down = (PORTRAIT.top + row / PORTRAIT.zoom - of.y) / of.half_height;
+	const double half = of.half_width * std::sqrt(std::max(0.0, radius * radius - down * down));
+	auto column = [](double x) {
+		return cvCeil(std::clamp(x - PORTRAIT.left, 0.0, PORTRAIT.width) * PORTRAIT.zoom);
+	};
 
-		for (int x = 0; x < portrait.cols; x++, to += 3, from += 3) {
-			const int part = cvRound(256 * share(PORTRAIT.left + x / PORTRAIT.zoom,
-							     PORTRAIT.top + y / PORTRAIT.zoom));
+	return {column(of.x - half), column(of.x + half)};
+}
 
-			for (int i = 0; part && i < 3; i++)
-				to[i] = static_cast<uint8_t>(
-					(to[i] * (256 - part) + from[i] * part + 128) / 256);
-		}
+/* Mixes other pixels into a part of a row, by the share that a function returns for each place. */
+template <typename function>
+void portrait_mix(cv::Mat &portrait, const cv::Mat &other, int y, cv::Range columns, function share)
+{
+	uint8_t *to = portrait.ptr(y);
+	const uint8_t *from = other.ptr(y);
+
+	for (int x = columns.start; x < columns.end; x++) {
+		const int part = cvRound(256 * share(PORTRAIT.left + x / PORTRAIT.zoom,
+						     PORTRAIT.top + y / PORTRAIT.zoom));
+
+		for (int i = 3 * x; i < 3 * x + 3; i++)
+			to[i] = static_cast<uint8_t>((to[i] * (256 - part) + from[i] * part + 128) /
+						     256);
 	}
 }
 
 void portrait_paint_over(cv::Mat &portrait, const oval &bystander, const oval &face)
 {
 	const cv::Mat grey(portrait.size(), CV_8UC3, cv::Scalar::all(GREY));
-
-	portrait_mix(portrait, grey, [&](double x, double y) {
+	auto share = [&](double x, double y) {
 		return portrait_cover(bystander, x, y) * (1 - portrait_cover(face, x, y));
-	});
+	};
+
+	for (int y = 0; y < portrait.rows; y++)
+		portrait_mix(portrait, grey, y, portrait_chord(bystander, 1 + FADE, y), share);
 }
 
+/* Pixels are mixed only where the oval fades out. */
 void portrait_blur_around(cv::Mat &portrait, const oval &head)
 {
+	auto share = [&](double x, double y) { return 1 - portrait_cover(head, x, y); };
 	cv::Mat coarse, blurred;
 
 	crop_shrink(portrait, coarse,
 		    {cvRound(PORTRAIT.width / BLUR), cvRound(PORTRAIT.height / BLUR)});
 	cv::resize(coarse, blurred, portrait.size(), 0, 0, cv::INTER_LINEAR);
-	portrait_mix(portrait, blurred,
-		     [&](double x, double y) { return 1 - portrait_cover(head, x, y); });
+	for (int y = 0; y < portrait.rows; y++) {
+		const cv::Range sharp = portrait_chord(head, 1, y),
+				fading = portrait_chord(head, 1 + FADE, y);
+		const auto *from = blurred.ptr<cv::Vec3b>(y);
+		auto *to = portrait.ptr<cv::Vec3b>(y);
+
+		std::copy(from, from + fading.start, to);
+		portrait_mix(portrait, blurred, y, {fading.start, sharp.start}, share);
+		portrait_mix(portrait, blurred, y, {sharp.end, fading.end}, share);
+		std::copy(from + fading.end, from + portrait.cols, to + fading.end);
+	}
 }
 } // namespace
 

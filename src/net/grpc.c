@@ -3,11 +3,10 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/populate.h"
 
 #define TIMEOUT_DIGITS 8
 /* The first allocation for a message; from there on it doubles. */
@@ -140,14 +139,6 @@ static int grpc_reader_move(struct grpc_reader *reader, size_t size)
 	return 0;
 }
 
-/* One call is faster than a fault for each page. If the kernel lacks it, the faults come. */
-static void grpc_populate(uint8_t *from, size_t len)
-{
-	const size_t before = (uintptr_t)from % (size_t)getpagesize();
-
-	(void)madvise(from - before, before + len, MADV_POPULATE_WRITE);
-}
-
 /* Doubles the room, up to the whole message. Reserved addresses beyond it take no memory. */
 static int grpc_reader_grow(struct grpc_reader *reader)
 {
@@ -161,7 +152,7 @@ static int grpc_reader_grow(struct grpc_reader *reader)
 	    grpc_reader_move(reader, is_large ? MIN(RESERVE * room, most) : room))
 		return BM_ENOMEM;
 	if (is_large)
-		grpc_populate(reader->data + reader->filled, room - reader->filled);
+		populate_pages(reader->data + reader->filled, room - reader->filled);
 	reader->room = room;
 	return 0;
 }

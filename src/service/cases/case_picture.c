@@ -166,8 +166,8 @@ static int case_picture_find_face(struct service_call *call, struct faceworker *
 
 	if (!report)
 		return BM_ENOMEM;
-	if (faceworker_run(worker, out->data.data, out->data.len, 0, call->client.deadline_ns,
-			   report))
+	if (faceworker_run(worker, out->data.data, out->data.len, FACE_PLACES,
+			   call->client.deadline_ns, report))
 		return 0;
 	out->report = probe_report_faces(call, report);
 	return out->report ? 0 : BM_ENOMEM;

@@ -50,6 +50,16 @@ static double liveness_least_room(const struct service_call *call)
 		       : call->purpose->pad_room;
 }
 
+/*
+ * Guidance says whether liveness can be judged, but not how. If Analyse takes a passport's
+ * photograph, its answer is the decision, and counts as an attempt instead.
+ */
+static bool liveness_is_withheld(const struct service_call *call)
+{
+	return call->rpc->operation == POLICY_ANALYSE && attempts_guard_liveness(call) &&
+	       !call->purpose->portrait;
+}
+
 int liveness_prepare(struct service_call *call, Biomatch__V1__CameraVerdict verdict,
 		     struct probe *probe)
 {
@@ -63,7 +73,7 @@ int liveness_prepare(struct service_call *call, Biomatch__V1__CameraVerdict verd
 	if (!liveness_is_judged(call, probe))
 		return 0;
 	policy_cameras_of(call->policy->policy, call->purpose, call->client.uri, &cameras);
-	probe->wanted |= FACE_LIVENESS;
+	probe->wanted |= FACE_LIVENESS | (liveness_is_withheld(call) ? FACE_UNSCORED : 0);
 	probe->liveness.by_camera = cameras.judge_liveness;
 	probe->liveness.threshold = (float)cameras.threshold ?: call->pack->liveness_lenient;
 	if (cameras.threshold)
@@ -108,16 +118,6 @@ static enum liveness_result liveness_judge(const struct service_call *call,
 		return LIVENESS_NO_ROOM;
 	return report->colour < FACE_MIN_COLOUR ? LIVENESS_NO_COLOUR
 						: liveness_compare(&probe->liveness);
-}
-
-/*
- * Guidance says whether liveness can be judged, but not how. If Analyse takes a passport's
- * photograph, its answer is the decision, and counts as an attempt instead.
- */
-static bool liveness_is_withheld(const struct service_call *call)
-{
-	return call->rpc->operation == POLICY_ANALYSE && attempts_guard_liveness(call) &&
-	       !call->purpose->portrait;
 }
 
 void liveness_look(const struct service_call *call, struct probe *probe)

@@ -198,6 +198,8 @@ static bool staging_look(struct staging_job *job, struct faceworker *worker)
 	const uint8_t *data = job->about.picture.data;
 	struct face_report *report = &job->report;
 
+	if (job->fusion.weight)
+		return !fusion_end(&job->fusion, &job->view);
 	if (job->is_walker) {
 		job->frames[0] = (struct staging_frame){.len = job->about.picture.len, .weight = 1};
 		job->n_frames = 1;

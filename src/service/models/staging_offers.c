@@ -47,11 +47,14 @@ static size_t staging_measure(const struct probe *probe)
 	return len;
 }
 
+/* If the second model has read the pictures for the call, the job gets its view, too. */
 static void staging_copy(const struct probe *probe, struct staging_job *job)
 {
 	const struct probe *picture;
 	uint8_t *to = job->data;
 
+	if (probe->second.pack)
+		fusion_add(&job->fusion, &probe->second, 1);
 	job->n_unread = (unsigned)probe->n_unread;
 	for (size_t left = probe_pictures(probe, &picture); left; left--, picture++) {
 		if (picture->finding)

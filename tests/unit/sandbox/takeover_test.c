@@ -570,6 +570,41 @@ static void test_checks_what_is_drawn(void **state)
 	arena_deinit(&arena);
 }
 
+static pid_t hold(struct faceworker *worker, const char *picture)
+{
+	struct face_report report;
+	pid_t pid;
+
+	assert_int_equal(faceworker_ready(worker), 0);
+	pid = faceworker_next(worker);
+	assert_int_equal(faceworker_run(worker, (const uint8_t *)picture, strlen(picture),
+					FACE_HOLD, CLOCK_FOREVER, &report),
+			 0);
+	assert_int_equal(kill(pid, 0), 0);
+	return pid;
+}
+
+/* A process that waits to draw sees no other picture, and does not outlive its call. */
+static void test_ends_a_held_process(void **state)
+{
+	const struct forgery other = {.drawn = {BM_ENOFACE, 0}, .sent = 100};
+	const struct face_drawing drawing = {.kind = FACE_DRAW_PORTRAIT};
+	struct bytes jpeg;
+	pid_t pid = hold(*state, "keep passport 1234567 of the former caller");
+
+	assert_honest(*state, "reveal");
+	assert_int_equal(kill(pid, 0), -1);
+	pid = hold(*state, "honest");
+	assert_int_equal(faceworker_ready(*state), 0);
+	assert_int_equal(kill(pid, 0), -1);
+	pid = hold(*state, "honest");
+	assert_int_equal(faceworker_draw(*state,
+					 (struct bytes){(const uint8_t *)&other, sizeof(other)},
+					 &drawing, CLOCK_FOREVER, NULL, &jpeg),
+			 BM_ENOFACE);
+	assert_int_equal(kill(pid, 0), -1);
+}
+
 /* A judgement that was asked for cannot be left out, or an attack would pass unseen. */
 static void test_misses_what_is_left_out(void **state)
 {
@@ -787,6 +822,7 @@ int main(int argc, char **argv)
 		WITH_WORKER(test_believes_the_truth),
 		WITH_WORKER(test_believes_no_lie),
 		WITH_WORKER(test_checks_what_is_drawn),
+		WITH_WORKER(test_ends_a_held_process),
 		WITH_WORKER(test_misses_what_is_left_out),
 		WITH_WORKER(test_keeps_nothing_of_the_former_picture),
 		WITH_WORKER(test_leaves_no_trace_in_memory),

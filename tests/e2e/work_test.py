@@ -1,0 +1,102 @@
+#!/usr/bin/python3 -B
+"""Counts the work that calls order from face workers: each model reads a picture once, and computes only what is used."""
+import itertools
+import os
+import pathlib
+import re
+import unittest
+
+from harness import BUILD, wait_for
+from messages import admin, analysis, cases, common, enrolment
+from served import ADMIN, ANALYSIS, ENROLMENT, POLICY, Client, Served, picture
+from staging import Staged
+
+PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, compare, enrol, update, analyse], galleries: [people],\n"
+           "     priority: lane, target_fmr: 0.001, poor_pictures: compare, %s}\n")
+CASES = "cases: {open: [refer], keep: 1h, keep_image: portrait}"
+DESK = "  - {name: desk, legal_basis: test, classes: [admin], operations: [cases], galleries: [people], priority: bulk}\n"
+CASE_SERVICE = "/biomatch.v1.CaseService/"
+REQUESTS = map(str, itertools.count())
+
+
+class Counted(Served):
+    def start(self, **options):
+        return super().start(environment={"LD_PRELOAD": os.path.abspath(BUILD + "/tests/e2e/orders.so"), "ORDERS_FILE": self.path("orders"),
+                                          "ASAN_OPTIONS": "verify_asan_link_order=0"}, **options)
+
+    def orders(self):
+        """Returns the orders since the last time."""
+        file = pathlib.Path(self.path("orders"))
+        lines = file.read_text("ascii").splitlines()
+        file.write_bytes(b"")
+        return lines
+
+
+class WorkTest(Counted):
+    policy = (POLICY + DESK + PURPOSE % ("counter", "keep_image: portrait, fresh_captures: true")
+              + PURPOSE % ("once", "attempts: {limit: 1, window: 1h}, " + CASES)
+              + PURPOSE % ("kiosk", "attempts: {limit: 5, window: 1h}, pad: refer, pad_threshold: 0.5") + "galleries:\n  people: {standing: people}\n")
+
+    def setUp(self):
+        super().setUp()
+        self.lane.enrol("ada", picture(self.ada[0]), encounter_id="1")
+        self.orders()
+
+    def store(self, method, subject, data, **more):
+        request = getattr(enrolment, method + "Request")(purpose="counter", request_id=next(REQUESTS), gallery="people", subject_id=subject,
+                                                         reference=picture(data), encounter={"encounter_id": "1"}, **more)
+        return self.lane.call(ENROLMENT + method, request, getattr(enrolment, method + "Response"))
+
+    def test_portraits_of_writes(self):
+        self.assertTrue(self.store("Enrol", "bea", self.strangers[0]).image_kept)
+        self.assertEqual(self.orders(), ["read"])
+        self.assertTrue(self.store("Enrol", "visitor", self.ada[1], document={"picture": picture(self.ada[0])}).image_kept)
+        self.assertEqual(self.orders(), ["read thumbnail"] * 2)
+        self.store("UpdateEncounter", "ada", self.ada[1])
+        self.assertEqual(self.orders(), ["read"])
+
+    def test_portraits_of_cases(self):
+        for reason in 0, common.REASON_ATTEMPTS_EXCEEDED:
+            answer = self.lane.verify("ada", picture(self.strangers[0]), purpose="once")
+            self.assertEqual((answer.reason, bool(answer.case_id), self.orders()), (reason, True, ["read"]))
+        case = {"purpose": "desk", "case_id": answer.case_id}
+        self.office.call(CASE_SERVICE + "ClaimCase", cases.ClaimCaseRequest(request_id="claim", officer="Chan", rank=3, **case), cases.ClaimCaseResponse)
+        shown = self.office.call(CASE_SERVICE + "GetCasePicture", cases.GetCasePictureRequest(picture=cases.CASE_PICTURE_CAPTURE, find_face=True, **case),
+                                 cases.GetCasePictureResponse)
+        self.assertEqual((shown.report.width, len(shown.report.faces), self.orders()), (360, 1, ["find"]))
+
+    def test_guidance_runs_no_liveness_network(self):
+        self.lane.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose="kiosk", image={"data": self.ada[1]}), analysis.AnalyseResponse)
+        self.lane.verify("ada", picture(self.ada[1]), purpose="kiosk")
+        self.assertEqual(self.orders(), ["read", "read liveness"])
+
+
+class SecondModelTest(Counted, Staged):
+    @staticmethod
+    def support(manifest):
+        """The second model is so strict that no match is clear to it."""
+        file = pathlib.Path(manifest)
+        file.write_text(re.sub(r"(\{fmr: [^,]+, score: |band_mate: )([\d.]+)", lambda found: "%s%f" % (found[1], 0.9 + float(found[2]) / 20),
+                               file.read_text("utf-8")), "utf-8")
+
+    def test_each_model_reads_a_frame_once(self):
+        self.lane.enrol("ada", picture(self.ada[0]))
+        self.register("bea", self.strangers[0])
+        self.model("stage")
+        self.staged(1)
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        for officer in "admin", "second":
+            Client(self, self.daemon.port, officer).call(ADMIN + "CutOverModel", admin.CutOverModelRequest(
+                purpose="office", request_id=officer, officer=officer, model="turned/2.0", coverage=50), admin.CutOverModelResponse)
+        self.orders()
+        wait_for(lambda: self.lane.identify(picture(self.strangers[0])) and len(self.orders()) == 2, "the second model's worker")
+        # The first model decides, and the second one learns the face from the same call.
+        self.matches("ada", picture(self.ada[0]))
+        self.staged(2)
+        self.assertEqual(self.orders(), ["read"] * 2)
+        self.lane.verify("ada", common.Probe(frames={"frames": [{"image": {"data": self.ada[1]}}] * 2}), purpose="early")
+        self.assertEqual(self.orders(), ["read"] * 4)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
