@@ -12,6 +12,7 @@
 #include "face/codec/decoders.h"
 #include "find.h"
 #include "judge.h"
+#include "lane.h"
 #include "liveness.h"
 #include "precision.h"
 #include "recognise.h"
@@ -311,31 +312,57 @@ void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, con
 {
 	const sight one = find_points_of_one(engine, sizes, face, report);
 
+	if (one.faces[0].eye_distance < FACE_MIN_EYES)
+		return;
 	report->finding = choose_check(report, false);
 	report->pixels = view_checksum(sizes, report->faces);
 	measure(engine, one, step, wanted, report);
-	if (one.faces[0].eye_distance < FACE_MIN_EYES ||
-	    embed_and_explain(engine, one, step, wanted, report))
+	if (embed_and_explain(engine, one, step, wanted, report))
 		report->finding = BM_EFACESMALL;
 }
 
-/* The first report has the picture's size and times. */
+/* Begins the report of a face in a lane. Returns whether the face has to be read. */
+bool place_in_lane(const face_lane &lane, const std::vector<face_box> &boxes, size_t i,
+		   struct face_report *report)
+{
+	report->n_faces = 1;
+	report->finding = BM_EFACESMALL;
+	report->is_outside = !face_lane_has(&lane, &boxes[i]);
+	if (report->is_outside || face_lane_is_tiny(&boxes[i]))
+		return false;
+	report->place = face_lane_find_place(&lane, boxes.data(), boxes.size(), i);
+	return !report->place;
+}
+
+/* The first report has the picture's size and times. After several faces, the last has its
+ * checksum. */
 void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, double step,
-		  unsigned wanted, struct face_report *reports)
+		  unsigned wanted, const face_lane &lane, struct face_report *reports)
 {
 	int64_t start = clock_monotonic_ns();
 	const std::vector<face_found> faces = find_each_face(engine, sizes);
 	const size_t n = std::min<size_t>(faces.size(), FACE_MAX_EACH);
+	std::vector<face_box> boxes;
+	size_t in_zone = 0;
 
 	reports[0].detect_us = microseconds_since(start);
-	for (size_t i = 1; i <= n; i++) {
-		reports[i] = reports[0];
-		reports[i].decode_us = reports[i].detect_us = 0;
+	for (size_t i = 0; i < n; i++) {
+		reports[i + 1] = reports[i];
+		reports[i + 1].decode_us = reports[i + 1].detect_us = 0;
+		reports[i].faces[0] = view_map(sizes.back(), faces[i], {canvas(), 1, 0});
+		boxes.push_back(face_box_of(reports[i].faces));
+		in_zone += face_lane_has(&lane, &boxes[i]);
 	}
-	for (size_t i = 0; i < n; i++)
-		look_at_one(engine, sizes, faces[i], step, wanted, &reports[i]);
+	if (in_zone > 1)
+		wanted |= lane.wanted_of_several;
+	for (size_t i = 0; i < n; i++) {
+		if (place_in_lane(lane, boxes, i, &reports[i]))
+			look_at_one(engine, sizes, faces[i], step, wanted, &reports[i]);
+		reports[n].is_padded |= reports[i].is_padded;
+	}
 	reports[n].finding = BM_ENOFACE;
-	reports[n].is_padded = reports[0].is_padded;
+	if (n > 1)
+		reports[n].pixels = view_checksum(sizes, nullptr);
 }
 
 /*
@@ -484,8 +511,9 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 	return face_engine_run_in(engine, data, len, wanted, {}, report);
 }
 
-int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
-		       struct face_region region, struct face_report *report)
+/* Without a lane, it looks at the main face. */
+static int engine_run(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
+		      struct face_region region, const face_lane *lane, struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
 	int error;
@@ -502,8 +530,10 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 		begin_report(engine, read->picture, report);
 		engine->area = choose_find_area(report, region);
 		report->decode_us = microseconds_since(start);
-		(wanted & FACE_EACH ? look_at_each : look)(engine, read->sizes,
-							   read->picture.jpeg_step, wanted, report);
+		if (lane)
+			look_at_each(engine, read->sizes, read->picture.jpeg_step, wanted, *lane, report);
+		else
+			look(engine, read->sizes, read->picture.jpeg_step, wanted, report);
 		if (wanted & FACE_HOLD)
 			engine->held = std::move(read);
 	} catch (const std::bad_alloc &) {
@@ -513,4 +543,17 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 		error = BM_EINTERNAL;
 	}
 	return error;
+}
+
+int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
+		       struct face_region region, struct face_report *report)
+{
+	return engine_run(engine, data, len, wanted, region, nullptr, report);
+}
+
+int face_engine_run_each(struct face_engine *engine, const uint8_t *data, size_t len,
+			 unsigned wanted, struct face_region region, const struct face_lane *lane,
+			 struct face_report *reports)
+{
+	return engine_run(engine, data, len, wanted, region, lane, reports);
 }

@@ -52,7 +52,8 @@
 /*
  * A report for each of the FACE_MAX_EACH largest faces of an upright picture, as if it were the
  * only one, and then one without a face: there has to be room for so many. A face that is cut off
- * has a template, too.
+ * has a template, too. A face that is too small, or that lane.h leaves unread, has the finding
+ * BM_EFACESMALL and no measures. Only face_engine_run_each accepts this flag.
  */
 #define FACE_EACH     (1u << 7)
 #define FACE_MAX_EACH 16
@@ -125,6 +126,9 @@ struct face_report {
 	/* A checksum of the pixels of faces[0], or of the whole picture if it has no face. */
 	uint64_t pixels;
 	uint8_t thumbnail[FACE_THUMBNAIL_SIDE * FACE_THUMBNAIL_SIDE]; /* the aligned face, grey */
+	/* With FACE_EACH, these two say why a face was not read. */
+	uint32_t is_outside; /* not 0 if it is outside the lane's zone */
+	uint32_t place;      /* the number of the settled place that it continues, from 1 */
 };
 
 /* With its encryption, a portrait fits into six pages of the store. */
@@ -155,6 +159,7 @@ extern "C" {
 #endif
 
 struct face_engine;
+struct face_lane;
 
 /* How the networks multiply. Templates made either way compare alike. */
 enum face_precision {
@@ -193,6 +198,10 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 /* The same for the main face of a region. If the region has no face, the report lists none. */
 int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
 		       struct face_region region, struct face_report *report) BM_MUST_CHECK;
+/* The same for a frame of a lane, with the reports that FACE_EACH describes. */
+int face_engine_run_each(struct face_engine *engine, const uint8_t *data, size_t len,
+			 unsigned wanted, struct face_region region, const struct face_lane *lane,
+			 struct face_report *reports) BM_MUST_CHECK;
 /*
  * Draws a new JPEG of a picture, without metadata. `jpeg` has room for face_drawing_limit bytes.
  * Fails as face_engine_run does, and with BM_ENOFACE if a portrait would show no face.

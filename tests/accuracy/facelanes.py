@@ -4,8 +4,8 @@
 Usage: facelanes.py BUILD_DIR PICTURES [PART...]
 
 PICTURES has a folder for each person, with faces that stand as in Labeled Faces in the Wild. The parts are expected, walk,
-moving, prints, load, narrow, cameras and hints; each has a daemon of its own, and always draws the same pictures. Shares come with Wilson's
-95 % interval, which takes trials for independent.
+moving, behind, prints, load, narrow, cameras and hints; each has a daemon of its own, and always draws the same pictures. Shares come with
+Wilson's 95 % interval, which takes trials for independent.
 """
 
 import collections
@@ -27,7 +27,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../
 
 import unittest  # noqa: E402
 
-from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, saved, scene  # noqa: E402
+from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, saved, scene, tableau  # noqa: E402
 from harness import BUILD, PACK, run, wait_for  # noqa: E402
 from messages import analysis, common, enrolment, lanes, matching  # noqa: E402
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, picture, read  # noqa: E402
@@ -192,6 +192,31 @@ class Measure(Lanes):
                 return (any(who.subject == name for who, name in opens), any(who.subject != name for who, name in opens),
                         len(walk.passages) > (2 if kind in KINDS[2:] else 1))
             print("| %s | %s |" % (title, " | ".join(share(sum(column), len(ones)) for column in zip(*both(counts, range(len(ones)))))), flush=True)
+
+    def wait_behind(self, purpose, ahead, first, later):
+        """Returns the names for which the gate may open. `first` waits behind a nearer person, and turns into `later` before its turn."""
+        walk, at_gate = Walk(self.lane, purpose=purpose, gallery="people"), set()
+        for step in range(9):
+            x = 200 + 6 * step
+            people = [(first if step < 5 else later, 230 + 8 * step, x, 270)] + [(ahead, 460, 700 + step, 270)] * (step < 7)
+            faces = walk.show(tableau(*people, size=(960, 540)), after_ms=200).faces
+            at_gate |= {face.passage for face in faces if step >= 7 and face.passage and not face.by_place and 0 < x - face.box.x < face.box.width}
+        walk.end()
+        return {walk.answer(passage).known.subject_id for passage in at_gate} - {""}
+
+    def test_behind(self):
+        """These are the scenes in which faces stay unread."""
+        known, others = everybody()
+        enrolled = list(self.enrol(known[:SCENES // 2]).items())
+
+        def opens(i):
+            subject, own, ahead = enrolled[i][0], read(enrolled[i][1][1]), read(enrolled[i - 1][1][1])
+            sheet = saved(ImageOps.expand(opened(own), 15, "white"))
+            return [subject in self.wait_behind(purpose, ahead, first, later) for purpose, first, later in (
+                ("walk", own, own), ("walk", own, read(others[i][0])), ("live", sheet, sheet))]
+        print("\n| behind a nearer person | the gate may open |\n|---|--:|")
+        for title, column in zip(("a traveller", "a stranger who takes the traveller's place", "a print"), zip(*both(opens, range(len(enrolled))))):
+            print("| %s | %s |" % (title, share(sum(column), len(column))))
 
     def test_prints(self):
         """A print with a white border is carried towards the camera."""

@@ -61,9 +61,9 @@ class Walk:
         self.news = client.channel.stream_stream(LANES + "Walk", request_serializer=lambda m: m.SerializeToString(),
                                                  response_deserializer=lanes.WalkResponse.FromString)(iter(self.requests.get, None), timeout=WAIT)
 
-    def send(self, data, camera="front", after_ms=100, **more):
+    def send(self, data, camera="front", after_ms=100, verdict=0, **more):
         self.ms += after_ms
-        request = lanes.WalkRequest(**{**self.fields, **more}, camera=camera, image=common.Image(data=data))
+        request = lanes.WalkRequest(**{**self.fields, **more}, camera=camera, image=common.Image(data=data, camera_verdict=verdict))
         request.captured_at.FromMilliseconds(self.ms)
         self.requests.put(request)
 

@@ -53,8 +53,8 @@ static bool worker_look_at_each(struct face_engine *engine, const uint8_t *pictu
 	struct face_report *next = malloc((FACE_MAX_EACH + 1) * sizeof(*next));
 	bool sent;
 
-	answer->result = next ? face_engine_run_in(engine, picture, order->len, order->wanted,
-						   order->region, next)
+	answer->result = next ? face_engine_run_each(engine, picture, order->len, order->wanted,
+						     order->region, &order->lane, next)
 			      : BM_ENOMEM;
 	do {
 		if (!answer->result)

@@ -654,10 +654,11 @@ int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, u
 				 report);
 }
 
-int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
-		      struct face_region region, int64_t deadline_ns, struct face_report *report)
+static int faceworker_run_order(struct faceworker *worker, const uint8_t *data, size_t len,
+				struct faceworker_order order, int64_t deadline_ns,
+				struct face_report *report)
 {
-	struct faceworker_order order = {.len = (uint32_t)len, .wanted = wanted, .region = region};
+	const unsigned wanted = order.wanted;
 	const int64_t start_ns = clock_monotonic_ns();
 	struct visit visit;
 	int error = faceworker_begin_visit(worker, len, deadline_ns, &visit);
@@ -668,6 +669,8 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 	if (!error)
 		error = receive_reports(worker, &visit.looker, wanted, visit.until_ns, report,
 					&visit.why);
+	if (!error && wanted & FACE_EACH && !report_places_valid(report, &order.lane))
+		error = BM_EWORKER;
 	bytes_wipe(&worker->answer, sizeof(worker->answer));
 	if (!error && len && wanted & FACE_HOLD) {
 		worker->held = visit.looker;
@@ -678,6 +681,28 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 	if (!error)
 		faceworker_complete_times(report, wanted, start_ns);
 	return error;
+}
+
+int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
+		      struct face_region region, int64_t deadline_ns, struct face_report *report)
+{
+	const struct faceworker_order order = {
+		.len = (uint32_t)len, .wanted = wanted, .region = region};
+
+	return faceworker_run_order(worker, data, len, order, deadline_ns, report);
+}
+
+int faceworker_run_each(struct faceworker *worker, struct bytes picture, unsigned wanted,
+			struct face_region region, const struct face_lane *lane,
+			int64_t deadline_ns, struct face_report *reports)
+{
+	const struct faceworker_order order = {.len = (uint32_t)picture.len,
+					       .wanted = wanted | FACE_EACH,
+					       .region = region,
+					       .lane = *lane};
+
+	assert(lane->n_places <= FACE_MAX_EACH);
+	return faceworker_run_order(worker, picture.data, picture.len, order, deadline_ns, reports);
 }
 
 int faceworker_draw(struct faceworker *worker, struct bytes picture,

@@ -23,6 +23,7 @@
 #include "biomatch/arena.h"
 #include "biomatch/error.h"
 #include "face/face.h"
+#include "face/lane.h"
 
 struct faceworker;
 
@@ -56,6 +57,10 @@ int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, u
 int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
 		      struct face_region region, int64_t deadline_ns,
 		      struct face_report *report) BM_MUST_CHECK;
+/* The same for a frame of a lane, with the reports that FACE_EACH describes. */
+int faceworker_run_each(struct faceworker *worker, struct bytes picture, unsigned wanted,
+			struct face_region region, const struct face_lane *lane,
+			int64_t deadline_ns, struct face_report *reports) BM_MUST_CHECK;
 /*
  * Draws a JPEG of a picture, into the arena. Only its length and its first and last marker are
  * checked, so its content deserves no more trust than the picture's.
@@ -96,6 +101,7 @@ struct faceworker_order {
 	uint32_t len; /* of the picture that follows */
 	uint32_t wanted;
 	struct face_region region;
+	struct face_lane lane; /* with FACE_EACH */
 };
 
 /*

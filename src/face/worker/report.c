@@ -92,8 +92,9 @@ bool report_valid(const struct face_report *report, uint32_t dim, unsigned wante
 	    !measures_valid(report) || !times_valid(report) || report->turned % 90 ||
 	    report->turned >= 360)
 		return false;
-	/* What was asked for is not left out. */
-	if (report->n_faces && (wanted & KNOWN & ~report->measured))
+	/* What was asked for is not left out, except for a face in a lane that has no template. */
+	if (report->n_faces && (wanted & KNOWN & ~report->measured) &&
+	    !(wanted & FACE_EACH && report->finding == BM_EFACESMALL))
 		return false;
 	for (uint32_t i = 0; i < report->n_faces; i++) {
 		if (!face_valid(&report->faces[i]))
@@ -112,6 +113,21 @@ bool report_valid(const struct face_report *report, uint32_t dim, unsigned wante
 	default:
 		return false;
 	}
+}
+
+bool report_places_valid(const struct face_report *reports, const struct face_lane *lane)
+{
+	uint32_t taken = 0;
+
+	for (const struct face_report *one = reports; one->n_faces; one++) {
+		if (!one->place)
+			continue;
+		if (one->place > lane->n_places || !lane->places[one->place - 1].is_settled ||
+		    taken & 1u << one->place || one->finding != BM_EFACESMALL || one->is_outside)
+			return false;
+		taken |= 1u << one->place;
+	}
+	return true;
 }
 
 bool report_jpeg_valid(const uint8_t *data, size_t len)

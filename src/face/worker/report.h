@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #include "face/face.h"
+#include "face/lane.h"
 
 /* True for a code that face_engine_run may return. */
 bool report_result_valid(int result);
@@ -16,6 +17,8 @@ bool report_result_valid(int result);
  * was wanted of a face; dim is the pack's.
  */
 bool report_valid(const struct face_report *report, uint32_t dim, unsigned wanted);
+/* Returns whether each unread face of a lane continues a settled place of its own. */
+bool report_places_valid(const struct face_report *reports, const struct face_lane *lane);
 /* True if the bytes begin and end as a JPEG does, so that no browser takes them for a page. */
 bool report_jpeg_valid(const uint8_t *data, size_t len);
 

@@ -133,7 +133,7 @@ static enum fresh_cause fresh_judge(const struct service_call *call, uint64_t ke
 	return !cause && fresh_is_used_up(call, key) ? FRESH_FROZEN : cause;
 }
 
-/* Only purposes that stop early add files, but every purpose recognises them. */
+/* Only lanes and purposes that stop early add files, but every purpose recognises them. */
 static void fresh_sift_picture(const struct service_call *call, struct probe *picture,
 			       int64_t age_ms)
 {
@@ -145,6 +145,12 @@ static void fresh_sift_picture(const struct service_call *call, struct probe *pi
 		picture->stale = fresh_judge(call, file, age_ms);
 	if (picture->stale)
 		probe_refer(picture, BM_ENOTFRESH);
+}
+
+void fresh_remember_file(const struct service_call *call, const struct probe *picture)
+{
+	if (call->purpose->fresh_captures)
+		fresh_remember(call, fresh_file(picture), 0);
 }
 
 void fresh_sift(const struct service_call *call, struct probe *probe)
@@ -167,7 +173,7 @@ void fresh_sift(const struct service_call *call, struct probe *probe)
 			probe_refer(frame, BM_ENOTFRESH);
 	}
 	for (size_t i = 0; i < probe->n_unread; i++)
-		fresh_remember(call, fresh_file(&probe->frames[probe->n_frames + i]), 0);
+		fresh_remember_file(call, &probe->frames[probe->n_frames + i]);
 }
 
 bool fresh_sift_sighting(const struct service_call *call, uint64_t stream, int64_t captured_ms,
@@ -180,11 +186,11 @@ bool fresh_sift_sighting(const struct service_call *call, uint64_t stream, int64
 		(uint32_t)captured_ms, clock_monotonic_ns());
 	const int64_t still_ms = (int32_t)((uint32_t)captured_ms - first.tag);
 
-	if (call->purpose->fresh_captures && face->finding != BM_EFACESMALL)
+	if (call->purpose->fresh_captures && !face->stale)
 		face->stale = fresh_remember(call, pixels, 0)
 				      ?: still_ms * CLOCK_NS_PER_MS > FRESH_STILL_NS ? FRESH_FROZEN
 										     : FRESH_OK;
-	if (face->finding != BM_EFACESMALL && fresh_is_foreign_file(call, face))
+	if (fresh_is_foreign_file(call, face))
 		face->stale = FRESH_SEEN_BEFORE;
 	if (face->stale)
 		probe_refer(face, BM_ENOTFRESH);

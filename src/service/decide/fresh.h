@@ -19,6 +19,8 @@ void fresh_sift(const struct service_call *call, struct probe *probe);
  */
 bool fresh_sift_sighting(const struct service_call *call, uint64_t stream, int64_t captured_ms,
 			 struct probe *face);
+/* Remembers a picture by its file, since some or all of its faces were not read. */
+void fresh_remember_file(const struct service_call *call, const struct probe *picture);
 /* Whether another endpoint is known to have sent this file. The picture needs only its hash. */
 bool fresh_is_foreign_file(const struct service_call *call, const struct probe *picture);
 /*

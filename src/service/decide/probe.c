@@ -258,15 +258,6 @@ static const char *probe_name_foreign(struct bytes file)
 	return NULL;
 }
 
-float probe_overlap(const struct face_found *a, const struct face_found *b)
-{
-	const float width = fminf(a->x + a->width, b->x + b->width) - fmaxf(a->x, b->x);
-	const float height = fminf(a->y + a->height, b->y + b->height) - fmaxf(a->y, b->y);
-	const float both = width > 0 && height > 0 ? width * height : 0;
-
-	return both / (a->width * a->height + b->width * b->height - both);
-}
-
 struct face_region probe_face_region(const struct probe *picture)
 {
 	const struct face_found *face = &picture->report->faces[0];
@@ -343,6 +334,16 @@ int probe_look(struct service_call *call, struct faceworker *worker, struct prob
 	int error =
 		faceworker_run_in(worker, probe->picture.data, probe->picture.len, probe->wanted,
 				  probe->region, call->client.deadline_ns, reports);
+
+	probe->damage = looks_damage(error);
+	return error ? probe_fail_look(call, probe, error) : 0;
+}
+
+int probe_look_at_each(struct service_call *call, struct faceworker *worker, struct probe *probe,
+		       const struct face_lane *lane, struct face_report *reports)
+{
+	int error = faceworker_run_each(worker, probe->picture, probe->wanted, probe->region, lane,
+					call->client.deadline_ns, reports);
 
 	probe->damage = looks_damage(error);
 	return error ? probe_fail_look(call, probe, error) : 0;

@@ -33,6 +33,9 @@ int probe_look_again(struct service_call *call, struct probe *probe) BM_MUST_CHE
 int probe_look(struct service_call *call, struct faceworker *worker, struct probe *probe,
 	       struct face_report *reports) BM_MUST_CHECK;
 void probe_judge(struct service_call *call, struct probe *probe, struct face_report *report);
+/* The first of these steps for a frame of a lane, with a report for each face. */
+int probe_look_at_each(struct service_call *call, struct faceworker *worker, struct probe *probe,
+		       const struct face_lane *lane, struct face_report *reports) BM_MUST_CHECK;
 /* The box of a picture's main face, in which another model finds the same face. */
 struct face_region probe_face_region(const struct probe *picture);
 /* Gives a probe that was looked at a finding, in place of its templates. */
@@ -42,8 +45,6 @@ static inline void probe_refer(struct probe *probe, int finding)
 	probe->embedding = NULL;
 	probe->second = (struct model_view){0};
 }
-/* What two boxes share of all that they cover; 1 for the same. */
-float probe_overlap(const struct face_found *a, const struct face_found *b);
 
 #define PROBE_VIEWS 2
 /*

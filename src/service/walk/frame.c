@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "lane.h"
+#include "questions.h"
 #include "service/cameras/cameras.h"
 #include "service/core/times.h"
 #include "service/decide/fresh.h"
@@ -27,8 +28,9 @@ struct frame {
 	int64_t captured_ms;
 	uint8_t hash[AUDIT_HASH_LEN];
 	struct probe faces[FACE_MAX_EACH];
-	size_t n;
-	bool is_repeated[FACE_MAX_EACH]; /* the stream has seen these pixels before */
+	struct passage_terms terms;
+	struct questions questions;
+	struct sightings seen;
 };
 
 int walk_allow(struct service_call *call, struct search *search)
@@ -75,14 +77,19 @@ static int frame_check_zone(struct service_call *call, const Biomatch__V1__Zone 
 	return 0;
 }
 
-static bool frame_is_in_zone(const Biomatch__V1__Zone *zone, const struct face_found *face)
+/* Chooses what the worker measures. A lane compares no thumbnails. */
+static void frame_choose_work(struct frame *frame, const Biomatch__V1__Zone *zone)
 {
-	const Biomatch__V1__Box *box = zone->box;
-	const float x = face->x + face->width / 2, y = face->y + face->height / 2;
+	struct face_lane *lane = &frame->questions.lane;
 
-	return face->width >= zone->min_face_width &&
-	       (!box || (x >= box->x && x <= box->x + box->width && y >= box->y &&
-			 y <= box->y + box->height));
+	if (frame->picture.liveness.by_camera)
+		lane->wanted_of_several = FACE_LIVENESS;
+	frame->picture.wanted &= ~(FACE_THUMBNAIL | lane->wanted_of_several);
+	if (zone)
+		lane->min_width = zone->min_face_width;
+	if (zone && zone->box)
+		lane->zone = (struct face_box){zone->box->x, zone->box->y, zone->box->width,
+					       zone->box->height};
 }
 
 static int frame_prepare(struct service_call *call)
@@ -102,55 +109,10 @@ static int frame_prepare(struct service_call *call)
 	if (!error && request->image && request->image->data.len > WALK_FRAME_BYTES)
 		error = call_failf(call, BM_EIMGSIZE, "image", "a frame has at most %zu MiB",
 				   WALK_FRAME_BYTES >> 20);
-	frame->picture.wanted = FACE_EACH;
-	return error ? error : probe_prepare_image(call, request->image, "image", &frame->picture);
-}
-
-static int frame_judge_face(struct service_call *call, struct frame *frame,
-			    struct face_report *report)
-{
-	const struct service_call *stream = errand_of(call)->lane->stream;
-	const uint64_t number = (uint64_t)stream->client.opened_ns ^ (uintptr_t)stream;
-	struct probe *face = &frame->faces[frame->n];
-
-	face->hash = frame->hash;
-	face->verdict = frame->picture.verdict;
-	face->liveness = frame->picture.liveness;
-	probe_judge(call, face, report);
-	frame->is_repeated[frame->n++] =
-		fresh_sift_sighting(call, number, frame->captured_ms, face);
-	return liveness_decide(call, face);
-}
-
-/* A camera's "live" does not say which of several faces it means, so the networks judge each. */
-static void frame_choose_judge(const struct service_call *call, struct probe *picture,
-			       const struct face_report *reports)
-{
-	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
-	size_t followed = 0;
-
-	for (const struct face_report *one = reports; one->n_faces; one++)
-		followed += one->finding != BM_EFACESMALL &&
-			    (!request->zone || frame_is_in_zone(request->zone, one->faces));
-	if (followed > 1 && (picture->verdict || reports->verdict))
-		picture->liveness.by_camera = false;
-}
-
-static int frame_face(struct service_call *call, struct faceworker *worker)
-{
-	struct face_report *reports = call_alloc(call, (FACE_MAX_EACH + 1) * sizeof(*reports));
-	struct frame *frame = call->state;
-	int error = reports ? audit_hash(frame->picture.picture, frame->hash) : BM_ENOMEM;
-
 	if (!error)
-		error = probe_look(call, worker, &frame->picture, reports);
+		error = probe_prepare_image(call, request->image, "image", &frame->picture);
 	if (!error)
-		frame_choose_judge(call, &frame->picture, reports);
-	while (!error && reports[frame->n].n_faces)
-		error = frame_judge_face(call, frame, &reports[frame->n]);
-	/* The last report has no face. Of an empty frame it has the times. */
-	if (!error)
-		probe_judge(call, &frame->picture, &reports[frame->n]);
+		frame_choose_work(frame, request->zone);
 	return error;
 }
 
@@ -178,41 +140,201 @@ static int frame_find_terms(struct service_call *call, struct passage_terms *out
 	return *out->list ? list_read_revision(call, out->gallery, out->list, &out->revision) : 0;
 }
 
-static void frame_fill_sighting(const struct service_call *call, const struct probe *face,
-				struct sighting *out)
+/* Under the lane's lock. Returns n_cameras if the camera is new. */
+static size_t frame_find_camera(const struct service_call *call, const struct lane *lane)
 {
-	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
-	const struct frame *frame = call->state;
-	const struct face_report *report = face->report;
+	const char *camera = call_text(call, "camera");
+	size_t at = 0;
 
-	out->at = (struct glimpse){.frame = errand_of(call)->number,
-				   .captured_ms = frame->captured_ms,
-				   .face = report->faces[0]};
-	out->is_outside = request->zone && !frame_is_in_zone(request->zone, &out->at.face);
-	out->is_repeated = frame->is_repeated[face - frame->faces];
-	out->has_template = report->finding != BM_EFACESMALL;
-	out->finding = out->has_template ? face->finding : BM_EFACESMALL;
-	out->liveness = face->liveness;
-	out->hint = hint_choose(call, face, face->finding);
-	if (out->has_template)
-		likeness_init(&out->likeness, call->pack, report->embedding,
-			      report->recognisability);
+	while (at < lane->n_cameras && strcmp(lane->cameras[at], camera) != 0)
+		at++;
+	return at;
 }
 
 /* Under the lane's lock. */
-static int frame_find_camera(struct service_call *call, struct lane *lane, size_t *at)
+static int frame_add_camera(struct service_call *call, struct lane *lane, size_t *at)
 {
-	const char *camera = call_text(call, "camera");
-
-	for (*at = 0; *at < lane->n_cameras; ++*at) {
-		if (!strcmp(lane->cameras[*at], camera))
-			return 0;
-	}
-	if (lane->n_cameras == WALK_MAX_CAMERAS)
+	*at = frame_find_camera(call, lane);
+	if (*at == WALK_MAX_CAMERAS)
 		return call_failf(call, BM_EINVAL, "camera", "a stream has at most %d cameras",
 				  WALK_MAX_CAMERAS);
-	strcpy(lane->cameras[lane->n_cameras++], camera);
+	if (*at == lane->n_cameras)
+		strcpy(lane->cameras[lane->n_cameras++], call_text(call, "camera"));
 	return 0;
+}
+
+/* A camera's "attack" bars everybody in the frame, so no place is settled then. */
+static void frame_list_questions(const struct service_call *call, struct frame *frame)
+{
+	struct lane *lane = errand_of(call)->lane;
+
+	frame->seen = (struct sightings){.terms = &frame->terms,
+					 .hash = frame->hash,
+					 .number = errand_of(call)->number,
+					 .skips_repeats = call->purpose->fresh_captures,
+					 .arrived_ns = call->client.opened_ns};
+	pthread_mutex_lock(&lane->lock);
+	frame->seen.camera = frame_find_camera(call, lane);
+	if (frame->seen.camera < lane->n_cameras && frame->picture.verdict != FACE_VERDICT_ATTACK)
+		questions_list(&lane->passages, &frame->seen, frame->captured_ms,
+			       &frame->questions);
+	pthread_mutex_unlock(&lane->lock);
+}
+
+static void frame_begin_sighting(const struct frame *frame, const struct face_report *report,
+				 struct sighting *out)
+{
+	out->at = (struct glimpse){.frame = frame->seen.number,
+				   .captured_ms = frame->captured_ms,
+				   .face = report->faces[0]};
+	out->is_outside = report->is_outside;
+	out->continues = report->place ? frame->questions.passages[report->place - 1] : 0;
+	out->finding = report->finding;
+	out->has_template = report->finding != BM_EFACESMALL;
+	if (out->has_template)
+		likeness_init(&out->likeness, frame->terms.pack, report->embedding,
+			      report->recognisability);
+}
+
+static int frame_look(struct service_call *call, struct faceworker *worker,
+		      struct face_report *reports)
+{
+	struct frame *frame = call->state;
+	struct sightings *seen = &frame->seen;
+	int error =
+		probe_look_at_each(call, worker, &frame->picture, &frame->questions.lane, reports);
+
+	if (error)
+		return error;
+	for (seen->n = 0; reports[seen->n].n_faces;)
+		seen->n++;
+	seen->faces = call_alloc(call, seen->n * sizeof(*seen->faces));
+	if (!seen->faces)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < seen->n; i++)
+		frame_begin_sighting(frame, &reports[i], &seen->faces[i]);
+	return 0;
+}
+
+/* If the first look puts a settled place in doubt, a second look reads every face. */
+static int frame_resolve_doubt(struct service_call *call, struct faceworker *worker,
+			       struct face_report *reports)
+{
+	struct lane *lane = errand_of(call)->lane;
+	struct frame *frame = call->state;
+	bool is_reopened;
+
+	if (!frame->questions.lane.n_places)
+		return 0;
+	pthread_mutex_lock(&lane->lock);
+	is_reopened = questions_are_reopened(&lane->passages, &frame->seen);
+	pthread_mutex_unlock(&lane->lock);
+	if (!is_reopened && reports->verdict != FACE_VERDICT_ATTACK)
+		return 0;
+	frame->questions.lane.n_places = 0;
+	return frame_look(call, worker, reports);
+}
+
+/* A camera's "live" does not say which of several faces it means, so the networks judge each. */
+static void frame_choose_judge(struct frame *frame, const struct face_report *reports)
+{
+	size_t followed = 0;
+
+	for (size_t i = 0; i < frame->seen.n; i++)
+		followed += frame->seen.faces[i].has_template || frame->seen.faces[i].continues;
+	if (followed > 1 && (frame->picture.verdict || reports->verdict))
+		frame->picture.liveness.by_camera = false;
+}
+
+/* Returns whether the stream has seen these pixels before. */
+static bool frame_sift(const struct service_call *call, struct probe *pixels)
+{
+	const struct service_call *stream = errand_of(call)->lane->stream;
+	const struct frame *frame = call->state;
+
+	pixels->hash = frame->hash;
+	return fresh_sift_sighting(call, (uint64_t)stream->client.opened_ns ^ (uintptr_t)stream,
+				   frame->captured_ms, pixels);
+}
+
+/* Unread faces have no checksum. If the whole picture is repeated or stale, every face in it is. */
+static void frame_sift_whole(const struct service_call *call, struct frame *frame,
+			     struct face_report *last)
+{
+	struct probe whole = {.role = PROBE_CAPTURE, .hash = frame->hash, .report = last};
+	const bool is_repeated = frame->seen.n > 1 && frame_sift(call, &whole);
+	bool has_unread = false;
+
+	for (size_t i = 0; i < frame->seen.n; i++) {
+		struct sighting *face = &frame->seen.faces[i];
+
+		has_unread |= face->continues || face->is_outside;
+		face->is_repeated = is_repeated;
+		frame->faces[i].stale = face->has_template ? whole.stale : FRESH_OK;
+	}
+	if (has_unread)
+		fresh_remember_file(call, &whole);
+}
+
+static int frame_judge_face(struct service_call *call, struct face_report *report,
+			    struct probe *face, struct sighting *out)
+{
+	const struct frame *frame = call->state;
+	int error;
+
+	face->verdict = frame->picture.verdict;
+	face->liveness = frame->picture.liveness;
+	probe_judge(call, face, report);
+	if (!out->has_template)
+		return 0;
+	out->is_repeated |= frame_sift(call, face);
+	error = liveness_decide(call, face);
+	out->finding = face->finding;
+	out->liveness = face->liveness;
+	out->hint = hint_choose(call, face, face->finding);
+	return error;
+}
+
+static int frame_judge(struct service_call *call, struct face_report *reports)
+{
+	struct frame *frame = call->state;
+	const size_t n = frame->seen.n;
+	int error = n ? audit_hash(frame->picture.picture, frame->hash) : 0;
+
+	if (error)
+		return error;
+	frame_choose_judge(frame, reports);
+	frame_sift_whole(call, frame, &reports[n]);
+	for (size_t i = 0; !error && i < n; i++)
+		error = frame_judge_face(call, &reports[i], &frame->faces[i],
+					 &frame->seen.faces[i]);
+	/* The last report has no face. Of an empty frame it has the times. */
+	if (!error)
+		probe_judge(call, &frame->picture, &reports[n]);
+	return error;
+}
+
+static int frame_face(struct service_call *call, struct faceworker *worker)
+{
+	struct face_report *reports = call_alloc(call, (FACE_MAX_EACH + 1) * sizeof(*reports));
+	struct frame *frame = call->state;
+	int error = reports ? frame_find_terms(call, &frame->terms) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	frame_list_questions(call, frame);
+	error = frame_look(call, worker, reports);
+	if (!error)
+		error = frame_resolve_doubt(call, worker, reports);
+	return error ? error : frame_judge(call, reports);
+}
+
+/* Under the lane's lock. An unread face has a reason only if its passage is barred. */
+static int frame_find_reason(const struct sighting *face)
+{
+	if (face->continues)
+		return face->passage ? face->passage->evidence.bar : 0;
+	return face->is_outside ? 0 : face->doubt;
 }
 
 static int frame_follow(struct service_call *call, struct sightings *seen,
@@ -223,7 +345,7 @@ static int frame_follow(struct service_call *call, struct sightings *seen,
 	int error;
 
 	pthread_mutex_lock(&lane->lock);
-	error = frame_find_camera(call, lane, &camera);
+	error = frame_add_camera(call, lane, &camera);
 	for (size_t i = 0; i < seen->n; i++)
 		seen->faces[i].at.camera = camera;
 	seen->camera = camera;
@@ -234,7 +356,7 @@ static int frame_follow(struct service_call *call, struct sightings *seen,
 
 		out[i]->passage = face->passage ? face->passage->number : 0;
 		out[i]->by_place = face->passage && face->doubt;
-		out[i]->reason = report_reason(face->is_outside ? 0 : face->doubt);
+		out[i]->reason = report_reason(frame_find_reason(face));
 	}
 	pthread_mutex_unlock(&lane->lock);
 	return error;
@@ -257,10 +379,10 @@ static int frame_respond(struct service_call *call, const struct frame *frame,
 			 Biomatch__V1__WalkFrame *out)
 {
 	out->times = report_times(call);
-	out->faces = call_alloc(call, frame->n * sizeof(*out->faces));
+	out->faces = call_alloc(call, frame->seen.n * sizeof(*out->faces));
 	if (!out->times || !out->faces)
 		return BM_ENOMEM;
-	for (; out->n_faces < frame->n; out->n_faces++) {
+	for (; out->n_faces < frame->seen.n; out->n_faces++) {
 		Biomatch__V1__Sighting *face = out->faces[out->n_faces] =
 			call_message(call, &biomatch__v1__sighting__descriptor);
 
@@ -278,9 +400,8 @@ static void frame_count(const struct service_call *call, const struct sightings 
 	const char *camera = call_text(call, "camera");
 	enum fresh_cause stale = FRESH_OK;
 
-	for (size_t i = 0; i < frame->n; i++) {
-		if (!seen->faces[i].is_outside)
-			stale = stale ?: frame->faces[i].stale;
+	for (size_t i = 0; i < frame->seen.n; i++) {
+		stale = stale ?: frame->faces[i].stale;
 		if (!seen->faces[i].is_first || frame->faces[i].stale)
 			continue;
 		liveness_count(call, camera, &frame->faces[i]);
@@ -294,28 +415,17 @@ static void frame_count(const struct service_call *call, const struct sightings 
 static int frame_decide(struct service_call *call, struct outcome *outcome)
 {
 	Biomatch__V1__WalkFrame *out = call_message(call, &biomatch__v1__walk_frame__descriptor);
-	const struct frame *frame = call->state;
-	struct passage_terms terms;
-	struct sightings seen = {.terms = &terms,
-				 .hash = frame->hash,
-				 .number = errand_of(call)->number,
-				 .skips_repeats = call->purpose->fresh_captures,
-				 .arrived_ns = call->client.opened_ns,
-				 .faces = call_alloc(call, frame->n * sizeof(*seen.faces)),
-				 .n = frame->n};
-	int error = out && seen.faces ? frame_respond(call, frame, out) : BM_ENOMEM;
+	struct frame *frame = call->state;
+	struct sightings *seen = &frame->seen;
+	int error = out ? frame_respond(call, frame, out) : BM_ENOMEM;
 
-	if (!error)
-		error = frame_find_terms(call, &terms);
 	if (error)
 		return error;
-	for (size_t i = 0; i < frame->n; i++)
-		frame_fill_sighting(call, &frame->faces[i], &seen.faces[i]);
-	neighbourhoods_open_call(&seen.neighbourhoods, call);
-	error = frame_follow(call, &seen, out->faces);
-	neighbourhoods_close(&seen.neighbourhoods);
+	neighbourhoods_open_call(&seen->neighbourhoods, call);
+	error = frame_follow(call, seen, out->faces);
+	neighbourhoods_close(&seen->neighbourhoods);
 	if (!error)
-		frame_count(call, &seen);
+		frame_count(call, seen);
 	outcome->response = &out->base;
 	return error;
 }

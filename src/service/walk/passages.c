@@ -62,6 +62,26 @@ static float passage_fit_face(const struct passage *passage, const struct sighti
 		       : -INFINITY;
 }
 
+bool passage_fits_another(const struct passage *passage, const struct sightings *frame,
+			  const struct sighting *face)
+{
+	for (const struct sighting *other = frame->faces; other < frame->faces + frame->n;
+	     other++) {
+		if (other != face && passage_fit_face(passage, frame, other) >= 0)
+			return true;
+	}
+	return false;
+}
+
+struct passage *passages_find(const struct passages *passages, uint64_t number)
+{
+	struct passage *passage = passages->first;
+
+	while (passage && passage->number != number)
+		passage = passage->next;
+	return passage;
+}
+
 /*
  * Whether a face may continue a passage that it has not matched. One that can be used may not: it
  * would give its name to whoever stood there before. An attack needs a passage that keeps its
@@ -74,16 +94,23 @@ static bool sighting_goes_by_place(const struct sighting *face, const struct pas
 	return face->finding && face->finding != BM_EATTACK;
 }
 
-/* The same by place. */
+static float sighting_overlap(const struct sighting *face, struct face_box place)
+{
+	const struct face_box box = face_box_of(&face->at.face);
+
+	return face_box_overlap(&place, &box);
+}
+
+/* Returns by how much a face exceeds the overlap at which it is at the passage's place. */
 static float passage_fit_place(const struct passage *passage, const struct sightings *frame,
 			       const struct sighting *face)
 {
-	const struct glimpse *place = &passage->places[face->at.camera];
+	const struct track *track = &passage->tracks[face->at.camera];
 
-	if (!place->frame || llabs(place->captured_ms - face->at.captured_ms) > PLACE_MS ||
+	if (!track->latest_frame || llabs(track->place_ms - face->at.captured_ms) > PLACE_MS ||
 	    passage->terms.pack != frame->terms->pack || !sighting_goes_by_place(face, passage))
 		return -INFINITY;
-	return probe_overlap(&place->face, &face->at.face) - PLACE_OVERLAP;
+	return sighting_overlap(face, track->place) - PLACE_OVERLAP;
 }
 
 /* Whether a face that fits a passage by the pack still does with the score corrected. */
@@ -102,6 +129,7 @@ static bool passage_fits_corrected(const struct passage *passage, const struct s
 		       passage->terms.link;
 }
 
+/* An unread face counts as too small here: it neither begins a passage nor looks for one. */
 static bool sighting_is_followed(const struct sighting *face)
 {
 	return !face->is_outside && face->finding != BM_EFACESMALL;
@@ -188,7 +216,7 @@ static int passages_renew(struct passages *passages, const struct sightings *fra
 	passage->best_recognisability = before->best_recognisability;
 	passage->best_eye_distance = before->best_eye_distance;
 	passage->has_new_frame = before->has_new_frame;
-	memcpy(passage->places, before->places, sizeof(passage->places));
+	memcpy(passage->tracks, before->tracks, sizeof(passage->tracks));
 	before->is_replaced = true;
 	/* The passage of a reflection that has gone must not attract the face any more. */
 	for (struct passage *other = passages->first; other; other = other->next) {
@@ -226,8 +254,7 @@ static bool passage_terms_differ(const struct passage_terms *a, const struct pas
 	       strcmp(a->gallery, b->gallery) != 0;
 }
 
-/* Whether a usable face that has matched an answered passage is owed a new answer. */
-static bool passage_is_outdated(const struct passage *passage, const struct sightings *frame)
+bool passage_is_outdated(const struct passage *passage, const struct sightings *frame)
 {
 	const struct evidence *evidence = &passage->evidence;
 
@@ -317,24 +344,37 @@ static void passage_forget_presented(struct passage *passage)
 	memset(passage->sum, 0, sizeof(passage->sum));
 }
 
-static void passage_take(struct passage *passage, const struct sightings *frame,
+static void passage_move(struct passage *passage, const struct sightings *frame,
 			 struct sighting *face)
 {
-	struct glimpse *place = &passage->places[face->at.camera];
+	struct track *track = &passage->tracks[face->at.camera];
+
+	face->is_first = !track->latest_frame;
+	if (frame->arrived_ns > passage->last_ns)
+		passage->last_ns = frame->arrived_ns;
+	/* A frame with fewer faces to read may have overtaken this one. */
+	if (face->at.frame < track->latest_frame)
+		return;
+	track->latest_frame = face->at.frame;
+	track->place = face_box_of(&face->at.face);
+	if (face->continues) {
+		track->unread_frame = face->at.frame;
+		track->unread_ms = face->at.captured_ms;
+	}
+	/* Nobody with a covered face can carry a known person's passage on for long. */
+	if (!face->by_place || !passage->evidence.faces)
+		track->place_ms = face->at.captured_ms;
+}
+
+static void passage_take(struct passage *passage, const struct sightings *frame,
+			 const struct sighting *face)
+{
 	struct evidence *evidence = &passage->evidence;
 	/* The bar for an attack follows the face by its template. */
 	const bool counts = !face->finding || (face->finding == BM_EATTACK && !face->by_place);
 
-	face->is_first = !place->frame;
-	/* Nobody with a covered face can carry a known person's passage on for long. */
-	if (face->by_place && evidence->faces)
-		place->face = face->at.face;
-	else
-		*place = face->at;
 	if (face->at.frame > evidence->last.frame && (counts || !evidence->faces))
 		evidence->last = face->at;
-	if (frame->arrived_ns > passage->last_ns)
-		passage->last_ns = frame->arrived_ns;
 	if (face->is_repeated && frame->skips_repeats && evidence->faces &&
 	    !sighting_has_attack_verdict(face))
 		return;
@@ -385,6 +425,46 @@ static int passage_doubt(struct passage *passage, const struct sighting *face)
 	return face->finding ? face->finding : passage->evidence.bar;
 }
 
+/* A face that looks presented is read until it is barred or looks live. */
+static bool sighting_is_certain(const struct sighting *face, const struct sightings *frame)
+{
+	const struct evidence *evidence = &face->passage->evidence;
+
+	return !(face->by_place && evidence->faces) &&
+	       (face->finding != BM_EATTACK || evidence->bar == BM_EATTACK) &&
+	       !passage_fits_another(face->passage, frame, face);
+}
+
+static void passage_note_reading(const struct sighting *face, const struct sightings *frame)
+{
+	struct track *track = &face->passage->tracks[face->at.camera];
+
+	if (face->continues) {
+		track->unread++;
+		return;
+	}
+	track->unread = 0;
+	track->read_ms = face->at.captured_ms;
+	track->is_certain = sighting_is_certain(face, frame);
+}
+
+/*
+ * Returns whether unread frames lead up to this face. If later frames were poor or missed the
+ * person, the face has to be back at its place soon.
+ */
+static bool passage_is_bridged(const struct passages *passages, const struct sighting *face)
+{
+	const struct track *track = &face->passage->tracks[face->at.camera];
+	const int64_t gap_ms = face->at.captured_ms - track->unread_ms;
+	const bool has_stayed = sighting_overlap(face, track->place) >= PLACE_OVERLAP;
+
+	if (!track->unread_frame)
+		return false;
+	if (track->unread_frame == passages->last_frames[face->at.camera])
+		return has_stayed || gap_ms <= PLACE_MS;
+	return has_stayed && gap_ms <= WALK_STEP_MS;
+}
+
 /*
  * Whether a face follows a gap in a passage: its camera has not seen the person for a second, and
  * has had a frame without them or shows the face elsewhere. No other camera has seen them since.
@@ -396,14 +476,16 @@ static bool passage_is_broken(const struct passages *passages, const struct sigh
 
 	return last->camera == face->at.camera && gap_ms > PLACE_MS && gap_ms < CLOCK_SET_MS &&
 	       (passages->last_frames[last->camera] > last->frame ||
-		probe_overlap(&last->face, &face->at.face) < PLACE_OVERLAP);
+		sighting_overlap(face, face_box_of(&last->face)) < PLACE_OVERLAP) &&
+	       !passage_is_bridged(passages, face);
 }
 
 /* Nobody inherits a name across a gap. */
 static void passages_end_broken(const struct passages *passages, const struct sightings *frame)
 {
 	for (struct sighting *face = frame->faces; face < frame->faces + frame->n; face++) {
-		if (face->passage && *face->passage->name && passage_is_broken(passages, face)) {
+		if (face->passage && !face->continues && *face->passage->name &&
+		    passage_is_broken(passages, face)) {
 			face->passage->has_left = true;
 			face->passage = NULL;
 		}
@@ -415,6 +497,9 @@ int passages_see(struct passages *passages, const struct sightings *frame)
 	struct sighting *const end = frame->faces + frame->n;
 	int error = 0;
 
+	/* Unread faces come first, so that another face which matches their passage is a double. */
+	for (struct sighting *face = frame->faces; face < end; face++)
+		face->passage = passages_find(passages, face->continues);
 	while (passages_join_best(passages, frame, false))
 		;
 	passages_end_broken(passages, frame);
@@ -426,10 +511,15 @@ int passages_see(struct passages *passages, const struct sightings *frame)
 		if (!error && sighting_is_followed(face))
 			error = passages_provide(passages, frame, face);
 		if (face->passage)
+			passage_move(face->passage, frame, face);
+		if (face->passage && !face->continues)
 			passage_take(face->passage, frame, face);
 	}
 	passages_find_doubles(frame);
-	for (struct sighting *face = frame->faces; face < end; face++)
+	for (struct sighting *face = frame->faces; face < end; face++) {
 		face->doubt = face->passage ? passage_doubt(face->passage, face) : face->finding;
+		if (face->passage)
+			passage_note_reading(face, frame);
+	}
 	return error;
 }

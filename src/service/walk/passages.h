@@ -7,6 +7,9 @@
  *
  *   Every sighting of a passage with a name has matched its template, or has a doubt.
  *
+ * A face that was left unread (questions.h) always has a doubt. It keeps its passage in view, and
+ * adds nothing to the evidence.
+ *
  * A look-alike matches the template, too. So a person with a name who was out of sight has left,
  * and the face is searched anew.
  *
@@ -17,6 +20,7 @@
 #define SERVICE_WALK_PASSAGES_H
 
 #include "biomatch/v1/common.pb-c.h"
+#include "face/lane.h"
 #include "service/decide/neighbourhood.h"
 #include "service/decide/search.h"
 
@@ -24,6 +28,8 @@
 #define WALK_MAX_PASSAGES 256
 /* A double has gone once the face was seen alone in so many frames in a row. */
 #define WALK_ALONE_FRAMES 3
+/* A place says who an unread face is for this long, by the camera's clock. */
+#define WALK_STEP_MS 500
 
 /* What a passage is searched under: from the request of its first frame. */
 struct passage_terms {
@@ -50,6 +56,18 @@ struct glimpse {
 	uint64_t frame;
 	int64_t captured_ms; /* by that camera's clock */
 	struct face_found face;
+};
+
+/* A passage in one camera. */
+struct track {
+	struct face_box place;
+	int64_t place_ms;      /* the time of the last face that vouches for the place */
+	uint64_t latest_frame; /* that showed the person; 0 for none */
+	int64_t read_ms;       /* when the face was last read */
+	unsigned unread;       /* frames since then */
+	bool is_certain;       /* that reading left no question that the next frame could answer */
+	uint64_t unread_frame; /* the latest in which the face was left unread; 0 for none */
+	int64_t unread_ms;
 };
 
 /* What a search of a passage goes by, and what its answer says. */
@@ -90,8 +108,7 @@ struct passage {
 	bool is_replaced;     /* it gets no more faces */
 	bool has_left;        /* the same, but its name is remembered */
 	int64_t failed_ns;    /* when it was answered with an error; 0 for never */
-	/* In each camera. The time is that of the last face which vouches for the place. */
-	struct glimpse places[WALK_MAX_CAMERAS];
+	struct track tracks[WALK_MAX_CAMERAS];
 	char name[GALLERY_SUBJECT_MAX + 1]; /* that it was given; "" for none */
 };
 
@@ -106,8 +123,9 @@ struct passages {
 /* A face of a frame. */
 struct sighting {
 	struct glimpse at;
-	bool is_outside;  /* of the camera's zone */
-	bool is_repeated; /* the stream has seen its pixels before */
+	bool is_outside;    /* of the camera's zone */
+	bool is_repeated;   /* the stream has seen its pixels before */
+	uint64_t continues; /* if it was left unread, the number of its place's passage; else 0 */
 	bool has_template;
 	struct likeness likeness;
 	int finding; /* why it cannot be used; 0 for a face that can */
@@ -140,6 +158,13 @@ void likeness_init(struct likeness *likeness, const struct pack *pack, const flo
 float passage_fit(const struct passage *passage, const struct pack *pack,
 		  const struct likeness *other);
 bool passage_is_in_view(const struct passage *passage, int64_t now_ns);
+/* Returns whether any face of the frame but this one matches the passage. */
+bool passage_fits_another(const struct passage *passage, const struct sightings *frame,
+			  const struct sighting *face);
+/* Returns whether a usable face that matches an answered passage is owed a new answer. */
+bool passage_is_outdated(const struct passage *passage, const struct sightings *frame);
+/* Returns NULL if the lane has no passage of this number. */
+struct passage *passages_find(const struct passages *passages, uint64_t number);
 /* Gives each face its passage. BM_EBUSY where there are too many, BM_ENOMEM. */
 int passages_see(struct passages *passages, const struct sightings *frame) BM_MUST_CHECK;
 

@@ -87,8 +87,6 @@ int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, u
 	for (uint32_t i = 0; i < worker->dim; i++)
 		memcpy(&report->embedding[worker->is_turned ? worker->dim - 1 - i : i],
 		       picture + PICTURE_HEAD + i * sizeof(float), sizeof(float));
-	if (wanted & FACE_EACH)
-		report[1].n_faces = 0;
 	return wanted & FACE_LIVENESS ? inside_judge_liveness(worker, len, report) : 0;
 }
 
@@ -97,6 +95,16 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 {
 	(void)region;
 	return faceworker_run(worker, data, len, wanted, deadline_ns, report);
+}
+
+int faceworker_run_each(struct faceworker *worker, struct bytes picture, unsigned wanted,
+			struct face_region region, const struct face_lane *lane,
+			int64_t deadline_ns, struct face_report *reports)
+{
+	(void)lane;
+	reports[1].n_faces = 0;
+	return faceworker_run_in(worker, picture.data, picture.len, wanted, region, deadline_ns,
+				 reports);
 }
 
 /* A portrait has the template, and then zeros for some pages. */

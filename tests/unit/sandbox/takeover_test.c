@@ -405,6 +405,15 @@ static void map(struct face_report *report)
 		report->faces[0].x = 666;
 }
 
+int face_engine_run_each(struct face_engine *engine, const uint8_t *data, size_t len,
+			 unsigned wanted, struct face_region region, const struct face_lane *lane,
+			 struct face_report *reports)
+{
+	(void)lane;
+	reports[1] = (struct face_report){.finding = BM_ENOFACE};
+	return face_engine_run_in(engine, data, len, wanted, region, reports);
+}
+
 int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
 		       struct face_region region, struct face_report *report)
 {

@@ -1,5 +1,5 @@
 /* Passages with drawn faces and a clock of the test's own. */
-#include "service/walk/passages.h"
+#include "service/walk/questions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,6 +13,7 @@
 
 #define SECOND  CLOCK_NS_PER_SEC
 #define COVERED (-1)
+#define UNREAD  (-2) /* at the place of the first passage */
 
 static const struct pack pack = {.dim = PACK_MAX_DIM};
 static const struct passage_terms terms = {
@@ -50,13 +51,20 @@ static struct passage *see(struct lane *lane, int person, float x)
 		.at = {.frame = ++lane->frames,
 		       .captured_ms = lane->now_ns / CLOCK_NS_PER_MS,
 		       .face = {.x = x, .width = 100, .height = 100}},
-		.has_template = person != COVERED,
+		.has_template = person >= 0,
+		.continues = person == UNREAD,
 		.finding = person == COVERED ? BM_EUNRECOGNISABLE : 0,
 	};
-	const struct sightings frame = {
-		.terms = &terms, .hash = hash, .arrived_ns = lane->now_ns, .faces = &face, .n = 1};
+	const struct sightings frame = {.terms = &terms,
+					.hash = hash,
+					.number = lane->frames,
+					.arrived_ns = lane->now_ns,
+					.faces = &face,
+					.n = 1};
 
-	if (person != COVERED)
+	if (person == UNREAD)
+		face.finding = BM_EFACESMALL;
+	if (person >= 0)
 		face.likeness.embedding[person] = 1;
 	return passages_see(&lane->passages, &frame) ? NULL : face.passage;
 }
@@ -151,6 +159,77 @@ static void a_double_of_a_named_person_never_gets_the_name(void **state)
 	}
 }
 
+/* Returns whether the next frame may leave the only person unread. */
+static bool is_settled(const struct lane *lane, int64_t after_ms)
+{
+	const struct sightings frame = {.terms = &terms, .arrived_ns = lane->now_ns};
+	struct questions questions = {0};
+
+	questions_list(&lane->passages, &frame, lane->now_ns / CLOCK_NS_PER_MS + after_ms,
+		       &questions);
+	assert_int_equal(questions.lane.n_places, 1);
+	return questions.lane.places[0].is_settled;
+}
+
+/* Names person 1, who is then followed unread for 0.9 seconds. */
+static struct passage *follow_unread(struct lane *lane)
+{
+	struct passage *ann = see(lane, 1, 0);
+
+	assert_false(is_settled(lane, 0));
+	assert_int_equal(passages_name(&lane->passages, ann, "ann", 0), 0);
+	ann->state = PASSAGE_ANSWERED;
+	assert_false(is_settled(lane, WALK_STEP_MS + 1));
+	for (lane->now_ns = SECOND / 10; lane->now_ns < SECOND; lane->now_ns += SECOND / 10) {
+		assert_true(is_settled(lane, 0));
+		assert_ptr_equal(see(lane, UNREAD, 0), ann);
+	}
+	assert_false(is_settled(lane, 0));
+	assert_int_equal(ann->evidence.faces, 1);
+	return ann;
+}
+
+static void a_poor_frame_after_unread_ones_is_no_gap(void **state)
+{
+	struct lane *lane = *state;
+	const struct passage *ann = follow_unread(lane);
+
+	assert_ptr_equal(see(lane, COVERED, 0), ann);
+	assert_false(is_settled(lane, 0));
+	lane->now_ns += SECOND / 10;
+	assert_ptr_equal(see(lane, 1, 0), ann);
+	/* The camera's clock stands from here on. */
+	for (int frame = 0; is_settled(lane, 0); frame++)
+		assert_true(see(lane, UNREAD, 0) && frame < 30);
+}
+
+static void unread_frames_of_a_stranger_bridge_no_gap(void **state)
+{
+	struct lane *lane = *state;
+	const struct passage *ann = follow_unread(lane);
+
+	assert_ptr_not_equal(see(lane, 2, 0), ann);
+	lane->now_ns += SECOND / 10;
+	assert_ptr_not_equal(see(lane, 1, 500), ann);
+}
+
+static void a_face_that_matches_an_unread_person_reopens_the_question(void **state)
+{
+	static const uint8_t hash[AUDIT_HASH_LEN];
+	struct lane *lane = *state;
+	struct sighting faces[2] = {
+		{.continues = follow_unread(lane)->number, .finding = BM_EFACESMALL},
+		{.has_template = true}};
+	const struct sightings frame = {.terms = &terms, .hash = hash, .faces = faces, .n = 2};
+
+	assert_false(questions_are_reopened(&lane->passages, &frame));
+	faces[1].likeness.embedding[1] = 1;
+	assert_true(questions_are_reopened(&lane->passages, &frame));
+	/* Even without a second look, that face does not get the name. */
+	assert_int_equal(passages_see(&lane->passages, &frame), 0);
+	assert_int_equal(faces[1].doubt, BM_EOTHERFITS);
+}
+
 static void a_lane_is_bounded(void **state)
 {
 	struct lane *lane = *state;
@@ -172,6 +251,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_name_returns_only_with_its_face, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_double_of_a_named_person_never_gets_the_name,
 						setup, teardown),
+		cmocka_unit_test_setup_teardown(a_poor_frame_after_unread_ones_is_no_gap, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(unread_frames_of_a_stranger_bridge_no_gap, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(
+			a_face_that_matches_an_unread_person_reopens_the_question, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lane_is_bounded, setup, teardown),
 	};
 

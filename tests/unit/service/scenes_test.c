@@ -1,8 +1,8 @@
 /*
  * Seeded scenes of drawn people who approach, cross, hide each other, wear masks, follow closely
- * and carry prints. Searches take some frames, and sometimes fail.
+ * and carry prints. Searches take some frames, and sometimes fail. Settled places stay unread.
  */
-#include "service/walk/passages.h"
+#include "service/walk/questions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +30,7 @@ struct walker {
 };
 
 struct scene {
-	unsigned seed, frame;
+	unsigned seed, frame, unread;
 	struct passage_terms terms;
 	struct passages passages;
 	struct walker people[PEOPLE];
@@ -122,12 +122,42 @@ static void look(struct scene *scene, int who, struct sighting *face)
 	one->is_barred |= face->liveness.by_camera;
 }
 
+/* Does what the worker and frame.c do. A camera's "attack" has every face read. */
+static void leave_unread(struct scene *scene, const struct sightings *frame)
+{
+	static struct sighting read[PEOPLE];
+	struct questions questions = {0};
+	struct face_box boxes[PEOPLE] = {0};
+
+	for (size_t i = 0; i < frame->n; i++) {
+		if (frame->faces[i].liveness.by_camera)
+			return;
+		read[i] = frame->faces[i];
+		boxes[i] = face_box_of(&read[i].at.face);
+	}
+	questions_list(&scene->passages, frame, now_ns(scene) / CLOCK_NS_PER_MS, &questions);
+	for (size_t i = 0; i < frame->n; i++) {
+		const uint32_t place = face_lane_find_place(&questions.lane, boxes, frame->n, i);
+
+		if (place)
+			frame->faces[i] =
+				(struct sighting){.at = read[i].at,
+						  .continues = questions.passages[place - 1],
+						  .finding = BM_EFACESMALL};
+	}
+	if (questions_are_reopened(&scene->passages, frame))
+		memcpy(frame->faces, read, frame->n * sizeof(*read));
+}
+
 static void show(struct scene *scene)
 {
 	static const uint8_t hash[AUDIT_HASH_LEN];
 	static struct sighting faces[PEOPLE];
-	struct sightings frame = {
-		.terms = &scene->terms, .hash = hash, .arrived_ns = now_ns(scene), .faces = faces};
+	struct sightings frame = {.terms = &scene->terms,
+				  .hash = hash,
+				  .number = scene->frame,
+				  .arrived_ns = now_ns(scene),
+				  .faces = faces};
 	int who[PEOPLE];
 
 	for (int i = 0; i < PEOPLE; i++) {
@@ -140,10 +170,13 @@ static void show(struct scene *scene)
 		who[frame.n] = i;
 		look(scene, i, &faces[frame.n++]);
 	}
+	leave_unread(scene, &frame);
 	assert_int_equal(passages_see(&scene->passages, &frame), 0);
 	for (size_t i = 0; i < frame.n; i++) {
 		const uint64_t number = faces[i].passage->number;
 
+		scene->unread += faces[i].continues != 0;
+		assert_true(faces[i].doubt || !faces[i].continues);
 		if (!scene->log[number].first)
 			scene->log[number].first = 1u << who[i];
 		scene->log[number].unmarked |= faces[i].doubt ? 0 : 1u << who[i];
@@ -188,7 +221,7 @@ static void search(struct scene *scene, bool closing)
 static void no_scene_hands_on_a_name(void **state)
 {
 	static struct scene scene;
-	unsigned named = 0;
+	unsigned named = 0, unread = 0;
 
 	(void)state;
 	for (unsigned seed = 0; seed < SCENES; seed++) {
@@ -199,6 +232,7 @@ static void no_scene_hands_on_a_name(void **state)
 			show(&scene);
 			search(&scene, false);
 		}
+		unread += scene.unread;
 		while (scene.passages.n)
 			search(&scene, true);
 		for (uint64_t i = 1; i <= scene.passages.numbered; i++) {
@@ -213,6 +247,7 @@ static void no_scene_hands_on_a_name(void **state)
 	}
 	/* Three people of each scene are registered. */
 	assert_in_range(named, SCENES, 4 * SCENES);
+	assert_in_range(unread, SCENES, SCENES * FRAMES);
 }
 
 int main(void)

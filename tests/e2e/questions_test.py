@@ -1,0 +1,132 @@
+#!/usr/bin/python3 -B
+"""In a lane, work follows the open questions: distant people who have an answer are not read, and no gate opens for an unread face."""
+import os
+import time
+import unittest
+
+from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome, tableau
+from harness import FETCHED, ROOT, SFACE
+from messages import common, lanes
+from served import POLICY, Client, picture
+
+PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [walk, expect], galleries: [people], priority: lane,\n"
+           "     target_fpir: 0.001, gallery_size: 20, max_candidates: 2, max_frames: 1, decide_within: 10m, %s}\n")
+ADA, BEA = (MATCH, 0, "ada"), (MATCH, 0, "bea")
+READ, UNREAD = (False, 0), (True, 0)
+ATTACK, DOUBLE = (True, common.REASON_PRESENTATION_ATTACK), (True, common.REASON_OTHER_FITS_BETTER)
+LEFT = {"box": {"width": 500, "height": 720}}
+
+
+def marks(faces):
+    return [(face.by_place, face.reason) for face in faces]
+
+
+class QuestionsTest(Lanes):
+    policy = POLICY + "".join(PURPOSE % pair for pair in (
+        ("walk", "pad: off"), ("fresh", "fresh_captures: true"), ("live", "pad: refer, pad_threshold: 0.00001"), ("strict", "pad: refer, pad_threshold: 0.99999")))
+
+    def setUp(self):
+        super().setUp()
+        self.step, self.bea, self.stranger = 0, self.strangers[0], self.strangers[5 if FETCHED == SFACE else 4]
+        self.lane.enrol("ada", picture(self.ada[0]))
+        self.lane.enrol("bea", picture(self.bea))
+
+    def frame(self, far=None, near=None):
+        """Ada is far away on the left, and Bea near on the right, unless others are named. Both move."""
+        self.step += 1
+        return tableau((far or self.ada[1], 280, 220 + 3 * self.step, 300), (near or self.bea, 560, 900 - self.step, 360))
+
+    def show(self, walk, data=None, **more):
+        return sorted(walk.show(data or self.frame(), **more).faces, key=lambda face: face.box.x)
+
+    def settled(self, purpose="walk", **more):
+        """Returns a stream in which both have an answer and Ada is no longer read, and the two passages."""
+        walk = Walk(self.lane, purpose=purpose, gallery="people", **more)
+        self.addCleanup(walk.requests.put, None)
+        for _ in range(3 if purpose == "live" else 1):
+            faces = self.show(walk)
+        far, near = (walk.answer(face.passage).passage for face in faces)
+        self.assertEqual(marks(self.show(walk))[0], UNREAD)
+        return walk, far, near
+
+    def templates(self):
+        return sum(value for name, value in self.daemon.metrics().items() if "recognisability_count" in name)
+
+    def test_a_distant_person_is_read_once_a_second_and_at_the_gate(self):
+        walk, ada, bea = self.settled()
+        before = self.templates()
+        frames = [self.show(walk, after_ms=300) for _ in range(8)]
+        self.assertEqual(self.templates() - before, 8 + 2)
+        self.assertEqual([marks(faces) for faces in frames], [[READ if i in (2, 6) else UNREAD, READ] for i in range(8)])
+        self.assertEqual({(far.passage, near.passage) for far, near in frames}, {(ada, bea)})
+        # She is the nearest once the other face has left the zone, and that face is not read.
+        faces = self.show(walk, zone=LEFT)
+        self.assertEqual(([face.passage for face in faces], marks(faces)[0], self.templates() - before), ([ada, 0], READ, 11))
+        self.assertEqual(sorted(map(outcome, walk.end())), [ADA, BEA])
+
+    def test_a_stranger_at_her_place_opens_no_gate(self):
+        walk, ada, _ = self.settled()
+        face = self.show(walk, self.frame(far=self.stranger))[0]
+        self.assertTrue(face.by_place or face.passage != ada)
+        face = self.show(walk, self.frame(far=self.stranger), zone=LEFT)[0]
+        walk.end()
+        self.assertEqual(outcome(walk.answer(face.passage)), (NO_MATCH, 0, ""))
+
+    def test_a_look_alike_at_the_gate_is_a_double(self):
+        walk, _, _ = self.settled()
+        for far, near in ((1, 0), (0, 1), (0, 1)):
+            self.assertEqual(marks(self.show(walk, self.frame(self.ada[far], self.ada[near]))), [DOUBLE] * 2)
+        self.assertEqual(sorted(map(outcome, walk.end())), [ADA, BEA, (REFER, DOUBLE[1], "")])
+
+    def test_people_who_change_places_keep_their_passages(self):
+        walk, ada, bea = self.settled()
+        faces = self.show(walk, self.frame(self.bea, self.ada[1]))
+        self.assertEqual(([face.passage for face in faces], marks(faces)), ([bea, ada], [READ] * 2))
+        self.assertEqual(len(walk.end()), 2)
+
+    def test_a_print_that_is_raised_after_the_answer(self):
+        # Every face looks live under one purpose, and none under the other.
+        walk, ada, _ = self.settled("live")
+        self.assertEqual(outcome(walk.answer(ada)), ADA)
+        self.assertEqual([marks(self.show(walk, purpose="strict", **more))[0] for more in ({}, {"zone": LEFT})], [UNREAD, ATTACK])
+        walk.end()
+
+    def test_a_cameras_attack_bars_distant_people_too(self):
+        walk, _, _ = self.settled()
+        self.show(walk, verdict=common.CAMERA_VERDICT_ATTACK)
+        self.assertEqual(marks(self.show(walk, zone=LEFT))[0], ATTACK)
+        walk.end()
+
+    def test_a_changed_list_reopens_the_question(self):
+        def expect(subject):
+            self.lane.call(LANES + "Expect", lanes.ExpectRequest(
+                purpose="walk", request_id=subject, name="coach", subject_ids=[subject], until={"seconds": int(time.time()) + 3600}), lanes.ExpectResponse)
+        expect("bea")
+        walk, refused, _ = self.settled(expected_list="coach")
+        expect("ada")
+        answer = walk.answer(self.show(walk)[0].passage)
+        self.assertEqual((outcome(answer), answer.replaces), (ADA, refused))
+        walk.end()
+
+    def test_an_unread_face_cannot_be_replayed(self):
+        walk, _, _ = self.settled("fresh")
+        data = self.frame()
+        self.assertEqual(marks(self.show(walk, data))[0], UNREAD)
+        walk.end()
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/next"), "biomatch://example/hall/lane/2")
+        other = Client(self, self.daemon.port, "next")
+        walk = Walk(other, purpose="fresh", gallery="people")
+        self.assertEqual(marks(self.show(walk, data + b"another file"))[0], (True, common.REASON_CAPTURE_NOT_FRESH))
+        walk.end()
+
+    def test_a_face_that_is_too_small_is_not_measured(self):
+        walk = Walk(self.lane, purpose="live", gallery="people")
+        frame = walk.show(tableau((self.ada[1], 70, 160, 120), size=(320, 240)))
+        self.assertEqual([face.reason for face in frame.faces], [common.REASON_FACE_TOO_SMALL])
+        self.assertEqual((frame.times.embed_us, frame.times.quality_us, frame.times.liveness_us), (0, 0, 0))
+        walk.end()
+
+
+if __name__ == "__main__":
+    os.chdir(ROOT)
+    unittest.main(verbosity=2)
