@@ -92,6 +92,10 @@ class Lane:
         answers = ", ".join("%s %d" % each for each in collections.Counter(map(outcome, self.passages)).most_common())
         print("  %-10s processor %5.1f ms, %.2f of %.2f faces read; %s; the gate opens %d times" % (
             self.daemon.name, cost, read / n, len(faces) / n, answers, opened))
+        stages = collections.Counter[str]()
+        for frame in self.frames:
+            stages.update({field.name.removesuffix("_us"): us for field, us in frame.times.ListFields() if field.name != "queue_us"})
+        print("%13sstages: %s" % ("", ", ".join("%s %.0f %%" % (name, 100 * us / stages.total()) for name, us in stages.items())))
         return cost
 
 
@@ -99,8 +103,9 @@ def measure(hall: Hall) -> list[Row]:
     n = len(hall.travellers)
     strangers = find_travellers(n + n // 10 + 1)[n:]
     portraits = [(strangers[i // 10] if i % 10 == 7 else who).now for i, who in enumerate(hall.travellers.values())]
+    pictures = list(film_queue(portraits))
     lanes = [Lane(daemon) for daemon in hall.daemons]
-    for picture in film_queue(portraits):
+    for picture in pictures:
         for lane in lanes:
             lane.show(picture)
     print("walk, %d people in %d frames" % (n, len(lanes[0].frames)))

@@ -8,6 +8,9 @@ UNIT_BIN     := $(patsubst tests/%.c,$B/tests/%,$(UNIT_SRC) $(LOOPBACK_SRC))
 $B/obj/tests/unit/score/head_test.c.o: CFLAGS += -Wno-psabi
 # The cases of promtool, which it reads, are YAML.
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
+# The scenes leave faces unread as a worker does.
+$B/tests/unit/service/scenes_test: $B/obj/face/lane.c.o
+$B/tests/unit/service/scenes_test: private LDFLAGS += $B/obj/face/lane.c.o
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
 $B/tests/unit/dump/long_reads_test: $B/lib/libbackup.a
 LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_db) $(LIBS_base)

@@ -23,7 +23,7 @@ def marks(faces):
 
 class QuestionsTest(Lanes):
     policy = POLICY + "".join(PURPOSE % pair for pair in (
-        ("walk", "pad: off"), ("fresh", "fresh_captures: true"), ("live", "pad: refer, pad_threshold: 0.00001"), ("strict", "pad: refer, pad_threshold: 0.99999")))
+        ("walk", "pad: off"), ("fresh", "fresh_captures: true"), ("live", "pad: refer, pad_threshold: 0.001"), ("strict", "pad: refer, pad_threshold: 0.999")))
 
     def setUp(self):
         super().setUp()
