@@ -308,7 +308,7 @@ void look(struct face_engine *engine, const std::vector<view> &sizes, double ste
 
 /* One of several faces that the detector has found in the smallest view. */
 void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, const face_found &face,
-		 double step, unsigned wanted, struct face_report *report)
+		 double step, unsigned wanted, float least_liveness, struct face_report *report)
 {
 	const sight one = find_points_of_one(engine, sizes, face, report);
 
@@ -317,6 +317,9 @@ void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, con
 	report->finding = choose_check(report, false);
 	report->pixels = view_checksum(sizes, report->faces);
 	measure(engine, one, step, wanted, report);
+	if (report->liveness < least_liveness && !(wanted & FACE_UNSCORED) &&
+	    !(report->measured & FACE_QUALITY))
+		judge_quality(engine, one, step, wanted, report);
 	if (embed_and_explain(engine, one, step, wanted, report))
 		report->finding = BM_EFACESMALL;
 }
@@ -353,11 +356,12 @@ void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, do
 		boxes.push_back(face_box_of(reports[i].faces));
 		in_zone += face_lane_has(&lane, &boxes[i]);
 	}
-	if (in_zone > 1)
-		wanted |= lane.wanted_of_several;
+	if (in_zone == 1)
+		wanted |= lane.wanted_of_one;
 	for (size_t i = 0; i < n; i++) {
 		if (place_in_lane(lane, boxes, i, &reports[i]))
-			look_at_one(engine, sizes, faces[i], step, wanted, &reports[i]);
+			look_at_one(engine, sizes, faces[i], step, wanted, lane.least_liveness,
+				    &reports[i]);
 		reports[n].is_padded |= reports[i].is_padded;
 	}
 	reports[n].finding = BM_ENOFACE;
@@ -531,7 +535,8 @@ static int engine_run(struct face_engine *engine, const uint8_t *data, size_t le
 		engine->area = choose_find_area(report, region);
 		report->decode_us = microseconds_since(start);
 		if (lane)
-			look_at_each(engine, read->sizes, read->picture.jpeg_step, wanted, *lane, report);
+			look_at_each(engine, read->sizes, read->picture.jpeg_step, wanted, *lane,
+				     report);
 		else
 			look(engine, read->sizes, read->picture.jpeg_step, wanted, report);
 		if (wanted & FACE_HOLD)

@@ -29,9 +29,10 @@ struct face_place {
 
 /* With all zeros, every face that is large enough is read. */
 struct face_lane {
-	struct face_box zone; /* holds the middles of the lane's faces; a width of 0 means all */
-	float min_width;      /* a narrower face is outside the zone, too */
-	uint32_t wanted_of_several; /* FACE_* flags that are added if the zone has several faces */
+	struct face_box zone;   /* holds the middles of the lane's faces; a width of 0 means all */
+	float min_width;        /* a narrower face is outside the zone, too */
+	uint32_t wanted_of_one; /* FACE_* flags that are added if the zone has only one face */
+	float least_liveness; /* a face with a lower score gets its quality, which may excuse it */
 	uint32_t n_places;
 	struct face_place places[FACE_MAX_EACH];
 };

@@ -5,12 +5,12 @@ import time
 import unittest
 
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome, tableau
-from harness import FETCHED, ROOT, SFACE
+from harness import FETCHED, ROOT, SFACE, wait_for
 from messages import common, lanes
 from served import POLICY, Client, picture
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [walk, expect], galleries: [people], priority: lane,\n"
-           "     target_fpir: 0.001, gallery_size: 20, max_candidates: 2, max_frames: 1, decide_within: 10m, %s}\n")
+           "     target_fpir: 0.001, gallery_size: 20, max_candidates: 2, max_frames: 3, decide_within: 10m, %s}\n")
 ADA, BEA = (MATCH, 0, "ada"), (MATCH, 0, "bea")
 READ, UNREAD = (False, 0), (True, 0)
 ATTACK, DOUBLE = (True, common.REASON_PRESENTATION_ATTACK), (True, common.REASON_OTHER_FITS_BETTER)
@@ -34,20 +34,20 @@ class QuestionsTest(Lanes):
     def frame(self, far=None, near=None):
         """Ada is far away on the left, and Bea near on the right, unless others are named. Both move."""
         self.step += 1
-        return tableau((far or self.ada[1], 280, 220 + 3 * self.step, 300), (near or self.bea, 560, 900 - self.step, 360))
+        return tableau((far or self.ada[1], 280, 220 + self.step % 13, 300 + self.step % 11), (near or self.bea, 560, 900 - self.step % 17, 360))
 
     def show(self, walk, data=None, **more):
         return sorted(walk.show(data or self.frame(), **more).faces, key=lambda face: face.box.x)
 
-    def settled(self, purpose="walk", **more):
+    def settled(self, purpose="walk", far=None, **more):
         """Returns a stream in which both have an answer and Ada is no longer read, and the two passages."""
         walk = Walk(self.lane, purpose=purpose, gallery="people", **more)
         self.addCleanup(walk.requests.put, None)
-        for _ in range(3 if purpose == "live" else 1):
-            faces = self.show(walk)
-        far, near = (walk.answer(face.passage).passage for face in faces)
-        self.assertEqual(marks(self.show(walk))[0], UNREAD)
-        return walk, far, near
+        wait_for(lambda: all(face.passage in walk.passages for face in self.show(walk, self.frame(far))), "both answers")
+        faces = self.show(walk, self.frame(far), after_ms=600)
+        self.assertEqual(marks(faces)[0], READ)
+        self.assertEqual(marks(self.show(walk, self.frame(far)))[0], UNREAD)
+        return walk, *(face.passage for face in faces)
 
     def templates(self):
         return sum(value for name, value in self.daemon.metrics().items() if "recognisability_count" in name)
@@ -100,11 +100,11 @@ class QuestionsTest(Lanes):
     def test_a_changed_list_reopens_the_question(self):
         def expect(subject):
             self.lane.call(LANES + "Expect", lanes.ExpectRequest(
-                purpose="walk", request_id=subject, name="coach", subject_ids=[subject], until={"seconds": int(time.time()) + 3600}), lanes.ExpectResponse)
+                purpose="walk", request_id=subject * 2, name="coach", subject_ids=[subject], until={"seconds": int(time.time()) + 3600}), lanes.ExpectResponse)
         expect("bea")
-        walk, refused, _ = self.settled(expected_list="coach")
+        walk, refused, _ = self.settled(far=self.ada[0], expected_list="coach")
         expect("ada")
-        answer = walk.answer(self.show(walk)[0].passage)
+        answer = walk.answer(self.show(walk, self.frame(self.ada[0]))[0].passage)
         self.assertEqual((outcome(answer), answer.replaces), (ADA, refused))
         walk.end()
 
@@ -117,6 +117,12 @@ class QuestionsTest(Lanes):
         other = Client(self, self.daemon.port, "next")
         walk = Walk(other, purpose="fresh", gallery="people")
         self.assertEqual(marks(self.show(walk, data + b"another file"))[0], (True, common.REASON_CAPTURE_NOT_FRESH))
+        walk.end()
+
+    def test_quality_is_measured_only_to_explain(self):
+        walk = Walk(self.lane, gallery="people")
+        data = tableau((self.ada[0], 300, 640, 360))
+        self.assertEqual([walk.show(data, purpose=purpose).times.quality_us > 0 for purpose in ("live", "strict")], [False, True])
         walk.end()
 
     def test_a_face_that_is_too_small_is_not_measured(self):

@@ -77,14 +77,23 @@ static int frame_check_zone(struct service_call *call, const Biomatch__V1__Zone 
 	return 0;
 }
 
-/* Chooses what the worker measures. A lane compares no thumbnails. */
-static void frame_choose_work(struct frame *frame, const Biomatch__V1__Zone *zone)
+/*
+ * Orders only the work that a lane uses. It compares no thumbnails. Unless the purpose asks for
+ * quality, that only has to explain a face that is poor or does not look live.
+ */
+static void frame_choose_work(const struct service_call *call, const Biomatch__V1__Zone *zone)
 {
+	const struct policy_purpose *purpose = call->purpose;
+	struct frame *frame = call->state;
 	struct face_lane *lane = &frame->questions.lane;
 
+	frame->picture.wanted &= ~FACE_THUMBNAIL;
+	if (!quality_is_asked(&purpose->min_quality) && !purpose->compare_cameras)
+		frame->picture.wanted &= ~FACE_QUALITY;
+	if (liveness_is_required(call, &frame->picture))
+		lane->least_liveness = frame->picture.liveness.threshold;
 	if (frame->picture.liveness.by_camera)
-		lane->wanted_of_several = FACE_LIVENESS;
-	frame->picture.wanted &= ~(FACE_THUMBNAIL | lane->wanted_of_several);
+		lane->wanted_of_one = FACE_UNSCORED;
 	if (zone)
 		lane->min_width = zone->min_face_width;
 	if (zone && zone->box)
@@ -112,7 +121,7 @@ static int frame_prepare(struct service_call *call)
 	if (!error)
 		error = probe_prepare_image(call, request->image, "image", &frame->picture);
 	if (!error)
-		frame_choose_work(frame, request->zone);
+		frame_choose_work(call, request->zone);
 	return error;
 }
 

@@ -33,9 +33,10 @@ function show(news, decided, target) {
     } else if (frame) {
       if (frame.error)
         byId('pace').textContent = sentence(frame.error.message);
-      mark(frame.faces.map(({ box, passage: id, byPlace }) => {
-        const answer = !byPlace && decided.get(id);
-        return answer ? { box, tone: TONES[answer.decision], label: nameOf(answer) } : { box, tone: '' };
+      mark(frame.faces.map(({ box, passage: id, byPlace, reason: doubt }) => {
+        // A distant face that was only detected keeps its label, but not the colour of the gate.
+        const answer = !doubt && decided.get(id);
+        return answer ? { box, tone: byPlace ? '' : TONES[answer.decision], label: nameOf(answer) } : { box, tone: '' };
       }));
     }
   }

@@ -30,7 +30,8 @@ const WALK_ERROR = { 3: ['message', 'text'] };
 /** @type {Fields} */
 const NEWS = {
   1: ['frame', {
-    1: ['number', 'number'], 2: ['faces', [{ 1: ['passage', 'number'], 2: ['box', BOX], 3: ['byPlace', 'number'] }]], 3: ['error', WALK_ERROR],
+    1: ['number', 'number'], 2: ['faces', [{ 1: ['passage', 'number'], 2: ['box', BOX], 3: ['byPlace', 'number'], 4: ['reason', 'number'] }]],
+    3: ['error', WALK_ERROR],
   }],
   2: ['passage', {
     1: ['passage', 'number'], 2: ['decision', 'number'], 3: ['reason', 'number'], 4: ['known', CANDIDATE], 5: ['hint', HINT],

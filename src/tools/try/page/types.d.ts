@@ -22,7 +22,7 @@ interface CaseNews { state: number; finding: number }
 interface Identification extends Decision { candidates: Candidate[] }
 interface Enrolment extends Finding { outcome: number; candidates: Candidate[]; report: ProbeReport; facesDiffer: number }
 interface WalkError { message: string }
-interface Sighting { passage: number; box: Box; byPlace: number }
+interface Sighting { passage: number; box: Box; byPlace: number; reason: number }
 interface Passage extends Finding { passage: number; decision: number; known?: Candidate; elapsedMs: number; error?: WalkError }
 interface News { frame?: { number: number; faces: Sighting[]; error?: WalkError }; passage?: Passage }
 
