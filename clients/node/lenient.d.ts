@@ -1272,7 +1272,10 @@ export type Sighting = Answer<{
    * face, whatever the passage's answer is.
    */
   get by_place(): boolean; set by_place(value: any);
-  /** Why by_place is set, or that the face is too small. */
+  /**
+   * Why by_place is set, or that the face is too small. by_place has no reason if the face was only detected: its
+   * passage has an answer, and another face is clearly nearer.
+   */
   get reason(): exact.Reason; set reason(value: any);
 }>;
 

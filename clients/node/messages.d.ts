@@ -3553,7 +3553,10 @@ export interface Sighting {
    * face, whatever the passage's answer is.
    */
   by_place: boolean;
-  /** Why by_place is set, or that the face is too small. */
+  /**
+   * Why by_place is set, or that the face is too small. by_place has no reason if the face was only detected: its
+   * passage has an answer, and another face is clearly nearer.
+   */
   reason: Reason;
 }
 

@@ -709,7 +709,8 @@ type Sighting struct {
 	// True if it may be somebody else than the passage's person, or may not be live. A gate must not
 	// open for such a face, whatever the passage's answer is.
 	ByPlace bool `protobuf:"varint,3,opt,name=by_place,json=byPlace,proto3" json:"by_place,omitempty"`
-	// Why by_place is set, or that the face is too small.
+	// Why by_place is set, or that the face is too small. by_place has no reason if the face was only
+	// detected: its passage has an answer, and another face is clearly nearer.
 	Reason Reason `protobuf:"varint,4,opt,name=reason,proto3,enum=biomatch.v1.Reason" json:"reason,omitempty"`
 }
 

@@ -269,7 +269,8 @@ class Sighting(_protobuf.Message, _checks.Base):
     """True if it may be somebody else than the passage's person, or may not be live. A gate must not open for
     such a face, whatever the passage's answer is."""
     reason: _common.Reason
-    """Why by_place is set, or that the face is too small."""
+    """Why by_place is set, or that the face is too small. by_place has no reason if the face was only detected:
+    its passage has an answer, and another face is clearly nearer."""
     def __init__(
         self,
         *,
