@@ -1,12 +1,13 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
 REMOTE  := serve corrected soak fleet honest strict nation nation_fill years scattered
-BENCHES := align embed face camera worker identify writer cluster audit audit_search siblings $(REMOTE)
+BENCHES := align embed face camera worker timed_face identify writer cluster audit audit_search siblings $(REMOTE)
 
 USES_align    := face
 USES_embed    := face
 USES_face     := face
 USES_camera   := base
 USES_worker   := $(call linked,sandbox)
+USES_timed_face := sandbox
 USES_identify := product
 USES_writer   := writer
 USES_cluster  := writer
@@ -27,6 +28,7 @@ USES_scattered += audit
 USES_years += writer backup
 LIBS_bench_camera   := -lturbojpeg
 LIBS_bench_fleet    := -lcairo
+$B/bench/timed_face: LDFLAGS += -Wl,--wrap=network_run
 $B/bench/fleet: $B/obj/tools/calibrate/plot_files.c.o
 
 $B/obj/bench/%.c.o: bench/%.c Makefile | $(GEN)/stamp

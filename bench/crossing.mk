@@ -12,7 +12,7 @@ build/timed/%/build/release/biomatchd:
 
 BESIDE ?= build/timed/90de61d
 .PHONY: bench-crossing
-bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside 90de61d and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
+bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs bench/timed_face) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside 90de61d and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
 	bench/crossing $B $(NATION_PACK) $(BESIDE:%=--beside=%) --peer=$(PEERS)/bin/python $(BENCH_ARGS)
 
 bench-fleet: export NATION_PACK := $(NATION_PACK)

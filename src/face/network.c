@@ -106,6 +106,11 @@ void network_close(struct network *network)
 	free(network);
 }
 
+const struct pack_model *network_model(const struct network *network)
+{
+	return network->model;
+}
+
 int network_run(struct network *network, const uint8_t *samples, size_t pitch,
 		const char *const *names, size_t n, struct network_output *out)
 {

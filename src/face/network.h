@@ -39,6 +39,7 @@ struct network_output {
 int network_open(const struct pack_model *model, const struct network_how *how,
 		 struct network **out) BM_MUST_CHECK;
 void network_close(struct network *network);
+const struct pack_model *network_model(const struct network *network);
 
 /*
  * Runs on a picture of the model's size, its channels in the model's order, pitch bytes from one
