@@ -67,6 +67,7 @@ CFLAGS_packing  := -O3
 CFLAGS_int8     := -O3
 CFLAGS_int16    := -O3 -fno-math-errno
 CFLAGS_area     := -O3
+CFLAGS_recognise := -O3
 CFLAGS_rotation := -O3
 CFLAGS_orthonormal := -O2
 CFLAGS_screen   := -O3

@@ -19,6 +19,8 @@
 /* Each step takes a tenth of the share (sched(7), nice). */
 #define BEHIND_NICE 5
 #define OFFER_US    500
+/* A poll puts the alarm off beyond the kernel's next tick, so the hardware's timer is not set. */
+#define OFFER_POLLED_US 5000
 /* The most that a thread computes between two offers; several slices of the scheduler. */
 #define OFFER_MAX_NS (16 * CLOCK_NS_PER_MS)
 
@@ -138,6 +140,17 @@ static void alarmed(int signal)
 	if (offering)
 		(void)priority_offer_in(OFFER_US);
 	errno = saved;
+}
+
+void priority_poll(void)
+{
+	static int64_t due_ns;
+
+	if (!offering || clock_monotonic_ns() < due_ns)
+		return;
+	(void)priority_offer_in(OFFER_POLLED_US);
+	priority_offer();
+	due_ns = clock_monotonic_ns() + OFFER_US * CLOCK_NS_PER_US;
 }
 
 int priority_offer_always(bool on)

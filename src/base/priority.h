@@ -45,5 +45,11 @@ bool priority_is_claimed(void);
  * of others. The first call sets the signal up. A process with one thread.
  */
 int priority_offer_always(bool on) BM_MUST_CHECK;
+/*
+ * Makes those offers without the signal, whose timer takes a tenth of a virtual machine's time.
+ * Long loops of our own call it. The alarm is silent while they do, and returns within 5 ms of the
+ * last call. It does nothing unless priority_offer_always is on.
+ */
+void priority_poll(void);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "area_avx2.h"
 #include "base/clones.h"
+#include "base/priority.h"
 
 #define CHANNELS 3
 /* New pixels that are made at once when a picture is halved. */
@@ -131,6 +132,7 @@ BM_CLONES int area_shrink_window(const struct area_picture *from, struct area_wi
 	const int error = columns.starts && columns.weights && wide && narrow ? 0 : BM_ENOMEM;
 
 	assert(to->width <= from->width && to->height <= from->height);
+	priority_poll();
 	if (!error)
 		area_weigh_columns(&columns, window);
 	for (size_t y = 0; !error && y < to->height; y++) {

@@ -14,15 +14,20 @@ static inline AVX2 __m256 area_avx2_load(const uint8_t *samples)
 	return _mm256_cvtepi32_ps(_mm256_cvtepu8_epi32(_mm_loadu_si64(samples)));
 }
 
+/* The rows of the next span are fetched meanwhile: the processor does not foresee so many. */
 static inline AVX2 void area_avx2_sum_run(const uint8_t *first, const uint8_t *last, size_t pitch,
 					  struct area_span rows, float *sum)
 {
+	const uintptr_t next = (uintptr_t)last + pitch;
 	__m256 sums[4];
 
+	__builtin_prefetch((const void *)next, 0, 2);
+	__builtin_prefetch((const void *)(next + (size_t)(last - first)), 0, 2);
 #pragma GCC unroll 4
 	for (size_t i = 0; i < 4; i++)
 		sums[i] = rows.of_first * area_avx2_load(first + 8 * i);
 	for (size_t y = 1; y < rows.last - rows.first; y++) {
+		__builtin_prefetch((const void *)(next + y * pitch), 0, 2);
 #pragma GCC unroll 4
 		for (size_t i = 0; i < 4; i++)
 			sums[i] += area_avx2_load(first + y * pitch + 8 * i);

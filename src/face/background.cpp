@@ -163,7 +163,7 @@ double clutter(const scene &in)
 }
 } // namespace
 
-background background_measure(const canvas &picture, const geometry_head &head)
+background background_measure(const canvas &picture, const geometry_head &head, bool with_clutter)
 {
 	const double shrink = std::min(1.0, HEAD_PIXELS / (head.scale * GEOMETRY_WIDTH_MM));
 	const cv::Point2d eyes(static_cast<double>(head.eyes.x), static_cast<double>(head.eyes.y));
@@ -178,5 +178,6 @@ background background_measure(const canvas &picture, const geometry_head &head)
 	crop_shrink_wide(picture, area, in.grey,
 			 cv::Size(cvRound(area.width * shrink), cvRound(area.height * shrink)));
 	cv::cvtColor(in.grey, in.grey, cv::COLOR_BGR2GRAY);
-	return {clutter(in), histogram(in.grey, mask_outside(in.blank())).quantile(0.95)};
+	return {with_clutter ? clutter(in) : -1,
+		histogram(in.grey, mask_outside(in.blank())).quantile(0.95)};
 }

@@ -12,7 +12,7 @@ struct background {
 	double brightest;
 };
 
-/* Of a BGR picture. Throws. */
-background background_measure(const canvas &picture, const geometry_head &head);
+/* Measures a BGR picture. The clutter takes most of the time, and is -1 unless wanted. Throws. */
+background background_measure(const canvas &picture, const geometry_head &head, bool with_clutter);
 
 #endif

@@ -39,7 +39,7 @@ float measure_map(const network_output &map, const float *weights, size_t n_feat
 	size_t n = 2 * map.channels;
 
 	CV_Assert(n && n <= PACK_MAX_FEATURES && (!weights || n == n_features));
-	recognise_describe(map.data, map.channels, map.len / map.channels, features);
+	recognise_describe(&map, features);
 	if (report) {
 		report->n_features = static_cast<uint32_t>(n);
 		std::copy(features, features + n, report->features);
@@ -233,8 +233,8 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	int64_t start = clock_monotonic_ns();
 	bool all = engine->pack->landmarks_kind == PACK_LANDMARKS_68;
 
-	judge_face(in.at.picture, step, in.first, all ? in.points : nullptr, report->quality,
-		   report->pose);
+	judge_face(in.at.picture, step, in.first, all ? in.points : nullptr, wanted,
+		   report->quality, report->pose);
 	/* If two looks at its points disagree, something covers the face. A mask explains that. */
 	if (in.doubt > ALIGN_MAX_DOUBT && !quality_shows_mask(&report->quality))
 		report->quality.value[QUALITY_EYES_VISIBLE] =

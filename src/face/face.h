@@ -44,7 +44,9 @@
  * Otherwise only one is that counts for half as much as the main face, see docs/pictures.md.
  */
 #define FACE_ALONE (1u << 3)
-#define FACE_OFIQ  (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */
+/* With FACE_QUALITY: the uniformity of the background, which is otherwise unknown. */
+#define FACE_BACKGROUND (1u << 12)
+#define FACE_OFIQ       (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */
 /* A further face counts even if it looks like the main one: at a lane it may be a twin. */
 #define FACE_NO_COPIES (1u << 5)
 /* With FACE_FEATURES: those that overprints are measured by, instead. */

@@ -297,7 +297,8 @@ void judge_light(const portrait &face, double eyes, double surroundings, uint8_t
 } // namespace
 
 void judge_face(const canvas &picture, double step, const face_found &face,
-		const face_point *points, struct quality &quality, struct face_pose &pose)
+		const face_point *points, unsigned wanted, struct quality &quality,
+		struct face_pose &pose)
 {
 	uint8_t *value = quality.value;
 	geometry_head head;
@@ -310,7 +311,7 @@ void judge_face(const canvas &picture, double step, const face_found &face,
 
 	const cv::Matx23d aligned(&by[0][0]);
 	const portrait shown = take_portrait(picture, face, aligned);
-	const background behind = background_measure(picture, head);
+	const background behind = background_measure(picture, head, wanted & FACE_BACKGROUND);
 
 	geometry_find_pose(face.landmarks, &pose);
 	value[QUALITY_INTER_EYE_DISTANCE] = ramp(static_cast<double>(face.eye_distance), 0, 90);

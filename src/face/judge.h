@@ -8,9 +8,10 @@
 /*
  * Judges a face of a BGR picture; step is the mean step of its JPEG's luminance
  * table, 0 for other files; points are its 68, or NULL where the pack finds five.
- * pose is left alone where the points are no face's. Throws.
+ * pose is left alone where the points are no face's. wanted may have FACE_BACKGROUND. Throws.
  */
 void judge_face(const canvas &picture, double step, const face_found &face,
-		const face_point *points, struct quality &quality, struct face_pose &pose);
+		const face_point *points, unsigned wanted, struct quality &quality,
+		struct face_pose &pose);
 
 #endif

@@ -128,6 +128,7 @@ int network_run(struct network *network, const uint8_t *samples, size_t pitch,
 		const char *name = names ? names[i] : NULL;
 
 		out[i].data = nn_output(network->nn, name, &out[i].len, &out[i].channels);
+		out[i].is_nhwc = nn_output_is_nhwc(network->nn, name);
 		if (!out[i].data) {
 			log_error("model_run_failed", "reason=the model has no output %s",
 				  name ? name : "");

@@ -30,6 +30,7 @@ struct network_how {
 struct network_output {
 	const float *data; /* until the next run in the same room */
 	size_t len, channels;
+	bool is_nhwc; /* only an inner node's map can be */
 };
 
 /*

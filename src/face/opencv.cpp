@@ -93,7 +93,7 @@ int opencv_run(struct opencv_net *net, const uint8_t *samples, size_t pitch,
 		for (size_t i = 0; i < net->out.size(); i++) {
 			CV_Assert(net->out[i].isContinuous());
 			out[i] = {net->out[i].ptr<float>(), net->out[i].total(),
-				  static_cast<size_t>(net->out[i].size[1])};
+				  static_cast<size_t>(net->out[i].size[1]), false};
 		}
 	});
 }

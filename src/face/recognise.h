@@ -7,15 +7,17 @@
 
 #include <stddef.h>
 
+#include "network.h"
+
 #ifdef __cplusplus
 extern "C" {
 #endif
 
 /*
- * The mean of each channel of a map [channels, pixels], then the standard deviation of each:
- * 2 * channels features.
+ * The mean of each channel of a map, then the standard deviation of each: 2 * channels features,
+ * which must not exceed PACK_MAX_FEATURES.
  */
-void recognise_describe(const float *map, size_t channels, size_t pixels, float *features);
+void recognise_describe(const struct network_output *map, float *features);
 /* The measure, 0..1; weights has a constant, then one for each of n features. */
 float recognise_measure(const float *weights, const float *features, size_t n);
 

@@ -64,18 +64,31 @@ void nn_close(struct nn *net)
 	free(net);
 }
 
-const float *nn_output(const struct nn *net, const char *name, size_t *len, size_t *channels)
+static const struct nn_result *nn_find_result(const struct nn *net, const char *name)
 {
 	for (unsigned i = 0; i < net->n_results; i++) {
-		if (!name || onnx_is(net->results[i].name, name)) {
-			*len = net->results[i].len;
-			*channels = net->results[i].tensor->rank > 1
-					    ? net->results[i].tensor->dim[1]
-					    : 1;
-			return net->results[i].tensor->data;
-		}
+		if (!name || onnx_is(net->results[i].name, name))
+			return &net->results[i];
 	}
 	return NULL;
+}
+
+const float *nn_output(const struct nn *net, const char *name, size_t *len, size_t *channels)
+{
+	const struct nn_result *result = nn_find_result(net, name);
+
+	if (!result)
+		return NULL;
+	*len = result->len;
+	*channels = result->tensor->rank > 1 ? result->tensor->dim[1] : 1;
+	return result->tensor->data;
+}
+
+bool nn_output_is_nhwc(const struct nn *net, const char *name)
+{
+	const struct nn_result *result = nn_find_result(net, name);
+
+	return result && result->is_nhwc;
 }
 
 unsigned nn_channels(const struct nn *net)

@@ -102,6 +102,8 @@ void nn_run(struct nn *net, const struct nn_picture *picture);
  * Returns NULL for an unknown name. channels is the output's second dimension.
  */
 const float *nn_output(const struct nn *net, const char *name, size_t *len, size_t *channels);
+/* Returns whether an output is NHWC instead. Only an inner node's can be, which saves a copy. */
+bool nn_output_is_nhwc(const struct nn *net, const char *name);
 
 /* The channels of the network's input. */
 unsigned nn_channels(const struct nn *net);

@@ -41,8 +41,8 @@ void *nn_alloc(struct nn_space *space, size_t size)
 
 int nn_space_seal(struct nn_space *space)
 {
-	size_t kept = space_round((size_t)(space->start - (char *)space->mapped) + space->used,
-				  SPACE_PIECE);
+	size_t kept = (size_t)(space->start - (char *)space->mapped) +
+		      space_round(space->used, SPACE_PIECE);
 
 	if (kept < space->mapped_len) {
 		if (munmap((char *)space->mapped + kept, space->mapped_len - kept))

@@ -22,7 +22,7 @@ static int analyse_prepare(struct service_call *call)
 	struct analysis *analysis = call->state;
 	int error = call_allow(call, request->purpose, NULL);
 
-	analysis->picture.wanted = FACE_QUALITY | FACE_OFIQ | FACE_SMALL_ONES;
+	analysis->picture.wanted = FACE_QUALITY | FACE_BACKGROUND | FACE_OFIQ | FACE_SMALL_ONES;
 	return error ? error
 		     : probe_prepare_image(call, request->image, "image", &analysis->picture);
 }

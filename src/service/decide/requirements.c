@@ -46,6 +46,7 @@ unsigned requirements_wanted(const struct service_call *call, const struct probe
 	const struct quality asked = requirements_quality(call, probe);
 
 	return (quality_is_asked(&asked) ? FACE_QUALITY : 0) |
+	       (asked.value[QUALITY_BACKGROUND_UNIFORMITY] ? FACE_BACKGROUND : 0) |
 	       (liveness_is_required(call, probe) ? FACE_LIVENESS | FACE_QUALITY : 0);
 }
 

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <signal.h>
 #include <sys/resource.h>
 #include <sys/time.h>
 #include <threads.h>
@@ -101,12 +102,35 @@ static void test_offers_until_told(void **state)
 	priority_offer();
 }
 
+/* The signal is blocked, so only a poll can offer, or set the timer once it has run out. */
+static void test_polls_replace_the_alarm(void **state)
+{
+	const unsigned before = yields;
+	sigset_t alarm;
+	int signal;
+
+	(void)state;
+	priority_poll();
+	assert_int_equal(yields, before);
+	sigemptyset(&alarm);
+	sigaddset(&alarm, SIGALRM);
+	assert_int_equal(sigprocmask(SIG_BLOCK, &alarm, NULL), 0);
+	assert_int_equal(priority_offer_always(true), 0);
+	assert_int_equal(sigwait(&alarm, &signal), 0);
+	while (yields < before + 2)
+		priority_poll();
+	assert_int_equal(sigwait(&alarm, &signal), 0);
+	assert_int_equal(priority_offer_always(false), 0);
+	assert_int_equal(sigprocmask(SIG_UNBLOCK, &alarm, NULL), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_of_one_thread_alone),
 		cmocka_unit_test(test_makes_up_for_an_offer),
 		cmocka_unit_test(test_offers_until_told),
+		cmocka_unit_test(test_polls_replace_the_alarm),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,7 +32,9 @@ static struct subject subjects[PEOPLE];
 
 static void look(struct encoded file, struct face_report *report)
 {
-	assert_int_equal(face_engine_run(engine, file.data, file.len, FACE_QUALITY, report), 0);
+	assert_int_equal(face_engine_run(engine, file.data, file.len,
+					 FACE_QUALITY | FACE_BACKGROUND, report),
+			 0);
 	free(file.data);
 	assert_int_equal(report->measured, FACE_QUALITY);
 }

@@ -86,7 +86,7 @@ static void test_turned(void **state)
 /* Without its end marker, the same file is decoded whole. */
 static void expect_as_if_decoded_whole(struct pixels scene, bool is_exact)
 {
-	const unsigned wanted = FACE_QUALITY | FACE_LIVENESS | FACE_OFIQ;
+	const unsigned wanted = FACE_QUALITY | FACE_BACKGROUND | FACE_LIVENESS | FACE_OFIQ;
 	struct encoded file =
 		encode_jpeg(scene.p, scene.width, scene.height, TJPF_BGR, TJSAMP_420, 0);
 	struct face_report parts, whole;

@@ -341,6 +341,14 @@ static const char *graph_inner_name(const struct nn_options *options, unsigned f
 	return from_last == (options->inner ? 1 : 0) ? options->early : NULL;
 }
 
+/* Returns whether a tensor is one NHWC picture without padding. */
+static bool graph_is_nhwc(const struct nn_tensor *tensor)
+{
+	return tensor->rank == 4 && tensor->dim[0] == 1 && tensor->stride[1] == 1 &&
+	       tensor->stride[3] == tensor->dim[1] &&
+	       tensor->stride[2] == tensor->dim[1] * tensor->dim[3];
+}
+
 static int graph_results(struct build *build)
 {
 	struct nn *net = build->net;
@@ -353,6 +361,7 @@ static int graph_results(struct build *build)
 		const char *node = graph_inner_name(build->options, net->n_results - 1 - i);
 		struct bytes name = build->graph.outputs[i].name;
 		struct nn_tensor *tensor = graph_find(build, name)->tensor;
+		const bool is_nhwc = node && tensor && graph_is_nhwc(tensor);
 		char *copy;
 		int error;
 
@@ -366,12 +375,12 @@ static int graph_results(struct build *build)
 		if (!copy)
 			return BM_ENOMEM;
 		memcpy(copy, name.data, name.len);
-		error = build_dense(build, tensor, &tensor);
+		error = is_nhwc ? 0 : build_dense(build, tensor, &tensor);
 		if (error)
 			return error;
 		tensor->buffer->last = UINT32_MAX;
-		net->results[i] =
-			(struct nn_result){{(uint8_t *)copy, name.len}, tensor, nn_count(tensor)};
+		net->results[i] = (struct nn_result){
+			{(uint8_t *)copy, name.len}, tensor, nn_count(tensor), is_nhwc};
 	}
 	return 0;
 }

@@ -92,7 +92,8 @@ static void packing_place(struct layer *layer, struct weights_source *source)
 
 int build_pack_weights(struct build *build)
 {
-	struct weights_source source = {.fill = packing_fill, .net = build->net};
+	struct weights_source source = {
+		.fill = packing_fill, .net = build->net, .space = &build->net->space};
 
 	for (const struct nn_step *step = build->net->steps; step; step = step->next)
 		if (step->run == convolve_run)

@@ -10,7 +10,10 @@
 #include "base/log.h"
 #include "base/version.h"
 
-/* Smaller weights stay private: that gets them huge pages, which memory files usually lack. */
+/*
+ * Smaller weights are stored in the huge pages that hold the network's steps. Memory files usually
+ * lack huge pages, and so does a mapping of less than 2 MiB.
+ */
 #define WEIGHTS_MIN_SHARED ((size_t)16 << 20)
 #define WEIGHTS_SEALS      (F_SEAL_WRITE | F_SEAL_GROW | F_SEAL_SHRINK | F_SEAL_SEAL)
 
@@ -94,8 +97,14 @@ static const char *weights_share(const struct weights_source *source, const stru
 int weights_open(const struct weights_source *source, const struct nn_share *share,
 		 struct nn_space *out)
 {
+	char *beside =
+		source->len < WEIGHTS_MIN_SHARED ? nn_alloc(source->space, source->len) : NULL;
 	int error;
 
+	if (beside) {
+		*out = (struct nn_space){.start = beside, .len = source->len, .used = source->len};
+		return source->fill(source->net, beside);
+	}
 	if (share && source->len >= WEIGHTS_MIN_SHARED) {
 		const char *why = weights_share(source, share, out);
 

@@ -14,6 +14,7 @@ struct weights_source {
 	uint64_t layout; /* a checksum of all that decides the content, beside the network's file */
 	int (*fill)(const struct nn *net, char *to);
 	const struct nn *net;
+	struct nn_space *space; /* gets small weights; the caller seals it */
 };
 
 /*

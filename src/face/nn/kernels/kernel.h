@@ -28,6 +28,15 @@ static inline void nn_epilogue_skip(struct nn_epilogue *epilogue, size_t pixels)
 		epilogue->add += pixels * epilogue->add_pitch;
 }
 
+/*
+ * The weights of a small network that have not been prefetched in this run. Other stages push them
+ * out of the cache between two runs. Early layers have many pixels and few weights, so they have
+ * time to fetch those of the late layers.
+ */
+struct nn_unfetched {
+	uintptr_t from, end;
+};
+
 /* m pixels of k channels times a matrix: every dense convolution. */
 struct nn_matmul {
 	const float *in;
@@ -38,6 +47,7 @@ struct nn_matmul {
 	const void *weights; /* as the kernel's pack laid them out */
 	size_t m, k, n;      /* n: channels of the result; their padding may be written */
 	void *scratch;       /* holds the input in the kernel's precision */
+	struct nn_unfetched *unfetched; /* or NULL */
 	struct nn_epilogue epilogue;
 };
 

@@ -62,6 +62,22 @@ static void tile_singly(const struct nn_matmul *job, const struct tile *tile, si
 		tile->one(job, pixel, 1, group, ahead);
 }
 
+/* The bytes for each word that every micro-kernel can prefetch without slowing down. */
+#define TILE_SPARE_STEP 16
+
+/* If the next panel leaves time, n tiles prefetch the network's later weights. */
+static void tile_fetch_further(const struct nn_matmul *job, size_t n, struct tile_ahead *ahead)
+{
+	struct nn_unfetched *left = job->unfetched;
+
+	if (!left || left->from >= left->end || ahead->step > TILE_SPARE_STEP)
+		return;
+	if (left->from > ahead->address)
+		ahead->address = left->from;
+	ahead->step = TILE_SPARE_STEP;
+	left->from = ahead->address + n * job->k * TILE_SPARE_STEP;
+}
+
 /*
  * Computes the pixels up to end with tiles of both sizes. If these do not add up, the last tile
  * overlaps the one before, and computes the same results again.
@@ -79,6 +95,7 @@ static void tile_columns(const struct nn_matmul *job, const struct tile *tile, s
 
 	if (ahead.step > TILE_CACHE_LINE)
 		ahead.step = TILE_CACHE_LINE;
+	tile_fetch_further(job, n, &ahead);
 	if (full)
 		tile->full(job, pixel, full, group, ahead);
 	ahead.address += full * job->k * ahead.step;

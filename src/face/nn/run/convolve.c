@@ -1,4 +1,5 @@
 /* Runs layers: depthwise, or as a matrix product after im2col. */
+#include "base/priority.h"
 #include "layer.h"
 
 /* The inputs of one pixel that may reach over an edge. from has the rows, NULL for those outside.
@@ -162,6 +163,7 @@ static void chain_compute(const struct nn *net, const struct nn_step *step, stru
 				band.end = band.first + layer->band;
 			chain_slide(net, step, layer_needs(step, &band), held);
 			band.in_first = held->first;
+			priority_poll();
 		}
 		convolve_band(net, step, &band);
 	}

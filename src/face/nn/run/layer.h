@@ -197,6 +197,7 @@ static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_s
 		.k = layer_depth(layer),
 		.n = layer->channels,
 		.scratch = net->scratch,
+		.unfetched = net->unfetched,
 		.epilogue = layer_epilogue(step, band->first, band->out),
 	};
 }

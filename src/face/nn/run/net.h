@@ -78,10 +78,11 @@ struct nn_result {
 	struct bytes name;
 	struct nn_tensor *tensor;
 	size_t len;
+	bool is_nhwc;
 };
 
 struct nn {
-	struct nn_space space; /* everything but this struct and the layers' weights */
+	struct nn_space space; /* everything but this struct and large weights */
 	struct nn_space weights;
 	const struct nn_kernel *kernel; /* of filters, and of products too small for 16 bits */
 	const struct nn_kernel *dense;
@@ -92,6 +93,7 @@ struct nn {
 	/* The file's own normalisation, (x - offset) * factor, which is fused into the reading. */
 	float input_offset, input_factor;
 	const struct nn_picture *picture; /* valid during a run */
+	struct nn_unfetched *unfetched;   /* likewise */
 	/* The step that reads the samples itself, or NULL if they are converted into input. */
 	const struct nn_step *reader;
 	struct nn_result *results;
