@@ -20,9 +20,11 @@
 
 #include <jerror.h>
 
+#include "base/priority.h"
 #include "decoders.h"
 #include "face/area.h"
 #include "face/face.h"
+#include "jpeg_halve.h"
 #include "jpeg_scan.h"
 
 /*
@@ -58,6 +60,7 @@ struct reader {
 	struct jpeg_scan *scan;
 	/* The next MCU, and the columns of MCUs that are wanted. */
 	size_t row, column, first_column, end_column;
+	uint16_t *sums; /* of jpeg_halve_row */
 };
 
 static __attribute__((noreturn)) void jpeg_fail(j_common_ptr jpeg, int error)
@@ -319,6 +322,8 @@ static int jpeg_init_picture(const struct reader *r, unsigned halvings, struct p
 
 static void jpeg_read_row(struct jpeg_decompress_struct *jpeg, JSAMPROW row)
 {
+	if (jpeg->output_scanline % DCTSIZE == 0)
+		priority_poll();
 	if (jpeg_read_scanlines(jpeg, &row, 1) != 1)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
 }
@@ -331,6 +336,35 @@ static uint8_t *jpeg_new_rows(struct jpeg_decompress_struct *jpeg, unsigned n)
 				       1)[0] +
 	       1;
 }
+
+#ifndef WITHOUT_JPEGINT
+/* Replaces libjpeg's conversion of colours. Rows are read one at a time, so n is 1. */
+static void jpeg_on_colours(j_decompress_ptr jpeg, JSAMPIMAGE in, JDIMENSION row, JSAMPARRAY out, int n)
+{
+	const uint8_t *const planes[] = {in[0][row], in[1][row], in[2][row]};
+	const struct reader *r = jpeg->client_data;
+
+	if (n != 1)
+		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
+	jpeg_halve_row(planes, jpeg->output_width / 2, r->sums, jpeg->output_scanline % 2 ? *out : NULL);
+}
+
+/* As jpeg_read_halved, but faster. Returns false if the file or the processor does not suit. */
+static bool jpeg_read_fused(struct reader *r, struct picture *out)
+{
+	struct jpeg_decompress_struct *jpeg = &r->jpeg;
+
+	if (jpeg->jpeg_color_space != JCS_YCbCr || !jpeg_halve_is_usable(out->width))
+		return false;
+	r->sums = jpeg->mem->alloc_large((j_common_ptr)jpeg, JPOOL_IMAGE, 3 * sizeof(*r->sums) * (out->width + JPEG_HALVE_RUN));
+	jpeg->cconvert->color_convert = jpeg_on_colours;
+	for (size_t y = 0; y < jpeg->output_height; y++)
+		jpeg_read_row(jpeg, out->pixels + y / 2 * 3 * out->width);
+	return true;
+}
+#else
+#define jpeg_read_fused(r, out) false
+#endif
 
 /* Halves each pair of rows while it is in the cache. Unlike scaled decoding, that is exact. */
 static void jpeg_read_halved(struct jpeg_decompress_struct *jpeg, struct picture *out)
@@ -415,10 +449,10 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 		jpeg_use_scan(r, 0);
 #endif
 	}
-	if (halves_rows)
-		jpeg_read_halved(&r->jpeg, out);
-	else
-		read_rows(r, out);
+	if (!halves_rows)
+read_rows(r, out);
+else if (!jpeg_read_fused(r, out))
+jpeg_read_halved(&r->jpeg, out);
 	out->jpeg_step = mean_step(&r->jpeg);
 }
 
