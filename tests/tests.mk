@@ -27,6 +27,7 @@ LIBS_quality_test := -lturbojpeg
 LIBS_picture_test := -lturbojpeg -lwebpmux
 LIBS_camera_files_test := -lturbojpeg -lwebpmux
 LIBS_liveness_test := -lturbojpeg
+LIBS_far_test := -lturbojpeg -Wl,--wrap=network_run
 LIBS_scene_test := -lturbojpeg -lpng16 -lopenjp2
 LIBS_faceworker_test := -lturbojpeg -lpng16 -lopenjp2 -lwebp -lwebpmux -ltiff -lgif -lheif
 test_module   = $(if $(filter loopback%,$1),service,$(word 2,$(subst /, ,$1)))

@@ -6,9 +6,8 @@
 
 /* How quickly a face counts for less toward the edge, in halves of the picture's longer side. */
 #define REACH 0.7
-/* A second face that counts for this share of the first may be the one that is meant. */
-#define RIVAL 0.5
-/* From 1 / RIVAL on a face is the main one. This leaves room for the boxes of another detector. */
+/* From twice the weight on a face is the main one. This leaves room for the boxes of another
+ * detector. */
 #define OUTWEIGHS 1.5
 
 struct choose_area choose_find_area(const struct face_report *report, struct face_region region)
@@ -46,7 +45,7 @@ bool choose_is_rival(const struct face_report *report, const struct choose_area 
 	if (wanted & FACE_STORED &&
 	    choose_weigh(&whole, face) >= OUTWEIGHS * choose_weigh(&whole, first))
 		return true;
-	return choose_weigh(area, face) >= RIVAL * choose_weigh(area, first);
+	return choose_weigh(area, face) >= CHOOSE_RIVAL * choose_weigh(area, first);
 }
 
 /*

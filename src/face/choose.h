@@ -6,6 +6,9 @@
 
 #include "face.h"
 
+/* A second face that counts for this share of the first may be the one that is meant. */
+#define CHOOSE_RIVAL 0.5
+
 #ifdef __cplusplus
 extern "C" {
 #endif

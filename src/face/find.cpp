@@ -16,6 +16,19 @@ namespace
 constexpr double BOX_X = 56.1, BOX_Y = 63.1, BOX_SIDE = 113;
 /* A larger view is used where the eyes are closer than this, pixels. */
 constexpr float NEAR_EYES = 70;
+/* The same for the other faces, of which only the points are wanted. */
+constexpr float OTHER_EYES = 16;
+/* The distance of the eyes over the root of a box's area: nearly always between these two. */
+constexpr double CLOSEST_EYES = 0.34;
+constexpr float WIDEST_EYES = 0.45f;
+
+/* The least distance of the eyes that is searched for, in pixels of the file and of the smallest
+ * view. */
+struct search_limit {
+	double of_file, of_view;
+};
+/* The limits for the main face and its rivals, and for calls that want every face. */
+constexpr search_limit MAIN_LIMIT = {18, 6}, EVERY_LIMIT = {FACE_MIN_EYES, 4};
 
 /* The mean of points first to last of the 68. */
 face_point middle(const face_point *points, int first, int last)
@@ -127,33 +140,6 @@ void choose_main_face(const struct face_engine *engine, sight &in)
 		in.faces.clear();
 }
 
-/* detect is called like detect_faces. */
-template <typename detector>
-sight look_at(struct face_engine *engine, const view &at, detector detect,
-	      struct face_report *report)
-{
-	int64_t start = clock_monotonic_ns();
-	sight out = {
-		at, detect(engine->detector, *engine->pack, at.picture.whole()), {}, {}, HUGE_VAL};
-
-	report->detect_us += microseconds_since(start);
-	choose_main_face(engine, out);
-	if (out.faces.empty())
-		return out;
-	start = clock_monotonic_ns();
-	find_points_twice(engine, out);
-	out.doubt = align_compare_points(out.first.landmarks, out.faces[0].landmarks);
-	for (size_t i = 1; i < out.faces.size(); i++) {
-		face_point points[GEOMETRY_POINTS];
-
-		if (engine->pack->landmarks_kind == PACK_LANDMARKS_68)
-			find_points_in_box(engine, at.picture, out.faces[i], points);
-		out.faces[i].eye_distance = eye_distance(at, out.faces[i]);
-	}
-	report->align_us += microseconds_since(start);
-	return out;
-}
-
 /* The same faces in another view. */
 std::vector<face_found> map_faces(const view &from, std::vector<face_found> faces, const view &to)
 {
@@ -165,9 +151,74 @@ std::vector<face_found> map_faces(const view &from, std::vector<face_found> face
 /* Goes on in another view of the same picture. */
 void change_view(struct face_engine *engine, const view &to, sight &in)
 {
-	in.faces = map_faces(in.at, in.faces, to);
+	if (to.scale != in.at.scale || to.turned != in.at.turned)
+		in.faces = map_faces(in.at, in.faces, to);
 	in.at = to;
 	find_points_twice(engine, in);
+}
+
+/* Returns the smallest view that has enough pixels between eyes that are this far apart in the
+ * file. */
+const view &choose_view(const std::vector<view> &sizes, float eyes, float enough)
+{
+	size_t i = sizes.size() - 1;
+
+	while (i && eyes < enough * static_cast<float>(sizes[i].scale))
+		i--;
+	return sizes[i];
+}
+
+/* The same for a box of the last view. If in doubt, it returns the smaller view. */
+const view &guess_view(const std::vector<view> &sizes, const face_found &face, float enough)
+{
+	return choose_view(sizes,
+			   WIDEST_EYES * std::sqrt(face.width * face.height) *
+				   static_cast<float>(sizes.back().scale),
+			   enough);
+}
+
+void find_points_of_other(struct face_engine *engine, const std::vector<view> &sizes,
+			  face_found &face)
+{
+	const view &at = guess_view(sizes, face, OTHER_EYES);
+	face_found there = view_map(sizes.back(), face, at);
+	face_point points[GEOMETRY_POINTS];
+
+	if (engine->pack->landmarks_kind == PACK_LANDMARKS_68)
+		find_points_in_box(engine, at.picture, there, points);
+	there.eye_distance = eye_distance(at, there);
+	face = view_map(at, there, sizes.back());
+}
+
+/* Chooses the main face among boxes of the last view, and finds the points of all. */
+sight look_at(struct face_engine *engine, const std::vector<view> &sizes,
+	      const std::vector<face_found> &faces, struct face_report *report)
+{
+	const int64_t start = clock_monotonic_ns();
+	sight out = {sizes.back(), faces, {}, {}, HUGE_VAL};
+
+	choose_main_face(engine, out);
+	if (out.faces.empty())
+		return out;
+	/* The main face is last, so that its pixels stay decoded. */
+	for (size_t i = 1; i < out.faces.size(); i++)
+		find_points_of_other(engine, sizes, out.faces[i]);
+	change_view(engine, guess_view(sizes, out.faces[0], NEAR_EYES), out);
+	out.doubt = align_compare_points(out.first.landmarks, out.faces[0].landmarks);
+	report->align_us += microseconds_since(start);
+	return out;
+}
+
+/* Calls a function of detect.h, and counts its time. */
+template <typename function, typename... types>
+auto run_detector(struct face_engine *engine, struct face_report *report, function detect,
+		  const types &...arguments)
+{
+	const int64_t start = clock_monotonic_ns();
+	auto found = detect(engine->detector, *engine->pack, arguments...);
+
+	report->detect_us += microseconds_since(start);
+	return found;
 }
 
 /*
@@ -186,17 +237,31 @@ int find_quarters(const face_found &face)
 	return -static_cast<int>(std::lround(angle / (CV_PI / 2))) & 3;
 }
 
-/* The picture the right way up: turned where that shows a face of which there is less doubt. */
-sight look_upright(struct face_engine *engine, const view &at, struct face_report *report)
+/*
+ * Looks at the picture the right way up: turned, if that shows a face of which there is less doubt.
+ * `seen` gets the detector's result that has shown the face.
+ */
+sight look_upright(struct face_engine *engine, const std::vector<view> &sizes, detection &seen,
+		   struct face_report *report)
 {
-	sight best = look_at(engine, at, detect_faces, report);
-	bool doubtful = best.doubt > ALIGN_MAX_DOUBT;
+	const detect_picture whole(sizes.back().picture.whole());
+
+	seen = run_detector(engine, report, detect_turned, whole, 0);
+	sight best = look_at(engine, sizes, seen.faces, report);
+	const bool doubtful = best.doubt > ALIGN_MAX_DOUBT;
 
 	for (int quarters = 1; doubtful && quarters < 4; quarters++) {
-		sight turned = look_at(engine, view_turn(at, quarters), detect_faces, report);
+		const detection other =
+			run_detector(engine, report, detect_turned, whole, quarters);
 
-		if (turned.doubt <= ALIGN_MAX_DOUBT && turned.doubt < best.doubt / 2)
+		if (other.faces.empty())
+			continue;
+		sight turned =
+			look_at(engine, {view_turn(sizes.back(), quarters)}, other.faces, report);
+		if (turned.doubt <= ALIGN_MAX_DOUBT && turned.doubt < best.doubt / 2) {
 			best = std::move(turned);
+			seen = other;
+		}
 	}
 	/* Lying faces are sometimes found as they are. */
 	int quarters = best.faces.empty() ? 0 : find_quarters(best.faces[0]);
@@ -210,13 +275,11 @@ void draw_near(struct face_engine *engine, const std::vector<view> &sizes, sight
 	       struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
-	size_t i = sizes.size() - 1;
+	const view &near = choose_view(sizes, in.faces[0].eye_distance, NEAR_EYES);
 
-	while (i && in.faces[0].eye_distance < NEAR_EYES * static_cast<float>(sizes[i].scale))
-		i--;
-	if (sizes[i].scale == in.at.scale)
+	if (near.scale == in.at.scale)
 		return;
-	change_view(engine, view_turn(sizes[i], in.at.turned), in);
+	change_view(engine, view_turn(near, in.at.turned), in);
 	report->align_us += microseconds_since(start);
 }
 
@@ -236,32 +299,69 @@ bool hides_usable_faces(const std::vector<view> &sizes)
 	return sizes.size() > 2;
 }
 
-/* Whether tiles of a larger view may show a face that matters. */
-bool needs_tiles(const struct face_engine *engine, const std::vector<view> &sizes,
-		 const sight &found, unsigned wanted)
+double least_eyes(const std::vector<view> &sizes, const search_limit &limit)
 {
-	if (wanted & (FACE_ALONE | FACE_SMALL_ONES) && hides_usable_faces(sizes))
-		return true;
-	return sizes.size() > 1 &&
-	       (found.faces.empty() ||
-		detect_is_near_limit(*engine->pack, found.at.picture.whole(), found.faces[0]));
+	return std::max(limit.of_file, limit.of_view * sizes.back().scale);
 }
 
-/* Adds the faces of the tiles to those that were found. */
-sight look_in_tiles(struct face_engine *engine, const std::vector<view> &sizes, const sight &found,
-		    struct face_report *report)
+/* Returns the pixels between the eyes of the smallest face that matters, or 0 if the first look has
+ * shown all. */
+double plan_search(const struct face_engine *engine, const std::vector<view> &sizes,
+		   const sight &found, unsigned wanted)
 {
-	const view larger = view_turn(sizes[sizes.size() - 2], found.at.turned);
-	const std::vector<face_found> known = map_faces(found.at, found.faces, larger);
-	sight all = look_at(
-		engine, larger,
-		[&](struct network *network, const struct pack &pack, const cv::Mat &picture) {
-			return detect_small_faces(network, pack, picture, known);
-		},
-		report);
+	const bool wants_all = wanted & (FACE_ALONE | FACE_SMALL_ONES);
 
-	/* A doubtful face that only a tile shows is rather a pattern in the background. */
-	return known.empty() && all.doubt > ALIGN_MAX_DOUBT ? found : all;
+	if (sizes.size() == 1)
+		return 0;
+	if (wants_all && hides_usable_faces(sizes))
+		return least_eyes(sizes, EVERY_LIMIT);
+	if (found.faces.empty())
+		return least_eyes(sizes, wants_all ? EVERY_LIMIT : MAIN_LIMIT);
+	if (!detect_is_near_limit(*engine->pack, found.at.picture.bounds().size(), found.faces[0]))
+		return 0;
+	if (wants_all)
+		return least_eyes(sizes, EVERY_LIMIT);
+	/* The smallest rival stands in the middle, where its weight is its area. */
+	return std::max(least_eyes(sizes, MAIN_LIMIT),
+			CLOSEST_EYES *
+				std::sqrt(CHOOSE_RIVAL * weigh(engine, found.at, found.faces[0])));
+}
+
+/* Adds the faces that were too small for the first look. */
+sight look_for_small(struct face_engine *engine, std::vector<view> sizes, const sight &found,
+		     detection seen, double eyes, struct face_report *report)
+{
+	if (seen.quarters != found.at.turned)
+		seen = run_detector(engine, report, detect_turned,
+				    detect_picture(sizes.back().picture.whole()), found.at.turned);
+	/* Turning decodes a view, so only those that the detector needs are turned. */
+	if (found.at.turned)
+		sizes = {view_turn(sizes[sizes.size() - 2], found.at.turned),
+			 view_turn(sizes.back(), found.at.turned)};
+	if (!found.faces.empty()) {
+		seen.candidates.insert(seen.candidates.end(), seen.faces.begin(), seen.faces.end());
+		seen.faces = map_faces(found.at, found.faces, sizes.back());
+	}
+	const std::vector<face_found> faces =
+		run_detector(engine, report, detect_small_faces, sizes, seen, eyes);
+	if (faces.size() == seen.faces.size())
+		return found;
+	sight all = look_at(engine, sizes, faces, report);
+
+	/* A doubtful face that only a close look shows is rather a pattern in the background. */
+	return found.faces.empty() && all.doubt > ALIGN_MAX_DOUBT ? found : all;
+}
+
+/* In a camera's wide frame, a face cannot touch all edges. So it leaves a large candidate at least.
+ */
+bool may_fill(const canvas &picture, const detection &seen)
+{
+	auto is_large = [&](const face_found &box) {
+		return 3 * box.height > static_cast<float>(picture.rows);
+	};
+
+	return 2 * picture.cols < 3 * picture.rows || !seen.faces.empty() ||
+	       std::any_of(seen.candidates.begin(), seen.candidates.end(), is_large);
 }
 } // namespace
 
@@ -281,12 +381,16 @@ void find_points_twice(struct face_engine *engine, sight &in)
 sight find_faces(struct face_engine *engine, const std::vector<view> &sizes, unsigned wanted,
 		 struct face_report *report)
 {
-	sight found = look_upright(engine, sizes.back(), report);
+	detection seen;
+	sight found = look_upright(engine, sizes, seen, report);
+	const double eyes = plan_search(engine, sizes, found, wanted);
 
-	if (needs_tiles(engine, sizes, found, wanted))
-		found = look_in_tiles(engine, sizes, found, report);
-	if (found.faces.empty())
+	if (eyes > 0)
+		found = look_for_small(engine, sizes, found, seen, eyes, report);
+	if (found.faces.empty()) {
+		found.may_be_filled = may_fill(sizes.back().picture, seen);
 		return found;
+	}
 	draw_near(engine, sizes, found, report);
 	report_faces(found, report);
 	return found;
@@ -295,9 +399,12 @@ sight find_faces(struct face_engine *engine, const std::vector<view> &sizes, uns
 bool find_large_face(struct face_engine *engine, const std::vector<view> &sizes, sight &found,
 		     struct face_report *report)
 {
-	sight large =
-		look_at(engine, view_turn(sizes.back(), static_cast<int>(report->turned / 90)),
-			detect_large_faces, report);
+	if (!found.may_be_filled)
+		return false;
+	const view at = view_turn(sizes.back(), static_cast<int>(report->turned / 90));
+	sight large = look_at(engine, {at},
+			      run_detector(engine, report, detect_large_faces, at.picture.whole()),
+			      report);
 	struct face_report with = *report;
 
 	if (large.doubt > ALIGN_MAX_DOUBT || find_quarters(large.faces[0]))
@@ -314,18 +421,13 @@ bool find_large_face(struct face_engine *engine, const std::vector<view> &sizes,
 std::vector<face_found> find_each_face(struct face_engine *engine, const std::vector<view> &sizes)
 {
 	const view &at = sizes.back();
-	std::vector<face_found> faces =
-		detect_faces(engine->detector, *engine->pack, at.picture.whole());
+	const detection seen = detect_turned(engine->detector, *engine->pack,
+					     detect_picture(at.picture.whole()), 0);
+	std::vector<face_found> faces = seen.faces;
 
-	if (hides_usable_faces(sizes)) {
-		const view &larger = sizes[sizes.size() - 2];
-
-		faces = map_faces(larger,
-				  detect_small_faces(engine->detector, *engine->pack,
-						     larger.picture.whole(),
-						     map_faces(at, faces, larger)),
-				  at);
-	}
+	if (hides_usable_faces(sizes))
+		faces = detect_small_faces(engine->detector, *engine->pack, sizes, seen,
+					   least_eyes(sizes, EVERY_LIMIT));
 	faces.erase(std::remove_if(
 			    faces.begin(), faces.end(),
 			    [&](const face_found &face) { return weigh(engine, at, face) <= 0; }),
@@ -339,7 +441,7 @@ sight find_points_of_one(struct face_engine *engine, const std::vector<view> &si
 	int64_t start = clock_monotonic_ns();
 	sight one = {sizes.back(), {face}, {}, {}, 0};
 
-	find_points_twice(engine, one);
+	change_view(engine, guess_view(sizes, face, NEAR_EYES), one);
 	report->align_us = microseconds_since(start);
 	draw_near(engine, sizes, one, report);
 	one.doubt = align_compare_points(one.first.landmarks, one.faces[0].landmarks);

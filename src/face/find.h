@@ -18,6 +18,7 @@ struct sight {
 	face_found first;                   /* the main face at first look */
 	face_point points[GEOMETRY_POINTS]; /* of that, where the pack has them */
 	double doubt; /* by which two looks at its landmarks disagree; HUGE_VAL without a face */
+	bool may_be_filled = true; /* by a face that only find_large_face would find */
 };
 
 /* Fills in the report's faces. wanted has the FACE_* rules. */
