@@ -247,12 +247,13 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	report->quality_us = microseconds_since(start);
 }
 
-void judge_liveness(struct face_engine *engine, const sight &in, double step,
+void judge_liveness(struct face_engine *engine, const sight &in, double step, unsigned wanted,
 		    struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
 
-	liveness_measure(engine->liveness, *engine->pack, in.at, step, in.faces[0], *report);
+	liveness_measure(wanted & FACE_UNSCORED ? nullptr : engine->liveness, *engine->pack, in.at,
+			 step, in.faces[0], *report);
 	report->measured |= FACE_LIVENESS;
 	report->liveness_us = microseconds_since(start);
 }
@@ -273,7 +274,7 @@ void measure(struct face_engine *engine, const sight &in, double step, unsigned 
 	if ((wanted & FACE_QUALITY || report->finding == BM_EFACECUT) && report->n_faces)
 		judge_quality(engine, in, step, wanted, report);
 	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->n_liveness)
-		judge_liveness(engine, in, step, report);
+		judge_liveness(engine, in, step, wanted, report);
 	report->measured |= wanted & FACE_FEATURES;
 }
 
@@ -387,7 +388,7 @@ void warm_up(struct face_engine *engine)
 	std::copy(apart, apart + 5, face.landmarks);
 	CV_Assert(!embed(engine, black, 0, &report));
 	if (engine->pack->n_liveness)
-		judge_liveness(engine, black, 0, &report);
+		judge_liveness(engine, black, 0, 0, &report);
 }
 
 /* Unless the operator asks for it, int8 needs a pack that was measured with it. */

@@ -191,6 +191,8 @@ void liveness_measure(struct network *const *networks, const struct pack &pack, 
 	std::copy_n(pack.liveness_id, PACK_LIVENESS_ID_LEN, report.liveness_id);
 	report.is_padded = scene != at.picture.bounds();
 	report.room = static_cast<float>(find_room(scene, box));
+	if (!networks)
+		return;
 	for (size_t i = 0; i < pack.n_liveness; i++) {
 		const struct pack_liveness &how = pack.liveness[i];
 
