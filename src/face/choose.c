@@ -6,8 +6,7 @@
 
 /* How quickly a face counts for less toward the edge, in halves of the picture's longer side. */
 #define REACH 0.7
-/* From twice the weight on a face is the main one. This leaves room for the boxes of another
- * detector. */
+/* A face of twice the weight is the main one. This leaves room for another detector's boxes. */
 #define OUTWEIGHS 1.5
 
 struct choose_area choose_find_area(const struct face_report *report, struct face_region region)

@@ -17,13 +17,11 @@ constexpr float NEAR_LIMIT = 20;
 constexpr float CANDIDATE = 0.13f;
 /* Candidates that overlap by more than this get one close look together. */
 constexpr float CANDIDATE_OVERLAP = 0.2f;
-/* A face leaves a candidate if the distance of its eyes spans this many columns and rows of the
- * input. */
+/* A face leaves a candidate if its eye distance spans this many columns and rows of the input. */
 constexpr double LEAST_COLUMNS = 3.5, LEAST_ROWS = 4;
 /* Tiles overlap by this many pixels of the input. Larger faces need no tiles. */
 constexpr double TILE_OVERLAP = 32;
-/* A close look is a square of the input with this side. A candidate is scaled to CELL_FACE in it.
- */
+/* In a close look, each candidate gets a square of the input, and is scaled to CELL_FACE. */
 constexpr int CELL_SIDE = 80;
 constexpr float CELL_FACE = 32;
 /* In a cell, UltraFace is nearly sure of a face, and gives some patterns up to 0.8. */

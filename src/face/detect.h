@@ -22,8 +22,7 @@ struct detect_picture {
 /* The result of one run of the detector. */
 struct detection {
 	std::vector<face_found> faces;
-	/* Boxes below the pack's confidence. A face that is too small to be found still leaves one.
-	 */
+	/* Boxes below the pack's confidence. A face that is a little too small leaves one. */
 	std::vector<face_found> candidates;
 	int quarters; /* by which the picture was turned */
 };

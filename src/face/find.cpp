@@ -22,8 +22,7 @@ constexpr float OTHER_EYES = 16;
 constexpr double CLOSEST_EYES = 0.34;
 constexpr float WIDEST_EYES = 0.45f;
 
-/* The least distance of the eyes that is searched for, in pixels of the file and of the smallest
- * view. */
+/* The least eye distance that is searched for, in pixels of the file and of the last view. */
 struct search_limit {
 	double of_file, of_view;
 };
@@ -157,8 +156,7 @@ void change_view(struct face_engine *engine, const view &to, sight &in)
 	find_points_twice(engine, in);
 }
 
-/* Returns the smallest view that has enough pixels between eyes that are this far apart in the
- * file. */
+/* Returns the smallest view in which an eye distance of the file has enough pixels. */
 const view &choose_view(const std::vector<view> &sizes, float eyes, float enough)
 {
 	size_t i = sizes.size() - 1;
@@ -304,8 +302,7 @@ double least_eyes(const std::vector<view> &sizes, const search_limit &limit)
 	return std::max(limit.of_file, limit.of_view * sizes.back().scale);
 }
 
-/* Returns the pixels between the eyes of the smallest face that matters, or 0 if the first look has
- * shown all. */
+/* Returns the eye distance of the smallest face that matters, or 0 if no search is needed. */
 double plan_search(const struct face_engine *engine, const std::vector<view> &sizes,
 		   const sight &found, unsigned wanted)
 {
@@ -352,8 +349,7 @@ sight look_for_small(struct face_engine *engine, std::vector<view> sizes, const 
 	return found.faces.empty() && all.doubt > ALIGN_MAX_DOUBT ? found : all;
 }
 
-/* In a camera's wide frame, a face cannot touch all edges. So it leaves a large candidate at least.
- */
+/* In a wide frame, a face has room on both sides. So it leaves a large candidate at least. */
 bool may_fill(const canvas &picture, const detection &seen)
 {
 	auto is_large = [&](const face_found &box) {
