@@ -339,14 +339,16 @@ static uint8_t *jpeg_new_rows(struct jpeg_decompress_struct *jpeg, unsigned n)
 
 #ifndef WITHOUT_JPEGINT
 /* Replaces libjpeg's conversion of colours. Rows are read one at a time, so n is 1. */
-static void jpeg_on_colours(j_decompress_ptr jpeg, JSAMPIMAGE in, JDIMENSION row, JSAMPARRAY out, int n)
+static void jpeg_on_colours(j_decompress_ptr jpeg, JSAMPIMAGE in, JDIMENSION row, JSAMPARRAY out,
+			    int n)
 {
 	const uint8_t *const planes[] = {in[0][row], in[1][row], in[2][row]};
 	const struct reader *r = jpeg->client_data;
 
 	if (n != 1)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
-	jpeg_halve_row(planes, jpeg->output_width / 2, r->sums, jpeg->output_scanline % 2 ? *out : NULL);
+	jpeg_halve_row(planes, jpeg->output_width / 2, r->sums,
+		       jpeg->output_scanline % 2 ? *out : NULL);
 }
 
 /* As jpeg_read_halved, but faster. Returns false if the file or the processor does not suit. */
@@ -356,7 +358,8 @@ static bool jpeg_read_fused(struct reader *r, struct picture *out)
 
 	if (jpeg->jpeg_color_space != JCS_YCbCr || !jpeg_halve_is_usable(out->width))
 		return false;
-	r->sums = jpeg->mem->alloc_large((j_common_ptr)jpeg, JPOOL_IMAGE, 3 * sizeof(*r->sums) * (out->width + JPEG_HALVE_RUN));
+	r->sums = jpeg->mem->alloc_large((j_common_ptr)jpeg, JPOOL_IMAGE,
+					 3 * sizeof(*r->sums) * (out->width + JPEG_HALVE_RUN));
 	jpeg->cconvert->color_convert = jpeg_on_colours;
 	for (size_t y = 0; y < jpeg->output_height; y++)
 		jpeg_read_row(jpeg, out->pixels + y / 2 * 3 * out->width);
@@ -450,9 +453,9 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 #endif
 	}
 	if (!halves_rows)
-read_rows(r, out);
-else if (!jpeg_read_fused(r, out))
-jpeg_read_halved(&r->jpeg, out);
+		read_rows(r, out);
+	else if (!jpeg_read_fused(r, out))
+		jpeg_read_halved(&r->jpeg, out);
 	out->jpeg_step = mean_step(&r->jpeg);
 }
 
