@@ -8,6 +8,9 @@ UNIT_BIN     := $(patsubst tests/%.c,$B/tests/%,$(UNIT_SRC) $(LOOPBACK_SRC))
 $B/obj/tests/unit/score/head_test.c.o: CFLAGS += -Wno-psabi
 # The cases of promtool, which it reads, are YAML.
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
+# The scenes leave faces unread as a worker does.
+$B/tests/unit/service/scenes_test: $B/obj/face/lane.c.o
+$B/tests/unit/service/scenes_test: private LDFLAGS += $B/obj/face/lane.c.o
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
 $B/tests/unit/dump/long_reads_test: $B/lib/libbackup.a
 LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_db) $(LIBS_base)
@@ -24,6 +27,7 @@ LIBS_quality_test := -lturbojpeg
 LIBS_picture_test := -lturbojpeg -lwebpmux
 LIBS_camera_files_test := -lturbojpeg -lwebpmux
 LIBS_liveness_test := -lturbojpeg
+LIBS_far_test := -lturbojpeg -Wl,--wrap=network_run
 LIBS_scene_test := -lturbojpeg -lpng16 -lopenjp2
 LIBS_faceworker_test := -lturbojpeg -lpng16 -lopenjp2 -lwebp -lwebpmux -ltiff -lgif -lheif
 test_module   = $(if $(filter loopback%,$1),service,$(word 2,$(subst /, ,$1)))
@@ -58,7 +62,9 @@ $B/tests/crash/%.so: tests/crash/%.c tests/crash/%.h
 	@echo '  LINK    $@'
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize%,$(CFLAGS)) -shared $< -o $@ -ldl
 
-# Hide the warnings of PostgreSQL from a daemon, and slow its disk down.
+# Hide the warnings of PostgreSQL from a daemon, slow its disk down, and list its orders to face workers.
+$B/tests/e2e/orders.so: private CPPFLAGS += $(INCLUDES)
+$B/tests/e2e/orders.so: $(wildcard src/face/*.h) src/face/worker/faceworker.h
 $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
@@ -66,7 +72,7 @@ $B/tests/e2e/%.so: tests/e2e/%.c
 include tests/e2e/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
-                 $B/tests/e2e/large_pages.so $(SEEDED)
+                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)

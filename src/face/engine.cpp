@@ -12,6 +12,7 @@
 #include "face/codec/decoders.h"
 #include "find.h"
 #include "judge.h"
+#include "lane.h"
 #include "liveness.h"
 #include "precision.h"
 #include "recognise.h"
@@ -29,8 +30,6 @@ namespace
 {
 /* The tip of the nose on that template. */
 constexpr double NOSE_X = 56, NOSE_Y = 72;
-/* With fewer pixels, it is cheaper to keep them all than to decode the face again. */
-constexpr uint32_t OVERVIEW_FROM = 2000000;
 
 /* A measure of a map, 0 without weights. Its features stay in the report, if there is one. */
 float measure_map(const network_output &map, const float *weights, size_t n_features,
@@ -40,7 +39,7 @@ float measure_map(const network_output &map, const float *weights, size_t n_feat
 	size_t n = 2 * map.channels;
 
 	CV_Assert(n && n <= PACK_MAX_FEATURES && (!weights || n == n_features));
-	recognise_describe(map.data, map.channels, map.len / map.channels, features);
+	recognise_describe(&map, features);
 	if (report) {
 		report->n_features = static_cast<uint32_t>(n);
 		std::copy(features, features + n, report->features);
@@ -234,8 +233,8 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	int64_t start = clock_monotonic_ns();
 	bool all = engine->pack->landmarks_kind == PACK_LANDMARKS_68;
 
-	judge_face(in.at.picture, step, in.first, all ? in.points : nullptr, report->quality,
-		   report->pose);
+	judge_face(in.at.picture, step, in.first, all ? in.points : nullptr, wanted,
+		   report->quality, report->pose);
 	/* If two looks at its points disagree, something covers the face. A mask explains that. */
 	if (in.doubt > ALIGN_MAX_DOUBT && !quality_shows_mask(&report->quality))
 		report->quality.value[QUALITY_EYES_VISIBLE] =
@@ -248,12 +247,13 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	report->quality_us = microseconds_since(start);
 }
 
-void judge_liveness(struct face_engine *engine, const sight &in, double step,
+void judge_liveness(struct face_engine *engine, const sight &in, double step, unsigned wanted,
 		    struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
 
-	liveness_measure(engine->liveness, *engine->pack, in.at, step, in.faces[0], *report);
+	liveness_measure(wanted & FACE_UNSCORED ? nullptr : engine->liveness, *engine->pack, in.at,
+			 step, in.faces[0], *report);
 	report->measured |= FACE_LIVENESS;
 	report->liveness_us = microseconds_since(start);
 }
@@ -274,7 +274,7 @@ void measure(struct face_engine *engine, const sight &in, double step, unsigned 
 	if ((wanted & FACE_QUALITY || report->finding == BM_EFACECUT) && report->n_faces)
 		judge_quality(engine, in, step, wanted, report);
 	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->n_liveness)
-		judge_liveness(engine, in, step, report);
+		judge_liveness(engine, in, step, wanted, report);
 	report->measured |= wanted & FACE_FEATURES;
 }
 
@@ -299,6 +299,8 @@ void look(struct face_engine *engine, const std::vector<view> &sizes, double ste
 	if ((report->finding == BM_ENOFACE || report->finding == BM_EFACECUT) &&
 	    find_large_face(engine, sizes, found, report))
 		check_faces(engine, found, wanted, report);
+	if (wanted & FACE_PLACES)
+		return;
 	report->pixels = view_checksum(sizes, report->n_faces ? report->faces : nullptr);
 	measure(engine, found, step, wanted, report);
 	if (!report->finding)
@@ -307,35 +309,65 @@ void look(struct face_engine *engine, const std::vector<view> &sizes, double ste
 
 /* One of several faces that the detector has found in the smallest view. */
 void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, const face_found &face,
-		 double step, unsigned wanted, struct face_report *report)
+		 double step, unsigned wanted, float least_liveness, struct face_report *report)
 {
 	const sight one = find_points_of_one(engine, sizes, face, report);
 
+	if (one.faces[0].eye_distance < FACE_MIN_EYES)
+		return;
 	report->finding = choose_check(report, false);
 	report->pixels = view_checksum(sizes, report->faces);
 	measure(engine, one, step, wanted, report);
-	if (one.faces[0].eye_distance < FACE_MIN_EYES ||
-	    embed_and_explain(engine, one, step, wanted, report))
+	if (report->liveness < least_liveness && !(wanted & FACE_UNSCORED) &&
+	    !(report->measured & FACE_QUALITY))
+		judge_quality(engine, one, step, wanted, report);
+	if (embed_and_explain(engine, one, step, wanted, report))
 		report->finding = BM_EFACESMALL;
 }
 
-/* The first report has the picture's size and times. */
+/* Begins the report of a face in a lane. Returns whether the face has to be read. */
+bool place_in_lane(const face_lane &lane, const std::vector<face_box> &boxes, size_t i,
+		   struct face_report *report)
+{
+	report->n_faces = 1;
+	report->finding = BM_EFACESMALL;
+	report->is_outside = !face_lane_has(&lane, &boxes[i]);
+	if (report->is_outside || face_lane_is_tiny(&boxes[i]))
+		return false;
+	report->place = face_lane_find_place(&lane, boxes.data(), boxes.size(), i);
+	return !report->place;
+}
+
+/* The first report has the picture's size and times. After several faces, the last has its
+ * checksum. */
 void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, double step,
-		  unsigned wanted, struct face_report *reports)
+		  unsigned wanted, const face_lane &lane, struct face_report *reports)
 {
 	int64_t start = clock_monotonic_ns();
 	const std::vector<face_found> faces = find_each_face(engine, sizes);
 	const size_t n = std::min<size_t>(faces.size(), FACE_MAX_EACH);
+	std::vector<face_box> boxes;
+	size_t in_zone = 0;
 
 	reports[0].detect_us = microseconds_since(start);
-	for (size_t i = 1; i <= n; i++) {
-		reports[i] = reports[0];
-		reports[i].decode_us = reports[i].detect_us = 0;
+	for (size_t i = 0; i < n; i++) {
+		reports[i + 1] = reports[i];
+		reports[i + 1].decode_us = reports[i + 1].detect_us = 0;
+		reports[i].faces[0] = view_map(sizes.back(), faces[i], {canvas(), 1, 0});
+		boxes.push_back(face_box_of(reports[i].faces));
+		in_zone += face_lane_has(&lane, &boxes[i]);
 	}
-	for (size_t i = 0; i < n; i++)
-		look_at_one(engine, sizes, faces[i], step, wanted, &reports[i]);
+	if (in_zone == 1)
+		wanted |= lane.wanted_of_one;
+	for (size_t i = 0; i < n; i++) {
+		if (place_in_lane(lane, boxes, i, &reports[i]))
+			look_at_one(engine, sizes, faces[i], step, wanted, lane.least_liveness,
+				    &reports[i]);
+		reports[n].is_padded |= reports[i].is_padded;
+	}
 	reports[n].finding = BM_ENOFACE;
-	reports[n].is_padded = reports[0].is_padded;
+	if (n > 1)
+		reports[n].pixels = view_checksum(sizes, nullptr);
 }
 
 /*
@@ -356,7 +388,7 @@ void warm_up(struct face_engine *engine)
 	std::copy(apart, apart + 5, face.landmarks);
 	CV_Assert(!embed(engine, black, 0, &report));
 	if (engine->pack->n_liveness)
-		judge_liveness(engine, black, 0, &report);
+		judge_liveness(engine, black, 0, 0, &report);
 }
 
 /* Unless the operator asks for it, int8 needs a pack that was measured with it. */
@@ -484,32 +516,50 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 	return face_engine_run_in(engine, data, len, wanted, {}, report);
 }
 
-int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
-		       struct face_region region, struct face_report *report)
+/* Without a lane, it looks at the main face. */
+static int engine_run(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
+		      struct face_region region, const face_lane *lane, struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
-	struct picture picture;
-	int error = picture_decode_overview({data, len}, {VIEW_LONGEST, OVERVIEW_FROM}, &picture);
+	int error;
 
 	std::memset(report, 0, sizeof(*report));
-	report->verdict = picture.verdict;
-	if (error)
-		return error;
-	begin_report(engine, picture, report);
-	engine->area = choose_find_area(report, region);
+	engine->held.reset();
 	try {
-		std::vector<canvas_parts> parts;
-		const std::vector<view> sizes = view_sizes(picture, parts);
+		auto read = std::make_unique<reading>();
 
+		error = read->open({data, len});
+		report->verdict = read->picture.verdict;
+		if (error)
+			return error;
+		begin_report(engine, read->picture, report);
+		engine->area = choose_find_area(report, region);
 		report->decode_us = microseconds_since(start);
-		(wanted & FACE_EACH ? look_at_each : look)(engine, sizes, picture.jpeg_step, wanted,
-							   report);
+		if (lane)
+			look_at_each(engine, read->sizes, read->picture.jpeg_step, wanted, *lane,
+				     report);
+		else
+			look(engine, read->sizes, read->picture.jpeg_step, wanted, report);
+		if (wanted & FACE_HOLD)
+			engine->held = std::move(read);
 	} catch (const std::bad_alloc &) {
 		error = BM_ENOMEM;
 	} catch (const std::exception &e) {
 		log_error("model_run_failed", "reason=%s", e.what());
 		error = BM_EINTERNAL;
 	}
-	picture_deinit(&picture);
 	return error;
+}
+
+int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
+		       struct face_region region, struct face_report *report)
+{
+	return engine_run(engine, data, len, wanted, region, nullptr, report);
+}
+
+int face_engine_run_each(struct face_engine *engine, const uint8_t *data, size_t len,
+			 unsigned wanted, struct face_region region, const struct face_lane *lane,
+			 struct face_report *reports)
+{
+	return engine_run(engine, data, len, wanted, region, lane, reports);
 }

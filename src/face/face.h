@@ -44,7 +44,9 @@
  * Otherwise only one is that counts for half as much as the main face, see docs/pictures.md.
  */
 #define FACE_ALONE (1u << 3)
-#define FACE_OFIQ  (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */
+/* With FACE_QUALITY: the uniformity of the background, which is otherwise unknown. */
+#define FACE_BACKGROUND (1u << 12)
+#define FACE_OFIQ       (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */
 /* A further face counts even if it looks like the main one: at a lane it may be a twin. */
 #define FACE_NO_COPIES (1u << 5)
 /* With FACE_FEATURES: those that overprints are measured by, instead. */
@@ -52,7 +54,8 @@
 /*
  * A report for each of the FACE_MAX_EACH largest faces of an upright picture, as if it were the
  * only one, and then one without a face: there has to be room for so many. A face that is cut off
- * has a template, too.
+ * has a template, too. A face that is too small, or that lane.h leaves unread, has the finding
+ * BM_EFACESMALL and no measures. Only face_engine_run_each accepts this flag.
  */
 #define FACE_EACH     (1u << 7)
 #define FACE_MAX_EACH 16
@@ -66,6 +69,12 @@
  * later look at the whole picture could take it for the main face.
  */
 #define FACE_STORED (1u << 10)
+/* The picture stays decoded until the next one, so that drawing it needs no second reading. */
+#define FACE_HOLD (1u << 20)
+/* Only the places of the faces are wanted. The report has no template, even without a finding. */
+#define FACE_PLACES (1u << 21)
+/* With FACE_LIVENESS: room and colour are measured, but no network runs, and the score is 0. */
+#define FACE_UNSCORED (1u << 22)
 
 struct face_point {
 	float x, y;
@@ -119,6 +128,9 @@ struct face_report {
 	/* A checksum of the pixels of faces[0], or of the whole picture if it has no face. */
 	uint64_t pixels;
 	uint8_t thumbnail[FACE_THUMBNAIL_SIDE * FACE_THUMBNAIL_SIDE]; /* the aligned face, grey */
+	/* With FACE_EACH, these two say why a face was not read. */
+	uint32_t is_outside; /* not 0 if it is outside the lane's zone */
+	uint32_t place;      /* the number of the settled place that it continues, from 1 */
 };
 
 /* With its encryption, a portrait fits into six pages of the store. */
@@ -133,10 +145,9 @@ enum face_drawing_kind {
 /* What is to be drawn. The struct is flat, since it crosses the process boundary. */
 struct face_drawing {
 	enum face_drawing_kind kind;
-	/* The faces of the picture's report. Without any, the region's main face is searched. */
+	/* The faces of the picture's report. A portrait needs at least one. */
 	uint32_t n_faces;
 	struct face_found faces[FACE_MAX_FACES];
-	struct face_region region;
 };
 
 /* Returns the most bytes that the JPEG can have. */
@@ -150,6 +161,7 @@ extern "C" {
 #endif
 
 struct face_engine;
+struct face_lane;
 
 /* How the networks multiply. Templates made either way compare alike. */
 enum face_precision {
@@ -188,6 +200,10 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 /* The same for the main face of a region. If the region has no face, the report lists none. */
 int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
 		       struct face_region region, struct face_report *report) BM_MUST_CHECK;
+/* The same for a frame of a lane, with the reports that FACE_EACH describes. */
+int face_engine_run_each(struct face_engine *engine, const uint8_t *data, size_t len,
+			 unsigned wanted, struct face_region region, const struct face_lane *lane,
+			 struct face_report *reports) BM_MUST_CHECK;
 /*
  * Draws a new JPEG of a picture, without metadata. `jpeg` has room for face_drawing_limit bytes.
  * Fails as face_engine_run does, and with BM_ENOFACE if a portrait would show no face.

@@ -106,6 +106,11 @@ void network_close(struct network *network)
 	free(network);
 }
 
+const struct pack_model *network_model(const struct network *network)
+{
+	return network->model;
+}
+
 int network_run(struct network *network, const uint8_t *samples, size_t pitch,
 		const char *const *names, size_t n, struct network_output *out)
 {
@@ -123,6 +128,7 @@ int network_run(struct network *network, const uint8_t *samples, size_t pitch,
 		const char *name = names ? names[i] : NULL;
 
 		out[i].data = nn_output(network->nn, name, &out[i].len, &out[i].channels);
+		out[i].is_nhwc = nn_output_is_nhwc(network->nn, name);
 		if (!out[i].data) {
 			log_error("model_run_failed", "reason=the model has no output %s",
 				  name ? name : "");
