@@ -738,6 +738,8 @@ export type VerifyResponse = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /** With `return_template`: the probe as it was compared, its frames fused. Unset if nothing was compared. */
+  probe_template: any;
 }>;
 
 export type CompareResponse = Answer<{
@@ -771,6 +773,10 @@ export type CompareResponse = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /** With `return_templates`: the probe as it was compared, its frames fused. Unset if nothing was compared. */
+  probe_template: any;
+  /** The same for the reference. */
+  reference_template: any;
 }>;
 
 export type DocumentRemark = Answer<{

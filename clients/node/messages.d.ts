@@ -945,6 +945,9 @@ export interface VerifyRequest {
   groups?: PersonGroupsInput | null | undefined;
   /** The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit. */
   age?: AgeInput | null | undefined;
+  /** True to get the probe's template without a further call. The purpose needs the operation `extract`. */
+  return_template?: boolean | null | undefined;
+  returnTemplate?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -962,6 +965,9 @@ export interface CompareRequest {
   /** When the reference was captured, for `max_reference_age`; optional. */
   reference_captured_at?: TimestampInput | null | undefined;
   referenceCapturedAt?: TimestampInput | null | undefined;
+  /** True to get both templates without further calls. The purpose needs the operation `extract`. */
+  return_templates?: boolean | null | undefined;
+  returnTemplates?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -2973,6 +2979,8 @@ export interface VerifyResponse {
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /** With `return_template`: the probe as it was compared, its frames fused. Unset if nothing was compared. */
+  probe_template: Template | null;
 }
 
 /** The decision on two captures. */
@@ -3007,6 +3015,10 @@ export interface CompareResponse {
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /** With `return_templates`: the probe as it was compared, its frames fused. Unset if nothing was compared. */
+  probe_template: Template | null;
+  /** The same for the reference. */
+  reference_template: Template | null;
 }
 
 /** A finding, and the check that it belongs to. */

@@ -219,6 +219,7 @@ class Calls:
         probe: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         groups: _checks.Lenient[_matching_service.PersonGroups | _types.PersonGroupsDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
+        return_template: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _matching_service.VerifyResponse:
         """Is this the same person? One probe against one subject's references: the newest ones of the types that the
@@ -233,6 +234,7 @@ class Calls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         reference_captured_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        return_templates: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _matching_service.CompareResponse:
         """Are these two pictures the same person? Two probes, no gallery."""
@@ -1305,6 +1307,7 @@ class AsyncCalls:
         probe: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         groups: _checks.Lenient[_matching_service.PersonGroups | _types.PersonGroupsDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
+        return_template: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _matching_service.VerifyResponse:
         """Is this the same person? One probe against one subject's references: the newest ones of the types that the
@@ -1319,6 +1322,7 @@ class AsyncCalls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         reference_captured_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        return_templates: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _matching_service.CompareResponse:
         """Are these two pictures the same person? Two probes, no gallery."""

@@ -7,6 +7,7 @@
 #include "hint.h"
 #include "match.h"
 #include "report.h"
+#include "service/core/allow.h"
 #include "service/core/feature.h"
 #include "service/core/times.h"
 #include "service/standing/attempts.h"
@@ -43,6 +44,8 @@ static int compare_prepare(struct service_call *call)
 	struct compare *compare = call->state;
 	int error = compare_allow(call, request->purpose);
 
+	if (!error && request->return_templates)
+		error = allow_operation(call, POLICY_EXTRACT, NULL);
 	if (!error)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
 				      &compare->probe);
@@ -184,12 +187,26 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 		       : compare_conclude(call, compare, &judged, outcome, out);
 }
 
+static int compare_return_templates(struct service_call *call, const struct compare *compare,
+				    Biomatch__V1__CompareResponse *out)
+{
+	const Biomatch__V1__CompareRequest *request = (const void *)call->request.message;
+
+	if (!request->return_templates || !out->band || !compare->probe.embedding ||
+	    !compare->reference.embedding)
+		return 0;
+	return probe_seal(call, &compare->probe, &out->probe_template)
+		       ?: probe_seal(call, &compare->reference, &out->reference_template);
+}
+
 static int compare_answer(struct service_call *call, struct outcome *outcome)
 {
 	struct compare *compare = call->state;
 	Biomatch__V1__CompareResponse *out = NULL;
 	int error = compare_decide(call, compare, outcome, &out);
 
+	if (!error && out)
+		error = compare_return_templates(call, compare, out);
 	if (error || !out)
 		return error;
 	outcome->response = &out->base;

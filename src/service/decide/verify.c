@@ -7,6 +7,7 @@
 #include "naming.h"
 #include "probe.h"
 #include "report.h"
+#include "service/core/allow.h"
 #include "service/core/feature.h"
 #include "service/core/names.h"
 #include "service/standing/attempts.h"
@@ -30,6 +31,8 @@ static int verify_prepare(struct service_call *call)
 	if (!error)
 		error = call_allow_subject(call, request->purpose, request->gallery,
 					   request->subject_id);
+	if (!error && request->return_template)
+		error = allow_operation(call, POLICY_EXTRACT, NULL);
 	if (!error)
 		error = FEATURES_ASK(call->service, claim_allowed, call, request);
 	if (!error)
@@ -200,6 +203,8 @@ static int verify_refer(struct service_call *call, struct verify *verify, char *
 
 static int verify_decide(struct service_call *call, struct outcome *outcome)
 {
+	const Biomatch__V1__VerifyRequest *request = (const void *)call->request.message;
+	const struct verify *verify = call->state;
 	Biomatch__V1__VerifyResponse *out =
 		call_message(call, &biomatch__v1__verify_response__descriptor);
 	struct gallery_snapshot *snapshot;
@@ -212,6 +217,8 @@ static int verify_decide(struct service_call *call, struct outcome *outcome)
 	gallery_snapshot_close(snapshot);
 	if (!error)
 		error = verify_answer(call, call->state, outcome, out);
+	if (!error && request->return_template && out->band)
+		error = probe_seal(call, &verify->probe, &out->probe_template);
 	return error ? error : verify_refer(call, call->state, &out->case_id);
 }
 

@@ -188,6 +188,7 @@ class VerifyRequest(_protobuf.Message, _checks.Base):
     PROBE_FIELD_NUMBER: _t.ClassVar[int]
     GROUPS_FIELD_NUMBER: _t.ClassVar[int]
     AGE_FIELD_NUMBER: _t.ClassVar[int]
+    RETURN_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks; policy names those it may use."""
@@ -204,6 +205,8 @@ class VerifyRequest(_protobuf.Message, _checks.Base):
     @property
     def age(self) -> Age:
         """The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit."""
+    return_template: bool
+    """True to get the probe's template without a further call. The purpose needs the operation `extract`."""
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
@@ -216,10 +219,11 @@ class VerifyRequest(_protobuf.Message, _checks.Base):
         probe: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         groups: _checks.Lenient[PersonGroups | _types.PersonGroupsDict | None] = ...,
         age: _checks.Lenient[Age | _types.AgeDict | None] = ...,
+        return_template: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["probe", "groups", "age", "rehearsal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "probe", "groups", "age", "rehearsal"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "probe", "groups", "age", "return_template", "rehearsal"]]) -> None: ...
 
 class VerifyResponse(_protobuf.Message, _checks.Base):
     """The decision on a claimed identity."""
@@ -238,6 +242,7 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
     ATTEMPT_CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    PROBE_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH, NO_MATCH or REFER."""
     reason: _common.Reason
@@ -277,6 +282,9 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def probe_template(self) -> _common.Template:
+        """With `return_template`: the probe as it was compared, its frames fused. Unset if nothing was compared."""
     def __init__(
         self,
         *,
@@ -295,9 +303,10 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
         attempt_case_id: _checks.Lenient[str | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        probe_template: _checks.Lenient[_common.Template | _types.TemplateDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "times", "hint", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "band", "encounter_id", "raw", "basis", "probe", "times", "retry_after_ms", "case_id", "hint", "renew", "attempt_case_id", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "times", "hint", "receipt", "probe_template"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "band", "encounter_id", "raw", "basis", "probe", "times", "retry_after_ms", "case_id", "hint", "renew", "attempt_case_id", "rehearsed", "receipt", "probe_template"]]) -> None: ...
 
 class CompareRequest(_protobuf.Message, _checks.Base):
     """Asks whether two captures show the same person."""
@@ -306,6 +315,7 @@ class CompareRequest(_protobuf.Message, _checks.Base):
     REFERENCE_FIELD_NUMBER: _t.ClassVar[int]
     AGE_FIELD_NUMBER: _t.ClassVar[int]
     REFERENCE_CAPTURED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    RETURN_TEMPLATES_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
@@ -321,6 +331,8 @@ class CompareRequest(_protobuf.Message, _checks.Base):
     @property
     def reference_captured_at(self) -> _protobuf.Timestamp:
         """When the reference was captured, for `max_reference_age`; optional."""
+    return_templates: bool
+    """True to get both templates without further calls. The purpose needs the operation `extract`."""
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
@@ -332,10 +344,11 @@ class CompareRequest(_protobuf.Message, _checks.Base):
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         age: _checks.Lenient[Age | _types.AgeDict | None] = ...,
         reference_captured_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        return_templates: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["probe", "reference", "age", "reference_captured_at", "rehearsal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "probe", "reference", "age", "reference_captured_at", "rehearsal"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "probe", "reference", "age", "reference_captured_at", "return_templates", "rehearsal"]]) -> None: ...
 
 class CompareResponse(_protobuf.Message, _checks.Base):
     """The decision on two captures."""
@@ -354,6 +367,8 @@ class CompareResponse(_protobuf.Message, _checks.Base):
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    PROBE_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
+    REFERENCE_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH, NO_MATCH or REFER."""
     reason: _common.Reason
@@ -391,6 +406,12 @@ class CompareResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def probe_template(self) -> _common.Template:
+        """With `return_templates`: the probe as it was compared, its frames fused. Unset if nothing was compared."""
+    @property
+    def reference_template(self) -> _common.Template:
+        """The same for the reference."""
     def __init__(
         self,
         *,
@@ -409,9 +430,11 @@ class CompareResponse(_protobuf.Message, _checks.Base):
         case_id: _checks.Lenient[str | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        probe_template: _checks.Lenient[_common.Template | _types.TemplateDict | None] = ...,
+        reference_template: _checks.Lenient[_common.Template | _types.TemplateDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "reference", "times", "hint", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "reason_is_reference", "band", "raw", "basis", "probe", "reference", "times", "retry_after_ms", "hint", "renew", "case_id", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "reference", "times", "hint", "receipt", "probe_template", "reference_template"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "reason_is_reference", "band", "raw", "basis", "probe", "reference", "times", "retry_after_ms", "hint", "renew", "case_id", "rehearsed", "receipt", "probe_template", "reference_template"]]) -> None: ...
 
 class VerifyDocumentRequest(_protobuf.Message, _checks.Base):
     """Asks whether the probe shows the person of an electronic passport, and whether the passport is authentic."""

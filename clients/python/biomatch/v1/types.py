@@ -945,6 +945,7 @@ VerifyRequestDict = _t.TypedDict("VerifyRequestDict", {
     "probe": "_checks.Lenient[_common.Probe | ProbeDict | None]",
     "groups": "_checks.Lenient[_matching_service.PersonGroups | PersonGroupsDict | None]",
     "age": "_checks.Lenient[_matching_service.Age | AgeDict | None]",
+    "return_template": "_checks.Lenient[bool | None]",
     "rehearsal": "_checks.Lenient[_common.Rehearsal | RehearsalDict | None]",
 }, total=False)
 
@@ -964,6 +965,7 @@ VerifyResponseDict = _t.TypedDict("VerifyResponseDict", {
     "attempt_case_id": "_checks.Lenient[str | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "probe_template": "_checks.Lenient[_common.Template | TemplateDict | None]",
 }, total=False)
 
 CompareRequestDict = _t.TypedDict("CompareRequestDict", {
@@ -972,6 +974,7 @@ CompareRequestDict = _t.TypedDict("CompareRequestDict", {
     "reference": "_checks.Lenient[_common.Probe | ProbeDict | None]",
     "age": "_checks.Lenient[_matching_service.Age | AgeDict | None]",
     "reference_captured_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "return_templates": "_checks.Lenient[bool | None]",
     "rehearsal": "_checks.Lenient[_common.Rehearsal | RehearsalDict | None]",
 }, total=False)
 
@@ -991,6 +994,8 @@ CompareResponseDict = _t.TypedDict("CompareResponseDict", {
     "case_id": "_checks.Lenient[str | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "probe_template": "_checks.Lenient[_common.Template | TemplateDict | None]",
+    "reference_template": "_checks.Lenient[_common.Template | TemplateDict | None]",
 }, total=False)
 
 VerifyDocumentRequestDict = _t.TypedDict("VerifyDocumentRequestDict", {
