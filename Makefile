@@ -223,7 +223,7 @@ endif
 OFFICERS_PAGE := $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg src/base/style.css
 $B/obj/daemon/officers.c.o: $(OFFICERS_PAGE)
 $(addprefix $B/obj/tools/try/,assets.c.o rates.c.o samples.c.o): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml $(OFFICERS_PAGE)
-$B/obj/cli/report/monthly_page.c.o: src/cli/report/report.css src/base/style.css
+$B/obj/cli/report/chart.c.o: src/cli/report/report.css src/base/style.css
 
 include src/net/http1/llhttp.mk
 

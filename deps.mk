@@ -12,7 +12,7 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 net net/client net/http1 net/outbound net/protojson net/wire \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/backup store/changes store/db store/dump store/fsck store/gallery store/keys store/sharedlog store/writer \
-                policy passport service gateway tools/hub tools/calibrate/import
+                policy passport service cli/launch gateway tools/hub tools/calibrate/import
 PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs \
                 tools/preview tools/try
 
@@ -159,7 +159,10 @@ LIBS_service := -ljansson
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump fsck client
 
-DEPS_cli := policy pack text alerts passport accuracy base conf client outbound wire audit keys
+DEPS_launch := base client wire
+LIBS_launch := -ljansson
+
+DEPS_cli := launch pack policy text alerts passport accuracy base conf client outbound wire audit keys
 LIBS_cli := -ljansson -lncurses -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core
@@ -172,6 +175,7 @@ ROOM_cli/officers := core
 ROOM_cli/operate  := core certs
 ROOM_cli/register := core faces
 ROOM_cli/report   := core
+ROOM_cli/evaluate := core launch report
 
 DEPS_gateway    := base client conf wire
 HEADERS_gateway := endpoint.h
@@ -188,7 +192,7 @@ LIBS_annotate := -lcairo -lfontconfig
 
 DEPS_preview := sandbox base face
 
-DEPS_try := base client protojson wire
+DEPS_try := base client launch protojson wire
 LIBS_try := -ljansson -levent_extra -levent_core
 
 DEPS_hub := base outbound pack

@@ -33,6 +33,9 @@ install: all install-dev
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/packs/faceplugin-0.0.1 config/packs/faceplugin/manifest.yaml
 	for f in $(shell cd build && find packs/faceplugin-0.0.1 -type f 2>/dev/null); do \
 		install -D -m 644 build/$$f $(DESTDIR)$(PREFIX)/share/biomatch/$$f; done
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/sample config/sample/pairs.csv
+	for f in $(patsubst build/samples/%,%,$(wildcard build/samples/*.jpg build/samples/people/*/*.jpg)); do \
+		install -D -m 644 build/samples/$$f $(DESTDIR)$(PREFIX)/share/biomatch/sample/$$f; done
 	for f in biomatchd policy; do test -e $(DESTDIR)/etc/biomatchd/$$f.yaml || \
 		{ install -D -m 644 config/$$f.yaml $(DESTDIR)/etc/biomatchd/$$f.yaml && \
 		sed -i 's|/usr/local|$(PREFIX)|' $(DESTDIR)/etc/biomatchd/$$f.yaml; }; done

@@ -77,6 +77,9 @@ struct options {
 	const char *pack, *source, *into, *liveness;
 	bool is_default, no_browser;
 	unsigned port;
+	const char *second_policy, *second_purpose, *second_pack, *folder;
+	struct list by, passed, stopped;
+	bool pictures;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first, entries, with_subjects;
@@ -172,6 +175,8 @@ struct capture {
 /* Errors as probe_read; nothing is left to free after one. */
 int capture_read(const struct options *options, const char *path,
 		 struct capture *out) BM_MUST_CHECK;
+/* Adds the frame that the caller has read into probes[n]. */
+void capture_add(struct capture *c);
 void capture_free(struct capture *capture);
 int request_id_random(char out[REQUEST_ID_LEN + 1]) BM_MUST_CHECK;
 /* The request id that the options name, or a random one in room. Gives an exit code. */
@@ -356,6 +361,7 @@ int run_audit_replay(struct cli *cli);
 int run_csca_import(struct cli *cli);
 int run_init(struct cli *cli);
 int run_packs(struct cli *cli);
+int run_evaluate(struct cli *cli);
 int run_try(struct cli *cli);
 int run_doctor(struct cli *cli);
 int run_health(struct cli *cli);

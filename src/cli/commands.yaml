@@ -290,6 +290,29 @@ options:
   pack:
     value: NAME
     help: The model pack, as `biomatch packs` lists it [sface if it can be fetched]
+  second-policy:
+    value: FILE
+    help: Play the list under this policy, too, and show who is treated differently
+  second-purpose:
+    value: NAME
+    help: The same for another purpose
+  second-pack:
+    value: NAME
+    help: The same for another model pack
+  by:
+    value: HEADING
+    help: Show the results for each value of this column; repeatable [site, age, and columns with few values]
+  passed:
+    value: WORD
+    help: A further word with which the former system let somebody through; repeatable
+  stopped:
+    value: WORD
+    help: A further word with which it stopped somebody; repeatable
+  folder:
+    value: DIR
+    help: Where the paths in the list begin [the list's folder]
+  pictures:
+    help: Put the pictures of the listed rows into the page
   port:
     value: N
     max: 65535
@@ -1490,6 +1513,40 @@ commands:
       Keys and templates are stored in FOLDER, by default `~/.local/share/biomatch/try` (XDG_DATA_HOME), and are used
       again at the next start. Delete the folder to erase them. A folder keeps the pack of its first start. If the trial
       is running already, the command opens its page. The browser is started by BROWSER, or else by `xdg-open`.
+
+  evaluate:
+    usage: PAIRS.csv
+    summary: Play logged captures and references through a private service, and report who gets through
+    run: run_evaluate
+    needs: nothing
+    options:
+      - policy
+      - purpose: The purpose whose decisions are played [the only one that fits]
+      - pack: The model pack, by its name or directory [that of this machine's service, or sface]
+      - second-policy
+      - second-purpose
+      - second-pack
+      - by
+      - passed
+      - stopped
+      - pictures
+      - out=PATH: The page, as in gates.html, or a folder for it [PAIRS-evaluation.html]
+      - folder
+      - column: The list's heading for a column, as in capture=LiveImage; repeatable
+      - dates
+      - encoding
+      - jobs: Pairs that are played at a time [two for each core]
+    examples:
+      - evaluate pairs.csv --policy=hongkong.yaml --purpose=departure
+      - evaluate pairs.csv --policy=now.yaml --second-policy=next.yaml --purpose=departure --by=site
+    manual: >-
+      The list has a row for each try, with files in the columns `capture` and `reference`. It may have the columns
+      `subject`, `former`, `impostor`, `transaction`, `site`, `age`, `born`, `captured` and `issued`, and any others. The
+      command needs neither root nor a running service. It prints who gets through, and how often strangers match. It
+      writes a page with charts, and beside it a CSV file with each row's result. Both replace those of an earlier run.
+
+      A bad row is named and skipped. The exit status is 0 if any row was played. No face is written to a disk, except
+      into the page with `--pictures`. A list to try is installed as `share/biomatch/sample/pairs.csv`.
 
   init:
     usage: "[NAME...]"

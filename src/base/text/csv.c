@@ -1,5 +1,6 @@
 #include "csv.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -478,6 +479,13 @@ int csv_each(struct csv *csv, int (*visit)(void *ctx, const struct csv_row *row)
 		error = visit(ctx, &row);
 	}
 	return error;
+}
+
+void csv_add_column(struct csv *csv, struct csv_format *format, size_t at, const char *const *names)
+{
+	assert(format == csv->format && format->n < CSV_MAX_WANTED);
+	csv->first.at[format->n] = (int)at;
+	format->columns[format->n++] = (struct csv_column){.names = names};
 }
 
 const char *csv_fault_text(enum csv_fault fault)

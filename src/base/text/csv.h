@@ -18,7 +18,7 @@
 #include "biomatch/error.h"
 
 #define CSV_MESSAGE_LEN 768
-#define CSV_MAX_WANTED  8
+#define CSV_MAX_WANTED  64
 /* Excel reads a file as UTF-8 only if it begins with this. */
 #define CSV_BYTE_ORDER_MARK "\xef\xbb\xbf"
 
@@ -60,6 +60,9 @@ void csv_close(struct csv *csv);
 /* Visits all rows from the first, until visit returns an error, which is returned. */
 int csv_each(struct csv *csv, int (*visit)(void *ctx, const struct csv_row *row),
 	     void *ctx) BM_MUST_CHECK;
+/* Adds the column at a position of the header to the table's format, which must have room. */
+void csv_add_column(struct csv *csv, struct csv_format *format, size_t at,
+		    const char *const *names);
 /* What is wrong with a row, and what to do. */
 const char *csv_fault_text(enum csv_fault fault);
 /* The heading at a position, NULL behind the last; *column is the format's, or -1 if it is not

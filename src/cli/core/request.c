@@ -54,8 +54,9 @@ void probe_free(struct probe *p)
 	p->data = NULL;
 }
 
-static void request_add_frame(struct capture *c, const struct probe *probe)
+void capture_add(struct capture *c)
 {
+	const struct probe *probe = &c->probes[c->n];
 	Biomatch__V1__Frame *frame = &c->frame[c->n];
 
 	biomatch__v1__frame__init(frame);
@@ -67,6 +68,14 @@ static void request_add_frame(struct capture *c, const struct probe *probe)
 		frame->template_ = probe->message.template_;
 	}
 	c->list[c->n++] = frame;
+	c->message = c->probes[0].message;
+	if (c->n == 1)
+		return;
+	biomatch__v1__frames__init(&c->frames);
+	c->frames.n_frames = c->n;
+	c->frames.frames = c->list;
+	c->message.kind_case = BIOMATCH__V1__PROBE__KIND_FRAMES;
+	c->message.frames = &c->frames;
 }
 
 int capture_read(const struct options *options, const char *path, struct capture *out)
@@ -75,24 +84,14 @@ int capture_read(const struct options *options, const char *path, struct capture
 	int error = 0;
 
 	out->n = 0;
-	biomatch__v1__frames__init(&out->frames);
 	for (size_t i = 0; !error && i <= more->n; i++) {
 		error = probe_read(i ? more->items[i - 1] : path, &out->probes[i]);
 		if (!error)
-			request_add_frame(out, &out->probes[i]);
+			capture_add(out);
 	}
-	if (error) {
+	if (error)
 		capture_free(out);
-		return error;
-	}
-	out->message = out->probes[0].message;
-	if (out->n == 1)
-		return 0;
-	out->frames.n_frames = out->n;
-	out->frames.frames = out->list;
-	out->message.kind_case = BIOMATCH__V1__PROBE__KIND_FRAMES;
-	out->message.frames = &out->frames;
-	return 0;
+	return error;
 }
 
 /* Whoever reports a file that could not be read needs errno. */

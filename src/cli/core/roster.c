@@ -13,9 +13,10 @@
 /* Numbers up to here may count rows, even if some rows were taken out. */
 #define ROSTER_MAX_ROW_NUMBER 99999
 /* Databases write a day of the year 9999 for "never". */
-#define ROSTER_NEVER_S INT64_C(253370764800)
+#define ROSTER_NEVER_S  INT64_C(253370764800)
+#define ROSTER_HEADINGS 14
 
-static const char *const roster_headings[ROSTER_COLUMNS][10] = {
+static const char *const roster_headings[ROSTER_COLUMNS][ROSTER_HEADINGS] = {
 	{"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"},
 	{"file", "file name", "path", "picture", "photo", "photograph", "image"},
 	{"captured", "captured at", "capture date", "date of capture", "day of capture", "date",
@@ -26,11 +27,53 @@ static const char *const roster_headings[ROSTER_COLUMNS][10] = {
 	{"expires", "expires at", "keep until", "retain until"},
 };
 
+/* "ID" is no heading for the subjects here: a log numbers its events. */
+static const char *const roster_pair_headings[ROSTER_PAIR_COLUMNS][ROSTER_HEADINGS] = {
+	[ROSTER_SUBJECT] = {"subject", "subject id", "person", "person id", "traveller",
+			    "traveller id"},
+	[ROSTER_FILE] = {"capture", "capture file", "capture image", "capture path", "capture 1",
+			 "frame 1", "frames", "probe", "probe file", "live", "live image",
+			 "live photo", "file b"},
+	[ROSTER_CAPTURED] = {"captured", "captured at", "capture date", "date", "timestamp"},
+	[ROSTER_SITE] = {"site", "location"},
+	[ROSTER_REFERENCE] = {"reference", "reference file", "reference image", "reference photo",
+			      "reference path", "ref", "document photo", "passport photo", "dg2",
+			      "file a"},
+	{"capture 2", "frame 2"},
+	{"capture 3", "frame 3"},
+	{"capture 4", "frame 4"},
+	{"capture 5", "frame 5"},
+	[ROSTER_ISSUED] = {"issued", "reference date", "reference captured", "date of issue"},
+	[ROSTER_BORN] = {"born", "date of birth", "birth date", "dob"},
+	[ROSTER_AGE] = {"age"},
+	[ROSTER_FORMER] = {"former", "former decision", "former result", "former system", "old",
+			   "old decision", "old result", "old system", "legacy",
+			   "previous decision", "decision", "result", "outcome"},
+	[ROSTER_IMPOSTOR] = {"impostor", "imposter"},
+	[ROSTER_SAME] = {"same", "same person", "genuine", "mated", "truth"},
+	[ROSTER_TRANSACTION] = {"transaction", "transaction id"},
+};
+
+static const struct {
+	size_t columns;
+	const char *usage;
+} roster_kinds[] = {
+	[ROSTER_OF_SUBJECTS] = {1, "--column is subject=HEADING"},
+	[ROSTER_OF_PICTURES] = {ROSTER_COLUMNS, "--column is NAME=HEADING, where NAME is file, "
+						"subject, captured, expires, type or site"},
+	[ROSTER_OF_PAIRS] =
+		{ROSTER_PAIR_COLUMNS,
+		 "--column is NAME=HEADING, where NAME is capture, reference, subject, former, "
+		 "impostor, same, transaction, site, age, born, captured or issued"},
+};
+
 struct roster {
+	bool of_pairs;
+	const char *const (*headings)[ROSTER_HEADINGS];
 	const struct options *options;
 	struct csv *csv;
 	struct csv_format format;
-	const char *chosen[ROSTER_COLUMNS][2]; /* by --column */
+	const char *chosen[CSV_MAX_WANTED][2]; /* by --column, or as the list has them */
 	size_t rows;
 	enum date_order order;
 	size_t order_row; /* the first that proves the order */
@@ -41,18 +84,33 @@ struct roster {
 	char message[CSV_MESSAGE_LEN];
 };
 
+const char *roster_name(const struct roster *roster, size_t column)
+{
+	const bool is_known = column < ROSTER_PAIR_COLUMNS;
+
+	assert(column < CSV_MAX_WANTED);
+	return *(is_known ? roster->headings[column] : roster->chosen[column]);
+}
+
+static bool roster_requires(const struct roster *roster, size_t column)
+{
+	return column == ROSTER_FILE ||
+	       column == (roster->of_pairs ? ROSTER_REFERENCE : ROSTER_SUBJECT);
+}
+
 /* --column=subject=HKID */
 static bool roster_choose_column(struct roster *roster, const char *choice)
 {
 	for (size_t c = 0; c < roster->format.n; c++) {
-		const size_t len = strlen(roster_headings[c][0]);
+		const char *name = roster_name(roster, c);
+		const size_t len = name ? strlen(name) : 0;
 
-		if (strncasecmp(choice, roster_headings[c][0], len) != 0 || choice[len] != '=')
+		if (!name || strncasecmp(choice, name, len) != 0 || choice[len] != '=')
 			continue;
 		roster->chosen[c][0] = choice[len + 1] ? choice + len + 1 : NULL;
 		roster->format.columns[c] =
 			(struct csv_column){roster->chosen[c], roster->chosen[c][0] != NULL};
-		return roster->chosen[c][0] || c > ROSTER_FILE;
+		return roster->chosen[c][0] || !roster_requires(roster, c);
 	}
 	return false;
 }
@@ -72,21 +130,21 @@ static bool roster_repeats_column(const struct list *columns, size_t at)
 static const char *roster_read_options(struct roster *roster, enum roster_kind kind)
 {
 	const struct options *o = roster->options;
-	const bool pictures = kind == ROSTER_OF_PICTURES;
 
-	roster->format = (struct csv_format){.n = pictures ? ROSTER_COLUMNS : 1,
-					     .encoding = o->encoding,
-					     .header_optional = !pictures && !o->columns.n};
+	roster->of_pairs = kind == ROSTER_OF_PAIRS;
+	roster->headings = roster->of_pairs ? roster_pair_headings : roster_headings;
+	roster->format =
+		(struct csv_format){.n = roster_kinds[kind].columns,
+				    .encoding = o->encoding,
+				    .header_optional = kind == ROSTER_OF_SUBJECTS && !o->columns.n};
 	for (size_t c = 0; c < roster->format.n; c++)
 		roster->format.columns[c] =
-			(struct csv_column){roster_headings[c], c <= ROSTER_FILE};
+			(struct csv_column){roster->headings[c], roster_requires(roster, c)};
 	for (size_t i = 0; i < o->columns.n; i++) {
 		if (roster_repeats_column(&o->columns, i))
 			return "--column gives one NAME two headings; give it once";
 		if (!roster_choose_column(roster, o->columns.items[i]))
-			return pictures ? "--column is NAME=HEADING, where NAME is file, subject, "
-					  "captured, expires, type or site"
-					: "--column is subject=HEADING";
+			return roster_kinds[kind].usage;
 	}
 	if (o->dates && !strcasecmp(o->dates, "dmy"))
 		roster->order = DATE_DAY_FIRST;
@@ -115,7 +173,9 @@ static int roster_survey(void *ctx, const struct csv_row *row)
 {
 	struct roster *roster = ctx;
 	const enum date_order order = date_order_of(row->cells[ROSTER_CAPTURED]) |
-				      date_order_of(row->cells[ROSTER_EXPIRES]);
+				      date_order_of(row->cells[ROSTER_EXPIRES]) |
+				      date_order_of(row->cells[ROSTER_ISSUED]) |
+				      date_order_of(row->cells[ROSTER_BORN]);
 
 	roster->rows++;
 	if (row->fault)
@@ -167,6 +227,24 @@ static int roster_check_subjects(struct roster *roster, const char *path)
 	return BM_EINVAL;
 }
 
+/* The results of pairs can be shown by any column, so all are read. */
+static void roster_add_unknown_columns(struct roster *roster)
+{
+	const char *heading;
+	int c;
+
+	for (size_t i = 0;
+	     roster->format.n < CSV_MAX_WANTED && (heading = csv_heading(roster->csv, i, &c));
+	     i++) {
+		const char **names = roster->chosen[roster->format.n];
+
+		if (c >= 0 || !*heading)
+			continue;
+		names[0] = heading;
+		csv_add_column(roster->csv, &roster->format, i, names);
+	}
+}
+
 int roster_open(const struct cli *cli, const char *path, enum roster_kind kind, struct roster **out)
 {
 	struct roster *roster = *out = calloc(1, sizeof(*roster));
@@ -181,7 +259,13 @@ int roster_open(const struct cli *cli, const char *path, enum roster_kind kind, 
 		return cli_fail(cli, EXIT_USAGE, &failure);
 	error = csv_open(path, &roster->format, &roster->csv, roster->message);
 	if (error == BM_EINVAL)
-		failure.hint = "--column=subject=HEADING and --encoding=NAME describe other lists";
+		failure.hint = roster->of_pairs
+				       ? "--column=capture=HEADING, --column=reference=HEADING and "
+					 "--encoding=NAME describe other lists"
+				       : "--column=subject=HEADING and --encoding=NAME describe "
+					 "other lists";
+	if (!error && roster->of_pairs)
+		roster_add_unknown_columns(roster);
 	if (!error)
 		error = csv_each(roster->csv, roster_survey, roster);
 	if (!error)
@@ -203,15 +287,21 @@ size_t roster_rows(const struct roster *roster)
 	return roster->rows;
 }
 
-bool roster_has_expiry(const struct roster *roster)
+const char *roster_heading(const struct roster *roster, size_t column)
 {
+	const char *heading;
 	int c;
 
-	for (size_t i = 0; csv_heading(roster->csv, i, &c); i++) {
-		if (c == ROSTER_EXPIRES)
-			return true;
+	for (size_t i = 0; (heading = csv_heading(roster->csv, i, &c)); i++) {
+		if (c == (int)column)
+			break;
 	}
-	return false;
+	return heading;
+}
+
+bool roster_has_expiry(const struct roster *roster)
+{
+	return roster_heading(roster, ROSTER_EXPIRES);
 }
 
 bool roster_has_rival(const struct roster *roster)
@@ -256,6 +346,8 @@ static void roster_check_subject(const struct roster *roster, struct roster_row 
 	const char *subject = row->plain[ROSTER_SUBJECT];
 	char message[sizeof(row->message)];
 
+	if (!*subject && roster->of_pairs)
+		return;
 	if (!*subject)
 		roster_refuse(row, ROSTER_SUBJECT_MISSING, "the row has no subject");
 	else if (subject_cell_is_spoilt(subject, roster->has_one, message, sizeof(message)))
@@ -281,7 +373,7 @@ static bool roster_read_date(const struct roster *roster, struct roster_row *row
 	why = faults[fault];
 	if (!why && column == ROSTER_CAPTURED && *seconds > time(NULL) + ROSTER_ZONE_S)
 		why = "is in the future";
-	else if (!why && date_is_filler(*seconds))
+	else if (!why && (column != ROSTER_BORN || *seconds < 0) && date_is_filler(*seconds))
 		why = "stands for a missing date; fill it in, or empty the cell";
 	if (why)
 		roster_refuse(row,
@@ -308,18 +400,18 @@ static int roster_check_row(void *ctx, const struct csv_row *cells)
 {
 	const struct roster_visit *v = ctx;
 	struct roster_row row = {.number = cells->number};
-	char plain[ROSTER_COLUMNS][SPELLING_MAX];
+	char plain[CSV_MAX_WANTED][SPELLING_MAX];
 
 	if (cells->fault)
 		roster_refuse(&row, ROSTER_ROW_INVALID, "%s", csv_fault_text(cells->fault));
-	for (int c = 0; c < ROSTER_COLUMNS; c++) {
+	for (int c = 0; c < CSV_MAX_WANTED; c++) {
 		row.written[c] = cells->cells[c];
 		row.plain[c] = "";
-		if (c == ROSTER_FILE)
+		if (c == ROSTER_FILE || !*cells->cells[c])
 			continue;
 		if (spelling_plain(cells->cells[c], plain[c], SPELLING_MAX))
 			roster_refuse(&row, ROSTER_ROW_INVALID, "the cell \"%s\" is too long",
-				      roster_headings[c][0]);
+				      roster_name(v->roster, (size_t)c));
 		else
 			row.plain[c] = plain[c];
 	}
@@ -334,6 +426,8 @@ static int roster_check_row(void *ctx, const struct csv_row *cells)
 	if (!roster_read_date(v->roster, &row, ROSTER_EXPIRES, &row.expires_s) ||
 	    row.expires_s >= ROSTER_NEVER_S)
 		row.expires_s = 0;
+	roster_read_date(v->roster, &row, ROSTER_ISSUED, &row.issued_s);
+	roster_read_date(v->roster, &row, ROSTER_BORN, &row.born_s);
 	return v->visit(v->ctx, &row);
 }
 
@@ -351,12 +445,13 @@ static void roster_print_columns(const struct roster *roster, const char *name, 
 	int c;
 
 	for (size_t i = 0; len < sizeof(text) && (heading = csv_heading(roster->csv, i, &c)); i++) {
-		const bool renamed = c >= 0 && strcasecmp(heading, roster_headings[c][0]) != 0;
+		const bool renamed =
+			c >= 0 && strcasecmp(heading, roster_name(roster, (size_t)c)) != 0;
 
-		if (*heading && (c >= 0) == used)
+		if (*heading && (c >= 0 && c < ROSTER_PAIR_COLUMNS) == used)
 			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s%s%s",
 						len ? ", " : "", heading, renamed ? " as " : "",
-						renamed ? roster_headings[c][0] : "");
+						renamed ? roster_name(roster, (size_t)c) : "");
 	}
 	if (len)
 		print_fact(name, "%s", text);
@@ -386,7 +481,7 @@ void roster_print(const struct roster *roster)
 	const char *used, *rival = roster_find_rival(roster, &used);
 
 	roster_print_columns(roster, "columns", true);
-	roster_print_columns(roster, "not used", false);
+	roster_print_columns(roster, roster->of_pairs ? "others" : "not used", false);
 	if (rival)
 		print_fact("check", "if the subjects are not in \"%s\", give --column='subject=%s'",
 			   used, rival);

@@ -3,12 +3,24 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "base/embed.h"
+
 /* An interval in a table. */
 #define RANGE_WIDTH 98
 
 #define TREND_WIDTH  334
 #define TREND_HEIGHT 170
 #define TREND_LEFT   68
+
+EMBED_STYLE(chart_style, "src/cli/report/report.css");
+
+void chart_begin_page(FILE *out)
+{
+	fprintf(out,
+		"<!doctype html>\n<html lang=en class=paper><meta charset=utf-8>\n"
+		"<meta name=viewport content=\"width=device-width\">\n<style>%s</style>\n",
+		chart_style);
+}
 
 void chart_percent(double rate, char out[32])
 {
@@ -30,6 +42,22 @@ void chart_count(uint64_t n, char out[32])
 		*at++ = digits[i];
 	}
 	*at = '\0';
+}
+
+void chart_rate(const struct rates_figure *f, char value[32], char interval[CHART_INTERVAL])
+{
+	char low[32], high[32];
+
+	*interval = '\0';
+	chart_percent(f->rate.rate, value);
+	chart_percent(f->rate.low, low);
+	chart_percent(f->rate.high, high);
+	if (f->trials <= 0)
+		strcpy(value, "–");
+	else if (f->errors <= 0)
+		snprintf(interval, CHART_INTERVAL, "below %s", high);
+	else
+		snprintf(interval, CHART_INTERVAL, "%.*s to %s", (int)strcspn(low, " "), low, high);
 }
 
 void chart_figure(FILE *out, const char *name, const char *value, const char *more)

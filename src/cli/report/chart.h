@@ -5,6 +5,12 @@
 #include "match/accuracy/det.h"
 #include "monthly.h"
 
+#define CHART_INTERVAL 80
+
+/* Writes the start of a page, with its style. The title has to follow. */
+void chart_begin_page(FILE *out);
+/* Formats a rate and its interval, as in "0.31 to 0.86 %". */
+void chart_rate(const struct rates_figure *f, char value[32], char interval[CHART_INTERVAL]);
 /* A rate as people write it: "0.52 %", two digits that count. */
 void chart_percent(double rate, char out[32]);
 /* "1,234,567" */

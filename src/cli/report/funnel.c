@@ -5,9 +5,6 @@
 
 #include "base/file.h"
 
-/* The results of a TravellerCount that are not reasons. */
-#define FUNNEL_FIRST_TRY "FIRST_TRY"
-#define FUNNEL_LATER_TRY "LATER_TRY"
 /* The reasons in a line of the table. The files have all of them. */
 #define FUNNEL_PRINTED_STOPS 3
 
@@ -52,18 +49,18 @@ static int funnel_add_stop(struct funnel *funnel, const struct funnel_stop *stop
 	return 0;
 }
 
-static int funnel_add(struct funnel *funnel, const Biomatch__V1__TravellerCount *count)
+int funnel_add(struct funnel *funnel, const char *result, uint64_t travellers)
 {
-	struct funnel_stop stop = {.travellers = count->travellers};
-	const bool is_first = !strcmp(count->result, FUNNEL_FIRST_TRY);
+	struct funnel_stop stop = {.travellers = travellers};
+	const bool is_first = !strcmp(result, FUNNEL_FIRST_TRY);
 
-	funnel->travellers += count->travellers;
-	if (is_first || !strcmp(count->result, FUNNEL_LATER_TRY)) {
-		funnel->first_try += is_first ? count->travellers : 0;
-		funnel->through += count->travellers;
+	funnel->travellers += travellers;
+	if (is_first || !strcmp(result, FUNNEL_LATER_TRY)) {
+		funnel->first_try += is_first ? travellers : 0;
+		funnel->through += travellers;
 		return 0;
 	}
-	text_clean(count->result, stop.reason, sizeof(stop.reason));
+	text_clean(result, stop.reason, sizeof(stop.reason));
 	return funnel_add_stop(funnel, &stop);
 }
 
@@ -78,7 +75,7 @@ static int funnels_add_count(struct monthly *monthly, const Biomatch__V1__Travel
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]) && !error; i++) {
 		struct funnel *funnel = funnels_find(monthly, places[i][0], places[i][1]);
 
-		error = funnel ? funnel_add(funnel, count) : BM_ENOMEM;
+		error = funnel ? funnel_add(funnel, count->result, count->travellers) : BM_ENOMEM;
 	}
 	return error;
 }
@@ -111,17 +108,19 @@ static int funnel_order_stops(const void *a, const void *b)
 	return strcmp(x->reason, y->reason);
 }
 
+void funnel_sort(struct funnel *funnel)
+{
+	if (funnel->n_stops)
+		qsort(funnel->stops, funnel->n_stops, sizeof(struct funnel_stop),
+		      funnel_order_stops);
+}
+
 void funnels_sort(struct monthly *monthly)
 {
 	if (monthly->n_funnels)
 		qsort(monthly->funnels, monthly->n_funnels, sizeof(struct funnel), funnel_order);
-	for (size_t i = 0; i < monthly->n_funnels; i++) {
-		struct funnel *funnel = &monthly->funnels[i];
-
-		if (funnel->n_stops)
-			qsort(funnel->stops, funnel->n_stops, sizeof(struct funnel_stop),
-			      funnel_order_stops);
-	}
+	for (size_t i = 0; i < monthly->n_funnels; i++)
+		funnel_sort(&monthly->funnels[i]);
 }
 
 void funnels_free(struct monthly *monthly)
@@ -155,6 +154,25 @@ static void funnel_list_stops(const struct funnel *funnel, char *out, size_t roo
 	}
 }
 
+struct table *funnel_table_new(void)
+{
+	struct table *table = table_new(6);
+
+	table_add(table, "by", "name", "travellers", "first try", "in the end", "stopped by", NULL);
+	return table;
+}
+
+void funnel_table_add(struct table *table, const char *by, const struct funnel *funnel)
+{
+	char count[24], first[32], through[32], stops[384];
+
+	snprintf(count, sizeof(count), "%" PRIu64, funnel->travellers);
+	funnel_percent(funnel, funnel->first_try, first);
+	funnel_percent(funnel, funnel->through, through);
+	funnel_list_stops(funnel, stops, sizeof(stops));
+	table_add(table, by, funnel->name, count, first, through, stops, NULL);
+}
+
 void funnels_print(const struct monthly *monthly)
 {
 	struct table *table;
@@ -162,20 +180,12 @@ void funnels_print(const struct monthly *monthly)
 	if (!monthly->n_funnels)
 		return;
 	putchar('\n');
-	table = table_new(6);
-	table_add(table, "by", "name", "travellers", "first try", "in the end", "stopped by", NULL);
+	table = funnel_table_new();
 	for (size_t i = 0; i < monthly->n_funnels; i++) {
 		const struct funnel *funnel = &monthly->funnels[i];
-		char count[24], first[32], through[32], stops[384];
 
-		if (funnel->by == VIEW_PLACE)
-			continue;
-		snprintf(count, sizeof(count), "%" PRIu64, funnel->travellers);
-		funnel_percent(funnel, funnel->first_try, first);
-		funnel_percent(funnel, funnel->through, through);
-		funnel_list_stops(funnel, stops, sizeof(stops));
-		table_add(table, view_names[funnel->by], funnel->name, count, first, through, stops,
-			  NULL);
+		if (funnel->by != VIEW_PLACE)
+			funnel_table_add(table, view_names[funnel->by], funnel);
 	}
 	table_print(table);
 	table_free(table);
@@ -195,9 +205,9 @@ static json_t *funnel_stops_json(const struct funnel *funnel)
 	return stops;
 }
 
-static json_t *funnel_json(const struct funnel *funnel)
+json_t *funnel_json(const char *by, const struct funnel *funnel)
 {
-	return json_pack("{s:s, s:o, s:I, s:I, s:I, s:o}", "by", view_names[funnel->by], "name",
+	return json_pack("{s:o, s:o, s:I, s:I, s:I, s:o}", "by", text_json(by), "name",
 			 text_json(funnel->name), "travellers", (json_int_t)funnel->travellers,
 			 "first_try", (json_int_t)funnel->first_try, "through",
 			 (json_int_t)funnel->through, "stopped", funnel_stops_json(funnel));
@@ -208,7 +218,8 @@ json_t *funnels_json(const struct monthly *monthly)
 	json_t *funnels = json_array();
 
 	for (size_t i = 0; i < monthly->n_funnels && funnels; i++) {
-		if (json_array_append_new(funnels, funnel_json(&monthly->funnels[i]))) {
+		if (json_array_append_new(funnels, funnel_json(view_names[monthly->funnels[i].by],
+							       &monthly->funnels[i]))) {
 			json_decref(funnels);
 			funnels = NULL;
 		}

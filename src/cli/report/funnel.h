@@ -7,6 +7,10 @@
 
 #include "monthly.h"
 
+/* The results of a TravellerCount that are not reasons. */
+#define FUNNEL_FIRST_TRY "FIRST_TRY"
+#define FUNNEL_LATER_TRY "LATER_TRY"
+
 struct funnel_stop {
 	char reason[64];
 	uint64_t travellers;
@@ -21,6 +25,14 @@ struct funnel {
 	struct funnel_stop *stops; /* the most frequent first, once they are sorted */
 	size_t n_stops;
 };
+
+/* Counts travellers with one of the two results above, or with a reason. BM_ENOMEM. */
+int funnel_add(struct funnel *funnel, const char *result, uint64_t travellers) BM_MUST_CHECK;
+void funnel_sort(struct funnel *funnel);
+/* A table for the terminal. Each funnel in it must have travellers. */
+struct table *funnel_table_new(void);
+void funnel_table_add(struct table *table, const char *by, const struct funnel *funnel);
+json_t *funnel_json(const char *by, const struct funnel *funnel);
 
 /* Adds what one node has counted. BM_ENOMEM. */
 int funnels_add(struct monthly *monthly,
@@ -40,5 +52,11 @@ void funnels_csv(const struct monthly *monthly, FILE *out);
 
 /* funnel_page.c: the sections of the report's page. */
 void funnels_page(const struct monthly *monthly, FILE *out);
+/* Its parts: the sections about all travellers, a table's key and head, and a row of that table. */
+void funnel_page_all(FILE *out, const struct funnel *all);
+void funnel_page_head(FILE *out);
+void funnel_page_row(FILE *out, const char *name, const struct funnel *funnel);
+/* Writes "Low quality" for LOW_QUALITY. */
+void funnel_page_reason(FILE *out, const char *reason);
 
 #endif

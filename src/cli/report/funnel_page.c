@@ -7,14 +7,13 @@
 /* The reasons in the row of a class. The row of a site has all of them. */
 #define FUNNEL_PAGE_STOPS 3
 
-/* "Low quality" for LOW_QUALITY. */
-static void funnel_page_reason(FILE *out, const struct funnel_stop *stop)
+void funnel_page_reason(FILE *out, const char *reason)
 {
-	char words[sizeof(stop->reason)];
+	char words[64];
 	size_t i = 0;
 
-	for (; stop->reason[i]; i++) {
-		const unsigned char letter = (unsigned char)stop->reason[i];
+	for (; i < sizeof(words) - 1 && reason[i]; i++) {
+		const unsigned char letter = (unsigned char)reason[i];
 
 		words[i] = (char)(letter == '_' ? ' ' : i ? tolower(letter) : letter);
 	}
@@ -69,7 +68,7 @@ static void funnel_page_stops(FILE *out, const struct funnel *all)
 		chart_count(stop->travellers, count);
 		chart_percent((double)stop->travellers / (double)all->travellers, share);
 		fputs("<tr><td>", out);
-		funnel_page_reason(out, stop);
+		funnel_page_reason(out, stop->reason);
 		fprintf(out, "<td class=n>%s<td class=n>%s<td class=bar><span class=split>", count,
 			share);
 		funnel_page_part(out, "stopped", stop->travellers, all->stops[0].travellers);
@@ -95,13 +94,13 @@ static void funnel_page_why(FILE *out, const struct funnel *funnel)
 		left -= funnel->stops[i].travellers;
 		chart_count(funnel->stops[i].travellers, count);
 		fputs("<span>", out);
-		funnel_page_reason(out, &funnel->stops[i]);
+		funnel_page_reason(out, funnel->stops[i].reason);
 		fprintf(out, " %s%s</span> ", count, left ? " ·" : "");
 	}
 	fputc('\n', out);
 }
 
-static void funnel_page_row(FILE *out, const struct funnel *funnel)
+void funnel_page_row(FILE *out, const char *name, const struct funnel *funnel)
 {
 	char count[32], first[32], through[32];
 
@@ -109,7 +108,7 @@ static void funnel_page_row(FILE *out, const struct funnel *funnel)
 	funnel_percent(funnel, funnel->first_try, first);
 	funnel_percent(funnel, funnel->through, through);
 	fputs(funnel->by == VIEW_PLACE ? "<tr class=part><td>" : "<tbody><tr class=sum><td>", out);
-	plot_escape(out, *funnel->class ? funnel->class : funnel->site);
+	plot_escape(out, name);
 	fprintf(out, "<td class=n>%s<td class=n>%s<td class=n>%s<td class=bar><span class=split>",
 		count, first, through);
 	funnel_page_part(out, "first", funnel->first_try, funnel->travellers);
@@ -119,42 +118,52 @@ static void funnel_page_row(FILE *out, const struct funnel *funnel)
 	funnel_page_why(out, funnel);
 }
 
+void funnel_page_head(FILE *out)
+{
+	fputs("<p class=\"note key\"><span><i class=first></i>"
+	      "through at the first try</span><span><i class=later></i>at a later try</span>"
+	      "<span><i class=stopped></i>stopped</span></p>\n"
+	      "<table class=\"funnel places\"><thead><tr><th>"
+	      "<th class=n>Travellers<th class=n>First try<th class=n>In the end<th class=bar>"
+	      "</thead>\n",
+	      out);
+}
+
 /* The sites' table also has the classes of each site that has several. */
 static void funnel_page_table(FILE *out, const struct monthly *monthly, enum view_by by,
 			      const char *title)
 {
 	uint64_t sum = 0; /* of the site whose classes follow */
 
-	fprintf(out,
-		"<section class=long><h2>%s</h2>\n<p class=\"note key\"><span><i class=first></i>"
-		"through at the first try</span><span><i class=later></i>at a later try</span>"
-		"<span><i class=stopped></i>stopped</span></p>\n"
-		"<table class=\"funnel places\"><thead><tr><th>"
-		"<th class=n>Travellers<th class=n>First try<th class=n>In the end<th class=bar>"
-		"</thead>\n",
-		title);
+	fprintf(out, "<section class=long><h2>%s</h2>\n", title);
+	funnel_page_head(out);
 	for (size_t i = 0; i < monthly->n_funnels; i++) {
 		const struct funnel *funnel = &monthly->funnels[i];
 
 		if (funnel->by == by)
 			sum = funnel->travellers;
 		if (funnel->by == by || (by == VIEW_SITE && funnel->travellers < sum))
-			funnel_page_row(out, funnel);
+			funnel_page_row(out, *funnel->class ? funnel->class : funnel->site, funnel);
 	}
 	fputs("</table></section>\n", out);
+}
+
+void funnel_page_all(FILE *out, const struct funnel *all)
+{
+	fputs("<section><h2>Who got through</h2>\n<p>A traveller is one person's whole transaction "
+	      "at "
+	      "an endpoint, with all its tries. A traveller who was stopped has one reason.</p>\n",
+	      out);
+	funnel_page_figures(out, all);
+	fputs("</section>\n", out);
+	funnel_page_stops(out, all);
 }
 
 void funnels_page(const struct monthly *monthly, FILE *out)
 {
 	if (!monthly->n_funnels)
 		return;
-	fputs("<section><h2>Who got through</h2>\n<p>A traveller is one person's whole transaction "
-	      "at "
-	      "an endpoint, with all its tries. A traveller who was stopped has one reason.</p>\n",
-	      out);
-	funnel_page_figures(out, monthly->funnels);
-	fputs("</section>\n", out);
-	funnel_page_stops(out, monthly->funnels);
+	funnel_page_all(out, monthly->funnels);
 	funnel_page_table(out, monthly, VIEW_CLASS, "Travellers by class of endpoint");
 	funnel_page_table(out, monthly, VIEW_SITE, "Travellers by site");
 }

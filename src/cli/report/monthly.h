@@ -94,6 +94,7 @@ void view_rates(const struct view *view, size_t point, struct rates_figure *fnmr
 
 /* monthly_json.c: the report as JSON; NULL when memory is out. */
 json_t *monthly_json(const struct monthly *monthly);
+json_t *monthly_figure_json(const struct rates_figure *f);
 /* monthly_csv.c: a line for each view and target. */
 void monthly_csv(const struct monthly *monthly, FILE *out);
 /* monthly_page.c: a page of HTML by itself. */

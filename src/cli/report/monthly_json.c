@@ -1,6 +1,6 @@
 #include "funnel.h"
 
-static json_t *monthly_figure_json(const struct rates_figure *f)
+json_t *monthly_figure_json(const struct rates_figure *f)
 {
 	return json_pack("{s:f, s:f, s:f, s:I, s:I, s:I}", "rate", f->rate.rate, "low", f->rate.low,
 			 "high", f->rate.high, "errors", (json_int_t)f->errors, "trials",

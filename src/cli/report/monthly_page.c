@@ -2,14 +2,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/embed.h"
 #include "chart.h"
 #include "funnel.h"
-
-/* "0.31 to 0.86 %" */
-#define PAGE_INTERVAL 80
-
-EMBED_STYLE(page_style, "src/cli/report/report.css");
 
 /* "November 2026" */
 static void page_month(const char *month, char out[32])
@@ -18,23 +12,6 @@ static void page_month(const char *month, char out[32])
 
 	if (!strftime(out, 32, "%B %Y", &tm))
 		snprintf(out, 32, "%s", month);
-}
-
-/* What a rate is, in a few words, and its interval. */
-static void page_rate(const struct rates_figure *f, char value[32], char interval[PAGE_INTERVAL])
-{
-	char low[32], high[32];
-
-	*interval = '\0';
-	chart_percent(f->rate.rate, value);
-	chart_percent(f->rate.low, low);
-	chart_percent(f->rate.high, high);
-	if (f->trials <= 0)
-		strcpy(value, "–");
-	else if (f->errors <= 0)
-		snprintf(interval, PAGE_INTERVAL, "below %s", high);
-	else
-		snprintf(interval, PAGE_INTERVAL, "%.*s to %s", (int)strcspn(low, " "), low, high);
 }
 
 static void page_figures(FILE *out, const struct view *all)
@@ -49,9 +26,9 @@ static void page_figures(FILE *out, const struct view *all)
 	chart_count((uint64_t)fnmr.trials, compared);
 	snprintf(more, sizeof(more), "%s compared with a reference", compared);
 	chart_figure(out, "Verifications", value, more);
-	page_rate(&fnmr, value, more);
+	chart_rate(&fnmr, value, more);
 	chart_figure(out, "False non-match rate (FNMR)", value, more);
-	page_rate(&fmr, value, more);
+	chart_rate(&fmr, value, more);
 	chart_percent(view_allowed(all), share);
 	if (fmr.trials > 0)
 		snprintf(more + strlen(more), sizeof(more) - strlen(more), "; the target is %s",
@@ -99,9 +76,9 @@ static void page_det(FILE *out, const struct monthly *monthly, const struct view
 
 static void page_rate_cells(FILE *out, const struct rates_figure *f)
 {
-	char value[32], interval[PAGE_INTERVAL];
+	char value[32], interval[CHART_INTERVAL];
 
-	page_rate(f, value, interval);
+	chart_rate(f, value, interval);
 	fprintf(out, "<td class=n>%s<td><small>%s</small>", value, interval);
 }
 
@@ -177,9 +154,9 @@ static struct page_scales page_find_scales(const struct monthly *monthly, const 
 static void page_rate_range(FILE *out, const struct rates_figure *f, double all,
 			    const struct scale *scale)
 {
-	char value[32], interval[PAGE_INTERVAL];
+	char value[32], interval[CHART_INTERVAL];
 
-	page_rate(f, value, interval);
+	chart_rate(f, value, interval);
 	fprintf(out, "<td class=n>%s<br><small>%s</small><td>", value, interval);
 	chart_interval(out, &(struct chart_range){f, all, scale});
 }
@@ -395,12 +372,11 @@ void monthly_page(const struct monthly *monthly, FILE *out)
 	char month[32];
 
 	page_month(monthly->month, month);
+	chart_begin_page(out);
 	fprintf(out,
-		"<!doctype html>\n<html lang=en class=paper><meta charset=utf-8>\n"
-		"<meta name=viewport content=\"width=device-width\">\n"
-		"<title>Face verification, error rates, %s</title>\n<style>%s</style>\n<main>\n"
+		"<title>Face verification, error rates, %s</title>\n<main>\n"
 		"<header><p>Face verification</p><h1>Error rates of %s%s</h1></header>\n",
-		month, page_style, month, monthly->is_over ? "" : ", so far");
+		month, month, monthly->is_over ? "" : ", so far");
 	funnels_page(monthly, out);
 	if (monthly->n_funnels && monthly_next_part(monthly, NULL))
 		fputs("<h2>Verifications</h2>\n", out);

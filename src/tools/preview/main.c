@@ -1,8 +1,9 @@
 /*
- * biomatch-preview LENGTH <picture >picture.bmp
+ * biomatch-preview LENGTH SIDE <picture >picture.bmp
  *
- * Decodes a picture as the service does, for the page of `biomatch try`: browsers cannot show HEIC,
- * JPEG 2000 or TIFF. The process enters the face workers' sandbox before it reads the picture.
+ * Decodes a picture as the service does, for the pages of try and evaluate: browsers cannot show
+ * HEIC, JPEG 2000 or TIFF. The process enters the face workers' sandbox before it reads the
+ * picture.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,10 +38,10 @@ static uint8_t preview_mean(const uint8_t *corner, size_t stride, size_t side)
 	return (uint8_t)(sum / (side * side));
 }
 
-/* Writes the picture, reduced by a whole factor to at most MAX_SIDE. */
-static int preview_write(const struct picture *p)
+/* Writes the picture, reduced by a whole factor to at most `side` pixels. */
+static int preview_write(const struct picture *p, uint32_t side)
 {
-	const uint32_t factor = (p->width > p->height ? p->width : p->height) / (MAX_SIDE + 1) + 1;
+	const uint32_t factor = (p->width > p->height ? p->width : p->height) / (side + 1) + 1;
 	const uint32_t width = p->width / factor, height = p->height / factor;
 	const uint32_t row_size = (3 * width + 3) & ~3u;
 	const size_t stride = 3 * (size_t)p->width;
@@ -68,7 +69,7 @@ static int preview_write(const struct picture *p)
 	return error;
 }
 
-static int preview_convert(size_t len)
+static int preview_convert(size_t len, uint32_t side)
 {
 	struct picture picture = {0};
 	uint8_t *data = malloc(len);
@@ -79,7 +80,7 @@ static int preview_convert(size_t len)
 	free(data);
 	if (error)
 		return error;
-	error = preview_write(&picture);
+	error = preview_write(&picture, side);
 	picture_deinit(&picture);
 	return error;
 }
@@ -87,10 +88,11 @@ static int preview_convert(size_t len)
 int main(int argc, char **argv)
 {
 	char why[FACEWORKER_WHY_LEN];
-	uint64_t len;
+	uint64_t len, side;
 
-	if (argc != 2 || parse_uint(argv[1], 1, MAX_FILE, &len)) {
-		fputs("usage: biomatch-preview LENGTH <picture >picture.bmp\n", stderr);
+	if (argc != 3 || parse_uint(argv[1], 1, MAX_FILE, &len) ||
+	    parse_uint(argv[2], 1, MAX_SIDE, &side)) {
+		fputs("usage: biomatch-preview LENGTH SIDE <picture >picture.bmp\n", stderr);
 		return EXIT_FAILURE;
 	}
 	alarm(MAX_SECONDS);
@@ -99,5 +101,5 @@ int main(int argc, char **argv)
 		fprintf(stderr, "biomatch-preview: cannot start: %s\n", why);
 		return EXIT_FAILURE;
 	}
-	return preview_convert(len) ? EXIT_FAILURE : EXIT_SUCCESS;
+	return preview_convert(len, (uint32_t)side) ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -1,11 +1,11 @@
 /* The threads that make single calls and previews. */
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "net/protojson/protojson.h"
 #include "relay.h"
+
+#define CALLS_PREVIEW_SIDE 3072
 
 /* How a page writes its requests, and reads the answers. */
 struct calls_format {
@@ -62,24 +62,20 @@ static void calls_forward(struct biomatch_client *client, const struct calls_for
 	job_conclude(job, error, &status);
 }
 
-/* The picture goes to biomatch-preview through memory, and never to the disk. */
 static int calls_preview(struct job *job)
 {
-	const size_t len = evbuffer_get_length(job->body);
-	const uint8_t *data = evbuffer_pullup(job->body, -1);
-	const int fd = data ? memfd_create("picture", MFD_CLOEXEC) : -1;
-	char length[24];
-	int error = 0;
+	const struct bytes picture = {evbuffer_pullup(job->body, -1),
+				      evbuffer_get_length(job->body)};
+	size_t len;
+	char *bmp;
+	int error;
 
-	if (fd < 0)
-		return len ? BM_ENOMEM : BM_EIMGFORMAT;
-	snprintf(length, sizeof(length), "%zu", len);
-	if (file_write_full(fd, data, len) || lseek(fd, 0, SEEK_SET))
+	if (!picture.data)
+		return picture.len ? BM_ENOMEM : BM_EIMGFORMAT;
+	error = child_preview(picture, CALLS_PREVIEW_SIDE, &bmp, &len);
+	if (!error && evbuffer_add(job->answer, bmp, len))
 		error = BM_ENOMEM;
-	else if (!child_run((const char *[]){"biomatch-preview", length, NULL}, fd, STDERR_FILENO,
-			    job->answer))
-		error = BM_EIMGCORRUPT;
-	close(fd);
+	free(bmp);
 	return error;
 }
 

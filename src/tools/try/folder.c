@@ -2,7 +2,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -12,7 +11,6 @@
 
 /* This file also marks the folder as a trial's. */
 #define FOLDER_LOCK "try.lock"
-#define FOLDER_DAYS "--days=3650"
 #define FOLDER_HINT "name another folder, as in 'biomatch try my-trial'"
 
 static int folder_name(const char *given, char path[PATH_MAX])
@@ -27,9 +25,9 @@ static int folder_name(const char *given, char path[PATH_MAX])
 	else if (home && *home)
 		len = snprintf(path, PATH_MAX, "%s/.local/share/biomatch/try", home);
 	else
-		return try_fail("HOME is not set; " FOLDER_HINT);
+		return launch_fail("HOME is not set; " FOLDER_HINT);
 	if (len <= 0 || len >= PATH_MAX)
-		return try_fail("the folder's name is empty or too long; " FOLDER_HINT);
+		return launch_fail("the folder's name is empty or too long; " FOLDER_HINT);
 	return 0;
 }
 
@@ -42,7 +40,7 @@ static int folder_make(char *path)
 		if (slash)
 			*slash = '\0';
 		if (mkdir(path, 0700) && errno != EEXIST)
-			return try_fail("%s cannot be made: %m; " FOLDER_HINT, path);
+			return launch_fail("%s cannot be made: %m; " FOLDER_HINT, path);
 		if (slash)
 			*slash = '/';
 	} while (slash);
@@ -78,15 +76,16 @@ static int folder_check(const char *path)
 	struct stat st;
 
 	if (!folder_is_printable(path))
-		return try_fail("the folder's path is not one line of UTF-8; " FOLDER_HINT);
+		return launch_fail("the folder's path is not one line of UTF-8; " FOLDER_HINT);
 	if (stat(".", &st) || st.st_uid != geteuid())
-		return try_fail("%s belongs to another user; " FOLDER_HINT, path);
+		return launch_fail("%s belongs to another user; " FOLDER_HINT, path);
 	if ((lstat(FOLDER_LOCK, &st) || st.st_uid != geteuid()) && !folder_is_empty())
-		return try_fail("%s has other files in it; name a new folder for the trial's data, "
-				"and drop your photographs on the page",
-				path);
+		return launch_fail(
+			"%s has other files in it; name a new folder for the trial's data, "
+			"and drop your photographs on the page",
+			path);
 	if (chmod(".", 0700) || stat(".", &st) || st.st_mode & 077)
-		return try_fail("%s cannot be made private; " FOLDER_HINT, path);
+		return launch_fail("%s cannot be made private; " FOLDER_HINT, path);
 	return 0;
 }
 
@@ -97,7 +96,7 @@ static int folder_lock(const char *path, bool *is_running)
 
 	*is_running = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB);
 	if (fd < 0 || (*is_running && errno != EWOULDBLOCK))
-		return try_fail("%s cannot be locked: %m; " FOLDER_HINT, path);
+		return launch_fail("%s cannot be locked: %m; " FOLDER_HINT, path);
 	return 0;
 }
 
@@ -109,70 +108,44 @@ int folder_enter(struct trial *trial, const char *path, bool *is_running)
 	if (error)
 		return error;
 	if (chdir(named) || !getcwd(trial->folder, sizeof(trial->folder)))
-		return try_fail("%s cannot be entered: %m; " FOLDER_HINT, named);
+		return launch_fail("%s cannot be entered: %m; " FOLDER_HINT, named);
 	return folder_check(trial->folder) ?: folder_lock(trial->folder, is_running);
 }
 
 int folder_make_keys(void)
 {
-	static const struct {
-		const char *file, *argv[10];
-	} keys[] = {
-		{"ca.pem", {"biomatch", "cert", "ca", "ca", FOLDER_DAYS}},
-		{"server.pem",
-		 {"biomatch", "cert", "server", "ca", "server", "localhost", TRY_HOST,
-		  FOLDER_DAYS}},
-		{"lane.pem",
-		 {"biomatch", "cert", "endpoint", "ca", "lane", "biomatch://trial/desk/trial/1",
-		  FOLDER_DAYS}},
-		{"desk.pem",
-		 {"biomatch", "cert", "endpoint", "ca", "desk", "biomatch://trial/desk/officer/1",
-		  "--officer=Trial Officer", "--rank=3", FOLDER_DAYS}},
-		{"audit.pem", {"biomatch", "cert", "audit", "audit"}},
-		{"store.key", {"biomatch", "cert", "key", "store.key"}},
-	};
+	static const char *const desk[] = {"biomatch",
+					   "cert",
+					   "endpoint",
+					   "ca",
+					   "desk",
+					   "biomatch://trial/desk/officer/1",
+					   "--officer=Trial Officer",
+					   "--rank=3",
+					   LAUNCH_DAYS,
+					   NULL};
+	const int error = launch_make_keys();
 	char line[PATH_MAX];
 
-	for (size_t i = 0; i < TRY_COUNT(keys); i++) {
-		if (access(keys[i].file, F_OK) && !child_ask(keys[i].argv, line))
-			return try_fail("%s cannot be made; " FOLDER_HINT, keys[i].file);
-	}
-	return 0;
-}
-
-/* line gets the pack's directory, or why the default pack is not available. */
-static bool folder_fetch(const char *name, const char *source, char line[PATH_MAX])
-{
-	const char *argv[7] = {"biomatch-packs", "--into=packs"};
-	size_t n = 2;
-
-	if (source) {
-		argv[n++] = "--source";
-		argv[n++] = source;
-	}
-	argv[n++] = name ? "--" : "--default";
-	argv[n] = name;
-	return child_ask(argv, line);
+	if (!error && access("desk.pem", F_OK) && !child_ask(desk, line))
+		return launch_fail("desk.pem cannot be made; " FOLDER_HINT);
+	return error;
 }
 
 static int folder_link_pack(const char *folder, const char *name, const char *source)
 {
 	const size_t len = strlen(folder);
 	char line[PATH_MAX];
-	bool fetched;
+	int error;
 
-	try_say("Getting the face models, for this first start only ...");
-	fetched = folder_fetch(name, name ? NULL : source, line);
-	if (!fetched && !name) {
-		try_say("%s", line);
-		fetched = folder_fetch("faceplugin", NULL, line);
-	}
-	if (!fetched)
-		return try_fail("there is no model pack to use; 'biomatch packs' lists them");
+	launch_say("Getting the face models, for this first start only ...");
+	error = launch_fetch_pack(name, source, line);
+	if (error)
+		return error;
 	/* A relative link lets the folder be moved. */
 	if (symlink(!strncmp(line, folder, len) && line[len] == '/' ? line + len + 1 : line,
 		    "pack"))
-		return try_fail("%s/pack cannot be made: %m; " FOLDER_HINT, folder);
+		return launch_fail("%s/pack cannot be made: %m; " FOLDER_HINT, folder);
 	return 0;
 }
 
@@ -185,26 +158,10 @@ int folder_choose_pack(struct trial *trial, const char *name, const char *source
 	if (error)
 		return error;
 	if (!realpath("pack", path))
-		return try_fail("the pack of %s is gone; " FOLDER_HINT, trial->folder);
+		return launch_fail("the pack of %s is gone; " FOLDER_HINT, trial->folder);
 	snprintf(trial->pack, sizeof(trial->pack), "%s", basename(path));
 	if (name && (strncmp(trial->pack, name, strlen(name)) || trial->pack[strlen(name)] != '-'))
-		return try_fail("%s keeps its pack, %s; " FOLDER_HINT, trial->folder, trial->pack);
+		return launch_fail("%s keeps its pack, %s; " FOLDER_HINT, trial->folder,
+				   trial->pack);
 	return 0;
-}
-
-int folder_write(const char *name, const char *format, ...)
-{
-	va_list arguments;
-	int len, error = 0;
-	char *text;
-
-	va_start(arguments, format);
-	len = vasprintf(&text, format, arguments);
-	va_end(arguments);
-	if (len < 0)
-		return try_fail("out of memory");
-	if (file_replace(name, text, (size_t)len, 0600))
-		error = try_fail("%s cannot be written: %m; " FOLDER_HINT, name);
-	free(text);
-	return error;
 }

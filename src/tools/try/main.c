@@ -34,7 +34,7 @@ static bool try_parse(int argc, char **argv, struct try_options *o)
 			return false;
 		if (key == 'm')
 			o->pack = optarg;
-		try_json |= key == 'j';
+		launch_json |= key == 'j';
 		o->no_browser |= key == 'n';
 	}
 	o->folder = argv[optind];
@@ -47,10 +47,10 @@ static int try_join(const struct trial *trial, const struct try_options *o)
 	int error;
 
 	if (!about)
-		return try_fail("the trial in %s is starting or ending; try again in a moment",
-				trial->folder);
+		return launch_fail("the trial in %s is starting or ending; try again in a moment",
+				   trial->folder);
 	if (o->port || o->pack)
-		try_say("A running trial keeps its port and its pack.");
+		launch_say("A running trial keeps its port and its pack.");
 	error = welcome_show(about, true, !o->no_browser);
 	json_decref(about);
 	return error;
@@ -61,7 +61,7 @@ static int try_make_secret(struct trial *trial)
 	uint8_t random[TRY_SECRET_LEN / 2];
 
 	if (getentropy(random, sizeof(random)))
-		return try_fail("the system has no random numbers: %m");
+		return launch_fail("the system has no random numbers: %m");
 	bytes_to_hex(random, sizeof(random), trial->secret);
 	return 0;
 }
@@ -69,16 +69,16 @@ static int try_make_secret(struct trial *trial)
 static int try_withdraw(void)
 {
 	if (unlink(TRY_RUNNING) && errno != ENOENT)
-		return try_fail(TRY_RUNNING " cannot be removed: %m");
+		return launch_fail(TRY_RUNNING " cannot be removed: %m");
 	return 0;
 }
 
 static json_t *try_describe(const struct trial *trial, int port)
 {
 	return json_pack("{s:o,s:i,s:i,s:s,s:s,s:s,s:o,s:o}", "url",
-			 json_sprintf("http://" TRY_HOST ":%d/#%s", port, trial->secret), "port",
-			 port, "pid", getpid(), "target", trial->target, "folder", trial->folder,
-			 "pack", trial->pack, "rates", rates_describe(), "clients",
+			 json_sprintf("http://" LAUNCH_HOST ":%d/#%s", port, trial->secret), "port",
+			 port, "pid", getpid(), "target", trial->daemon.target, "folder",
+			 trial->folder, "pack", trial->pack, "rates", rates_describe(), "clients",
 			 samples_describe(trial));
 }
 
@@ -86,7 +86,7 @@ static int try_serve(struct trial *trial, struct web *web, const struct try_opti
 {
 	json_t *about = try_describe(trial, web->listening.port);
 	char *text = about ? json_dumps(about, 0) : NULL;
-	int error = text ? folder_write(TRY_RUNNING, "%s\n", text) : try_fail("out of memory");
+	int error = text ? launch_write(TRY_RUNNING, "%s\n", text) : launch_fail("out of memory");
 
 	if (!error)
 		error = web_start(web, trial, text);
@@ -95,6 +95,12 @@ static int try_serve(struct trial *trial, struct web *web, const struct try_opti
 	free(text);
 	json_decref(about);
 	return try_withdraw() ?: error;
+}
+
+static int try_start(struct trial *trial)
+{
+	trial->daemon.folder = trial->folder;
+	return rates_write_policy() ?: biomatchd_start(&trial->daemon) ?: biomatchd_create_gallery(&trial->daemon, "trial");
 }
 
 static int try_run(struct trial *trial, const struct try_options *o)
@@ -107,11 +113,11 @@ static int try_run(struct trial *trial, const struct try_options *o)
 	if (!error)
 		error = folder_choose_pack(trial, o->pack, o->downloads);
 	if (!error)
-		error = biomatchd_start(trial) ?: try_serve(trial, &web, o);
+		error = try_start(trial) ?: try_serve(trial, &web, o);
 	web_deinit(&web);
-	if (biomatchd_stop(trial) || error)
+	if (biomatchd_stop(&trial->daemon) || error)
 		return BM_EIO;
-	try_say("\nThe trial has ended. Its data stays in %s.", trial->folder);
+	launch_say("\nThe trial has ended. Its data stays in %s.", trial->folder);
 	return 0;
 }
 
@@ -125,8 +131,9 @@ int main(int argc, char **argv)
 	bool is_running = false;
 	int error;
 
+	launch_command = "biomatch try";
 	if (!try_parse(argc, argv, &options)) {
-		try_fail("the command line is wrong; see 'biomatch try --help'");
+		launch_fail("the command line is wrong; see 'biomatch try --help'");
 		return TRY_EXIT_USAGE;
 	}
 	signal(SIGPIPE, SIG_IGN);

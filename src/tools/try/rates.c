@@ -64,8 +64,8 @@ int rates_write_policy(void)
 	for (size_t i = 0; to && i < TRY_COUNT(rates); i++)
 		rates_print(to, &rates[i]);
 	if (!to || fclose(to))
-		return try_fail("out of memory");
-	error = folder_write("policy.yaml", "%s%s", rates_policy_head, text);
+		return launch_fail("out of memory");
+	error = launch_write("policy.yaml", "%s%s", rates_policy_head, text);
 	free(text);
 	return error;
 }

@@ -19,23 +19,14 @@ struct relay {
 static int relay_connect_as(const struct trial *trial, const char *certificate, const char *key,
 			    struct biomatch_client **out)
 {
-	const struct biomatch_options options = {
-		.target = trial->target,
-		.certificate = certificate,
-		.private_key = key,
-		.ca = "ca.pem",
-		.connect_ms = RELAY_TIMEOUT_MS,
-	};
+	struct biomatch_options options = biomatchd_client_options(&trial->daemon);
 	char message[BIOMATCH_MESSAGE_MAX];
 
+	options.certificate = certificate;
+	options.private_key = key;
 	if (biomatch_client_open(&options, out, message))
-		return try_fail("the keys in %s cannot be used: %s", trial->folder, message);
+		return launch_fail("the keys in %s cannot be used: %s", trial->folder, message);
 	return 0;
-}
-
-int relay_connect(const struct trial *trial, struct biomatch_client **out)
-{
-	return relay_connect_as(trial, "lane.pem", "lane.key", out);
 }
 
 static void relay_on_done(evutil_socket_t fd, short events, void *ctx)
@@ -56,7 +47,7 @@ static int relay_add_thread(struct relay *relay, const struct trial *trial, void
 	int error;
 
 	*thread = (struct relay_thread){.jobs = jobs, .done = relay->done[1], .stop = relay->stop};
-	error = relay_connect(trial, &thread->client)
+	error = relay_connect_as(trial, "lane.pem", "lane.key", &thread->client)
 			?: relay_connect_as(trial, "desk.pem", "desk.key", &thread->desk);
 	if (error)
 		return error;
@@ -64,7 +55,7 @@ static int relay_add_thread(struct relay *relay, const struct trial *trial, void
 	biomatch_client_set_wake(thread->desk, relay->stop);
 	error = pthread_create(&thread->id, NULL, serve, thread);
 	if (error)
-		return try_fail("a thread cannot be started: %s", strerror(error));
+		return launch_fail("a thread cannot be started: %s", strerror(error));
 	relay->n_threads++;
 	return 0;
 }
@@ -76,16 +67,16 @@ int relay_open(const struct trial *trial, struct event_base *base, struct relay 
 
 	*out = relay;
 	if (!relay)
-		return try_fail("out of memory");
+		return launch_fail("out of memory");
 	*relay = (struct relay){.calls = {-1, -1}, .frames = {-1, -1}, .done = {-1, -1}};
 	relay->stop = eventfd(0, EFD_CLOEXEC);
 	if (relay->stop < 0 || pipe2(relay->calls, O_CLOEXEC) || pipe2(relay->frames, O_CLOEXEC) ||
 	    pipe2(relay->done, O_CLOEXEC))
-		return try_fail("a pipe cannot be made: %m");
+		return launch_fail("a pipe cannot be made: %m");
 	relay->on_done =
 		event_new(base, relay->done[0], EV_READ | EV_PERSIST, relay_on_done, relay);
 	if (!relay->on_done || event_add(relay->on_done, NULL))
-		return try_fail("out of memory");
+		return launch_fail("out of memory");
 	error = relay_add_thread(relay, trial, lane_serve, relay->frames[0]);
 	while (!error && relay->n_threads < RELAY_THREADS)
 		error = relay_add_thread(relay, trial, calls_serve, relay->calls[0]);
@@ -110,7 +101,7 @@ void relay_close(struct relay *relay)
 	if (!relay)
 		return;
 	if (relay->n_threads && eventfd_write(relay->stop, 1))
-		try_say("Waiting for the open calls ...");
+		launch_say("Waiting for the open calls ...");
 	close(relay->calls[1]);
 	close(relay->frames[1]);
 	for (size_t i = 0; i < relay->n_threads; i++)

@@ -34,7 +34,6 @@ struct relay_thread {
 
 /* relay.c; main thread */
 struct relay;
-int relay_connect(const struct trial *trial, struct biomatch_client **out) BM_MUST_CHECK;
 /* *out has to be closed after a failure, too. */
 int relay_open(const struct trial *trial, struct event_base *base,
 	       struct relay **out) BM_MUST_CHECK;

@@ -74,7 +74,7 @@ static void samples_print_line(FILE *to, const struct sample *sample, const char
 		at += strlen(name) + 1;
 		snprintf(path, sizeof(path), "%s/%s", values->trial->folder, name);
 		if (!strcmp(name, "target"))
-			sample->quote(to, values->trial->target);
+			sample->quote(to, values->trial->daemon.target);
 		else
 			sample->quote(to, strcmp(name, "biomatch") ? path : values->biomatch);
 	}

@@ -23,7 +23,7 @@ static bool web_is_own_host(const char *host)
 	char name[16];
 
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(host, ":"), host);
-	return !strcmp(name, TRY_HOST) || !strcmp(name, "localhost");
+	return !strcmp(name, LAUNCH_HOST) || !strcmp(name, "localhost");
 }
 
 static bool web_is_own_origin(const char *origin, const char *host)
@@ -110,7 +110,7 @@ static void web_on_signal(evutil_socket_t signal, short events, void *ctx)
 
 	(void)events;
 	if (signal == SIGCHLD && !web->error)
-		web->error = biomatchd_check(web->trial);
+		web->error = biomatchd_check(&web->trial->daemon);
 	if (signal != SIGCHLD || web->error)
 		event_base_loopbreak(web->base);
 }
@@ -128,20 +128,20 @@ static int web_watch_signals(struct web *web)
 			continue;
 		web->signals[i] = evsignal_new(web->base, signals[i], web_on_signal, web);
 		if (!web->signals[i] || event_add(web->signals[i], NULL))
-			return try_fail("out of memory");
+			return launch_fail("out of memory");
 	}
-	return biomatchd_check(web->trial);
+	return biomatchd_check(&web->trial->daemon);
 }
 
 int web_listen(struct web *web, unsigned port)
 {
 	char address[32], message[256];
 
-	snprintf(address, sizeof(address), TRY_HOST ":%u", port ?: WEB_PORT);
+	snprintf(address, sizeof(address), LAUNCH_HOST ":%u", port ?: WEB_PORT);
 	if (!listen_open(address, &web->listening, message) ||
-	    (!port && !listen_open(TRY_HOST ":0", &web->listening, message)))
+	    (!port && !listen_open(LAUNCH_HOST ":0", &web->listening, message)))
 		return 0;
-	return try_fail("%s; choose another port with --port", message);
+	return launch_fail("%s; choose another port with --port", message);
 }
 
 int web_start(struct web *web, struct trial *trial, const char *about)
@@ -151,7 +151,7 @@ int web_start(struct web *web, struct trial *trial, const char *about)
 	web->base = event_base_new();
 	web->http = web->base ? evhttp_new(web->base) : NULL;
 	if (!web->http || evhttp_accept_socket(web->http, web->listening.fds[0]))
-		return try_fail("out of memory");
+		return launch_fail("out of memory");
 	web->listening.n = 0; /* evhttp closes the socket */
 	evhttp_set_allowed_methods(web->http, EVHTTP_REQ_GET | EVHTTP_REQ_POST);
 	evhttp_set_default_content_type(web->http, "application/octet-stream");
@@ -165,7 +165,7 @@ int web_start(struct web *web, struct trial *trial, const char *about)
 int web_run(struct web *web)
 {
 	if (event_base_dispatch(web->base) < 0)
-		return try_fail("the page cannot be served: %m");
+		return launch_fail("the page cannot be served: %m");
 	return web->error;
 }
 

@@ -48,7 +48,7 @@ static bool welcome_open_page(const json_t *about)
 	if (!welcome_is_set("BROWSER") && !welcome_is_set("DISPLAY") &&
 	    !welcome_is_set("WAYLAND_DISPLAY"))
 		return false;
-	if (folder_write(WELCOME_FILE,
+	if (launch_write(WELCOME_FILE,
 			 "<!doctype html>\n<title>biomatch</title>\n"
 			 "<meta http-equiv=\"refresh\" content=\"0; url=%s\">\n",
 			 welcome_text(about, "url")))
@@ -72,7 +72,7 @@ static void welcome_print(const json_t *about, bool is_running, bool is_open)
 	       "Its data is in %s; delete that folder to erase it.\n\n",
 	       welcome_text(about, "pack"), welcome_text(about, "folder"));
 	if (!is_open && welcome_is_set("SSH_CONNECTION"))
-		printf("On your own computer, first run: ssh -N -L %d:" TRY_HOST
+		printf("On your own computer, first run: ssh -N -L %d:" LAUNCH_HOST
 		       ":%d THIS-MACHINE\n",
 		       port, port);
 	printf("%s\n\n    %s\n\n",
@@ -91,9 +91,10 @@ int welcome_show(const json_t *about, bool is_running, bool wants_browser)
 {
 	const bool is_open = wants_browser && welcome_open_page(about);
 
-	if (!try_json)
+	if (!launch_json)
 		welcome_print(about, is_running, is_open);
 	else if (!json_dumpf(about, stdout, 0))
 		putchar('\n');
-	return fflush(stdout) || ferror(stdout) ? try_fail("the output cannot be written: %m") : 0;
+	return fflush(stdout) || ferror(stdout) ? launch_fail("the output cannot be written: %m")
+						: 0;
 }

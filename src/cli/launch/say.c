@@ -1,12 +1,14 @@
 /* Errors and progress in the terminal. */
+#include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "try.h"
+#include "launch.h"
 
-bool try_json;
+const char *launch_command = "biomatch";
+bool launch_json;
 
-int try_fail(const char *format, ...)
+int launch_fail(const char *format, ...)
 {
 	char message[2 * PATH_MAX];
 	va_list arguments;
@@ -15,18 +17,18 @@ int try_fail(const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(message, sizeof(message), format, arguments);
 	va_end(arguments);
-	object = try_json ? json_pack("{s:{s:s}}", "error", "message", message) : NULL;
+	object = launch_json ? json_pack("{s:{s:s}}", "error", "message", message) : NULL;
 	if (object && !json_dumpf(object, stdout, 0))
 		putchar('\n');
 	else
-		fprintf(stderr, "biomatch try: %s\n", message);
+		fprintf(stderr, "%s: %s\n", launch_command, message);
 	json_decref(object);
 	return BM_EIO;
 }
 
-void try_say(const char *format, ...)
+void launch_say(const char *format, ...)
 {
-	FILE *to = try_json ? stderr : stdout;
+	FILE *to = launch_json ? stderr : stdout;
 	va_list arguments;
 
 	va_start(arguments, format);

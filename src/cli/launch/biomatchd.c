@@ -1,15 +1,16 @@
-/* The trial's daemon: its configuration, its start and its end. */
+/* The private daemon: its configuration, its start and its end. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/listen.h"
 #include "biomatch/v1/admin_service.pb-c.h"
-#include "relay.h"
+#include "launch.h"
 
 #define BIOMATCHD_LOG     "biomatchd.log"
 #define BIOMATCHD_POLL_US 20000
@@ -52,15 +53,16 @@ static int biomatchd_configure(void)
 		return error;
 	if ((mkdir("store", 0700) && errno != EEXIST) || (unlink("port") && errno != ENOENT) ||
 	    (unlink("biomatch-face") && errno != ENOENT) || symlink(face, "biomatch-face"))
-		return try_fail("the folder cannot be written: %m");
-	return folder_write("biomatchd.yaml",
-			    "# `biomatch try` writes this file at each start.\n"
+		return launch_fail("the folder cannot be written: %m");
+	return launch_write("biomatchd.yaml",
+			    "# This file is written again at each start.\n"
 			    "server:\n"
-			    "  listen: " TRY_HOST ":%u\n"
+			    "  listen: " LAUNCH_HOST ":%u\n"
 			    "  certificate: server.pem\n"
 			    "  private_key: server.key\n"
 			    "  client_ca: ca.pem\n"
 			    "  json: true\n"
+			    "  queue: 4096\n"
 			    "  wait: 2m\n"
 			    "  handshake: 1m\n"
 			    "  drain: 2s\n"
@@ -77,7 +79,7 @@ static int biomatchd_configure(void)
 			    biomatchd_port());
 }
 
-static int biomatchd_spawn(struct trial *trial)
+static int biomatchd_spawn(struct launch_daemon *daemon)
 {
 	static const char *const argv[] = {"biomatchd", "--config=./biomatchd.yaml",
 					   "--port-file=port", NULL};
@@ -85,96 +87,107 @@ static int biomatchd_spawn(struct trial *trial)
 	static const char *const foreign[] = {"CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"};
 	int log, error;
 
-	for (size_t i = 0; i < TRY_COUNT(foreign); i++) {
+	for (size_t i = 0; i < sizeof(foreign) / sizeof(foreign[0]); i++) {
 		if (unsetenv(foreign[i]))
-			return try_fail("%s cannot be unset: %m", foreign[i]);
+			return launch_fail("%s cannot be unset: %m", foreign[i]);
 	}
 	log = open(BIOMATCHD_LOG, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (log < 0)
-		return try_fail("%s/" BIOMATCHD_LOG " cannot be written: %m", trial->folder);
-	error = child_start(argv, (int[]){STDIN_FILENO, log, log}, &trial->daemon);
+		return launch_fail(BIOMATCHD_LOG " cannot be written: %m");
+	error = child_start(argv, (int[]){STDIN_FILENO, log, log}, &daemon->pid);
 	close(log);
 	return error;
 }
 
-static int biomatchd_fail(const struct trial *trial, int status)
+static int biomatchd_fail(const struct launch_daemon *daemon, int status)
 {
 	char line[BIOMATCHD_LINE];
 
 	if (WIFSIGNALED(status) || !biomatchd_last_line(BIOMATCHD_LOG, line))
 		snprintf(line, sizeof(line), "%s",
 			 WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it cannot be run");
-	return try_fail("the service has ended (%s); see %s/" BIOMATCHD_LOG, line, trial->folder);
+	if (!daemon->folder)
+		return launch_fail("the private service has ended (%s)", line);
+	return launch_fail("the service has ended (%s); see %s/" BIOMATCHD_LOG, line,
+			   daemon->folder);
 }
 
-int biomatchd_check(struct trial *trial)
+int biomatchd_check(struct launch_daemon *daemon)
 {
 	int status = 0;
 
-	if (!waitpid(trial->daemon, &status, WNOHANG))
+	if (!waitpid(daemon->pid, &status, WNOHANG))
 		return 0;
-	trial->daemon = 0;
-	return biomatchd_fail(trial, status);
+	daemon->pid = 0;
+	return biomatchd_fail(daemon, status);
 }
 
-static int biomatchd_wait(struct trial *trial)
+static int biomatchd_wait(struct launch_daemon *daemon)
 {
 	char port[BIOMATCHD_LINE];
 
 	while (!biomatchd_last_line("port", port)) {
-		const int error = biomatchd_check(trial);
+		const int error = biomatchd_check(daemon);
 
 		if (error)
 			return error;
 		usleep(BIOMATCHD_POLL_US);
 	}
-	snprintf(trial->target, sizeof(trial->target), TRY_HOST ":%.5s", port);
-	return folder_write("target", "%s\n", trial->target);
+	snprintf(daemon->target, sizeof(daemon->target), LAUNCH_HOST ":%.5s", port);
+	return launch_write("target", "%s\n", daemon->target);
 }
 
-static int biomatchd_create_gallery(const struct trial *trial)
+struct biomatch_options biomatchd_client_options(const struct launch_daemon *daemon)
+{
+	return (struct biomatch_options){.target = daemon->target,
+					 .certificate = "lane.pem",
+					 .private_key = "lane.key",
+					 .ca = "ca.pem",
+					 .connect_ms = LAUNCH_TIMEOUT_MS};
+}
+
+int biomatchd_create_gallery(const struct launch_daemon *daemon, const char *name)
 {
 	Biomatch__V1__CreateGalleryRequest request = BIOMATCH__V1__CREATE_GALLERY_REQUEST__INIT;
-	char name[] = "trial", id[64];
+	const struct biomatch_options options = biomatchd_client_options(daemon);
+	char purpose[] = "trial", id[64], message[BIOMATCH_MESSAGE_MAX];
 	struct biomatch_client *client;
 	struct biomatch_status status;
 	struct arena arena = {0};
 	ProtobufCMessage *reply;
-	int error = relay_connect(trial, &client);
+	int error = 0;
 
-	if (error)
-		return error;
-	snprintf(id, sizeof(id), "start-%lld-%d", (long long)time(NULL), trial->daemon);
-	request.purpose = request.name = name;
+	if (biomatch_client_open(&options, &client, message))
+		return launch_fail("the keys cannot be used: %s", message);
+	snprintf(id, sizeof(id), "%s-%lld-%d", name, (long long)time(NULL), daemon->pid);
+	request.purpose = purpose;
+	request.name = (char *)name;
 	request.request_id = id;
 	if (biomatch_client_call(client, "/biomatch.v1.AdminService/CreateGallery", &request.base,
 				 &biomatch__v1__create_gallery_response__descriptor,
-				 RELAY_TIMEOUT_MS, &arena, &reply, &status))
-		error = try_fail("the service does not answer: %s", biomatch_client_error(client));
+				 LAUNCH_TIMEOUT_MS, &arena, &reply, &status))
+		error = launch_fail("the service does not answer: %s",
+				    biomatch_client_error(client));
 	else if (!reply && status.code != GRPC_ALREADY_EXISTS)
-		error = try_fail("the gallery cannot be created: %s", status.message);
+		error = launch_fail("the gallery cannot be created: %s", status.message);
 	arena_deinit(&arena);
 	biomatch_client_close(client);
 	return error;
 }
 
-int biomatchd_start(struct trial *trial)
+int biomatchd_start(struct launch_daemon *daemon)
 {
-	int error = rates_write_policy() ?: biomatchd_configure();
-
-	if (!error)
-		error = biomatchd_spawn(trial) ?: biomatchd_wait(trial);
-	return error ?: biomatchd_create_gallery(trial);
+	return biomatchd_configure() ?: biomatchd_spawn(daemon) ?: biomatchd_wait(daemon);
 }
 
-int biomatchd_stop(struct trial *trial)
+int biomatchd_stop(struct launch_daemon *daemon)
 {
 	int status = 0;
 
-	if (!trial->daemon)
+	if (!daemon->pid)
 		return 0;
-	if (kill(trial->daemon, SIGTERM) || waitpid(trial->daemon, &status, 0) < 0)
-		return try_fail("the service cannot be ended: %m");
-	trial->daemon = 0;
-	return status ? biomatchd_fail(trial, status) : 0;
+	if (kill(daemon->pid, SIGTERM) || waitpid(daemon->pid, &status, 0) < 0)
+		return launch_fail("the service cannot be ended: %m");
+	daemon->pid = 0;
+	return status ? biomatchd_fail(daemon, status) : 0;
 }

@@ -1,0 +1,164 @@
+/* The figures and sentences that the terminal, the JSON and the page share. */
+#include <inttypes.h>
+#include <math.h>
+#include <stdarg.h>
+
+#include "evaluation.h"
+
+/* The daemon takes no sample of fewer people (docs/accuracy.md#your-own-people). */
+#define FINDINGS_LEAST_SAMPLE 60
+
+const struct listing_words listing_words[LISTINGS] = {
+	[LISTING_FORMER] =
+		{"former_differs", "Rows on which the former system differs",
+		 "One system let the person through, and the other did not. Either may be right."},
+	[LISTING_SECOND] = {"second_differs", "Rows that the second run treats differently",
+			    "The two runs have different decisions: match, no match or referral."},
+	[LISTING_IMPOSTORS] =
+		{"impostors_through", "Known impostors who got through",
+		 "The list marks these captures as another person's, and they matched."},
+	[LISTING_STRANGERS] = {"strangers_matched", "Captures that matched a stranger",
+			       "Each matched the reference of another row. If both show one "
+			       "person, give them one subject."},
+	[LISTING_SUSPECTS] = {"probably_one_person", "Rows that probably show one person",
+			      "Each matched another row's reference so well that it does not count "
+			      "as a stranger's match."},
+	[LISTING_STOPPED] = {"stopped", "Rows that were stopped",
+			     "These tries of honest travellers did not match."},
+	[LISTING_SKIPPED] = {"skipped", "Rows that were skipped",
+			     "These rows could not be played, and are in no figure."},
+};
+
+struct rates_figure counts_stopped(const struct counts *counts)
+{
+	struct rates_figure figure;
+
+	rates_fnmr(&counts->rates, RATES_AS_DECIDED, &figure);
+	return figure;
+}
+
+struct rates_figure counts_strangers(const struct counts *counts)
+{
+	struct rates_figure figure;
+
+	rates_fmr(&counts->rates, RATES_AS_DECIDED, &figure);
+	return figure;
+}
+
+const char *counts_verdict(const struct counts *counts, double target)
+{
+	const struct rates_figure f = counts_strangers(counts);
+
+	if (f.trials <= 0)
+		return "The list has no two people whose pictures could be crossed.";
+	if (f.rate.low > target)
+		return "Strangers match more often than the target allows.";
+	return f.rate.high <= target
+		       ? "The target holds on these people."
+		       : "More people are needed to show whether strangers stay within the target.";
+}
+
+double counts_capture_ms(const struct counts *counts)
+{
+	return counts->captures ? counts->busy_ms / (double)counts->captures : 0;
+}
+
+unsigned counts_cores(const struct counts *counts, unsigned per_hour)
+{
+	return (unsigned)fmax(ceil(2 * counts_capture_ms(counts) * per_hour / 3600000), 1);
+}
+
+/* Adds a sentence if it applies. Without memory, it releases the array and sets *notes to NULL. */
+__attribute__((format(printf, 3, 4))) static void findings_add(json_t **notes, bool applies,
+							       const char *format, ...)
+{
+	char text[400];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	if (applies && json_array_append_new(*notes, text_json(text))) {
+		json_decref(*notes);
+		*notes = NULL;
+	}
+}
+
+static void findings_note_list(const struct evaluation *e, json_t **notes)
+{
+	const struct policy_purpose *p = e->sides->purpose;
+
+	findings_add(notes, e->unknown_former,
+		     "Rows with an unknown former decision, such as \"%s\": %" PRIu64
+		     ". Explain such words with --passed or --stopped.",
+		     e->unknown_word, e->unknown_former);
+	findings_add(notes, e->unnamed,
+		     "Rows without a subject: %" PRIu64
+		     ". Crossed pairs that were left out as probably one person: %" PRIu64
+		     ". Only a column \"subject\" tells returning travellers from strangers for "
+		     "certain.",
+		     e->unnamed, e->suspects[0]);
+	findings_add(notes, e->ageless && p->min_age,
+		     "Rows without an age: %" PRIu64 ". min_age does not apply to them.",
+		     e->ageless);
+	findings_add(notes, e->undated && p->max_reference_age.n,
+		     "Rows without a date in \"issued\": %" PRIu64
+		     ". Their references count as new.",
+		     e->undated);
+	findings_add(notes, e->unsent_frames,
+		     "Rows with more frames than max_frames allows: %" PRIu64
+		     ". Their further frames were not sent.",
+		     e->unsent_frames);
+	findings_add(notes, e->people < FINDINGS_LEAST_SAMPLE && !p->without_neighbours,
+		     "The list has fewer than %d people, so no neighbours correct the scores. A "
+		     "real register may stop more.",
+		     FINDINGS_LEAST_SAMPLE);
+}
+
+static void findings_note_cameras(const struct evaluation *e, json_t **notes)
+{
+	const struct side *side = e->sides;
+	const struct face_region *first = &side->cameras->region;
+	const bool judges =
+		side->purpose->pad == POLICY_PAD_REFER || side->purpose->pad == POLICY_PAD_REJECT;
+	bool differ = false, by_camera = false, by_default = false;
+
+	for (const struct camera *c = side->cameras; c < side->cameras + side->n_cameras; c++) {
+		differ |= c->kind || c->region.left != first->left ||
+			  c->region.right != first->right || c->region.top != first->top ||
+			  c->region.bottom != first->bottom;
+		by_camera |= c->judges_liveness;
+		by_default |= !c->judges_liveness && c->threshold <= 0;
+	}
+	findings_add(notes, differ && e->unplaced,
+		     "Rows without a site of the estate: %" PRIu64 ". They were played as at %s.",
+		     e->unplaced, side->cameras->site);
+	findings_add(notes, judges && by_camera,
+		     "Captures count as live at sites whose cameras judge liveness themselves.");
+	findings_add(notes, judges && by_default,
+		     "Liveness has the pack's default threshold. Commissioning will give each "
+		     "camera its own.");
+}
+
+json_t *findings_notes(const struct evaluation *e)
+{
+	json_t *notes = json_array();
+	bool searches = false;
+
+	for (const struct side *s = e->sides; s < e->sides + e->n_sides; s++)
+		searches |= s->purpose->morphs.gallery || s->purpose->better_fit ||
+			    policy_has_operation(s->purpose, POLICY_ENROL);
+	findings_note_list(e, &notes);
+	findings_note_cameras(e, &notes);
+	findings_add(&notes, searches,
+		     "Checks against your register were not played: duplicates, morphs, a better "
+		     "fit and the face on file. They may stop further travellers.");
+	findings_add(&notes,
+		     !e->sides->verifies &&
+			     policy_has_operation(e->sides->purpose, POLICY_VERIFY_DOCUMENT),
+		     "The signatures of passport chips were not checked.");
+	findings_add(
+		&notes, policy_has_operation(e->sides->purpose, POLICY_IDENTIFY),
+		"The purpose also allows searches, which miss more people than these comparisons.");
+	return notes;
+}

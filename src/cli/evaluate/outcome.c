@@ -1,0 +1,111 @@
+/* The result in the terminal. */
+#include <inttypes.h>
+
+#include "cli/report/chart.h"
+#include "evaluation.h"
+
+#define OUTCOME_ROWS     20
+#define OUTCOME_PER_HOUR 100000
+
+static void outcome_print_rates(const struct side *side, const struct counts *all)
+{
+	const struct rates_figure stopped = counts_stopped(all), strangers = counts_strangers(all);
+	char value[32], interval[CHART_INTERVAL], target[32];
+
+	chart_rate(&stopped, value, interval);
+	if (stopped.trials > 0)
+		print_fact("stopped", "%.0f of %.0f travellers: %s (%s)", stopped.errors,
+			   stopped.trials, value, interval);
+	for (size_t i = 0; i < all->funnel.n_stops; i++)
+		print_fact("", "%" PRIu64 " %s", all->funnel.stops[i].travellers,
+			   all->funnel.stops[i].reason);
+	chart_rate(&strangers, value, interval);
+	chart_percent(side->purpose->target_fmr, target);
+	if (strangers.trials > 0)
+		print_fact("strangers",
+			   "%.0f of %.0f crossed pairs match: %s (%s); the target is %s",
+			   strangers.errors, strangers.trials, value, interval, target);
+	print_fact(strangers.trials > 0 ? "" : "strangers", "%s",
+		   counts_verdict(all, side->purpose->target_fmr));
+}
+
+static void outcome_print_side(const struct evaluation *e, size_t at)
+{
+	const struct side *side = &e->sides[at];
+	const struct counts *all = &e->all[at];
+
+	putchar('\n');
+	print_fact(at ? "second run" : "purpose", "%s of %s, with %s", side->purpose->name,
+		   side->path, side->pack->model);
+	outcome_print_rates(side, all);
+	if (all->impostors)
+		print_fact("impostors", "%" PRIu64 " of %" PRIu64 " got through",
+			   all->impostors_through, all->impostors);
+	print_fact("cases", "%" PRIu64 " for officers", all->cases);
+	if (all->captures)
+		print_fact("cores", "%u for %d captures an hour, at %.0f ms each",
+			   counts_cores(all, OUTCOME_PER_HOUR), OUTCOME_PER_HOUR,
+			   counts_capture_ms(all));
+}
+
+static void outcome_print_funnels(const struct evaluation *e)
+{
+	struct table *table = funnel_table_new();
+
+	for (size_t side = 0; side < e->n_sides; side++)
+		funnel_table_add(table, side ? "second run" : "all", &e->all[side].funnel);
+	for (const struct column *c = e->columns; c < e->columns + e->n_columns; c++) {
+		for (const struct group *g = c->groups; g < c->groups + c->n; g++) {
+			if (g->of->funnel.travellers)
+				funnel_table_add(table, c->heading, &g->of->funnel);
+		}
+	}
+	putchar('\n');
+	table_print(table);
+	table_free(table);
+}
+
+void outcome_print_listing(const struct evaluation *e, enum listing_kind kind)
+{
+	const struct listing *listing = &e->listings[kind];
+
+	printf("\n%s: %" PRIu64 "\n", listing_words[kind].title, listing->all);
+	for (size_t i = 0; i < listing->n && i < OUTCOME_ROWS; i++) {
+		const struct pair *pair = listing->rows[i];
+		const char *file = pair->cells[ROSTER_FILE], *result = result_name(pair->results);
+		char row[32];
+
+		snprintf(row, sizeof(row), "row %" PRIu64, pair->row);
+		if (kind == LISTING_SKIPPED)
+			print_fact(row, "%s: %s", pair->fault, pair->message);
+		else if (kind == LISTING_FORMER)
+			print_fact(row, "%s: %s, formerly %s", file, result,
+				   pair->cells[ROSTER_FORMER]);
+		else
+			print_fact(row, "%s: %s, in the second run %s", file, result,
+				   result_name(&pair->results[1]));
+	}
+	if (listing->all > OUTCOME_ROWS && e->played)
+		print_fact("", "The file of results has all of them.");
+}
+
+void outcome_print(const struct evaluation *e, const json_t *notes)
+{
+	print_fact("rows", "%" PRIu64 " played, %" PRIu64 " skipped", e->played,
+		   e->listings[LISTING_SKIPPED].all);
+	if (e->all->funnel.travellers)
+		outcome_print_funnels(e);
+	for (size_t side = 0; side < e->n_sides; side++)
+		outcome_print_side(e, side);
+	if (roster_heading(e->roster, ROSTER_FORMER))
+		outcome_print_listing(e, LISTING_FORMER);
+	if (e->n_sides > 1)
+		outcome_print_listing(e, LISTING_SECOND);
+	if (e->listings[LISTING_SKIPPED].n)
+		outcome_print_listing(e, LISTING_SKIPPED);
+	putchar('\n');
+	for (size_t i = 0; i < json_array_size(notes); i++)
+		print_fact("note", "%s", json_string_value(json_array_get(notes, i)));
+	print_fact("page", "%s", e->page);
+	print_fact("results", "%s", e->table);
+}

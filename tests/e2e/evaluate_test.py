@@ -1,0 +1,214 @@
+#!/usr/bin/python3 -B
+"""`biomatch evaluate`: its answers are a real service's, it reads offices' lists, and it leaves no face."""
+import csv
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+import grpc
+import yaml
+
+from harness import BUILD, DATA, PACK, ROOT, WAIT, Place, needs, run, wait_for
+from messages import common, matching
+from served import MATCHING, POLICY, Client, Served, dg2, picture, png, read
+
+ADA, ADA_2, BEA, ELSA = ("people/%s.jpg" % name for name in ("ada/01", "ada/02", "bea/01", "elsa/01"))
+SHIPPED = ["--policy=" + ROOT + "/config/policy.yaml", "--purpose=border-departure"]
+
+
+def purpose(name, **options):
+    usual = {"legal_basis": "test", "classes": ["lane"], "operations": ["verify"], "galleries": ["people"], "target_fmr": 0.001, "priority": "lane"}
+    return {"name": name, **usual, **options}
+
+
+def policy(*purposes, **more):
+    return json.dumps({"version": "test", "deployment": "example", "purposes": purposes, **more})
+
+
+class Evaluated(Place):
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(ROOT + "/build/samples", self.dir, dirs_exist_ok=True)
+        os.mkdir(self.path("tmp"))
+        self.where = {"cwd": self.dir, "env": os.environ | {"TMPDIR": "tmp"}}
+
+    def save(self, header, rows, encoding="utf-8", **dialect):
+        with open(self.path("pairs.csv"), "w", encoding=encoding, newline="") as file:
+            csv.writer(file, **dialect).writerows([header.split(","), *rows])
+
+    def command(self, *options):
+        own = [] if any(option.startswith("--policy") for option in options) else ["--policy=policy.yaml"]
+        return [BUILD + "/biomatch", "evaluate", "pairs.csv", "--pack=" + PACK, *own, *options]
+
+    def printed(self, *options, status=0):
+        done = run(*self.command(*options), **self.where)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        self.assertEqual(os.listdir(self.path("tmp")), [])
+        return done.stderr if status else done.stdout
+
+    def evaluate(self, *options):
+        return json.loads(self.printed("--json", *options))
+
+    def rows(self):
+        with open(self.path("pairs-results.csv"), encoding="utf-8-sig", newline="") as file:
+            return list(csv.DictReader(file))
+
+    def answers(self, side=""):
+        return [row[side + "reason"] or row[side + "decision"] for row in self.rows()]
+
+    def page(self):
+        return read(self.path("pairs-evaluation.html")).decode()
+
+
+class ListTest(Evaluated):
+    policy = policy(purpose("gate"))
+
+    def test_the_sample_prints_what_the_manual_shows(self):
+        shutil.copy(ROOT + "/config/sample/pairs.csv", self.dir)
+        printed = self.printed(*SHIPPED)
+        for line in re.search("```text\n(.*?)```", read(ROOT + "/docs/evaluate.md").decode(), re.S)[1].splitlines():
+            self.assertIn(line, printed)
+        self.assertIn("<svg", self.page())
+        self.assertNotRegex(self.page(), "<img|<script|<link|base64")
+
+    def test_a_spreadsheets_list_with_bad_rows_and_hostile_text(self):
+        markup = "=1+1<script>alert(1)</script>"
+        Path(self.path("chip.bin")).write_bytes(dg2(read(self.path(ADA))))
+        self.write("empty.jpg", "")
+        foreign = "D:\\Logs\\%s\\people\\ada\\02.jpg" % os.path.basename(self.dir)
+        self.save("Live Image,Passport Photo,Old Decision,Age,Impostor,<b>Hall", [
+            [foreign, "chip.bin", "No-Match", "30,0", "", markup], [BEA, ADA, "TRUE", "", "x", "東"],
+            [ADA_2, ADA, "E17", "", "no", "東"], [ADA_2, ADA, "-1"], ["gone.jpg", ADA], [ADA, ""], ["empty.jpg", ADA],
+            [ADA, "policy.yaml"], [BEA, "policy.yaml"], ["policy.yaml", ADA], [ADA_2, ADA, "", "200"], [ADA_2, ADA, "", "", "perhaps"],
+        ], "utf-16", delimiter=";")
+        result = self.evaluate("--by=<b>hall", "--stopped=e17", "--pictures")
+        self.assertEqual(self.answers(), ["MATCH", "NO_MATCH", "MATCH", "MATCH", "FILE_MISSING", "FILE_MISSING", "FILE_EMPTY",
+                                          *["IMAGE_FORMAT"] * 3, "AGE_INVALID", "LABEL_INVALID"])
+        self.assertEqual([row["row"] for row in result["former_differs"]["rows"]], [2, 3, 4])
+        self.assertEqual([row["row"] for row in result["skipped"]["rows"]], list(range(6, 14)))
+        self.assertIn('"-1"', result["notes"][0])
+        self.assertEqual(self.rows()[0]["by_<b>Hall"], "'" + markup)
+        self.assertNotRegex(self.page(), "<script|<b>Hall")
+        self.assertEqual(self.page().count("data:image/bmp"), 6)
+
+    def test_a_long_list_has_bands_and_the_commonest_values(self):
+        Path(self.path("grey.png")).write_bytes(png(64, 64))
+        self.save("capture,reference,age,height,flight", [[ADA, "grey.png", i % 90, 100 + i % 100, "CX%d" % (i % 2 * i)] for i in range(4500)])
+        groups = self.evaluate("--by=age", "--by=height", "--by=flight")["runs"][0]["groups"]
+        stopped = {group["name"]: group["stopped"]["REFERENCE_NO_FACE"] for group in groups}
+        self.assertEqual([stopped[name] for name in ("7 to 10", "75 and over", "190 to under 200", "CX0", "(other values)")],
+                         [200, 750, 450, 2250, 2211])
+        self.assertEqual([int(row["row"]) for row in self.rows()], list(range(2, 4502)))
+        self.assertLess(groups[0]["stop_rate"]["low"], 0.5, "the rows are all one person's")
+
+    def test_one_person_is_no_stranger(self):
+        for name in (ADA, ADA_2):
+            Path(self.path(name + "x")).write_bytes(read(self.path(name)) + b"\0")
+        self.write("policy.yaml", policy(purpose("gate"), galleries={"people": {"case": "upper", "ignore": "()"}}))
+        self.save("subject,capture,reference", [["A1(2)", ADA_2, ADA], ["a12", ADA + "x", ADA_2 + "x"], ["B", BEA, BEA]])
+        for options, trials, left_out in (([], 3, 0), (["--column=subject="], 4, 2)):
+            result = self.evaluate(*options)["runs"][0]
+            self.assertEqual((result["all"]["strangers"]["errors"], result["all"]["strangers"]["trials"], result["crossed_left_out"]), (0, trials, left_out))
+
+    def test_guards_judge_each_row_alone_at_its_site_and_on_its_day(self):
+        guards = {"fresh_captures": True, "attempts": {"limit": 1, "window": "1h"}, "max_frames": 2, "min_age": 7, "max_reference_age": {0: "2y"}}
+        estate = [{"site": "hall", "class": "lane", "count": 1}, {"site": "lo-wu", "class": "lane", "count": 1, "region": {"left": 0.95}}]
+        self.write("policy.yaml", policy(purpose("gate", **guards), purpose("kiosk", operations=["compare", "enrol"], enrols="matched", **guards), estate=estate))
+        rows = [("NO_MATCH", BEA, ADA)] * 2 + [("MATCH", ADA_2, ADA)] * 6 + [
+            ("NO_MATCH", ADA_2, BEA), ("CAPTURE_NOT_FRESH", ELSA, ELSA), ("MATCH", "group.jpg | " + ADA_2, ADA), ("NO_FACE", ADA_2, ADA, "Lo Wu"),
+            ("MATCH", ADA_2, ADA, "", "31/01/2015", "01/02/2014", "1970-01-01"), ("REFERENCE_TOO_OLD", ADA_2, ADA, "", "31/01/2015", "01/02/2012"),
+            ("UNDER_AGE", ADA_2, ADA, "", "31/01/2015", "", "01/02/2008")]
+        for i, (expected, name) in enumerate([("MATCH", ADA_2)] * 6 + [("CAPTURE_NOT_FRESH", ADA)]):
+            Path(self.path("copy%d.jpg" % i)).write_bytes(read(self.path(name)) + bytes(i + 1))
+            rows.append((expected, "copy%d.jpg" % i, ADA))
+        self.save("expected,capture,reference,site,captured,issued,born", rows)
+        self.evaluate("--purpose=gate", "--second-purpose=kiosk")
+        for side in ("", "second_"):
+            self.assertEqual(self.answers(side), [row[0] for row in rows])
+
+    def test_a_second_policy_shows_who_is_treated_differently(self):
+        self.write("next.yaml", policy(purpose("gate", min_age=18, cases={"open": ["refer"], "keep": "1d"})))
+        self.save("capture,reference,age", [[ADA_2, ADA, 30], [ADA_2, ADA, 12]])
+        result = self.evaluate("--second-policy=next.yaml")
+        self.assertEqual(result["second_differs"]["rows"], [{"row": 3, "capture": ADA_2, "result": "MATCH", "second": "UNDER_AGE"}])
+        self.assertEqual([each["all"]["cases"] for each in result["runs"]], [0, 1])
+
+    def test_mistakes_are_explained(self):
+        self.save("capture,reference", [["gone.jpg", ADA]])
+        self.assertIn("these can be played: border-departure", self.printed(SHIPPED[0], "--purpose=walk-through", status=2))
+        self.assertIn('no column "site"', self.printed("--by=site", status=2))
+        self.assertIn("--out", self.printed("--out=pairs.csv", status=6))
+        self.assertIn("gone.jpg", self.printed(status=6))
+        self.assertEqual(list(Path(self.dir).glob("pairs-*")), [])
+
+    def test_no_signal_leaves_a_face(self):
+        self.save("capture,reference", [[ADA_2, ADA]] * 2000)
+        for how in (signal.SIGINT, signal.SIGKILL):
+            with subprocess.Popen(self.command(), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, **self.where) as process:
+                self.assertIn("10 % of 2000 pairs", process.stderr.readline())
+                store, = Path(self.path("tmp")).glob("*/store/data.mdb")
+                self.assertGreater(store.stat().st_size, 0)
+                daemon = wait_for(lambda: run("pgrep", "-P", str(process.pid)).stdout.strip(), "the daemon")
+                process.send_signal(how)
+                self.assertEqual(process.wait(WAIT), 130 if how == signal.SIGINT else -how)
+            wait_for(lambda: run("ps", "-o", "state=", "-p", daemon).stdout.strip() in ("", "Z"), "the daemon's end")
+            self.assertFalse((store.parents[1] if how == signal.SIGINT else store).exists())
+
+
+class RealServiceTest(Evaluated, Served):
+    # So lax a target lets some strangers of a short list match.
+    rules = {"target_fmr": 0.01, "refer_fmr": 0.05, "poor_pictures": "compare"}
+    policy = policy(purpose("gate", operations=["verify", "compare", "enrol", "extract"], **rules), yaml.safe_load(POLICY)["purposes"][1],
+                    purpose("counter", operations=["compare", "read"], **rules), purpose("door"))
+
+    def decide(self, name="gate", **request):
+        if "reference" in request:
+            return self.lane.call(MATCHING + "Compare", matching.CompareRequest(purpose=name, **request), matching.CompareResponse)
+        return self.lane.call(MATCHING + "Verify", matching.VerifyRequest(purpose=name, gallery="people", **request), matching.VerifyResponse)
+
+    def test_templates_need_the_right_to_extract(self):
+        probe, denied = picture(self.ada[0]), (grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "")
+        self.refused(*denied, self.decide, "door", subject_id="ada", probe=probe, return_template=True)
+        self.refused(*denied, self.decide, "counter", reference=probe, probe=probe, return_templates=True)
+        self.assertFalse(self.decide(reference=probe, probe=probe).HasField("probe_template"))
+
+    def real_answers(self, capture, **claim):
+        answer = self.decide(probe=picture(read(capture)), **claim)
+        self.assertTrue(answer.basis.sample_id or not answer.band)
+        return {common.DECISION_MATCH: "MATCH", common.DECISION_NO_MATCH: "NO_MATCH"}.get(answer.decision, "REFER"), answer
+
+    @needs("data")
+    def test_decisions_and_crossed_pairs_are_those_of_a_real_register_in_any_order(self):
+        # The people of one studio resemble each other, so that neighbours change decisions.
+        files = sorted(Path(DATA).resolve().glob("faces/london/*/*_neutral.jpg"))
+        rows = [[file.parent.name, str(file).replace("neutral", "smiling"), file] for file in files]
+        rows += [[file.stem, file, file] for file in sorted(Path(DATA).resolve().glob("faces/ontario/**/*.jpg"))[:14]]
+        for subject, _, reference in rows:
+            self.lane.enrol(subject, picture(read(reference)))
+        self.daemon.stop()
+        self.daemon = self.start()
+        self.lane = Client(self, self.daemon.port, "lane")
+        strangers, impostors = [], []
+        for subject, capture, _ in rows[:12]:
+            probe = common.Probe(template=self.real_answers(capture, subject_id=subject, return_template=True)[1].probe_template)
+            crossed = [(self.decide(subject_id=row[0], probe=probe), row) for row in rows if row[0] != subject]
+            strangers.append(sum(answer.decision == common.DECISION_MATCH for answer, _ in crossed))
+            impostors += [[row[0], capture, row[2], "yes"] for answer, row in crossed if answer.decision != common.DECISION_NO_MATCH][:2]
+        self.assertGreater(sum(strangers), 0)
+        self.save("subject,capture,reference,impostor", rows + impostors)
+        first = self.evaluate("--purpose=gate", "--second-purpose=counter")
+        self.assertEqual([int(row["strangers_matched"]) for row in self.rows()[:12]], strangers)
+        real = [(self.real_answers(capture, subject_id=subject)[0], self.real_answers(capture, reference=picture(read(reference)))[0])
+                for subject, capture, reference, _ in impostors]
+        self.assertEqual([(row["decision"], row["second_decision"]) for row in self.rows()[len(rows):]], real)
+        self.save("subject,capture,reference,impostor", reversed(rows + impostors))
+        self.assertEqual(self.evaluate("--purpose=gate", "--jobs=3")["runs"], first["runs"][:1])
+
+
+if __name__ == "__main__":
+    unittest.main()
