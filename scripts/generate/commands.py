@@ -53,6 +53,11 @@ def command_row(name: str, command: Row) -> str:
             f"\t {run}, {c_text(examples)}, {c_text(command['purpose'])}, {c_text(command['topic'])}}}")
 
 
+def fields(options: Row) -> Iterator[str]:
+    yield '#include "command.h"'
+    yield from c_block("const struct option_field option_fields[] =", map(field_row, options, options.values()))
+
+
 def tables(source: Row) -> Iterator[str]:
     options, commands = source["options"], source["commands"]
     yield from ('#include "command.h"', "")
@@ -60,7 +65,6 @@ def tables(source: Row) -> Iterator[str]:
     first, *further = ("KEY_" + symbol(name).upper() for name in options)
     yield from c_block("enum", [first + " = OPTION_FIRST_KEY", *further, "END_KEY"])
     yield "const int option_end_key = END_KEY;"
-    yield from c_block("const struct option_field option_fields[] =", map(field_row, options, options.values()))
     for name, uses in source["shared"].items():
         heading = ['{NULL, 0, NULL, 0, "Connection (environment variable):", 0}'] if name == "connect" else []
         yield from c_block(f"const struct argp_option {name}_options[] =", heading + argp_rows(resolve(uses, options)))
@@ -143,6 +147,7 @@ def generate(files: Files) -> None:
         command["purpose"] = "with:" + source["leading_operations"][name] if name in source["leading_operations"] else ""
     commands = source["commands"] = by_topic(source)
     files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
+    files.put_c("src/cli/option_fields.gen.c", SOURCE, fields(options))
     files.put_section("biomatch.1", "SYNOPSIS", SOURCE,
                       (f".Nm\n.{mdoc_form(name, form)}" for name, command in commands.items() for form in descriptions(command)))
     files.put_section("biomatch.1", "COMMANDS", SOURCE, mdoc_topics(source, files))
