@@ -279,7 +279,7 @@ const struct command commands[] = {
 		{"capture", KEY_CAPTURE, "FILE", 0, "A live capture of the applicant, who brought the picture (one file only)", 0},
 		{"encounter", KEY_ENCOUNTER, "ID", 0, "Id of the encounter (one file only)", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated (one file only)", 0},
-		{"list", KEY_LIST, "FILE", 0, "A table that says who is who in the folder: file, subject, captured, expires, type, site", 0},
+		{"list", KEY_LIST, "FILE", 0, "A table that says who is who in the folder: file, subject, captured, keep-until, type, site", 0},
 		{"column", KEY_COLUMN, "NAME=HEADING", 0, "The list's heading for one of these columns, as in subject=HKID; repeatable", 0},
 		{"dates", KEY_DATES, "ORDER", 0, "dmy or mdy: whether 01/02/2026 in the list has the day or the month first [as its other dates show]", 0},
 		{"encoding", KEY_ENCODING, "NAME", 0, "Of a list that is neither UTF-8 nor UTF-16, as in windows-1252 or big5-hkscs", 0},

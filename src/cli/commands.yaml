@@ -128,7 +128,7 @@ options:
   list:
     value: FILE
     field: lists
-    help: "A table that says who is who in the folder: file, subject, captured, expires, type, site"
+    help: "A table that says who is who in the folder: file, subject, captured, keep-until, type, site"
   column:
     value: NAME=HEADING
     field: columns

@@ -51,7 +51,8 @@ class Office(Border):
     # The samples are cut out of photographs, so liveness is only recorded.
     policy = PROFILE.replace("    pad: refer", "    pad: record")
 
-    def imports(self, gallery: str, rows: list[tuple[str, ...]], *options: str, status: int = 0, head: str = "captured,expires") -> list[str]:
+    def imports(self, gallery: str, rows: list[tuple[str, ...]], *options: str, status: int = 0,
+                head: str = "captured,Keep until") -> list[str]:
         """A row has picture, subject and the cells under `head`. Returns each row's outcome with its reason."""
         os.makedirs(self.path("photos"), exist_ok=True)
         for old in glob.glob(self.path("photos/*")):
@@ -99,9 +100,9 @@ class ImportTest(Office):
         self.assertEqual(self.imports("arrivals", [(ADA[0], "plain", day(-100), day(-1))], status=3), ["EXISTS FACTS_DIFFER"])
 
     def test_a_passports_expiry_erases_nobody(self) -> None:
-        self.imports("visitors", [(ADA[0], "A1", day(5))], head="Expiry date")
-        self.assertIn("--column='expires=Expiry date'", self.said)
-        self.imports("visitors", [(ADA[0], "A2", day(5))], "--column=expires=Expiry date", head="Expiry date")
+        self.imports("visitors", [(ADA[0], "A1", day(5))], head="Expires")
+        self.assertIn("--column='keep-until=Expires'", self.said)
+        self.imports("visitors", [(ADA[0], "A2", day(5))], "--column=keep-until=Expiry date", head="Expiry date")
         self.imports("visitors", [(ADA[0], "A3", "", "31/12/9999"), (ADA[0], "A4", "", "")], "--expires=" + day(9))
         self.assertEqual([self.days_left("visitors", "A%d" % n) for n in (1, 2, 3, 4)], [[None], [5], [None], [9]])
 

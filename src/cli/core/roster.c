@@ -23,8 +23,8 @@ static const char *const roster_headings[ROSTER_COLUMNS][ROSTER_HEADINGS] = {
 	 "taken", "date taken"},
 	{"type", "encounter type"},
 	{"site", "location"},
-	/* A heading like "expiry date" may be about the passport, and must erase nobody. */
-	{"expires", "expires at", "keep until", "retain until"},
+	/* A heading like "expires" may be about the passport, and must erase nobody. */
+	{"keep-until", "retain until"},
 };
 
 /* "ID" is no heading for the subjects here: a log numbers its events. */
@@ -60,7 +60,7 @@ static const struct {
 } roster_kinds[] = {
 	[ROSTER_OF_SUBJECTS] = {1, "--column is subject=HEADING"},
 	[ROSTER_OF_PICTURES] = {ROSTER_COLUMNS, "--column is NAME=HEADING, where NAME is file, "
-						"subject, captured, expires, type or site"},
+						"subject, captured, keep-until, type or site"},
 	[ROSTER_OF_PAIRS] =
 		{ROSTER_PAIR_COLUMNS,
 		 "--column is NAME=HEADING, where NAME is capture, reference, subject, former, "
@@ -471,7 +471,7 @@ static void roster_print_unused_expiry(const struct roster *roster)
 		if (c < 0 && (strcasestr(heading, "expir") || strcasestr(heading, "until")))
 			print_fact("check",
 				   "if \"%s\" says when to erase a picture, give "
-				   "--column='expires=%s'",
+				   "--column='keep-until=%s'",
 				   heading, heading);
 	}
 }

@@ -120,8 +120,7 @@ struct rates_figure counts_stopped(const struct counts *counts);
 struct rates_figure counts_strangers(const struct counts *counts);
 /* Returns a sentence on whether the strangers' rate meets the target. */
 const char *counts_verdict(const struct counts *counts, double target);
-/* Returns the mean time of a capture, and the cores that so many captures in an hour keep half
- * busy. */
+/* Returns the mean time of a capture, and the cores that per_hour captures keep half busy. */
 double counts_capture_ms(const struct counts *counts);
 unsigned counts_cores(const struct counts *counts, unsigned per_hour);
 /* Returns an array of sentences on what this run does not show, or NULL without memory. */

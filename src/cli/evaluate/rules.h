@@ -10,7 +10,7 @@
 #define RULES_PEOPLE "people" /* the gallery of references */
 #define RULES_STORED "stored" /* the gallery of captures that the purpose would enrol */
 #define RULES_NAME   64
-/* A capture is crossed with at most so many references. */
+/* A capture is crossed with at most this many references. */
 #define RULES_STRANGERS POLICY_MAX_CANDIDATES
 /* The laxest search. It only finds the crossed pairs that are worth a decision. */
 #define RULES_SCREEN_FPIR 0.5

@@ -77,7 +77,7 @@ static int report_create(struct report *report)
 		fprintf(report->file,
 			CSV_BYTE_ORDER_MARK "file,subject,captured,type,site,row,outcome,reason,"
 					    "message,captured_from,encounter%s\n",
-			report->has_expiry ? ",expires" : "");
+			report->has_expiry ? ",keep-until" : "");
 	else
 		report_continue(report, fd);
 	return report_flush(report);
