@@ -217,7 +217,7 @@ static int verify_decide(struct service_call *call, struct outcome *outcome)
 	gallery_snapshot_close(snapshot);
 	if (!error)
 		error = verify_answer(call, call->state, outcome, out);
-	if (!error && request->return_template && out->band)
+	if (!error && request->return_template && out->band && verify->probe.embedding)
 		error = probe_seal(call, &verify->probe, &out->probe_template);
 	return error ? error : verify_refer(call, call->state, &out->case_id);
 }
