@@ -462,7 +462,7 @@ static bool passage_is_bridged(const struct passages *passages, const struct sig
 		return false;
 	if (track->unread_frame == passages->last_frames[face->at.camera])
 		return has_stayed || gap_ms <= PLACE_MS;
-	return has_stayed && gap_ms <= WALK_STEP_MS;
+	return has_stayed && llabs(gap_ms) <= WALK_STEP_MS;
 }
 
 /*
