@@ -2,8 +2,8 @@
 
 #include <math.h>
 
-/* For the gates of the clients and examples, a face above this share of the widest is a rival. */
-#define LANE_RIVAL 0.8f
+/* A gate opens only for the widest face. One with this share of its width may be as near. */
+#define LANE_RIVAL 0.9f
 /* A face has jumped if its intersection over union with its place is less than this. */
 #define LANE_OVERLAP 0.4f
 /* From one frame to the next, the width of a face changes by less than this factor. */

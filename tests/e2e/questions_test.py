@@ -85,8 +85,8 @@ class QuestionsTest(Lanes):
         self.assertEqual(len(walk.end()), 2)
 
     def test_a_print_that_is_raised_after_the_answer(self):
-        # Every face looks live under one purpose, and none under the other.
-        walk, ada, _ = self.settled("live")
+        # No face looks live under the purpose "strict".
+        walk, ada, _ = self.settled()
         self.assertEqual(outcome(walk.answer(ada)), ADA)
         self.assertEqual([marks(self.show(walk, purpose="strict", **more))[0] for more in ({}, {"zone": LEFT})], [UNREAD, ATTACK])
         walk.end()

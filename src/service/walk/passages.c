@@ -448,9 +448,23 @@ static void passage_note_reading(const struct sighting *face, const struct sight
 	track->is_certain = sighting_is_certain(face, frame);
 }
 
+/* If a reading finds somebody else at a passage's place, the unread frames may have shown them,
+ * too. */
+static void passages_note_successor(const struct passages *passages, const struct sightings *frame,
+				    const struct sighting *face)
+{
+	for (struct passage *passage = passages->first; passage; passage = passage->next) {
+		struct track *track = &passage->tracks[face->at.camera];
+
+		if (track->latest_frame < frame->number &&
+		    sighting_overlap(face, track->place) >= PLACE_OVERLAP)
+			track->unread_frame = 0;
+	}
+}
+
 /*
- * Returns whether unread frames lead up to this face. If later frames were poor or missed the
- * person, the face has to be back at its place soon.
+ * Returns whether unread frames have shown the person recently. If a reading has failed to confirm
+ * them, the face has to be at the same place.
  */
 static bool passage_is_bridged(const struct passages *passages, const struct sighting *face)
 {
@@ -462,7 +476,7 @@ static bool passage_is_bridged(const struct passages *passages, const struct sig
 		return false;
 	if (track->unread_frame == passages->last_frames[face->at.camera])
 		return has_stayed || gap_ms <= PLACE_MS;
-	return has_stayed && llabs(gap_ms) <= WALK_STEP_MS;
+	return llabs(gap_ms) <= PLACE_MS && (has_stayed || track->is_certain);
 }
 
 /*
@@ -520,6 +534,8 @@ int passages_see(struct passages *passages, const struct sightings *frame)
 		face->doubt = face->passage ? passage_doubt(face->passage, face) : face->finding;
 		if (face->passage)
 			passage_note_reading(face, frame);
+		if (face->has_template)
+			passages_note_successor(passages, frame, face);
 	}
 	return error;
 }

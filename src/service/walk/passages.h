@@ -28,8 +28,6 @@
 #define WALK_MAX_PASSAGES 256
 /* A double has gone once the face was seen alone in so many frames in a row. */
 #define WALK_ALONE_FRAMES 3
-/* A place says who an unread face is for this long, by the camera's clock. */
-#define WALK_STEP_MS 500
 
 /* What a passage is searched under: from the request of its first frame. */
 struct passage_terms {

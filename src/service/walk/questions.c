@@ -6,6 +6,21 @@
 /* Every face is read again after this time, or this many frames if the camera's clock stands. */
 #define QUESTIONS_REREAD_MS     1000
 #define QUESTIONS_REREAD_FRAMES 30
+/* After a longer time between two frames, anybody may be at a place. */
+#define QUESTIONS_STEP_MS 500
+/* A person is clearly live if the odds are this many times those of the threshold. */
+#define QUESTIONS_LIVE_ODDS 7
+
+/* A print that has passed narrowly is often caught by its later frames. */
+static bool questions_doubt_liveness(const struct passage *passage)
+{
+	const struct liveness *all = &passage->evidence.liveness;
+
+	return passage->terms.live_faces && all->frames && !all->by_camera &&
+	       !passage->evidence.bar &&
+	       all->score * (1 - all->threshold) <
+		       QUESTIONS_LIVE_ODDS * all->threshold * (1 - all->score);
+}
 
 /* Returns whether further faces can change the answer only by being clearly better. */
 static bool questions_is_answered(const struct passage *passage, const struct sightings *frame)
@@ -13,14 +28,15 @@ static bool questions_is_answered(const struct passage *passage, const struct si
 	return passage->state == PASSAGE_ANSWERED &&
 	       passage_is_in_view(passage, frame->arrived_ns) &&
 	       passage->terms.pack == frame->terms->pack && !passage->was_unjudged &&
-	       passage->evidence.bar != BM_EOTHERFITS && !passage_is_outdated(passage, frame);
+	       passage->evidence.bar != BM_EOTHERFITS && !passage_is_outdated(passage, frame) &&
+	       !questions_doubt_liveness(passage);
 }
 
 static bool questions_is_tracked(const struct track *track, int64_t captured_ms)
 {
 	return track->is_certain && track->unread < QUESTIONS_REREAD_FRAMES &&
 	       llabs(captured_ms - track->read_ms) < QUESTIONS_REREAD_MS &&
-	       llabs(captured_ms - track->place_ms) <= WALK_STEP_MS;
+	       llabs(captured_ms - track->place_ms) <= QUESTIONS_STEP_MS;
 }
 
 void questions_list(const struct passages *passages, const struct sightings *frame,

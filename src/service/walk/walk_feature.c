@@ -4,7 +4,7 @@
  *
  * Page: docs/lanes.md
  * Tests: unit/service/passages_test unit/service/scenes_test e2e/walk_test e2e/gate_test
- * Tests: e2e/questions_test
+ *        e2e/questions_test
  */
 #include <stdlib.h>
 

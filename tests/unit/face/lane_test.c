@@ -27,8 +27,8 @@ static void the_nearest_face_and_its_rivals_are_read(void **state)
 	assert_int_equal(place_beside(&settled, far, near), 2);
 	assert_int_equal(place_beside(&settled, near, far), 0);
 	assert_int_equal(face_lane_find_place(&settled, &far, 1, 0), 0);
-	assert_int_equal(place_beside(&settled, far, (struct face_box){1000, 0, 131, 131}), 2);
-	assert_int_equal(place_beside(&settled, far, (struct face_box){1000, 0, 129, 129}), 0);
+	assert_int_equal(place_beside(&settled, far, (struct face_box){1000, 0, 117, 117}), 2);
+	assert_int_equal(place_beside(&settled, far, (struct face_box){1000, 0, 114, 114}), 0);
 	assert_int_equal(place_beside(&settled, far, (struct face_box){1000, 0, 140, 100}), 0);
 	narrow.zone = (struct face_box){0, 0, 500, 500};
 	assert_int_equal(place_beside(&narrow, far, near), 0);

@@ -179,7 +179,7 @@ static struct passage *follow_unread(struct lane *lane)
 	assert_false(is_settled(lane, 0));
 	assert_int_equal(passages_name(&lane->passages, ann, "ann", 0), 0);
 	ann->state = PASSAGE_ANSWERED;
-	assert_false(is_settled(lane, WALK_STEP_MS + 1));
+	assert_false(is_settled(lane, 600));
 	for (lane->now_ns = SECOND / 10; lane->now_ns < SECOND; lane->now_ns += SECOND / 10) {
 		assert_true(is_settled(lane, 0));
 		assert_ptr_equal(see(lane, UNREAD, 0), ann);
@@ -201,6 +201,20 @@ static void a_poor_frame_after_unread_ones_is_no_gap(void **state)
 	/* The camera's clock stands from here on. */
 	for (int frame = 0; is_settled(lane, 0); frame++)
 		assert_true(see(lane, UNREAD, 0) && frame < 30);
+}
+
+static void an_unread_person_may_be_hidden_for_a_second(void **state)
+{
+	struct lane *lane = *state;
+	const struct passage *ann = follow_unread(lane);
+
+	see(lane, 2, 500);
+	lane->now_ns += 8 * SECOND / 10;
+	assert_ptr_equal(see(lane, 1, 200), ann);
+	see(lane, UNREAD, 200);
+	see(lane, 2, 500);
+	lane->now_ns += 11 * SECOND / 10;
+	assert_ptr_not_equal(see(lane, 1, 200), ann);
 }
 
 static void unread_frames_of_a_stranger_bridge_no_gap(void **state)
@@ -230,6 +244,19 @@ static void a_face_that_matches_an_unread_person_reopens_the_question(void **sta
 	assert_int_equal(faces[1].doubt, BM_EOTHERFITS);
 }
 
+static void narrow_liveness_is_an_open_question(void **state)
+{
+	struct lane *lane = *state;
+	struct passage *ann = follow_unread(lane);
+
+	assert_ptr_equal(see(lane, 1, 0), ann);
+	ann->terms.live_faces = 3;
+	ann->evidence.liveness = (struct liveness){.frames = 3, .score = 0.95f, .threshold = 0.5f};
+	assert_true(is_settled(lane, 0));
+	ann->evidence.liveness.score = 0.7f;
+	assert_false(is_settled(lane, 0));
+}
+
 static void a_lane_is_bounded(void **state)
 {
 	struct lane *lane = *state;
@@ -257,6 +284,10 @@ int main(void)
 						teardown),
 		cmocka_unit_test_setup_teardown(
 			a_face_that_matches_an_unread_person_reopens_the_question, setup, teardown),
+		cmocka_unit_test_setup_teardown(narrow_liveness_is_an_open_question, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(an_unread_person_may_be_hidden_for_a_second, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(a_lane_is_bounded, setup, teardown),
 	};
 
