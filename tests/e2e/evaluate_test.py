@@ -118,7 +118,8 @@ class ListTest(Evaluated):
     def test_guards_judge_each_row_alone_at_its_site_and_on_its_day(self):
         guards = {"fresh_captures": True, "attempts": {"limit": 1, "window": "1h"}, "max_frames": 2, "min_age": 7, "max_reference_age": {0: "2y"}}
         estate = [{"site": "hall", "class": "lane", "count": 1}, {"site": "lo-wu", "class": "lane", "count": 1, "region": {"left": 0.95}}]
-        self.write("policy.yaml", policy(purpose("gate", **guards), purpose("kiosk", operations=["compare", "enrol"], enrols="matched", **guards), estate=estate))
+        self.write("policy.yaml", policy(purpose("gate", **guards), purpose("kiosk", operations=["compare", "enrol"], enrols="matched", **guards),
+                                         estate=estate))
         rows = [("NO_MATCH", BEA, ADA)] * 2 + [("MATCH", ADA_2, ADA)] * 6 + [
             ("NO_MATCH", ADA_2, BEA), ("CAPTURE_NOT_FRESH", ELSA, ELSA), ("MATCH", "group.jpg | " + ADA_2, ADA), ("NO_FACE", ADA_2, ADA, "Lo Wu"),
             ("MATCH", ADA_2, ADA, "", "31/01/2015", "01/02/2014", "1970-01-01"), ("REFERENCE_TOO_OLD", ADA_2, ADA, "", "31/01/2015", "01/02/2012"),

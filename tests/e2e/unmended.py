@@ -17,7 +17,7 @@ FAULTS = {
     "both-lead": [("store/writer/role.c", "{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},", "")],
     "write-in-parts": [("service/standby/follow.c", "writer_is_new_write(&follow->held.entries[follow->held.n - 1], &entry)", "true")],
     "merge-forgets": [("store/gallery/people/person.c", "kind->merge == MERGE_ENDS ||", "true ||")],
-    "late-picture-wins": [("service/admission/newest.c", "!call->purpose->supersede || has->is_held", "true")],
+    "late-picture-wins": [("service/admission/newest.c", "!call->admission->targets->rules.supersede || has->is_held", "true")],
     "two-become-one": [("service/admission/admission.c", "!claim->compared || claim_matched(claim) ||", "true ||")],
     "twin-after-cut-over": [("service/decide/naming.c", "error == BM_ENOREFERENCE && contest->lacks_templates", "false")],
     "follower-rotates-at-once": [("store/writer/follow.c", "error = error ? error : ended;",
