@@ -63,7 +63,6 @@ $B/tests/crash/%.so: tests/crash/%.c tests/crash/%.h
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize%,$(CFLAGS)) -shared $< -o $@ -ldl
 
 # Hide the warnings of PostgreSQL from a daemon, slow its disk down, and list its orders to face workers.
-$B/tests/e2e/orders.so: private CPPFLAGS += $(INCLUDES)
 $B/tests/e2e/orders.so: $(wildcard src/face/*.h) src/face/worker/faceworker.h
 $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
