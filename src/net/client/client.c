@@ -183,7 +183,7 @@ static void read_details(struct call *call, struct arena *arena, struct biomatch
 	    wire_unpack_error((struct bytes){(uint8_t *)call->details, len}, arena, &told))
 		return;
 	/* grpc-message is cut sooner than the text in the details. */
-	if (strlen(told.message) > strlen(status->message))
+	if (!strncmp(told.message, status->message, strlen(status->message)))
 		status->message = told.message;
 	status->reason = told.reason;
 	status->field = told.field;
