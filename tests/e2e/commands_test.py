@@ -82,7 +82,7 @@ def fault(words: Sequence[str], purposes: Sequence[str], mention: bool) -> str:
         command = next((name for name in (" ".join(rest[:2]), " ".join(rest[:1])) if name in commands()), "")
         if not command:
             group = mention and len(rest) == 1 and any(name.startswith(rest[0] + " ") for name in commands())
-            return "" if group or rest == ["--version"] else "there is no such command"
+            return "" if group or rest in (["--version"], ["--help"]) else "there is no such command"
         del rest[:len(command.split())]
     measured = command == "calibrate" and any(word.startswith("--gallery") for word in rest)
     options, forms = offered(program, GALLERY if measured else command)

@@ -480,14 +480,19 @@ static unsigned assert_readable_closed(struct people *p)
 /* Upgrades a store, with a kill after each commit of the repair. Returns whether it was damaged. */
 static bool upgrade(struct people *p)
 {
+	const struct db_options options = {MAP, DB_SCRUB};
 	bool was_damaged, is_done = false;
+	char path[128], message[256];
 
+	test_store_path(&p->s, "store", path);
 	test_store_close(&p->s);
 	is_released = false;
 	was_damaged = assert_readable_closed(p);
 	for (unsigned kills = 0; !is_done && kills < 3; kills++) {
+		assert_int_equal(db_open(path, &options, &p->s.db, message), 0);
 		commits_left = 1;
-		open_store(&p->s);
+		assert_int_equal(gallery_store_open(p->s.db, p->s.keys, &p->s.pack, &p->s.store),
+				 0);
 		commits_left = -1;
 		test_store_close(&p->s);
 		is_done = !assert_readable_closed(p);
