@@ -47,6 +47,7 @@ class Scene:
     def __init__(self, hall: Hall, name: str) -> None:
         self.hall, self.name, self.sizes = hall, name, list[int]()
         self.tallies, self.of_peer = [Tally(daemon.name) for daemon in hall.daemons], list[list[float]]()
+        self.is_far = name.endswith(("far", "upright"))
         self.peer = hall.peer if name.removeprefix("1x") in SIZES else None  # The peer does not search for small faces.
 
     def enrol_apart(self, subject: str, who: Traveller) -> str:
@@ -64,19 +65,19 @@ class Scene:
         if view == "stranger":
             subjects = list(self.hall.travellers)
             who, view = self.hall.travellers[subjects[subjects.index(subject) - 1]], "1080p"
-        elif view in ("far", "upright"):
+        elif self.is_far:
             subject = self.enrol_apart(subject, who)
         return subject, film(who.now, view, int(frames))
 
-    def play(self, group: list[tuple[str, Traveller]]) -> None:
-        staged, sides = [self.stage(*each) for each in group], list(zip(self.hall.daemons, self.tallies))
+    def play(self, staged: list[tuple[str, list[bytes]]]) -> None:
+        sides = list(zip(self.hall.daemons, self.tallies))
         for daemon, tally in sides:
             tally.spent -= daemon.milliseconds()
         for subject, pictures in staged:
             self.sizes.append(len(pictures[-1]))
             for daemon, tally in sides:
                 began = time.monotonic()
-                tally.answers += (daemon.arrive if self.name == ARRIVAL else daemon.depart)(subject, pictures)
+                tally.answers += daemon.arrive(subject, pictures) if self.name == ARRIVAL else daemon.depart(subject, pictures, self.is_far)
                 tally.waits.append(1000 * (time.monotonic() - began))
             if self.peer:
                 self.of_peer.append(self.peer.depart(subject, pictures[0]))
@@ -106,6 +107,7 @@ def measure(hall: Hall, names: list[str]) -> list[Row]:
         names = [NEAR, *names]
     scenes, travellers = [Scene(hall, name) for name in dict.fromkeys(names)], list(hall.travellers.items())
     for first in range(0, len(travellers), GROUP):
-        for scene in scenes:
-            scene.play(travellers[first:first + GROUP])
+        films = [[scene.stage(*each) for each in travellers[first:first + GROUP]] for scene in scenes]
+        for scene, staged in zip(scenes, films):
+            scene.play(staged)
     return [row for scene in scenes for row in scene.report()]

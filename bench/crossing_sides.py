@@ -17,7 +17,7 @@ from crossing_site import Endpoint, family_seconds, outcome, probe
 from nation_site import output
 
 ENDPOINTS = {"office": "immigration-headquarters/admin/1 --officer=Administrator", "counter": "lo-wu/arrival-counter/1",
-             "gate": "lo-wu/echannel-departure/1"}
+             "gate": "lo-wu/echannel-departure/1", "far-gate": "lo-wu/echannel-departure/2"}
 CONFIGURATION = """server: {listen: "127.0.0.1:0", wait: 1m}
 ops: {listen: "127.0.0.1:0"}
 store: {path: store, map_size: 4GiB}
@@ -54,8 +54,8 @@ class Daemon:
             if self.process.poll() is not None:
                 sys.exit("the daemon of %s did not start" % name)
             time.sleep(0.05)
-        office, self.counter, self.gate = (Endpoint(int((home / "port").read_bytes()), each) for each in ENDPOINTS)
-        for endpoint in (office, self.counter, self.gate):
+        office, self.counter, self.gate, self.far_gate = (Endpoint(int((home / "port").read_bytes()), each) for each in ENDPOINTS)
+        for endpoint in (office, self.counter, self.gate, self.far_gate):
             stack.enter_context(endpoint.channel)
             endpoint.connect()
         office.call("CreateGallery", purpose="administration", name="arrivals")
@@ -80,8 +80,10 @@ class Daemon:
             return [self.enrol(subject, frames, document={"picture": document})]
         return [self.counter.call("Compare", purpose="arrival", probe=probe(frames), reference=document), self.enrol(subject, frames)]
 
-    def depart(self, subject: str, frames: list[bytes]) -> list[Any]:
-        return [self.gate.call("Verify", purpose="departure", gallery="arrivals", subject_id=subject, probe=probe(frames))]
+    def depart(self, subject: str, frames: list[bytes], is_far: bool = False) -> list[Any]:
+        """A gate counts the failed attempts of each face, so far faces have a gate of their own."""
+        gate = self.far_gate if is_far else self.gate
+        return [gate.call("Verify", purpose="departure", gallery="arrivals", subject_id=subject, probe=probe(frames))]
 
 
 class Peer:
