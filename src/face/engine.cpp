@@ -360,9 +360,11 @@ void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, do
 	if (in_zone == 1)
 		wanted |= lane.wanted_of_one;
 	for (size_t i = 0; i < n; i++) {
+		const unsigned more = face_lane_follow(&lane, &boxes[i]) ? 0 : lane.wanted_of_new;
+
 		if (place_in_lane(lane, boxes, i, &reports[i]))
-			look_at_one(engine, sizes, faces[i], step, wanted, lane.least_liveness,
-				    &reports[i]);
+			look_at_one(engine, sizes, faces[i], step, wanted | more,
+				    lane.least_liveness, &reports[i]);
 		reports[n].is_padded |= reports[i].is_padded;
 	}
 	reports[n].finding = BM_ENOFACE;

@@ -44,9 +44,7 @@ static bool face_lane_is_behind(const struct face_lane *lane, const struct face_
 	return false;
 }
 
-/* Returns NULL if the face touches no place, or several. */
-static const struct face_place *face_lane_only_place(const struct face_lane *lane,
-						     const struct face_box *face)
+const struct face_place *face_lane_follow(const struct face_lane *lane, const struct face_box *face)
 {
 	const struct face_place *found = NULL;
 
@@ -57,17 +55,16 @@ static const struct face_place *face_lane_only_place(const struct face_lane *lan
 			return NULL;
 		found = &lane->places[i];
 	}
-	return found;
+	return found && face_lane_is_small_step(&found->box, face) ? found : NULL;
 }
 
 uint32_t face_lane_find_place(const struct face_lane *lane, const struct face_box *faces, size_t n,
 			      size_t at)
 {
 	const struct face_box *face = &faces[at];
-	const struct face_place *place = face_lane_only_place(lane, face);
+	const struct face_place *place = face_lane_follow(lane, face);
 
-	if (!place || !place->is_settled || !face_lane_is_small_step(&place->box, face) ||
-	    !face_lane_is_behind(lane, faces, n, face))
+	if (!place || !place->is_settled || !face_lane_is_behind(lane, faces, n, face))
 		return 0;
 	for (const struct face_box *other = faces; other < faces + n; other++) {
 		if (other != face &&

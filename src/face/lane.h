@@ -32,6 +32,7 @@ struct face_lane {
 	struct face_box zone;   /* holds the middles of the lane's faces; a width of 0 means all */
 	float min_width;        /* a narrower face is outside the zone, too */
 	uint32_t wanted_of_one; /* FACE_* flags that are added if the zone has only one face */
+	uint32_t wanted_of_new; /* FACE_* flags that are added for a face that continues no place */
 	float least_liveness; /* a face with a lower score gets its quality, which may excuse it */
 	uint32_t n_places;
 	struct face_place places[FACE_MAX_EACH];
@@ -59,6 +60,9 @@ static inline float face_box_overlap(const struct face_box *a, const struct face
 bool face_lane_has(const struct face_lane *lane, const struct face_box *face);
 /* Returns whether the eyes in this box must be closer than FACE_MIN_EYES. */
 bool face_lane_is_tiny(const struct face_box *face);
+/* Returns the place that a face clearly continues, or NULL if the face may be a newcomer's. */
+const struct face_place *face_lane_follow(const struct face_lane *lane,
+					  const struct face_box *face);
 /*
  * Returns the number, from 1, of the settled place that faces[at] continues. Returns 0 if there is
  * any doubt, so that the face has to be read.

@@ -23,7 +23,8 @@ def marks(faces):
 
 class QuestionsTest(Lanes):
     policy = POLICY + "".join(PURPOSE % pair for pair in (
-        ("walk", "pad: off"), ("fresh", "fresh_captures: true"), ("live", "pad: refer, pad_threshold: 0.001"), ("strict", "pad: refer, pad_threshold: 0.999")))
+        ("walk", "pad: off"), ("fresh", "fresh_captures: true"), ("live", "pad: refer, pad_threshold: 0.001"), ("strict", "pad: refer, pad_threshold: 0.999"),
+        ("watched", "compare_cameras: true")))
 
     def setUp(self):
         super().setUp()
@@ -63,6 +64,12 @@ class QuestionsTest(Lanes):
         faces = self.show(walk, zone=LEFT)
         self.assertEqual(([face.passage for face in faces], marks(faces)[0], self.templates() - before), ([ada, 0], READ, 11))
         self.assertEqual(sorted(map(outcome, walk.end())), [ADA, BEA])
+
+    def test_cameras_are_compared_by_the_quality_of_first_faces(self):
+        walk = Walk(self.lane, purpose="watched", gallery="people")
+        judged = [bool(walk.show(tableau((self.ada[0], 560, x, 360))).times.quality_us) for x in (900, 905, 910, 300)]
+        walk.end()
+        self.assertEqual(judged, [True, False, False, True])
 
     def test_a_stranger_at_her_place_opens_no_gate(self):
         walk, ada, _ = self.settled()

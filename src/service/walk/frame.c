@@ -79,7 +79,8 @@ static int frame_check_zone(struct service_call *call, const Biomatch__V1__Zone 
 
 /*
  * Orders only the work that a lane uses. It compares no thumbnails. Unless the purpose asks for
- * quality, that only has to explain a face that is poor or does not look live.
+ * quality, that only has to explain a face that is poor or does not look live. Cameras are
+ * compared by the first face of each person.
  */
 static void frame_choose_work(const struct service_call *call, const Biomatch__V1__Zone *zone)
 {
@@ -88,8 +89,10 @@ static void frame_choose_work(const struct service_call *call, const Biomatch__V
 	struct face_lane *lane = &frame->questions.lane;
 
 	frame->picture.wanted &= ~FACE_THUMBNAIL;
-	if (!quality_is_asked(&purpose->min_quality) && !purpose->compare_cameras)
+	if (!quality_is_asked(&purpose->min_quality))
 		frame->picture.wanted &= ~FACE_QUALITY;
+	if (purpose->compare_cameras)
+		lane->wanted_of_new = FACE_QUALITY;
 	if (liveness_is_required(call, &frame->picture))
 		lane->least_liveness = frame->picture.liveness.threshold;
 	if (frame->picture.liveness.by_camera)
