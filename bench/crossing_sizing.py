@@ -20,6 +20,6 @@ def extrapolate(costs: dict[str, float]) -> list[Row]:
     if DAY.keys() <= costs.keys():
         ms = sum(calls * costs[scene] for scene, calls in DAY.items()) / sum(DAY.values())
         rows += [count_cores("the day's mix of calls", 1000 * sum(DAY.values()) / 86400, ms), count_cores("the same at the peak", PEAK, ms)]
-    if "walk" in costs:
-        rows.append(count_cores("a full walk-through lane with %d cameras" % CAMERAS, CAMERAS * FRAMES, costs["walk"]))
+    if "walk-live" in costs:
+        rows.append(count_cores("a full walk-through lane with %d cameras" % CAMERAS, CAMERAS * FRAMES, costs["walk-live"]))
     return rows

@@ -1,4 +1,4 @@
-"""The scene `walk` of bench/crossing: a queue walks towards a camera of 1080p, with seven people in every frame.
+"""The scenes `walk` and `walk-live` of bench/crossing: a queue walks towards a camera of 1080p, with seven people in every frame.
 
 A person crosses the view in 5.6 seconds, sways, and grows to 3.5 times the size. Every tenth is not enrolled. The lane is full from
 its first frame, and the time includes every first reading and search. Each build gets each frame in turn.
@@ -21,11 +21,14 @@ from nation_report import Row
 
 from biomatch.v1.lane_service_pb2 import WalkRequest, WalkResponse  # crossing_site has set the path
 
-# The wait for an answer is long, so that a slow machine changes no decision.
-PURPOSE = """  - {name: corridor, legal_basis: a trial, classes: [echannel-departure], operations: [walk], galleries: [arrivals], priority: lane,
+# Each scene has a purpose of its name. `walk` has the guards of the shipped purpose walk-through. `walk-live` adds liveness, with a
+# low threshold because the heads are pasted into the frame. The wait for an answer is long, so that a slow machine changes no decision.
+SCENES = {"walk": "pad: off", "walk-live": "pad: refer, pad_threshold: 0.01, pad_room: 1.3"}
+PURPOSES = "".join("""\
+  - {name: %s, legal_basis: a trial, classes: [echannel-departure], operations: [walk], galleries: [arrivals], priority: lane,
      target_fpir: 0.01, gallery_size: 1000, max_candidates: 2, max_frames: 3, decide_within: 1m, fresh_captures: true,
-     pad: refer, pad_threshold: 0.01, pad_room: 1.3}
-"""
+     compare_cameras: true, %s}
+""" % scene for scene in SCENES.items())
 GOAL = 0.33
 IN_VIEW, APART, FRAME_MS = 7, 8, 100  # people; frames between two of them; ten frames a second
 FARTHEST, NEAREST = 260, 900  # a portrait's side, pixels
@@ -61,15 +64,15 @@ def film_queue(portraits: list[Path]) -> Iterator[bytes]:
 class Lane:
     """One stream, and the passages for which its gate may open."""
 
-    def __init__(self, daemon: Daemon) -> None:
-        self.daemon, self.began = daemon, daemon.milliseconds()
+    def __init__(self, daemon: Daemon, purpose: str) -> None:
+        self.daemon, self.purpose, self.began = daemon, purpose, daemon.milliseconds()
         self.requests = queue.Queue[WalkRequest | None]()
         self.frames, self.passages, self.at_gate = list[Any](), list[Any](), set[int]()
         walk = daemon.gate.channel.stream_stream("/biomatch.v1.LaneService/Walk", WalkRequest.SerializeToString, WalkResponse.FromString)
         self.news = walk(iter(self.requests.get, None))
 
     def show(self, picture: bytes) -> None:
-        request = WalkRequest(purpose="corridor", gallery="arrivals", camera="gate", image={"data": picture})
+        request = WalkRequest(purpose=self.purpose, gallery="arrivals", camera="gate", image={"data": picture})
         request.captured_at.FromMilliseconds(1_700_000_000_000 + FRAME_MS * len(self.frames))
         self.requests.put(request)
         while (news := next(self.news)).HasField("passage"):
@@ -99,17 +102,17 @@ class Lane:
         return cost
 
 
-def measure(hall: Hall) -> list[Row]:
+def measure(scene: str, hall: Hall) -> list[Row]:
     n = len(hall.travellers)
     strangers = find_travellers(n + n // 10 + 1)[n:]
     portraits = [(strangers[i // 10] if i % 10 == 7 else who).now for i, who in enumerate(hall.travellers.values())]
     pictures = list(film_queue(portraits))
-    lanes = [Lane(daemon) for daemon in hall.daemons]
+    lanes = [Lane(daemon, scene) for daemon in hall.daemons]
     for picture in pictures:
         for lane in lanes:
             lane.show(picture)
-    print("walk, %d people in %d frames" % (n, len(lanes[0].frames)))
+    print("%s, %d people in %d frames" % (scene, n, len(lanes[0].frames)))
     ours, *others = [lane.end() for lane in lanes]
-    hall.costs["walk"] = ours
-    return [Row("walk beside %s" % daemon.name, ours / cost, "times", GOAL, "%.1f and %.1f ms" % (ours, cost))
+    hall.costs[scene] = ours
+    return [Row("%s beside %s" % (scene, daemon.name), ours / cost, "times", GOAL, "%.1f and %.1f ms" % (ours, cost))
             for daemon, cost in zip(hall.daemons[1:], others)]
