@@ -473,7 +473,7 @@ class HongKongTest(Revocable, Place):
 class EstateTest(unittest.TestCase):
     def setUp(self):
         with open(PROFILE, encoding="utf-8") as file:
-            self.groups = re.findall(r"{site: (\S+), class: (\S+), count: (\d+)}", file.read())
+            self.groups = re.findall(r"{site: (\S+), class: (\S+), count: (\d+)[,}]", file.read())
 
     def test_counts(self):
         classes = collections.Counter()
