@@ -115,7 +115,7 @@ static int evaluate_save(struct evaluation *e, const char *path, const json_t *n
 		error = rows_write(e, out);
 	else if (fd >= 0)
 		close(fd);
-	if (!out || ferror(out))
+	if (!out || fflush(out) || ferror(out) || fsync(fd))
 		error = BM_EIO;
 	if (out && fclose(out))
 		error = BM_EIO;
