@@ -4,6 +4,7 @@ service is used, killed and started again."""
 import contextlib
 import csv
 import datetime
+import itertools
 import json
 import os
 import signal
@@ -12,7 +13,7 @@ import unittest
 
 import grpc
 
-from facefirst import tableau
+from facefirst import MATCH, REFER, Walk, outcome, tableau
 from harness import MODEL, PACK, ROOT, stopped, wait_for
 from messages import admin, common, enrolment
 from served import ADMIN, ENROLMENT, Client, picture, read
@@ -220,6 +221,27 @@ class StagedTest(Staged):
         self.staged(4)
         self.assertFalse(self.cut_over(self.office, "Chan Tai Man", 100))
         self.assertTrue(self.cut_over(second, "Wong Siu Ming", 100))
+
+    def test_a_lane_outlasts_the_first_model(self):
+        """No face stays unread across the end. The new model cannot tell who had a name before, so it gives none twice."""
+        def far(person):
+            step = next(steps)
+            frame = walk.show(tableau((person, 280, 220 + step % 13, 300), (self.strangers[0], 560, 900 - step % 17, 360)))
+            return min(frame.faces, key=lambda face: face.box.x)
+
+        def answer(person):
+            return wait_for(lambda: walk.passages.get(far(person).passage), "an answer")
+        self.serve()
+        walk, steps = Walk(self.lane, purpose="walk", gallery="people"), itertools.count()
+        self.addCleanup(walk.requests.put, None)
+        self.assertEqual(outcome(answer(self.ada[0])), (MATCH, 0, "ada"))
+        wait_for(lambda: far(self.ada[0]).by_place, "her face to stay unread")
+        self.assertEqual(self.model("drop", MODEL).returncode, 0)
+        wait_for(lambda: self.daemon.events("model_taken"), "the second model to take over")
+        self.assertEqual(outcome(answer(self.ada[0])), (REFER, common.REASON_OTHER_FITS_BETTER, ""))
+        walk.show(tableau((self.strangers[2], 560, 640, 360)))
+        newcomer = walk.end()[-1]
+        self.assertEqual((outcome(newcomer), newcomer.basis.model), ((MATCH, 0, "kept-2"), "turned/2.0"))
 
     @contextlib.contextmanager
     def traffic(self):

@@ -6,8 +6,8 @@ import unittest
 
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome, tableau
 from harness import FETCHED, ROOT, SFACE, wait_for
-from messages import common, lanes
-from served import POLICY, Client, picture
+from messages import common, enrolment, lanes
+from served import ENROLMENT, POLICY, Client, picture
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [walk, expect], galleries: [people], priority: lane,\n"
            "     target_fpir: 0.001, gallery_size: 20, max_candidates: 2, max_frames: 3, decide_within: 10m, %s}\n")
@@ -114,6 +114,15 @@ class QuestionsTest(Lanes):
         answer = walk.answer(self.show(walk, self.frame(self.ada[0]))[0].passage)
         self.assertEqual((outcome(answer), answer.replaces), (ADA, refused))
         walk.end()
+
+    def test_an_erasure_applies_from_the_next_passage(self):
+        walk, ada, _ = self.settled()
+        self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="gate", request_id="erase", gallery="people", subject_id="ada"), enrolment.DeleteSubjectResponse)
+        self.assertEqual(self.show(walk, zone=LEFT)[0].passage, ada)
+        (back,) = self.show(walk, tableau((self.ada[0], 560, 640, 360)), after_ms=2000)
+        walk.end()
+        self.assertEqual(outcome(walk.answer(back.passage)), (NO_MATCH, 0, ""))
 
     def test_an_unread_face_cannot_be_replayed(self):
         walk, _, _ = self.settled("fresh")

@@ -30,6 +30,8 @@ REGISTRATION = """  - name: registration
     priority: lane
   - {name: early, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], target_fmr: 0.001, max_frames: 2,
      frames: until_clear, priority: lane}
+  - {name: walk, legal_basis: test, classes: [lane], operations: [walk], galleries: [people], target_fpir: 0.001, gallery_size: 20,
+     max_candidates: 2, max_frames: 3, decide_within: 10m, priority: lane}
   - name: monthly
     legal_basis: test
     classes: [admin]
