@@ -344,8 +344,12 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 		command->options, common_options, purpose ? purpose_options : common_options,
 		connection ? connect_options : common_options, NULL};
 	char *doc = options_make_doc(command);
-	const struct argp argp = {
-		command->options, options_parse_command, command->args, doc, children, NULL, NULL};
+	/* glibc leaks memory when it prints the help for an empty table of options. */
+	const struct argp argp = {.options = command->options->name ? command->options : NULL,
+				  .parser = options_parse_command,
+				  .args_doc = command->args,
+				  .doc = doc,
+				  .children = children};
 	struct options_parser parser = {.options = o};
 	const char *names[MAX_NAMES], *missing;
 	char name[64], message[YAML_MESSAGE_LEN];
