@@ -122,6 +122,14 @@ def wait_for(condition, what):
     raise AssertionError("waited in vain for " + what)
 
 
+def load_sanitizer():
+    """AddressSanitizer has to be the first library of a process, so this one starts again with it. Python itself leaks."""
+    library = re.search(r"/\S*libasan\S*", run("ldd", BUILD + "/biomatchd").stdout)
+    if library and os.environ.pop("LD_PRELOAD", None) != library[0]:
+        sys.exit(subprocess.call(sys.orig_argv, env={**os.environ, "LD_PRELOAD": library[0], "LSAN_OPTIONS": "detect_leaks=0"}))
+    os.environ.pop("LSAN_OPTIONS", None)
+
+
 def moved_clock(by):
     """The variables of a program whose clock is wrong."""
     return {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": by,

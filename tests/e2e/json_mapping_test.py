@@ -4,6 +4,7 @@
 import ctypes
 import json
 import math
+import os
 import random
 import re
 import struct
@@ -15,7 +16,7 @@ from typing import Any
 
 from google.protobuf import json_format
 
-from harness import BUILD, ROOT
+from harness import BUILD, ROOT, load_sanitizer
 from json_calls import MESSAGES, UNARY, Json
 from served import read
 
@@ -40,7 +41,8 @@ class Translation:
     def __init__(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
             subprocess.run(["cc", "-shared", "-o", folder + "/json.so", "-Wl,--whole-archive", BUILD + "/lib/libprotojson.a", "-Wl,--no-whole-archive",
-                            BUILD + "/lib/libwire.a", BUILD + "/lib/libbase.a", "-lprotobuf-c", "-lcrypto", "-lxxhash"], check=True)
+                            BUILD + "/lib/libwire.a", BUILD + "/lib/libbase.a", "-lprotobuf-c", "-lcrypto", "-lxxhash",
+                            *["-fsanitize=address,undefined"] * ("asan" in os.path.basename(BUILD))], check=True)
             self.library = ctypes.CDLL(folder + "/json.so")
 
     def descriptor(self, kind: Any) -> Any:
@@ -110,7 +112,11 @@ def shape(text: str) -> Any:
 
 
 class MappingTest(unittest.TestCase):
-    ours = Translation()
+    ours: Translation
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.ours = Translation()
 
     def same(self, one: Any, other: Any) -> None:
         self.assertEqual(one.SerializeToString(), other.SerializeToString(), one.DESCRIPTOR.name)
@@ -193,4 +199,5 @@ class MappingTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    load_sanitizer()
     unittest.main(verbosity=2)

@@ -44,7 +44,7 @@ class LargePagesTest(Served):
         self.daemon.stop()
         make_keys(self)
         self.probes = list(map(Seal(self.path("store.key")).probe, Crowd(0, 200).people(PEOPLE)))
-        self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=BUILD + "/tests/e2e/large_pages.so"))
+        self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=BUILD + "/tests/e2e/large_pages.so", ASAN_OPTIONS="verify_asan_link_order=0"))
         os.environ["LMDB_PAGE"] = "32768"
         machine = Site(self, "large")
         machine.serve(RELEASED)

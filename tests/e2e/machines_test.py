@@ -454,7 +454,8 @@ class MachinesTest(unittest.TestCase):
 
     @only_long
     def test_control_warning_ignored(self):
-        self.bring_up(patience="15s", patroni=(PATIENT,), variables={"LD_PRELOAD": BUILD + "/tests/e2e/deaf.so"})
+        self.bring_up(patience="15s", patroni=(PATIENT,),
+                      variables={"LD_PRELOAD": BUILD + "/tests/e2e/deaf.so", "ASAN_OPTIONS": "verify_asan_link_order=0"})
         self.holds(self.lose_what_waits(), "missing at the end")
 
     @only_long

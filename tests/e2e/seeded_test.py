@@ -14,9 +14,6 @@ which seed the first game has, and REPLAY plays a printed sequence.
 import ast
 import faulthandler
 import os
-import re
-import subprocess
-import sys
 import tempfile
 import time
 import traceback
@@ -104,16 +101,8 @@ class SeededTest(unittest.TestCase):
             self.game(seed, kind, lambda game: Chance(seed, costly=1.2).steps(game, REAL_STEPS))
 
 
-def load_sanitizer():
-    """AddressSanitizer has to be the first library of a process, so this one starts again with it. Python itself leaks."""
-    library = re.search(r"/\S*libasan\S*", harness.run("ldd", harness.BUILD + "/biomatchd").stdout)
-    if library and os.environ.pop("LD_PRELOAD", None) != library[0]:
-        sys.exit(subprocess.call(sys.orig_argv, env={**os.environ, "LD_PRELOAD": library[0], "LSAN_OPTIONS": "detect_leaks=0"}))
-    os.environ.pop("LSAN_OPTIONS", None)
-
-
 if __name__ == "__main__":
-    load_sanitizer()
+    harness.load_sanitizer()
     faulthandler.enable()
     harness.WAIT = int(os.environ.get("WAIT", harness.WAIT))
     if "REPLAY" in os.environ:
