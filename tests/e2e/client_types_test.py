@@ -5,9 +5,11 @@
 
 Each folder in typed has programs that compiled with the packages of that release. If one fails, change the package.
 """
+import json
 import re
 import shutil
 import sys
+import tarfile
 import tempfile
 import unittest
 from pathlib import Path
@@ -112,6 +114,13 @@ class Newest(Served):
     def test_calls(self) -> None:
         done = run(self.python, "-B", ROOT + "/tests/e2e/client_packages.py", f"localhost:{self.daemon.port}", self.path("pki"), ADA[0])
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+
+class Archive(unittest.TestCase):
+    def test_nodes_package_has_no_script(self) -> None:
+        """npm 9 would run "prepare" when it packs, and fail without a network."""
+        with tarfile.open(next(HOME.glob("*.tgz"))) as archive:
+            self.assertNotIn("scripts", json.load(archive.extractfile("package/package.json")))
 
 
 if __name__ == "__main__":
