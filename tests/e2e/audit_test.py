@@ -225,6 +225,9 @@ class FailingDisk(Audited):
     def test_decisions_are_refused(self):
         self.lane.enrol("ada", picture(self.ada[0]))
         known = self.lane.verify("ada", picture(self.ada[1])).receipt
+        # Only the first write that fails gets STORE_IO, so no job may have anything left to write.
+        self.daemon.wait_until_idle("error_rates", "travellers")
+        self.daemon.wait_until_idle()
         self.limit(0)
         gone = grpc.StatusCode.UNAVAILABLE
         self.refused(gone, "STORE_IO", "", self.lane.verify, "ada", picture(self.ada[1]))

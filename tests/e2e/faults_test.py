@@ -41,6 +41,7 @@ class FaultsTest(Served):
         """One write fails with this reason; after it nothing is written, acknowledged or tried again."""
         self.create("kept")
         self.assertEqual(self.ask(self.daemon, "health"), 0)
+        self.daemon.wait_until_idle()  # Otherwise a job's write may fail before the call's.
         self.write("fault", "")
         self.refused(status, reason, "", self.create, "lost")
         os.unlink(self.path("fault"))
