@@ -10,7 +10,7 @@ import unittest
 
 from PIL import Image
 
-from harness import BUILD, ROOT, WAIT, needs, run, wait_for
+from harness import BUILD, FAKETIME, ROOT, WAIT, needs, run, wait_for
 from served import GROUP, PEOPLE, Served, picture, read
 
 
@@ -73,7 +73,7 @@ class ConnectionTest(Served):
     def test_causes(self):
         pki = ["--target=localhost:%d" % self.daemon.port, "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]
         self.assertRegex(self.health(*pki, "--ca=/nope.pem")[1], "/nope.pem: No such file or directory")
-        late = run("env", "ASAN_OPTIONS=verify_asan_link_order=0", "faketime", "+3 years",
+        late = run(*FAKETIME, "+3 years",
                    BUILD + "/biomatch", "health", *pki, "--ca=" + self.path("pki/ca.pem"))
         self.assertRegex(late.stderr, r"expired \(valid from 20..-.*Z to 20..-.*Z, this clock says 20..-")
         self.assertIn("cannot read %s: No such file" % self.path("none.pem"),

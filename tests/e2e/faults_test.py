@@ -8,7 +8,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, run, wait_for
+from harness import BUILD, ROOT, preloaded, run, wait_for
 from messages import admin, common
 from served import ADMIN, Client, Served, told
 
@@ -20,8 +20,7 @@ class FaultsTest(Served):
 
     def start(self, **options):
         return super().start(environment={
-            "LD_PRELOAD": os.path.abspath(BUILD + "/tests/crash/shim.so"),
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0",
+            **preloaded(BUILD + "/tests/crash/shim.so"),
             "SHIM_FAIL": self.fails, "SHIM_WHEN": self.path("fault")}, **options)
 
     def create(self, name):

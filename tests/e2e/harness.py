@@ -47,6 +47,8 @@ def choose_pack():
 FETCHED = choose_pack()
 MODEL = "/".join(os.path.basename(FETCHED).split("-"))
 WAIT = 180  # seconds; longer than anything takes on a loaded machine
+ANY_LINK_ORDER = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+FAKETIME = ("env", "ASAN_OPTIONS=" + ANY_LINK_ORDER, "faketime")
 os.environ["PATH"] += ":" + os.path.join(ROOT, "build/prometheus/usr/bin")  # where scripts/setup unpacks it
 os.environ["PATH"] += ":/usr/sbin"  # haproxy, which ordinary users may run, too
 # No addresses, so a test without a server of its own asks none.
@@ -130,10 +132,15 @@ def load_sanitizer():
     os.environ.pop("LSAN_OPTIONS", None)
 
 
+def preloaded(*libraries):
+    """The variables of a program that loads these libraries first, even before AddressSanitizer's."""
+    return {"LD_PRELOAD": ":".join(libraries), "ASAN_OPTIONS": ANY_LINK_ORDER}
+
+
 def moved_clock(by):
     """The variables of a program whose clock is wrong."""
-    return {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": by,
-            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    return {**preloaded(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]), "FAKETIME": by,
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
 
 
 def fetch(host, port, path):

@@ -10,7 +10,7 @@ from unittest import mock
 
 from daemons import RELEASED, Site
 from drawn import Crowd, Seal
-from harness import BUILD, ROOT, WAIT, wait_for
+from harness import BUILD, ROOT, WAIT, preloaded, wait_for
 from messages import admin, enrolment
 from persons import make_keys
 from served import ADMIN, ENROLMENT, POLICY, Client, Served
@@ -44,7 +44,7 @@ class LargePagesTest(Served):
         self.daemon.stop()
         make_keys(self)
         self.probes = list(map(Seal(self.path("store.key")).probe, Crowd(0, 200).people(PEOPLE)))
-        self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=BUILD + "/tests/e2e/large_pages.so", ASAN_OPTIONS="verify_asan_link_order=0"))
+        self.enterContext(mock.patch.dict(os.environ, preloaded(BUILD + "/tests/e2e/large_pages.so")))
         os.environ["LMDB_PAGE"] = "32768"
         machine = Site(self, "large")
         machine.serve(RELEASED)

@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-from harness import BUILD, PACK, ROOT, WAIT, Daemon, Folder, fetch, run, samples, wait_for
+from harness import BUILD, FAKETIME, PACK, ROOT, WAIT, Daemon, Folder, fetch, preloaded, run, samples, wait_for
 
 DIR = "/dev/shm"
 ETCD = os.path.join(ROOT, "build/etcd/usr/bin/etcd")
@@ -103,7 +103,7 @@ def command_line(pid):
 
 def slow_disk(ms):
     """The variables of a program whose disk takes so much longer for each sync."""
-    return {"LD_PRELOAD": BUILD + "/tests/e2e/slow.so", "SLOW_MS": str(ms), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    return {**preloaded(BUILD + "/tests/e2e/slow.so"), "SLOW_MS": str(ms)}
 
 
 class Machine(Folder):
@@ -326,7 +326,7 @@ class Cluster:
     @staticmethod
     def cert(*arguments):
         """As if it was made an hour ago: a machine whose clock is behind accepts it, too."""
-        do("env", "ASAN_OPTIONS=verify_asan_link_order=0", "faketime", "-f", "-1h", BUILD + "/biomatch", "cert", *arguments)
+        do(*FAKETIME, "-f", "-1h", BUILD + "/biomatch", "cert", *arguments)
 
     def password(self, user):
         return self.passwords.setdefault(user, secrets.token_hex(16))

@@ -21,7 +21,7 @@ os.environ.setdefault("GRPC_VERBOSITY", "NONE")  # connections fail all the time
 import grpc  # noqa: E402
 
 import machines
-from harness import BUILD, ROOT, WAIT, digests, moved_clock, run, wait_for
+from harness import BUILD, ROOT, WAIT, digests, moved_clock, preloaded, run, wait_for
 from history import History, check
 from messages import admin, common, enrolment, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, read, told
@@ -455,7 +455,7 @@ class MachinesTest(unittest.TestCase):
     @only_long
     def test_control_warning_ignored(self):
         self.bring_up(patience="15s", patroni=(PATIENT,),
-                      variables={"LD_PRELOAD": BUILD + "/tests/e2e/deaf.so", "ASAN_OPTIONS": "verify_asan_link_order=0"})
+                      variables=preloaded(BUILD + "/tests/e2e/deaf.so"))
         self.holds(self.lose_what_waits(), "missing at the end")
 
     @only_long

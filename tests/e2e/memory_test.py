@@ -23,7 +23,7 @@ import grpc
 
 from country import Country
 from facefirst import LANES, LOOSE, Walk
-from harness import BUILD, ROOT, wait_for
+from harness import BUILD, ROOT, preloaded, wait_for
 from messages import admin, analysis, cases, common, enrolment, health, lanes, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, dg2, picture, told
 
@@ -73,7 +73,7 @@ class MemoryTest(Served):
         if self.allocator is None:
             self.allocator = Allocator(self.path("allocator"))
         return super().start(environment={
-            "LD_PRELOAD": os.path.abspath(BUILD + "/tests/crash/alloc.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
+            **preloaded(BUILD + "/tests/crash/alloc.so"),
             "ALLOC_CONTROL": self.path("allocator"), "ALLOC_TRACE": self.path("trace")}, **options)
 
     @contextlib.contextmanager

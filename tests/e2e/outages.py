@@ -16,7 +16,7 @@ import unittest.mock
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from harness import BUILD, ROOT, own_port, run, wait_for
+from harness import BUILD, ROOT, own_port, preloaded, run, wait_for
 from revocable import Revocable
 from served import PEOPLE, POLICY, read
 
@@ -86,10 +86,10 @@ class Outages(Revocable):
         self.go(0)
         self.slow_disk(0)
         self.enterContext(unittest.mock.patch.dict(os.environ, {
-            "LD_PRELOAD": ":".join([*faketime, BUILD + "/tests/e2e/slow.so"]), "FAKETIME_TIMESTAMP_FILE": self.clock + "/now", "FAKETIME_FMT": "%s",
+            **preloaded(*faketime, BUILD + "/tests/e2e/slow.so"), "FAKETIME_TIMESTAMP_FILE": self.clock + "/now", "FAKETIME_FMT": "%s",
             "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1", "SLOW_MS": self.clock + "/slow",
             "FAKETIME_FORCE_MONOTONIC_FIX": "0",  # with it, every timed wait on the monotonic clock ends at once
-            "ASAN_OPTIONS": "verify_asan_link_order=0"}))
+        }))
         self.ports = own_port(self), own_port(self)
         super().setUp()
 

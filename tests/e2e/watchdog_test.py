@@ -9,7 +9,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, WAIT, wait_for
+from harness import BUILD, ROOT, WAIT, preloaded, wait_for
 from messages import admin, common, matching
 from served import ADMIN, MATCHING, Client, Served, picture
 
@@ -28,8 +28,7 @@ class Watched(Served):
             self.notify.bind(self.path("notify"))
             self.addCleanup(self.notify.close)
         return super().start(environment={
-            "NOTIFY_SOCKET": self.path("notify"), "LD_PRELOAD": os.path.abspath(BUILD + "/tests/crash/shim.so"),
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0",
+            "NOTIFY_SOCKET": self.path("notify"), **preloaded(BUILD + "/tests/crash/shim.so"),
             **{name: self.path(value) if name != "SHIM_FAIL" else value for name, value in self.shim.items()}}, **options)
 
     def watchdog_told(self, seconds):

@@ -1,12 +1,11 @@
 #!/usr/bin/python3 -B
 """Counts the work that calls order from face workers: each model reads a picture once, and computes only what is used."""
 import itertools
-import os
 import pathlib
 import re
 import unittest
 
-from harness import BUILD, wait_for
+from harness import BUILD, preloaded, wait_for
 from messages import admin, analysis, cases, common, enrolment
 from served import ADMIN, ANALYSIS, ENROLMENT, POLICY, Client, Served, picture
 from staging import Staged
@@ -21,8 +20,7 @@ REQUESTS = map(str, itertools.count())
 
 class Counted(Served):
     def start(self, **options):
-        return super().start(environment={"LD_PRELOAD": os.path.abspath(BUILD + "/tests/e2e/orders.so"), "ORDERS_FILE": self.path("orders"),
-                                          "ASAN_OPTIONS": "verify_asan_link_order=0"}, **options)
+        return super().start(environment={**preloaded(BUILD + "/tests/e2e/orders.so"), "ORDERS_FILE": self.path("orders")}, **options)
 
     def orders(self):
         """Returns the orders since the last time."""
