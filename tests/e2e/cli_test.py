@@ -10,7 +10,7 @@ import unittest
 
 from PIL import Image
 
-from harness import BUILD, FAKETIME, ROOT, WAIT, needs, run, wait_for
+from harness import BUILD, ROOT, WAIT, moved_clock, needs, run, wait_for
 from served import GROUP, PEOPLE, Served, picture, read
 
 
@@ -73,8 +73,7 @@ class ConnectionTest(Served):
     def test_causes(self):
         pki = ["--target=localhost:%d" % self.daemon.port, "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]
         self.assertRegex(self.health(*pki, "--ca=/nope.pem")[1], "/nope.pem: No such file or directory")
-        late = run(*FAKETIME, "+3 years",
-                   BUILD + "/biomatch", "health", *pki, "--ca=" + self.path("pki/ca.pem"))
+        late = run(BUILD + "/biomatch", "health", *pki, "--ca=" + self.path("pki/ca.pem"), env=os.environ | moved_clock("+3y"))
         self.assertRegex(late.stderr, r"expired \(valid from 20..-.*Z to 20..-.*Z, this clock says 20..-")
         self.assertIn("cannot read %s: No such file" % self.path("none.pem"),
                       biomatch("cert", "endpoint", self.path("none"), self.path("x"), "biomatch://example/hall/lane/1").stderr)

@@ -47,8 +47,6 @@ def choose_pack():
 FETCHED = choose_pack()
 MODEL = "/".join(os.path.basename(FETCHED).split("-"))
 WAIT = 180  # seconds; longer than anything takes on a loaded machine
-ANY_LINK_ORDER = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-FAKETIME = ("env", "ASAN_OPTIONS=" + ANY_LINK_ORDER, "faketime")
 os.environ["PATH"] += ":" + os.path.join(ROOT, "build/prometheus/usr/bin")  # where scripts/setup unpacks it
 os.environ["PATH"] += ":/usr/sbin"  # haproxy, which ordinary users may run, too
 # No addresses, so a test without a server of its own asks none.
@@ -134,11 +132,13 @@ def load_sanitizer():
 
 def preloaded(*libraries):
     """The variables of a program that loads these libraries first, even before AddressSanitizer's."""
-    return {"LD_PRELOAD": ":".join(libraries), "ASAN_OPTIONS": ANY_LINK_ORDER}
+    return {"LD_PRELOAD": ":".join(libraries), "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
 
 
 def moved_clock(by):
-    """The variables of a program whose clock is wrong."""
+    """The variables of a program whose clock is wrong.
+
+    Tests do not use the command `faketime`. It fails if a killed program with the same process id has left its semaphore."""
     return {**preloaded(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]), "FAKETIME": by,
             "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
 

@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-from harness import BUILD, FAKETIME, PACK, ROOT, WAIT, Daemon, Folder, fetch, preloaded, run, samples, wait_for
+from harness import BUILD, PACK, ROOT, WAIT, Daemon, Folder, fetch, moved_clock, preloaded, run, samples, wait_for
 
 DIR = "/dev/shm"
 ETCD = os.path.join(ROOT, "build/etcd/usr/bin/etcd")
@@ -326,7 +326,7 @@ class Cluster:
     @staticmethod
     def cert(*arguments):
         """As if it was made an hour ago: a machine whose clock is behind accepts it, too."""
-        do(*FAKETIME, "-f", "-1h", BUILD + "/biomatch", "cert", *arguments)
+        do(BUILD + "/biomatch", "cert", *arguments, env=os.environ | moved_clock("-1h"))
 
     def password(self, user):
         return self.passwords.setdefault(user, secrets.token_hex(16))

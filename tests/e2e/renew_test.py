@@ -7,7 +7,7 @@ import signal
 import stat
 import unittest
 
-from harness import BUILD, FAKETIME, ROOT, Place, own_port, run, wait_for
+from harness import BUILD, ROOT, Place, moved_clock, own_port, run, wait_for
 
 
 with open(ROOT + "/config/policy.yaml", encoding="utf-8") as shipped:
@@ -47,8 +47,8 @@ class Renewal(Place):
         """Another server's certificate, made at another time, in the place of the present one."""
         for name in ("server.pem", "server.key"):
             os.remove(self.path("pki/" + name))
-        done = run(*FAKETIME, "-f", when, BUILD + "/biomatch", "cert", "server",
-                   *arguments, self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1")
+        done = run(BUILD + "/biomatch", "cert", "server", *arguments, self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1",
+                   env=os.environ | moved_clock(when))
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def reload(self, daemon, event):

@@ -13,7 +13,7 @@ import unittest
 import grpc
 
 from http2 import DATA, END_HEADERS, END_STREAM, HEADERS, HEALTH, Peer, context, frame, message, request
-from harness import BUILD, ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, moved_clock, run, wait_for
 from attacks import VERIFY
 from hostile import EXHAUSTED, LATE, SANITIZED, TIMES, Hostile
 from messages import analysis, common, enrolment, health
@@ -145,7 +145,7 @@ class Strangers(Hostile):
                         ("x509", "-req", "-in", self.path(name + ".csr"), "-days", days,
                          "-CA", self.path(ca + ".pem"), "-CAkey", self.path(ca + ".key"), "-CAcreateserial",
                          "-extfile", self.path(name + ".ext"), "-out", self.path("pki/%s.pem" % name))):
-            done = run(*(("faketime", start) if start else ()), "openssl", *command)
+            done = run("openssl", *command, env=os.environ | (moved_clock(start) if start else {}))
             self.assertEqual(done.returncode, 0, done.stderr)
 
     def refused(self, tls):
@@ -171,8 +171,8 @@ class Strangers(Hostile):
         client = uri + "extendedKeyUsage=clientAuth\n"
         self.cert("ca", self.path("pki/other"))
         self.make("foreign", client, ca="pki/other")
-        self.make("expired", client, start="2020-01-01 00:00:00")
-        self.make("early", client, start="+30 days")
+        self.make("expired", client, start="-30d")
+        self.make("early", client, start="+30d")
         self.make("server_only", uri + "extendedKeyUsage=serverAuth\n")
         self.make("leaf", client + "basicConstraints=critical,CA:FALSE\n")
         self.make("below_leaf", client, ca="pki/leaf")
