@@ -45,7 +45,7 @@
  * A released version never gets another kind of record, because its release would open the store
  * and ignore the record. tests/e2e/released_records_test.py checks this.
  */
-#define STORE_VERSION     14u
+#define STORE_VERSION     15u
 #define STORE_VERSION_OLD 1u
 
 /* In front of vectors, so that in the map they begin on a 64-byte boundary. */
