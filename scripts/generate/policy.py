@@ -34,8 +34,6 @@ def table_row(key: str, option: Row, operations: Row) -> str:
     row: Row = {"key": c_text(key), "words": c_text(option.get("words")), "kind": "&policy_kind_" + kind, "at": f"AT({field})",
                 "size": f"SIZE({field})", "unset": c_text(option.get("unset", "none")),
                 "used_by": mask(option.get("for", "all"), operations), "required_by": mask(option.get("required", []), operations)}
-    if example := option.get("example", option.get("default", option.get("choices", ["false" if kind == "flag" else None])[0])):
-        row["example"] = c_text(example)
     if kind in ("names", "types", "languages"):
         row["count_at"] = f"AT(n_{field})"
     if option.get("quiet"):
@@ -122,10 +120,8 @@ def replay_rows(operations: Row) -> list[str]:
 def generate(files: Files) -> None:
     operations, options = load(OPERATIONS), load(PURPOSE)
     check(OPERATIONS, operations, "text replay", "traits")
-    check(PURPOSE, options, "kind text", "words quiet field range choices default implied example unset constants for required")
+    check(PURPOSE, options, "kind text", "words quiet field range choices default implied unset constants for required")
     for key, option in options.items():
-        if "required" in option and "example" not in option:
-            raise SourceError(f"{PURPOSE}: {key} is required, so it needs an example")
         if key != "name" and "words" not in option:
             raise SourceError(f"{PURPOSE}: {key} needs words, or an approver would not see that it changes")
     files.put_c("src/policy/operations.gen.h", OPERATIONS,

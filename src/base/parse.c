@@ -68,7 +68,17 @@ int parse_bool(const char *s, bool *out)
 struct unit {
 	const char *suffix;
 	uint64_t factor;
+	const char *word; /* NULL for none */
 };
+
+/* A word may have a space before it, and may be in the plural. */
+static bool parse_is_word(const char *s, const char *word)
+{
+	const size_t len = strlen(word);
+
+	s += *s == ' ';
+	return !strncmp(s, word, len) && (!s[len] || !strcmp(s + len, "s"));
+}
 
 static int parse_with_unit(const char *s, const struct unit *units, size_t n, uint64_t min,
 			   uint64_t max, uint64_t *out)
@@ -79,7 +89,8 @@ static int parse_with_unit(const char *s, const struct unit *units, size_t n, ui
 	if (parse_digits(s, &v, &rest))
 		return BM_EINVAL;
 	for (size_t i = 0; i < n; i++) {
-		if (!strcmp(rest, units[i].suffix)) {
+		if (!strcmp(rest, units[i].suffix) ||
+		    (units[i].word && parse_is_word(rest, units[i].word))) {
 			if (__builtin_mul_overflow(v, units[i].factor, &v))
 				return BM_EINVAL;
 			return in_range(v, min, max, out);
@@ -91,11 +102,11 @@ static int parse_with_unit(const char *s, const struct unit *units, size_t n, ui
 int parse_size(const char *s, uint64_t min, uint64_t max, uint64_t *out)
 {
 	static const struct unit units[] = {
-		{"", 1},
-		{"KiB", UINT64_C(1) << 10},
-		{"MiB", UINT64_C(1) << 20},
-		{"GiB", UINT64_C(1) << 30},
-		{"TiB", UINT64_C(1) << 40},
+		{"", 1, NULL},
+		{"KiB", UINT64_C(1) << 10, NULL},
+		{"MiB", UINT64_C(1) << 20, NULL},
+		{"GiB", UINT64_C(1) << 30, NULL},
+		{"TiB", UINT64_C(1) << 40, NULL},
 	};
 
 	return parse_with_unit(s, units, sizeof(units) / sizeof(units[0]), min, max, out);
@@ -103,9 +114,12 @@ int parse_size(const char *s, uint64_t min, uint64_t max, uint64_t *out)
 
 int parse_duration_ms(const char *s, uint64_t min, uint64_t max, uint64_t *out)
 {
+	/* A month has no fixed length, so it is no unit. */
 	static const struct unit units[] = {
-		{"ms", 1},          {"s", 1000},         {"m", 60 * 1000},
-		{"h", 3600 * 1000}, {"d", CLOCK_DAY_MS}, {"y", PARSE_YEAR_MS},
+		{"ms", 1, "millisecond"},     {"s", 1000, "second"},
+		{"m", 60 * 1000, "minute"},   {"h", 3600 * 1000, "hour"},
+		{"d", CLOCK_DAY_MS, "day"},   {"week", 7 * CLOCK_DAY_MS, "week"},
+		{"y", PARSE_YEAR_MS, "year"},
 	};
 
 	return parse_with_unit(s, units, sizeof(units) / sizeof(units[0]), min, max, out);

@@ -24,7 +24,7 @@ int parse_bool(const char *s, bool *out) BM_MUST_CHECK;
 int parse_size(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
 
 #define PARSE_YEAR_MS (UINT64_C(365) * CLOCK_DAY_MS)
-/* A duration in milliseconds: digits with "ms", "s", "m", "h", "d" or "y". */
+/* A duration in milliseconds: digits with "ms", "s", "m", "h", "d" or "y", or as in "7 days". */
 int parse_duration_ms(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
 
 #define PARSE_HOST_MAX 127

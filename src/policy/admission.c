@@ -39,24 +39,22 @@ static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *
 	int error = 0;
 
 	out->name = map->key;
-	for (const struct yaml_value *v = map->first; !error && v; v = v->next) {
+	for (const struct yaml_value *v = map->first; v; v = v->next) {
 		const struct policy_option *option = policy_find_option(v->key);
 
 		if (!strcmp(v->key, "standing"))
-			error = policy_read_name(l, v, &out->standing);
+			error = policy_worse(error, policy_read_name(l, v, &out->standing));
 		else if (option)
-			error = option->kind->load(l, option, v, &out->rules);
+			error = policy_worse(error, option->kind->load(l, option, v, &out->rules));
 	}
 	if (error || !l->pack || !out->rules.target_fmr ||
 	    !pack_threshold(l->pack,
 			    policy_search_fmr(out->rules.target_fmr, POLICY_DEFAULT_REFERENCES),
 			    &score, &smallest))
 		return error;
-	policy_propose(l, map, "target_fmr", "%g",
-		       policy_least_target(smallest, POLICY_DEFAULT_REFERENCES));
 	return POLICY_FAIL(l, map,
 			   "gallery \"%s\": target_fmr %g is beyond what calibration %s supports "
-			   "for %d references; raise it above %g",
+			   "for %d references; if you raise it above %g, more strangers match",
 			   out->name, out->rules.target_fmr, l->pack->calibration_id,
 			   POLICY_DEFAULT_REFERENCES, smallest * POLICY_DEFAULT_REFERENCES);
 }
@@ -83,10 +81,10 @@ int policy_load_admission(struct policy_loader *l, const struct yaml_value *map)
 	policy->galleries = arena_alloc(&policy->arena, (n + 1) * sizeof(*policy->galleries));
 	if (!policy->galleries)
 		return BM_ENOMEM;
-	for (const struct yaml_value *v = first; !error && v; v = v->next) {
+	for (const struct yaml_value *v = first; v; v = v->next) {
 		struct gallery_rules *gallery = &policy->galleries[policy->n_galleries++];
 
-		error = gallery_rules_load(l, v, gallery);
+		error = policy_worse(error, gallery_rules_load(l, v, gallery));
 		if (gallery->standing)
 			gallery_rules_mark_purposes(policy, gallery->name);
 	}

@@ -1,7 +1,6 @@
 /* The option `cases` of a purpose: which decisions officers make. */
 #include <string.h>
 
-#include "base/parse.h"
 #include "option.h"
 
 #define CASES_MAX_RANK 99
@@ -29,27 +28,40 @@ static int cases_load_open(const struct yaml_value *list, uint32_t *out)
 	return 0;
 }
 
-static int cases_load_value(const struct yaml_value *v, struct policy_cases *out)
+static int cases_read_kinds(struct policy_loader *l, const struct yaml_value *v, uint32_t *out)
+{
+	if (cases_load_open(v, out))
+		return POLICY_FAIL(
+			l, v,
+			"%s needs a list with some of [refer, uncertain, duplicate, faces_differ]",
+			v->key);
+	return 0;
+}
+
+static int cases_load_value(struct policy_loader *l, const struct yaml_value *v,
+			    struct policy_cases *out)
 {
 	uint64_t rank = 0;
-	int error = BM_EINVAL;
+	int error;
 
 	if (!strcmp(v->key, "open"))
-		return cases_load_open(v, &out->open);
+		return cases_read_kinds(l, v, &out->open);
 	if (!strcmp(v->key, "second_officer"))
-		return cases_load_open(v, &out->second_officer);
-	if (v->kind != YAML_SCALAR)
-		return BM_EINVAL;
+		return cases_read_kinds(l, v, &out->second_officer);
 	if (!strcmp(v->key, "within"))
-		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->within_ms);
+		return policy_read_time(l, v, 1000, POLICY_MAX_CASE_MS, &out->within_ms);
 	if (!strcmp(v->key, "keep"))
-		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->keep_ms);
+		return policy_read_time(l, v, 1000, POLICY_MAX_CASE_MS, &out->keep_ms);
 	if (!strcmp(v->key, "refer_for"))
-		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->refer_ms);
+		return policy_read_time(l, v, 1000, POLICY_MAX_CASE_MS, &out->refer_ms);
 	if (!strcmp(v->key, "keep_image"))
-		return policy_parse_keep(v->text, &out->keep_image);
-	if (!strcmp(v->key, "min_rank"))
-		error = parse_uint(v->text, 1, CASES_MAX_RANK, &rank);
+		return policy_read_keep(l, v, &out->keep_image);
+	if (strcmp(v->key, "min_rank") != 0)
+		return POLICY_FAIL(l, v,
+				   "cases has open, second_officer, keep, within, refer_for, "
+				   "min_rank and keep_image, not \"%s\"",
+				   v->key);
+	error = policy_read_count(l, v, 1, CASES_MAX_RANK, &rank);
 	out->min_rank = (unsigned)rank;
 	return error;
 }
@@ -58,31 +70,25 @@ static int cases_load(struct policy_loader *l, const struct policy_option *o,
 		      const struct yaml_value *map, struct policy_purpose *p)
 {
 	struct policy_cases *out = &p->cases;
+	int error = 0;
 
 	(void)o;
-	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; v;
-	     v = v->next) {
-		if (cases_load_value(v, out))
-			return POLICY_FAIL(
-				l, v,
-				"cases has open (a list of refer, uncertain, duplicate and "
-				"faces_differ), second_officer (some of these), keep, within and "
-				"refer_for (times, as in 30d), min_rank "
-				"(1 to %d) and keep_image (true, false or portrait), no such %s",
-				CASES_MAX_RANK, v->key);
-	}
+	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; v; v = v->next)
+		error = policy_worse(error, cases_load_value(l, v, out));
+	if (error)
+		return error;
 	if (!out->open || !out->keep_ms)
 		return POLICY_FAIL(
 			l, map, "cases needs open and keep, as in {open: [uncertain], keep: 30d}");
 	if (out->second_officer & ~out->open)
-		return POLICY_FAIL_UNWANTED(l, yaml_find(map, "second_officer"),
-					    "second_officer names a kind of case that open lacks");
+		return POLICY_FAIL(l, yaml_find(map, "second_officer"),
+				   "second_officer names a kind of case that open lacks");
 	if (!out->within_ms)
 		out->within_ms = out->keep_ms;
 	if (out->within_ms > out->keep_ms)
-		return POLICY_FAIL_UNWANTED(
-			l, yaml_find(map, "within"),
-			"cases are erased before the time to decide them is over");
+		return POLICY_FAIL(l, yaml_find(map, "within"),
+				   "cases are erased before the time to decide them is over; "
+				   "within must not be longer than keep");
 	return 0;
 }
 

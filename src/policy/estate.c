@@ -158,8 +158,8 @@ static int estate_refuse_rule(const struct policy *policy, const struct yaml_val
 			      const char *rule, char *message)
 {
 	if (!v->text)
-		return yaml_fail(policy->tree, v, message, "%s %s", v->key, rule);
-	return yaml_fail(policy->tree, v, message, "%s: \"%.80s\" %s", v->key, v->text, rule);
+		return policy_fail(policy, v, message, "%s %s", v->key, rule);
+	return policy_fail(policy, v, message, "%s: \"%.80s\" %s", v->key, v->text, rule);
 }
 
 /* Says which rule an option of a group breaks. */
@@ -174,18 +174,20 @@ static int estate_refuse_value(const struct policy *policy, const struct yaml_va
 			return estate_refuse_rule(policy, v, estate_rules[i].rule, message);
 	}
 	if (!strcmp(v->key, "region"))
-		return yaml_fail(policy->tree, v, message,
-				 "region needs left before right and top before bottom, in shares "
-				 "of the picture from 0 to 1, and no other option, as in {left: 0, "
-				 "right: 0.5}");
+		return policy_fail(
+			policy, v, message,
+			"region needs left before right and top before bottom, in shares "
+			"of the picture from 0 to 1, and no other option, as in {left: 0, "
+			"right: 0.5}");
 	if (is_supplier && estate_read_name(v, &name))
 		return estate_refuse_rule(policy, v, ESTATE_NAME "acme", message);
 	if (is_supplier || !strcmp(v->key, "groups"))
-		return yaml_fail(policy->tree, v, message,
-				 "a supplier comes first, and then the list of its groups, as in "
-				 "{supplier: acme, groups: [{site: hall, class: lane, count: 1}]}");
-	return yaml_fail(
-		policy->tree, v, message,
+		return policy_fail(
+			policy, v, message,
+			"a supplier comes first, and then the list of its groups, as in "
+			"{supplier: acme, groups: [{site: hall, class: lane, count: 1}]}");
+	return policy_fail(
+		policy, v, message,
 		"a group of the estate has no option \"%.64s\"; it has site, class, count, "
 		"first, retired, from, until, any_site, region, camera and judges_liveness",
 		v->key);
@@ -195,6 +197,7 @@ static int estate_load_group(struct policy *policy, const struct yaml_value *map
 			     const char *supplier, char *message)
 {
 	struct estate_group *group = &policy->groups[policy->n_groups];
+	int error = 0;
 
 	*group = (struct estate_group){.first = 1,
 				       .supplier = supplier,
@@ -203,34 +206,37 @@ static int estate_load_group(struct policy *policy, const struct yaml_value *map
 				       .until_ms = INT64_MAX};
 	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; v;
 	     v = v->next) {
-		int error = estate_read_value(policy, v, group);
+		const int fault = estate_read_value(policy, v, group);
 
-		if (error == BM_ENOMEM)
-			return error;
-		if (error)
-			return estate_refuse_value(policy, v, message);
+		if (fault == BM_ENOMEM)
+			return fault;
+		if (fault)
+			error = estate_refuse_value(policy, v, message);
 	}
+	if (error)
+		return error;
 	if (!group->site || !group->class || !group->count)
-		return yaml_fail(
-			policy->tree, map, message,
+		return policy_fail(
+			policy, map, message,
 			"a group of the estate needs site, class and count, as in {site: hall, "
 			"class: lane, count: 1}; this one has no %s",
 			!group->site    ? "site"
 			: !group->class ? "class"
 					: "count");
 	if (group->from_ms >= group->until_ms)
-		return yaml_fail(policy->tree, map, message,
-				 "a group of the estate ends before it begins; until must be a "
-				 "later day than from");
+		return policy_fail(policy, map, message,
+				   "a group of the estate ends before it begins; until must be a "
+				   "later day than from");
 	for (size_t i = 0; i < policy->n_groups; i++) {
 		const struct estate_group *other = &policy->groups[i];
 
 		if (estate_overlaps(other, group))
-			return yaml_fail(
-				policy->tree, map, message,
+			return policy_fail(
+				policy, map, message,
 				"the estate lists %s at %s twice%s: an earlier group has the "
 				"numbers "
-				"%" PRIu64 " to %" PRIu64 "; give this one `first: %" PRIu64 "`",
+				"%" PRIu64 " to %" PRIu64
+				"; further endpoints need `first: %" PRIu64 "`",
 				group->class, group->site,
 				strcmp(other->site, group->site) ? ", because of any_site" : "",
 				other->first, other->first + other->count - 1,
@@ -269,8 +275,8 @@ static int estate_load_groups(struct policy *policy, const struct yaml_value *li
 {
 	int error = 0;
 
-	for (const struct yaml_value *v = list->first; !error && v; v = v->next)
-		error = estate_load_group(policy, v, supplier, message);
+	for (const struct yaml_value *v = list->first; v; v = v->next)
+		error = policy_worse(error, estate_load_group(policy, v, supplier, message));
 	return error;
 }
 
@@ -279,18 +285,19 @@ int estate_load(struct policy *policy, const struct yaml_value *list, char *mess
 	int error = 0;
 
 	if (list->kind != YAML_LIST || !list->first)
-		return yaml_fail(policy->tree, list, message,
-				 "estate needs a list, as in [{site: s, class: c, count: 1}]");
+		return policy_fail(policy, list, message,
+				   "estate needs a list, as in [{site: s, class: c, count: 1}]");
 	policy->groups =
 		arena_alloc(&policy->arena, (estate_count(list) + 1) * sizeof(*policy->groups));
 	if (!policy->groups)
 		return BM_ENOMEM;
-	for (const struct yaml_value *v = list->first; !error && v; v = v->next) {
+	for (const struct yaml_value *v = list->first; v; v = v->next) {
 		const char *supplier = "";
 		const struct yaml_value *groups = estate_groups_of(v, &supplier);
 
-		error = groups ? estate_load_groups(policy, groups, supplier, message)
-			       : estate_load_group(policy, v, "", message);
+		error = policy_worse(error,
+				     groups ? estate_load_groups(policy, groups, supplier, message)
+					    : estate_load_group(policy, v, "", message));
 	}
 	return error;
 }
@@ -312,45 +319,57 @@ static int estate_check_any_site(const struct policy *policy, const struct yaml_
 		const struct estate_group *group = &policy->groups[i];
 
 		if (group->any_site && estate_serves(policy, group))
-			return yaml_fail(policy->tree, at, message,
-					 "class %s serves travellers, so it cannot have any_site; "
-					 "list a group for each site",
-					 group->class);
+			return policy_fail(
+				policy, at, message,
+				"class %s serves travellers, so it cannot have any_site; "
+				"list a group for each site",
+				group->class);
 	}
 	return 0;
 }
 
-int estate_check(const struct policy *policy, const struct yaml_value *at, char *message)
+static int estate_check_purpose(const struct policy *policy, const struct policy_purpose *p,
+				const struct yaml_value *at, char *message)
 {
-	for (size_t i = 0; i < policy->n_purposes; i++) {
-		const struct policy_purpose *p = &policy->purposes[i];
+	int error = 0;
 
-		for (size_t j = 0; policy->n_groups && j < p->n_classes; j++) {
-			if (strcmp(p->classes[j], "*") && !estate_has_class(policy, p->classes[j]))
-				return yaml_fail(policy->tree, at, message,
-						 "purpose \"%s\" is for class %s, of which the "
-						 "estate has none",
-						 p->name, p->classes[j]);
-		}
-		for (size_t j = 0; j < p->n_suppliers; j++) {
-			if (!estate_has_supplier(policy, p->suppliers[j]))
-				return yaml_fail(policy->tree, at, message,
-						 "purpose \"%s\" is for supplier %s, of whom the "
-						 "estate has no endpoints",
-						 p->name, p->suppliers[j]);
-		}
-		for (size_t j = 0; j < p->pad_thresholds.n; j++) {
-			const char *supplier = p->pad_thresholds.list[j].supplier;
-
-			if (supplier && !estate_has_supplier(policy, supplier))
-				return yaml_fail(policy->tree, at, message,
-						 "purpose \"%s\" has a liveness threshold for "
-						 "supplier %s, of whom the "
-						 "estate has no endpoints",
-						 p->name, supplier);
-		}
+	for (size_t j = 0; policy->n_groups && j < p->n_classes; j++) {
+		if (strcmp(p->classes[j], "*") && !estate_has_class(policy, p->classes[j]))
+			error = policy_fail(policy, at, message,
+					    "purpose \"%s\" is for class %s, of which the "
+					    "estate has none",
+					    p->name, p->classes[j]);
 	}
-	return estate_check_any_site(policy, at, message);
+	for (size_t j = 0; j < p->n_suppliers; j++) {
+		if (!estate_has_supplier(policy, p->suppliers[j]))
+			error = policy_fail(policy, at, message,
+					    "purpose \"%s\" is for supplier %s, of whom the "
+					    "estate has no endpoints",
+					    p->name, p->suppliers[j]);
+	}
+	for (size_t j = 0; j < p->pad_thresholds.n; j++) {
+		const char *supplier = p->pad_thresholds.list[j].supplier;
+
+		if (supplier && !estate_has_supplier(policy, supplier))
+			error = policy_fail(policy, at, message,
+					    "purpose \"%s\" has a liveness threshold for "
+					    "supplier %s, of whom the "
+					    "estate has no endpoints",
+					    p->name, supplier);
+	}
+	return error;
+}
+
+int estate_check(const struct policy *policy, char *message)
+{
+	const struct yaml_value *root = yaml_tree_root(policy->tree);
+	const struct yaml_value *list = yaml_find(root, "purposes");
+	const struct policy_purpose *p = policy->purposes;
+	int error = 0;
+
+	for (const struct yaml_value *map = list ? list->first : NULL; map; map = map->next, p++)
+		error = policy_worse(error, estate_check_purpose(policy, p, map, message));
+	return policy_worse(error, estate_check_any_site(policy, root, message));
 }
 
 static bool estate_is_retired(const struct estate_group *group, uint64_t number)

@@ -51,10 +51,11 @@ int policy_check_galleries(const struct policy *policy, char *message)
 {
 	const struct yaml_value *map = rules_of(policy);
 	struct id_rule rule;
+	int error = 0;
 
 	if (map->kind != YAML_MAP)
-		return yaml_fail(
-			policy->tree, map, message,
+		return policy_fail(
+			policy, map, message,
 			"galleries needs a rule for each name, as in {staff: {case: upper}}");
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
 		const struct yaml_value *at = v;
@@ -62,10 +63,10 @@ int policy_check_galleries(const struct policy *policy, char *message)
 							       : NAME_OF_GALLERY_RULE;
 
 		if (fault)
-			return yaml_fail(policy->tree, at, message, "gallery \"%.64s\": %s", v->key,
-					 fault);
+			error = policy_fail(policy, at, message, "gallery \"%.64s\": %s", v->key,
+					    fault);
 	}
-	return 0;
+	return error;
 }
 
 static struct id_rule rules_find(const struct policy *policy, const char *name)

@@ -127,33 +127,37 @@ static bool hours_name_group(const struct policy *policy, const char *key)
 
 static int hours_load_sites(struct policy *policy, const struct yaml_value *map, char *message)
 {
+	int error = 0;
+
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
 		if (!hours_name_group(policy, v->key))
-			return yaml_fail(policy->tree, v, message,
-					 "opening: the estate has no SITE or SITE/CLASS \"%.128s\"",
-					 v->key);
+			error = policy_fail(
+				policy, v, message,
+				"opening: the estate has no SITE or SITE/CLASS \"%.128s\"", v->key);
 		if (!hours_are_valid(v))
-			return yaml_fail(policy->tree, v, message,
-					 "opening: %s needs hours as in 06:30-24:00 or [Mon-Fri "
-					 "09:00-17:00, Sat 09:00-12:30], or always, closed or "
-					 "irregular",
-					 v->key);
+			error = policy_fail(policy, v, message,
+					    "opening: %s needs hours as in 06:30-24:00 or [Mon-Fri "
+					    "09:00-17:00, Sat 09:00-12:30], or always, closed or "
+					    "irregular",
+					    v->key);
 	}
 	policy->opening.hours = map->first;
-	return 0;
+	return error;
 }
 
 static int hours_load_holidays(struct policy *policy, const struct yaml_value *list, char *message)
 {
+	int error = 0;
+
 	for (const struct yaml_value *v = list->first; v; v = v->next) {
 		int64_t day;
 
 		if (!v->text || utc_parse_day(v->text, &day))
-			return yaml_fail(policy->tree, v, message,
-					 "opening: a holiday is a day, as in 2026-12-25");
+			error = policy_fail(policy, v, message,
+					    "opening: a holiday is a day, as in 2026-12-25");
 	}
 	policy->opening.holidays = list->first;
-	return 0;
+	return error;
 }
 
 static bool hours_read_offset(const char *text, struct opening *out)
@@ -170,9 +174,10 @@ static bool hours_read_offset(const char *text, struct opening *out)
 
 static int hours_refuse(const struct policy *policy, const struct yaml_value *at, char *message)
 {
-	return yaml_fail(policy->tree, at, message,
-			 "opening has the form {max_wait: 1s to 1d, utc_offset: \"+08:00\", hours: "
-			 "{SITE: 06:30-24:00}, holidays: [2026-12-25]}");
+	return policy_fail(
+		policy, at, message,
+		"opening has the form {max_wait: 1s to 1d, utc_offset: \"+08:00\", hours: "
+		"{SITE: 06:30-24:00}, holidays: [2026-12-25]}");
 }
 
 static int hours_load_setting(struct policy *policy, const struct yaml_value *v, char *message)
@@ -200,8 +205,8 @@ int hours_load(struct policy *policy, const struct yaml_value *map, char *messag
 	if (map->kind != YAML_MAP)
 		return hours_refuse(policy, map, message);
 	policy->opening.all = map->first;
-	for (const struct yaml_value *v = map->first; !error && v; v = v->next)
-		error = hours_load_setting(policy, v, message);
+	for (const struct yaml_value *v = map->first; v; v = v->next)
+		error = policy_worse(error, hours_load_setting(policy, v, message));
 	return error;
 }
 

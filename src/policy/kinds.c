@@ -5,7 +5,8 @@
 #include "base/parse.h"
 #include "option.h"
 
-#define NAME_MAX_LEN 64
+#define NAME_MAX_LEN   64
+#define KINDS_TIME_LEN 24
 
 static void *kinds_field(struct policy_purpose *p, size_t at)
 {
@@ -77,7 +78,10 @@ static int read_names(struct policy_loader *l, const struct yaml_value *list,
 
 		if (v->kind != YAML_SCALAR ||
 		    (!all && policy_check_name(v->text, strlen(v->text), NAME_MAX_LEN - 1)))
-			return POLICY_FAIL(l, v, "%s holds something that is no name", list->key);
+			return POLICY_FAIL(l, v,
+					   "%s holds something that is no name; a name has 1 to %d "
+					   "letters, digits, '-', '_' and '.'",
+					   list->key, NAME_MAX_LEN - 1);
 		if (all && len > 1)
 			return POLICY_FAIL(l, v, "%s holds \"*\", which means all, beside others",
 					   list->key);
@@ -96,7 +100,7 @@ int policy_read_count(struct policy_loader *l, const struct yaml_value *v, uint6
 	return 0;
 }
 
-void policy_put_ms(uint64_t ms, FILE *out)
+static const char *kinds_format_ms(uint64_t ms, char out[KINDS_TIME_LEN])
 {
 	static const struct {
 		uint64_t ms;
@@ -106,7 +110,28 @@ void policy_put_ms(uint64_t ms, FILE *out)
 
 	while (ms % units[i].ms)
 		i++;
-	fprintf(out, "%" PRIu64 "%s", ms / units[i].ms, units[i].unit);
+	snprintf(out, KINDS_TIME_LEN, "%" PRIu64 "%s", ms / units[i].ms, units[i].unit);
+	return out;
+}
+
+void policy_put_ms(uint64_t ms, FILE *out)
+{
+	char text[KINDS_TIME_LEN];
+
+	fputs(kinds_format_ms(ms, text), out);
+}
+
+int policy_read_time(struct policy_loader *l, const struct yaml_value *v, uint64_t min_ms,
+		     uint64_t max_ms, uint64_t *out)
+{
+	char least[KINDS_TIME_LEN], most[KINDS_TIME_LEN];
+
+	if (v->kind == YAML_SCALAR && !parse_duration_ms(v->text, min_ms, max_ms, out))
+		return 0;
+	return POLICY_FAIL(l, v,
+			   "%s needs a time from %s to %s: a whole number, followed by seconds, "
+			   "minutes, hours, days, weeks or years",
+			   v->key, kinds_format_ms(min_ms, least), kinds_format_ms(max_ms, most));
 }
 
 void policy_put_set(uint32_t set, const char *const *names, FILE *out)
@@ -162,8 +187,8 @@ static int kinds_load_number(struct policy_loader *l, const struct policy_option
 	    !parse_double(v->text, o->least, o->most, kinds_field(p, o->at)))
 		return 0;
 	if (o->kind == &policy_kind_rate)
-		return POLICY_FAIL(l, v, "%s needs a rate from %s, as in 0.001", o->key,
-				   o->allowed);
+		return POLICY_FAIL(l, v, "%s needs a rate from %s; divide a percentage by 100",
+				   o->key, o->allowed);
 	return POLICY_FAIL(l, v, "%s needs a number from %s", o->key, o->allowed);
 }
 
@@ -200,13 +225,11 @@ static bool kinds_put_count(const struct policy_option *o, const struct policy_p
 static int kinds_load_time(struct policy_loader *l, const struct policy_option *o,
 			   const struct yaml_value *v, struct policy_purpose *p)
 {
-	uint64_t ms;
+	uint64_t ms = 0;
+	int error = policy_read_time(l, v, (uint64_t)o->least, (uint64_t)o->most, &ms);
 
-	if (v->kind != YAML_SCALAR ||
-	    parse_duration_ms(v->text, (uint64_t)o->least, (uint64_t)o->most, &ms))
-		return POLICY_FAIL(l, v, "%s needs a time from %s", o->key, o->allowed);
 	kinds_set_whole(o, p, ms);
-	return 0;
+	return error;
 }
 
 static bool kinds_put_time(const struct policy_option *o, const struct policy_purpose *p, FILE *out)
@@ -232,14 +255,15 @@ static bool kinds_put_flag(const struct policy_option *o, const struct policy_pu
 	return true;
 }
 
-int policy_parse_keep(const char *text, enum policy_keep *out)
+int policy_read_keep(struct policy_loader *l, const struct yaml_value *v, enum policy_keep *out)
 {
+	const char *text = v->text ?: "";
 	bool keeps;
 
 	if (!strcmp(text, "portrait"))
 		*out = POLICY_KEEP_PORTRAIT;
 	else if (parse_bool(text, &keeps))
-		return BM_EINVAL;
+		return POLICY_FAIL(l, v, "%s needs true or false, or portrait", v->key);
 	else
 		*out = keeps ? POLICY_KEEP_FILE : POLICY_KEEP_NOTHING;
 	return 0;
@@ -248,9 +272,7 @@ int policy_parse_keep(const char *text, enum policy_keep *out)
 static int kinds_load_keep(struct policy_loader *l, const struct policy_option *o,
 			   const struct yaml_value *v, struct policy_purpose *p)
 {
-	if (v->kind != YAML_SCALAR || policy_parse_keep(v->text, kinds_field(p, o->at)))
-		return POLICY_FAIL(l, v, "%s needs true or false, or portrait", o->key);
-	return 0;
+	return policy_read_keep(l, v, kinds_field(p, o->at));
 }
 
 static bool kinds_put_keep(const struct policy_option *o, const struct policy_purpose *p, FILE *out)

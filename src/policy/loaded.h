@@ -55,11 +55,24 @@ bool policy_is_for(const struct policy_purpose *purpose, const char *class, cons
 /* BM_EINVAL unless s is 1 to max bytes of a-z A-Z 0-9 '-' '_' '.'. */
 int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
 
+/*
+ * Appends a line "file:line: reason" to a message of POLICY_MESSAGE_LEN bytes, and returns
+ * BM_ECONF. The reason names the allowed forms. It must not guess a value, or advise to remove a
+ * wrong one: people follow such advice, also if it allows more than they meant.
+ */
+int policy_fail(const struct policy *policy, const struct yaml_value *at, char *message,
+		const char *format, ...) __attribute__((format(printf, 4, 5))) BM_MUST_CHECK;
+
+/* Joins the results of two independent checks. A lack of memory outranks a fault. */
+static inline int policy_worse(int earlier, int later)
+{
+	return earlier && later != BM_ENOMEM ? earlier : later;
+}
+
 /* Reads the list of groups, whose arrays come from the policy's arena. */
 int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
 /* The estate must have endpoints of every class and supplier that a purpose names. */
-int estate_check(const struct policy *policy, const struct yaml_value *at,
-		 char *message) BM_MUST_CHECK;
+int estate_check(const struct policy *policy, char *message) BM_MUST_CHECK;
 /* Returns the site that lists an endpoint: its own, or that of its group with any_site. */
 const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer);
 /* Returns whether people wait for the group's decisions, and it does not run the service. */

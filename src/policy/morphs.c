@@ -1,5 +1,4 @@
 /* The option `morphs` of a purpose: where the remainder of a brought photograph is searched. */
-#include <math.h>
 #include <string.h>
 
 #include "base/parse.h"
@@ -35,9 +34,8 @@ static int morphs_load(struct policy_loader *l, const struct policy_option *o,
 	int error = 0;
 
 	(void)o;
-	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; !error && v;
-	     v = v->next)
-		error = morphs_load_value(l, v, out);
+	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; v; v = v->next)
+		error = policy_worse(error, morphs_load_value(l, v, out));
 	if (!error && (!out->gallery || out->bpcer <= 0))
 		return POLICY_FAIL(l, map, "morphs needs all of " MORPHS_EXAMPLE);
 	return error;
@@ -47,21 +45,15 @@ static int morphs_check_rate(struct policy_loader *l, const struct yaml_value *a
 			     const struct policy_morphs *morphs)
 {
 	const double share = policy_search_fmr(morphs->bpcer, morphs->gallery_size);
-	double smallest, least;
+	double smallest;
 	float score;
 
 	if (!l->pack || !pack_remainder_threshold(l->pack, share, &score, &smallest))
 		return 0;
-	least = policy_least_target(smallest, morphs->gallery_size ?: 1);
-	if (least <= MORPHS_MAX_BPCER)
-		policy_propose(l, at, "bpcer", "%g", least);
-	else
-		policy_propose(l, at, "gallery_size", "%.0f",
-			       fmax(1, floor(morphs->bpcer / smallest)));
 	return POLICY_FAIL(
 		l, at,
 		"morphs: bpcer %g among %llu references needs a rate of %.3g for each, "
-		"the sample of model pack %s supports %g; raise bpcer, lower gallery_size, "
+		"the sample of model pack %s supports %g; raise bpcer, which refers more, "
 		"or measure more people with `biomatch calibrate --morphs`",
 		morphs->bpcer, (unsigned long long)morphs->gallery_size, share, l->pack->model,
 		smallest);
@@ -75,21 +67,15 @@ int policy_check_morphs(struct policy_loader *l, const struct yaml_value *map,
 
 	if (!p->morphs.gallery)
 		return p->cases.open && !(p->operations & others)
-			       ? POLICY_FAIL_UNWANTED(
-					 l, yaml_find(map, "cases"),
-					 "cases has no use with these operations, unless the "
-					 "purpose has morphs")
+			       ? POLICY_FAIL(l, yaml_find(map, "cases"),
+					     "cases has no use with these operations, unless the "
+					     "purpose has morphs")
 			       : 0;
 	if (p->rehearsal)
-		return POLICY_FAIL_UNWANTED(
-			l, at,
-			"a rehearsal searches for no morphs; ask it for the reason "
-			"UNCERTAIN, which is what an endpoint gets for one");
-	if (!p->refer_fmr)
-		policy_propose_refer_fmr(l, map, p);
-	else if (!(p->cases.open >> POLICY_CASE_UNCERTAIN & 1))
-		policy_propose_case(l, map, "uncertain");
-	else
+		return POLICY_FAIL(l, at,
+				   "a rehearsal searches for no morphs; ask it for the reason "
+				   "UNCERTAIN, which is what an endpoint gets for one");
+	if (p->refer_fmr && p->cases.open >> POLICY_CASE_UNCERTAIN & 1)
 		return morphs_check_rate(l, at, &p->morphs);
 	return POLICY_FAIL(l, at,
 			   "morphs needs refer_fmr, and cases with open: [uncertain], so "

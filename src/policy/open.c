@@ -1,7 +1,7 @@
 /* Opens a policy, or reports all its faults. */
 #include <stdlib.h>
 
-#include "mend.h"
+#include "option.h"
 #include "review.h"
 
 _Static_assert(POLICY_MESSAGE_LEN >= YAML_MESSAGE_LEN, "the message is handed through");
@@ -25,7 +25,7 @@ static int open_policy_of(struct yaml_tree *tree, const struct pack *pack, struc
 		return 0;
 	}
 	if (error == BM_ECONF)
-		policy_list_faults(tree, pack, message);
+		error = policy_worse(error, policy_review_further(policy, message));
 	if (error == BM_ENOMEM)
 		snprintf(message, POLICY_MESSAGE_LEN, "policy: %s", bm_error_text(error));
 	if (policy)
@@ -54,13 +54,4 @@ int policy_parse(struct bytes text, const struct pack *pack, struct policy **out
 	int error = yaml_tree_parse("policy", text, &tree, message);
 
 	return error ? error : open_policy_of(tree, pack, out, message);
-}
-
-int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
-{
-	const int error = policy_review_first(policy, message);
-
-	if (error)
-		policy_list_faults(policy->tree, NULL, message);
-	return error;
 }

@@ -7,63 +7,24 @@
 
 #include "loaded.h"
 
-#define POLICY_MEND_LEN 256
-
-enum policy_mend_kind {
-	POLICY_MEND_NONE,
-	POLICY_MEND_ADD, /* to the map or list */
-	POLICY_MEND_REPLACE,
-	POLICY_MEND_RENAME,
-	POLICY_MEND_REMOVE,
-};
-
-/* A change that removes a fault (mend.h). */
-struct policy_mend {
-	enum policy_mend_kind kind;
-	const struct yaml_value *at;
-	const char *key;            /* to add; static */
-	char text[POLICY_MEND_LEN]; /* the new value in YAML, or the new key */
-};
-
 struct policy_loader {
 	struct policy *policy;
 	const struct pack *pack;
-	char *message; /* YAML_MESSAGE_LEN bytes, for the first fault */
-	struct policy_mend mend;
+	char *message; /* POLICY_MESSAGE_LEN bytes, with the faults so far */
 };
 
-#define POLICY_FAIL(l, at, ...) yaml_fail((l)->policy->tree, at, (l)->message, __VA_ARGS__)
-/* The same for a value that has to be removed. */
-#define POLICY_FAIL_UNWANTED(l, at, ...)                                                           \
-	(policy_propose_removal(l, at), POLICY_FAIL(l, at, __VA_ARGS__))
-
-/*
- * A check of several options proposes its mend before it fails. This sets a key of a map, or
- * appends to a list if key is NULL. A malformed value needs no proposal.
- */
-void policy_propose(struct policy_loader *l, const struct yaml_value *map, const char *key,
-		    const char *format, ...) __attribute__((format(printf, 4, 5)));
-void policy_propose_removal(struct policy_loader *l, const struct yaml_value *at);
-/* Proposes that a purpose opens this kind of case. */
-void policy_propose_case(struct policy_loader *l, const struct yaml_value *map, const char *kind);
+#define POLICY_FAIL(l, at, ...) policy_fail((l)->policy, at, (l)->message, __VA_ARGS__)
 
 /* load.c: reads the policy's tree. The caller releases the policy's arena, also after a failure. */
 int policy_load(struct policy_loader *l) BM_MUST_CHECK;
-/* propose_estate.c: estate_load and estate_check, with a mend for their faults. */
-int policy_load_estate(struct policy_loader *l, const struct yaml_value *list) BM_MUST_CHECK;
-int policy_check_estate(struct policy_loader *l) BM_MUST_CHECK;
-/* review.c: as policy_review, up to the first fault. */
-int policy_review_first(const struct policy *policy, char *message) BM_MUST_CHECK;
+/* review.c: appends the faults of policy_review. The policy may be loaded in part. */
+int policy_review_further(const struct policy *policy, char *message) BM_MUST_CHECK;
 /* defaults.c */
 void policy_fill_defaults(const struct yaml_value *map, struct policy_purpose *p);
 
 /* targets.c: the calibration's sample must support what the purpose promises. */
 int policy_check_targets(struct policy_loader *l, const struct yaml_value *map,
 			 const struct policy_purpose *p) BM_MUST_CHECK;
-/* Returns the least target of two digits that leaves each of n comparisons the smallest rate. */
-double policy_least_target(double smallest, uint64_t n);
-void policy_propose_refer_fmr(struct policy_loader *l, const struct yaml_value *map,
-			      const struct policy_purpose *p);
 
 struct policy_option {
 	const char *key;
@@ -75,7 +36,6 @@ struct policy_option {
 	double least, most; /* a time in ms */
 	const char *choices[8];
 	const char *allowed;  /* the range or the choices, for messages */
-	const char *example;  /* a value that works, in YAML; NULL for none */
 	const char *unset;    /* what an empty or zero value means */
 	uint32_t used_by;     /* refused without one of these operations */
 	uint32_t required_by; /* missing is refused with one of these */
@@ -103,6 +63,8 @@ extern const struct policy_kind policy_kind_operations, policy_kind_types, polic
 
 /* Returns NULL if a purpose has no such option. */
 const struct policy_option *policy_find_option(const char *key);
+/* Returns the only option of which this key is a misspelling, or NULL. */
+const struct policy_option *policy_find_misspelt(const char *key);
 
 /* admission.c: the galleries' rules, which are loaded after the purposes. */
 bool policy_is_admission_key(const char *key);
@@ -118,14 +80,16 @@ int policy_read_name(struct policy_loader *l, const struct yaml_value *v,
 		     const char **out) BM_MUST_CHECK;
 int policy_read_count(struct policy_loader *l, const struct yaml_value *v, uint64_t min,
 		      uint64_t max, uint64_t *out) BM_MUST_CHECK;
+int policy_read_time(struct policy_loader *l, const struct yaml_value *v, uint64_t min_ms,
+		     uint64_t max_ms, uint64_t *out) BM_MUST_CHECK;
+/* Reads true, false or portrait. */
+int policy_read_keep(struct policy_loader *l, const struct yaml_value *v,
+		     enum policy_keep *out) BM_MUST_CHECK;
 bool policy_put_names(const struct policy_option *o, const struct policy_purpose *p, FILE *out);
 bool policy_put_choice(const struct policy_option *o, const struct policy_purpose *p, FILE *out);
 /* As in "90m". */
 void policy_put_ms(uint64_t ms, FILE *out);
 /* The names of the bits that are set, with commas. */
 void policy_put_set(uint32_t set, const char *const *names, FILE *out);
-
-/* Reads true, false or portrait. */
-int policy_parse_keep(const char *text, enum policy_keep *out) BM_MUST_CHECK;
 
 #endif

@@ -223,8 +223,8 @@ struct policy;
  * the smallest that it can. target_fpir is
  * checked for a search of gallery_size references, unless the galleries are measured; a search of
  * more is for the service to check again. Both are checked for probes of max_frames frames, and
- * target_fmr for subjects of max_references references. The message lists all faults, each with a
- * value that works.
+ * target_fmr for subjects of max_references references. The message has a line for each fault.
+ * Rules between options are checked only if each of these options can be read.
  */
 int policy_open(const char *path, const struct pack *pack, struct policy **out,
 		char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;

@@ -9,7 +9,6 @@
 #   choices    in the order of the field's enum, or for false and true; the first is the default
 #   default    of a count, rate, number or time; otherwise `unset` says what it means to leave the option out (none)
 #   implied    in place of a default, in words: a value that follows from other options (defaults.c)
-#   example    advice in place of a wrong or missing value; otherwise the default is advised, or to remove the option
 #   constants  names in C for its `most` and its `default`
 #   for        operations, or traits of them (operations.yaml): a purpose without one cannot have it. All by default
 #   required   the same: a purpose with one must have it
@@ -17,38 +16,32 @@
 name:
   kind: name
   required: all
-  example: entry
   text: "What callers write into `purpose`: letters, digits, '-', '_', '.'."
 legal_basis:
   words: legal basis
   kind: text
   required: all
-  example: consent
   text: The law or rule behind it, as text.
 classes:
   words: endpoint classes
   kind: names
   required: all
-  example: "[gate]"
   text: Endpoint classes that may use it; ["*"] for every class.
 suppliers:
   words: suppliers
   kind: names
   unset: all
-  example: "[supplier]"
   text: Only endpoints of these suppliers, as the estate names them.
 operations:
   words: operations
   kind: operations
   required: all
-  example: "[verify]"
   text: A list of the following.
 galleries:
   words: galleries
   kind: names
   for: gallery
   required: gallery
-  example: "[people]"
   text: Galleries that it may use; ["*"] for all.
 target_fmr:
   words: FMR
@@ -56,7 +49,6 @@ target_fmr:
   range: [1e-12, 0.1]
   for: [compares, identify, identify_stored, walk]
   required: compares
-  example: 0.0001
   text: >-
     The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each subject beside
     target_fpir, so that a short list is no weaker than a verification.
@@ -65,7 +57,6 @@ refer_fmr:
   kind: rate
   range: [1e-12, 0.1]
   for: compares
-  example: 0.001
   text: >-
     A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores between the two are
     REFER (UNCERTAIN), for lanes with an officer.
@@ -75,7 +66,6 @@ target_fpir:
   range: [1e-12, 0.5]
   for: [searches, verify]
   required: identifies
-  example: 0.01
   text: >-
     The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the duplicate check,
     verify with better_fit.
@@ -119,7 +109,6 @@ max_candidates:
   constants: {most: POLICY_MAX_CANDIDATES}
   for: [searches, verify]
   implied: 10
-  example: 10
   text: The longest list of candidates. Needs target_fpir.
 max_frames:
   words: most frames
@@ -164,7 +153,6 @@ reference_types:
   kind: types
   unset: all
   for: verify
-  example: "[arrival]"
   text: Encounter types that are compared with, as in [arrival].
 min_age:
   words: least age
@@ -173,7 +161,6 @@ min_age:
   range: [1, 150]
   constants: {most: POLICY_MAX_AGE}
   for: compares
-  example: 7
   text: >-
     In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/lanes.md#age.
 max_reference_age:
@@ -181,7 +168,6 @@ max_reference_age:
   quiet: true
   kind: reference_ages
   for: compares
-  example: "{0: 2y, 11: 5y, 18: 10y}"
   text: >-
     {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states no
     age, the longest limit applies. Older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
@@ -191,7 +177,6 @@ attempts:
   kind: attempts
   unset: no limit
   for: [compares, identify]
-  example: "{limit: 5, window: 10m}"
   text: >-
     {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one subject or
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
@@ -204,7 +189,6 @@ retention:
   field: retention_ms
   unset: for ever
   for: stores
-  example: 180d
   text: >-
     An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon erases it. A caller may ask for less. See
     docs/data.md#retention.
@@ -222,7 +206,6 @@ duplicate_check:
   kind: choice
   choices: [on_request, new_subjects, always]
   for: stores
-  example: new_subjects
   text: >-
     When a write searches the gallery, and stores nothing if it finds another subject. on_request: if the caller sets
     refuse_duplicates. new_subjects: also if the subject has no reference in use. always: for every encounter. Needs
@@ -234,7 +217,6 @@ enrols:
   choices: [any, matched]
   field: enrols_matched
   for: enrol
-  example: matched
   text: >-
     matched: for kiosks that nobody attends. Enrol stores only a face that matches the document in its request, or that
     has matched in Compare or VerifyDocument at this endpoint in the last 15 minutes. Its template is stored for that
@@ -246,7 +228,6 @@ faces_differ:
   choices: [store, refer]
   field: refers_other_face
   for: stores
-  example: refer
   text: >-
     What happens to a further face of a subject that Verify would not match. store: it is stored, and the answer says if
     it is clearly another. refer: it waits for an officer (FACES_DIFFER). The gallery's rule applies if it is stricter. See docs/integrate.md#one-subject-one-person.
@@ -254,7 +235,6 @@ keep_image:
   words: stores pictures
   kind: keep
   for: stores
-  example: portrait
   text: >-
     true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB. Either is encrypted,
     and erased with its encounter; templates are refused. The operation image returns it. See
@@ -280,7 +260,6 @@ pad:
   kind: pad
   choices: [off, refer, reject, record]
   for: captures
-  example: refer
   text: >-
     What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER, reject fails the
     call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record changes no decision: the result
@@ -295,7 +274,6 @@ pad_bpcer:
   range: [0.001, 0.2]
   implied: 0.01, unless pad is off or the purpose has pad_threshold
   for: captures
-  example: 0.01
   text: >-
     The share of honest captures that may count as attacks. It guides the threshold that `biomatch liveness` proposes
     for each endpoint (docs/commissioning.md). Until that is accepted, the pack's default applies. Good prints, good
@@ -305,7 +283,6 @@ pad_threshold:
   kind: number
   range: [0.001, 0.999]
   for: captures
-  example: 0.5
   text: "The minimum that counts as live: 0 looks presented, 1 looks live."
 pad_thresholds:
   words: least liveness by endpoint
@@ -330,7 +307,6 @@ fresh_captures:
   quiet: true
   kind: flag
   for: captures
-  example: true
   text: >-
     true: a copy of the reference, a picture that was sent before and a frozen camera are answered REFER
     (CAPTURE_NOT_FRESH). Templates are refused as captures, and attempts also count by the live face. See
@@ -357,7 +333,6 @@ min_quality:
   words: least quality
   kind: quality
   for: captures
-  example: "{sharpness: 30}"
   text: >-
     Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in {sharpness: 30,
     pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below a minimum is poor
@@ -378,7 +353,6 @@ one_face:
   words: one face alone
   kind: flag
   for: captures
-  example: true
   text: >-
     true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes that nobody
     watches. Otherwise the main face is used, and only another one of comparable weight refuses. Passport portraits
@@ -387,7 +361,6 @@ cases:
   words: cases
   kind: cases
   for: [compares, stores]
-  example: "{open: [refer], keep: 30d, keep_image: portrait}"
   text: >-
     {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true or
     portrait, refer_for: 7d, second_officer: [duplicate]}:
@@ -400,7 +373,6 @@ morphs:
   quiet: true
   kind: morphs
   for: [compare, verify_document]
-  example: "{gallery: people, bpcer: 0.01}"
   text: >-
     {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person in a photograph
     that an applicant brings, also one for Enrol with a capture. A hit is REFER (UNCERTAIN) and opens a case
@@ -425,7 +397,6 @@ expected_only:
   quiet: true
   kind: flag
   for: [identify, walk]
-  example: true
   text: >-
     true: a search has to name subjects or a list of expected travellers, and never covers a whole gallery. gallery_size
     is then the size of such a list. See docs/lanes.md#expected-travellers.
@@ -444,7 +415,6 @@ list_owner:
   kind: choice
   choices: [anyone, endpoint, supplier]
   for: expect
-  example: endpoint
   text: >-
     endpoint: a caller sees, changes and erases only the lists that it has begun. supplier: also those of its supplier's
     other endpoints, by the estate. See docs/lanes.md#expected-travellers.
@@ -455,7 +425,6 @@ not_enrolled:
   choices: [reported, hidden]
   field: hides_not_enrolled
   for: expect
-  example: hidden
   text: Whether Expect says which of the subjects are not enrolled. A caller can read the register by that.
 decide_within:
   words: passages decided within
@@ -485,7 +454,6 @@ officers:
   choices: [stated, authenticated]
   field: authenticates_officers
   for: [desk, captures, identifies, read, list, template]
-  example: authenticated
   text: >-
     authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a hold and changes
     of the policy need a personal certificate or a sign-in,
@@ -497,7 +465,6 @@ senior_rank:
   kind: count
   range: [1, 99]
   for: cases
-  example: 3
   text: >-
     The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a referral. Without it,
     that takes a higher rank than that of the officers concerned. See docs/cases.md#seniors.
@@ -539,7 +506,6 @@ languages:
   kind: languages
   unset: en, zh-Hant, zh-Hans
   for: captures
-  example: "[en]"
   text: >-
     The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko, pt, es, fr and de.
     See docs/lanes.md#hints.

@@ -20,18 +20,19 @@ static bool ranks_parse(const char *text, uint32_t *out)
 int ranks_load(struct policy *policy, const struct yaml_value *map, char *message)
 {
 	uint32_t rank;
+	int error = 0;
 
 	if (map->kind != YAML_MAP)
-		return yaml_fail(policy->tree, map, message,
-				 "ranks needs titles with numbers, as in {Senior Officer: 3}");
+		return policy_fail(policy, map, message,
+				   "ranks needs titles with numbers, as in {Senior Officer: 3}");
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
 		if (!ranks_parse(v->text, &rank))
-			return yaml_fail(policy->tree, v, message,
-					 "ranks: \"%.64s\" needs a number from 0 to %d", v->key,
-					 POLICY_MAX_RANK);
+			error = policy_fail(policy, v, message,
+					    "ranks: \"%.64s\" needs a number from 0 to %d", v->key,
+					    POLICY_MAX_RANK);
 	}
 	policy->ranks = map->first;
-	return 0;
+	return error;
 }
 
 bool policy_find_rank(const struct policy *policy, const char *title, uint32_t *out)

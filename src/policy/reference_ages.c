@@ -15,6 +15,12 @@ static const char *ages_skip_zeros(const char *text)
 	return text;
 }
 
+/* Years follow the calendar, and other units do not. */
+static bool ages_is_in_years(const char *time)
+{
+	return time[strspn(time, "0123456789 ")] == 'y';
+}
+
 static int ages_load_step(struct policy_loader *l, const struct yaml_value *v, const char *former,
 			  struct policy_reference_ages *ages)
 {
@@ -41,7 +47,7 @@ static int ages_load_step(struct policy_loader *l, const struct yaml_value *v, c
 				   "as it does for younger people",
 				   former, v->key);
 	ages->steps[ages->n++] = (struct policy_age_step){
-		(unsigned)from, strchr(v->text, 'y') ? (unsigned)(ms / PARSE_YEAR_MS) : 0, ms};
+		(unsigned)from, ages_is_in_years(v->text) ? (unsigned)(ms / PARSE_YEAR_MS) : 0, ms};
 	return 0;
 }
 

@@ -15,42 +15,49 @@ static const struct yaml_value *review_list(const struct yaml_value *map, const 
 	return list ? list->first : NULL;
 }
 
-static int review_galleries(const struct yaml_tree *tree, char *message)
+/* The loader itself refuses a value that is no name at all. */
+static int review_gallery(const struct policy *policy, const struct yaml_value *v, char *message)
 {
-	for (const struct yaml_value *p = review_list(yaml_tree_root(tree), "purposes"); p;
-	     p = p->next) {
-		for (const struct yaml_value *v = review_list(p, "galleries"); v; v = v->next) {
-			if (strcmp(v->text, "*") != 0 && !name_is_of_gallery(v->text))
-				return yaml_fail(tree, v, message,
-						 "\"%s\" is no gallery: " NAME_OF_GALLERY_RULE,
-						 v->text);
-		}
-	}
-	return 0;
+	if (!v->text || policy_check_name(v->text, strlen(v->text), SIZE_MAX) ||
+	    name_is_of_gallery(v->text))
+		return 0;
+	return policy_fail(policy, v, message, "\"%s\" is no gallery: " NAME_OF_GALLERY_RULE,
+			   v->text);
 }
 
-static int review_retired(const struct yaml_tree *tree, const struct estate_group *group,
+static int review_retired(const struct policy *policy, const struct estate_group *group,
 			  char *message)
 {
 	const uint64_t last = group->first + group->count - 1;
 
 	for (size_t i = 0; i < group->n_retired; i++) {
 		if (group->retired[i] < group->first || group->retired[i] > last)
-			return yaml_fail(tree, group->retired_at, message,
-					 "retired: %" PRIu64 " is not among the numbers %" PRIu64
-					 " to %" PRIu64 " of its group",
-					 group->retired[i], group->first, last);
+			return policy_fail(policy, group->retired_at, message,
+					   "retired: %" PRIu64 " is not among the numbers %" PRIu64
+					   " to %" PRIu64 " of its group",
+					   group->retired[i], group->first, last);
 	}
 	return 0;
 }
 
-int policy_review_first(const struct policy *policy, char *message)
+int policy_review_further(const struct policy *policy, char *message)
 {
-	int error = review_galleries(policy->tree, message);
+	const struct yaml_value *root = yaml_tree_root(policy->tree);
+	int error = 0;
 
-	for (size_t i = 0; !error && i < policy->n_groups; i++)
-		error = review_retired(policy->tree, &policy->groups[i], message);
+	for (const struct yaml_value *p = review_list(root, "purposes"); p; p = p->next) {
+		for (const struct yaml_value *v = review_list(p, "galleries"); v; v = v->next)
+			error = policy_worse(error, review_gallery(policy, v, message));
+	}
+	for (size_t i = 0; i < policy->n_groups; i++)
+		error = policy_worse(error, review_retired(policy, &policy->groups[i], message));
 	return error;
+}
+
+int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
+{
+	*message = '\0';
+	return policy_review_further(policy, message);
 }
 
 static void review_log_guard(void *ctx, const char *found, const char *fix)
@@ -62,10 +69,12 @@ static void review_log_guard(void *ctx, const char *found, const char *fix)
 void policy_warn(const struct policy *policy)
 {
 	const struct yaml_value *map = review_list(yaml_tree_root(policy->tree), "purposes");
-	char message[YAML_MESSAGE_LEN];
+	char message[POLICY_MESSAGE_LEN];
 
-	if (policy_review_first(policy, message))
+	if (policy_review(policy, message)) {
+		message[strcspn(message, "\n")] = '\0';
 		log_warning("policy_doubtful", "message=%s", message);
+	}
 	policy_review_guards(policy, &(struct policy_adviser){.say = review_log_guard});
 	for (size_t i = 0; i < policy->n_purposes; i++, map = map->next) {
 		const struct policy_purpose *p = &policy->purposes[i];

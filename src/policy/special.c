@@ -1,7 +1,6 @@
 /* How those options of a purpose are read and written that are more than a plain value. */
 #include <string.h>
 
-#include "base/parse.h"
 #include "option.h"
 
 /* An encounter's type is no longer. */
@@ -112,10 +111,9 @@ static int load_attempts(struct policy_loader *l, const struct policy_option *o,
 		else if (map->kind != YAML_MAP || strcmp(v->key, "window") != 0)
 			error = POLICY_FAIL(
 				l, v, "attempts has limit and window, and may have operations");
-		else if (v->kind != YAML_SCALAR ||
-			 parse_duration_ms(v->text, 1000, POLICY_MAX_WINDOW_MS,
-					   &p->attempts.window_ms))
-			error = POLICY_FAIL(l, v, "window needs a time from 1s to 7d, as in 10m");
+		else
+			error = policy_read_time(l, v, 1000, POLICY_MAX_WINDOW_MS,
+						 &p->attempts.window_ms);
 	}
 	p->attempts.limit = (unsigned)limit;
 	if (!error && (!p->attempts.limit || !p->attempts.window_ms))
@@ -146,9 +144,21 @@ static int load_pad(struct policy_loader *l, const struct policy_option *o,
 
 	if (error || !p->pad || !l->pack || l->pack->n_liveness)
 		return error;
-	policy_propose(l, v->parent, o->key, "off");
-	return POLICY_FAIL(l, v, "model pack %s cannot tell who is live: pad must be off",
+	return POLICY_FAIL(l, v,
+			   "model pack %s cannot tell who is live; add its liveness networks with "
+			   "`biomatch packs --liveness`",
 			   l->pack->model);
+}
+
+static int special_refuse_component(struct policy_loader *l, const struct yaml_value *v)
+{
+	char known[YAML_MESSAGE_LEN] = "";
+
+	for (int i = 0; i < QUALITY_COMPONENTS; i++)
+		snprintf(known + strlen(known), sizeof(known) - strlen(known), "%s%s",
+			 i ? ", " : "", quality_component_name((enum quality_component)i));
+	return POLICY_FAIL(l, v, "no component of quality is called \"%s\"; there are %s", v->key,
+			   known);
 }
 
 static int load_minimum(struct policy_loader *l, const struct yaml_value *v, struct quality *asked)
@@ -158,7 +168,7 @@ static int load_minimum(struct policy_loader *l, const struct yaml_value *v, str
 	int error;
 
 	if (quality_component_parse(v->key, &component))
-		return POLICY_FAIL(l, v, "no component of quality is called \"%s\"", v->key);
+		return special_refuse_component(l, v);
 	if (component == QUALITY_MOUTH_CLOSED && l->pack &&
 	    l->pack->landmarks_kind != PACK_LANDMARKS_68)
 		return POLICY_FAIL(l, v, "model pack %s cannot judge %s", l->pack->model, v->key);
@@ -174,8 +184,8 @@ static int load_min_quality(struct policy_loader *l, const struct policy_option 
 
 	if (map->kind != YAML_MAP || !map->first)
 		return POLICY_FAIL(l, map, "%s needs components, as in {sharpness: 40}", o->key);
-	for (const struct yaml_value *v = map->first; !error && v; v = v->next)
-		error = load_minimum(l, v, &p->min_quality);
+	for (const struct yaml_value *v = map->first; v; v = v->next)
+		error = policy_worse(error, load_minimum(l, v, &p->min_quality));
 	return error;
 }
 

@@ -28,11 +28,10 @@ WRONG = POLICY + """  - name: door
     classes: door
     operations: [verfy, identify]
     galleries: [People]
-    target_fmr: 0.0000001
-    target_fpir: 0.0001
-    gallery_size: 2000
     atempts: {limit: 3, window: 1m}
     one_face: yes
+  - {name: strict, legal_basis: t, classes: [door], operations: [verify, identify], galleries: [people],
+     target_fmr: 0.0000001, target_fpir: 0.0001, gallery_size: 2000}
 """
 
 
@@ -77,13 +76,10 @@ class Calls(Served):
 class Faults(Place):
     policy = POLICY
 
-    def corrected(self, said: str) -> str:
-        lines = WRONG.splitlines(True)
-        advice = re.findall(r"policy(?:\.yaml)?:(\d+): .*; write `(.*)`", said)
-        self.assertEqual(len(advice), 7, said)
-        for number, entry in advice:
-            lines[int(number) - 1] = "    %s\n" % entry
-        return "".join(lines)
+    def faults(self, said: str) -> tuple[tuple[str, str], ...]:
+        found = tuple(re.findall(r"policy(?:\.yaml)?:(\d+): (.*)", said))
+        self.assertEqual(sorted(int(line) for line, _ in found), [12, 13, 14, 15, 16, 18, 18], said)
+        return found
 
     def test_everywhere(self) -> None:
         daemon = self.start()
@@ -94,14 +90,14 @@ class Faults(Place):
         os.mkdir(self.path("new"))
         self.write("new/biomatchd.yaml", self.configuration())
         begun = run(BUILD + "/biomatch", "init", "--config=" + self.path("new/biomatchd.yaml"), "--policy=" + self.path("policy.yaml"))
-        right, = set(map(self.corrected, (reloaded, begun.stderr, self.biomatchd("--check-config").stderr, self.biomatchd().stderr)))
-        self.write("policy.yaml", right)
+        listed, = set(map(self.faults, (reloaded, begun.stderr, self.biomatchd("--check-config").stderr, self.biomatchd().stderr)))
+        self.write("policy.yaml", POLICY)
         self.write("wrong.yaml", WRONG)
         self.write("biomatchd.yaml", self.configuration("policy:\n  activation: two_persons\n"))
         daemon = self.start()
         wait_for(lambda: re.search(r"Z +policy ", self.ask_for(daemon, "audit", "query").stdout), "the first version")
         proposed = self.ask_for(daemon, "policy", "propose", self.path("wrong.yaml"), "--officer=Chan")
-        self.assertEqual(self.corrected(proposed.stderr), right)
+        self.assertEqual(self.faults(proposed.stderr), listed)
 
     def test_init_with_targets_alone(self) -> None:
         """The daemon finds these faults, and init passes them on."""
@@ -109,7 +105,7 @@ class Faults(Place):
         self.write("new/biomatchd.yaml", self.configuration())
         self.write("policy.yaml", POLICY.replace("target_fmr: 0.01", "target_fmr: 1e-9"))
         done = run(BUILD + "/biomatch", "init", "--config=" + self.path("new/biomatchd.yaml"), "--policy=" + self.path("policy.yaml"))
-        self.assertEqual(re.findall(r"yaml:(\d+): .*write `target_fmr", done.stderr), ["5", "6"], done)
+        self.assertEqual(re.findall(r"yaml:(\d+): target_fmr 1e-09", done.stderr), ["5", "6"], done)
 
 
 if __name__ == "__main__":

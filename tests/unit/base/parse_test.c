@@ -121,14 +121,29 @@ static void test_size(void **state)
 
 static void test_duration(void **state)
 {
-	static const char *const bad[] = {"",     "5",     "5S",  "5sec", "5 s",
-					  "0x5s", "1h30m", "-5s", "ms"};
+	static const char *const bad[] = {
+		"",        "5",       "5S",         "5sec", "5 s",      "0x5s",
+		"1h30m",   "-5s",     "ms",         "6 m",  "6 months", "1.5 days",
+		"7  days", "7 dayss", "7 days ago", "7 ",   "days",     "999999999 years"};
+	static const char *const same[][2] = {{"20 milliseconds", "20ms"},
+					      {"1 second", "1s"},
+					      {"90 minutes", "90m"},
+					      {"12 hours", "12h"},
+					      {"1 day", "1d"},
+					      {"7 days", "7d"},
+					      {"7days", "7d"},
+					      {"2 weeks", "14d"},
+					      {"10 years", "10y"}};
 	uint64_t v = 7;
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		if (parse_duration_ms(bad[i], 0, UINT64_MAX, &v) != BM_EINVAL)
 			fail_msg("accepted \"%s\"", bad[i]);
+	}
+	for (size_t i = 0; i < COUNT(same); i++) {
+		assert_int_equal(parse_duration_ms(same[i][1], 0, UINT64_MAX, &v), 0);
+		assert_int_equal(parse_duration_ms(same[i][0], v, v, &v), 0);
 	}
 	assert_int_equal(parse_duration_ms("0s", 0, 1, &v), 0);
 	assert_int_equal(v, 0);

@@ -1,5 +1,4 @@
-/* A policy's faults come together, and their advice works. Options with one sensible value have it.
- */
+/* A policy's faults come together, without guesses. Options with one sensible value have it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,12 +12,13 @@
 #include "policy/option.h"
 #include "policy/review.h"
 
-#define LINES            64
 #define WIDTH            1024
 #define HEAD             "version: v\ndeployment: d\npurposes:\n"
 #define NAMED(name)      "  - name: " name "\n    legal_basis: x\n    classes: [door]\n"
 #define WITH(operations) HEAD NAMED("p") "    operations: [" operations "]\n"
 #define GATE             WITH("verify") "    galleries: [g]\n    target_fmr: 0.001\n"
+#define GROUP(more)      GATE "estate: [{site: s, class: door, count: 4, " more "}]\n"
+#define NO_OPTION        "; the shipped policy.yaml lists them all"
 #define SEARCH           WITH("identify") "    galleries: [g]\n"
 
 static const struct pack pack = {
@@ -27,11 +27,6 @@ static const struct pack pack = {
 	.calibration_id = "cal-1",
 	.calibration = {{0.01, 0.2f}, {2e-6, 0.5f}},
 	.calibration_len = 2,
-};
-
-/* A policy in an editor. Lines keep their numbers while it is corrected. */
-struct page {
-	char lines[LINES][WIDTH], below[LINES][WIDTH];
 };
 
 static struct policy *load(const char *text)
@@ -45,133 +40,123 @@ static struct policy *load(const char *text)
 	return policy;
 }
 
-static void follow(struct page *page, const char *fault)
+/* Returns the lines that the faults name, as in "4 7 7 ". */
+static const char *blamed(const char *text, char message[POLICY_MESSAGE_LEN])
 {
-	const char *advice = strrchr(fault, ';');
-	char verb[8] = "", entry[WIDTH / 2] = "", *to;
-	unsigned line = 0;
-	int skip = 1, indent;
-
-	if (sscanf(fault, " policy:%u", &line) != 1 || !advice) {
-		fail_msg("no advice: %s", fault);
-		return;
-	}
-	(void)!sscanf(advice, "; %*s line %u,%n", &line, &skip);
-	assert_true(sscanf(advice + skip, "%7s `%511[^`]", verb, entry) >= 1);
-	to = page->lines[line];
-	indent = *entry == '-' ? 2 : (int)strspn(to, " -");
-	if (!strcmp(verb, "write"))
-		sprintf(to + indent, "%s", entry);
-	else if (!strcmp(verb, "add"))
-		sprintf(strchr(page->below[line], 0), "%*s%s\n", indent, "", entry);
-	else if (!strcmp(verb, "remove"))
-		*to = '\0';
-	else
-		fail_msg("no advice: %s", fault);
-}
-
-/* Corrects the text once, as the message says, and loads it. Returns the number of faults. */
-static unsigned correct(const char *text, char message[POLICY_MESSAGE_LEN])
-{
-	static struct page page;
-	static char result[sizeof(page)];
-	char copy[POLICY_MESSAGE_LEN], *rest = copy, *end = result;
+	static char lines[WIDTH];
 	struct policy *policy;
-	unsigned n = 0;
-	int error = policy_parse(bytes_of_text(text), &pack, &policy, message);
 
-	if (!error) {
-		error = policy_review(policy, message);
-		policy_close(policy);
+	*lines = '\0';
+	assert_int_equal(policy_parse(bytes_of_text(text), &pack, &policy, message), BM_ECONF);
+	for (const char *at = message; at; at = strchr(at + 1, '\n')) {
+		unsigned line = 0;
+
+		assert_int_equal(sscanf(at, " policy:%u", &line), 1);
+		sprintf(strchr(lines, 0), "%u ", line);
 	}
-	if (!error)
-		return 0;
-	memset(&page, 0, sizeof(page));
-	for (unsigned i = 1; *text; text += strlen(page.lines[i++]) + 1)
-		memcpy(page.lines[i], text, strcspn(text, "\n"));
-	if (strstr(message, "further faults"))
-		fail_msg("%s", message);
-	for (strcpy(copy, message); rest; n++)
-		follow(&page, strsep(&rest, "\n"));
-	for (unsigned i = 1; i < LINES; i++)
-		end += sprintf(end, "%s%s%s", page.lines[i], *page.lines[i] ? "\n" : "",
-			       page.below[i]);
-	policy_close(load(result));
-	return n;
+	return lines;
 }
 
+/* Each text has one fault, and nothing follows the expected words. */
 static void test_advice(void **state)
 {
-	static const struct {
-		unsigned faults;
-		const char *said, *text;
-	} cases[] = {
-		{1,
-		 "one stranger in 250, unless you measure the gallery and state calibration: "
-		 "extrapolated; write `target_fpir: 0.005`",
-		 SEARCH "    target_fpir: 0.001\n    gallery_size: 2000\n"},
-		{1, "add `calibration: extrapolated`",
-		 SEARCH "    target_fpir: 0.001\n    gallery_size: 9000000\n"},
-		{1, "write `target_fpir: 0.01`", SEARCH "    target_fpir: 1%\n"},
-		{1, "write `target_fpir: 0.02`", SEARCH "    targt_fpir: 0.02\n"},
-		{1, "add `target_fpir: 0.049`", SEARCH "    gallery_size: 20000\n"},
-		{3, "write `operations: [verify, read]`", WITH("verfy, read")},
-		{1, "write `pad: refer`", GATE "    pad: true\n"},
-		{1, "write `one_face: true`", GATE "    one_face: yes\n"},
-		{1, "write `max_frames: 5`", GATE "    max_frames: 9\n"},
-		{2, "write `galleries: [staff]`", WITH("read") "    galleries: Staff\n"},
-		{2, "write `galleries: [a, b]`", WITH("read") "    galleries: [A, B]\n"},
-		{1, "write `attempts: {limit: 3, window: 10m}`", GATE "    attempts: {limit: 3}\n"},
-		{1, "write `name: p-2`", GATE NAMED("p") "    operations: [audit]\n"},
-		{2, "write `g: {case: upper, target_fmr: 8e-06}`",
-		 GATE "galleries:\n  g: {case: big, target_fmr: 1e-9}\n"},
-		{1, "add `- {site: s, class: door, count: 1}`",
-		 GATE "estate:\n  - {site: s, class: c, count: 1}\n"},
-		{7, "write `- {site: Lo-Wu, class: door, count: 4}`",
-		 GATE "    colour: red\n    retention: 1d\nranks: {Chief: high}\nestate:\n"
-		      "  - {site: Lo Wu, class: door, cont: 4}\n  - {site: b, class: "
-		      "door}\nopening:\n  max_wait: long\n"},
-		{2, "write `- {site: s, class: door, count: 1, first: 3}`",
-		 GATE "estate:\n  - {site: s, class: door, count: 2, any_site: true}\n  - {site: "
-		      "s, class: door, count: 1}\n"},
-		{2, "add `deployment: example`", "version: 1\n"},
+	static const char *const cases[][2] = {
+		{HEAD "  - classes: registrar, officer\n", "needs a list, as in [a, b]"},
+		{GROUP("retired: 3"), "numbers from 1 to 100000, as in [3, 17]"},
+		{GROUP("until: 31.03.2027"), "not a day of the calendar, as in 2026-12-31"},
+		{GATE "    retention: 1 month\n", "minutes, hours, days, weeks or years"},
+		{GATE "    cases: {open: [refer], keep: 1}\n", "days, weeks or years"},
+		{GATE "    keep_image: never\n", "needs true or false, or portrait"},
+		{GATE "    duplicate_check: on\n", "may be on_request, new_subjects or always"},
+		{GATE "    pad: on\n", "may be off, refer, reject or record"},
+		{GATE "    suppliers: [acme]\n", "the estate has no endpoints"},
+		{GATE "    cases: {open: [refer], keep: 1d, second_officer: [duplicate]}\n",
+		 "that open lacks"},
+		{SEARCH "    target_fpir: 0.01%\n", "divide a percentage by 100"},
+		{SEARCH, "needs target_fpir"},
+		{SEARCH "    targt_fpir: 0.02\n", "did you mean target_fpir?"},
+		{GATE "    retension: 1d\n", "did you mean retention?"},
+		{GATE "    retnetion: 1d\n", "did you mean retention?"},
+		{GATE "    rettention: 1d\n", "did you mean retention?"},
+		{GATE "    supplier: [acme]\n", "did you mean suppliers?"},
+		{GATE "    Keep-Image: false\n", "did you mean keep_image?"},
+		/* These are near an option that means something else. */
+		{GATE "    target_fnmr: 0.05\n", NO_OPTION},
+		{GATE "    target_fnir: 0.05\n", NO_OPTION},
+		{GATE "    pad_apcer: 0.001\n", NO_OPTION},
+		{GATE "    min_frames: 3\n", NO_OPTION},
+		{GATE "    max_age: 3\n", NO_OPTION},
+		{GATE "    no_raw_scores: true\n", NO_OPTION},
+		{GATE "    keep: true\n", NO_OPTION},
+		{GATE "    pad_thresholdz: 0.5\n", NO_OPTION},
 	};
-	char message[POLICY_MESSAGE_LEN] = "";
+	char message[POLICY_MESSAGE_LEN];
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		if (correct(cases[i].text, message) != cases[i].faults ||
-		    !strstr(message, cases[i].said))
+		blamed(cases[i][0], message);
+		if (strchr(message, '\n') ||
+		    strcmp(strstr(message, cases[i][1]) ?: "", cases[i][1]) != 0)
 			fail_msg("case %zu: %s", i, message);
 	}
 }
 
-/* Each option gets wrong values of every shape, and its example, beside several operations. */
+static void test_faults_come_together(void **state)
+{
+	static const char *const cases[][2] = {
+		{"10 11 12 16 16 18 18 19 20 20 ",
+		 GATE "    colour: red\n    pad: on\n" NAMED(
+			 "q") "    operations: [read]\n"
+			      "ranks: {A: high, B: low}\nestate:\n"
+			      "  - {site: Lo Wu, class: door, cont: 4}\n  - {site: b}\n"
+			      "galleries: {a: {case: big}, b: 1}\n"},
+		{"4 4 8 ", WITH("verify") "    retention: 1d\n"},
+		{"10 11 ", GATE "    refer_fmr: 0.0001\n    pad_room: 2\n"},
+		{"9 8 8 ", WITH("read") "    galleries: [A, B]\n    \"a\\nb\": 1\n"},
+		{"11 11 4 4 ", GATE "    suppliers: [a, b]\nopening: {holidays: [x, y]}\n"},
+		/* An unread option must not get a strict target or a class blamed. */
+		{"11 ", SEARCH
+		 "    target_fpir: 0.001\n    gallery_size: 2000\n    calibraton: gallery\n"},
+		{"10 ", GATE "estate: [{site: s, class: c, count: 1}, {site: s, class: door}]\n"},
+	};
+	char message[POLICY_MESSAGE_LEN];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		if (strcmp(blamed(cases[i][1], message), cases[i][0]) != 0)
+			fail_msg("case %zu: %s", i, message);
+	}
+}
+
+/* Each option gets wrong values of several shapes, and the loader reads on. */
 static void test_every_option(void **state)
 {
-	static const char *const bases[] = {WITH("verify"),
-					    WITH("compare"),
-					    WITH("identify, enrol"),
-					    WITH("audit"),
-					    WITH("expect, cases, walk"),
-					    HEAD "  - name: p\n"};
+	static const char *const values[] = {"[]", "[x, [y]]", "{x: 1}", "[{x: 1}]", "", NULL};
 	char text[WIDTH], message[POLICY_MESSAGE_LEN];
-	unsigned faults = 0;
 
 	(void)state;
 	for (const struct policy_option *o = policy_options; o->key; o++) {
-		const char *values[] = {"x y",    "true",     "1e-11", "[]",       "[x, [y]]",
-					"{x: 1}", "[{x: 1}]", "",      o->example, NULL};
-
-		for (size_t i = 0; i < sizeof(bases) / sizeof(bases[0]); i++) {
-			for (const char **v = values; *v && !strstr(bases[i], o->key); v++) {
-				snprintf(text, sizeof(text), "%s    %s: %s\n", bases[i], o->key,
-					 *v);
-				faults += correct(text, message);
-			}
+		for (const char *const *v = values; *v; v++) {
+			snprintf(text, sizeof(text), HEAD "  - %s: %s\n    colour: red\n", o->key,
+				 *v);
+			if (strcmp(blamed(text, message), "4 5 ") != 0)
+				fail_msg("%s%s", text, message);
 		}
 	}
-	assert_true(faults > 1000);
+}
+
+static void test_times_in_words(void **state)
+{
+	struct policy *policy = load(GATE "    cases: {open: [refer], keep: 1 day}\n"
+					  "    max_reference_age: {0: 400 days, 11: 5 years}\n");
+	size_t n;
+	const struct policy_purpose *p = policy_purposes(policy, &n);
+
+	(void)state;
+	assert_int_equal(p->cases.keep_ms, 86400000);
+	assert_int_equal(p->max_reference_age.steps[0].years, 0);
+	assert_int_equal(p->max_reference_age.steps[1].years, 5);
+	policy_close(policy);
 }
 
 static void test_too_many_faults(void **state)
@@ -183,11 +168,11 @@ static void test_too_many_faults(void **state)
 	for (int i = 0; i < 500; i++)
 		sprintf(strchr(text, 0), "    unknown%d: 1\n", i);
 	assert_int_equal(policy_parse(bytes_of_text(text), &pack, &policy, message), BM_ECONF);
-	assert_non_null(strstr(message, "`unknown50`"));
-	assert_non_null(strstr(message, "`\n  further faults"));
+	assert_non_null(strstr(message, "unknown50"));
+	assert_non_null(strstr(message, NO_OPTION "\n  further faults"));
 	policy_shorten_faults(message, 200);
 	assert_in_range(strlen(message), 100, 199);
-	assert_non_null(strstr(message, "`\n  further faults"));
+	assert_non_null(strstr(message, NO_OPTION "\n  further faults"));
 }
 
 static void test_defaults(void **state)
@@ -216,10 +201,9 @@ static void test_defaults(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_advice),
-		cmocka_unit_test(test_every_option),
-		cmocka_unit_test(test_too_many_faults),
-		cmocka_unit_test(test_defaults),
+		cmocka_unit_test(test_advice),          cmocka_unit_test(test_faults_come_together),
+		cmocka_unit_test(test_every_option),    cmocka_unit_test(test_times_in_words),
+		cmocka_unit_test(test_too_many_faults), cmocka_unit_test(test_defaults),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -533,9 +533,6 @@ static void test_refused(void **state)
 		assert_int_equal(sscanf(message + strlen(place->path), ":%u: ", &line), 1);
 		if (!strstr(message, refused[i].reason) || line != refused[i].line)
 			fail_msg("case %zu: %s", i, message);
-		/* Each fault has a mend, with which the rest of the policy was checked. */
-		if (strstr(message, "further faults"))
-			fail_msg("case %zu is not mended: %s", i, message);
 	}
 }
 
