@@ -1,6 +1,5 @@
 #include "yaml.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <search.h>
 #include <stdarg.h>
@@ -22,7 +21,6 @@ struct yaml_tree {
 	const char *text;
 	struct arena arena;
 	struct yaml_value *root;
-	const struct yaml_value **blamed; /* NULL unless this is a draft */
 };
 
 struct loaded_key {
@@ -87,8 +85,6 @@ int yaml_fail(const struct yaml_tree *tree, const struct yaml_value *at,
 {
 	va_list args;
 
-	if (tree->blamed)
-		*tree->blamed = at;
 	va_start(args, format);
 	fail_va(tree, at->line, message, format, args);
 	va_end(args);
@@ -248,7 +244,6 @@ static int load_entries(struct loader *l, struct yaml_value *parent, unsigned de
 		if (error || !value)
 			return error;
 		value->key = key;
-		value->parent = parent;
 		value->line = line;
 		*link = value;
 		link = &value->next;
@@ -420,146 +415,4 @@ const char *yaml_find_text(const struct yaml_value *map, const char *key)
 const char *yaml_tree_text(const struct yaml_tree *tree)
 {
 	return tree->text;
-}
-
-static void yaml_put_text(const char *text, FILE *out)
-{
-	const size_t len = strlen(text);
-
-	if (isalnum((unsigned char)*text) && !strpbrk(text, ",[]{}#:?") && text[len - 1] != ' ') {
-		fputs(text, out);
-		return;
-	}
-	fputc('\'', out);
-	for (; *text; text++) {
-		if (*text == '\'')
-			fputc('\'', out);
-		fputc(*text, out);
-	}
-	fputc('\'', out);
-}
-
-static void yaml_put_flow(const struct yaml_value *value, FILE *out)
-{
-	if (value->key) {
-		yaml_put_text(value->key, out);
-		fputs(": ", out);
-	}
-	if (value->text) {
-		yaml_put_text(value->text, out);
-		return;
-	}
-	fputc(value->kind == YAML_MAP ? '{' : '[', out);
-	for (const struct yaml_value *part = value->first; part; part = part->next) {
-		yaml_put_flow(part, out);
-		fputs(part->next ? ", " : "", out);
-	}
-	fputc(value->kind == YAML_MAP ? '}' : ']', out);
-}
-
-void yaml_put_entry(const struct yaml_value *value, FILE *out)
-{
-	fputs(value->key ? "" : "- ", out);
-	yaml_put_flow(value, out);
-}
-
-int yaml_draft_open(const struct yaml_tree *tree, struct yaml_tree **out)
-{
-	char message[YAML_MESSAGE_LEN];
-	const int error = yaml_tree_parse(tree->path, bytes_of_text(tree->text), out, message);
-
-	if (error)
-		return error;
-	(*out)->blamed = arena_alloc(&(*out)->arena, sizeof(void *));
-	if ((*out)->blamed)
-		return 0;
-	yaml_tree_close(*out);
-	return BM_ENOMEM;
-}
-
-const struct yaml_value *yaml_draft_blamed(const struct yaml_tree *draft)
-{
-	return draft->blamed ? *draft->blamed : NULL;
-}
-
-static struct yaml_value *yaml_writable(const struct yaml_value *value)
-{
-	return (struct yaml_value *)(uintptr_t)value;
-}
-
-/* Gives all that is below a value its line and its parent. */
-static void yaml_adopt(struct yaml_value *value)
-{
-	for (struct yaml_value *part = value->first; part; part = part->next) {
-		part->parent = value;
-		part->line = value->line;
-		yaml_adopt(part);
-	}
-}
-
-int yaml_draft_replace(struct yaml_tree *draft, const struct yaml_value *value, const char *text)
-{
-	struct yaml_value *root = draft->root, *to = yaml_writable(value);
-	char message[YAML_MESSAGE_LEN], *document;
-	const int len = asprintf(&document, "value: %s", text);
-	int error;
-
-	if (len < 0)
-		return BM_ENOMEM;
-	error = load_bytes(draft, (const uint8_t *)document, (size_t)len, message);
-	if (!error) {
-		to->kind = draft->root->first->kind;
-		to->text = draft->root->first->text;
-		to->first = draft->root->first->first;
-		yaml_adopt(to);
-	}
-	draft->root = root;
-	free(document);
-	return error;
-}
-
-/* Returns the pointer to a value among its siblings, or the NULL that ends them. */
-static struct yaml_value **yaml_link_to(const struct yaml_value *value)
-{
-	struct yaml_value **link = &value->parent->first;
-
-	while (*link && *link != value)
-		link = &(*link)->next;
-	return link;
-}
-
-int yaml_draft_add(struct yaml_tree *draft, const struct yaml_value *parent, const char *key,
-		   const char *text, const struct yaml_value **out)
-{
-	struct yaml_value *value = arena_alloc(&draft->arena, sizeof(*value));
-	int error;
-
-	if (!value)
-		return BM_ENOMEM;
-	*value = (struct yaml_value){
-		.line = parent->line, .key = key, .parent = yaml_writable(parent)};
-	error = yaml_draft_replace(draft, value, text);
-	if (!error)
-		*out = *yaml_link_to(value) = value;
-	return error;
-}
-
-int yaml_draft_rename(struct yaml_tree *draft, const struct yaml_value *value, const char *key)
-{
-	const char *copy = arena_strndup(&draft->arena, key, strlen(key));
-
-	if (!copy)
-		return BM_ENOMEM;
-	yaml_writable(value)->key = copy;
-	return 0;
-}
-
-void yaml_draft_remove(const struct yaml_value *value)
-{
-	*yaml_link_to(value) = value->next;
-}
-
-bool yaml_draft_has(const struct yaml_value *value)
-{
-	return !value->parent || (*yaml_link_to(value) && yaml_draft_has(value->parent));
 }

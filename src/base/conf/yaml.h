@@ -25,12 +25,11 @@ enum yaml_kind { YAML_SCALAR, YAML_LIST, YAML_MAP };
 
 struct yaml_value {
 	enum yaml_kind kind;
-	unsigned line;             /* from 1 */
-	const char *key;           /* its name, in a map; else NULL */
-	const char *text;          /* of a scalar; else NULL */
-	struct yaml_value *first;  /* of a list or map, in the file's order */
-	struct yaml_value *next;   /* its next sibling */
-	struct yaml_value *parent; /* NULL for the outermost map */
+	unsigned line;            /* from 1 */
+	const char *key;          /* its name, in a map; else NULL */
+	const char *text;         /* of a scalar; else NULL */
+	struct yaml_value *first; /* of a list or map, in the file's order */
+	struct yaml_value *next;  /* its next sibling */
 };
 
 struct yaml_tree;
@@ -58,27 +57,5 @@ const char *yaml_tree_text(const struct yaml_tree *tree);
 int yaml_fail(const struct yaml_tree *tree, const struct yaml_value *at,
 	      char message[YAML_MESSAGE_LEN], const char *format, ...)
 	__attribute__((format(printf, 4, 5))) BM_MUST_CHECK;
-
-/* Writes "key: value", or "- value" for an entry of a list, on one line. */
-void yaml_put_entry(const struct yaml_value *value, FILE *out);
-
-/*
- * A draft is a copy of a tree that one thread may change, to try out corrections. yaml_tree_close
- * closes it. New values are given as YAML, and get the line of the place where they are put.
- */
-int yaml_draft_open(const struct yaml_tree *tree, struct yaml_tree **out) BM_MUST_CHECK;
-/* Returns the value that yaml_fail has named last, or NULL. */
-const struct yaml_value *yaml_draft_blamed(const struct yaml_tree *draft);
-/* Appends a value to a map, or to a list if key is NULL. The key is not copied. */
-int yaml_draft_add(struct yaml_tree *draft, const struct yaml_value *parent, const char *key,
-		   const char *text, const struct yaml_value **out) BM_MUST_CHECK;
-int yaml_draft_replace(struct yaml_tree *draft, const struct yaml_value *value,
-		       const char *text) BM_MUST_CHECK;
-int yaml_draft_rename(struct yaml_tree *draft, const struct yaml_value *value,
-		      const char *key) BM_MUST_CHECK;
-/* The value stays readable. */
-void yaml_draft_remove(const struct yaml_value *value);
-/* Returns whether a value is still part of its draft. */
-bool yaml_draft_has(const struct yaml_value *value);
 
 #endif
