@@ -12,7 +12,7 @@ static const struct yaml_value *review_list(const struct yaml_value *map, const 
 {
 	const struct yaml_value *list = yaml_find(map, key);
 
-	return list ? list->first : NULL;
+	return list && list->kind == YAML_LIST ? list->first : NULL;
 }
 
 /* The loader itself refuses a value that is no name at all. */

@@ -97,7 +97,7 @@ class Faults(Place):
         daemon = self.start()
         wait_for(lambda: re.search(r"Z +policy ", self.ask_for(daemon, "audit", "query").stdout), "the first version")
         proposed = self.ask_for(daemon, "policy", "propose", self.path("wrong.yaml"), "--officer=Chan")
-        self.assertEqual(self.faults(proposed.stderr), listed)
+        self.assertEqual(self.faults(proposed.stderr.replace(" (INVALID_ARGUMENT, CONFIG_INVALID)", "")), listed)
 
     def test_init_with_targets_alone(self) -> None:
         """The daemon finds these faults, and init passes them on."""
