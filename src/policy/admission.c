@@ -39,13 +39,13 @@ static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *
 	int error = 0;
 
 	out->name = map->key;
-	for (const struct yaml_value *v = map->first; v; v = v->next) {
+	for (const struct yaml_value *v = map->first; !error && v; v = v->next) {
 		const struct policy_option *option = policy_find_option(v->key);
 
 		if (!strcmp(v->key, "standing"))
-			error = policy_worse(error, policy_read_name(l, v, &out->standing));
+			error = policy_read_name(l, v, &out->standing);
 		else if (option)
-			error = policy_worse(error, option->kind->load(l, option, v, &out->rules));
+			error = option->kind->load(l, option, v, &out->rules);
 	}
 	if (error || !l->pack || !out->rules.target_fmr ||
 	    !pack_threshold(l->pack,
