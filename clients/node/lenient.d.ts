@@ -1696,6 +1696,8 @@ export type StreamChangesResponse = Answer<{
   leads_since: any;
   /** The answer to compare. */
   get history(): PeerHistory; set history(value: any);
+  /** The sender's time, unless it doubts its clock. A standby that doubts its own uses this one. */
+  sent_at: any;
 }>;
 
 export type PromoteStandbyResponse = Answer<{

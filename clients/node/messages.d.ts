@@ -4032,6 +4032,8 @@ export interface StreamChangesResponse {
   leads_since: Timestamp | null;
   /** The answer to compare. */
   history: PeerHistory | null;
+  /** The sender's time, unless it doubts its clock. A standby that doubts its own uses this one. */
+  sent_at: Timestamp | null;
 }
 
 /** The standby is the leader. */

@@ -162,6 +162,20 @@ groups:
           summary: "A leader was superseded, or its store went back."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
+      - alert: BiomatchClockDoubted
+        expr: biomatch_clock_leap_seconds > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchclockdoubted
+
+      - alert: BiomatchErasureLate
+        expr: biomatch_dated_key_overdue_seconds > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Erased data can still be recovered from PostgreSQL after the promised date."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatcherasurelate
+
       - alert: BiomatchRecordsDiffer
         expr: biomatch_records_differ > 0
         labels: {severity: critical}

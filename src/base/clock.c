@@ -1,10 +1,7 @@
 #include "clock.h"
 
 #include <limits.h>
-#include <stdatomic.h>
 #include <time.h>
-
-static _Atomic int64_t wall_shift_ms;
 
 static int64_t now_ns(clockid_t id)
 {
@@ -24,15 +21,9 @@ int64_t clock_thread_ns(void)
 	return now_ns(CLOCK_THREAD_CPUTIME_ID);
 }
 
-int64_t clock_wall_ms(void)
+int64_t clock_machine_ms(void)
 {
-	return now_ns(CLOCK_REALTIME) / CLOCK_NS_PER_MS +
-	       atomic_load_explicit(&wall_shift_ms, memory_order_relaxed);
-}
-
-void clock_shift_wall(int64_t by_ms)
-{
-	atomic_store_explicit(&wall_shift_ms, by_ms, memory_order_relaxed);
+	return now_ns(CLOCK_REALTIME) / CLOCK_NS_PER_MS;
 }
 
 int clock_poll_timeout(int64_t deadline_ns)

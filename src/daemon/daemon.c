@@ -241,6 +241,7 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 	db_want_scrub(d->db);
 	error = gallery_store_open(d->db, d->keys, d->pack, &d->store);
 	if (!error) {
+		timekeeper_init(&d->timekeeper, conf, d->db);
 		gallery_store_set_staged(d->store, d->staged);
 		gallery_store_set_shared(d->store, !strcmp(conf->store.log, "postgresql"));
 	}
@@ -464,6 +465,7 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 	if (d->net)
 		stopped = net_server_stop(d->net, wait_ms, daemon_told_to_hurry, NULL);
 	ticker_stop(&d->tokens);
+	timekeeper_stop(&d->timekeeper);
 	if (d->console)
 		console_close(d->console);
 	if (d->ops.status)
@@ -535,6 +537,8 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 	if (!error)
 		error = daemon_open_service(d, message);
 	priority_claim(0);
+	if (!error)
+		error = timekeeper_start(&d->timekeeper, d->writer);
 	if (!error)
 		error = daemon_open_net(d, listen, message);
 	if (!error)

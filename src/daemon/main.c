@@ -28,13 +28,14 @@
 #include "reload.h"
 #include "store/backup/nightly.h"
 #include "store/db/pages.h"
+#include "timekeeper.h"
 
 #define DEFAULT_CONFIG "/etc/biomatchd/biomatchd.yaml"
 /* Stands for an exit status if the daemon has to be opened again, with another pack. */
 #define MAIN_AGAIN (-1)
 
 struct arguments {
-	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key;
+	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key, *day;
 	struct offline_trust trust;
 	struct nightly_rules nightly;
 	struct repeats repeats;
@@ -63,7 +64,8 @@ enum {
 	KEY_PUBLIC_KEY,
 	KEY_LOG_INIT,
 	KEY_LOG_SEED,
-	KEY_LOG_UPGRADE
+	KEY_LOG_UPGRADE,
+	KEY_CONFIRM_CLOCK
 };
 
 static const struct argp_option option_list[] = {
@@ -108,6 +110,11 @@ static const struct argp_option option_list[] = {
 	 "Bring what the store holds to an empty shared log, then end; no daemon may serve it", 0},
 	{"log-upgrade", KEY_LOG_UPGRADE, NULL, 0,
 	 "Allow the shared log what this version brings, once every node has it, then end", 0},
+	{"confirm-clock", KEY_CONFIRM_CLOCK, "DATE", 0,
+	 "Confirm that the machine's clock is right after a leap or a stop, then end; DATE is "
+	 "today, "
+	 "as YYYY-MM-DD",
+	 0},
 	{"port-file", KEY_PORT_FILE, "FILE", 0, "Write the port to a new file once ready", 0},
 	{0},
 };
@@ -160,6 +167,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_LOG_UPGRADE:
 		a->log_upgrade = true;
 		return 0;
+	case KEY_CONFIRM_CLOCK:
+		a->day = value;
+		return 0;
 	case KEY_BACKUP:
 		a->backup = value;
 		return 0;
@@ -202,7 +212,7 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case ARGP_KEY_END:
 		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load;
 		if (a->check + a->create + a->mend + a->fsck + a->log_init + a->log_seed +
-			    a->log_upgrade + sealed >
+			    a->log_upgrade + !!a->day + sealed >
 		    1)
 			argp_error(state, "one thing at a time");
 		if (sealed != (a->key != NULL))
@@ -365,6 +375,9 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		return main_fail(BM_EIO, message);
 	}
 	disk_name_store(conf->store.path);
+	/* Backups are kept in the order of their times. */
+	if (a->backup || a->nightly.dir)
+		(void)timekeeper_recall(conf->store.path);
 	/* All kernels compute the same bits, so match.kernel need not suit this machine. */
 	error = score_init(NULL);
 	if (error)
@@ -375,6 +388,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_mend(conf, a->erase_damaged, message);
 	else if (a->create)
 		error = offline_create(conf, message);
+	else if (a->day)
+		error = timekeeper_confirm(conf->store.path, a->day, message);
 	else if (a->log_init)
 		error = offline_log_init(conf, message);
 	else if (a->log_seed)
@@ -406,7 +421,7 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 	char message[DAEMON_MESSAGE_LEN];
 	struct arguments a = *given;
 	struct conf conf = *configured;
-	int error = a.log_init || a.log_upgrade ? 0 : keysource_copy(name, &store);
+	int error = a.log_init || a.log_upgrade || a.day ? 0 : keysource_copy(name, &store);
 
 	if (!error && (a.restore || a.load) &&
 	    (!keysource_is_path(a.key) || keyfile_exists(a.key))) {
@@ -448,7 +463,8 @@ int main(int argc, char **argv)
 		return main_fail(error, message);
 	log_set_level(conf->log.level);
 	choice_init(&choice, conf);
-	if (a.fsck || a.create || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade)
+	if (a.fsck || a.create || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade ||
+	    a.day)
 		status = main_prepare_offline(&a, &choice.conf);
 	else
 		status = a.check ? main_check(&a, &choice.conf) : main_run(&a, &choice);

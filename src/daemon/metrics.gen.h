@@ -49,6 +49,8 @@ extern const struct metric metric_standby_leaderless;
 extern const struct metric metric_standby_connected;
 extern const struct metric metric_standby_lag_changes;
 extern const struct metric metric_standby_lag_seconds;
+extern const struct metric metric_clock_leap_seconds;
+extern const struct metric metric_dated_key_overdue_seconds;
 extern const struct metric metric_records_differ;
 extern const struct metric metric_log_connected;
 extern const struct metric metric_log_diverged;

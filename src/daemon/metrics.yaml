@@ -145,6 +145,12 @@ biomatch_standby_lag_changes:
 biomatch_standby_lag_seconds:
   kind: gauge
   help: Time since the standby last had all of the leader's changes; +Inf if it never had.
+biomatch_clock_leap_seconds:
+  kind: gauge
+  help: How far the machine's clock is from the daemon's steady time; 0 within five minutes.
+biomatch_dated_key_overdue_seconds:
+  kind: gauge
+  help: For how long this node has kept a dated key beyond the time that erasures were promised.
 biomatch_records_differ:
   kind: gauge
   help: 1 while cases, lists or look-alikes differ from those of the leader, or of another node.

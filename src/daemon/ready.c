@@ -6,7 +6,7 @@
 
 static bool ready_admits_nobody(const struct ops *ops)
 {
-	const int64_t now_ms = clock_wall_ms();
+	const int64_t now_ms = clock_latest_ms();
 	struct net_stat net;
 
 	net_server_stat(ops->net, &net);

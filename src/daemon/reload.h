@@ -16,6 +16,7 @@
 #include "ops.h"
 #include "passport/passive.h"
 #include "policy/members.h"
+#include "timekeeper.h"
 
 #define RELOAD_SENDERS 32
 
@@ -41,6 +42,7 @@ struct daemon {
 	struct ops ops; /* what the console's pages look at */
 	struct console *console;
 	struct ticker tokens;
+	struct timekeeper timekeeper;
 	struct crls *crls;
 	uint64_t crls_applied; /* the version against which the connections were checked */
 	unsigned hanging;      /* parts that hung at the last tick, a bit each */

@@ -7,6 +7,7 @@
 #include "base/batch/batch.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/steady.h"
 #include "base/version.h"
 #include "match/score/score.h"
 #include "metrics.gen.h"
@@ -286,6 +287,7 @@ static void scrape_write_log(const struct ops *ops, FILE *out)
 		return;
 	metrics_write_value(out, &metric_log_connected, log.connected);
 	metrics_write_value(out, &metric_log_diverged, log.diverged);
+	metrics_write_value(out, &metric_dated_key_overdue_seconds, (double)log.overdue_ms / 1000);
 	metrics_write_value(out, &metric_log_age_seconds, (double)log.age_ms / 1000);
 	lag = log.head > log.applied ? (double)(log.head - log.applied) : 0;
 	metrics_write_value(out, &metric_log_lag_changes, log.knows_head ? lag : NAN);
@@ -741,6 +743,8 @@ int ops_render_metrics(void *ctx, FILE *out)
 
 	scrape_write_build(ops, out);
 	scrape_write_process(out);
+	metrics_write_value(out, &metric_clock_leap_seconds,
+			    fabs((double)steady_read().leap_ms) / 1000);
 	scrape_write_parts(ops, out);
 	scrape_write_ready(ops, out);
 	scrape_write_reloads(ops, out);

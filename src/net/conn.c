@@ -562,7 +562,7 @@ static bool conn_is_stalled(const struct conn *conn, int64_t now_ns)
 /* TLS judges a certificate once; nobody keeps the rights of one that has ended. */
 static bool conn_is_expired(const struct conn *conn)
 {
-	return clock_wall_ms() >= conn->streams.peer.not_after_ms;
+	return clock_latest_ms() >= conn->streams.peer.not_after_ms;
 }
 
 /* Calls under way when the certificate ends get the time of a request, and no more. */

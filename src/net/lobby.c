@@ -196,6 +196,8 @@ static int handshake_open_tls(struct handshake *hand)
 
 	SSL_CTX_free(tls);
 	hand->arrival->ssl = ssl;
+	if (ssl)
+		X509_VERIFY_PARAM_set_time(SSL_get0_param(ssl), clock_latest_ms() / 1000);
 	/* Nobody's meter yet, but its place is made. */
 	return ssl && SSL_set_fd(ssl, hand->arrival->fd) == 1 && SSL_set_app_data(ssl, NULL) == 1
 		       ? 0

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/crls.h"
 #include "base/log.h"
 #include "tls.h"
@@ -138,8 +139,12 @@ static bool revocation_verify_again(X509_STORE *store, SSL *ssl)
 	X509_STORE_CTX *at = X509_STORE_CTX_new();
 	bool trusted = certificate && at &&
 		       X509_STORE_CTX_init(at, store, certificate, SSL_get_peer_cert_chain(ssl)) &&
-		       X509_STORE_CTX_set_default(at, "ssl_client") && X509_verify_cert(at) == 1;
+		       X509_STORE_CTX_set_default(at, "ssl_client");
 
+	if (trusted) {
+		X509_STORE_CTX_set_time(at, 0, clock_latest_ms() / 1000);
+		trusted = X509_verify_cert(at) == 1;
+	}
 	ERR_clear_error();
 	X509_STORE_CTX_free(at);
 	X509_free(certificate);

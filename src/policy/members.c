@@ -19,7 +19,7 @@ static bool members_has(const struct estate_group *group, uint64_t number)
 		if (group->retired[i] == number)
 			return false;
 	}
-	return members_in_range(group, number) && clock_wall_ms() < group->until_ms;
+	return members_in_range(group, number) && clock_latest_ms() < group->until_ms;
 }
 
 /* A later group may reuse the numbers of an earlier one. Returns n_groups if no group has it. */

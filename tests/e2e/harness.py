@@ -286,6 +286,10 @@ class Folder:
         assert done.returncode == 0, done
         return done.stdout
 
+    def confirm_clock(self):
+        """Time has really passed, up to what this folder's programs believe."""
+        self.offline("--confirm-clock=" + run("date", "-u", "+%F", env={**os.environ, **self.environment}).stdout.strip())
+
     def empty_store(self):
         shutil.rmtree(self.path("store"))
         os.mkdir(self.path("store"), 0o700)

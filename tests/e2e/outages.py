@@ -101,6 +101,9 @@ class Outages(Revocable):
     def go(self, seconds: int) -> None:
         self.now += seconds
         self.set("now", self.now)
+        if seconds >= STEP:
+            self.confirm_clock()
+            wait_for(lambda: not os.path.exists(self.path("store/clock.confirmed")), "the daemon to believe its clock")
 
     def slow_disk(self, ms: int) -> None:
         self.set("slow", ms)

@@ -173,6 +173,7 @@ class Retakes(Refusals):
     def later(self, by: str, left: set[str]) -> None:
         with unittest.mock.patch.dict(os.environ, moved_clock(by)):
             self.restart()
+            self.confirm_clock()
         wait_for(lambda: self.stored() <= left, "the erasure")
         self.daemon.wait_until_idle("old_cases")
         self.assertEqual(self.stored(), left)

@@ -8,6 +8,7 @@ import shutil
 import signal
 import time
 import unittest
+import unittest.mock
 
 import grpc
 
@@ -258,7 +259,10 @@ class TravellersTest(Lanes):
     def test_months_are_kept_for_five_years(self):
         planted = self.plant()
         for years, left in ((4, planted), (6, {})):
-            self.restart(environment=moved_clock("+%dd" % (366 * years)))
+            with unittest.mock.patch.dict(os.environ, moved_clock("+%dd" % (366 * years))):
+                self.restart()
+                self.confirm_clock()
+            wait_for(lambda: self.daemon.events("clock_confirmed"), "the years to pass")
             self.plant()
             self.restart()
             self.assertEqual(self.funnels(), left)

@@ -240,6 +240,36 @@ tests:
               summary: A leader was superseded, or its store went back.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
+  - name: BiomatchClockDoubted
+    interval: 1m
+    input_series:
+      - series: 'biomatch_clock_leap_seconds{instance="b:8444",job="biomatchd"}'
+        values: '0x4 86400x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchClockDoubted, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchClockDoubted
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "b:8444", job: biomatchd}
+            exp_annotations:
+              summary: This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchclockdoubted
+
+  - name: BiomatchErasureLate
+    interval: 1m
+    input_series:
+      - series: 'biomatch_dated_key_overdue_seconds{instance="b:8444",job="biomatchd"}'
+        values: '0x4 86400x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchErasureLate, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchErasureLate
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "b:8444", job: biomatchd}
+            exp_annotations:
+              summary: Erased data can still be recovered from PostgreSQL after the promised date.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatcherasurelate
+
   - name: BiomatchRecordsDiffer
     interval: 1m
     input_series:

@@ -127,7 +127,7 @@ static int doubles_check_found(struct service_call *call, struct db_txn *txn, st
 
 		error = gallery_encounter_in(call->service->options.store, txn, search->names[0],
 					     candidate->subject, candidate->encounter, &encounter);
-		if (!error && (encounter.inactive || encounter.expires_ms <= clock_wall_ms()))
+		if (!error && (encounter.inactive || encounter.expires_ms <= clock_earliest_ms()))
 			error = BM_ENOREFERENCE;
 	}
 	if (error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
@@ -150,7 +150,7 @@ static int doubles_search_newcomers(struct service_call *call, struct db_txn *tx
 		.digest = call->pack->digest,
 		.recognisability = search->probe->recognisability,
 		.threshold = search->how.threshold,
-		.now_ms = clock_wall_ms(),
+		.now_ms = clock_earliest_ms(),
 		.other_than = search->other_than,
 		.with_lookalikes = search->with_lookalikes,
 		.from_row = search->next_row,

@@ -23,7 +23,7 @@ static bool further_has(const struct gallery_faces *faces, const char *except, b
 	for (size_t i = 0; i < faces->n; i++) {
 		const struct gallery_encounter *e = &faces->encounters[i];
 
-		if (e->expires_ms > clock_wall_ms() && (set_aside || !e->inactive) &&
+		if (e->expires_ms > clock_earliest_ms() && (set_aside || !e->inactive) &&
 		    (!except || strcmp(except, e->id) != 0))
 			return true;
 	}
@@ -50,6 +50,7 @@ static int further_decide(struct claim *claim, struct gallery_snapshot *snapshot
 	rules.n_reference_types = 0;
 	rules.refer_fmr = 0;
 	claim->terms.purpose = &rules;
+	claim->guards_write = true;
 	error = naming_judge(claim, snapshot, gallery, view);
 	if (error == BM_ETARGET) {
 		rules.target_fmr = least * (double)claim->how.attempts;
@@ -85,7 +86,7 @@ static int further_decide_stored(const struct admission *write, struct gallery_s
 						e->recognisability};
 		struct claim claim = asked;
 
-		if (!further_is_written(write, e) || e->expires_ms <= clock_wall_ms())
+		if (!further_is_written(write, e) || e->expires_ms <= clock_earliest_ms())
 			continue;
 		error = further_decide(&claim, snapshot, gallery, &view);
 		if (!worst->compared || claim_matched(worst) ||

@@ -1,7 +1,14 @@
 #include "newest.h"
 
-#include "base/clock.h"
+#include "base/steady.h"
 #include "checks.h"
+
+/* A capture in the future was dated by a wrong clock, and must not keep true ones out. */
+static bool newest_counts(const struct gallery_encounter *one, int64_t now_ms)
+{
+	return one->expires_ms > now_ms &&
+	       one->captured_ms <= clock_latest_ms() + 2 * STEADY_SLACK_MS;
+}
 
 /* Whether another encounter of the same type wins. One that has expired wins over none. */
 static bool newest_is_beaten(const struct gallery_faces *has, const struct gallery_encounter *one,
@@ -11,8 +18,8 @@ static bool newest_is_beaten(const struct gallery_faces *has, const struct galle
 		const struct gallery_encounter *other = &has->encounters[i];
 
 		if (strcmp(other->id, one->id) != 0 && !strcmp(other->type, one->type) &&
-		    other->expires_ms > now_ms &&
-		    (one->expires_ms <= now_ms || gallery_is_newer(other, one)))
+		    newest_counts(other, now_ms) &&
+		    (!newest_counts(one, now_ms) || gallery_is_newer(other, one)))
 			return true;
 	}
 	return false;
@@ -26,7 +33,7 @@ int newest_check(const struct service_call *call, const struct gallery_faces *ha
 
 	if (!call->admission->targets->rules.supersede || has->is_held)
 		return 0;
-	if (replaced && replaced->expires_ms > now_ms &&
+	if (replaced && newest_counts(replaced, now_ms) &&
 	    replaced->captured_ms > coming->captured_ms)
 		return BM_ENEWER;
 	return newest_is_beaten(has, coming, now_ms) ? BM_ENEWER : 0;

@@ -19,7 +19,7 @@ static bool old_cases_next(struct db_txn *txn, char id[CASE_ID_LEN + 1])
 {
 	bool is_held;
 
-	while (case_next(txn, CASES_ALL, id, &is_held) && case_id_ms(id) <= clock_wall_ms()) {
+	while (case_next(txn, CASES_ALL, id, &is_held) && case_id_ms(id) <= clock_earliest_ms()) {
 		if (!is_held && !old_cases_still_refers(txn, id))
 			return true;
 	}
@@ -32,7 +32,7 @@ static bool old_cases_next_item(struct db_txn *txn, const char *prefix, char nam
 	char now[ITEM_NAME_LEN];
 	bool is_held;
 
-	items_name_timed(prefix, clock_wall_ms(), "", now);
+	items_name_timed(prefix, clock_earliest_ms(), "", now);
 	while (gallery_next_item(txn, prefix, name, &is_held) && strcmp(name, now) < 0) {
 		if (!is_held)
 			return true;

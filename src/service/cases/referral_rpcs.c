@@ -39,7 +39,7 @@ static int list_referrals_of_all(struct referrals_walk walk,
 	const char *after = call_text(walk.call, "page_token");
 	char *token = walk.name + strlen(REFERRALS_PREFIX);
 
-	items_name_timed(REFERRALS_PREFIX, clock_wall_ms(), "", walk.name);
+	items_name_timed(REFERRALS_PREFIX, clock_earliest_ms(), "", walk.name);
 	if (strcmp(after, token) > 0)
 		snprintf(token, CASE_ID_LEN + 1, "%s", after);
 	if (list_referrals_fill(&walk, out))

@@ -100,7 +100,7 @@ static bool items_first_ended(struct db_txn *txn, const char *const *prefixes,
 	char now[ITEM_NAME_LEN];
 
 	for (; *prefixes; prefixes++) {
-		items_name_timed(*prefixes, clock_wall_ms(), "", now);
+		items_name_timed(*prefixes, clock_earliest_ms(), "", now);
 		snprintf(name, ITEM_NAME_LEN, "%s", *prefixes);
 		if (items_next(txn, *prefixes, name) && strcmp(name, now) < 0)
 			return true;

@@ -86,7 +86,7 @@ static int officer_of_session(struct service_call *call, Biomatch__V1__Officer *
 		return error;
 	if (!session || !provider->issuer)
 		*refusal = "the session is not one of this endpoint; sign in again";
-	else if (session->ends_ms <= clock_wall_ms())
+	else if (session->ends_ms <= clock_latest_ms())
 		*refusal = "the session has ended; sign in again";
 	else if (provider->id_claim && !*session->officer->staff_id)
 		*refusal = "the session has no staff id; sign in again";

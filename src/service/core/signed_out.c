@@ -95,7 +95,7 @@ static int signed_out_erase_old(struct service_call *call, struct db_txn *txn)
 	bool is_held;
 	int error = 0;
 
-	signed_out_name_time(clock_wall_ms() - SIGNED_OUT_KEPT_MS, limit);
+	signed_out_name_time(clock_earliest_ms() - SIGNED_OUT_KEPT_MS, limit);
 	for (int i = 0; !error && i < SIGNED_OUT_ERASED; i++) {
 		if (!gallery_next_item(txn, SIGNED_OUT_SESSION, name, &is_held) ||
 		    strcmp(name, limit) > 0)

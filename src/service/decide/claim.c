@@ -50,9 +50,10 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 
 	claim->view = *view;
 	if (!error)
-		error = gallery_verify(snapshot, &claim->gallery, claim->subject, &references,
-				       view->embedding, clock_wall_ms(), &claim->best,
-				       &claim->compared);
+		error = gallery_verify(
+			snapshot, &claim->gallery, claim->subject, &references, view->embedding,
+			claim->guards_write ? clock_earliest_ms() : clock_latest_ms(), &claim->best,
+			&claim->compared);
 	if (!error)
 		error = strictness_of_comparison(&claim->terms, view->pack, claim->compared,
 						 &claim->how);

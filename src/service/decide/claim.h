@@ -13,6 +13,7 @@ struct claim {
 	int64_t max_reference_age_ms; /* 0 for no limit */
 	const char *except;           /* an encounter that is not compared; or NULL */
 	bool with_set_aside;          /* inactive references are compared, too */
+	bool guards_write;            /* so are references that only may have expired */
 
 	/* What came of it. */
 	struct strictness how;

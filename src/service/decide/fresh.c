@@ -265,7 +265,7 @@ static int fresh_compare(const struct pack *pack, struct gallery_snapshot *snaps
 
 	if (!error)
 		error = gallery_verify(snapshot, gallery, subject, &references, embedding,
-				       clock_wall_ms(), &best, &compared);
+				       clock_earliest_ms(), &best, &compared);
 	if (!error && copies_are_templates(pack, embedding, template))
 		error = BM_ENOTFRESH;
 	bytes_wipe(template, sizeof(template));

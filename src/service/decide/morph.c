@@ -81,7 +81,7 @@ static void morph_scan(const struct morph_pass *pass, struct gallery_search *sea
 	const struct gallery_crew crew = {search_share, call->service->scan};
 
 	search->dim = pass->gallery.dim;
-	search->now_ms = clock_wall_ms();
+	search->now_ms = clock_earliest_ms();
 	search->fast = call->purpose->fast_search;
 	search->stop = call_should_stop;
 	search->stop_ctx = call;
@@ -101,7 +101,7 @@ static int morph_is_other(const struct morph_pass *pass, const char *subject, bo
 	struct gallery_candidate best;
 	uint64_t compared;
 	int error = gallery_verify(pass->snapshot, &pass->gallery, subject, &all,
-				   capture->embedding, clock_wall_ms(), &best, &compared);
+				   capture->embedding, clock_earliest_ms(), &best, &compared);
 
 	*out = !error && best.score < pass->matches;
 	bytes_wipe(&best, sizeof(best));

@@ -22,7 +22,7 @@ static int naming_compare_rival(void *ctx, const char *subject)
 	struct gallery_candidate rival;
 	uint64_t compared;
 	int error = gallery_verify(contest->snapshot, &claim->gallery, subject, &all,
-				   claim->view.embedding, clock_wall_ms(), &rival, &compared);
+				   claim->view.embedding, clock_earliest_ms(), &rival, &compared);
 
 	if (!error && rival.score > contest->bar) {
 		contest->bar = rival.score;

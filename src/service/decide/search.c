@@ -102,7 +102,7 @@ static int search_collect_named(struct service_call *call, struct gallery_snapsh
 			continue;
 		if (!error)
 			error = gallery_named_rows(snapshot, &search->galleries[i], subjects, n,
-						   most, clock_wall_ms(), &call->arena,
+						   most, clock_latest_ms(), &call->arena,
 						   &search->named[i]);
 		if (error)
 			return error;
@@ -215,7 +215,8 @@ static struct gallery_search search_options(struct service_call *call, size_t at
 		.recognisability = search->view.recognisability,
 		.threshold = search->how.threshold,
 		.max_candidates = sieve_room(sieve, search->max_candidates),
-		.now_ms = clock_wall_ms(),
+		/* A reference that may have expired names nobody, but still shows a duplicate. */
+		.now_ms = call->admission ? clock_earliest_ms() : clock_latest_ms(),
 		.filter = search->filter,
 		.other_than = search->other_than,
 		.with_lookalikes = search->with_lookalikes,

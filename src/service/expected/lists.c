@@ -211,7 +211,7 @@ static bool lists_next_due(struct db_txn *txn, char name[ITEM_NAME_LEN])
 {
 	strcpy(name, END_PREFIX);
 	return items_next(txn, END_PREFIX, name) &&
-	       strtoll(name + strlen(END_PREFIX), NULL, 16) <= clock_wall_ms();
+	       strtoll(name + strlen(END_PREFIX), NULL, 16) <= clock_earliest_ms();
 }
 
 static bool lists_are_due(void *ctx, struct db_txn *txn)

@@ -273,7 +273,7 @@ static int models_read_proposal(struct service_call *call, struct db_txn *txn, c
 		return error == BM_ENOMEM ? error : BM_ECORRUPT;
 	*out = (void *)message;
 	if (!(*out)->time || wire_time_ms((*out)->time, &at_ms) ||
-	    at_ms + MODELS_WAIT_MS < clock_wall_ms() || strcmp((*out)->model, model) != 0)
+	    at_ms + MODELS_WAIT_MS < clock_latest_ms() || strcmp((*out)->model, model) != 0)
 		*out = NULL;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/steady.h"
 #include "face/pack/pack.h"
 #include "store/db/damage.h"
 #include "store/db/db.h"
@@ -225,7 +226,7 @@ static int rate_store_add_in(struct db_txn *txn, struct arena *arena,
 		error = rate_store_load(arena, value, &stored);
 	} else if (!error) {
 		n = rate_store_count(txn, cell->kind.month);
-		if (!n)
+		if (!n && !steady_read().leap_ms)
 			rate_store_forget(txn, cell->kind.month);
 		if (n >= (*cell->kind.group ? RATE_STORE_GROUPS : RATE_STORE_KINDS)) {
 			log_warning("rates_not_counted", "month=%s class=%s site=%s kinds=%zu",

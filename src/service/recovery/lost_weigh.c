@@ -210,7 +210,7 @@ static bool weigh_is_last(const struct lost *lost, const struct lost_event *even
 static bool weigh_is_needless(const struct lost_protection *protection)
 {
 	return protection->referral
-		       ? case_ms(protection->referral->until) <= clock_wall_ms()
+		       ? case_ms(protection->referral->until) <= clock_earliest_ms()
 		       : protection->kind->ends_by_itself && !protection->change->checksum;
 }
 

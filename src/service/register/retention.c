@@ -1,5 +1,7 @@
 #include "retention.h"
 
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
@@ -40,8 +42,9 @@ static int retention_leave_entry(struct service *service, struct db_txn *txn,
 }
 
 static int retention_erase(struct service *service, struct db_txn *txn,
-			   const struct gallery_expired *expired, int64_t now_ms)
+			   const struct gallery_expired *expired, int64_t due_ms)
 {
+	const int64_t now_ms = MAX(due_ms, clock_wall_ms());
 	struct gallery_change change = {
 		.kind = GALLERY_EXPIRE,
 		.gallery = expired->gallery,
@@ -77,7 +80,7 @@ static int retention_try(struct service *service, struct db_txn *txn,
 static int retention_erase_due(struct service *service, struct db_txn *txn, unsigned max,
 			       unsigned *erased, bool *more)
 {
-	int64_t now_ms = clock_wall_ms();
+	int64_t now_ms = clock_earliest_ms();
 	struct gallery_expired expired;
 	int error = 0;
 
@@ -121,13 +124,14 @@ static void retention_done(void *ctx, int error)
 
 static bool retention_is_due(void *ctx, struct db_txn *txn)
 {
-	return gallery_has_expired(((struct service *)ctx)->options.store, txn, clock_wall_ms());
+	return gallery_has_expired(((struct service *)ctx)->options.store, txn,
+				   clock_earliest_ms());
 }
 
 static uint64_t retention_backlog(void *ctx, struct db_txn *txn)
 {
 	(void)ctx;
-	return gallery_count_expired(txn, clock_wall_ms(), BACKLOG_COUNTED);
+	return gallery_count_expired(txn, clock_earliest_ms(), BACKLOG_COUNTED);
 }
 
 const struct job retention_job = {

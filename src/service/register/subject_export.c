@@ -196,7 +196,7 @@ static int approval_find(struct service_call *call, struct db_txn *txn, struct g
 		error = gallery_note(txn, name, out);
 	if (error)
 		return error;
-	age_ms = clock_wall_ms() - out->at_ms;
+	age_ms = clock_latest_ms() - out->at_ms;
 	if (age_ms < 0 || age_ms >= WINDOW_MS)
 		return BM_EAPPROVALLATE;
 	return officer_is_approver(call, out->text) ? BM_EAPPROVALOWN : 0;

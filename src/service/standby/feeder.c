@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/pulse.h"
+#include "base/steady.h"
 #include "pair.h"
 #include "place.h"
 #include "service/core/ending.h"
@@ -98,7 +99,7 @@ static int feed_read(struct feeder *feeder, struct db_txn *txn, uint64_t next, u
 static int feed_send(struct feeder *feeder, const struct feed_stream *stream, uint64_t *n)
 {
 	Biomatch__V1__StreamChangesResponse out = BIOMATCH__V1__STREAM_CHANGES_RESPONSE__INIT;
-	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT, sent = since;
 	const int64_t since_ms = pair_leads_since_ms(feeder->service->pair);
 	Biomatch__V1__ChangePlace place;
 	struct changes_place head;
@@ -116,6 +117,8 @@ static int feed_send(struct feeder *feeder, const struct feed_stream *stream, ui
 		out.tally = gallery_tally(&txn);
 		wire_set_time(&since, since_ms);
 		out.leads_since = since_ms ? &since : NULL;
+		wire_set_time(&sent, steady_vouch());
+		out.sent_at = sent.seconds ? &sent : NULL;
 		call_send(stream->call, &out.base);
 	}
 	db_abort(&txn);

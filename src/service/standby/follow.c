@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/steady.h"
 #include "place.h"
 #include "service/agreement/agreement.h"
 
@@ -228,6 +229,7 @@ static int follow_take(void *ctx, const ProtobufCMessage *message)
 {
 	const Biomatch__V1__StreamChangesResponse *from = (const void *)message;
 	struct follow *follow = ctx;
+	int64_t sent_ms;
 	int error = 0;
 
 	/* It was promoted meanwhile. */
@@ -235,6 +237,8 @@ static int follow_take(void *ctx, const ProtobufCMessage *message)
 		return BM_ECANCELLED;
 	if (!from->head)
 		return BM_EPROTO;
+	if (from->sent_at && !wire_time_ms(from->sent_at, &sent_ms))
+		steady_hear(sent_ms);
 	follow->state.is_leaderless = follow->peer_compares && !from->leads_since;
 	for (size_t i = 0; !error && i < from->n_changes; i++)
 		error = follow_hold(follow, from->changes[i], from->head->sequence);

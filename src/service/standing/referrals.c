@@ -25,7 +25,7 @@ static bool referrals_next_gallery(struct referrals_walk *walk)
 	if (!ids_next_sharing(walk->call, walk->txn, walk->gallery, walk->subject, &walk->at,
 			      &walk->place, &walk->error))
 		return false;
-	items_name_timed(walk->prefix, clock_wall_ms(), "", walk->name);
+	items_name_timed(walk->prefix, clock_earliest_ms(), "", walk->name);
 	walk->error = gallery_owner(walk->call->service->options.store, walk->txn,
 				    walk->place.gallery, walk->place.subject, walk->owner);
 	return !walk->error;
@@ -75,7 +75,7 @@ bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_
 {
 	struct referrals_walk walk = {0};
 
-	items_name_timed(REFERRALS_PREFIX, clock_wall_ms(), "", walk.name);
+	items_name_timed(REFERRALS_PREFIX, clock_earliest_ms(), "", walk.name);
 	while (gallery_next_item_of(txn, owner, REFERRALS_PREFIX, walk.name)) {
 		if (referrals_is_of_case(&walk, case_id))
 			return true;

@@ -30,7 +30,7 @@ static bool standing_concerns(const void *ctx, const void *note)
 
 	return own && !strcmp(suspicion->subject, walk->subject) &&
 	       !strcmp(policy_standing(policy, suspicion->gallery) ?: "", own) &&
-	       suspicion->until_ms > clock_wall_ms();
+	       suspicion->until_ms > clock_earliest_ms();
 }
 
 int standing_check(struct service_call *call, struct db_txn *txn, const char *gallery,

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/steady.h"
 #include "service/rates/rate_store.h"
 #include "store/db/damage.h"
 
@@ -148,7 +149,8 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 		if (error)
 			return error;
 	} else if (tally_count_records(txn, month) < TALLY_RECORDS) {
-		tally_forget_old(txn, month);
+		if (!steady_read().leap_ms)
+			tally_forget_old(txn, month);
 	} else {
 		tally->lost += row->travellers;
 		return txn->error;

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "files.h"
@@ -163,12 +164,12 @@ static bool nightly_find_last(const struct nightly *nightly, char last[NAME_MAX 
 
 static int nightly_name_now(const char *last, char name[NAME_MAX + 1])
 {
-	struct timespec now;
+	const int64_t now_ms = clock_wall_ms();
+	const struct timespec now = {now_ms / 1000, now_ms % 1000 * CLOCK_NS_PER_MS};
 	char second[32];
 	struct tm tm;
 
-	if (clock_gettime(CLOCK_REALTIME, &now) || !gmtime_r(&now.tv_sec, &tm) ||
-	    !strftime(second, sizeof(second), "%Y%m%dT%H%M%S", &tm))
+	if (!gmtime_r(&now.tv_sec, &tm) || !strftime(second, sizeof(second), "%Y%m%dT%H%M%S", &tm))
 		return BM_EIO;
 	if (last)
 		snprintf(name, NAME_MAX + 1, "%s.%09ldZ.%" PRIu64 NIGHTLY_OF "%.100s", second,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/steady.h"
 #include "handle.h"
 
 /* Audit entries that are read at once, and what the context of their seals is. */
@@ -264,6 +265,22 @@ static void commit_send_pruning(struct sharedlog *log)
 	log->results++;
 }
 
+/* The server only carries the time. Its own clock may be that of a node's machine. */
+static void commit_send_time(struct sharedlog *log)
+{
+	const int64_t now_ns = clock_monotonic_ns(), vouched_ms = steady_vouch();
+	struct pg_params params = {0};
+
+	if (!vouched_ms || now_ns - log->vouched_ns < CLOCK_NS_PER_SEC / 2)
+		return;
+	log->vouched_ns = now_ns;
+	pg_add_int(&params, (uint64_t)vouched_ms);
+	pg_add_text(&params, log->node_text);
+	pg_send(&log->pg, "SELECT pg_notify('" PG_CLOCK_CHANNEL "', $1::bigint || ' ' || $2::text)",
+		&params);
+	log->results++;
+}
+
 static void commit_send_beat(struct sharedlog *log, uint64_t applied)
 {
 	struct pg_params params = {0}, forget = {0};
@@ -281,8 +298,8 @@ static void commit_send_beat(struct sharedlog *log, uint64_t applied)
 	/* Beside the commits of writes: nobody waits for it. */
 	if (log->state == LOCKED)
 		return;
-	pg_add_int(&forget, (uint64_t)(clock_wall_ms() - REQUESTS_REMEMBERED_MS));
-	pg_add_int(&forget, (uint64_t)clock_wall_ms());
+	pg_add_int(&forget, (uint64_t)(clock_earliest_ms() - REQUESTS_REMEMBERED_MS));
+	pg_add_int(&forget, (uint64_t)clock_earliest_ms());
 	pg_send(&log->pg, "SELECT biomatch.forget($1::bigint, $2::bigint)", &forget);
 	log->results++;
 }
@@ -370,6 +387,7 @@ int sharedlog_begin_commit(struct sharedlog *log, uint64_t applied, int64_t dead
 	commit_send_audit(log);
 	commit_send_attempts(log);
 	commit_send_pruning(log);
+	commit_send_time(log);
 	commit_send_beat(log, applied);
 	pg_send(&log->pg, "COMMIT", NULL);
 	if (log->proves)

@@ -49,6 +49,11 @@ struct sharedlog {
 	struct pg pg;
 	enum sharedlog_state state;
 	uint64_t node;
+	char node_text[21]; /* as in notifications */
+	int64_t vouched_ns; /* when this node last sent its time */
+	/* By this time, the oldest dated key here has to be forgotten; 0 if it is not known. */
+	_Atomic int64_t final_ms;
+	bool is_late; /* as last logged */
 	struct sharedlog_description described;
 	struct additions added;
 	/* The last one, and the one before, which may still be in use. */

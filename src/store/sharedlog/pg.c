@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/keysource.h"
 #include "base/log.h"
+#include "base/steady.h"
 #include "pg_queue.h"
 
 /* From one warning of the server in the log to the next: it may repeat them with every write. */
@@ -536,14 +537,25 @@ int pg_skip(struct pg *pg, int64_t deadline_ns)
 	return error;
 }
 
-/* Whether one of those that have come is of another. */
-static bool pg_hears_others(struct pg *pg, const char *own)
+static void pg_hear_time(const char *text, const char *own)
+{
+	char *sender;
+	const int64_t ms = strtoll(text, &sender, 10);
+
+	if (*sender && strcmp(sender + 1, own) != 0)
+		steady_hear(ms);
+}
+
+bool pg_hears_others(struct pg *pg, const char *own)
 {
 	PGnotify *notify;
 	bool heard = false;
 
-	while ((notify = PQnotifies(pg->conn))) {
-		heard |= strcmp(notify->extra, own) != 0;
+	while (pg->conn && (notify = PQnotifies(pg->conn))) {
+		if (!strcmp(notify->relname, PG_CLOCK_CHANNEL))
+			pg_hear_time(notify->extra, own);
+		else
+			heard |= strcmp(notify->extra, own) != 0;
 		PQfreemem(notify);
 	}
 	return heard;
@@ -556,7 +568,7 @@ bool pg_listen(struct pg *pg, const char *own, int wake_fd, int64_t deadline_ns)
 	int n;
 
 	do {
-		if (pg->conn && pg_hears_others(pg, own))
+		if (pg_hears_others(pg, own))
 			return true;
 		n = poll(p, 2, clock_poll_timeout(deadline_ns));
 		/* Why the connection has ended the next command finds out. */

@@ -73,6 +73,10 @@ int pg_result(struct pg *pg, int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
 /* Reads a command's result that holds nothing. */
 int pg_skip(struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;
 
+/* On this channel each node sends its time and its number. That is no news of the log. */
+#define PG_CLOCK_CHANNEL "biomatch_clock"
+/* Reads the notifications that have come. Returns whether one has a text other than `own`. */
+bool pg_hears_others(struct pg *pg, const char *own);
 /*
  * Waits until another connection sends a notification with a text other than `own`, or this one
  * ends: true. False where the descriptor can be read or the time is over first.

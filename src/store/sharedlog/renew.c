@@ -3,6 +3,9 @@
  * time, by whichever node comes first. The bodies stay as they are. Then each node forgets the
  * former key.
  */
+#include <stdlib.h>
+
+#include "base/clock.h"
 #include "base/log.h"
 #include "handle.h"
 
@@ -119,6 +122,35 @@ static int renew_step(struct sharedlog *log, uint64_t number, int64_t deadline_n
 	return error;
 }
 
+/* Both clocks have to say so. The server dates the next key, so it must know the day. */
+static bool renew_is_due(const struct sharedlog_dated *dated, int64_t age_ms)
+{
+	return dated->age_ms >= age_ms && clock_earliest_ms() - dated->since_ms >= age_ms &&
+	       llabs(dated->since_ms + dated->age_ms - clock_wall_ms()) < CLOCK_DAY_MS;
+}
+
+int64_t sharedlog_overdue_ms(const struct sharedlog *log)
+{
+	const int64_t final_ms = log->final_ms, now_ms = clock_wall_ms();
+
+	return final_ms && now_ms > final_ms ? now_ms - final_ms : 0;
+}
+
+/* The first erasure under a key was promised to be final a whole period after the key began. */
+static void renew_watch(struct sharedlog *log, const struct sharedlog_dated *dated, int64_t age_ms)
+{
+	int64_t overdue_ms;
+
+	if (keys_oldest_dated(log->options.keys) >= dated->number)
+		log->final_ms = dated->since_ms + age_ms + age_ms / 3;
+	else if (!log->final_ms)
+		log->final_ms = dated->since_ms + age_ms / 3;
+	overdue_ms = sharedlog_overdue_ms(log);
+	if (overdue_ms && !log->is_late)
+		log_error("final_at_missed", "late_s=%lld", (long long)(overdue_ms / 1000));
+	log->is_late = overdue_ms != 0;
+}
+
 int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns)
 {
 	const struct sharedlog_dated dated = log->reading->view.dated;
@@ -127,9 +159,10 @@ int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns)
 	assert(log->state == IDLE);
 	if (!dated.number)
 		return 0;
+	renew_watch(log, &dated, age_ms);
 	if (dated.oldest < dated.number)
 		error = renew_step(log, dated.number, deadline_ns);
-	else if (dated.age_ms >= age_ms)
+	else if (renew_is_due(&dated, age_ms))
 		error = renew_set(log, "SELECT biomatch.begin_dated($1::bigint)", dated.number + 1,
 				  deadline_ns);
 	if (error || dated.oldest <= keys_oldest_dated(log->options.keys))

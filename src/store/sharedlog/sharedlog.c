@@ -4,8 +4,6 @@
 #include "base/version.h"
 #include "handle.h"
 
-/* Text of a node's number. */
-#define SHAREDLOG_NODE_MAX 21
 /* The bytes of entries that are read at once, unless the first has more. */
 #define READ_BYTES "33554432"
 /* What others wait at most for a daemon that died while it held the lock. */
@@ -41,6 +39,8 @@ static void reading_clear(struct reading *reading)
 
 static void reading_begin(struct sharedlog *log)
 {
+	/* A busy node never listens. This reading will have the news that has been announced. */
+	(void)pg_hears_others(&log->pg, log->node_text);
 	log->reading = &log->readings[log->reading == &log->readings[0]];
 	reading_clear(log->reading);
 }
@@ -149,13 +149,14 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	/* Wrong estimates of small tables would have it compile short statements. */
 	pg_send(pg, "SET jit = off", NULL);
 	pg_send(pg, "LISTEN biomatch", NULL);
+	pg_send(pg, "LISTEN " PG_CLOCK_CHANNEL, NULL);
 	pg_send(pg, "SELECT version, feature FROM biomatch.meta", NULL);
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
 	pg_add_int(&params, SHAREDLOG_FEATURE);
 	pg_send(pg, "SELECT biomatch.join_node($1::text, $2::text, $3::bigint::int)", &params);
 	pg_sync(pg);
-	for (int i = 0; i < 8; i++) {
+	for (int i = 0; i < 9; i++) {
 		error = pg_skip(pg, deadline_ns);
 		if (error)
 			return error;
@@ -169,6 +170,7 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	error = pg_result(pg, deadline_ns, &result);
 	if (!error)
 		log->node = pg_int(result, 0, 0);
+	snprintf(log->node_text, sizeof(log->node_text), "%llu", (unsigned long long)log->node);
 	PQclear(result);
 	return error ? error : pg_skip(pg, deadline_ns);
 }
@@ -242,6 +244,7 @@ static int sharedlog_take_dated(struct sharedlog *log)
 	dated->number = pg_int(log->reading->head, 0, 17);
 	dated->oldest = pg_int(log->reading->head, 0, 18);
 	dated->age_ms = (int64_t)pg_int(log->reading->head, 0, 19);
+	dated->since_ms = (int64_t)pg_int(log->reading->head, 0, 22);
 	if (!dated->number == !keys_oldest_dated(log->options.keys))
 		return 0;
 	return pg_fail(&log->pg, dated->number ? "the log has dated keys and this node has none"
@@ -319,7 +322,8 @@ static void sharedlog_ask(struct sharedlog *log, uint64_t after, size_t max)
 		"(SELECT dated FROM biomatch.meta), (SELECT dated_oldest FROM biomatch.meta), "
 		"(SELECT extract(epoch FROM now() - dated_since) * 1000 FROM "
 		"biomatch.meta)::bigint, pg_conf_load_time(), "
-		"(SELECT min(feature) FROM biomatch.node) "
+		"(SELECT min(feature) FROM biomatch.node), "
+		"(SELECT extract(epoch FROM dated_since) * 1000 FROM biomatch.meta)::bigint "
 		"FROM biomatch.node n LEFT JOIN biomatch.head h ON true "
 		"ORDER BY n.node <> $1::bigint, n.name LIMIT $2::bigint",
 		&node);
@@ -476,11 +480,8 @@ void sharedlog_note_attempts(struct sharedlog *log)
 
 bool sharedlog_listen(struct sharedlog *log, int wake_fd, int64_t deadline_ns)
 {
-	char own[SHAREDLOG_NODE_MAX];
-
 	assert(log->state == IDLE);
-	snprintf(own, sizeof(own), "%llu", (unsigned long long)log->node);
-	return pg_listen(&log->pg, own, wake_fd, deadline_ns);
+	return pg_listen(&log->pg, log->node_text, wake_fd, deadline_ns);
 }
 
 int sharedlog_begin(struct sharedlog *log, const struct changes_place *base, int64_t deadline_ns)

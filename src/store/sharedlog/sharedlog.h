@@ -91,8 +91,8 @@ struct sharedlog_node {
 
 /* The dated key that new content is under, the oldest that is in use, and the age of the first. */
 struct sharedlog_dated {
-	uint64_t number, oldest; /* 0 for a log without */
-	int64_t age_ms;
+	uint64_t number, oldest;  /* 0 for a log without */
+	int64_t since_ms, age_ms; /* of the newest, by the server's clock */
 };
 
 /* What the log holds. */
@@ -135,9 +135,12 @@ void sharedlog_note_attempts(struct sharedlog *log);
 /*
  * A step towards the next dated key once the last one is so old, and the end of those before it
  * here once nothing is under them; as of the last read or lock. Nothing for a log without.
+ * A third of that age is allowed for the change.
  * BM_EIO where the file cannot be replaced.
  */
 int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns) BM_MUST_CHECK;
+/* Returns for how long a dated key may have been kept beyond its time, or 0. Any thread. */
+int64_t sharedlog_overdue_ms(const struct sharedlog *log);
 
 /* Begins a log that has no place yet, at this one; nothing where another daemon did. */
 int sharedlog_begin(struct sharedlog *log, const struct changes_place *base,

@@ -140,10 +140,10 @@ static int writer_run_job(struct writer *writer, struct member *member, struct d
 	if (error)
 		return error;
 	if (job->has_request)
-		error = requests_recall(txn, writer->keys, &job->id, clock_wall_ms(), &job->reply,
-					&found);
+		error = requests_recall(txn, writer->keys, &job->id, clock_earliest_ms(),
+					&job->reply, &found);
 	if (!error && !found && member->known)
-		error = requests_answer(writer->keys, member->known, &job->id, clock_wall_ms(),
+		error = requests_answer(writer->keys, member->known, &job->id, clock_earliest_ms(),
 					&job->reply, &found);
 	if (!error && !found && member->in_doubt)
 		error = BM_ELOG;
@@ -225,9 +225,9 @@ static int writer_forget_due(struct writer *writer, struct db_txn *txn, unsigned
 		return txn->error;
 	jobs = writer->unforgotten;
 	writer->unforgotten = 0;
-	error = requests_forget_old(txn, clock_wall_ms());
+	error = requests_forget_old(txn, clock_earliest_ms());
 	return error ? error
-		     : changes_prune(txn, &writer->options.changes, clock_wall_ms(),
+		     : changes_prune(txn, &writer->options.changes, clock_earliest_ms(),
 				     PRUNED_AT_ONCE + PRUNED_FOR_A_JOB * jobs);
 }
 

@@ -238,6 +238,7 @@ struct writer_log_stat {
 	uint64_t applied, head; /* changes: here, and in the log when it was last read */
 	uint64_t audit;         /* this node's last audit entry that is in the log, too */
 	int64_t age_ms;         /* since this node had all that the log has */
+	int64_t overdue_ms;     /* see sharedlog_overdue_ms */
 };
 void writer_log_stat(const struct writer *writer, struct writer_log_stat *out);
 /*

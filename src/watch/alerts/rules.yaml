@@ -175,6 +175,18 @@ BiomatchSuperseded:
   test: above 0
   reasons: [SUPERSEDED, STORE_WENT_BACK]
 
+BiomatchClockDoubted:
+  summary: This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it.
+  severity: critical
+  what: biomatch_clock_leap_seconds
+  test: above 0
+
+BiomatchErasureLate:
+  summary: Erased data can still be recovered from PostgreSQL after the promised date.
+  severity: warning
+  what: biomatch_dated_key_overdue_seconds
+  test: above 0
+
 BiomatchRecordsDiffer:
   summary: A follower has diverged in its cases, lists or look-alikes, and needs a new copy of the store.
   severity: critical

@@ -10,7 +10,7 @@ WEIGHTS = {
     "enrol": 30, "replace": 3, "set_expiry": 2, "set_status": 3, "delete": 4, "erase": 4, "move": 4, "merge": 4, "refer_merge": 2, "spread": 3,
     "hold": 2, "release": 3, "expect": 5, "look_alikes": 6, "decide": 4, "wear": 2, "export": 2, "renew_gallery": 1, "drop_gallery": 0.5,
     "come_to_gate": 3, "review": 2, "lift": 2, "end_sign_in": 0.3,
-    "intrude": 1, "bring_morph": 4, "pass_time": 2, "rotate": 1.5, "end_moves": 1, "search_audit": 0.5, "prune_audit": 1,
+    "intrude": 1, "bring_morph": 4, "pass_time": 2, "mistime": 2, "rotate": 1.5, "end_moves": 1, "search_audit": 0.5, "prune_audit": 1,
     "stage": 1, "cut_over": 1, "roll_back": 0.5, "drop_second": 1, "drop_first": 0.5, "hold_second": 1, "await_second": 1,
     "cut": 1, "heal": 2, "change_node": 1, "end_backup": 2, "fill_disk": 1, "starve": 0.5,
     "set_id_rule": 1, "walk": 1, "show_passport": 0.5, "revoke": 0.5, "change_policy": 0.4, "withdraw_threshold": 0.2,
@@ -140,6 +140,8 @@ class Chance(random.Random):
     def single(self, name, model):
         if name == "lose_and_replay":
             return name, [self.lost_write(model) for _ in range(self.randint(3, 9))]
+        if name == "mistime":
+            return name, self.choice((150, 150, -3650)), self.single(self.choice(("enrol", "enrol", "set_expiry", "expect")), model)
         gallery, of_leader, age = self.gallery(), self.random() < 0.6, self.randint(1, 3)
         held, people = model.galleries[gallery], model.galleries[GALLERIES[0]]
         anybody, subject, person = self.subject(gallery), self.subject(gallery, held.subjects), self.subject(GALLERIES[0], people.subjects)

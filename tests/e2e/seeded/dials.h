@@ -13,6 +13,7 @@
 
 struct dials {
 	_Atomic int64_t shift_ms;      /* is added to the wall clock */
+	_Atomic int64_t wrong_ms;      /* the machines' clocks are ahead of that time by so much */
 	_Atomic int64_t moves;         /* steps of a rotation that the background may still take */
 	_Atomic int64_t is_former;     /* the next start finds a store of version 11 */
 	_Atomic int64_t holds_second;  /* the second model's background workers wait */

@@ -5,7 +5,8 @@ import os
 import tempfile
 
 ENDLESS = 1 << 60
-NUMBERS = "shift_ms", "moves", "is_former", "holds_second", "pauses_backup", "disk_left", "disk_size", "page_size", "resumed", "budget", "spoiled_bit"
+NUMBERS = ("shift_ms", "wrong_ms", "moves", "is_former", "holds_second", "pauses_backup", "disk_left", "disk_size", "page_size", "resumed",
+           "budget", "spoiled_bit")
 
 
 class Dials(ctypes.Structure):

@@ -211,6 +211,15 @@ class Upkeep(Table):
         dials.shift_ms = self.period * PERIOD * 1000
         self.model = self.model.at(self.period)
 
+    def mistime(self, days, step):
+        """A write and all upkeep meet a wrong clock. The model knows nothing of that."""
+        dials.wrong_ms = days * 86400 * 1000
+        try:
+            self.await_upkeep()
+            getattr(self, step[0])(*step[1:])
+        finally:
+            dials.wrong_ms = 0
+
     def rotate(self, gallery, moves):
         """If `moves` is a number, the rotation halts after so many steps, and the next writes find it half done."""
         if os.path.getsize(self.path("store.key")) < 16 * 32 and (gallery != "crowd" or self.model.has_crowd):

@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/steady.h"
 #include "dials.h"
 #include "face/worker/faceworker.h"
 #include "planes.h"
@@ -26,7 +26,6 @@
 #define TINY_RETRY_NS (50 * CLOCK_NS_PER_MS)
 
 WRAP(audit_index_step);
-WRAP(clock_wall_ms);
 WRAP(convert_step);
 WRAP(db_snapshot_open);
 WRAP(faceworker_run_in);
@@ -35,6 +34,7 @@ WRAP(job_note);
 WRAP(job_take);
 WRAP(reencode_step);
 WRAP(saved_survey_apply);
+WRAP(steady_read);
 WRAP(writer_open);
 
 struct dials *dials;
@@ -49,9 +49,11 @@ __attribute__((constructor)) static void tiny_map_dials(void)
 		abort();
 }
 
-int64_t __wrap_clock_wall_ms(void)
+struct steady_times __wrap_steady_read(void)
 {
-	return __real_clock_wall_ms() + dials->shift_ms;
+	const int64_t true_ms = clock_machine_ms() + dials->shift_ms;
+
+	return steady_judge(true_ms, true_ms + dials->wrong_ms);
 }
 
 static bool tiny_thread_is(const char *prefix)

@@ -1183,6 +1183,7 @@ class StreamChangesResponse(_protobuf.Message, _checks.Base):
     TALLY_FIELD_NUMBER: _t.ClassVar[int]
     LEADS_SINCE_FIELD_NUMBER: _t.ClassVar[int]
     HISTORY_FIELD_NUMBER: _t.ClassVar[int]
+    SENT_AT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def changes(self) -> _protobuf.Messages[Change]:
         """In order and without a gap."""
@@ -1199,6 +1200,9 @@ class StreamChangesResponse(_protobuf.Message, _checks.Base):
     @property
     def history(self) -> PeerHistory:
         """The answer to compare."""
+    @property
+    def sent_at(self) -> _protobuf.Timestamp:
+        """The sender's time, unless it doubts its clock. A standby that doubts its own uses this one."""
     def __init__(
         self,
         *,
@@ -1207,9 +1211,10 @@ class StreamChangesResponse(_protobuf.Message, _checks.Base):
         tally: _checks.Lenient[int | None] = ...,
         leads_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         history: _checks.Lenient[PeerHistory | _types.PeerHistoryDict | None] = ...,
+        sent_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["head", "leads_since", "history"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["changes", "head", "tally", "leads_since", "history"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["head", "leads_since", "history", "sent_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["changes", "head", "tally", "leads_since", "history", "sent_at"]]) -> None: ...
 
 class PromoteStandbyRequest(_protobuf.Message, _checks.Base):
     """Asks a standby to become the leader."""

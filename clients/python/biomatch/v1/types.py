@@ -1867,6 +1867,7 @@ StreamChangesResponseDict = _t.TypedDict("StreamChangesResponseDict", {
     "tally": "_checks.Lenient[int | None]",
     "leads_since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "history": "_checks.Lenient[_admin_service.PeerHistory | PeerHistoryDict | None]",
+    "sent_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
 }, total=False)
 
 PromoteStandbyRequestDict = _t.TypedDict("PromoteStandbyRequestDict", {

@@ -1,0 +1,33 @@
+/*
+ * Keeps the steady time (base/steady.h) in a file beside the store, so that it outlasts a restart.
+ * The time belongs to the machine, so no backup, dump or follower gets that file.
+ */
+#ifndef DAEMON_TIMEKEEPER_H
+#define DAEMON_TIMEKEEPER_H
+
+#include "base/ticker.h"
+#include "daemon.h"
+
+struct db;
+struct writer;
+
+struct timekeeper {
+	const char *dir;
+	struct db *db;
+	struct writer *writer;
+	struct ticker ticker;
+	bool is_doubted, cannot_save; /* as last logged */
+};
+
+/* Sets the steady time. Call this before anything writes to the store. */
+void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct db *db);
+int timekeeper_start(struct timekeeper *keeper, struct writer *writer) BM_MUST_CHECK;
+void timekeeper_stop(struct timekeeper *keeper);
+
+/* Gives an offline command the daemon's steady time. Returns false if there is none. */
+bool timekeeper_recall(const char *dir);
+/* --confirm-clock: leaves word for the daemon that the machine's clock is right. */
+int timekeeper_confirm(const char *dir, const char *day,
+		       char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,149 @@
+#!/usr/bin/python3 -B
+"""A wrong clock erases and releases nobody, at a single daemon, a standby or a node. A machine that was off catches up."""
+import json
+import os
+import time
+import unittest
+
+from daemons import Site, follow
+from harness import moved_clock, needs, wait_for
+from lasting import LASTING, Lasting, attack, encounters, face, gate, level, said
+from postgres import Postgres
+
+DAY = 86400
+JOBS = "retention", "old_cases"
+
+
+def leap(site):
+    return round(site.daemon.metrics()["biomatch_clock_leap_seconds"] / DAY)
+
+
+def alerts(site):
+    return [one["alert"] for one in json.loads(site.daemon.page("/status")[1])["alerts"]]
+
+
+def days_left(site, subject):
+    return round((site.desk.does("Enrolment.GetSubject", subject_id=subject).encounters[0].expires_at.seconds - time.time()) / DAY)
+
+
+class Clocks(Lasting):
+    policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,")
+
+    def cert(self, kind, *more):
+        """The certificates outlast every clock here."""
+        super().cert(kind, *(["--days=3650"] if kind in ("ca", "server", "endpoint") else []), *more)
+
+    def fill(self, site):
+        """All expire within a week, except June, who is referred for a day."""
+        self.begin(site).lane.enrol("june", face("june"))
+        self.attack = attack(site, "june").case_id
+        self.first = site.desk.enrol("gwen", face("gwen"), request_id="once")
+        return site
+
+    def arrive(self, site, person):
+        answer = site.desk.enrol(person, face(person))
+        self.assertEqual(said(answer), "CREATED", answer)
+
+    def move(self, site, days):
+        site.stop()
+        site.environment = moved_clock("%+dd" % days) if days else {}
+        return self.serve(site)
+
+    def is_unharmed(self, site):
+        self.assertEqual([gate(site, subject) for subject in ("fay", "june")], ["MATCH", "EARLIER_FINDING"])
+        self.assertEqual(site.desk.case(self.attack), ["june"])
+
+    def erases_nothing(self, site):
+        self.assertEqual(site.desk.does("Admin.RunRetention", purpose="office").erased, 0)
+        site.daemon.wait_until_idle(*JOBS)
+
+    def test_a_wrong_clock_leaves_nothing_wrong(self):
+        site = self.fill(Site(self, "one"))
+        for days, newcomer in (1500, "iris"), (-1500, "lena"):
+            self.erases_nothing(self.move(site, days))
+            self.assertEqual(leap(site), abs(days))
+            self.assertIn("BiomatchClockDoubted", alerts(site))
+            self.assertEqual(gate(site, "june"), "EARLIER_FINDING")
+            self.assertEqual({gate(site, "fay") for _ in range(4)}, {"REFERENCE_EXPIRED" if days > 0 else "MATCH"})
+            self.assertEqual(said(site.desk.enrol("alias%d" % days, face("hana"))), "DUPLICATE")
+            self.assertEqual(said(site.desk.enrol("bea", face("elsa"))), "FACES_DIFFER")
+            self.arrive(site, newcomer)
+            site.offline("--nightly=" + self.dir, "--nights=2", "--key=" + self.path("backup.pub"))
+        self.is_unharmed(self.move(site, 0))
+        self.assertEqual((leap(site), days_left(site, "iris"), days_left(site, "lena")), (0, 7, 7))
+        self.assertEqual(site.desk.enrol("gwen", face("gwen"), request_id="once").receipt, self.first.receipt)
+        self.assertEqual([abs(int(name[:4]) - time.gmtime().tm_year) <= 1 for name in os.listdir(self.dir) if name.endswith("Z.backup")], [True] * 2)
+
+    def test_a_restored_store_is_safe_from_its_first_start(self):
+        site, copy = self.fill(Site(self, "one")), Site(self, "copy")
+        copy.environment = moved_clock("+200d")
+        self.erases_nothing(self.serve(copy.copy_from(site)))
+        self.is_unharmed(self.move(copy, 0))
+
+    def test_a_month_off(self):
+        site = self.fill(Site(self, "one"))
+        site.desk.enrol("lena", face("lena"), encounter={"expires_at": {"seconds": int(time.time()) + 15}})
+        self.move(site, 30)
+        self.assertEqual((said(site.desk.enrol("iris", face("iris"))), gate(site, "iris")), ("CREATED", "MATCH"))
+        wait_for(lambda: not encounters(site, "lena"), "the first erasure")
+        self.assertEqual((gate(site, "fay"), encounters(site, "fay")), ("REFERENCE_EXPIRED", 1))
+        for day, advice in (time.strftime("%F"), "correct the clock"), ("31.1.", "YYYY-MM-DD"):
+            done = site.biomatchd("--confirm-clock=" + day)
+            self.assertTrue(done.returncode and advice in done.stderr, done)
+        site.confirm_clock()
+        wait_for(lambda: not encounters(site, "fay"), "the other erasures")
+        self.assertEqual((leap(site), gate(site, "iris"), gate(site, "june")), (0, "MATCH", "MATCH"))
+
+    def test_a_capture_of_a_wrong_clock_is_superseded(self):
+        self.write("policy.yaml", self.policy.replace("name: desk,", "name: desk, supersede: true,"))
+        site = self.begin(Site(self, "one"))
+        for days in 30, 0:
+            self.move(site, days).desk.enrol("fay", face("fay"))
+            self.assertEqual((encounters(site, "fay"), days_left(site, "fay")), (1, days + 7))
+
+    def is_outvoted(self, site, days):
+        self.move(site, days)
+        wait_for(lambda: gate(site, "fay") == "MATCH" and leap(site) == abs(days), "the time of the other daemon")
+        self.is_unharmed(site)
+
+    def test_a_standby_uses_the_time_of_its_leader(self):
+        leader = self.fill(Site(self, "leader"))
+        standby = Site(self, "standby", follow(leader)).copy_from(leader)
+        self.is_outvoted(standby, 200)
+        standby.confirm_clock()
+        wait_for(lambda: standby.daemon.events("clock_not_confirmed"), "the refusal")
+        self.assertEqual((leap(leader), leap(standby)), (0, 200))
+
+    def cluster(self):
+        self.postgres = Postgres(self)
+        one, two = (Site(self, name).share() for name in ("one", "two"))
+        one.offline("--log-init")
+        return self.fill(one), two
+
+    @needs("postgres")
+    def test_one_node_cannot_empty_the_others(self):
+        one, two = self.cluster()
+        one.stop()
+        self.erases_nothing(self.move(two, 200))  # It is new, and nobody can contradict it.
+        wait_for(lambda: leap(two) == 200, "the doubt")
+        self.erases_nothing(two)
+        self.serve(one)
+        self.is_outvoted(two, 31)
+        self.erases_nothing(two)
+        self.arrive(two, "iris")
+        level(one, two)
+        self.is_unharmed(one)
+        self.assertEqual((leap(one), days_left(one, "iris"), self.postgres.ask("SELECT dated FROM biomatch.meta").strip()), (0, 7, "1"))
+
+    @needs("postgres")
+    def test_a_cluster_that_was_off_is_confirmed_once(self):
+        one, two = self.cluster()
+        self.serve(two).stop()
+        self.assertEqual([leap(self.move(site, 40)) for site in (one, two)], [40, 40])
+        wait_for(lambda: one.daemon.events("final_at_missed") and "BiomatchErasureLate" in alerts(one), "the report")
+        one.confirm_clock()
+        wait_for(lambda: not leap(two) and not encounters(two, "fay"), "the other node to follow")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
