@@ -17,6 +17,7 @@ LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_d
 # It looks up every message's descriptor by name.
 $B/tests/unit/cli/json_test: private LDFLAGS += -rdynamic $(GEN_OBJ)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
+LIBS_pages_test := -Wl,--wrap=pread
 LIBS_access_test := -Wl,--wrap=audit_search
 ACCEPT_FAULT := -Wl,--wrap=accept4,--wrap=event_add
 LIBS_server_test := $(ACCEPT_FAULT)
@@ -71,7 +72,7 @@ $B/tests/e2e/%.so: tests/e2e/%.c
 include tests/e2e/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
-                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $(SEEDED)
+                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)

@@ -103,6 +103,7 @@ static int offline_write_link(struct backup_job *job)
 	job->plan.name = slash ? slash + 1 : job->paths.file;
 	job->plan.keys = *job->paths.index ? job->offline.keys : NULL;
 	job->plan.recipient = job->recipient;
+	job->plan.salvages = job->offline.salvage;
 	job->plan.put = envelope_put_file;
 	job->plan.ctx = &job->fd;
 	return offline_fail_file(&job->offline, backup_write(job->offline.db, &job->plan),

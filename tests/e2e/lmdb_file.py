@@ -51,6 +51,12 @@ class LmdbFile:
     def zero(self, page: int) -> None:
         self.write(page * self.size, bytes(self.size))
 
+    def make_unreadable(self, page: int, pages: int = 1) -> None:
+        """Affects the programs that have preloaded unreadable.so, also running ones."""
+        with open(self.path + ".new", "w") as file:
+            file.write("%d %d" % (page * self.size, pages * self.size))
+        os.rename(file.name, self.path + ".unreadable")
+
     def flip(self, page: int, bit: int) -> None:
         at = page * self.size + bit // 8
         self.write(at, bytes([self.data[at] ^ 1 << bit % 8]))

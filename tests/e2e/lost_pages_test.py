@@ -8,9 +8,10 @@ import shutil
 import struct
 import time
 import unittest
+from unittest import mock
 
 from dumps import framed, records, seal, unseal
-from harness import BUILD, WAIT, run, wait_for
+from harness import BUILD, WAIT, preloaded, run, wait_for
 from lmdb_file import BRANCH, LEAF, RUN, LmdbFile, check_salvage, contents
 from messages import common, dump
 from persons import RECORDS_POLICY, Desk, make_keys
@@ -209,6 +210,46 @@ class LostPages(Served):
         wait_for(lambda: self.daemon.log().count('"kind":"picture"') == 2 and self.daemon.events("page_damaged") == 1, "the patrol")
         self.daemon.stop()
         self.offline(0, "--mend", "--erase-damaged")
+
+    def use_failing_disk(self):
+        self.enterContext(mock.patch.dict(os.environ, preloaded(BUILD + "/tests/e2e/unreadable.so")))
+
+    def test_an_unreadable_picture_stops_nobody_and_may_return(self):
+        self.fill_and_use(people=20, pictures=20, held=0)
+        self.use_failing_disk()
+        page = self.file.pages("pieces", RUN)[0]
+        self.file.make_unreadable(page)
+        self.serve()
+        wait_for(lambda: self.daemon.events("page_damaged") and self.daemon.events("pages_unreadable"), "the patrol")
+        answers = [self.desk("Enrolment.DeleteSubject", subject_id="S%d" % n) for n in range(20)]
+        self.assertEqual([one for one in answers if isinstance(one, str)], ["STORE_CORRUPT"])
+        self.daemon.stop()
+        advice = "the disk cannot read page %d; promote the peer" % page
+        self.assertRegex(self.offline(IO_ERROR, "--fsck"), "(?s)picture.*" + advice)
+        self.assertIn(advice, self.offline(IO_ERROR, "--mend", "--erase-damaged"))
+        self.assertIn(advice, self.save(how="backup", status=IO_ERROR))
+        self.save("--salvage", how="backup")
+        os.unlink(self.file.path + ".unreadable")
+        self.offline(0, "--fsck")
+        self.empty()
+        self.offline(0, "--restore=" + self.path("saved"), "--key=" + self.path("seal.key"), "--salvage")
+        self.assertIn("1 erased", self.offline(0, "--mend", "--erase-damaged"))
+
+    def test_unreadable_pages_of_trees_are_lost_pages(self):
+        self.fill_and_use()
+        self.use_failing_disk()
+        self.serve()
+        leaf = self.file.middle("subjects", LEAF)
+        self.file.make_unreadable(leaf)
+        lost = len(list(self.file.nodes(leaf)))
+        wait_for(lambda: [self.desk("Enrolment.GetSubject", subject_id=one) for _, one in self.whole["subjects"]].count("STORE_CORRUPT") == lost,
+                 "the error of the disk")
+        self.daemon.stop()
+        self.assertEqual(self.salvage("subjects")["subjects"], lost)
+        for table, page, pages in ("free", self.file.roots["free"], 1), ("main", self.file.roots["main"], 1), ("main .meta page.", 0, 2):
+            with self.subTest(table=table):
+                self.intact().make_unreadable(page, pages)
+                self.assertEqual(self.salvage(table), {})
 
 
 if __name__ == "__main__":

@@ -191,7 +191,7 @@ static int backup_make(struct backup *backup)
 	const Biomatch__V1__BackupRequest *request = (const void *)backup->call->request.message;
 	const struct bytes pem = {request->recipient_key.data, request->recipient_key.len};
 	struct db *live = backup->service->options.db, *snapshot = NULL;
-	struct backup_plan plan = {.put = backup_take, .ctx = backup};
+	struct backup_plan plan = {.put = backup_take, .ctx = backup, .salvages = request->salvage};
 	const int begun = backup_status_begin(db_path(live));
 	struct envelope_key *recipient = NULL;
 	int error = envelope_key_parse_public(pem, &recipient);

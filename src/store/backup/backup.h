@@ -51,6 +51,7 @@ struct backup_plan {
 	int (*put)(void *ctx, const void *data, size_t len); /* gets the encrypted backup */
 	void *ctx;
 	struct backup_index *former; /* NULL for a whole backup */
+	bool salvages;               /* an unreadable page of a long value is copied as zeros */
 
 	/* Set these if an incremental backup may follow this one. Otherwise keys is NULL. */
 	const struct keys *keys;

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "files.h"
 #include "index.h"
+#include "store/db/pages.h"
 
 struct link_writer {
 	struct backup_plan *plan;
@@ -291,6 +292,9 @@ int backup_write(struct db *snapshot, struct backup_plan *plan)
 	w->plan = plan;
 	w->file_sum = files_sum_new();
 	error = w->file_sum ? link_write(w, snapshot) : BM_ENOMEM;
+	/* A page may have become unreadable since the check of the snapshot. */
+	if (!error && !plan->salvages && pages_report_unreadable(snapshot, NULL, NULL))
+		error = BM_ECORRUPT;
 	if (plan->former && plan->former->in.error)
 		snprintf(plan->broken, sizeof(plan->broken), "the chain's index is damaged");
 	(void)XXH3_freeState(w->file_sum);

@@ -190,6 +190,9 @@ static bool census_accepts_header(struct census *census, size_t first)
 
 	db_read_ahead(census->txn, (struct bytes){bytes, forest->page_size});
 	said = page_run(bytes, first);
+	/* pages_report_unreadable names such a page. */
+	if (fault_has_hole(forest, first, 1))
+		return true;
 	while (page_set_has(&census->inner, first + n))
 		n++;
 	if (said < n || !tree_pages(forest, first, said))

@@ -146,6 +146,7 @@ void db_measure(struct db *db)
 	const char *before;
 	int rc;
 
+	fault_log_holes(db);
 	db_enter(db);
 	rc = db_clear_dead_readers(db);
 	if (!rc)
@@ -422,6 +423,8 @@ int db_commit(struct db_txn *txn)
 
 	pieces_flush(txn);
 	pieces_end(txn);
+	if (handle && txn->writes && (rc = guard_commit(txn)))
+		txn_fail(txn, rc, "commit");
 	if (txn->error || !handle) {
 		db_abort(txn);
 		return txn->error;

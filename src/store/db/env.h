@@ -30,6 +30,7 @@ struct db {
 		committed; /* of a snapshot, or the state that the writer's transaction began at */
 	atomic_size_t in_file; /* pages, as last measured */
 	size_t free_checked;   /* the writer's: pages at the head of the free list (guard.c) */
+	size_t holes_checked;  /* the writer's: holes that were looked for in the free list */
 	uint64_t edits;        /* the writer's: grows before each write, which moves entries */
 	struct faults faults;
 	atomic_bool is_unsafe; /* FAULT_UNSAFE was noted */

@@ -1,5 +1,7 @@
 #include "free_list.h"
 
+#include "fault.h"
+
 /* A value has the count, and then the pages. LMDB may leave unused room behind them. */
 static int free_list_parse(struct tree_cursor *cursor, size_t first, struct free_entry *out)
 {
@@ -12,6 +14,9 @@ static int free_list_parse(struct tree_cursor *cursor, size_t first, struct free
 				   value.data + sizeof(size_t), cursor};
 	if (out->txn < first)
 		return FREE_LIST_ENOUGH;
+	if (!out->n && cursor->node.page != PAGE_NONE &&
+	    fault_has_hole(&cursor->forest, cursor->node.page, 1))
+		return MDB_CORRUPTED;
 	return out->n < value.len / sizeof(size_t) ? 0 : MDB_CORRUPTED;
 }
 

@@ -42,7 +42,7 @@ static bool guard_is_inner(const struct forest *forest, size_t number)
 {
 	const uint8_t *bytes = tree_pages(forest, number, 1);
 
-	return bytes && page_header(bytes).number != number;
+	return bytes && page_header(bytes).number != number && !fault_has_hole(forest, number, 1);
 }
 
 /* Returns whether a page is a branch, a leaf, or inside a run that begins before it. */
@@ -73,6 +73,8 @@ enum guard_verdict guard_judge_run(const struct forest *forest, size_t first, si
 	const size_t said = bytes ? page_run(bytes, first) : 0;
 	size_t extent = 1;
 
+	if (fault_has_hole(forest, first, n))
+		return RUN_MISPLACED;
 	if (said == n)
 		return RUN_RIGHT;
 	if (!bytes || free_list_each(forest, 0, FREE_OLDEST_FIRST, guard_narrow_gap, &gap) ||
@@ -277,6 +279,30 @@ static int guard_last(struct db *db, struct tree tree)
 		       : 0;
 }
 
+static int guard_close_listed(void *ctx, const struct free_entry *entry)
+{
+	int rc = 0;
+
+	for (size_t i = 0; !rc && i < entry->n; i++)
+		rc = fault_close_holes(ctx, free_entry_page(entry, i));
+	return rc;
+}
+
+/* An old reader may have met a page that is free by now. Its hole would hide the next write there.
+ */
+static int guard_close_free_holes(struct db *db)
+{
+	const size_t holes = fault_count_holes(&db->committed);
+	int rc = 0;
+
+	if (holes != db->holes_checked)
+		rc = free_list_each(&db->committed, 0, FREE_OLDEST_FIRST, guard_close_listed,
+				    &db->committed);
+	if (!rc)
+		db->holes_checked = holes;
+	return fault_of_free_list(db, rc);
+}
+
 int guard_begin(struct db_txn *txn)
 {
 	struct db *db = txn->db;
@@ -286,5 +312,19 @@ int guard_begin(struct db_txn *txn)
 	rc = guard_last(db, tree_main(&db->committed));
 	if (!rc)
 		rc = guard_last(db, tree_free_list(&db->committed));
+	if (!rc)
+		rc = guard_close_free_holes(db);
 	return rc ? rc : guard_oldest_free(txn);
+}
+
+int guard_commit(struct db_txn *txn)
+{
+	const struct forest *state = &txn->db->committed;
+	const size_t *freed = internals_freed(txn->handle);
+
+	for (size_t i = fault_count_holes(state) ? freed[0] : 0; i; i--) {
+		if (fault_has_hole(state, freed[i], 1))
+			return MDB_CORRUPTED;
+	}
+	return 0;
 }

@@ -24,11 +24,16 @@ int guard_entry(struct db_txn *txn, struct tree_cursor *cursor,
 		enum guard_write write) BM_MUST_CHECK;
 /* Call this when a write transaction begins. It checks the pages that LMDB changes by itself. */
 int guard_begin(struct db_txn *txn) BM_MUST_CHECK;
+/*
+ * Call this before each commit. A transaction that has freed an unreadable page may have copied its
+ * zeros, so it fails.
+ */
+int guard_commit(struct db_txn *txn) BM_MUST_CHECK;
 
 enum guard_verdict {
 	RUN_RIGHT,
 	RUN_WRONG_HEADER, /* the pages are the value's, and its header can be rewritten */
-	RUN_MISPLACED,    /* some of the pages are free, or another's */
+	RUN_MISPLACED,    /* some of the pages are free, unreadable, or another's */
 };
 /* Judges a run of a committed state, whose value needs n pages. */
 enum guard_verdict guard_judge_run(const struct forest *forest, size_t first, size_t n);

@@ -137,6 +137,11 @@ uint64_t internals_count_freed(MDB_txn *txn)
 	return pages;
 }
 
+const size_t *internals_freed(MDB_txn *txn)
+{
+	return internals_of(txn)->freed;
+}
+
 /* A page that the transaction has freed again has further flags, so page_parse skips it. */
 void internals_clear_dirty(MDB_txn *txn)
 {

@@ -22,6 +22,9 @@ const uint8_t *internals_own_page(const struct forest *forest, size_t number);
 /* Counts the pages that a write transaction and its parents have in memory, or have freed. */
 uint64_t internals_count_dirty(MDB_txn *txn);
 uint64_t internals_count_freed(MDB_txn *txn);
+/* Returns a count, and then the pages that this transaction and its committed children have freed.
+ */
+const size_t *internals_freed(MDB_txn *txn);
 /* Zeroes the unused parts of a write transaction's branches and leaves. */
 void internals_clear_dirty(MDB_txn *txn);
 

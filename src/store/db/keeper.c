@@ -200,6 +200,7 @@ static void *keeper_run(void *arg)
 	struct keeper *k = arg;
 
 	pthread_setname_np(pthread_self(), "keeper");
+	fault_enter(TREE_FREE);
 	if (k->wants_process)
 		keeper_follow_in_process(k);
 	else

@@ -200,18 +200,19 @@ void db_close(struct db *db)
 }
 
 /*
- * Returns whether exactly one meta page is damaged. LMDB would overlook most such damage. If both
- * are damaged, LMDB reports the error.
+ * Returns whether exactly one meta page is damaged, or the first is unreadable. LMDB would overlook
+ * most such damage. If both are damaged, LMDB reports the error.
  */
 static bool db_lacks_a_meta_page(const struct db *db)
 {
 	struct page_meta metas[META_PAGES];
 	const int fd = openat(db->dir_fd, "data.mdb", O_RDONLY | O_CLOEXEC);
 	const unsigned valid = fd < 0 ? 0 : page_read_metas(fd, metas);
+	const bool is_unreadable = fd >= 0 && !valid && pread(fd, metas, 1, 0) < 0 && errno == EIO;
 
 	if (fd >= 0)
 		close(fd);
-	return valid && valid != META_BOTH;
+	return is_unreadable || (valid && valid != META_BOTH);
 }
 
 /*

@@ -51,13 +51,19 @@ bool pages_patrol(struct db_txn *txn, struct pages_place *place, size_t n);
 /* Counts the damaged pages that this process has met in a store, 64 at most. Any thread. */
 uint64_t pages_damaged(struct db *db);
 /*
+ * Counts the pages that a store or snapshot has failed to read from the disk, and reports a line
+ * for each. report may be NULL. If there are any, pages_advise has advice afterwards.
+ */
+uint64_t pages_report_unreadable(struct db *db, void (*report)(void *ctx, const char *line),
+				 void *ctx);
+/*
  * Writes the table and the next step for the first damage that this process has met and that cannot
  * be mended. Returns false if there was none. Any thread.
  */
 bool pages_advise(char out[PAGES_ADVICE_LEN]);
 /*
  * From now on, an assertion of LMDB or a memory fault in a store's map ends the program with that
- * advice and this status.
+ * advice and this status. But up to 256 pages that the disk cannot read count as lost instead.
  */
 void pages_exit_on_faults(int status);
 

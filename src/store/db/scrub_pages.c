@@ -4,17 +4,34 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "guard.h"
 #include "scrub_state.h"
 
+/* A read stops before a bad sector, and only the next one fails. */
+static int scrub_read_file(struct scrub *s, size_t number, uint8_t *page)
+{
+	size_t len = 0;
+
+	for (ssize_t n = 1; n && len < s->page_size; len += (size_t)n) {
+		n = pread(s->fd, page + len, s->page_size - len,
+			  (off_t)(number * s->page_size + len));
+		if (n < 0)
+			return errno;
+	}
+	/* A page that was never written ends the file, and reads as zero. */
+	memset(page + len, 0, s->page_size - len);
+	return 0;
+}
+
+/* An unreadable page reads as zeros, so the walks treat it as lost, and write nothing to it. */
 static int scrub_read(struct scrub *s, size_t number, uint8_t *page)
 {
-	ssize_t n = pread(s->fd, page, s->page_size, (off_t)(number * s->page_size));
+	const int rc = scrub_read_file(s, number, page);
 
-	if (n < 0)
-		return errno;
-	/* A page that was never written ends the file, and reads as zero. */
-	memset(page + n, 0, s->page_size - (size_t)n);
+	if (rc != EIO)
+		return rc;
+	memset(page, 0, s->page_size);
 	return 0;
 }
 
@@ -36,8 +53,14 @@ static int scrub_zero(struct scrub *s, size_t number, const uint8_t *page, size_
 
 int scrub_clear_page(struct scrub *s, size_t number)
 {
-	const int rc = scrub_read(s, number, s->value);
+	int rc = scrub_read_file(s, number, s->value);
 
+	/* The page is free and may hold erased data. A write of all its bytes needs no read. */
+	if (rc == EIO) {
+		log_warning("free_page_unreadable", "page=%zu next=%s", number, "test the disk");
+		memset(s->value, UINT8_MAX, s->page_size);
+		rc = 0;
+	}
 	return rc ? rc : scrub_zero(s, number, s->value, 0, s->page_size);
 }
 

@@ -108,6 +108,8 @@ int fsck_store(struct gallery_store *store, const struct keys *keys, struct fsck
 	fsck->faults += fsck->gallery_faults;
 	if (!error)
 		error = fsck_logs(gallery_snapshot_txn(snapshot), keys, fsck);
+	fsck->faults += pages_report_unreadable(gallery_snapshot_txn(snapshot)->db, fsck->report,
+						fsck->ctx);
 	gallery_snapshot_close(snapshot);
 	return error;
 }

@@ -112,7 +112,8 @@ static int fsck_refuse_damaged_trees(struct db *db)
 		return error;
 	error = pages_check(&txn, &pages);
 	db_abort(&txn);
-	return pages.lost || pages.misfiled ? BM_ECORRUPT : error;
+	return pages.lost || pages.misfiled || pages_report_unreadable(db, NULL, NULL) ? BM_ECORRUPT
+										       : error;
 }
 
 int fsck_mend(struct gallery_store *store, struct db *db, const struct keys *keys,
@@ -138,6 +139,9 @@ int fsck_mend(struct gallery_store *store, struct db *db, const struct keys *key
 				   " pieces of no record are erased");
 	if (!error && (mend->mended || mend->erased))
 		error = fsck_leave_entry(&txn, mend);
+	/* A record on an unreadable page may be intact, so nothing is erased for its sake. */
+	if (pages_report_unreadable(db, NULL, NULL))
+		error = BM_ECORRUPT;
 	if (!error)
 		return db_commit(&txn);
 	db_abort(&txn);

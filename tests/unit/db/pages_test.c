@@ -1,8 +1,10 @@
 /* One wrong bit in LMDB's own bytes is found, and no write spreads it. */
 #include "store.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include "store/db/env.h"
@@ -343,27 +345,37 @@ static void read_beyond_the_end(void)
 	(void)*(const volatile uint8_t *)run.node.value.data;
 }
 
-static void expect_last_words(void (*work)(void), const char *words)
+/* The child has the daemon's signal handlers. Returns its wait status. */
+static int run_in_child(void (*work)(void), int errors)
 {
-	char said[512] = "";
-	int ends[2], status;
+	int status;
 	pid_t pid;
 
 	db_close(db);
 	db = NULL;
-	assert_int_equal(pipe(ends), 0);
 	pid = fork();
 	if (!pid) {
-		dup2(ends[1], STDERR_FILENO);
+		dup2(errors, STDERR_FILENO);
+		setenv("CMOCKA_TEST_ABORT", "1", 1);
 		signal(SIGSEGV, SIG_DFL);
 		signal(SIGBUS, SIG_DFL);
 		pages_exit_on_faults(STATUS);
-		if (!start())
-			work();
+		assert_int_equal(start(), 0);
+		work();
 		_exit(0);
 	}
-	close(ends[1]);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
+	return status;
+}
+
+static void expect_last_words(void (*work)(void), const char *words)
+{
+	char said[512] = "";
+	int ends[2], status;
+
+	assert_int_equal(pipe(ends), 0);
+	status = run_in_child(work, ends[1]);
+	close(ends[1]);
 	/* A library that was built without assertions walks on, or crashes outside the map. */
 	if ((!status || WTERMSIG(status) == SIGSEGV) && work == walk_with_lmdb)
 		skip();
@@ -385,6 +397,115 @@ static void test_a_bus_error_names_the_table(void **state)
 	expect_last_words(read_beyond_the_end, "table segments has a damaged page; promote");
 }
 
+/* A page beyond the end of a file raises the same signal as one that the disk cannot read. */
+static void fail_page(size_t page)
+{
+	const int empty = memfd_create("empty", MFD_CLOEXEC);
+
+	assert_true(mmap((void *)(uintptr_t)(db->committed.map + page * page_size), page_size,
+			 PROT_READ, MAP_SHARED | MAP_FIXED, empty, 0) != MAP_FAILED);
+	close(empty);
+}
+
+static uint8_t read_failing_page(size_t page)
+{
+	fail_page(page);
+	return *(const volatile uint8_t *)(db->committed.map + page * page_size);
+}
+
+static void read_too_many(void)
+{
+	const size_t end = db->in_file;
+
+	assert_int_equal(truncate(path, (off_t)((end + FAULT_HOLES + 1) * page_size)), 0);
+	for (size_t i = 0; i < FAULT_HOLES; i++)
+		(void)read_failing_page(end + i);
+	fputs("alive; ", stderr);
+	(void)read_failing_page(end + FAULT_HOLES);
+}
+
+static void read_a_meta_page(void)
+{
+	(void)read_failing_page(1);
+}
+
+static void test_too_many_unreadable_pages_end_the_program(void **state)
+{
+	(void)state;
+	expect_last_words(read_too_many, "alive; biomatchd: the store cannot be read");
+	expect_last_words(read_a_meta_page, "the store cannot be read");
+}
+
+/* The write meets the page only after the guard has let it free the run. */
+static void copy_an_unreadable_value(void)
+{
+	struct db_txn txn;
+	struct bytes old;
+
+	fail_page(find(db->tables[DB_SEGMENTS], VICTIM).node.page + 1);
+	assert_int_equal(db_begin_write(db, &txn), 0);
+	assert_true(db_get(&txn, DB_SEGMENTS, key_of(VICTIM), &old));
+	db_put(&txn, DB_SEGMENTS, key_of(VICTIM), old);
+	assert_int_equal(db_commit(&txn), BM_ECORRUPT);
+	assert_int_equal(change(&shelves[1], 0, VICTIM, true), 0);
+	assert_int_equal(start(), 0);
+	assert_int_equal(count_right(&shelves[1]), shelves[1].n);
+}
+
+static void reuse_an_unreadable_page(void)
+{
+	const struct shelf many = {DB_TAIL, 200, 12};
+	const size_t page = find(db->tables[DB_SEGMENTS], VICTIM).node.page;
+
+	assert_int_equal(change(&shelves[1], VICTIM, VICTIM + 1, false), 0);
+	assert_int_equal(read_failing_page(page), 0);
+	for (uint32_t i = 0; i < many.n; i += 20)
+		assert_int_equal(change(&many, i, i + 20, true), 0);
+	assert_int_equal(count_right(&many), many.n);
+	assert_true(is_good());
+}
+
+static void test_the_zeros_of_a_hole_are_never_stored_and_hide_no_write(void **state)
+{
+	(void)state;
+	assert_int_equal(run_in_child(copy_an_unreadable_value, STDERR_FILENO), 0);
+	assert_int_equal(run_in_child(reuse_an_unreadable_page, STDERR_FILENO), 0);
+}
+
+static off_t unreadable_at = -1;
+
+ssize_t __real_pread(int fd, void *to, size_t len, off_t at);
+ssize_t __wrap_pread(int fd, void *to, size_t len, off_t at);
+
+ssize_t __wrap_pread(int fd, void *to, size_t len, off_t at)
+{
+	if (at != unreadable_at)
+		return __real_pread(fd, to, len, at);
+	unreadable_at = -1;
+	errno = EIO;
+	return -1;
+}
+
+static void test_the_scrub_overwrites_an_unreadable_page_only_if_it_is_free(void **state)
+{
+	static const uint8_t zeros[PAGE_SIZE_MAX];
+	const size_t at = (find(db->tables[DB_SEGMENTS], VICTIM).node.page + 2) * page_size;
+	char message[256];
+
+	(void)state;
+	db_close(db);
+	db = NULL;
+	unreadable_at = (off_t)at;
+	assert_int_equal(db_open(dir, &(struct db_options){1 << 30, DB_SCRUB_ALL}, &db, message),
+			 0);
+	assert_int_equal(unreadable_at, -1);
+	assert_int_equal(count_right(&shelves[1]), shelves[1].n);
+	unreadable_at = (off_t)at;
+	assert_int_equal(change(&shelves[1], VICTIM, VICTIM + 1, false), 0);
+	assert_int_equal(unreadable_at, -1);
+	assert_memory_equal(db->committed.map + at, zeros, page_size);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -399,6 +520,9 @@ int main(void)
 		TEST(test_pieces_of_a_ruined_stub_are_erased),
 		TEST(test_an_assertion_names_the_table),
 		TEST(test_a_bus_error_names_the_table),
+		TEST(test_too_many_unreadable_pages_end_the_program),
+		TEST(test_the_zeros_of_a_hole_are_never_stored_and_hide_no_write),
+		TEST(test_the_scrub_overwrites_an_unreadable_page_only_if_it_is_free),
 	};
 
 	return cmocka_run_group_tests_name("pages", tests, NULL, NULL);
