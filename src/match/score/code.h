@@ -47,6 +47,17 @@ void code_erase(size_t row, size_t dim, void *signs, void *nibbles);
 void code_erase_signs(size_t row, size_t dim, void *signs);
 void code_erase_nibbles(size_t row, size_t dim, void *nibbles);
 
+/*
+ * Each returns whether zeros have replaced the codes of a live row, in the part of a plane that has
+ * the rows from `first` to before `end`. They read only samples. Those find a run of
+ * CODE_LOST_BYTES, and a shorter run at either end of the part.
+ */
+#define CODE_LOST_BYTES 2000
+bool code_signs_are_lost(const void *part, const uint64_t *live, size_t first, size_t end,
+			 size_t dim);
+bool code_nibbles_are_lost(const void *part, const uint64_t *live, size_t first, size_t end,
+			   size_t dim);
+
 enum code_mode {
 	CODE_CERTIFIED, /* four bits alone: a candidate is never left out */
 	CODE_FAST,      /* sign bits first: one is left out with a chance below 1e-8 */

@@ -12,6 +12,7 @@
 #include "match/product/product.h"
 #include "store.h"
 #include "store/gallery/alike.h"
+#include "store/gallery/segments/segment.h"
 
 #define PEOPLE 450
 
@@ -110,9 +111,27 @@ static void test_same_as_floats(void **state)
 	}
 }
 
+static void test_lost_codes_hide_no_pair(void **state)
+{
+	const struct record_key key = plane_key(1, 200, PLANE_NIBBLES, 2);
+	struct db_txn txn;
+	struct bytes old;
+
+	(void)state;
+	product_choose(PRODUCT_NEVER);
+	fill(200);
+	assert_int_equal(db_begin_write(s.db, &txn), 0);
+	assert_true(db_get(&txn, DB_SEGMENTS, key_bytes(&key), &old));
+	memset(segment_rewrite(&txn, key, old.len), 0, old.len);
+	assert_int_equal(db_commit(&txn), 0);
+	check(0.2f, 80);
+	test_store_deinit(&s);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_same_as_floats)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_same_as_floats),
+					   cmocka_unit_test(test_lost_codes_hide_no_pair)};
 
 	return score_init(NULL) ? 1 : cmocka_run_group_tests_name("alike", tests, NULL, NULL);
 }

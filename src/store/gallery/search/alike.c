@@ -8,7 +8,9 @@
 #include "match/score/screen.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
+#include "store/gallery/segments/inspect.h"
 #include "store/gallery/segments/row.h"
+#include "store/gallery/segments/salvage.h"
 #include "store/gallery/segments/segment_codes.h"
 
 /* Rows that are compared at once from their floats. */
@@ -148,12 +150,21 @@ static void alike_compare_tail(struct alike_part *part)
 	db_each_close(&tail);
 }
 
+/* A damaged row is noted, and compared by its estimate. */
+static bool alike_read_row(struct alike_part *part, uint32_t at, struct row *row)
+{
+	if (!segment_row(&part->reader, at, row))
+		return false;
+	(void)salvage_row(part->txn, &part->pass->gallery, segment_number(&part->reader, at), row);
+	return true;
+}
+
 static void alike_found_in_segment(void *ctx, size_t probe, size_t at)
 {
 	struct alike_part *part = ctx;
 	struct row row;
 
-	if (segment_row(&part->reader, (uint32_t)at, &row))
+	if (alike_read_row(part, (uint32_t)at, &row))
 		alike_consider(part, probe, row.facts.row, row.floats);
 }
 
@@ -177,9 +188,21 @@ static void alike_loosen_segment(struct alike_part *part)
 	struct row row;
 
 	for (uint32_t at = 0; at < part->segment.head.rows; at++) {
-		if (segment_is_live(&part->segment, at) && segment_row(&part->reader, at, &row))
+		if (segment_is_live(&part->segment, at) && alike_read_row(part, at, &row))
 			alike_add_loose(part, &row);
 	}
+}
+
+static bool alike_lacks_codes(struct alike_part *part, const struct segment_codes *codes)
+{
+	const struct code_parts *parts = &codes->parts;
+
+	for (size_t row = 0; row < codes->scan.rows; row += parts->nibble_rows)
+		(void)parts->nibbles(parts->ctx, row);
+	if (!segment_codes_are_lost(codes))
+		return false;
+	inspect_note_codes(part->txn, &part->pass->gallery, &part->segment);
+	return true;
 }
 
 static void alike_compare_segment(struct alike_part *part)
@@ -190,16 +213,20 @@ static void alike_compare_segment(struct alike_part *part)
 
 	part->reader = segment_reader(part->txn, gallery, segment);
 	alike_trim_segment(part);
-	if (part->by_product) {
+	if (part->by_product || segment_is_suspect(part->txn, gallery->set, segment)) {
 		(void)segment_prefetch(part->txn, gallery, segment, PLANE_ROWS);
 		alike_loosen_segment(part);
 		return;
 	}
 	(void)segment_prefetch(part->txn, gallery, segment,
 			       segment_has_blocks(segment) ? PLANE_NIBBLES : PLANE_CODES);
-	if (segment_codes_open(part->txn, gallery, segment, &codes)) {
+	if (segment_codes_open(part->txn, gallery, segment, &codes) &&
+	    !alike_lacks_codes(part, &codes)) {
 		screen_scan(part->pass->screen, &codes.scan, alike_found_in_segment, part);
 		part->later += segment->head.live;
+		/* The disk has failed meanwhile. A second comparison would list rows twice. */
+		if (alike_lacks_codes(part, &codes))
+			part->error = BM_ECORRUPT;
 	} else {
 		alike_loosen_segment(part);
 	}

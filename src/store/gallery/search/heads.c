@@ -300,7 +300,10 @@ static int heads_encode(const struct heads *heads, struct db_txn *txn,
 		priority_offer();
 	}
 	bytes_discard(floats, len);
-	return txn->error;
+	/* The head of a lost row would be stored, and hide the row even if the disk reads it again.
+	 */
+	return !txn->error && segment_is_suspect(txn, gallery->set, segment) ? BM_ECORRUPT
+									     : txn->error;
 }
 
 /* Returns an empty plane for the segment's live rows. */
@@ -366,6 +369,7 @@ struct heads_plane *heads_provide(struct gallery_store *store, struct heads *hea
 	struct heads_plane *plane = heads_find(heads, segment);
 
 	if (plane || gallery_heads_bytes(store) >= HEADS_MAX_BYTES ||
+	    segment_is_suspect(txn, gallery->set, segment) ||
 	    (!compute && !heads_store_has(txn, gallery, segment)))
 		return plane;
 	plane = heads_plane_new(heads, segment);

@@ -8,6 +8,7 @@
 #include "match/score/score.h"
 #include "store/gallery/named.h"
 #include "store/gallery/segments/heads_store.h"
+#include "store/gallery/segments/inspect.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/salvage.h"
 #include "store/gallery/segments/segment_codes.h"
@@ -249,24 +250,38 @@ static void scan_aim(struct scan *scan, const struct segment *segment)
 	}
 }
 
+/* Chooses each search's rows by their codes. Returns false if those cannot be trusted. */
+static bool scan_codes(struct scan *scan, const struct heads_plane *plane)
+{
+	const struct gallery_record *gallery = scan->pass->gallery;
+	const struct segment *segment = &scan->segment;
+	struct segment_codes codes;
+	bool is_sound = segment_codes_open(scan->txn, gallery, segment, &codes) &&
+			!segment_is_suspect(scan->txn, gallery->set, segment);
+
+	if (is_sound) {
+		codes.scan.heads = plane ? plane->data : NULL;
+		code_scan(&codes.scan, scan->queries, scan->m);
+		is_sound = !segment_codes_are_lost(&codes);
+		if (!is_sound)
+			inspect_note_codes(scan->txn, gallery, segment);
+	}
+	segment_codes_close(&codes);
+	return is_sound;
+}
+
 static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 {
 	const struct segment *segment = &scan->segment;
-	struct segment_codes codes;
 	int error;
 
 	if (!segment->head.live)
 		return 0;
 	scan_aim(scan, segment);
-	if (segment_codes_open(scan->txn, scan->pass->gallery, segment, &codes) &&
-	    !segment_is_suspect(scan->txn, scan->pass->gallery->set, segment)) {
-		codes.scan.heads = plane ? plane->data : NULL;
-		code_scan(&codes.scan, scan->queries, scan->m);
-	} else {
+	if (!scan_codes(scan, plane)) {
 		for (size_t i = 0; i < scan->m; i++)
 			take_all_rows(&scan->queries[i], segment);
 	}
-	segment_codes_close(&codes);
 	error = scan->txn->error;
 	scan->compared += segment->head.live;
 	scan_mark_wanted(scan);
@@ -404,13 +419,10 @@ static const void *scan_trial_nibbles(void *ctx, size_t row)
 	struct scan_trial *trial = ctx;
 	const struct code_parts *parts = &trial->codes.parts;
 	const uint8_t *part = parts->nibbles(parts->ctx, row);
-	const size_t before = row % parts->nibble_rows / CODE_NIBBLE_ROWS * CODE_NIBBLE_ROWS;
-	struct bytes nibbles;
+	const struct bytes nibbles = {part, code_nibble_bytes(parts->nibble_rows, trial->dim)};
 
 	if (!part)
 		return NULL;
-	nibbles = (struct bytes){part + code_nibble_bytes(before, trial->dim),
-				 code_nibble_bytes(1, trial->dim)};
 	if (nibbles.data != trial->last && !db_is_resident(nibbles)) {
 		db_prefetch(nibbles);
 		trial->was_cold = true;

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "segment_codes.h"
+#include "store/db/damage.h"
+#include "store/gallery/records/catalog.h"
 
 static bool inspect_is_zero(const void *p, size_t len)
 {
@@ -101,4 +103,39 @@ void inspect_segment(struct db_txn *txn, const struct gallery_record *gallery,
 		!inspection->has_damaged_rows &&
 		!segment_codes_agree(txn, gallery, segment, planes, planes + n_signs);
 	bytes_discard(planes, len);
+}
+
+bool inspect_distrusts(struct db_txn *txn, const struct gallery_record *gallery,
+		       const struct segment *segment)
+{
+	struct inspection found = {0};
+
+	segment_prefetch_rows(txn, gallery, segment);
+	inspect_segment(txn, gallery, segment, &found);
+	if (txn->error != BM_ECORRUPT)
+		return found.has_remains || found.has_wrong_codes;
+	txn->error = 0;
+	return true;
+}
+
+static bool inspect_damage_lasts(struct db_txn *txn, struct bytes key)
+{
+	struct gallery_record gallery;
+	struct segment segment;
+
+	return catalog_find_set(txn, bytes_get_be32(key.data), &gallery) &&
+	       segment_at_or_after(txn, &gallery, key_row(key), &segment) &&
+	       segment.head.last_row == key_row(key) && inspect_distrusts(txn, &gallery, &segment);
+}
+
+void inspect_note_codes(struct db_txn *txn, const struct gallery_record *gallery,
+			const struct segment *segment)
+{
+	const struct record_key key = row_key(gallery->set, segment->head.last_row);
+
+	catalog_note_damage(txn, gallery->set,
+			    &(struct damage){.kind = "codes",
+					     .table = DB_SEGMENTS,
+					     .key = key_bytes(&key),
+					     .lasts = inspect_damage_lasts});
 }

@@ -20,5 +20,11 @@ uint64_t inspect_tail(struct db_txn *txn, const struct gallery_record *gallery,
 		      struct inspection *inspection);
 void inspect_segment(struct db_txn *txn, const struct gallery_record *gallery,
 		     const struct segment *segment, struct inspection *inspection);
+/* Returns whether a segment has damage that is not noted as that of a row or a head. */
+bool inspect_distrusts(struct db_txn *txn, const struct gallery_record *gallery,
+		       const struct segment *segment);
+/* Notes such damage. As long as it lasts, searches compare all rows of the segment. */
+void inspect_note_codes(struct db_txn *txn, const struct gallery_record *gallery,
+			const struct segment *segment);
 
 #endif

@@ -35,7 +35,7 @@ bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *galler
  */
 bool segment_skip_unreadable(struct db_txn *txn, const struct gallery_record *gallery,
 			     uint64_t *row);
-/* Returns whether one of its rows, or its codes (patrol.h), were noted as damaged. */
+/* Returns whether one of its rows, or its codes (inspect.h), were noted as damaged. */
 bool segment_is_suspect(const struct db_txn *txn, uint32_t set, const struct segment *segment);
 /* Overwrites a row with its correction, which must not point into the map. The codes stay. */
 void segment_put(struct db_txn *txn, const struct gallery_record *gallery,

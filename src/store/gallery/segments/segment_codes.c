@@ -1,5 +1,7 @@
 #include "segment_codes.h"
 
+#include <sys/param.h>
+
 #include "blocks.h"
 #include "planes.h"
 
@@ -33,7 +35,9 @@ static const uint8_t *codes_block(struct segment_codes *codes, struct codes_plan
 
 	if (plane->blocks[block])
 		return plane->blocks[block];
-	if (codes_move(codes, plane, block, &value) && value.len == plane->len)
+	if (plane->whole)
+		plane->blocks[block] = plane->whole + block * plane->len;
+	else if (codes_move(codes, plane, block, &value) && value.len == plane->len)
 		plane->blocks[block] = value.data + VECTOR_OFFSET;
 	else if (!txn->error)
 		txn->error = BM_ECORRUPT;
@@ -61,12 +65,13 @@ static void codes_init_plane(struct codes_plane *out, enum plane plane, uint32_t
 	out->rows = rows;
 	out->len = blocks_codes_len(segment, dim, plane);
 	out->next = 0;
+	out->whole = NULL;
 	if (rows)
 		memset(out->blocks, 0,
 		       (segment->head.rows + rows - 1) / rows * sizeof(*out->blocks));
 }
 
-/* Planes are treated as one block each. */
+/* Whole planes are presented in small blocks, too, so that only the scanned ones are checked. */
 bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
 			const struct segment *segment, struct segment_codes *out)
 {
@@ -74,8 +79,8 @@ bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery
 	const uint8_t *signs;
 
 	out->parts = (struct code_parts){
-		.sign_rows = has_blocks ? segment->shape.sign_rows : SEGMENT_ROWS,
-		.nibble_rows = has_blocks ? segment->shape.nibble_rows : SEGMENT_ROWS,
+		.sign_rows = has_blocks ? segment->shape.sign_rows : CODE_SIGN_ROWS,
+		.nibble_rows = has_blocks ? segment->shape.nibble_rows : CODE_NIBBLE_ROWS,
 		.signs = codes_signs,
 		.nibbles = codes_nibbles,
 		.ctx = out,
@@ -84,6 +89,7 @@ bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery
 		.live = segment->live, .rows = segment->head.rows, .parts = &out->parts};
 	out->txn = txn;
 	out->set = gallery->set;
+	out->dim = gallery->dim;
 	out->last_row = segment->head.last_row;
 	out->signs.cursor = out->nibbles.cursor = (struct db_cursor){0};
 	codes_init_plane(&out->signs, PLANE_SIGNS, (uint32_t)out->parts.sign_rows, segment,
@@ -95,8 +101,10 @@ bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery
 	signs = planes_codes(txn, gallery, segment);
 	if (!signs || txn->error)
 		return false;
-	out->signs.blocks[0] = signs;
-	out->nibbles.blocks[0] = signs + code_sign_bytes(segment->head.rows, gallery->dim);
+	out->signs.whole = signs;
+	out->signs.len = code_sign_bytes(CODE_SIGN_ROWS, gallery->dim);
+	out->nibbles.len = code_nibble_bytes(CODE_NIBBLE_ROWS, gallery->dim);
+	out->nibbles.whole = signs + code_sign_bytes(segment->head.rows, gallery->dim);
 	return true;
 }
 
@@ -116,6 +124,37 @@ void segment_codes_close(struct segment_codes *codes)
 {
 	codes_close_plane(codes, &codes->nibbles);
 	codes_close_plane(codes, &codes->signs);
+}
+
+/*
+ * The codes themselves are judged, and not the page's header. Inner pages have no header, and an
+ * erasure or a backup copies lost codes to an intact page. Foreign bytes show in a block's padding.
+ */
+static bool codes_plane_is_lost(const struct segment_codes *codes, const struct codes_plane *plane)
+{
+	static const uint8_t padding[sizeof(uint64_t)];
+	const uint8_t *const *block = plane->blocks;
+
+	for (size_t row = 0; plane->rows && row < codes->scan.rows; row += plane->rows, block++) {
+		const size_t end = MIN(row + plane->rows, codes->scan.rows);
+
+		if (!*block)
+			continue;
+		if (!plane->whole &&
+		    memcmp(*block - sizeof(padding), padding, sizeof(padding)) != 0)
+			return true;
+		if (plane->plane == PLANE_SIGNS
+			    ? code_signs_are_lost(*block, codes->scan.live, row, end, codes->dim)
+			    : code_nibbles_are_lost(*block, codes->scan.live, row, end, codes->dim))
+			return true;
+	}
+	return false;
+}
+
+bool segment_codes_are_lost(const struct segment_codes *codes)
+{
+	return codes_plane_is_lost(codes, &codes->signs) ||
+	       codes_plane_is_lost(codes, &codes->nibbles);
 }
 
 static bool codes_plane_agrees(struct segment_codes *codes, struct codes_plane *plane,
@@ -142,7 +181,8 @@ bool segment_codes_agree(struct db_txn *txn, const struct gallery_record *galler
 		!segment_codes_open(txn, gallery, segment, &codes) ||
 		(codes_plane_agrees(&codes, &codes.signs, code_sign_bytes, gallery->dim, signs) &&
 		 codes_plane_agrees(&codes, &codes.nibbles, code_nibble_bytes, gallery->dim,
-				    nibbles));
+				    nibbles) &&
+		 !segment_codes_are_lost(&codes));
 
 	segment_codes_close(&codes);
 	return agree;

@@ -15,6 +15,7 @@ struct codes_plane {
 	size_t len;              /* bytes in a block */
 	struct db_cursor cursor; /* stands on the block before `next`, once it is open */
 	uint32_t next;
+	const uint8_t *whole; /* the plane, if the segment has no blocks */
 	const uint8_t *blocks[SEGMENT_ROWS / CODE_NIBBLE_ROWS]; /* NULL until they are asked for */
 };
 
@@ -23,7 +24,7 @@ struct segment_codes {
 	struct code_segment scan; /* for code_scan */
 	struct code_parts parts;
 	struct db_txn *txn;
-	uint32_t set;
+	uint32_t set, dim;
 	uint64_t last_row;
 	struct codes_plane signs, nibbles;
 };
@@ -35,6 +36,11 @@ struct segment_codes {
 bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
 			const struct segment *segment, struct segment_codes *out);
 void segment_codes_close(struct segment_codes *codes);
+/*
+ * Returns whether a block that was asked for has lost a page. Call it after the scan, since the
+ * disk may fail during that.
+ */
+bool segment_codes_are_lost(const struct segment_codes *codes);
 /* Returns false if the stored codes differ from these whole planes. */
 bool segment_codes_agree(struct db_txn *txn, const struct gallery_record *gallery,
 			 const struct segment *segment, const uint8_t *signs,

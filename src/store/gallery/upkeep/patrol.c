@@ -34,36 +34,11 @@ static const struct patrol_table patrol_pictures = {"picture", DB_IMAGES, 0};
 
 #define PATROL_TABLES (sizeof(patrol_tables) / sizeof(*patrol_tables))
 
-/* Returns whether a segment has damage that is not noted as that of a row or a head. */
-static bool patrol_distrusts(struct db_txn *txn, const struct gallery_record *gallery,
-			     const struct segment *segment)
-{
-	struct inspection found = {0};
-
-	segment_prefetch_rows(txn, gallery, segment);
-	inspect_segment(txn, gallery, segment, &found);
-	if (txn->error != BM_ECORRUPT)
-		return found.has_remains || found.has_wrong_codes;
-	txn->error = 0;
-	return true;
-}
-
-static bool patrol_damage_lasts(struct db_txn *txn, struct bytes key)
-{
-	struct gallery_record gallery;
-	struct segment segment;
-
-	return catalog_find_set(txn, bytes_get_be32(key.data), &gallery) &&
-	       segment_at_or_after(txn, &gallery, key_row(key), &segment) &&
-	       segment.head.last_row == key_row(key) && patrol_distrusts(txn, &gallery, &segment);
-}
-
 /* Checks a set's next segment, or else its tail. Returns whether more of the set is left. */
 static bool patrol_set(struct db_txn *txn, const struct gallery_record *gallery, uint64_t *row,
 		       uint64_t *work)
 {
 	struct segment segment;
-	struct record_key key;
 
 	if (!segment_at_or_after(txn, gallery, *row, &segment) ||
 	    segment.head.last_row + 1 <= *row) {
@@ -72,13 +47,8 @@ static bool patrol_set(struct db_txn *txn, const struct gallery_record *gallery,
 		*work += inspect_tail(txn, gallery, &(struct inspection){0});
 		return false;
 	}
-	key = row_key(gallery->set, segment.head.last_row);
-	if (patrol_distrusts(txn, gallery, &segment))
-		catalog_note_damage(txn, gallery->set,
-				    &(struct damage){.kind = "codes",
-						     .table = DB_SEGMENTS,
-						     .key = key_bytes(&key),
-						     .lasts = patrol_damage_lasts});
+	if (inspect_distrusts(txn, gallery, &segment))
+		inspect_note_codes(txn, gallery, &segment);
 	*row = segment.head.last_row + 1;
 	*work += segment.head.rows;
 	return true;
