@@ -176,6 +176,12 @@ class Protections(Restored):
                 result = self.replay("saved", "--dry-run")
                 self.assertEqual((result["encounters"], "cut off or damaged: 1;" in str(result["warnings"])),
                                  (1, False) if "host" in change else (0, True), (lacks, change))
+        # A crash has left zeros beside the last line.
+        before, last = "".join(json.dumps(one) + "\n" for one in entries[:at]), json.dumps(erasure)
+        for end in "\0" * 5000 + last, last + "\0" * 9, '{"seq\0' + last, "{\n \0\0" + json.dumps(erasure, indent=1):
+            self.write("saved", before + end)
+            result = self.replay("saved", "--dry-run")
+            self.assertEqual((result["encounters"], "cut off or damaged: 1;" in str(result["warnings"])), (1, True), end[:9])
 
     def test_the_table_forgets_no_operation(self):
         for folder in ("proto", "src/policy", "config"):

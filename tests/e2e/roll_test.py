@@ -202,6 +202,7 @@ class DaemonsTest(Estate):
         self.certify("shut/lane/1")
         with open(self.path("pki/ca.issued"), "r+", encoding="utf-8") as file:
             line = json.loads(file.readlines()[-1])
+            file.write("\0" * 100)  # as after a crash
             file.writelines(json.dumps({**line, "serial": "%04X" % n, "name": line["name"][:-1] + str(n)}) + "\n" for n in range(2, 1501))
 
     def test_a_standby_without_the_record(self):

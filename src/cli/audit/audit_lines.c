@@ -21,6 +21,7 @@ struct lines {
 	struct audit_line line;
 	const struct cli *cli;
 	int result;
+	bool is_in_zeros;
 };
 
 static uint64_t lines_count(const struct lines *lines)
@@ -102,13 +103,33 @@ static void lines_scan_record(struct lines *lines, char *text)
 	lines->taker->unreadable += lines_count(lines) == before;
 }
 
+/*
+ * Like gzgets, but zero bytes end a line, too, and count as damage. A crash leaves them in place of
+ * the lines that had not reached the disk.
+ */
+static bool lines_read_line(struct lines *lines, gzFile file, char *line, size_t room)
+{
+	size_t len = 0;
+	int c = EOF;
+
+	while (c != '\n' && len + 1 < room && (c = gzgetc(file)) != EOF) {
+		lines->taker->unreadable += !c && !lines->is_in_zeros;
+		lines->is_in_zeros = !c;
+		if (!c)
+			break;
+		line[len++] = (char)c;
+	}
+	line[len] = '\0';
+	return len || !c;
+}
+
 /* Reads a line, or all lines of an indented JSON object. Returns false at the end of the file. */
-static bool lines_read_record(gzFile file, char *text)
+static bool lines_read_record(struct lines *lines, gzFile file, char *text)
 {
 	size_t indent, len;
 	char *line = text;
 
-	if (!gzgets(file, text, (int)LINES_RECORD_MAX))
+	if (!lines_read_line(lines, file, text, LINES_RECORD_MAX))
 		return false;
 	indent = strspn(text, " \t");
 	if (text[indent] != '{' || strcspn(text + indent, "\r\n") != 1)
@@ -116,7 +137,8 @@ static bool lines_read_record(gzFile file, char *text)
 	do {
 		line += strlen(line);
 		len = LINES_RECORD_MAX - (size_t)(line - text);
-	} while (len > 1 && gzgets(file, line, (int)len) && strspn(line, " \t") > indent);
+	} while (!lines->is_in_zeros && lines_read_line(lines, file, line, len) &&
+		 strspn(line, " \t") > indent);
 	return true;
 }
 
@@ -127,7 +149,7 @@ int audit_lines_read(const struct cli *cli, const char *path, struct audit_lines
 	gzFile file = text ? gzopen(path, "rbe") : NULL;
 	int status = Z_ERRNO;
 
-	while (file && !lines.result && lines_read_record(file, text))
+	while (file && !lines.result && lines_read_record(&lines, file, text))
 		lines_scan_record(&lines, text);
 	if (file)
 		(void)gzerror(file, &status);

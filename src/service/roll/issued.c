@@ -80,8 +80,10 @@ static int issued_read_lines(struct issued_record *record, const char *path)
 
 	if (!file)
 		return BM_EIO;
-	while (!error && getline(&text, &room, file) > 0) {
-		json_t *line = json_loads(text, 0, NULL);
+	for (ssize_t len; !error && (len = getline(&text, &room, file)) > 0;) {
+		/* A crash can leave zero bytes before the next line. */
+		const char *zero = memrchr(text, 0, (size_t)len);
+		json_t *line = json_loads(zero ? zero + 1 : text, 0, NULL);
 
 		error = issued_add_line(record, line);
 		json_decref(line);
