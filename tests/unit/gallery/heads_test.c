@@ -267,6 +267,35 @@ static void damaged_ones_are_replaced(void **state)
 	assert_int_equal(count_stored_heads(), PEOPLE / 64 * 64);
 }
 
+static void invert_rows(void)
+{
+	const struct record_key key = plane_key(1, 64, PLANE_ROWS, 0);
+	struct bytes value;
+	struct db_txn txn;
+	uint8_t *rows;
+
+	assert_int_equal(db_begin_write(s.db, &txn), 0);
+	assert_true(db_get(&txn, DB_SEGMENTS, key_bytes(&key), &value));
+	rows = segment_rewrite(&txn, key, value.len);
+	for (size_t i = 0; rows && i < value.len; i++)
+		rows[i] ^= UINT8_MAX;
+	assert_int_equal(db_commit(&txn), 0);
+}
+
+/* The error of a disk may pass. */
+static void are_not_made_of_lost_rows(void **state)
+{
+	(void)state;
+	check("g", 0, false);
+	invert_rows();
+	gallery_keep_heads(s.store, &never);
+	test_maintain(&s);
+	invert_rows();
+	restart();
+	check("g", 0, false);
+	assert_int_equal(count_heads(), PEOPLE / 64 * 64 - 64);
+}
+
 static void scrub(void)
 {
 	for (bool more = true; more;)
@@ -338,6 +367,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(leave_with_their_gallery, setup, teardown),
 		cmocka_unit_test_setup_teardown(are_stored, setup, teardown),
 		cmocka_unit_test_setup_teardown(damaged_ones_are_replaced, setup, teardown),
+		cmocka_unit_test_setup_teardown(are_not_made_of_lost_rows, setup, teardown),
 		cmocka_unit_test_setup_teardown(erased_ones_leave_the_file, setup, teardown),
 		cmocka_unit_test_setup_teardown(are_kept_beside_changes, setup, teardown),
 	};
