@@ -38,7 +38,16 @@ library_check   = \
 	$(if $(library_version),,$(error $(library_name) was not found, and $(library_least) or later is needed; \
 		install its development package (on Debian: make setup), or set PKG_CONFIG_PATH)) \
 	$(if $(library_is_old),$(error $(library_name) $(library_version) was found, but $(library_least) or later is needed; \
-		install a later version, and name the folder of its .pc file in PKG_CONFIG_PATH))
+		install a later version, and name the folder of its .pc file in PKG_CONFIG_PATH)) \
+	$(if $(filter lmdb,$1),$(if $(filter-out 0.9.90,$(filter 0.9.%,$(library_version))),,$(error lmdb $(library_version) is not supported, \
+		because it cannot read the files of 0.9; install LMDB 0.9, and name the folder of its .pc file in PKG_CONFIG_PATH)))
+
+# The store reads LMDB's private structures, so no update of the system may exchange that library. Its archive is linked if the
+# distribution has one that is position-independent. An empty LMDB_ARCHIVE chooses the shared library.
+library_folder  = $(or $(call pc_ask,$1,--variable=libdir),$(dir $(shell $(CC) -print-file-name=lib$1.so)))
+library_archive = $(foreach a,$(realpath $(library_folder)/lib$1.a),$(shell \
+	$(CC) -shared -o /dev/null -Wl,--whole-archive $a -Wl,--no-whole-archive 2>/dev/null && echo $a))
+LMDB_ARCHIVE   ?= $(call once,library_archive,lmdb)
 
 libraries_in    = $(filter $(LIBRARIES),$(patsubst -l%,%,$(sort $1)))
 libraries_check = $(strip $(foreach l,$(libraries_in),$(call once,library_check,$l)))
@@ -47,7 +56,8 @@ libraries_folders = $(filter-out $(call once,compiler_folders),$(call uniq,$(abs
 
 INCLUDES = $(call libraries_check,$(NEEDED))$(addprefix -isystem ,$(call once,libraries_folders))
 # Returns these arguments of the linker, and then pkg-config's for the libraries among them. --as-needed drops the surplus.
-ldlibs = $(libraries_check)$(filter-out $(COMPILED_IN),$1) $(foreach l,$(libraries_in),$(call once,pc_libs,$l))
+ldlibs = $(libraries_check)$(patsubst -llmdb,$(or $(LMDB_ARCHIVE),-llmdb), \
+	$(filter-out $(COMPILED_IN),$1) $(foreach l,$(libraries_in),$(call once,pc_libs,$l)))
 
 # libjpeg-turbo does not install its private header, but some distributions do. Only the one beside jpeglib.h is sure to fit.
 CFLAGS_jpeg = $(if $(realpath $(call pc_ask,jpeg,--variable=includedir)/jpegint.h),,-DWITHOUT_JPEGINT)

@@ -17,6 +17,7 @@ LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_d
 # It looks up every message's descriptor by name.
 $B/tests/unit/cli/json_test: private LDFLAGS += -rdynamic $(GEN_OBJ)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
+LIBS_lmdb_test := -Wl,--wrap=mdb_version
 LIBS_pages_test := -Wl,--wrap=pread
 LIBS_access_test := -Wl,--wrap=audit_search
 ACCEPT_FAULT := -Wl,--wrap=accept4,--wrap=event_add
@@ -65,6 +66,7 @@ $B/tests/crash/%.so: tests/crash/%.c tests/crash/%.h
 
 # Hide the warnings of PostgreSQL from a daemon, slow its disk down, and list its orders to face workers.
 $B/tests/e2e/orders.so: $(wildcard src/face/*.h) src/face/worker/faceworker.h
+$B/tests/e2e/large_pages.so: tests/support/lmdb_meta.h
 $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl

@@ -8,7 +8,7 @@
  *   SHIM_WHEN=FILE       while this file is there
  *   SHIM_HANG=FILE       while this file says so: a call on the threads of a name does
  *                        not return. Its lines are CALL:NAME; the calls are wait (for
- *                        work), turn (of a network loop) and begin (a transaction)
+ *                        work), turn (of a network loop) and search (of a gallery)
  */
 #include "shim.h"
 
@@ -22,6 +22,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -243,11 +244,9 @@ int epoll_wait(int fd, struct epoll_event *events, int n, int timeout)
 	return REAL(epoll_wait)(fd, events, n, timeout);
 }
 
-/* LMDB's, whose types do not matter here. */
-int mdb_txn_begin(void *environment, void *parent, unsigned flags, void **txn);
-
-int mdb_txn_begin(void *environment, void *parent, unsigned flags, void **txn)
+/* A search counts its page faults. */
+int getrusage(__rusage_who_t who, struct rusage *usage)
 {
-	hang_if_told("begin");
-	return REAL(mdb_txn_begin)(environment, parent, flags, txn);
+	hang_if_told("search");
+	return REAL(getrusage)(who, usage);
 }

@@ -1,20 +1,28 @@
 /*
  * Preloaded into a program, it makes LMDB create files with pages of LMDB_PAGE bytes, as it does on
- * arm64 kernels with larger pages. All other callers get the true size.
+ * arm64 kernels with larger pages.
  */
-#include <dlfcn.h>
-#include <stdlib.h>
+#undef _FORTIFY_SOURCE /* It would define open. */
+#include <fcntl.h>
+#include <stdarg.h>
 #include <string.h>
-#include <unistd.h>
 
-long sysconf(int name)
+#include "../support/lmdb_meta.h"
+
+int open(const char *path, int flags, ...)
 {
-	long (*const real)(int) = (long (*)(int))dlsym(RTLD_NEXT, "sysconf");
 	const char *size = getenv("LMDB_PAGE");
-	Dl_info caller;
+	mode_t mode = 0;
+	va_list more;
+	int fd;
 
-	if (name == _SC_PAGESIZE && size && dladdr(__builtin_return_address(0), &caller) &&
-	    strstr(caller.dli_fname, "liblmdb"))
-		return strtol(size, NULL, 10);
-	return real(name);
+	va_start(more, flags);
+	if (flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE)
+		mode = va_arg(more, mode_t);
+	va_end(more);
+	fd = openat(AT_FDCWD, path, flags, mode);
+	if (fd >= 0 && size && (flags & ~O_CLOEXEC) == (O_RDWR | O_CREAT) &&
+	    !strcmp(basename(path), "data.mdb") && !lseek(fd, 0, SEEK_END))
+		lmdb_write_metas(fd, strtoul(size, NULL, 10));
+	return fd;
 }

@@ -46,6 +46,19 @@ class LibrariesTest(unittest.TestCase):
         (self.dir / "unistring/version.h").write_text("#define _LIBUNISTRING_VERSION 0x000909\n")
         self.refused(self.plan("all", CPATH=str(self.dir)), "libunistring 0.9.9 was found")
 
+    def test_lmdb_1_is_refused(self):
+        self.offer("lmdb", "1.0.1")
+        self.refused(self.plan("all"), "lmdb 1.0.1 is not supported")
+
+    def test_the_archive_of_lmdb_is_linked_if_it_is_usable(self):
+        self.offer("lmdb", LEAST["lmdb"], "libdir=%s\nLibs: -llmdb" % self.dir)
+        archive = self.dir.resolve() / "liblmdb.a"
+        for content, is_linked in (None, False), ("no archive", False), ("!<arch>\n", True):
+            if content:
+                archive.write_text(content)
+            words = self.commands("layers/db.so").split()
+            self.assertEqual((str(archive) in words, "-llmdb" in words), (is_linked, not is_linked))
+
     def test_missing(self):
         self.refused(self.plan(str(self.dir / "lib/liboutbound.a"), PKG_CONFIG_LIBDIR=str(self.dir)),
                      "libcurl was not found, and %s or later is needed; install" % LEAST["libcurl"])

@@ -78,7 +78,7 @@ class ThreadsTest(Watched):
         self.assertTrue(self.watchdog_told(WAIT))
         self.lane.enrol("ada", picture(self.ada[0]))
         template = self.lane.extract(self.ada[1])
-        self.hang("begin:scan", "wait:face", "wait:changes")
+        self.hang("search:scan", "wait:face", "wait:changes")
         # The search begins, and then hangs past its deadline.
         with self.assertRaises(grpc.RpcError) as caught:
             self.identify_in(1, template)

@@ -27,6 +27,8 @@
  * the same everywhere: more than the largest machine needs, 64 bytes of a sparse file for each.
  */
 #define MAX_READERS 2048
+/* Before its release, LMDB 1.0 called itself 0.9.90. */
+#define PATCH_OF_PREVIEW 90
 
 /* Over a network, neither LMDB's shared map nor its locks hold. */
 static bool is_remote(int fd)
@@ -258,7 +260,7 @@ static int db_inspect_env(struct db *db, char message[256])
 		db_watch_map(db);
 	} else {
 		snprintf(message, 256,
-			 "%.100s has unknown structures; install LMDB 0.9.24 to 0.9.35",
+			 "%.100s has unknown structures; install LMDB 0.9.24 to 0.9.36",
 			 mdb_version(NULL, NULL, NULL));
 		txn.error = BM_ESTOREVER;
 	}
@@ -420,12 +422,28 @@ static int open_to_write(struct db *db, enum db_scrubbing scrubbing)
 	return error;
 }
 
+/* LMDB 1.0 reports an intact file of 0.9 as invalid, so it must not get to see one. */
+static int db_check_library(char message[256])
+{
+	int major, minor, patch;
+
+	(void)mdb_version(&major, &minor, &patch);
+	if (major == MDB_VERSION_MAJOR && minor == MDB_VERSION_MINOR && patch < PATCH_OF_PREVIEW)
+		return 0;
+	snprintf(message, 256,
+		 "LMDB %d.%d.%d is not supported, and the store was not opened; install LMDB 0.9",
+		 major, minor, patch);
+	return BM_ESTOREVER;
+}
+
 /* A reader leaves the daemon's lock alone: LMDB's own is between the two. */
 static int open_db(struct db *db, const char *dir, const struct db_options *options, bool writes,
 		   char message[256])
 {
-	int rc, error = db_open_dir(dir, &db->dir_fd, message);
+	int rc, error = db_check_library(message);
 
+	if (!error)
+		error = db_open_dir(dir, &db->dir_fd, message);
 	if (!error && writes)
 		error = lock_dir(dir, &db->lock_fd, message);
 	if (error)

@@ -5,7 +5,7 @@
 
 #include "db.h"
 
-_Static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9, "the page format of LMDB 0.9");
+_Static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9, "only LMDB 0.9 is supported");
 _Static_assert(sizeof(struct page_header) == PAGE_HEADER && sizeof(struct page_table) == 48,
 	       "LMDB's structures on a machine of 64 bits");
 

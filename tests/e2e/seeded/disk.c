@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "dials.h"
+#include "lmdb_meta.h"
 
 WRAP(fstatfs);
 WRAP(fstatvfs);
@@ -71,25 +72,6 @@ int __wrap_fstatfs(int fd, struct statfs *out)
 	return 0;
 }
 
-/* One of the two pages with which an empty LMDB file begins. */
-static void disk_write_meta(int fd, uint64_t number, uint64_t size)
-{
-	const uint64_t words[19] = {
-		[0] = number,
-		[1] = 8 << 16,                               /* the kind of page */
-		[2] = UINT64_C(0x1BEEFC0DE),                 /* version and magic */
-		[4] = 1 << 20,                               /* the size of the map */
-		[5] = size | (uint64_t)MDB_INTEGERKEY << 32, /* the table of free pages */
-		[10] = UINT64_MAX,                           /* it has no root */
-		[16] = UINT64_MAX,                           /* nor has the main table */
-		[17] = 1,                                    /* the last page */
-	};
-
-	if (pwrite(fd, words, sizeof(words), (off_t)(number * size)) != sizeof(words) ||
-	    ftruncate(fd, (off_t)(2 * size)))
-		abort();
-}
-
 int __wrap_mdb_env_open(MDB_env *env, const char *dir, unsigned flags, mdb_mode_t mode)
 {
 	char path[PATH_MAX];
@@ -99,8 +81,7 @@ int __wrap_mdb_env_open(MDB_env *env, const char *dir, unsigned flags, mdb_mode_
 	if (dials->page_size && !(flags & MDB_RDONLY))
 		fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	if (fd >= 0) {
-		disk_write_meta(fd, 0, (uint64_t)dials->page_size);
-		disk_write_meta(fd, 1, (uint64_t)dials->page_size);
+		lmdb_write_metas(fd, (uint64_t)dials->page_size);
 		close(fd);
 	}
 	return __real_mdb_env_open(env, dir, flags, mode);
