@@ -1,10 +1,12 @@
 /* biomatch-osia: answers OSIA's ABIS interface over HTTPS, and asks biomatchd over gRPC. */
+#include <sysexits.h>
 #include <systemd/sd-daemon.h>
 
 #include "base/log.h"
 #include "base/version.h"
 #include "gateway.h"
 #include "gateway/endpoint.h"
+#include "store/db/pages.h"
 
 static int osia_configure(const char *path, void **out, char message[ENDPOINT_MESSAGE_LEN])
 {
@@ -65,5 +67,6 @@ int main(int argc, char **argv)
 		.close = osia_close,
 	};
 
+	pages_exit_on_faults(EX_IOERR);
 	return endpoint_main(&program, argc, argv);
 }
