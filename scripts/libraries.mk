@@ -43,11 +43,13 @@ library_check   = \
 		because it cannot read the files of 0.9; install LMDB 0.9, and name the folder of its .pc file in PKG_CONFIG_PATH)))
 
 # The store reads LMDB's private structures, so no update of the system may exchange that library. Its archive is linked if the
-# distribution has one that is position-independent. An empty LMDB_ARCHIVE chooses the shared library.
+# distribution has one that fits a position-independent program. An empty LMDB_ARCHIVE chooses the shared library. Shared objects,
+# which only tests and `make layers` build, always get that: Debian's archive cannot be linked into them.
 library_folder  = $(or $(call pc_ask,$1,--variable=libdir),$(dir $(shell $(CC) -print-file-name=lib$1.so)))
 library_archive = $(foreach a,$(realpath $(library_folder)/lib$1.a),$(shell \
-	$(CC) -shared -o /dev/null -Wl,--whole-archive $a -Wl,--no-whole-archive 2>/dev/null && echo $a))
+	$(CC) -pie -nostartfiles -Wl,-e,0 -o /dev/null -Wl,--whole-archive $a -Wl,--no-whole-archive 2>/dev/null && echo $a))
 LMDB_ARCHIVE   ?= $(call once,library_archive,lmdb)
+lmdb_argument   = $(or $(if $(filter %.so,$@),,$(LMDB_ARCHIVE)),-llmdb)
 
 libraries_in    = $(filter $(LIBRARIES),$(patsubst -l%,%,$(sort $1)))
 libraries_check = $(strip $(foreach l,$(libraries_in),$(call once,library_check,$l)))
@@ -56,7 +58,7 @@ libraries_folders = $(filter-out $(call once,compiler_folders),$(call uniq,$(abs
 
 INCLUDES = $(call libraries_check,$(NEEDED))$(addprefix -isystem ,$(call once,libraries_folders))
 # Returns these arguments of the linker, and then pkg-config's for the libraries among them. --as-needed drops the surplus.
-ldlibs = $(libraries_check)$(patsubst -llmdb,$(or $(LMDB_ARCHIVE),-llmdb), \
+ldlibs = $(libraries_check)$(patsubst -llmdb,$(lmdb_argument), \
 	$(filter-out $(COMPILED_IN),$1) $(foreach l,$(libraries_in),$(call once,pc_libs,$l)))
 
 # libjpeg-turbo does not install its private header, but some distributions do. Only the one beside jpeglib.h is sure to fit.

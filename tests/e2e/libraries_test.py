@@ -56,8 +56,9 @@ class LibrariesTest(unittest.TestCase):
         for content, is_linked in (None, False), ("no archive", False), ("!<arch>\n", True):
             if content:
                 archive.write_text(content)
-            words = self.commands("layers/db.so").split()
+            words = self.commands("tests/unit/db/db_test").split()
             self.assertEqual((str(archive) in words, "-llmdb" in words), (is_linked, not is_linked))
+        self.assertIn(" -llmdb ", self.commands("layers/db.so"))
 
     def test_missing(self):
         self.refused(self.plan(str(self.dir / "lib/liboutbound.a"), PKG_CONFIG_LIBDIR=str(self.dir)),

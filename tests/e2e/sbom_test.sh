@@ -35,7 +35,8 @@ while read -r library; do
 	[ -n "$owner" ] || fail "no package holds $library"
 	jq -e --arg name "$owner" '[.packages[].name] | index($name) != null' "$sbom" >/dev/null || fail "$owner is not in it"
 done <"$scratch/libraries"
-jq -e 'any(.packages[]; .sourceInfo == "built from lmdb")' "$sbom" >/dev/null || fail "LMDB is not in it"
+jq -e '[.packages[] | select(.sourceInfo == "built from lmdb").name] == ["liblmdb-dev"]' "$sbom" >/dev/null ||
+	fail "Debian's static LMDB is not linked, or not in it"
 for model in build/packs/faceplugin-0.0.1/model/*; do
 	sum=$(sha256sum "$model" | cut -d' ' -f1)
 	jq -e --arg sum "$sum" '[.packages[].checksums[]?.checksumValue] | index($sum) != null' "$sbom" >/dev/null || fail "$model is not in it"
