@@ -276,12 +276,14 @@ static int keeper_plan(struct keeper *k, const struct forest *state)
 	return rc == MDB_CORRUPTED ? 0 : rc;
 }
 
-int keeper_open(struct db *live, struct forest *state, struct keeper **out)
+int keeper_open(struct db *snapshot)
 {
+	const struct db *live = snapshot->live;
+	struct forest *state = &snapshot->committed;
 	struct keeper *k = calloc(1, sizeof(*k));
 	int rc;
 
-	*out = k;
+	snapshot->keeper = k;
 	if (!k)
 		return ENOMEM;
 	atomic_init(&k->stop, false);
@@ -292,8 +294,11 @@ int keeper_open(struct db *live, struct forest *state, struct keeper **out)
 	rc = keeper_pin(k, live->env);
 	if (!rc)
 		rc = keeper_map(k, state);
-	if (!rc)
-		rc = keeper_plan(k, state);
+	if (rc)
+		return rc;
+	fault_watch(snapshot, (struct bytes){k->map, k->pages * k->page_size}, false);
+	fault_enter(TREE_FREE);
+	rc = keeper_plan(k, state);
 	return rc ? rc : keeper_start(k);
 }
 

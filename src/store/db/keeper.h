@@ -20,10 +20,10 @@
 struct keeper;
 
 /*
- * Maps the last commit of live as *state, and keeps that until keeper_close. The caller ends the
- * map afterwards. Both are to be done after an error, too.
+ * Maps the last commit of a snapshot's live store as its state, and keeps that until keeper_close.
+ * The caller ends the map afterwards. Both are to be done after an error, too.
  */
-int keeper_open(struct db *live, struct forest *state, struct keeper **out) BM_MUST_CHECK;
+int keeper_open(struct db *snapshot) BM_MUST_CHECK;
 void keeper_close(struct keeper *keeper);
 
 #endif

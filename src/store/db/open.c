@@ -496,11 +496,8 @@ int db_open_reader(const char *dir, uint64_t map_size, struct db **out, char mes
 /* Completes a snapshot whose state is mapped, or closes it after an error. */
 static int db_finish_snapshot(struct db *db, int error, struct db **out)
 {
-	const struct forest *state = &db->committed;
-
 	db->is_snapshot = true;
-	db->page_size = state->page_size;
-	fault_watch(db, (struct bytes){state->map, state->in_file * state->page_size}, !db->live);
+	db->page_size = db->committed.page_size;
 	if (!error)
 		error = open_tables(db, false);
 	if (error)
@@ -518,8 +515,8 @@ int db_snapshot_open(struct db *live, struct db **out)
 		return BM_ENOMEM;
 	db_enter(live);
 	db->live = live;
-	return db_finish_snapshot(db, env_error(keeper_open(live, &db->committed, &db->keeper)),
-				  out);
+	db->page_size = live->page_size;
+	return db_finish_snapshot(db, env_error(keeper_open(db)), out);
 }
 
 int pages_open_wreck(const char *dir, struct db **out, char message[256])
