@@ -197,18 +197,20 @@ class DaemonsTest(Estate):
         wait_for(lambda: lanes(one)["absent"] == lanes(other)["absent"] == "3-4, 6", "both gates at both daemons")
         return gates[1]
 
-    def record_many(self):
+    def record_many(self, zeros=0):
         """More certificates than fit into one message."""
         self.certify("shut/lane/1")
         with open(self.path("pki/ca.issued"), "r+", encoding="utf-8") as file:
             line = json.loads(file.readlines()[-1])
-            file.write("\0" * 100)  # as after a crash
+            file.write("\0" * zeros)
             file.writelines(json.dumps({**line, "serial": "%04X" % n, "name": line["name"][:-1] + str(n)}) + "\n" for n in range(2, 1501))
 
     def test_a_standby_without_the_record(self):
         for name in ("lane", "standby"):
             self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/hall/%s/1" % name)
-        self.record_many()
+        for gate in ("hall/lane/1", "hall/lane/2"):
+            self.certify(gate)
+        self.record_many(zeros=100)  # A crash has left them, so no further certificate is issued.
         a = Site(self, "a").start()
         b = Site(self, "b", follow(a))
         os.remove(b.path("pki"))
