@@ -71,13 +71,17 @@ version: hongkong-1
 deployment: hongkong
 
 # These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
-# Galleries with the same standing share their ids.
+# Galleries with the same standing share their ids. Only a senior erases a subject under an adverse finding (erase_rank).
+# After a merge, another face gets the former id only by a verdict, while a document or a stay can last (reserve_ids).
 galleries:
-  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d, supersede: true}
-  visitors: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
-  drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
+  arrivals: {erase_rank: 3, reserve_ids: 180d,
+             standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d, supersede: true}
+  visitors: {erase_rank: 3, reserve_ids: 10y,
+             standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
+  drivers: {erase_rank: 3, reserve_ids: 10y,
+            standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
   # Residents are known by the number of their identity card. A123456(3), A1234563 and a123456 (3) are one person.
-  residents: {pattern: '[A-Z]{1,2}[0-9]{6}[0-9A]', case: upper, ignore: '() ',
+  residents: {pattern: '[A-Z]{1,2}[0-9]{6}[0-9A]', case: upper, ignore: '() ', erase_rank: 3, reserve_ids: 10y,
               standing: identity-cards, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
 
 purposes:

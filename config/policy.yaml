@@ -289,6 +289,8 @@
 # A gallery may also have target_fmr, faces_differ, duplicate_check and retention. They hold for every purpose that writes to it.
 # Its supersede holds for every purpose that enrols there.
 # With `standing: NAME`, a refusal holds at every endpoint, and in all galleries with that NAME. See docs/guards.md.
+# With `erase_rank: 3`, erasing a subject under an adverse finding needs that rank. With a standing and `reserve_ids: 10y`, another
+# face gets a merged id only by a verdict, for that time.
 #
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
 #

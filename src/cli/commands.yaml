@@ -1189,7 +1189,7 @@ commands:
     manual: >-
       Prints a line with tabs for each standing referral: gallery, subject, end, finding and case. With `--json`, each
       is a JSON object. In place of the finding, a suspicion has PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. The barred id
-      of a confirmed duplicate has DUPLICATE, and is listed only if SUBJECT names it.
+      of a confirmed duplicate has DUPLICATE, and a merged id RESERVED. These two are listed only if SUBJECT names them.
 
   cases lift:
     usage: GALLERY SUBJECT

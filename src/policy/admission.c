@@ -1,6 +1,8 @@
 /* The rules of a gallery for standing and admission. */
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/parse.h"
 #include "galleries.h"
 #include "option.h"
 
@@ -17,7 +19,8 @@ bool policy_is_admission_key(const char *key)
 		if (!strcmp(*known, key))
 			return true;
 	}
-	return !strcmp(key, "standing");
+	return !strcmp(key, "standing") || !strcmp(key, "erase_rank") ||
+	       !strcmp(key, "reserve_ids");
 }
 
 static const struct gallery_rules *gallery_rules_find(const struct policy *policy, const char *name)
@@ -29,6 +32,16 @@ static const struct gallery_rules *gallery_rules_find(const struct policy *polic
 			return &policy->galleries[i];
 	}
 	return &none;
+}
+
+static int gallery_rules_load_reserve(struct policy_loader *l, const struct yaml_value *map,
+				      const struct yaml_value *v, uint64_t *out)
+{
+	if (!v->text || parse_duration_ms(v->text, 1000, UINT64_C(36525) * CLOCK_DAY_MS, out))
+		return POLICY_FAIL(l, v, "reserve_ids needs a time from 1s to 36525d");
+	if (!yaml_find(map, "standing"))
+		return POLICY_FAIL(l, v, "reserve_ids needs a standing; add one to this gallery");
+	return 0;
 }
 
 static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *map,
@@ -44,6 +57,10 @@ static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *
 
 		if (!strcmp(v->key, "standing"))
 			error = policy_read_name(l, v, &out->standing);
+		else if (!strcmp(v->key, "erase_rank"))
+			error = policy_read_count(l, v, 1, POLICY_MAX_RANK, &out->erase_rank);
+		else if (!strcmp(v->key, "reserve_ids"))
+			error = gallery_rules_load_reserve(l, map, v, &out->reserve_ms);
 		else if (option)
 			error = option->kind->load(l, option, v, &out->rules);
 	}
@@ -94,6 +111,16 @@ int policy_load_admission(struct policy_loader *l, const struct yaml_value *map)
 const char *policy_standing(const struct policy *policy, const char *gallery)
 {
 	return gallery_rules_find(policy, gallery)->standing;
+}
+
+unsigned policy_erase_rank(const struct policy *policy, const char *gallery)
+{
+	return (unsigned)gallery_rules_find(policy, gallery)->erase_rank;
+}
+
+uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery)
+{
+	return gallery_rules_find(policy, gallery)->reserve_ms;
 }
 
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at)
@@ -164,6 +191,16 @@ static void gallery_rules_compare(const char *name, const struct gallery_rules *
 	if (strcmp(from->standing ?: "", to->standing ?: "") != 0)
 		fprintf(out, "gallery %s: standing %s -> %s\n", name, from->standing ?: "none",
 			to->standing ?: "none");
+	if (from->erase_rank != to->erase_rank)
+		fprintf(out, "gallery %s: erasure under a finding from rank %u -> %u\n", name,
+			(unsigned)from->erase_rank, (unsigned)to->erase_rank);
+	if (from->reserve_ms != to->reserve_ms) {
+		fprintf(out, "gallery %s: merged ids reserved for ", name);
+		policy_put_ms(from->reserve_ms, out);
+		fputs(" -> ", out);
+		policy_put_ms(to->reserve_ms, out);
+		fputc('\n', out);
+	}
 	for (const char *const *key = admission_keys; *key; key++) {
 		const struct policy_option *o = policy_find_option(*key);
 

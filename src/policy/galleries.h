@@ -20,6 +20,10 @@ bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gal
 
 /* Returns the name of a gallery's standing; NULL if it has none. */
 const char *policy_standing(const struct policy *policy, const char *gallery);
+/* Returns the least rank that erases a subject under an adverse finding; 0 if anybody may. */
+unsigned policy_erase_rank(const struct policy *policy, const char *gallery);
+/* Returns how long an id is reserved after a merge or a move; 0 if it is free at once. */
+uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery);
 /* Returns the gallery, then each other with the same standing, and then NULL. *at begins at 0. */
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at);
 /*

@@ -28,6 +28,7 @@ struct estate_group {
 /* An entry of the option `galleries`. Its rules are options that a purpose can have, too. */
 struct gallery_rules {
 	const char *name, *standing; /* the latter is NULL for none */
+	uint64_t erase_rank, reserve_ms;
 	struct policy_purpose rules;
 };
 

@@ -199,6 +199,8 @@ static void cases_print_write(const Biomatch__V1__CaseWrite *write)
 /* Returns the reason of a suspicion or a bar, and otherwise the officer's finding. */
 static const char *cases_referral_cause(const Biomatch__V1__StandingReferral *referral)
 {
+	if (referral->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER)
+		return "RESERVED";
 	return referral->reason ? enum_text(&biomatch__v1__reason__descriptor,
 					    (int)referral->reason, "REASON_")
 				: cases_finding_text(referral->finding);
@@ -208,6 +210,10 @@ static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
 {
 	const bool is_bar = referral->reason == BIOMATCH__V1__REASON__REASON_DUPLICATE;
 
+	if (referral->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER) {
+		cases_print_time("reserved until", referral->until);
+		return;
+	}
 	if (referral->reason && !is_bar)
 		print_fact("suspicion", "%s", cases_referral_cause(referral));
 	cases_print_time(is_bar ? "barred until" : "referred until", referral->until);

@@ -7,7 +7,8 @@ import { t } from './language.js';
 import { CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
-  explain, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft, timeWaited, writeResult,
+  explain, isBar, isDuplicate, isReservation, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText,
+  timeLeft, timeWaited, writeResult,
 } from './words.js';
 
 /** @type {Map<string, Child>} The small pictures of the queue's page, by case. */
@@ -121,7 +122,8 @@ export const historyTable = (cases) => table('history', [t('Person'), t('Where')
 async function lift(referral) {
   const { gallery, subjectId = '' } = referral;
   const effect = isBar(referral) ? 'The id is no longer barred. The finding stays, and the duplicate check still applies.'
-    : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
+    : isReservation(referral) ? 'Anybody can then be enrolled under this id.'
+      : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
   const body = [referralText(referral), t(effect), t('Any other referral of this id ends, too.')].map((text) => element('p', '', text));
   if (await confirmAction({ title: subjectId, body, verb: t('Lift the referral') },
     (requestId) => ask(desk.casework, 'LiftReferral', { requestId, gallery, subjectId }))) {

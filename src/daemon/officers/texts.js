@@ -231,6 +231,9 @@ export const TEXTS = {
   'The id is no longer barred. The finding stays, and the duplicate check still applies.':
     ['此編號將不再被禁用。裁定維持不變，登記時仍會檢查是否重複。', '此编号将不再被禁用。裁定保持不变，登记时仍会检查是否重复。'],
   'The gates will decide about this person again.': ['通道將恢復自動核實此人。', '通道将恢复自动核验此人。'],
+  'This id is reserved until {0}, because its holder was merged or moved. Check the document before another person gets it.':
+    ['此編號的持有人已被合併或轉移，編號保留至 {0}。交予他人前，請先核對證件。', '此编号的持有人已被合并或转移，编号保留至 {0}。交予他人前，请先核对证件。'],
+  'Anybody can then be enrolled under this id.': ['其後任何人均可用此編號登記。', '此后任何人均可用此编号登记。'],
   'Any other referral of this id ends, too.': ['此編號的其他轉交亦會一併解除。', '此编号的其他转交也会一并解除。'],
 
   Erase: ['刪除', '删除'],

@@ -147,11 +147,16 @@ export function writeResult({ write }) {
 /** @type {(referral: Referral) => boolean} */
 export const isBar = ({ reason }) => reason === 'REASON_DUPLICATE';
 
+/** @type {(referral: Referral) => boolean} */
+export const isReservation = ({ reason }) => reason === 'REASON_FACES_DIFFER';
+
 /** @type {(referral: Referral) => string} */
 export function referralText(referral) {
   const { until, officer, finding } = referral;
   if (isBar(referral))
     return t('This id cannot be enrolled until {0}. {1} has confirmed a duplicate.', moment(until), officer);
+  if (isReservation(referral))
+    return t('This id is reserved until {0}, because its holder was merged or moved. Check the document before another person gets it.', moment(until));
   if (!finding)
     return t('Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.', moment(until), reasonText(referral));
   return t('Referred at every gate until {0}. Finding of {1}: {2}.', moment(until), officer, findingText(finding));

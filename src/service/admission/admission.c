@@ -211,10 +211,11 @@ static int admission_check_match(struct service_call *call, const struct admissi
  * single officer could then overrule them.
  */
 static int admission_check_subject(struct service_call *call, struct db_txn *txn,
-				   const struct admission_target *target)
+				   struct admission_target *target)
 {
 	struct admission *write = call->admission;
 	Biomatch__V1__Case *allowing = NULL, *refusing = NULL;
+	int64_t allowed_ms;
 	struct claim *claim = call_alloc(call, sizeof(*claim));
 	int error = claim ? further_judge(call, txn, target, claim) : BM_ENOMEM;
 
@@ -227,9 +228,11 @@ static int admission_check_subject(struct service_call *call, struct db_txn *txn
 					 &refusing);
 	if (error || refusing)
 		return error ?: admission_refer_again(write, refusing);
+	allowed_ms = allowing ? case_latest_ms(allowing) : 0;
 	error = admission_check_match(call, target, claim, allowing)
-			?: earlier_check_standing(call, txn, target,
-						  allowing ? case_latest_ms(allowing) : 0);
+			?: earlier_check_standing(call, txn, target, allowed_ms);
+	if (!error)
+		error = reserved_check(call, txn, target, claim_matched(claim), allowed_ms);
 	if (admission_refers(error))
 		return admission_refer(call, target, error,
 				       claim->compared && claim->terms.gallery != target->gallery
@@ -352,6 +355,7 @@ static int admission_read(struct service_call *call, struct db_txn *txn)
 	for (size_t i = 0; !error && i < write->n_targets; i++) {
 		struct admission_target *target = &write->targets[i];
 
+		target->is_reserved = target->has_new_holder = false;
 		error = history_read(call, txn, target->gallery, write->subject, &target->history);
 		if (!error && target->history)
 			error = earlier_make_digests(call);
@@ -369,6 +373,8 @@ static int admission_admit(struct service_call *call, struct db_txn *txn)
 	if (write->source && write->kind != WRITE_KIND(MERGE) &&
 	    !gallery_faces_find(&write->from, write->encounter.id))
 		return write->from.n ? BM_ENOENCOUNTER : BM_ENOREFERENCE;
+	if (write->kind == WRITE_KIND(MERGE))
+		error = reserved_check_source(call, txn);
 	if (write->probe)
 		write->encounter.recognisability = write->probe->recognisability;
 	for (size_t i = 0; !error && i < write->n_targets; i++) {

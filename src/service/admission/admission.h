@@ -23,6 +23,7 @@ struct admission_target {
 	/* The subject's faces and cases, as read in the writer's transaction. */
 	struct gallery_faces has;
 	struct history *history;
+	bool is_reserved, has_new_holder; /* of the id; the latter by a verdict (reserved.c) */
 };
 
 struct admission_result {

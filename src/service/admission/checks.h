@@ -25,6 +25,10 @@ int further_compare(struct service_call *call, struct db_txn *txn,
  */
 int further_judge(struct service_call *call, struct db_txn *txn,
 		  const struct admission_target *target, struct claim *out) BM_MUST_CHECK;
+/* The same for any subject in a gallery of the target's standing. */
+int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
+			    const struct admission_target *target,
+			    const struct gallery_target *place, struct claim *out) BM_MUST_CHECK;
 
 /* doubles.c */
 int doubles_plan(struct service_call *call, struct db_txn *txn,
@@ -63,6 +67,20 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 /* Returns BM_EEARLIER if the subject or the source has a referral or a case from after a time. */
 int earlier_check_standing(struct service_call *call, struct db_txn *txn,
 			   const struct admission_target *target, int64_t after_ms) BM_MUST_CHECK;
+
+/*
+ * reserved.c: returns BM_EEARLIER if the id is reserved for another face. has_matched says that the
+ * face matches one on file under this id. allowed_ms is the time of a case that allows it, or 0.
+ */
+int reserved_check(struct service_call *call, struct db_txn *txn, struct admission_target *target,
+		   bool has_matched, int64_t allowed_ms) BM_MUST_CHECK;
+/* Returns BM_ENOREFERENCE for the merge of a reserved id, which would take the reservation away. */
+int reserved_check_source(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
+/* Ends the reservations of an id that gets its face. */
+int reserved_end(struct service_call *call, struct db_txn *txn,
+		 const struct admission_target *target) BM_MUST_CHECK;
+/* Reserves the id of the source, after its last encounter has left. */
+int reserved_begin(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
 
 /* write.c: makes a write that has passed. */
 int write_make(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;

@@ -5,6 +5,7 @@
 #include "newest.h"
 #include "service/core/allow.h"
 #include "service/core/feature.h"
+#include "service/standing/erasure.h"
 
 static struct gallery_change write_describe(const struct admission *write,
 					    enum gallery_change_kind kind, const char *gallery)
@@ -90,13 +91,18 @@ static int write_move(struct service_call *call, struct db_txn *txn)
 	struct admission *write = call->admission;
 	const struct gallery_faces *from = &write->from;
 	const bool is_merge = write->kind == WRITE_KIND(MERGE);
+	const bool empties = is_merge || from->n == 1;
 	struct gallery_change change =
 		write_describe(write, is_merge ? GALLERY_MERGE : GALLERY_MOVE, write->gallery);
 	int error = encounter_facts_check_room(call);
 
 	change.to = (struct gallery_target){write->gallery, write->subject};
+	if (!error && empties)
+		error = erasure_hand_over(call, txn, write->gallery, write->source);
 	if (!error)
 		error = write_apply(call, txn, &change);
+	if (!error && empties)
+		error = reserved_begin(call, txn);
 	return error
 		       ?: newest_keep(call, txn, write->subject,
 				      is_merge ? from->encounters
@@ -152,7 +158,7 @@ static int write_copies(struct service_call *call, struct db_txn *txn, bool *mov
 				   "gallery %.64s holds templates of another model",
 				   change.to.gallery);
 	}
-	return error;
+	return !error && *moved && write->from.n == 1 ? reserved_begin(call, txn) : error;
 }
 
 /*
@@ -166,6 +172,7 @@ static int write_leave(struct service_call *call, struct db_txn *txn, const char
 	const struct gallery_change change =
 		write_describe(write, GALLERY_DELETE_ENCOUNTER, gallery);
 	struct gallery_encounter found;
+	struct gallery_outcome left;
 	int error = gallery_encounter_in(call->service->options.store, txn, gallery, write->subject,
 					 write->encounter.id, &found);
 
@@ -174,7 +181,7 @@ static int write_leave(struct service_call *call, struct db_txn *txn, const char
 		return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER ? 0 : error;
 	if (!policy_has_operation(write->purpose, POLICY_DELETE))
 		error = allow_operation(call, POLICY_DELETE, NULL);
-	return error ?: write_apply(call, txn, &change);
+	return error ?: erasure_apply(call, txn, &change, &left);
 }
 
 static int write_leave_others(struct service_call *call, struct db_txn *txn, bool moved)
@@ -226,7 +233,12 @@ int write_make(struct service_call *call, struct db_txn *txn)
 	const struct admission *write = call->admission;
 	const struct gallery_change revision =
 		write_describe(write, GALLERY_REVISE, write->gallery);
+	int error = 0;
 
+	for (size_t i = 0; !error && i < write->n_targets; i++)
+		error = reserved_end(call, txn, &write->targets[i]);
+	if (error)
+		return error;
 	if (write->probe)
 		return write_face(call, txn);
 	if (write->kind == WRITE_KIND(UPDATE))

@@ -91,9 +91,15 @@ static int case_show_referral(struct service_call *call, struct db_txn *txn,
 			      Biomatch__V1__Case *message)
 {
 	const char *gallery = message->gallery, *subject = message->subject_id;
+	const int error =
+		case_show_latest(referrals_of(call, txn, gallery, subject), message)
+			?: case_show_latest(referrals_barring(call, txn, gallery, subject),
+					    message);
 
-	return case_show_latest(referrals_of(call, txn, gallery, subject), message)
-		       ?: case_show_latest(referrals_barring(call, txn, gallery, subject), message);
+	/* A reservation lasts for years, and must not hide a finding. */
+	if (error || (message->referral && (message->referral->finding || !message->write)))
+		return error;
+	return case_show_latest(referrals_reserving(call, txn, gallery, subject), message);
 }
 
 int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)

@@ -36,13 +36,25 @@ int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch_
 }
 
 /*
- * Returns whether the verdict shows that the id belongs to this person. An application only shows
- * that they match their own photograph.
+ * Finds whether the verdict shows that the id belongs to this person. An application only shows
+ * that they match their own photograph. ENROL compares nobody, so it counts only if the id has no
+ * face that a gate could match.
  */
-static bool effects_clears_id(const Biomatch__V1__Case *decided)
+static int effects_clears_id(struct service_call *call, struct db_txn *txn,
+			     const Biomatch__V1__Case *decided, bool *out)
 {
-	return case_allows(decided) &&
+	struct gallery_target other = {0};
+	bool is_enrolled = false;
+	int error = 0;
+
+	if (decided->finding == FINDING(ENROL))
+		error = gallery_is_enrolled(call->service->options.store, txn, decided->gallery,
+					    decided->subject_id, &is_enrolled)
+				?: referrals_find_elsewhere(call, txn, decided->gallery,
+							    decided->subject_id, &other);
+	*out = case_allows(decided) && !is_enrolled && !other.gallery &&
 	       (case_matter(decided) == CASE_OF_GATE || case_matter(decided) == CASE_OF_FACE);
+	return error;
 }
 
 static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
@@ -63,11 +75,13 @@ static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
 
 /* A review that confirms an adverse finding does not bring back a referral that was lifted. */
 static int effects_on_standing(struct service_call *call, struct db_txn *txn, bool refused,
-			       const Biomatch__V1__Case *decided)
+			       const Biomatch__V1__Case *decided, bool *clears)
 {
 	const char *gallery = decided->gallery, *subject = decided->subject_id;
-	int error = 0;
+	int error = effects_clears_id(call, txn, decided, clears);
 
+	if (error || (decided->finding == FINDING(ENROL) && !*clears && !refused))
+		return error;
 	if (case_refuses(decided))
 		return refused ? 0 : effects_of_refusal(call, txn, decided);
 	if (case_allows(decided) || (refused && case_is_of_gate(decided)))
@@ -75,7 +89,7 @@ static int effects_on_standing(struct service_call *call, struct db_txn *txn, bo
 	if (!error && refused)
 		error = referrals_end(referrals_barring(call, txn, gallery, subject),
 				      decided->case_id);
-	return error || !effects_clears_id(decided)
+	return error || !*clears
 		       ? error
 		       : standing_clear(call, txn, gallery, subject, case_latest_ms(decided));
 }
@@ -150,11 +164,13 @@ static int effects_on_write(struct service_call *call, struct db_txn *txn, struc
 }
 
 int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
-		  struct pending *pending, Biomatch__V1__Case **decided)
+		  struct pending *pending, Biomatch__V1__Case **decided, bool *clears)
 {
-	const int error =
-		*(*decided)->subject_id ? effects_on_standing(call, txn, refused, *decided) : 0;
+	int error = 0;
 
+	*clears = false;
+	if (*(*decided)->subject_id)
+		error = effects_on_standing(call, txn, refused, *decided, clears);
 	if (error)
 		return error;
 	if (!(*decided)->write)
@@ -162,14 +178,13 @@ int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
 	return effects_has_write(*decided) ? effects_on_write(call, txn, pending, decided) : 0;
 }
 
-void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided)
+void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided, bool clears)
 {
 	admission_settle(call);
 	if (!case_allows(decided) || !policy_standing(call->policy->policy, decided->gallery))
 		return;
-	if (effects_clears_id(decided) ||
-	    (decided->write && decided->write->state == WRITE_STATE(APPLIED)))
+	if (clears || (decided->write && decided->write->state == WRITE_STATE(APPLIED)))
 		attempts_forget_subject(call, decided->gallery, decided->subject_id);
-	if (case_is_of_gate(decided))
+	if (clears && case_is_of_gate(decided))
 		attempts_forget_faces(call, decided->endpoint, decided->opened_for);
 }

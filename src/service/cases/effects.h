@@ -13,11 +13,12 @@ int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch_
 /*
  * The writer's thread: applies the effects of a new verdict. The caller stores the case. A merge
  * changes the case, so *decided may be replaced. `refused` says whether the previous verdict was
- * adverse.
+ * adverse. *clears says whether this one has cleared the id, and is for effects_settle.
  */
 int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
-		  struct pending *pending, Biomatch__V1__Case **decided) BM_MUST_CHECK;
+		  struct pending *pending, Biomatch__V1__Case **decided,
+		  bool *clears) BM_MUST_CHECK;
 /* After the commit. */
-void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided);
+void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided, bool clears);
 
 #endif

@@ -52,10 +52,13 @@ static int list_referrals_of_one(struct referrals_walk walk,
 {
 	struct referrals_walk bars =
 		referrals_barring(walk.call, walk.txn, walk.gallery, walk.subject);
+	struct referrals_walk reservations =
+		referrals_reserving(walk.call, walk.txn, walk.gallery, walk.subject);
 
 	list_referrals_fill(&walk, out);
 	list_referrals_fill(&bars, out);
-	return walk.error ?: bars.error;
+	list_referrals_fill(&reservations, out);
+	return walk.error ?: bars.error ?: reservations.error;
 }
 
 static int list_referrals(struct service_call *call, struct outcome *outcome)
@@ -128,10 +131,12 @@ static int lift_referral(struct service_call *call, struct db_txn *txn, struct o
 {
 	const char *gallery = call->request.galleries[0], *subject = call->request.subject;
 	unsigned n = 0;
-	const int error =
+	int error =
 		lift_referral_all(referrals_of(call, txn, gallery, subject), &n)
 			?: lift_referral_all(referrals_barring(call, txn, gallery, subject), &n);
 
+	if (!error)
+		error = lift_referral_all(referrals_reserving(call, txn, gallery, subject), &n);
 	if (error)
 		return error;
 	if (!n)

@@ -12,6 +12,7 @@ struct verdict {
 	struct opinion_request request;
 	const Biomatch__V1__Case *decided; /* NULL if this call has decided nothing */
 	Biomatch__V1__CaseFinding former;  /* 0 except in a review */
+	bool clears_id;
 	struct pending pending;
 };
 
@@ -76,7 +77,8 @@ static int verdict_reach(struct service_call *call, struct db_txn *txn,
 		message->decided_at = opinion->given_at;
 	error = pairs_learn(call, txn, message, opinion);
 	if (!error)
-		error = effects_apply(call, txn, refused, &verdict->pending, decided);
+		error = effects_apply(call, txn, refused, &verdict->pending, decided,
+				      &verdict->clears_id);
 	verdict->decided = *decided;
 	return error;
 }
@@ -87,7 +89,7 @@ static void verdict_settle(struct service_call *call)
 	const struct verdict *verdict = call->state;
 
 	if (verdict->decided)
-		effects_settle(call, verdict->decided);
+		effects_settle(call, verdict->decided, verdict->clears_id);
 	if (!verdict->decided || verdict->former == verdict->decided->finding)
 		return;
 	FEATURES_CALL(call->service, case_decided, call, verdict->decided);

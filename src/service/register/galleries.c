@@ -7,6 +7,7 @@
 #include "service/core/allow.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
+#include "service/standing/erasure.h"
 #include "service/strictness/calibration.h"
 #include "service/strictness/measurement.h"
 #include "service/strictness/populations.h"
@@ -230,6 +231,8 @@ static int delete_gallery(struct service_call *call, struct db_txn *txn, struct 
 	struct gallery_info gallery;
 	int error = out ? gallery_find_in(txn, request->name, &gallery) : BM_ENOMEM;
 
+	if (!error)
+		error = erasure_check_gallery(call, txn, &gallery);
 	if (error)
 		return error;
 	/* Every version can follow the deletion of an empty gallery. */

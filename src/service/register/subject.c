@@ -5,6 +5,7 @@
 #include "mixed.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
+#include "service/standing/erasure.h"
 
 int subject_check(struct service_call *call, const char *purpose, const char *gallery,
 		  const char *subject)
@@ -166,7 +167,7 @@ static int subject_delete(struct service_call *call, struct db_txn *txn,
 
 	if (call->request.encounter)
 		strcpy(change.encounter.id, call->request.encounter);
-	error = gallery_apply(call->service->options.store, txn, &change, &made);
+	error = erasure_apply(call, txn, &change, &made);
 	*encounters = made.encounters;
 	return error == BM_EHELD
 		       ? call_fail(call, error, NULL,

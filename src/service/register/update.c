@@ -4,6 +4,7 @@
 #include "service/admission/encounter_facts.h"
 #include "service/decide/hint.h"
 #include "service/decide/report.h"
+#include "service/standing/erasure.h"
 #include "subject.h"
 
 struct update {
@@ -58,6 +59,7 @@ static int update_facts(struct service_call *call, struct db_txn *txn, struct ad
 	struct gallery_encounter *facts = &write->encounter;
 	int error = gallery_encounter_in(call->service->options.store, txn, write->gallery,
 					 write->subject, request->encounter->encounter_id, facts);
+	const int64_t former_end_ms = facts->expires_ms;
 
 	if (error)
 		return error;
@@ -70,6 +72,8 @@ static int update_facts(struct service_call *call, struct db_txn *txn, struct ad
 	/* Other changes neither lengthen nor shorten its time. */
 	if (!error && (write->probe || request->encounter->expires_at))
 		error = encounter_facts_limit(call, &write->targets->rules, now_ms, facts);
+	if (!error && request->encounter->expires_at && facts->expires_ms < former_end_ms)
+		error = erasure_check(call, txn, write->gallery, write->subject);
 	return error;
 }
 

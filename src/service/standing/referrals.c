@@ -3,6 +3,9 @@
 #include "base/clock.h"
 #include "service/core/ids.h"
 #include "service/core/protections.h"
+#include "store/gallery/kinds.h"
+
+const char *const referrals_prefixes[] = {REFERRALS_PREFIX, BARRED_PREFIX, RESERVED_PREFIX, NULL};
 
 struct referrals_walk referrals_of(struct service_call *call, struct db_txn *txn,
 				   const char *gallery, const char *subject)
@@ -16,6 +19,36 @@ struct referrals_walk referrals_barring(struct service_call *call, struct db_txn
 {
 	return (struct referrals_walk){call,    txn,     BARRED_PREFIX,
 				       gallery, subject, .is_shared = false};
+}
+
+struct referrals_walk referrals_reserving(struct service_call *call, struct db_txn *txn,
+					  const char *gallery, const char *subject)
+{
+	struct referrals_walk walk = referrals_of(call, txn, gallery, subject);
+
+	walk.prefix = RESERVED_PREFIX;
+	return walk;
+}
+
+struct referrals_walk referrals_unshared(struct referrals_walk walk)
+{
+	walk.is_shared = false;
+	return walk;
+}
+
+/* Skips the reservations of the subject's former ids, whose names have another pseudonym. */
+static bool referrals_next_own(struct referrals_walk *walk)
+{
+	while (gallery_next_item_of(walk->txn, walk->owner, walk->prefix, walk->name)) {
+		const struct kind *kind = kind_of(bytes_of_text(walk->name));
+		char own[ITEM_NAME_LEN];
+
+		strcpy(own, walk->name);
+		if (!kind || kind_name_owners(kind, walk->owner, 1, own) ||
+		    !strcmp(own, walk->name))
+			return true;
+	}
+	return false;
 }
 
 static bool referrals_next_gallery(struct referrals_walk *walk)
@@ -41,8 +74,7 @@ bool referrals_next(struct referrals_walk *walk)
 		found = items_next(walk->txn, walk->prefix, walk->name);
 	} else {
 		do {
-			found = walk->at && gallery_next_item_of(walk->txn, walk->owner,
-								 walk->prefix, walk->name);
+			found = walk->at && referrals_next_own(walk);
 		} while (!found && referrals_next_gallery(walk));
 	}
 	walk->error = walk->error ?: walk->txn->error;
@@ -83,11 +115,26 @@ bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_
 	return false;
 }
 
+int referrals_find_elsewhere(struct service_call *call, struct db_txn *txn, const char *gallery,
+			     const char *subject, struct gallery_target *out)
+{
+	bool is_enrolled = false;
+	size_t at = 1;
+	int error = 0;
+
+	while (!is_enrolled && ids_next_sharing(call, txn, gallery, subject, &at, out, &error))
+		error = gallery_is_enrolled(call->service->options.store, txn, out->gallery,
+					    out->subject, &is_enrolled);
+	if (!is_enrolled)
+		*out = (struct gallery_target){0};
+	return error;
+}
+
 void referrals_remove(struct referrals_walk *walk)
 {
 	const struct protection_people people = {walk->place.gallery, {walk->place.subject}};
 
-	if (!walk->error)
+	if (!walk->error && protections_kind(walk->name))
 		walk->error = protections_leave_message(walk->call->service, walk->txn, walk->name,
 							people, NULL);
 	if (!walk->error)
@@ -134,4 +181,30 @@ int referrals_begin(const struct service *service, struct db_txn *txn,
 			 *referral.case_id ? referral.case_id + ITEM_TIME_LEN : random, name);
 	error = referrals_leave_entry(service, txn, name, referral);
 	return error ? error : items_put_message(service, txn, name, owner, 1, &referral.base);
+}
+
+/* This is no protection for recovery to repeat: a restore that loses it has lost the merge, too. */
+int referrals_reserve(const struct service *service, struct db_txn *txn,
+		      Biomatch__V1__StandingReferral reservation, int64_t for_ms)
+{
+	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT, until = since;
+	const size_t n = reservation.n_candidates ? 2 : 1;
+	const int64_t now_ms = clock_wall_ms();
+	uint8_t owners[2 * REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+	int error = 0;
+
+	wire_set_time(&since, now_ms);
+	wire_set_time(&until, now_ms + for_ms);
+	reservation.since = &since;
+	reservation.until = &until;
+	reservation.reason = BIOMATCH__V1__REASON__REASON_FACES_DIFFER;
+	items_name_timed(RESERVED_PREFIX, now_ms + for_ms, "/" KIND_SUBJECT, name);
+	for (size_t i = 0; !error && i < n; i++)
+		error = gallery_owner(service->options.store, txn, reservation.gallery,
+				      i ? reservation.candidates[0] : reservation.subject_id,
+				      owners + i * REQUESTS_OWNER_LEN);
+	if (!error)
+		error = kind_name_owners(kind_of(bytes_of_text(name)), owners, n, name);
+	return error ?: items_put_message(service, txn, name, owners, n, &reservation.base);
 }

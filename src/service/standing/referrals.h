@@ -4,6 +4,9 @@
  * Each is an item "referral/END-RANDOM" of its subject, and keeps its case stored. The name has
  * the end, so a gate's decision decrypts nothing, and the first in order is the first to be erased.
  * The id of a confirmed duplicate is barred by an item of the same form.
+ *
+ * A merged id is reserved by an item "reserved/END/SUBJECT". That also belongs to the subject who
+ * has the face now, so it follows their further merges, and is erased with them.
  */
 #ifndef SERVICE_STANDING_REFERRALS_H
 #define SERVICE_STANDING_REFERRALS_H
@@ -14,6 +17,9 @@
 
 #define REFERRALS_PREFIX "referral/"
 #define BARRED_PREFIX    "barred/"
+#define RESERVED_PREFIX  "reserved/"
+/* These three, and NULL. */
+extern const char *const referrals_prefixes[];
 
 /* A walk through the referrals in force. In each gallery, those that end first come first. */
 struct referrals_walk {
@@ -36,6 +42,11 @@ struct referrals_walk referrals_of(struct service_call *call, struct db_txn *txn
 /* Begins a walk through all that bars an id in a gallery. */
 struct referrals_walk referrals_barring(struct service_call *call, struct db_txn *txn,
 					const char *gallery, const char *subject);
+/* Begins a walk through all that reserves an id. */
+struct referrals_walk referrals_reserving(struct service_call *call, struct db_txn *txn,
+					  const char *gallery, const char *subject);
+/* Limits a new walk to its own gallery. */
+struct referrals_walk referrals_unshared(struct referrals_walk walk);
 /* Returns false at the end, and once the walk has an error. */
 bool referrals_next(struct referrals_walk *walk);
 /* Returns NULL for a damaged referral, which still refers, and after an error. */
@@ -43,6 +54,10 @@ Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk);
 /* Returns whether a case still refers the subject with this pseudonym. */
 bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 			 const char *case_id);
+/* Finds the id on file in another gallery of the standing. out->gallery is NULL if it is in none.
+ */
+int referrals_find_elsewhere(struct service_call *call, struct db_txn *txn, const char *gallery,
+			     const char *subject, struct gallery_target *out) BM_MUST_CHECK;
 
 /* The writer's thread: removes the referral at hand. The walk must have a subject. */
 void referrals_remove(struct referrals_walk *walk);
@@ -55,5 +70,8 @@ int referrals_end(struct referrals_walk walk, const char *case_id) BM_MUST_CHECK
 int referrals_begin(const struct service *service, struct db_txn *txn,
 		    Biomatch__V1__StandingReferral referral, int64_t since_ms,
 		    int64_t until_ms) BM_MUST_CHECK;
+/* The writer's thread: reserves an id from now on. The message has at most one candidate. */
+int referrals_reserve(const struct service *service, struct db_txn *txn,
+		      Biomatch__V1__StandingReferral reservation, int64_t for_ms) BM_MUST_CHECK;
 
 #endif

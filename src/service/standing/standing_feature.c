@@ -2,7 +2,7 @@
  * Standing: the referrals, earlier cases and attempts of a subject.
  *
  * Page: docs/guards.md
- * Tests: loopback/climb_test e2e/standing_test
+ * Tests: loopback/climb_test e2e/standing_test e2e/vacated_test
  */
 #include "attempt_counts.h"
 #include "attempts.h"
@@ -12,17 +12,15 @@
 #include "service/core/feature.h"
 #include "standing.h"
 
-static const char *const standing_prefixes[] = {REFERRALS_PREFIX, BARRED_PREFIX, NULL};
-
 static bool standing_has_ended(void *ctx, struct db_txn *txn)
 {
 	(void)ctx;
-	return items_have_ended(txn, standing_prefixes);
+	return items_have_ended(txn, referrals_prefixes);
 }
 
 static int standing_erase_ended(struct job_step *step)
 {
-	return items_erase_ended(step, standing_prefixes);
+	return items_erase_ended(step, referrals_prefixes);
 }
 
 static const struct job old_referrals_job = {

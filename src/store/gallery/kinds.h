@@ -55,7 +55,7 @@ enum kind_dump {
 	DUMP_NO,       /* no */
 	DUMP_YES,      /* yes */
 	DUMP_IF_NAMED, /* if ids are known */
-	DUMP_OPTIONAL, /* yes; 1.2 skips it */
+	DUMP_OPTIONAL, /* yes; older releases skip it */
 };
 
 enum kind_digest {

@@ -57,6 +57,8 @@ static const struct kind kinds[] = {
 	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          NONE,  NO,      OPTIONAL, YES,   OWN),
 	ITEM("id of a confirmed duplicate", "barred/", MESSAGE(standing_referral), "referrals",
 	       PERSON,    WITH_LAST,      STAYS,          STAYS,   STAYS,          NONE,  MESSAGE, OPTIONAL, YES,   STAYS),
+	ITEM("reserved id", "reserved/" KIND_TIME "/" KIND_SUBJECT, MESSAGE(standing_referral), "referrals",
+	       PEOPLE,    WITH_LAST,      WITH_ALL,       FOLLOWS, STAYS,          NONE,  MESSAGE, OPTIONAL, YES,   STAYS),
 	ITEM("template between Compare and Enrol", "matched/", NULL, NULL,
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   OWN),
 	ITEM("look-alikes", "look-alikes/" KIND_PAIR, MESSAGE(look_alikes), "look_alikes",
