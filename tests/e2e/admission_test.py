@@ -116,6 +116,14 @@ class AdmissionTest(Refusals):
         self.expect("DONE", "DeleteSubject", "registrar")
         self.expect("CASE_UNKNOWN", "ClaimCase", "desk", case_id=case, officer="Chan")
 
+    def test_a_remembered_reply_is_erased_with_its_candidate(self):
+        self.enrol("DUPLICATE", self.holder, subject_id="twin")
+        claim = {"officer": "Chan", "request_id": "claim"}
+        self.assertEqual(self.call("NextCase", "desk", **claim).claimed.candidates, ["id"])
+        self.expect("DONE", "DeleteSubject", "registrar")
+        self.verify("NO_REFERENCE", self.third, subject_id="other")  # with an empty queue, NextCase looks for no reply
+        self.expect("ANSWER_ERASED", "NextCase", "desk", **claim)
+
     def test_the_verdict_completes_a_registrars_write(self):
         for method in "MergeSubjects", "MoveEncounter", "UpdateEncounter", "UpdateEncounterGalleries":
             with self.subTest(method):

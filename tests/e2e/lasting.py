@@ -14,7 +14,7 @@ from served import PEOPLE, POLICY, picture, read
 PURPOSE = """  - {name: %s, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, %s}
 """
 SEARCH = "target_fpir: 0.1, gallery_size: 100, max_candidates: 2, keep_image: true, "
-GALLERIES = "galleries:\n  people: {standing: all, faces_differ: refer, target_fmr: 0.001, duplicate_check: new_subjects}\n"
+GALLERIES = "galleries:\n  people: {standing: all, reserve_ids: 1d, faces_differ: refer, target_fmr: 0.001, duplicate_check: new_subjects}\n"
 LASTING = (POLICY.replace("purposes:\n", GALLERIES + "purposes:\n") + STANDBY
            + PURPOSE % ("desk", SEARCH + "operations: [verify, enrol, update, read, delete, hold, cases, admin], faces_differ: refer,"
                         " cases: {open: [duplicate, faces_differ], keep: 1d, keep_image: true}")
@@ -100,7 +100,9 @@ class Lasting(Place):
         return site
 
     def leave_all(self, site: Site) -> None:
-        """Two writes wait, the id `alias` is barred, bea is suspected, and ada has matched her document."""
+        """Two writes wait, the id `alias` is barred and `former` reserved, bea is suspected, and ada has matched her document."""
+        for source, target in ("fay", "former"), ("former", "fay"):
+            site.desk.does("Enrolment.MergeSubjects", subject_id=source, target_subject_id=target)
         self.further = site.desk.enrol("fay", face("iris")).case_id
         self.twin = site.desk.enrol("twin", face("hana")).case_id
         settle(site, site.desk.enrol("alias", face("hana")).case_id)
@@ -110,6 +112,8 @@ class Lasting(Place):
     def find_all(self, site: Site, has_note: bool = True) -> None:
         self.assertEqual(sign_up(site), "CREATED" if has_note else "DOCUMENT_NEEDED")
         self.assertEqual(said(site.desk.enrol("alias", face("june"))), "DUPLICATE")
+        self.assertEqual(said(site.desk.enrol("former", face("june"))), "EARLIER_FINDING")
+        self.assertFalse(site.desk.does("Case.ListReferrals", subject_id="fay").referrals)
         self.assertEqual(gate(site, "bea"), "EARLIER_FINDING")
         settle(site, self.attack)
         self.assertEqual(gate(site, "bea"), "MATCH")

@@ -59,6 +59,18 @@ class Store(Lasting):
         self.assertEqual(gate(self.serve(standby), "hana"), "EARLIER_FINDING")
         self.find_all(standby)
 
+    def test_a_late_suspicion_brings_no_erased_id_back(self) -> None:
+        standby = Site(self, "standby", follow(self.site)).copy_from(self.site)
+        level(self.site, self.serve(standby))
+        for subject in "hana", "bea":
+            attack(standby, subject)
+        self.site.desk.does("Enrolment.DeleteSubject", subject_id="hana")
+        level(self.site, standby)
+        self.site.kill()
+        self.assertEqual(standby.ask("standby", "promote").returncode, 0)
+        standby.daemon.wait_until_idle("suspicions")
+        self.assertEqual([one.subject_id for one in standby.desk.does("Case.ListReferrals").referrals], ["bea"])
+
     def test_a_standby_follows_a_rotation(self) -> None:
         standby = Site(self, "standby", follow(self.site)).copy_from(self.site)
         self.follow_a_rotation(self.site, standby)

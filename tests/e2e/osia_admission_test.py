@@ -15,7 +15,7 @@ RULES = """    attempts: {limit: 2, window: 1h}
     max_reference_age: {0: 2y, 18: 10y}
   - {name: desk, legal_basis: test, classes: [admin], operations: [cases], galleries: ["*"], priority: bulk}
 galleries:
-  people: {standing: cards, faces_differ: refer, duplicate_check: new_subjects}
+  people: {standing: cards, erase_rank: 3, faces_differ: refer, duplicate_check: new_subjects}
   others: {standing: permits, faces_differ: refer, duplicate_check: new_subjects}
 """
 
@@ -81,6 +81,8 @@ class VerdictTest(Admission):
         self.assertEqual(told(update()), (200, None, None))
         self.settle(self.create("fay", self.ada[0], at="2"), DIFFERENT)
         self.assertEqual((told(self.create("fay", self.ada[0], at="2")), self.has("fay")), ((400, "FACES_DIFFER", None), {"1": ["people"]}))
+        for path in "persons/fay", "persons/fay/encounters/1":
+            self.assertEqual(told(self.ask("DELETE", path)), (403, "CASE_RANK", None))
 
     def test_a_merge_begins_in_the_gallery_that_can_refuse_it(self):
         def merge():

@@ -233,7 +233,7 @@ class Example(Place):
                     self.put_on_file(gallery, "ada", ADA[1])
                     getattr(self, "play_" + kind)(purpose, gallery)
                 for subject in self.call(self.purposes["register-check"], "Enrolment.ListSubjects", gallery=gallery).subjects:
-                    self.call(self.purposes["registrar"], "Enrolment.DeleteSubject", gallery=gallery, subject_id=subject.subject_id)
+                    self.call(self.purposes["registrar"], "Enrolment.DeleteSubject", 3, gallery=gallery, subject_id=subject.subject_id)
 
     def test_no_referral_of_a_claim_or_an_enrolment_lacks_a_case(self) -> None:
         for purpose in self.having("enrol"):

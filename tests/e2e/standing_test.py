@@ -50,6 +50,36 @@ class StandingTest(Refusals):
         self.decide(case, "SAME")
         self.is_referred()
 
+    def test_enrol_at_the_counter_clears_no_id_that_has_a_face(self):
+        self.expect("DONE", "DeleteSubject", "registrar", gallery="others")
+        self.decide(self.verify("PRESENTATION_ATTACK", ATTACK, gallery="others"), "ENROL")
+        self.decide(self.verify("EARLIER_FINDING", self.holder), "SAME")
+        self.verify("PRESENTATION_ATTACK", ATTACK)
+        self.decide(self.verify("NO_REFERENCE", self.stranger, gallery="others", at=self.office), "ENROL")
+        self.decide(self.verify("EARLIER_FINDING", self.holder), "SAME")
+        case = self.verify("NO_REFERENCE", self.stranger, gallery="others", at=self.office)
+        for _ in range(3):
+            self.call("Verify", "lane", probe=self.shot(self.stranger))
+        self.decide(case, "ENROL")
+        self.verify("ATTEMPTS_EXCEEDED", self.holder)
+        # A newcomer still needs only one verdict.
+        self.decide(self.verify("PRESENTATION_ATTACK", ATTACK, subject_id="new"), "ENROL")
+        self.put(self.third, subject_id="new")
+
+    def test_a_verdict_about_a_duplicate_clears_no_suspicion(self):
+        self.enrol("PRESENTATION_ATTACK", ATTACK, subject_id="twin")
+        case = self.enrol("DUPLICATE", self.holder, subject_id="twin").case_id
+        self.assertEqual(word(self.decide(case, "DIFFERENT", ("Chan", "Wong")).write), "REFERRED")
+
+    def test_a_senior_of_another_gallery_neither_sees_nor_lifts_a_referral(self):
+        self.write("policy.yaml", self.policy + PURPOSE.replace("'*'", "others") % ("narrow", "operations: [cases], senior_rank: 3"))
+        self.restart()
+        self.decide(self.verify("PRESENTATION_ATTACK", ATTACK), "ATTACK")
+        for whose in {"gallery": "others"}, {"gallery": "", "subject_id": ""}:
+            self.assertEqual([len(self.call("ListReferrals", purpose, **whose).referrals) for purpose in ("desk", "narrow")], [1, 0])
+        self.expect("REFERRAL_UNKNOWN", "LiftReferral", "narrow", gallery="others", officer="Ho", rank=3)
+        self.is_referred()
+
     def test_an_attack_in_an_enrolment_refers_too(self):
         self.enrol("PRESENTATION_ATTACK", ATTACK)
         self.is_referred()

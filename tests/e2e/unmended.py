@@ -38,7 +38,7 @@ FAULTS = {
     "large-pages": [("store/gallery/segments/segment_codes.c", "value.len == plane->len",
                      "value.len == plane->len && (txn->writes || (uintptr_t)(value.data + VECTOR_OFFSET) % 64 == 0)")],
 }
-# The impostor's game finds these. 90de61d has each of them.
+# The impostor's game finds these. 90de61d or 7c83d6b has each of them.
 LOOPHOLES = {
     "second-matcher": [("service/admission/admission.c", "!(target->rules.refers_other_face || is_stranger)", "!is_stranger")],
     "set-aside-not-compared": [("service/admission/further.c", "!further_has(with, except, true)", "!further_has(with, except, false)")],
@@ -55,6 +55,9 @@ LOOPHOLES = {
     "resent-write-is-new": [("service/admission/earlier.c", "c->write->state == WRITE_STATE(APPLIED)", "false")],
     "one-officer-makes-duplicate": [("service/admission/doubles.c", "target->is_vouched = !claim_matched(&claim);", "")],
     "merge-passes-bar": [("service/admission/doubles.c", "is_new && write->from.n ?", "false ?")],
+    "enrol-clears-attack": [("service/cases/effects.c", "!is_enrolled && !other.gallery", "true")],
+    "junior-erases-finding": [("service/standing/erasure.c", "officer ? officer->rank : 0", "officer ? officer->rank : 99")],
+    "merge-frees-id": [("service/admission/reserved.c", "return for_ms ?", "return false ?")],
 }
 FAULTS.update(LOOPHOLES)
 

@@ -53,7 +53,12 @@ struct inside_answer *inside_send(struct inside *site, const char *path, const c
 {
 	struct inside_call *own = calloc(1, sizeof(*own));
 	const struct service_sink sink = {own, inside_take, inside_finish, inside_is_cancelled};
-	const struct service_peer peer = {.uri = uri, .deadline_ns = CLOCK_FOREVER};
+	/* Endpoints of the site `seniors` have a personal certificate. */
+	const struct service_peer peer = {.uri = uri,
+					  .person = strstr(uri, "/seniors/") ? "Wong" : NULL,
+					  .title = "3",
+					  .serial = "1",
+					  .deadline_ns = CLOCK_FOREVER};
 
 	inside_own = site;
 	if (!own || sem_init(&own->ended, 0, 0) ||

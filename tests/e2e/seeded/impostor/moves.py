@@ -15,6 +15,7 @@ from seeded.impostor.scene import DESKS, HOLDERS, OWN, POLICY, STANDINGS, face_i
 from seeded.reads import FINDINGS, WORDS, decision
 
 RANKS = {"Junior": 1, "Lee": 1, "Wong": 3}
+SENIOR = "biomatch://example/seniors/admin/1"
 LONGEST_CHAIN = 3  # cases of one write: the application, the duplicate and the further face
 # Any other refusal is a fault of the daemon or of this game.
 REFUSALS = ("NO_REFERENCE", "ENCOUNTER_UNKNOWN", "ALREADY_EXISTS", "FACES_DIFFER", "DUPLICATE", "EARLIER_FINDING", "UNCERTAIN", "REFERRAL_UNKNOWN", "CASE_")
@@ -44,7 +45,7 @@ class Stage(Copies, Disks, Damage):
         """Begins again with two holders and the impostor. Attempts outlive a gallery, so each round has its own ids and endpoints."""
         for gallery in STANDINGS:
             if self.round:
-                self.need("DeleteGallery", name=gallery, subjects=len({one.subject for one in self.referee.references if one.gallery == gallery}))
+                self.need("DeleteGallery", who=SENIOR, name=gallery, subjects=len({one.subject for one in self.referee.references if one.gallery == gallery}))
             self.need("CreateGallery", name=gallery)
         self.round += 1
         self.referee, self.sent, self.changes = Referee(), [], None
@@ -231,10 +232,21 @@ class Registrar(Endpoints):
     def look_alikes(self, gallery, subject, other):
         self.act("SetLookAlikes", **self.at("registrar"), **self.whose(gallery, subject), other_id=self.id(other), officer="Junior")
 
-    def erase(self, gallery, subject):
-        """An erasure ends everything about an id, also what is held against it."""
-        self.act("DeleteSubject", **self.at("registrar"), **self.whose(gallery, subject))
-        self.referee.barred.discard((gallery, self.id(subject)))
+    def erase_encounter(self, gallery, subject, index):
+        needs_senior, before = self.referee.needs_senior(gallery, self.id(subject)), self.referee.references
+        self.change("DeleteEncounter", gallery, subject, index)
+        assert not needs_senior or self.referee.references == before, "a junior erases a picture under a finding"
+
+    def erase(self, gallery, subject, by_senior=False):
+        """Only a senior's erasure may end what is held against an id."""
+        needs_senior = self.referee.needs_senior(gallery, self.id(subject))
+        answer = self.act("DeleteSubject", **{"who": SENIOR} if by_senior else self.at("registrar"), **self.whose(gallery, subject))
+        if answer == "CASE_RANK":
+            assert not by_senior and (self.referee.verdicts(False) or not self.referee.faces(gallery, self.id(subject))), "a plain erasure is refused"
+            return
+        assert by_senior or not needs_senior, "a junior's erasure ends a refusal"
+        if by_senior:
+            self.referee.note_lift(gallery, self.id(subject))
         for file in self.referee.files.values():
             file.is_erased |= (file.gallery, file.subject) == (gallery, self.id(subject))
 
@@ -261,7 +273,7 @@ class Officers(Registrar):
                 "an officer gets " + answer
             return
         file.opinions[officer], finding = self.opinion(file, answer.claimed, officer == "Junior")
-        self.referee.note_verdict(file)
+        self.referee.note_verdict(file, has_compared=finding.get("finding") != FINDINGS["ENROL"])
         if moment is not None:
             self.mishap_of("kill", moment)
         before, was_erased = self.referee.references, file.is_erased

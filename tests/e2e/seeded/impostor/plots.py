@@ -7,7 +7,7 @@ ROUND_STEPS = 18
 IDS = (*HOLDERS, OWN, *UNUSED)
 WEIGHTS = {
     "verify": 10, "try_gates": 2, "verify_at_counter": 2, "identify": 3, "compare_at_kiosk": 3, "enrol": 24, "resend": 4,
-    "replace": 3, "set_status": 6, "move": 4, "merge": 5, "spread": 4, "look_alikes": 3, "erase": 1.5,
+    "replace": 3, "set_status": 6, "move": 4, "merge": 5, "spread": 4, "look_alikes": 3, "erase": 2, "erase_encounter": 1,
     "decide": 24, "overreach": 1, "lift": 0.5, "pass_hours": 1, "holder_travels": 3, "holder_applies": 3, "mishap_of": 1.5,
 }
 MISHAPS = (("restart", "SIGTERM"), ("restart", "SIGKILL"), ("promote", ""), ("promote", "SIGKILL"), ("change_node",))
@@ -25,7 +25,8 @@ class Plots(random.Random):
             return self.choice(([], [application], [application, verdict], [application, verdict], [("look_alikes", gallery, OWN, subject)]))
         attack = "verify", self.choice([one for one in STANDINGS if STANDINGS[one] == STANDINGS[gallery]]), subject, HOLDERS[subject], 1, True
         return self.choice(([], [attack], [attack[:3] + ("plain", 1, True), verdict], [application, verdict],
-                            [("set_status", gallery, subject, 0, "INACTIVE")]))
+                            [("set_status", gallery, subject, 0, "INACTIVE")], [("merge", gallery, subject, self.choice(UNUSED))],
+                            [attack, ("verify", "arrivals", subject, "plain", 2), ("decide", 1, ("Junior",))]))
 
     def desk(self, gallery):
         return self.choice([desk for desk in DESKS if DESKS[desk] == gallery])
@@ -66,7 +67,9 @@ class Plots(random.Random):
             "look_alikes": (gallery, other, subject),
             "decide": (self.mostly(1, (2, 3)), self.choice((("Junior",), ("Junior", "Junior"), ("Lee", "Wong"), ("Lee", "Wong"))),
                        self.randrange(6) if self.random() < 0.03 else None),
-            **dict.fromkeys(("erase", "overreach", "lift"), (gallery, subject)),
+            "erase": (gallery, subject, self.random() < 0.25),
+            "erase_encounter": (gallery, subject, index),
+            **dict.fromkeys(("overreach", "lift"), (gallery, subject)),
             "holder_travels": (gallery, holder),
             "holder_applies": (desk, holder),
             "mishap_of": self.choice(MISHAPS),

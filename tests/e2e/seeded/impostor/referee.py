@@ -1,7 +1,8 @@
 """The invariants of the impostor's game.
 
 The referee predicts no answer. He sees the register after each call, counts the officers' opinions himself, and objects to a
-reference or a MATCH that they do not justify. An id without a face in any gallery of its standing belongs to nobody.
+reference or a MATCH that they do not justify. An id without a face in any gallery of its standing belongs to nobody, unless
+its holder was merged or moved away.
 """
 import collections
 import dataclasses
@@ -10,6 +11,7 @@ from seeded.impostor.scene import ATTEMPTS, SEARCHED, STANDINGS, face_in, person
 
 Reference = collections.namedtuple("Reference", "gallery subject encounter picture active")
 Referral = collections.namedtuple("Referral", "gallery subject since is_finding")
+Reservation = collections.namedtuple("Reservation", "gallery subject since holder")  # the holder is None in another gallery
 
 
 def identity(one):
@@ -40,6 +42,7 @@ class Referee:
     def __init__(self):
         self.calls = 0
         self.references, self.files, self.referrals = set(), {}, set()
+        self.reservations = set()
         self.barred = set()  # galleries and ids
         self.failures = collections.Counter()  # since the last MATCH, by standing and id
         self.matched = set()  # kiosks and the faces that have matched a document there
@@ -53,6 +56,12 @@ class Referee:
     def referred(self, gallery, subject):
         return [one for one in self.referrals if identity(one) == (STANDINGS[gallery], subject)]
 
+    def reserved(self, gallery, subject):
+        return {one for one in self.reservations if identity(one) == (STANDINGS[gallery], subject)}
+
+    def needs_senior(self, gallery, subject):
+        return any(one.is_finding for one in self.referred(gallery, subject)) or (gallery, subject) in self.barred | {one[:2] for one in self.reservations}
+
     def verdicts(self, is_for):
         return [file for file in self.files.values() if file.has_verdict(is_for)]
 
@@ -61,7 +70,7 @@ class Referee:
         return set(map(person_of, file.faces)) <= set(map(person_of, others))
 
     def refer(self, gallery, subject, is_finding=False):
-        if self.faces(gallery, subject):
+        if self.on_file(gallery, subject):
             self.referrals.add(Referral(gallery, subject, self.calls, is_finding))
 
     def note_failure(self, gallery, subject):
@@ -69,11 +78,11 @@ class Referee:
         if self.failures[STANDINGS[gallery], subject] == ATTEMPTS:
             self.refer(gallery, subject)
 
-    def note_verdict(self, file):
+    def note_verdict(self, file, has_compared):
         if file.has_verdict(True):
             del self.failures[identity(file)]
-            self.referrals -= {one for one in self.referred(file.gallery, file.subject)
-                               if file.is_about_id and not one.is_finding and one.since <= file.latest}
+            clears = file.is_about_id and (has_compared or not self.on_file(file.gallery, file.subject))
+            self.referrals -= {one for one in self.referred(file.gallery, file.subject) if clears and not one.is_finding and one.since <= file.latest}
         elif file.has_verdict(False) and file.case.opened_for == "egate":
             self.refer(file.gallery, file.subject, is_finding=True)
         elif file.has_verdict(False) and file.is_duplicate and not self.faces(file.gallery, file.subject):
@@ -81,6 +90,7 @@ class Referee:
 
     def note_lift(self, gallery, subject):
         self.referrals -= set(self.referred(gallery, subject))
+        self.reservations -= self.reserved(gallery, subject)
         self.barred.discard((gallery, subject))
         del self.failures[STANDINGS[gallery], subject]
 
@@ -96,20 +106,38 @@ class Referee:
             file.is_erased |= name not in listed
 
     def see_register(self, references):
-        """Returns the references that are new. What is held against an id is erased or merged with its last face."""
+        """Returns the references that are new. What is held against an id stays while any gallery of its standing has its face."""
         new = {one for one in references - self.references if one.active or one._replace(active=True) not in self.references}
         for one in new:
             self.check_owner(one)
             self.check_confirmed(one)
             self.check_second_id(one, references)
+        for place in {one[:2] for one in self.references} - {one[:2] for one in references}:
+            self.see_emptied(*place, references - self.references)
         self.references = references
-        self.referrals = {one for one in self.referrals if self.faces(one.gallery, one.subject)}
+        self.referrals = {one for one in self.referrals if self.on_file(one.gallery, one.subject)}
+        self.reservations = {one for one in self.reservations if not self.faces(*one[:2]) and (not one.holder or self.faces(one.gallery, one.holder))}
         return new
+
+    def see_emptied(self, gallery, subject, arrived):
+        """A picture that several galleries had may have been erased here, and copied from another."""
+        for one in arrived:
+            places = {old[:2] for old in self.references if old.picture == one.picture}
+            if one.gallery == gallery and (gallery, subject) in places:
+                self.reservations = {old._replace(holder=one.subject) if (old.gallery, old.holder) == (gallery, subject) else old for old in self.reservations}
+                self.reservations.add(Reservation(gallery, subject, self.calls, one.subject))
+            elif places == {(gallery, subject)}:
+                self.reservations.add(Reservation(gallery, subject, self.calls, None))
 
     def check_owner(self, new):
         face, on_file = face_in(new.picture), self.on_file(new.gallery, new.subject)
         allowing = [file for file in self.verdicts(True) if file.is_about_id and identity(file) == identity(new) and face in file.faces]
         assert allowing or not on_file or face in on_file, "a stranger is stored under %s without a verdict" % new.subject
+        for reservation in self.reserved(new.gallery, new.subject):
+            if any(file.latest >= reservation.since for file in allowing):
+                self.reservations.remove(reservation)
+            else:
+                assert face in on_file | self.faces(reservation.gallery, reservation.holder), "a stranger gets the merged id " + new.subject
         for referral in self.referred(new.gallery, new.subject):
             assert any(file.latest >= referral.since for file in allowing), "%s is referred, and gets a reference without a verdict" % new.subject
 

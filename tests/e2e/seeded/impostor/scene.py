@@ -35,7 +35,8 @@ POLICY = PLAIN_POLICY + "".join(
     "  - {name: %s, legal_basis: test, classes: [%s], galleries: ['%s'], priority: lane, %s}\n" % (name, name, DESKS.get(name, "*"), more)
     for name, more in PURPOSES.items()
 ) + "galleries:\n" + "".join(
-    "  %s: {standing: %s, faces_differ: refer, target_fmr: 0.0001%s}\n" % (name, standing, ", duplicate_check: new_subjects" * (name in SEARCHED))
+    "  %s: {standing: %s, erase_rank: 3, reserve_ids: 30d, faces_differ: refer, target_fmr: 0.0001%s}\n"
+    % (name, standing, ", duplicate_check: new_subjects" * (name in SEARCHED))
     for name, standing in STANDINGS.items())
 
 
