@@ -24,9 +24,10 @@ class Plots(random.Random):
         if subject in UNUSED:
             return self.choice(([], [application], [application, verdict], [application, verdict], [("look_alikes", gallery, OWN, subject)]))
         attack = "verify", self.choice([one for one in STANDINGS if STANDINGS[one] == STANDINGS[gallery]]), subject, HOLDERS[subject], 1, True
+        mask = "verify", "visitors", subject, HOLDERS[subject], 1
+        wrong_lane = [(*mask, True), ("erase", "arrivals", subject), ("verify", "arrivals", subject, "plain", 2), ("decide", 1, ("Junior",)), mask]
         return self.choice(([], [attack], [attack[:3] + ("plain", 1, True), verdict], [application, verdict],
-                            [("set_status", gallery, subject, 0, "INACTIVE")], [("merge", gallery, subject, self.choice(UNUSED))],
-                            [attack, ("verify", "arrivals", subject, "plain", 2), ("decide", 1, ("Junior",))]))
+                            [("set_status", gallery, subject, 0, "INACTIVE")], [("merge", gallery, subject, self.choice(UNUSED))], wrong_lane))
 
     def desk(self, gallery):
         return self.choice([desk for desk in DESKS if DESKS[desk] == gallery])
