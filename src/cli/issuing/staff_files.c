@@ -43,6 +43,12 @@ static bool staff_pack(const char *name, EVP_PKEY *key, X509 *cert, const struct
 	return done;
 }
 
+/* The label in a .p12 is a BMPString, which has no character that needs four bytes in UTF-8. */
+static const char *staff_label(const struct staff_row *row)
+{
+	return strpbrk(row->person.name, "\xf0\xf1\xf2\xf3\xf4") ? row->uri : row->person.name;
+}
+
 /* Browsers do not accept Ed25519, so the key is always P-256. Returns NULL if OpenSSL fails. */
 static X509 *staff_make(const struct issuing *run, const struct staff_row *row,
 			const struct staff_files *files)
@@ -54,7 +60,7 @@ static X509 *staff_make(const struct issuing *run, const struct staff_row *row,
 	const bool done = cert && PEM_write_bio_X509(files->plain.public, cert) == 1 &&
 			  PEM_write_bio_PKCS8PrivateKey(files->plain.secret, key, NULL, NULL, 0,
 							NULL, NULL) == 1 &&
-			  staff_pack(row->person.name, key, cert, &files->browser);
+			  staff_pack(staff_label(row), key, cert, &files->browser);
 
 	EVP_PKEY_free(key);
 	if (done)

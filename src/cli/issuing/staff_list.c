@@ -35,6 +35,39 @@ void staff_refuse(struct staff_row *row, const char *format, ...)
 	text_clean(text, row->fault, sizeof(row->fault));
 }
 
+static bool staff_is_among(const char *text, const char *const *words)
+{
+	while (*words && strcasecmp(text, *words) != 0)
+		words++;
+	return *words;
+}
+
+/* Returns whether a cell is a sum, as in "Lo Wu Total", or a remark. Sum is also part of names. */
+static bool staff_is_summary(const char *name)
+{
+	static const char *const whole[] = {"sum", "count", "average", "all",  "vacant",
+					    "n/a", "tbc",   "tbd",     "空缺", NULL};
+	static const char *const words[] = {"total", "totals", "subtotal", "headcount", NULL};
+	static const char *const parts[] = {":",    "合計", "合计", "總計", "总计", "小計",
+					    "小计", "共計", "共计", "總數", "总数", "人數",
+					    "人数", "合共", "汇总", NULL};
+	static const char between[] = " 0123456789!\"#$%&'()*+,-./;<=>@[\\]^_`{|}~";
+	char copy[SPELLING_MAX], *rest;
+	const char *word;
+
+	for (const char *const *part = parts; *part; part++) {
+		if (strstr(name, *part))
+			return true;
+	}
+	snprintf(copy, sizeof(copy), "%s", name);
+	word = strtok_r(copy, between, &rest);
+	if (!word || staff_is_among(name, whole))
+		return true;
+	while (word && !staff_is_among(word, words))
+		word = strtok_r(NULL, between, &rest);
+	return word;
+}
+
 static void staff_read_name(struct staff_row *row, const char *name)
 {
 	text_clean(name, row->person.name, sizeof(row->person.name));
@@ -49,6 +82,9 @@ static void staff_read_name(struct staff_row *row, const char *name)
 	else if (strchr("#=", *name))
 		staff_refuse(row,
 			     "the name is a formula or its error; write the name into the cell");
+	else if (staff_is_summary(name))
+		staff_refuse(row, "this looks like a total or a remark; remove the row, or write "
+				  "the person's full name");
 }
 
 static void staff_read_id(struct staff_row *row, const char *id)
@@ -66,13 +102,6 @@ static void staff_read_id(struct staff_row *row, const char *id)
 			     id);
 	else
 		text_clean(id, row->person.staff_id, sizeof(row->person.staff_id));
-}
-
-static bool staff_is_among(const char *text, const char *const *words)
-{
-	while (*words && strcasecmp(text, *words) != 0)
-		words++;
-	return *words;
 }
 
 /* A title stays in the certificate, so that its rank follows the policy. */
