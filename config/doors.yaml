@@ -27,7 +27,7 @@ purposes:
     poor_pictures: compare
     # A verification that is referred, or that fails again and again, becomes a case for the administrator.
     attempts: {limit: 5, window: 10m, operations: [verify, identify]}
-    cases: {open: [refer], within: 10m, keep: 7d, keep_image: portrait, refer_for: 1d}
+    cases: {open: [refer], within: 10m, keep: 7d, keep_image: true, refer_for: 1d}
 
   # The administrator enrols, corrects and erases people, and runs the service.
   - name: registrar

@@ -331,7 +331,7 @@ purposes:
 
   # The former system's people are imported once, without a search for each person (docs/import.md). List the day of each
   # capture, since an arrival's 180 days count from it. Import the residents' earlier portraits, too: searches then miss fewer.
-  # Remove this purpose afterwards, and look for duplicates. Until then `biomatch doctor` warns of it.
+  # Afterwards run `biomatch policy close register-import`, and look for duplicates. Until then `biomatch doctor` warns of it.
   - name: register-import
     legal_basis: >-
       Registration of Persons Ordinance (Cap. 177) and Regulations (Cap. 177A);
@@ -381,6 +381,13 @@ purposes:
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), security of what is held
     classes: [standby]
     operations: [follow]
+    priority: bulk
+
+  # Root on the standby's machine makes it the leader, even if the administrator's key is lost with the leader's machine.
+  - name: promotion
+    legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), security of what is held
+    classes: [promoter]
+    operations: [promote]
     priority: bulk
 
   # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
@@ -564,6 +571,7 @@ estate:
   - {site: immigration-headquarters, class: officer, count: 500, any_site: true}
   - {site: immigration-headquarters, class: auditor, count: 2}
   - {site: immigration-headquarters, class: standby, count: 2}
+  - {site: immigration-headquarters, class: promoter, count: 2}
   - {site: immigration-headquarters, class: registrar, count: 20}
   - {site: immigration-headquarters, class: backup, count: 1}
   - {site: immigration-headquarters, class: node, count: 3}

@@ -7,6 +7,9 @@
 # and every call has a purpose. A call is allowed if the purpose lists the endpoint's class, the operation and the
 # gallery. A call that names no purpose gets the only one that allows it. For a small start, see doors.yaml.
 #
+# THIS EXAMPLE CHECKS NO LIVENESS, so that you can try it with stored photographs. A screen or a copied file passes its
+# gates. For real gates, begin with hongkong.yaml or doors.yaml.
+#
 # The file is read again on SIGHUP. If it is not valid, all of it is refused and the former one stays in force.
 # With policy.activation: two_persons it is only the first version; see docs/operate.md#policy.
 #
@@ -25,8 +28,8 @@
 #                    delete           delete encounters and subjects
 #                    analyse          what is in this picture?
 #                    extract          make a sealed template
-#                    admin            create, list, show and delete galleries; prune the audit log; promote a standby;
-#                                     includes export
+#                    admin            create, list, show and delete galleries; prune the audit log; includes export and
+#                                     promote
 #                    audit            sign and export the audit log
 #                    follow           the change log, for a standby (docs/standby.md)
 #                    verify_document  is this the person of this passport chip, and is its signature valid?
@@ -54,6 +57,7 @@
 #                                     approved (docs/data.md#privacy)
 #                    history          why was this person refused? One subject's decisions, failed calls and verdicts
 #                                     (docs/audit.md#history)
+#                    promote          make a standby the leader (docs/standby.md)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
 #                    walk, export and history.
@@ -586,6 +590,13 @@ purposes:
     legal_basis: Personal Data (Privacy) Ordinance, security of what is held
     classes: [standby]
     operations: [follow]
+    priority: bulk
+
+  # Root on the standby's machine makes it the leader, even if the administrator's key is lost with the leader's machine.
+  - name: promotion
+    legal_basis: Personal Data (Privacy) Ordinance, security of what is held
+    classes: [promoter]
+    operations: [promote]
     priority: bulk
 
   # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.

@@ -7,11 +7,13 @@
 #include "galleries.h"
 #include "guards.h"
 #include "loaded.h"
+#include "members.h"
 #include "needs.h"
 
 #define BIT(operation) (1u << POLICY_##operation)
 #define GAPS_WRITES    (BIT(ENROL) | BIT(UPDATE))
 #define GAPS_MEETS     (BIT(VERIFY) | BIT(IDENTIFY) | BIT(WALK) | BIT(ENROL))
+#define GAPS_JUDGES    (GAPS_MEETS | BIT(COMPARE) | BIT(VERIFY_DOCUMENT))
 
 /* What the purposes of one gallery state. */
 struct gallery_use {
@@ -31,11 +33,28 @@ static bool gaps_judges_liveness(const struct policy_purpose *p)
 	return p->pad == POLICY_PAD_REFER || p->pad == POLICY_PAD_REJECT;
 }
 
-/* A policy does not say whether an officer stands by, so liveness and the class's name decide. */
+/* A policy does not say who stands by, so a class is unattended unless its name suggests staff. */
+static bool gaps_is_staffed(const char *class)
+{
+	static const char *const words[] = {"counter",   "desk",  "officer",
+					    "registrar", "admin", "trial"};
+
+	for (const char *at = class; *at; at += strspn(at, "-_.")) {
+		const size_t len = strcspn(at, "-_.");
+
+		for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+			if (len == strlen(words[i]) && !strncasecmp(at, words[i], len))
+				return !strcasestr(class, "kiosk");
+		}
+		at += len;
+	}
+	return false;
+}
+
 static bool gaps_is_unattended(const struct policy_purpose *p)
 {
-	for (size_t i = 0; i < p->n_classes; i++) {
-		if (strstr(p->classes[i], "kiosk"))
+	for (size_t i = 0; i < p->n_classes && !policy_is_personal(p); i++) {
+		if (!gaps_is_staffed(p->classes[i]))
 			return true;
 	}
 	return gaps_judges_liveness(p);
@@ -188,6 +207,12 @@ static void gaps_review_writer(const struct policy *policy, const struct policy_
 		gaps_report_case(to, p, "duplicate", "");
 }
 
+static bool gaps_judges_alone(const struct policy_purpose *p)
+{
+	return !p->rehearsal && p->priority != BATCH_BULK && p->operations & GAPS_JUDGES &&
+	       gaps_is_unattended(p);
+}
+
 void policy_review_gaps(const struct policy *policy, const struct policy_adviser *to)
 {
 	struct policy_gallery gallery = {0};
@@ -199,7 +224,47 @@ void policy_review_gaps(const struct policy *policy, const struct policy_adviser
 
 		if (gaps_meets_people(p))
 			gaps_review_endpoint(p, to);
+		if (p->pad == POLICY_PAD_RECORD && gaps_judges_alone(p))
+			policy_advise(
+				to, "once its cameras are commissioned, write `pad: refer`",
+				"purpose %s only records liveness: a print or a screen passes",
+				p->name);
 		if (p->operations & GAPS_WRITES && !p->rehearsal)
 			gaps_review_writer(policy, p, to);
+	}
+}
+
+/* The advice does not spell out how to switch a guard off, so that nobody pastes that. */
+static void gaps_review_captures(const struct yaml_value *purpose, const struct policy_adviser *to)
+{
+	static const struct {
+		const char *lack, *lines;
+	} gaps[] = {
+		{"liveness or freshness: a screen or a copied file passes",
+		 "`pad: refer`, `pad_bpcer: 0.01`, `fresh_captures: true`"},
+		{"freshness: a copied file passes", "`fresh_captures: true`"},
+		{"liveness: a print or a screen passes", "`pad: refer`, `pad_bpcer: 0.01`"},
+	};
+	const bool has_pad = yaml_find(purpose, "pad"),
+		   has_fresh = yaml_find(purpose, "fresh_captures");
+	const size_t at = has_fresh ? 2 : has_pad;
+	char fix[YAML_MESSAGE_LEN];
+
+	if (has_pad && has_fresh)
+		return;
+	snprintf(fix, sizeof(fix),
+		 "add %s; if an officer takes each picture, see docs/deploy.md#unattended-purposes",
+		 gaps[at].lines);
+	policy_advise(to, fix, "purpose %s checks no %s", yaml_find_text(purpose, "name"),
+		      gaps[at].lack);
+}
+
+void policy_review_unattended(const struct policy *policy, const struct policy_adviser *to)
+{
+	const struct yaml_value *map = yaml_find(yaml_tree_root(policy->tree), "purposes")->first;
+
+	for (size_t i = 0; i < policy->n_purposes; i++, map = map->next) {
+		if (gaps_judges_alone(&policy->purposes[i]))
+			gaps_review_captures(map, to);
 	}
 }

@@ -62,6 +62,15 @@ const struct policy_purpose *policy_first_user(const struct policy *policy,
 	return NULL;
 }
 
+const struct policy_purpose *policy_promotion(const struct policy *policy)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		if (policy->purposes[i].operations == BIT(PROMOTE))
+			return &policy->purposes[i];
+	}
+	return NULL;
+}
+
 static bool needs_share_gallery(const struct policy_purpose *a, const struct policy_purpose *b)
 {
 	for (size_t i = 0; i < a->n_galleries; i++) {

@@ -26,6 +26,8 @@ const char *policy_officers_class(const struct policy_purpose *casework);
 /* Returns the first purpose that has the operation and is no rehearsal, or NULL. */
 const struct policy_purpose *policy_first_user(const struct policy *policy,
 					       enum policy_operation operation);
+/* Returns the first purpose that has the operation promote and no other, or NULL. */
+const struct policy_purpose *policy_promotion(const struct policy *policy);
 /*
  * Returns whether a purpose only enrols in bulk, without a search, into a gallery that endpoints
  * fill. If no endpoint does, the purpose is the regular way into its gallery.

@@ -63,9 +63,9 @@ extract:
     nothing: [Extract]
 admin:
   traits: [gallery, desk]
-  text: create, list, show and delete galleries; prune the audit log; promote a standby; includes export
+  text: create, list, show and delete galleries; prune the audit log; includes export and promote
   replay:
-    nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, PromoteStandby, Reload, RunRetention, ListRestores,
+    nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, Reload, RunRetention, ListRestores,
               FindPseudonyms, RepeatErasures, restore, load]
     repeated: [DeleteGallery, protection]
     protections: [EndSignIn]
@@ -198,3 +198,7 @@ history:
   text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/audit.md#history)"
   replay:
     nothing: [ListHistory]
+promote:
+  text: make a standby the leader (docs/standby.md)
+  replay:
+    nothing: [PromoteStandby]

@@ -102,8 +102,10 @@ const struct policy_purpose *policy_find(const struct policy *policy, const char
 
 bool policy_has_operation(const struct policy_purpose *purpose, enum policy_operation operation)
 {
+	const bool is_part_of_admin = operation == POLICY_EXPORT || operation == POLICY_PROMOTE;
+
 	return purpose->operations & 1u << operation ||
-	       (operation == POLICY_EXPORT && purpose->operations & 1u << POLICY_ADMIN);
+	       (is_part_of_admin && purpose->operations & 1u << POLICY_ADMIN);
 }
 
 const char *policy_find_purpose(const struct policy *policy, enum policy_operation operation)

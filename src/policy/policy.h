@@ -264,7 +264,7 @@ const char *policy_find_purpose(const struct policy *policy, enum policy_operati
  * verify, or else, where it may not verify, all.
  */
 bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_operation operation);
-/* Whether a purpose allows an operation. admin includes export, as older policies expect. */
+/* Whether a purpose allows an operation. admin includes export and promote. */
 bool policy_has_operation(const struct policy_purpose *purpose, enum policy_operation operation);
 /* Whether a purpose may touch a gallery. */
 bool policy_has_gallery(const struct policy_purpose *purpose, const char *gallery);

@@ -31,5 +31,9 @@ struct policy_adviser {
 void policy_review_guards(const struct policy *policy, const struct policy_adviser *to);
 /* Reports each way round a refusal that the policy leaves open (docs/guards.md). */
 void policy_review_gaps(const struct policy *policy, const struct policy_adviser *to);
+/*
+ * Reports each unattended purpose that lacks liveness or freshness, unless it states that option.
+ */
+void policy_review_unattended(const struct policy *policy, const struct policy_adviser *to);
 
 #endif

@@ -123,7 +123,7 @@ static void promote_settle(struct service_call *call)
 
 const struct rpc promote_standby_rpc = {
 	.path = "/biomatch.v1.AdminService/PromoteStandby",
-	.operation = POLICY_ADMIN,
+	.operation = POLICY_PROMOTE,
 	.request = &biomatch__v1__promote_standby_request__descriptor,
 	.state_size = sizeof(struct promotion),
 	.audit = true,
