@@ -1242,12 +1242,16 @@ commands:
     summary: Take purposes out of the policy's file, as after an import
     run: run_policy_close
     needs: nothing
-    options: [config, policy]
+    options:
+      - config
+      - policy
+      - force: Close a purpose although its cases wait; their faces will not be stored
     examples: policy close register-import
     manual: >-
       Puts `#` in front of the lines of these purposes in the policy's file. Remove the marks to open a purpose again.
       The service uses the file after `reload`, or after `policy propose` and its approval. If one purpose cannot be
-      closed, or no administrator would be left, nothing is changed.
+      closed, or no administrator would be left, nothing is changed. A purpose that stores faces cannot be closed while
+      the service on this machine has cases of it that wait. The file gets a new `version`.
 
   policy rollback:
     usage: NUMBER
@@ -1453,7 +1457,8 @@ commands:
       Makes the new FOLDER with all files of the second machine, which endpoints reach as HOST. These are its own keys
       and certificates, the store key, the policy, and this configuration with a section `follow`. The leader's address
       is the first name in its certificate. The command then prints the steps that copy the store and start the standby.
-      It needs the CA that `init` has made, whose key stays on this machine.
+      It needs the CA that `init` has made, whose key stays on this machine. If the policy has a class that may only
+      `promote`, the standby gets such a certificate, valid for ten years by default, and a profile with it.
 
   standby promote:
     summary: Make a standby the leader; stop the old leader first
@@ -1463,7 +1468,7 @@ commands:
     manual: >-
       Makes the standby at `--target` the leader. Stop the old leader first: what it accepts from then on is lost.
       Prints when the standby was last in step with its leader. A standby that is stale, pruned or diverged is refused
-      (STANDBY_BEHIND) without `--force`.
+      (STANDBY_BEHIND) without `--force`. Needs the operation `promote` or `admin` of the purpose.
 
   retention run:
     summary: Erase what has expired now, and report how much that was
@@ -1628,7 +1633,8 @@ commands:
 
       It also names what the policy's file needs and the service lacks: officers and their page, commissioned cameras,
       measured galleries, trusted issuers of passports, a backup and a standby. It warns of an import purpose that is
-      still open. The last line, `go live`, sums this up. A lack does not change the exit status.
+      still open, and of an unattended purpose without liveness or freshness. The last line, `go live`, sums this up,
+      except for the cameras, which are commissioned afterwards. A lack does not change the exit status.
 
   renew:
     usage: "[FILE...]"
