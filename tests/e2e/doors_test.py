@@ -79,7 +79,7 @@ class Doors(Folder, unittest.TestCase):
         found, checked, doctor = self.shell(IDENTIFY, "biomatchd --check-config", "biomatch doctor || true")
         self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
         self.assertNotRegex(checked, "guard_ignored|warning:")
-        self.assertNotRegex(doctor, r"warn +(guards|galler|policy)")
+        self.assertNotRegex(doctor, r"warn +(guards|unattended|galler|policy)")
         used, = re.findall(r"^biomatch_gallery_size_used_ratio\S+ (.*)", self.page("/metrics"), re.M)
         self.assertAlmostEqual(float(used), 0.4, 1)
         self.assertEqual(json.loads(self.page("/status"))["alerts"], [])

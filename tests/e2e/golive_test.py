@@ -3,7 +3,9 @@
 import json
 import os
 import re
+import shlex
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -40,18 +42,19 @@ purposes:
     operations: [enrol]
     galleries: [people]
     priority: bulk
-  - {name: door, legal_basis: law, classes: [gate], operations: [verify], galleries: [people], target_fmr: 0.001, priority: lane}
+  - {name: door, legal_basis: law, classes: [gate], operations: [verify], galleries: [people], target_fmr: 0.001, priority: lane,
+     pad: refer, pad_bpcer: 0.01, fresh_captures: true}
 """
 BORDER = DOORS + """\
   - {name: counter, legal_basis: law, classes: [gate], operations: [verify, verify_document, enrol], galleries: [people],
-     target_fmr: 0.001, cases: {open: [refer], keep: 1d, second_officer: [refer]}, priority: lane}
+     target_fmr: 0.001, cases: {open: [refer], keep: 1d, second_officer: [refer]}, priority: lane, pad: off, fresh_captures: false}
   - {name: desk, legal_basis: law, classes: [guard], operations: [cases], galleries: ["*"], officers: authenticated, senior_rank: 3,
      priority: bulk}
 """
 # The packages' configuration is in another place here, and a loaded machine answers late.
 CLIENT = """#!/bin/sh
 case "$1 ${2:-}" in
-init* | doctor* | "cert "* | "policy close" | "standby prepare") set -- "$@" --config=%s ;;
+init* | doctor* | renew* | "cert "* | "policy close" | "standby prepare") set -- "$@" --config=%s ;;
 estate*) set -- "$@" 127.0.0.1:%d ;;
 csca*) ;;
 *) set -- "$@" --timeout=%ds ;;
@@ -59,6 +62,15 @@ esac
 exec %s/biomatch "$@"
 """
 BACKUP = '[ "$2" != biomatchd-backup ] || exec bin/biomatchd --backup=night.backup --key=backup.pub\n'
+# A second portrait of the imported resident waits for its verdict, first in the queue and then at a desk.
+WAITING = """
+biomatch enrol residents A1234563 stranger.jpg --purpose=register-import >referred || true
+case=$(awk '$1 == "case" {print $2}' referred)
+for step in "claim $case" "decide $case same"; do
+    biomatch policy close register-import 2>>refused && false
+    as $officer cases $step --purpose=casework >decided
+done
+"""
 
 
 class Machine(Folder):
@@ -86,7 +98,18 @@ class Machine(Folder):
             os.chmod(self.path("bin/" + name), 0o755)
         self.write("pid", "none")
         self.environment["BIOMATCH_PROFILES"] = self.path("profiles.yaml")
+        self.environment["TAR_OPTIONS"] = " ".join("--exclude=./" + name for name in "store bin home mine shell printed log pid port".split())
         self.addCleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
+
+    def lose(self) -> None:
+        """Only the stand-ins for the packages stay."""
+        os.kill(int(Path(self.dir, "pid").read_text()), signal.SIGKILL)
+        self.write("pid", "none")
+        for path in Path(self.dir).iterdir():
+            if path.name not in ("bin", "mine", "pid"):
+                (shutil.rmtree if path.is_dir() else os.unlink)(path)
+        for name in ("store", "home"):
+            os.mkdir(self.path(name))
 
     def bring_issuers(self) -> None:
         state = Country(self.path("state"))
@@ -112,20 +135,25 @@ class Machine(Folder):
 
 class Page(unittest.TestCase):
     @needs("browser")
-    def test_from_the_packages_to_a_verdict_and_a_standby(self) -> None:
+    def test_from_the_packages_to_going_live_and_the_loss_of_the_leader(self) -> None:
         one = Machine(self)
         one.pretend_packages()
         one.bring_issuers()
         pages.bring_people(PEOPLE, str(one.home))
         found = pages.blocks(pages.read("docs/deploy.md"))
-        printed = one.paste(*(block.group(1).replace("/etc/biomatchd", one.dir).replace("gates.example.org", "127.0.0.1") for block in found))
+        self.assertNotIn("--force", "".join(block[1] for block in found))
+        printed = one.paste(*(WAITING * ("policy close" in block[1]) + block[1].replace("/etc/biomatchd", one.dir).replace("gates.example.org", "127.0.0.1")
+                              for block in found))
+        self.assertEqual((one.home / "refused").read_text().count("their faces would be dropped: 1"), 2)
+        self.assertIn("ENROL APPLIED", (one.home / "decided").read_text())
         shown = [pages.shortened(text.replace(" --config=%s" % one.config, "").replace(one.dir, "/etc/biomatchd"), block.group(2) or "")
                  for text, block in zip(printed, found)]
         self.assertEqual(pages.differences(found, shown), [], "".join(printed))
         self.assertRegex(printed[0], "residents is empty and not measured.*\n.* calibrate --gallery=residents --purpose=calibration")
         self.assertIn("0 of 580; the others need more people", one.paste("! " + re.findall("do: (.*liveness accept.*)", printed[0])[0])[0])
         self.open_the_officers_page(one)
-        self.start_the_standby(one, re.findall("^  (.*)", printed[-1], re.M))
+        two = self.start_the_standby(one, re.findall("^  (.*)", printed[-2], re.M))
+        self.lose_the_leader(one, two)
 
     def open_the_officers_page(self, one: Machine) -> None:
         page, = one.paste("cd officers/lo-wu/officer; curl -fsS --noproxy '*' --cacert ../../ca.pem --cert-type P12 --cert 2.p12:$(cat 2.password) "
@@ -134,17 +162,58 @@ class Page(unittest.TestCase):
         table = json.loads(one.paste("biomatch estate --json")[0])
         self.assertEqual([group["certified"] for site in table["sites"] for group in site["classes"] if group["class"] == "officer"], [3])
 
-    def start_the_standby(self, one: Machine, steps: list[str]) -> None:
+    def start_the_standby(self, one: Machine, steps: list[str]) -> Machine:
         two = Machine(self)
         two.pretend_packages()
         one.paste(*steps[:2])
         self.assertEqual(((one.home / "standby").stat().st_mode & 0o077, list(one.home.glob("standby/**/ca.key"))), (0, []))
-        config = Path(shutil.move(one.home / "standby", two.home), "etc/biomatchd.yaml")
-        config.write_text(re.sub(r"(listen: .127.0.0.1:)(\d+)", lambda at: at[1] + str(int(at[2]) - one.port + two.port), config.read_text()))
+        etc = Path(shutil.move(one.home / "standby", two.home), "etc")
+        for file in (etc / "biomatchd.yaml", etc / "profiles.yaml"):
+            file.write_text(re.sub(r"((?:listen|target): \S+:)(\d+)", lambda at: at[1] + str(int(at[2]) - one.port + two.port), file.read_text()))
         two.paste(*(step.replace("/etc/biomatchd", two.dir) for step in steps[2:]))
-        wait_for(lambda: one.doctor()["go live"]["found"] == "not yet; mend: commissioning", "the standby")
-        self.assertEqual(two.doctor()["go live"]["found"], "not yet; mend: backup, commissioning")
+        wait_for(lambda: one.doctor()["go live"]["verdict"] == "good", "the standby")
+        self.assertEqual(two.doctor()["go live"]["found"], "not yet; mend: backup")
         self.assertEqual(json.loads(one.biomatch("standby", "prepare", "third", "three.example", "--json").stdout), {"folder": "third"})
+        self.check_that_it_can_only_promote(two)
+        return two
+
+    def check_that_it_can_only_promote(self, standby: Machine) -> None:
+        self.assertEqual(sorted(key.stem for key in Path(standby.dir).glob("pki/*.key")), ["promote", "server", "standby"])
+        self.assertEqual(standby.doctor()["promotion"]["verdict"], "good")
+        for refusal in standby.paste("! biomatch reload --purpose=promotion", "! biomatch gallery list --purpose=administration",
+                                     "! biomatch standby promote --purpose=standby --cert=../pki/standby.pem --key=../pki/standby.key"):
+            self.assertIn("PURPOSE_DENIED", refusal)
+
+    def lose_the_leader(self, one: Machine, two: Machine) -> None:
+        def follow(machine: Machine, *blocks: re.Match[str]) -> None:
+            printed = machine.paste(*(block[1].replace("/etc/biomatchd", machine.dir).replace("two.example:8443", "localhost:%d" % two.port)
+                                      for block in blocks))
+            self.assertEqual(pages.differences(blocks, [text.replace(machine.path("store"), "/var/lib/biomatchd") for text in printed]), [])
+
+        def call(endpoint: str, command: str) -> str:
+            return two.paste("biomatch %s --cert=%s.pem --key=%s.key" % (command, endpoint, endpoint))[0]
+
+        # The offline copy and the backups' key are in a safe, and the devices have their own keys.
+        for name in ("offline.tar", "backup.key", "certificates/lo-wu"):
+            shutil.move(one.home / name, two.home)
+        pages.bring_people(PEOPLE, str(two.home))
+        one.lose()
+        promote, restore_ca, certify, pack, back_up, unpack, start = pages.blocks(pages.read("docs/recovery.md#a-lost-machine"))
+        follow(two, promote)
+        self.assertIn("CREATED", call("lo-wu/arrival-counter/1", "enrol arrivals K1 gate.jpg --purpose=arrival"))
+        two.write("policy.yaml", Path(two.dir, "policy.yaml").read_text().replace("echannel-departure, count: 82", "echannel-departure, count: 83"))
+        follow(two, restore_ca, certify, pack, back_up)
+        self.assertEqual([key.name for key in two.home.glob("certificates/**/*.key")], ["83.key"])
+        self.assertRegex(call("certificates/lo-wu/echannel-departure/83", "verify arrivals K1 arrival.jpg --purpose=departure"), "decision +MATCH")
+        two.paste("biomatch subject show residents A1234563 --purpose=administration")
+
+        for name in ("new.tar", "two.backup", "backup.key"):
+            shutil.move(two.home / name, one.home)
+        follow(one, unpack, start)
+        wait_for(lambda: two.doctor()["go live"]["verdict"] == "good", "the new standby")
+        self.check_that_it_can_only_promote(one)
+        os.rename(one.path("pki/promote.key"), one.path("pki/ca.key"))
+        self.assertRegex(one.biomatch("doctor").stdout, "(?s)this standby has the CA's key.*not yet; mend: .*promotion")
 
 
 class Doctor(unittest.TestCase):
@@ -171,7 +240,20 @@ class Doctor(unittest.TestCase):
         daemon.stop()
         Daemon(one)
         self.assertEqual(one.doctor()["go live"]["verdict"], "good")
-        self.assertEqual(Path(one.dir, "policy.yaml").read_text().replace("\n#", "\n"), BORDER)
+        self.assertEqual(Path(one.dir, "policy.yaml").read_text().replace("\n#", "\n").splitlines()[1:], BORDER.splitlines()[1:])
+
+    def test_a_purpose_is_closed_by_force_and_proposed(self) -> None:
+        one = Machine(self)
+        one.pretend_packages()
+        pages.bring_people(PEOPLE, str(one.home))
+        one.config.write_text(one.config.read_text() + "policy: {activation: two_persons}\n")
+        one.write("policy.yaml", BORDER.replace("version: one", "# version: one\nversion: 'one'").replace("[admin]", "[admin, propose_policy, approve_policy]")
+                  .replace("[enrol]\n", "[enrol]\n    faces_differ: refer\n    cases: {open: [faces_differ], keep: 1d}\n"))
+        one.paste("biomatch init --officer=Ada; systemctl start biomatchd; biomatch gallery create people",
+                  "biomatch enrol people a arrival.jpg; ! biomatch enrol people a stranger.jpg")
+        proposed, = one.paste(one.doctor()["import"]["fix"].replace("close load", "close load --force"))
+        self.assertRegex(proposed, "version +one-closed-[0-9a-f]{8}, PROPOSED")
+        self.assertRegex(one.doctor()["cases"]["found"], "lacks purpose load.*: 1$")
 
 
 class Stopped(unittest.TestCase):
@@ -203,6 +285,45 @@ class Stopped(unittest.TestCase):
             one.config.write_text(text)
             one.biomatch("init", "--request")
             self.assertEqual(yaml.safe_load(one.config.read_text()), {**yaml.safe_load(text), "officers": {"listen": listen, "purpose": "desk"}})
+
+    def test_a_bare_init_says_what_it_lacks_and_that_of_the_readme_lacks_nothing(self) -> None:
+        shutil.copy(ROOT + "/config/policy.yaml", self.one.dir)
+        said = self.one.biomatch("init").stdout + self.one.biomatch("doctor", status=1).stdout
+        warning = "(?m)^warn.* checks no .*"
+        self.assertEqual(re.findall(warning, said), re.findall(warning, pages.read("docs/install.md")))
+        self.assertIn("not yet; mend: unattended", said)
+        other = Machine(self)
+        shutil.copy(ROOT + "/config/policy.yaml", other.dir)
+        self.assertNotIn("warning", other.biomatch(*shlex.split(re.findall("sudo biomatch (init .*)", pages.read("README.md"))[0])).stdout)
+
+    def test_which_purposes_need_guards(self) -> None:
+        both = "liveness or freshness"
+        rows = [("[gate]", both), ("['*']", both), ("[counter, gate]", both), ("[desk-kiosk]", both), ("[industrial-gate]", both),
+                ("[gate], pad: refer, pad_bpcer: 0.01", "freshness"), ("[gate], pad: off", "freshness"), ("[gate], fresh_captures: true", "liveness"),
+                ("[gate], pad: off, fresh_captures: false", ""), ("[arrival-counter]", ""), ("[gate], officers: authenticated", ""),
+                ("[gate], priority: bulk", ""), ("[gate], pad: record, pad_bpcer: 0.01, fresh_captures: true", "")]
+        self.one.write("policy.yaml", "version: one\ndeployment: d\npurposes:\n" + "".join(
+            "  - {name: p%d, legal_basis: law, operations: [compare], target_fmr: 0.001, classes: %s}\n" % (n, row[0]) for n, row in enumerate(rows)))
+        self.assertEqual(re.findall(r"purpose p(\d+) checks no (.*):", self.one.biomatch("init").stdout),
+                         [(str(n), lack) for n, (_, lack) in enumerate(rows) if lack])
+        self.assertIn("p12 only records liveness", self.one.doctor()["guards"]["found"])
+
+    def test_a_standby_gets_no_key_that_can_do_more_than_promote(self) -> None:
+        self.one.write("policy.yaml", BORDER + "  - {name: standby, legal_basis: law, classes: [gate], operations: [follow]}\n"
+                       "  - {name: promotion, legal_basis: law, classes: [chief], operations: [promote]}\n")
+        self.one.biomatch("init", "one.example")
+        self.assertIn("no key for its promotion", self.one.biomatch("standby", "prepare", "two", "two.example").stderr)
+        self.assertEqual(list(self.one.home.glob("two/**/promote.*")), [])
+
+    def test_rare_characters_are_certified_and_totals_are_not(self) -> None:
+        self.make_ca()
+        people = ["陳\U00020779明", "Lee Sum", "Ana Totaro"]
+        others = ["Total", "GRAND TOTAL", "Lo Wu Sub-total", "Total (3)", "Sum", "合計", "總數：3", "3", "```", "Prepared by: Ho"]
+        done = self.one.certify("name,rank\n" + "".join(name + ",3\n" for name in people + others), status=3)
+        self.assertEqual([one["officer"] for one in done["issued"]], people)
+        self.assertEqual(["a total or a remark" in one["why"] for one in done["remarks"]], [True] * len(others))
+        self.assertIn(people[0], self.one.paste("cd officers/office/guard; openssl pkcs12 -in 1.p12 -passin file:1.password -nokeys | "
+                                                "openssl x509 -noout -subject -nameopt utf8")[0])
 
     def test_a_purpose_that_cannot_be_closed(self) -> None:
         for name, why in (("lod", "no such purpose"), ("chief", "operation admin")):

@@ -52,7 +52,8 @@ class Machine(Shipped):
 class Recovery(unittest.TestCase):
     def test_page(self):
         text = pages.read(PAGE)
-        found = pages.blocks(text)
+        # golive_test.py follows the blocks that need the offline copy or an estate.
+        found = [block for block in pages.blocks(text) if "tar -C" not in block[1] and "cert estate" not in block[1]]
         Machine.second_port = own_port(self)
         one = Machine(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = one.home
@@ -66,19 +67,19 @@ class Recovery(unittest.TestCase):
         wait_for(lambda: not two.knows("K1"), "the erasure on the standby")
 
         one.shell(LOSS)
-        printed += two.run(found[3:4])
-        two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml\n"
-                  "biomatch enrol residents K4 document.jpg --site=marked-encounter --purpose=migration")
-        printed += one.run(found[4:5])
+        two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml")
+        printed += two.run(found[3:5])
+        two.shell("biomatch enrol residents K4 document.jpg --site=marked-encounter --purpose=migration")
+        printed += one.run(found[5:6])
         wait_for(lambda: one.knows("K4"), "the new machine")
         self.assertFalse(one.knows("K1"))
 
         two.damage(b"marked-encounter")
-        printed += two.run(found[5:6])
+        printed += two.run(found[6:7])
         wait_for(lambda: two.knows("K4"), "the mended record")
         entries = two.shell("biomatch audit follow --once --purpose=audit --profile=lee 2>notes").splitlines()
         two.damage(bytes.fromhex(json.loads(entries[3])["salt"]))
-        printed += two.run(found[6:])
+        printed += two.run(found[7:])
         if os.environ.get("WRITE_PAGES"):
             pages.write(PAGE, pages.written(text, found, printed))
         else:

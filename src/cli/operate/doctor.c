@@ -22,14 +22,12 @@
 #include <unistd.h>
 
 #include "base/certname.h"
-#include "base/clock.h"
 #include "base/conf/conf.h"
 #include "base/conf/yaml.h"
 #include "base/file.h"
 #include "base/parse.h"
 #include "base/utc.h"
 #include "base/version.h"
-#include "cli/certs/cert.h"
 #include "cli/core/fetch.h"
 #include "cli/core/local.h"
 #include "init_settings.h"
@@ -78,36 +76,6 @@ static void doctor_clock(struct doctor *d)
 			   "%s, not synchronised", text);
 	else
 		doctor_say(d, DOCTOR_GOOD, "clock", NULL, "%s, synchronised", text);
-}
-
-/* Whether a certificate can be read and how long it is valid. */
-static X509 *doctor_certificate(struct doctor *d, const char *part, const char *path,
-				const char *fix)
-{
-	X509 *cert = cert_read_file(path);
-	int days = 0, seconds = 0, all_days = 0, all_seconds = 0;
-	bool is_soon;
-	char text[UTC_SIZE];
-
-	if (!cert) {
-		doctor_say(d, DOCTOR_WRONG, part, fix, "%s cannot be read as a certificate", path);
-		return NULL;
-	}
-	utc_format_day(utc_from_asn1(X509_get0_notAfter(cert)), text);
-	ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert));
-	ASN1_TIME_diff(&all_days, &all_seconds, X509_get0_notBefore(cert),
-		       X509_get0_notAfter(cert));
-	is_soon = cert_ends_soon((int64_t)days * CLOCK_DAY_S + seconds,
-				 (int64_t)all_days * CLOCK_DAY_S + all_seconds);
-	if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0)
-		doctor_say(d, DOCTOR_WRONG, part, "set this machine's clock, or wait",
-			   "%s is not valid yet", path);
-	else if (days < 0 || seconds < 0)
-		doctor_say(d, DOCTOR_WRONG, part, fix, "%s ended on %s", path, text);
-	else
-		doctor_say(d, is_soon ? DOCTOR_WARN : DOCTOR_GOOD, part, fix,
-			   "%s ends on %s, in %d days", path, text, days);
-	return cert;
 }
 
 static bool doctor_lists(const struct yaml_value *list, const char *text)
@@ -696,7 +664,7 @@ static void doctor_conclude(struct doctor *d)
 			   "run the commands above, and then the doctor again",
 			   "not yet; mend: %s%s", d->lacks,
 			   d->metrics.n ? ""
-					: "; backup, measurement, commissioning and standby are "
+					: "; backup, measurement and standby are "
 					  "checked once the service runs");
 	else if (*d->unseen || !d->metrics.n)
 		doctor_say(d, DOCTOR_WARN, "go live",

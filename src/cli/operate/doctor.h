@@ -50,6 +50,8 @@ const char *doctor_purpose(const struct doctor *d, enum policy_operation operati
 int doctor_try_address(const char *address);
 /* Returns whether the packaged systemd units use this configuration. */
 bool doctor_has_units(const struct doctor *d);
+/* Reports how long a certificate is valid. Returns it, for the caller to free, or NULL. */
+X509 *doctor_certificate(struct doctor *d, const char *part, const char *path, const char *fix);
 
 /* doctor_estate.c. table is the field "estate" of /status, or NULL. */
 void doctor_estate(struct doctor *d, const json_t *table);

@@ -4,10 +4,13 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/keyfile.h"
+#include "cli/certs/cert_record.h"
 #include "doctor.h"
 #include "init_settings.h"
 #include "policy/members.h"
 #include "policy/needs.h"
+#include "waiting.h"
 
 /* An estate of this size needs a second machine, even if its policy provides for none. */
 #define DOCTOR_LARGE_ESTATE 50
@@ -115,6 +118,7 @@ static bool doctor_learns_thresholds(const struct policy *policy)
 	return false;
 }
 
+/* Cameras are commissioned on travellers, so this cannot come before the service goes live. */
 static void doctor_commissioning(struct doctor *d)
 {
 	static const char name[] = "biomatch_liveness_uncommissioned";
@@ -132,13 +136,13 @@ static void doctor_commissioning(struct doctor *d)
 			lacking += one->value;
 	}
 	if (lacking > 0)
-		doctor_say(d, DOCTOR_LACKS, "commissioning", fix,
+		doctor_say(d, DOCTOR_WARN, "commissioning", fix,
 			   "%s that are not commissioned, so that prints pass more easily: %.0f",
 			   has_estate ? "cameras" : "groups of cameras", lacking);
 	else if (doctor_count_samples(d, name, ""))
 		doctor_say(d, DOCTOR_GOOD, "commissioning", NULL, "all cameras are commissioned");
 	else if (!has_estate && doctor_learns_thresholds(d->policy))
-		doctor_say(d, DOCTOR_LACKS, "commissioning", fix, "no camera is commissioned yet");
+		doctor_say(d, DOCTOR_WARN, "commissioning", fix, "no camera is commissioned yet");
 }
 
 /* Returns the strictest purpose whose searches of the gallery go by its measurement, or NULL. */
@@ -233,6 +237,12 @@ static bool doctor_has_large_estate(const struct policy *policy)
 	return n == DOCTOR_LARGE_ESTATE;
 }
 
+static bool doctor_is_standby(const struct doctor *d)
+{
+	return reading_sum(&d->metrics, "biomatch_role",
+			   (const char *[]){"role", "standby", NULL}) > 0;
+}
+
 static void doctor_standby(struct doctor *d)
 {
 	const struct policy_purpose *follows = policy_first_user(d->policy, POLICY_FOLLOW);
@@ -243,10 +253,15 @@ static void doctor_standby(struct doctor *d)
 		doctor_say(d, DOCTOR_GOOD, "standby", NULL, "one follows this daemon");
 	else if (reading_sum(&d->metrics, "biomatch_standby_connected", NULL) > 0)
 		doctor_say(d, DOCTOR_GOOD, "standby", NULL, "this daemon follows its leader");
-	else if (doctor_count_samples(d, "biomatch_standby_connected", ""))
+	else if (doctor_is_standby(d))
 		doctor_say(d, DOCTOR_LACKS, "standby",
 			   "journalctl -u biomatchd -p warning  # says why",
 			   "this standby does not reach its leader");
+	else if (d->conf->follow.leader)
+		doctor_say(
+			d, DOCTOR_LACKS, "standby",
+			"start the other machine, or replace it (docs/recovery.md#a-lost-machine)",
+			"none follows this daemon, so all endpoints stop if this machine fails");
 	else if (follows)
 		doctor_say(d, DOCTOR_LACKS, "standby",
 			   doctor_fix(d,
@@ -262,6 +277,69 @@ static void doctor_standby(struct doctor *d)
 			   "the policy allows none, so all endpoints stop if this machine fails");
 }
 
+/* A standby has to be promoted when nothing of the leader's machine is left. */
+static void doctor_promoter(struct doctor *d)
+{
+	static const char fix[] =
+		"certify a promoter for this machine (docs/standby.md#the-key-that-promotes)";
+	struct cert_entry entry;
+	X509 *cert;
+
+	if (!keyfile_exists(PATH_IN(d->folder, INIT_PROMOTER ".key"))) {
+		doctor_say(d, DOCTOR_LACKS, "promotion", fix,
+			   "this standby has no " INIT_PROMOTER
+			   ".key, so only an administrator can promote it");
+		return;
+	}
+	cert = doctor_certificate(d, "promotion", PATH_IN(d->folder, INIT_PROMOTER ".pem"), fix);
+	if (cert && (!cert_entry_init(&entry, cert, cert) ||
+		     !policy_lets(d->policy, entry.name, POLICY_PROMOTE)))
+		doctor_say(d, DOCTOR_LACKS, "promotion", fix,
+			   "the policy does not give " INIT_PROMOTER ".pem the operation promote");
+	X509_free(cert);
+}
+
+static void doctor_promotion(struct doctor *d)
+{
+	if (doctor_is_standby(d))
+		doctor_promoter(d);
+	else if (reading_sum(&d->metrics, "biomatch_followers", NULL) > 0 &&
+		 !policy_promotion(d->policy))
+		doctor_say(d, DOCTOR_LACKS, "promotion",
+			   "add the purpose promotion, and certify a promoter for the standby "
+			   "(docs/standby.md#the-key-that-promotes)",
+			   "only an administrator can promote the standby, and that key may be "
+			   "lost with this machine");
+	if (doctor_is_standby(d) && keyfile_exists(PATH_IN(d->folder, "pki/ca.key")))
+		doctor_say(d, DOCTOR_WARN, "CA",
+			   "renew your offline copy, and then move pki/ca.key and pki/ca.issued to "
+			   "the leader",
+			   "this standby has the CA's key, which can certify any officer or "
+			   "administrator");
+}
+
+/* An editor can remove a purpose that `policy close` would have kept. */
+static void doctor_orphans(struct doctor *d)
+{
+	char purpose[READING_LABEL_MAX], state[READING_LABEL_MAX];
+
+	for (size_t i = 0; i < d->metrics.n; i++) {
+		const struct sample *one = &d->metrics.samples[i];
+
+		if (strcmp(one->name, WAITING_METRIC) != 0)
+			continue;
+		reading_label(one, "purpose", purpose);
+		reading_label(one, "state", state);
+		if (!strcmp(state, "open") && strcmp(purpose, "other") != 0 &&
+		    !policy_find(d->policy, purpose) && waiting_cases(&d->metrics, purpose) > 0)
+			doctor_say(d, DOCTOR_LACKS, "cases",
+				   "put that purpose back until officers have decided them",
+				   "the policy lacks purpose %s, so no verdict can store the faces "
+				   "of its waiting cases: %.0f",
+				   purpose, waiting_cases(&d->metrics, purpose));
+	}
+}
+
 void doctor_needs(struct doctor *d)
 {
 	doctor_issuers(d);
@@ -271,4 +349,6 @@ void doctor_needs(struct doctor *d)
 	doctor_measurements(d);
 	doctor_commissioning(d);
 	doctor_standby(d);
+	doctor_promotion(d);
+	doctor_orphans(d);
 }

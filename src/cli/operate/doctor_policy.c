@@ -8,6 +8,11 @@ static void doctor_policy_warn(void *doctor, const char *found, const char *fix)
 	doctor_say(doctor, DOCTOR_WARN, "guards", fix, "%s", found);
 }
 
+static void doctor_policy_hold_up(void *doctor, const char *found, const char *fix)
+{
+	doctor_say(doctor, DOCTOR_LACKS, "unattended", fix, "%s", found);
+}
+
 void doctor_policy(struct doctor *d)
 {
 	const struct policy_adviser adviser = {doctor_policy_warn, d};
@@ -20,5 +25,6 @@ void doctor_policy(struct doctor *d)
 	d->policy = policy;
 	policy_review_guards(policy, &adviser);
 	policy_review_gaps(policy, &adviser);
+	policy_review_unattended(policy, &(struct policy_adviser){doctor_policy_hold_up, d});
 	doctor_liveness(d, policy);
 }

@@ -18,7 +18,6 @@
 #include "packs.h"
 
 #define SERVICE_GROUP "biomatch"
-#define CA_DAYS       3650
 
 /* What is made, below the configuration's directory; whose group "service" is the daemon's user
  * reads too. */
@@ -91,7 +90,7 @@ static int init_ca(const struct cli *cli)
 {
 	struct cli one = {.options = cli->options};
 
-	one.options.days = CA_DAYS;
+	one.options.days = INIT_CA_DAYS;
 	return cert_run(&one, run_cert_ca, (const char *[]){"pki/ca"}, 1);
 }
 
@@ -184,7 +183,7 @@ static int init_make_all(const struct cli *cli, const char *config, struct init_
 	if (!result)
 		result = init_switch_on(cli, config, policy->policy, &before);
 	if (!result)
-		result = init_write_profile(cli, config, &has_profile);
+		result = init_write_profile(cli, config, ".", &has_profile);
 	if (!result && !o->request && !local_check(config, message))
 		result = cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
 	if (!result && o->policy)
@@ -242,7 +241,7 @@ static int init_update(const struct cli *cli, const char *config, const struct p
 	if (!result && (o->officer || o->rank || o->staff_id))
 		result = init_name_administrator(cli);
 	if (!result)
-		result = init_write_profile(cli, config, &has_profile);
+		result = init_write_profile(cli, config, ".", &has_profile);
 	if (result)
 		packs_undo(config, before);
 	else if (o->json)
@@ -301,6 +300,8 @@ int run_init(struct cli *cli)
 	if (!result)
 		result = o->update ? init_update(cli, config, policy.policy)
 				   : init_make_all(cli, config, &policy);
+	if (!result && !o->update)
+		init_policy_warn(cli, &policy);
 	init_policy_end(&policy, result);
 	if (!result && !o->update)
 		init_tell_next(cli, config);

@@ -11,6 +11,7 @@
 #include "cli/core/local.h"
 #include "cli/core/policy_file.h"
 #include "policy/galleries.h"
+#include "policy/review.h"
 
 #define INIT_POLICY_MAX ((size_t)1 << 20)
 
@@ -127,6 +128,20 @@ int init_policy_galleries(const struct cli *cli, const char *config, const struc
 		printf("made the gallery %s%s\n", gallery.name,
 		       id_rule_is_set(&gallery.rule) ? ", with its rule for ids" : "");
 	return EXIT_DONE;
+}
+
+static void init_policy_print_gap(void *out, const char *found, const char *fix)
+{
+	(void)fix;
+	fprintf(out, "warning: %s\n", found);
+}
+
+void init_policy_warn(const struct cli *cli, const struct init_policy *p)
+{
+	const struct policy_adviser adviser = {init_policy_print_gap,
+					       cli->options.json ? stderr : stdout};
+
+	policy_review_unattended(p->policy, &adviser);
 }
 
 void init_policy_end(struct init_policy *p, int result)

@@ -216,7 +216,9 @@ int init_add_follow(const struct cli *cli, const char *config, const char *leade
 	settings_add(&s, "follow", "leader", settings_write_address(leader, server.port, address));
 	yaml_tree_close(s.tree);
 	if (!settings_is_everywhere(&server))
-		fprintf(stderr, "warning: %s listens at %s; write the standby's address there\n",
+		fprintf(stderr,
+			"warning: %s listens at %s; write the standby's address there, and "
+			"into " INIT_PROFILES "\n",
 			config, server.host);
 	return s.has_failed ? cert_fail(cli, config, "an option could not be added", NULL)
 			    : EXIT_DONE;
@@ -233,14 +235,20 @@ static void settings_describe_target(const struct settings_address *server, char
 		 is_local ? "" : "  server_name: localhost\n");
 }
 
-int init_write_profile(const struct cli *cli, const char *config, bool *is_written)
+int init_write_profile(const struct cli *cli, const char *config, const char *folder,
+		       bool *is_written)
 {
+	const bool administers = !access(PATH_IN(folder, "pki/admin.pem"), F_OK);
+	const char *holder = administers ? "administrator" : "promoter";
+	const char *files = administers ? "pki/admin" : INIT_PROMOTER;
+	const char *path = PATH_IN(folder, INIT_PROFILES);
 	char target[SETTINGS_ADDRESS_LEN + 64] = "", text[sizeof(target) + 256];
 	struct settings_address server;
 	struct yaml_tree *tree;
 
 	*is_written = false;
-	if (!access(INIT_PROFILES, F_OK) || access("pki/admin.pem", F_OK))
+	if (!access(path, F_OK) ||
+	    (!administers && access(PATH_IN(folder, INIT_PROMOTER ".pem"), F_OK)))
 		return EXIT_DONE;
 	if (settings_open(cli, config, &tree))
 		return EXIT_LOCAL;
@@ -249,13 +257,13 @@ int init_write_profile(const struct cli *cli, const char *config, bool *is_writt
 	if (server.port)
 		settings_describe_target(&server, target, sizeof(target));
 	snprintf(text, sizeof(text),
-		 "# With this profile, biomatch calls the service as its administrator.\n"
-		 "default:\n%s  ca: pki/ca.pem\n  cert: pki/admin.pem\n  key: pki/admin.key\n",
-		 target);
-	if (file_write_new(INIT_PROFILES, text, strlen(text), 0600))
+		 "# With this profile, biomatch calls the service as its %s.\n"
+		 "default:\n%s  ca: pki/ca.pem\n  cert: %s.pem\n  key: %s.key\n",
+		 holder, target, files, files);
+	if (file_write_new(path, text, strlen(text), 0600))
 		return cert_fail_path(cli, "write", INIT_PROFILES, BM_EIO);
 	*is_written = true;
 	if (!cli->options.json)
-		puts("wrote " INIT_PROFILES ", the administrator's profile");
+		printf("wrote " INIT_PROFILES ", the %s's profile\n", holder);
 	return EXIT_DONE;
 }

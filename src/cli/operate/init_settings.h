@@ -10,6 +10,8 @@
 
 #define INIT_CSCA     "pki/csca"
 #define INIT_PROFILES "profiles.yaml"
+#define INIT_PROMOTER "pki/promote"
+#define INIT_CA_DAYS  3650
 
 /*
  * Adds the options that the policy needs to the configuration, and changes none that is stated. If
@@ -20,7 +22,8 @@ int init_switch_on(const struct cli *cli, const char *config, const struct polic
 /* Makes a copy of the leader's configuration that of its standby, in any directory. */
 int init_add_follow(const struct cli *cli, const char *config, const char *leader,
 		    const char *purpose) BM_MUST_CHECK;
-/* Writes the profile of pki/admin.pem, unless the file of profiles exists. */
-int init_write_profile(const struct cli *cli, const char *config, bool *is_written) BM_MUST_CHECK;
+/* Writes the profile of a folder's administrator, or else its promoter, unless it has profiles. */
+int init_write_profile(const struct cli *cli, const char *config, const char *folder,
+		       bool *is_written) BM_MUST_CHECK;
 
 #endif

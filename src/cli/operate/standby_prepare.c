@@ -19,33 +19,63 @@
 
 #define TWIN_BY_HAND "standby.md of the manual has the single steps"
 
+/* The endpoints of one purpose: the leader's first, and the standby's last. */
+struct twin_names {
+	char uris[2][POLICY_URI_LEN];
+	size_t n;
+};
+
 struct twin {
 	const struct cli *cli;
 	struct conf *conf;
 	char config[PATH_MAX], from[PATH_MAX]; /* the leader's configuration, and its folder */
 	char to[PATH_MAX];                     /* FOLDER/etc */
 	char purpose[128];
-	char names[2][POLICY_URI_LEN]; /* under which the two daemons follow each other */
-	size_t n_names;
+	struct twin_names followers, promoters;
 	struct cert_entry leader; /* its server certificate */
 };
 
-static void twin_find_names(struct twin *t, const struct policy *policy,
-			    const struct policy_purpose *purpose)
+static void twin_find_names(const struct policy *policy, const struct policy_purpose *purpose,
+			    enum policy_operation operation, const char *usual,
+			    struct twin_names *out)
 {
-	const char *class = policy_has_class(purpose, "standby") ? "standby" : purpose->classes[0];
+	const char *class = policy_has_class(purpose, usual) ? usual : purpose->classes[0];
 	const struct policy_purpose *found;
 	struct policy_member member = {0};
 
-	snprintf(t->purpose, sizeof(t->purpose), "%s", purpose->name);
-	while (t->n_names < 2 && policy_next_member(policy, &member)) {
-		if (!policy_decide(policy, member.uri, purpose->name, POLICY_FOLLOW, NULL, &found))
-			memcpy(t->names[t->n_names++], member.uri, POLICY_URI_LEN);
+	while (out->n < 2 && policy_next_member(policy, &member)) {
+		if (!policy_decide(policy, member.uri, purpose->name, operation, NULL, &found))
+			memcpy(out->uris[out->n++], member.uri, POLICY_URI_LEN);
 	}
-	for (; t->n_names < 2 && !policy_has_estate(policy); t->n_names++)
-		snprintf(t->names[t->n_names], POLICY_URI_LEN,
-			 CERTNAME_SCHEME "%s/head-office/%s/%zu", policy_deployment(policy), class,
-			 t->n_names + 1);
+	for (; out->n < 2 && !policy_has_estate(policy); out->n++)
+		snprintf(out->uris[out->n], POLICY_URI_LEN, CERTNAME_SCHEME "%s/head-office/%s/%zu",
+			 policy_deployment(policy), class, out->n + 1);
+}
+
+static bool twin_only_promote(const struct policy *policy, const struct twin_names *names)
+{
+	for (size_t i = 0; i < names->n; i++) {
+		for (enum policy_operation other = 0; other < POLICY_OPERATIONS; other++) {
+			if (other != POLICY_PROMOTE && policy_lets(policy, names->uris[i], other))
+				return false;
+		}
+	}
+	return true;
+}
+
+static void twin_find_promoters(struct twin *t, const struct policy *policy)
+{
+	const struct policy_purpose *purpose = policy_promotion(policy);
+
+	if (purpose)
+		twin_find_names(policy, purpose, POLICY_PROMOTE, "promoter", &t->promoters);
+	if (!twin_only_promote(policy, &t->promoters))
+		t->promoters.n = 0;
+	if (!t->promoters.n)
+		fputs("warning: the policy has no endpoint that may only promote, so the standby "
+		      "gets no key for its promotion; add the purpose promotion of standby.md, and "
+		      "run this again\n",
+		      stderr);
 }
 
 static int twin_read_policy(struct twin *t)
@@ -56,10 +86,13 @@ static int twin_read_policy(struct twin *t)
 	if (policy_file_open(t->cli, t->conf->policy.file, &policy))
 		return EXIT_LOCAL;
 	purpose = policy_first_user(policy, POLICY_FOLLOW);
-	if (purpose)
-		twin_find_names(t, policy, purpose);
+	if (purpose) {
+		snprintf(t->purpose, sizeof(t->purpose), "%s", purpose->name);
+		twin_find_names(policy, purpose, POLICY_FOLLOW, "standby", &t->followers);
+		twin_find_promoters(t, policy);
+	}
 	policy_close(policy);
-	if (t->n_names)
+	if (t->followers.n)
 		return EXIT_DONE;
 	return cert_fail(t->cli, t->conf->policy.file, "no endpoint has the operation follow",
 			 "add the purpose of standby.md, and its class to the estate");
@@ -167,16 +200,31 @@ static int twin_certify_leader(const struct twin *t, const char *ca)
 	struct stat pki;
 	int result;
 
-	if (t->n_names < 2 || keyfile_exists(key))
+	if (t->followers.n < 2 || keyfile_exists(key))
 		return EXIT_DONE;
-	result = cert_run(t->cli, run_cert_endpoint,
-			  (const char *[]){ca, PATH_IN(t->from, "pki/standby"), t->names[0]}, 3);
+	result = cert_run(
+		t->cli, run_cert_endpoint,
+		(const char *[]){ca, PATH_IN(t->from, "pki/standby"), t->followers.uris[0]}, 3);
 	/* The service reads root's keys through the group that init has given the folder. */
 	if (result || stat(PATH_IN(t->from, "pki"), &pki) || pki.st_uid || !pki.st_gid)
 		return result;
 	if (chown(key, 0, pki.st_gid) || chmod(key, 0640))
 		return cert_fail_path(t->cli, "give the service", key, BM_EIO);
 	return EXIT_DONE;
+}
+
+/* Nothing uses this certificate before an emergency, so nobody would notice that it has ended. */
+static int twin_certify_promoter(const struct twin *t, const char *ca, const char *folder,
+				 const char *uri)
+{
+	struct cli cli = {.options = t->cli->options};
+
+	if (keyfile_exists(PATH_IN(folder, INIT_PROMOTER ".key")))
+		return EXIT_DONE;
+	if (!cli.options.days)
+		cli.options.days = INIT_CA_DAYS;
+	return cert_run(&cli, run_cert_endpoint,
+			(const char *[]){ca, PATH_IN(folder, INIT_PROMOTER), uri}, 3);
 }
 
 static int twin_make_keys(const struct twin *t)
@@ -194,10 +242,14 @@ static int twin_make_keys(const struct twin *t)
 	if (!result)
 		result = cert_run(cli, run_cert_endpoint,
 				  (const char *[]){ca, PATH_IN(t->to, "pki/standby"),
-						   t->names[t->n_names - 1]},
+						   t->followers.uris[t->followers.n - 1]},
 				  3);
 	if (!result)
 		result = twin_certify_leader(t, ca);
+	if (!result && t->promoters.n)
+		result = twin_certify_promoter(t, ca, t->to, t->promoters.uris[t->promoters.n - 1]);
+	if (!result && t->promoters.n > 1)
+		result = twin_certify_promoter(t, ca, t->from, t->promoters.uris[0]);
 	return result ? result : twin_make_copy_key(cli);
 }
 
@@ -214,10 +266,14 @@ static void twin_print_steps(const struct twin *t)
 	printf("Then as root on %s, which needs the packages and this machine's pack:\n%s",
 	       o->args[1], strstr(t->conf->face.pack, "/sface-") ? "  biomatch packs sface\n" : "");
 	puts("  cp -r standby/etc/. /etc/biomatchd\n"
-	     "  chgrp -R biomatch /etc/biomatchd/pki && chmod -R g+rX /etc/biomatchd/pki\n"
-	     "  biomatchd --restore=standby/copy.backup --key=standby/copy.key\n"
+	     "  chgrp -R biomatch /etc/biomatchd/pki && chmod -R g+rX /etc/biomatchd/pki");
+	if (t->promoters.n)
+		puts("  chmod 600 /etc/biomatchd/" INIT_PROMOTER ".key");
+	puts("  biomatchd --restore=standby/copy.backup --key=standby/copy.key\n"
 	     "  systemctl start biomatchd\n"
-	     "The folder has the store key. Delete it on both machines afterwards.");
+	     "The folder has the store key. Delete it on both machines afterwards.\n"
+	     "The standby gets neither the CA's key nor the administrator's, so keep an offline "
+	     "copy of them.");
 }
 
 static int twin_make(const struct twin *t)
@@ -235,6 +291,8 @@ static int twin_make(const struct twin *t)
 		result = twin_make_keys(t);
 	if (!result)
 		result = twin_copy_store_key(t);
+	if (!result)
+		result = init_write_profile(t->cli, t->config, t->to, &(bool){false});
 	if (result)
 		fprintf(stderr, "%s is incomplete; delete it before you try again\n", o->args[0]);
 	else if (o->json)
