@@ -18,7 +18,7 @@ from messages import common, matching
 from served import MATCHING, POLICY, Client, Served, dg2, picture, png, read
 
 ADA, ADA_2, BEA, ELSA = ("people/%s.jpg" % name for name in ("ada/01", "ada/02", "bea/01", "elsa/01"))
-SHIPPED = ["--policy=" + ROOT + "/config/policy.yaml", "--purpose=border-departure"]
+EXAMPLE = "--policy=" + ROOT + "/config/policy.yaml"
 
 
 def purpose(name, **options):
@@ -70,7 +70,7 @@ class ListTest(Evaluated):
 
     def test_the_sample_prints_what_the_manual_shows(self):
         shutil.copy(ROOT + "/config/sample/pairs.csv", self.dir)
-        printed = self.printed(*SHIPPED)
+        printed = self.printed(*re.findall(r"(--policy=\S+) (--purpose=\S+)", read(ROOT + "/README.md").decode().replace("=config", "=" + ROOT + "/config"))[0])
         for line in re.search("```text\n(.*?)```", read(ROOT + "/docs/evaluate.md").decode(), re.S)[1].splitlines():
             self.assertIn(line, printed)
         self.assertIn("<svg", self.page())
@@ -141,7 +141,7 @@ class ListTest(Evaluated):
 
     def test_mistakes_are_explained(self):
         self.save("capture,reference", [["gone.jpg", ADA]])
-        self.assertIn("these can be played: border-departure", self.printed(SHIPPED[0], "--purpose=walk-through", status=2))
+        self.assertIn("these can be played: border-departure", self.printed(EXAMPLE, "--purpose=walk-through", status=2))
         self.assertIn('no column "site"', self.printed("--by=site", status=2))
         self.assertIn("--out", self.printed("--out=pairs.csv", status=6))
         self.assertIn("gone.jpg", self.printed(status=6))

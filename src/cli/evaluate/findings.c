@@ -133,6 +133,9 @@ static void findings_note_cameras(const struct evaluation *e, json_t **notes)
 	findings_add(notes, differ && e->unplaced,
 		     "Rows without a site of the estate: %" PRIu64 ". They were played as at %s.",
 		     e->unplaced, side->cameras->site);
+	findings_add(notes, !judges,
+		     "The purpose refuses no print or screen. With liveness, more travellers would "
+		     "be stopped.");
 	findings_add(notes, judges && by_camera,
 		     "Captures count as live at sites whose cameras judge liveness themselves.");
 	findings_add(notes, judges && by_default,
