@@ -66,7 +66,7 @@ def never_renews():
 
 
 def closes_at_a_renewal():
-    channels.Channels._release = lambda self, generation: generation is self._open or generation.close()
+    channels.Channels._release = lambda self, link: link in self._open.values() or link.channel.close()
 
 
 def waits_for_ever():

@@ -7,7 +7,6 @@ from __future__ import annotations
 import abc
 import contextlib
 import functools
-import math
 import numbers
 import os
 import random
@@ -19,7 +18,8 @@ import grpc
 from google.protobuf.descriptor import MethodDescriptor
 from google.protobuf.message import Message
 
-from .channels import Channels
+from ._choices import Choices, ends_choice
+from .channels import Channels, _Link
 from .details_pb2 import HealthRequest, HealthResponse
 from .errors import Error, Unavailable, error_of
 from .requests import build, class_of, pack, path_of
@@ -28,6 +28,8 @@ from .v1.case_service_pb2 import CASE_STATE_CLAIMED, CASE_STATE_OPEN, WRITE_STAT
 
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
+LAST_RESORT = "biomatch-last-resort"
+FIRST_PAUSE, LONGEST_PAUSE = 0.2, 1.0
 AWAIT_CASE = "/biomatch.v1.CaseService/AwaitCase"
 UNDECIDED = "the case has no verdict yet"
 
@@ -44,13 +46,17 @@ class Router(abc.ABC):
         for name, seconds in ("one_try", one_try), ("all_tries", all_tries), ("return_after", return_after):
             _check_seconds(name, seconds)
         self.channels = Channels(self._targets, (os.fspath(ca), os.fspath(key), os.fspath(cert)))
-        self._chosen: dict[str, tuple[str, float]] = {}  # the address that serves, and until when it is used, by gRPC service
-        self._one_try, self._all_tries, self._return_after = one_try, all_tries, return_after
+        self._choices = Choices(self._targets, return_after)
+        self._one_try, self._all_tries = one_try, all_tries
         self._lock, self._position = threading.Lock(), 0  # the last change that an answer may have shown
 
     @abc.abstractmethod
     async def _send(self, method: grpc.UnaryUnaryMultiCallable, packed: bytes, timeout: float, metadata: Metadata) -> tuple[Any, grpc.Call]:
         """Makes one try. Returns the response and the ended call, or raises grpc.RpcError."""
+
+    @abc.abstractmethod
+    async def _ends(self, call: grpc.Future, within: float | None) -> bool:
+        """Waits for the end of a try, at most for so many seconds."""
 
     @abc.abstractmethod
     async def _sleep(self, seconds: float) -> None:
@@ -83,97 +89,148 @@ class Router(abc.ABC):
                 if not error.retryable:
                     raise
                 last, asked = str(error), error.retry_after
-            await self._sleep(max(0, min(max(0.2, asked), end - time.monotonic())))
+            await self._sleep(max(0, min(max(FIRST_PAUSE, asked), end - time.monotonic())))
         raise Unavailable(last, grpc.StatusCode.DEADLINE_EXCEEDED)
 
     async def open(self, scope: contextlib.ExitStack, method: MethodDescriptor, requests: Iterable[object], fields: Mapping[str, object]) -> Stream:
         """Opens a stream, which has to be read inside the scope. The end of the scope cancels the stream, and raises its error."""
         path, source = path_of(method), (pack(build(method.input_type, request, fields)) for request in requests)
-        channels = scope.enter_context(self.channels.use())
-        channel = channels[await self._choose(channels, path, self._all_tries)]
-        start = channel.stream_stream(path, response_deserializer=class_of(method.output_type).FromString)
+        target = await self._choose(path, self._all_tries)
+        link = scope.enter_context(self.channels._link(target))
+        start = link.channel.stream_stream(path, response_deserializer=class_of(method.output_type).FromString)
         stream = scope.enter_context(Stream(method.name, functools.partial(start, metadata=self._seen()), source, self._all_tries))
-        scope.enter_context(self._note_end(path, stream))
+        scope.enter_context(self._end_stream(path, target, link, stream))
         return stream
 
     @contextlib.contextmanager
-    def _note_end(self, path: str, stream: Stream) -> Iterator[None]:
+    def _end_stream(self, path: str, target: str, link: _Link, stream: Stream) -> Iterator[None]:
         try:
             yield
         except (grpc.RpcError, Error) as failure:
-            error = failure if isinstance(failure, Error) else error_of(failure)
-            if stream.call.done():
-                self._note_position(stream.call)
-            self._note_error(path, error)
-            raise self._give_up(error) from None
+            raise self._give_up(self._note_failure(path, target, link, failure)) from None
         if stream.source_error is not None:
             raise stream.source_error
-        self._note_position(stream.call)
+        self._note_end(path, target, link, _trailers(stream.call), None)
 
     async def _repeat(self, path: str, request: Message, response: type[Response], limit: float) -> Response:
-        end, pause, packed = time.monotonic() + limit, 0.1, pack(request)
-        elsewhere = len(self._targets) > 1  # another address may answer at once
+        end, pause, packed = time.monotonic() + limit, FIRST_PAUSE, pack(request)
+        target, watched = await self._choose(path, limit), len(self._targets) > 1
+        tried: set[str] = set()  # since the last pause
+        error: Error | None = None
         while True:
             try:
-                return await self._once(path, packed, response, end)
-            except grpc.RpcError as failure:
-                error = error_of(failure)
-                self._note_position(failure)
-            self._note_error(path, error)
-            pause = max(min(pause * 2, 5), error.retry_after)
-            wait = pause * random.uniform(1, 1.5)  # so that a hall full of kiosks does not come back as one
-            if elsewhere and not error.retry_after:
-                wait, elsewhere = 0, False
-            if not error.retryable or time.monotonic() + wait > end:
-                raise self._give_up(error)
-            await self._sleep(wait)
+                return await self._once(target, path, packed, response, end, watched)
+            except Error as failure:
+                if not ends_choice(failure):
+                    raise
+                if not error or _replaces(failure, error, paused=not tried):
+                    error = failure
+            tried.add(target)
+            watched = False  # on a slow link, the request itself can hold up a health check
+            if time.monotonic() < end:
+                target = await self._choose(path, end - time.monotonic())
+            if target in tried or time.monotonic() >= end:
+                wait = max(pause, error.retry_after) * random.uniform(1, 1.5)  # so that a hall full of kiosks does not come back as one
+                if not error.retryable or time.monotonic() + wait > end:
+                    raise self._give_up(error)
+                await self._sleep(wait)
+                pause, tried = min(2 * pause, LONGEST_PAUSE), set()
 
-    async def _once(self, path: str, packed: bytes, response: type[Response], end: float) -> Response:
-        with self.channels.use() as channels:
-            channel = channels[await self._choose(channels, path, end - time.monotonic())]
-            method = channel.unary_unary(path, response_deserializer=response.FromString)
-            answer, call = await self._send(method, packed, min(self._one_try, end - time.monotonic()), self._seen())
-        self._note_position(call)
+    async def _once(self, target: str, path: str, packed: bytes, response: type[Response], end: float, watched: bool) -> Response:
+        with self.channels._link(target) as link:
+            method = link.channel.unary_unary(path, response_deserializer=response.FromString)
+            timeout, patience = min(self._one_try, end - time.monotonic()), self._one_try / 5
+            try:
+                if watched and timeout > 2 * patience:
+                    answer, call = await self._watch(method.future(packed, timeout, self._seen()), target, path, patience)
+                else:
+                    answer, call = await self._send(method, packed, timeout, self._seen())
+            except (grpc.RpcError, Error) as failure:
+                raise self._note_failure(path, target, link, failure) from None
+            self._note_end(path, target, link, _trailers(call), None)
         return answer
+
+    async def _watch(self, call: grpc.Future, target: str, path: str, patience: float) -> tuple[Any, grpc.Call]:
+        """Waits for a try, but gives it up early if its node is frozen. A node that is only slow answers a health check."""
+        try:
+            if not await self._ends(call, patience):
+                try:
+                    await self._ask_health(target, path, patience)
+                except Error as error:
+                    if error.code is grpc.StatusCode.DEADLINE_EXCEEDED and not call.done():
+                        raise Unavailable(f"{target} answers neither the call nor a health check", error.code) from None
+                await self._ends(call, None)
+        finally:
+            call.cancel()  # it does nothing to a call that has ended
+        return call.result(), call
 
     def _seen(self) -> Metadata:
         """Another node answers once it has what this client has seen."""
         return [("biomatch-at-least", str(self._position))]
 
-    def _note_position(self, call: grpc.Call) -> None:
-        position = dict(call.trailing_metadata() or ()).get("biomatch-position", 0)
+    def _note_end(self, path: str, target: str, link: _Link, trailers: Mapping[str, str], error: Error | None) -> None:
         with self._lock:
-            self._position = max(self._position, int(position))
+            self._position = max(self._position, int(trailers.get("biomatch-position", 0)))
+        link.note(error)
+        self._choices.note(_service(path), target, error, LAST_RESORT in trailers)
 
-    def _note_error(self, path: str, error: Error) -> None:
-        if error.retryable:
-            self._chosen.pop(path.split("/")[1], None)  # ask for health again before the next call
+    def _note_failure(self, path: str, target: str, link: _Link, failure: grpc.RpcError | Error) -> Error:
+        error, trailers = (failure, {}) if isinstance(failure, Error) else (error_of(failure), _trailers(failure))
+        self._note_end(path, target, link, trailers, error)
+        return error
 
     def _give_up(self, error: Error) -> Error:
         if error.reason == "POSITION_NOT_REACHED":
             self._position = 0  # the service may have been restored from before it
         return error
 
-    async def _choose(self, channels: Mapping[str, grpc.Channel], path: str, left: float) -> str:
+    async def _choose(self, path: str, left: float) -> str:
         """Returns the address for a call that has so many seconds left."""
-        service = path.split("/")[1]
-        target, until = self._chosen.get(service, ("", -math.inf))
-        if time.monotonic() >= until:
-            if target:  # other calls stay there, and need not wait for an address that is still silent
-                self._chosen[service] = target, time.monotonic() + self._return_after
-            target = await self._first_serving(channels, service, min(1, left / len(self._targets)))
-            self._chosen[service] = target, math.inf if target == self._targets[0] else time.monotonic() + self._return_after
+        candidates = self._choices.candidates(_service(path))
+        if len(candidates) == 1:
+            return candidates[0]
+        target = await self._first_serving(candidates, path, min(1, left / len(candidates)))
+        self._choices.keep(_service(path), target)
         return target
 
-    async def _first_serving(self, channels: Mapping[str, grpc.Channel], service: str, timeout: float) -> str:
-        """Returns the first address whose health says that it serves."""
-        for target in self._targets if len(self._targets) > 1 else ():
-            check = channels[target].unary_unary(HEALTH, response_deserializer=HealthResponse.FromString)
-            with contextlib.suppress(grpc.RpcError):
-                health, _ = await self._send(check, pack(HealthRequest(service=service)), timeout, [])
-                if health.status == SERVING:
+    async def _first_serving(self, candidates: list[str], path: str, timeout: float) -> str:
+        """Returns the first address that serves and is no last resort, or else the best last resort."""
+        fallbacks: dict[bool, str] = {}  # by whether they serve
+        for target in candidates:
+            with contextlib.suppress(Error):
+                serves, last_resort = await self._ask_health(target, path, timeout / 2 if fallbacks else timeout)
+                if serves and not last_resort:
                     return target
-        return self._targets[0]  # whose own error then says what is wrong
+                if last_resort:
+                    fallbacks.setdefault(serves, target)
+        return fallbacks.get(True) or fallbacks.get(False) or self._targets[0]  # whose own error then says what is wrong
+
+    async def _ask_health(self, target: str, path: str, timeout: float) -> tuple[bool, bool]:
+        """Returns whether the address serves, and whether it is a last resort."""
+        with self.channels._link(target) as link:
+            check = link.channel.unary_unary(HEALTH, response_deserializer=HealthResponse.FromString)
+            try:
+                health, call = await self._send(check, pack(HealthRequest(service=_service(path))), timeout, [])
+            except grpc.RpcError as failure:
+                link.note(error := error_of(failure))
+                raise error from None
+            link.note(None)
+        return health.status == SERVING, LAST_RESORT in _trailers(call)
+
+
+def _replaces(failure: Error, earlier: Error, paused: bool) -> bool:
+    """Whether the failure of a further try becomes the error of the call."""
+    if failure.code is grpc.StatusCode.DEADLINE_EXCEEDED:  # the last try may be too short to learn again why no connection can be made
+        return earlier.code is not grpc.StatusCode.UNAVAILABLE or bool(earlier.reason)
+    return failure.retryable or paused
+
+
+def _service(path: str) -> str:
+    return path.split("/")[1]
+
+
+def _trailers(call: grpc.Call) -> dict[str, str]:
+    return dict(call.trailing_metadata() or ())
 
 
 def _check_seconds(name: str, seconds: object) -> None:

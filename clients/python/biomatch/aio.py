@@ -59,19 +59,28 @@ class AsyncClient(AsyncCalls):
 
 class _AsyncRouter(Router):
     async def _send(self, method: grpc.UnaryUnaryMultiCallable, packed: bytes, timeout: float, metadata: Metadata) -> tuple[Any, grpc.Call]:
+        call = method.future(packed, timeout, metadata)
+        try:
+            await self._ends(call, None)
+        finally:
+            call.cancel()  # it does nothing to a call that has ended
+        return call.result(), call
+
+    async def _ends(self, call: grpc.Future, within: float | None) -> bool:
         loop, ended = asyncio.get_running_loop(), asyncio.Event()
 
         def wake(_: object) -> None:
             with contextlib.suppress(RuntimeError):  # the loop of a cancelled call may be closed by now
                 loop.call_soon_threadsafe(ended.set)
 
-        call = method.future(packed, timeout, metadata)
+        call.add_done_callback(wake)
+        timer = None if within is None else loop.call_later(within, ended.set)
         try:
-            call.add_done_callback(wake)
             await ended.wait()
         finally:
-            call.cancel()  # it does nothing to a call that has ended
-        return call.result(), call
+            if timer:
+                timer.cancel()
+        return call.done()
 
     async def _sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)

@@ -1,14 +1,18 @@
-"""A channel to each address, made again when the certificate, key or CA is renewed."""
+"""A channel to each address, made again when the certificate, key or CA is renewed, or when the address has not answered."""
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import pathlib
 import ssl
 import threading
+import time
 from typing import Iterable, Iterator
 
 import grpc
+
+from .errors import Error
 
 OPTIONS = [
     ("grpc.enable_retries", 0),  # gRPC's own know nothing of reasons
@@ -21,18 +25,25 @@ OPTIONS = [
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.initial_reconnect_backoff_ms", 200),
     ("grpc.max_reconnect_backoff_ms", 2000),
+    ("grpc.use_local_subchannel_pool", 1),  # or a new channel would inherit the connection of a failed one
 ]
+# The age in seconds at which a channel without an answer is replaced. A slow handshake gets time to finish.
+_REPLACED_AT = {grpc.StatusCode.UNAVAILABLE: 0.2, grpc.StatusCode.DEADLINE_EXCEEDED: 4.0}
 
 
-class _Generation:
-    """The channels of one version of the files. Each running call is a user, and so is Channels until a renewal."""
+class _Link:
+    """A channel. Each running call is a user, and so is Channels until it replaces the channel.
 
-    def __init__(self, channels: dict[str, grpc.Channel]) -> None:
-        self.channels, self.users = channels, 1
+    A failed channel would recover too late: gRPC and TCP pause ever longer, and grpcio 1.51 advances a handshake only
+    every five seconds if no call waits for it.
+    """
 
-    def close(self) -> None:
-        for channel in self.channels.values():
-            channel.close()
+    def __init__(self, channel: grpc.Channel) -> None:
+        self.channel, self.users = channel, 1
+        self.first_used = self.expires = math.inf
+
+    def note(self, error: Error | None) -> None:
+        self.expires = self.first_used + _REPLACED_AT.get(error.code, math.inf) if error and not error.reason else math.inf
 
 
 class Channels:
@@ -40,63 +51,78 @@ class Channels:
 
     def __init__(self, targets: Iterable[str], files: tuple[str, str, str]) -> None:
         self._files, self._lock, self._closed = [pathlib.Path(os.fsdecode(file)) for file in files], threading.RLock(), False
-        self._stamp = self._stamp_files()
-        self._open = self._connect(targets)
-        self._former: set[_Generation] = set()
+        self._stamp, self._credentials = self._stamp_files(), self._read_files()
+        self._open = {target: self._connect(target) for target in targets}
+        self._former: set[_Link] = set()
 
     def __getitem__(self, target: str) -> grpc.Channel:
-        return self._open.channels[target]
+        return self._open[target].channel
 
     @contextlib.contextmanager
     def use(self) -> Iterator[dict[str, grpc.Channel]]:
         """The channels of the newest files, by address. No renewal closes them before the block ends."""
+        with contextlib.ExitStack() as scope:
+            yield {target: scope.enter_context(self._link(target)).channel for target in self._open}
+
+    @contextlib.contextmanager
+    def _link(self, target: str) -> Iterator[_Link]:
+        """The channel to one address, which stays open until the block ends."""
         self.renew(0)
         with self._lock:
-            generation = self._open
-            generation.users += 1
+            if time.monotonic() >= self._open[target].expires and not self._closed:
+                self._replace(target, 0)
+            link = self._open[target]
+            link.users += 1
+            link.first_used = min(link.first_used, time.monotonic())
         try:
-            yield generation.channels
+            yield link
         finally:
-            self._release(generation)
+            self._release(link)
 
     def renew(self, grace: float) -> None:
         """Uses changed files once they fit each other. Former channels stay for grace seconds, and while they are in use."""
         with self._lock:
-            former = self._open
             try:
                 stamp = self._stamp_files()
                 if self._closed or stamp == self._stamp:
                     return
                 ca, key, cert = self._files
                 ssl.create_default_context(cafile=ca).load_cert_chain(cert, key, password="")
-                self._open, self._stamp = self._connect(former.channels), stamp
-                self._former.add(former)
+                self._stamp, self._credentials = stamp, self._read_files()
             except OSError:
                 return  # a renewal is half done
-        timer = threading.Timer(grace, self._release, [former])
-        timer.daemon = True
-        timer.start()
+            for target in self._open:
+                self._replace(target, grace)
 
     def close(self) -> None:
         with self._lock:
             self._closed = True
-            generations = [self._open, *self._former]
-        for generation in generations:
-            generation.close()
+            links = [*self._open.values(), *self._former]
+        for link in links:
+            link.channel.close()
 
-    def _release(self, generation: _Generation) -> None:
+    def _replace(self, target: str, grace: float) -> None:
+        former, self._open[target] = self._open[target], self._connect(target)
+        self._former.add(former)
+        timer = threading.Timer(grace, self._release, [former])
+        timer.daemon = True
+        timer.start()
+
+    def _release(self, link: _Link) -> None:
         with self._lock:
-            generation.users -= 1
-            if generation.users:
+            link.users -= 1
+            if link.users:
                 return
-            self._former.remove(generation)
-        generation.close()
+            self._former.remove(link)
+        link.channel.close()
 
     def _stamp_files(self) -> list[tuple[int, int, int]]:
         return [(status.st_ino, status.st_size, status.st_ctime_ns) for status in map(os.stat, self._files)]
 
-    def _connect(self, targets: Iterable[str]) -> _Generation:
-        credentials = grpc.ssl_channel_credentials(*(file.read_bytes() for file in self._files))
+    def _read_files(self) -> grpc.ChannelCredentials:
+        return grpc.ssl_channel_credentials(*(file.read_bytes() for file in self._files))
+
+    def _connect(self, target: str) -> _Link:
         # An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
         options = OPTIONS + [("grpc.enable_http_proxy", int(bool(os.environ.get("grpc_proxy"))))]
-        return _Generation({target: grpc.secure_channel(target, credentials, options) for target in targets})
+        return _Link(grpc.secure_channel(target, self._credentials, options))

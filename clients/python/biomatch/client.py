@@ -77,6 +77,11 @@ class _BlockingRouter(Router):
     async def _send(self, method: grpc.UnaryUnaryMultiCallable, packed: bytes, timeout: float, metadata: Metadata) -> tuple[Any, grpc.Call]:
         return method.with_call(packed, timeout, metadata)
 
+    async def _ends(self, call: grpc.Future, within: float | None) -> bool:
+        with contextlib.suppress(grpc.FutureTimeoutError):
+            call.exception(within)
+        return call.done()
+
     async def _sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 
