@@ -341,11 +341,12 @@ void stream_refuse_message(struct net_call *call, int error)
 			      "the message is larger than the service accepts");
 		break;
 	case BM_EUNIMPL:
-		stream_refuse(call, GRPC_UNIMPLEMENTED,
+		stream_refuse(call, GRPC_INTERNAL,
 			      "a compressed message needs the header grpc-encoding: gzip");
 		break;
 	case BM_EINVAL:
-		stream_refuse(call, GRPC_INVALID_ARGUMENT,
+		/* The two protocols prescribe different codes. */
+		stream_refuse(call, call->connect.is_used ? GRPC_INVALID_ARGUMENT : GRPC_INTERNAL,
 			      "the request is marked as gzip, but it is damaged, incomplete or not "
 			      "compressed");
 		break;

@@ -235,7 +235,8 @@ class GzipTest(Calls):
         for body in (large, large[:-4] + b"\2\0\0\0", fits * 500):
             self.assertIn("larger", self.send(HEALTH, body).json()["message"])
         for body in (b"{}", fits[:-1], fits[:100], fits + b"more", fits[:-8] + bytes(4) + fits[-4:]):
-            self.assertIn("damaged", self.send(HEALTH, body).json()["message"])
+            refusal = self.send(HEALTH, body).json()
+            self.assertEqual((refusal["code"], "damaged" in refusal["message"]), ("invalid_argument", True))
         for encoding in ("zstd", "gzip, gzip"):
             answer = self.send(HEALTH, fits, encoding)
             self.assertEqual((answer.status_code, answer.headers["Accept-Encoding"]), (501, "gzip,identity"))

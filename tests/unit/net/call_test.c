@@ -253,6 +253,20 @@ static void check_framing(struct client *c, int32_t stream, const void *data, si
 	}
 }
 
+static void test_damaged_gzip_is_internal(void **state)
+{
+	struct bench b;
+	struct client *c = begin(&b);
+
+	(void)state;
+	client_request(c, 1, "/test/Echo", (const char *[]){"grpc-encoding", "gzip", NULL});
+	client_data(c, 1, (const uint8_t *)"\1\0\0\0\1x", 6, true);
+	client_end(c, 1);
+	assert_true(client_has(c, 1, "grpc-status: 13\n"));
+	assert_true(client_has(c, 1, "damaged"));
+	end(&b, c);
+}
+
 static void test_messages_that_are_refused(void **state)
 {
 	struct bench b;
@@ -261,7 +275,7 @@ static void test_messages_that_are_refused(void **state)
 	(void)state;
 	check_framing(c, 1, "\0\0\0\0\x65", 5, false, "grpc-status: 8\n"); /* 101 bytes */
 	check_framing(c, 3, "\0\xff\xff\xff\xff", 5, false, "grpc-status: 8\n");
-	check_framing(c, 5, "\1\0\0\0\1x", 6, false, "grpc-status: 12\n");
+	check_framing(c, 5, "\1\0\0\0\1x", 6, false, "grpc-status: 13\n");
 	check_framing(c, 7, "\7\0\0\0\1x", 6, false, "grpc-status: 13\n");
 	check_framing(c, 9, "\0\0\0\0\2x", 6, true, "grpc-status: 13\n"); /* cut off */
 	check_framing(c, 11, "\0\0", 2, true, "grpc-status: 13\n");
@@ -771,6 +785,7 @@ int main(void)
 		cmocka_unit_test(test_facts_of_a_call),
 		cmocka_unit_test(test_many_clients),
 		cmocka_unit_test(test_headers_that_are_refused),
+		cmocka_unit_test(test_damaged_gzip_is_internal),
 		cmocka_unit_test(test_messages_that_are_refused),
 		cmocka_unit_test(test_refused_inside_an_answer),
 		cmocka_unit_test(test_deadline),
