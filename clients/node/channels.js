@@ -1,4 +1,4 @@
-// A channel to each address, made again when the certificate, key or CA is renewed.
+// A channel to each address, made again when the certificate, key or CA is renewed, or when the address has not answered.
 'use strict';
 
 const { X509Certificate, createPrivateKey } = require('node:crypto');
@@ -13,57 +13,89 @@ const OPTIONS = {
   'grpc.keepalive_permit_without_calls': 1,
   'grpc.initial_reconnect_backoff_ms': 200,
   'grpc.max_reconnect_backoff_ms': 2000,
+  'grpc.use_local_subchannel_pool': 1, // or a new channel would inherit the connection of a failed one
 };
+// The age in milliseconds at which a channel without an answer is replaced. A slow handshake gets time to finish.
+const REPLACED_AT = new Map([['UNAVAILABLE', 200], ['DEADLINE_EXCEEDED', 4000]]);
 
-/** The channels of one version of the files. Each running call is a user, and so is Channels until a renewal. */
-class Generation {
+/**
+ * A channel. Each running call is a user, and so is Channels until it replaces the channel.
+ * A failed channel would recover too late, because gRPC and TCP pause ever longer.
+ */
+class Link {
   users = 1;
+  firstUsed = Infinity;
+  expires = Infinity;
+  wasReady = false;
 
-  /** @param {string[]} targets @param {Buffer[]} contents the CA, the private key and the certificate */
-  constructor(targets, [ca, key, cert]) {
-    const credentials = grpc.credentials.createSsl(ca, key, cert);
+  /** @param {string} target @param {import('@grpc/grpc-js').ChannelCredentials} credentials */
+  constructor(target, credentials) {
     // An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
-    const options = { ...OPTIONS, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 };
-    this.channels = new Map(targets.map((target) => [target, new grpc.Client(target, credentials, options)]));
+    this.channel = new grpc.Client(target, credentials, { ...OPTIONS, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 });
+  }
+
+  /** @param {{ code: string, reason: string }} [error] */
+  note(error) {
+    this.wasReady ||= !error || this.#isReady();
+    this.expires = error && !error.reason ? this.firstUsed + (REPLACED_AT.get(error.code) ?? Infinity) : Infinity;
+  }
+
+  /** With grpc-js 1.9.0, a channel that has lost its connection may never connect again. */
+  hasFailed() {
+    return performance.now() >= this.expires || (this.wasReady && !this.#isReady());
+  }
+
+  #isReady() {
+    return this.channel.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
   }
 
   release() {
     if (--this.users === 0)
-      this.channels.forEach((channel) => channel.close());
+      this.channel.close();
   }
 }
 
 class Channels {
-  #targets;
   #files;
   #stamp;
-  /** @type {Generation | null} */
-  #open;
+  #credentials;
+  /** @type {Map<string, Link>} */
+  #open = new Map();
 
   /** @param {string[]} targets @param {string[]} files the paths of the CA, the private key and the certificate */
   constructor(targets, files) {
-    this.#targets = targets;
     this.#files = files;
     this.#stamp = this.#stampFiles();
-    this.#open = new Generation(targets, files.map((file) => readFileSync(file)));
+    const [ca, key, cert] = files.map((file) => readFileSync(file));
+    this.#credentials = grpc.credentials.createSsl(ca, key, cert);
+    targets.forEach((target) => this.#connect(target));
   }
 
-  /** @returns {Generation} the channels of the newest files, which stay open until their release() */
-  use() {
-    if (!this.#open)
-      throw Object.assign(new Error(), { code: grpc.status.CANCELLED, details: 'the client is closed; make a new one' });
-    this.#renew(this.#open);
-    this.#open.users++;
-    return this.#open;
+  /** @param {string} target @returns {Link} a channel with the newest files, which stays open until its release() */
+  use(target) {
+    this.#renew();
+    let link = this.#open.get(target);
+    if (!link || link.hasFailed())
+      link = this.#connect(target);
+    link.users++;
+    link.firstUsed = Math.min(link.firstUsed, performance.now());
+    return link;
   }
 
   close() {
-    this.#open?.release();
-    this.#open = null;
+    this.#open.forEach((link) => link.release());
   }
 
-  /** Uses changed files once they fit each other. @param {Generation} former */
-  #renew(former) {
+  /** @param {string} target */
+  #connect(target) {
+    const link = new Link(target, this.#credentials);
+    this.#open.get(target)?.release();
+    this.#open.set(target, link);
+    return link;
+  }
+
+  /** Uses changed files once they fit each other. */
+  #renew() {
     try {
       const stamp = this.#stampFiles();
       if (stamp === this.#stamp)
@@ -71,12 +103,12 @@ class Channels {
       const [ca, key, cert] = this.#files.map((file) => readFileSync(file));
       if (!(new X509Certificate(ca).raw.length && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))))
         return;
-      this.#open = new Generation(this.#targets, [ca, key, cert]);
+      this.#credentials = grpc.credentials.createSsl(ca, key, cert);
       this.#stamp = stamp;
     } catch {
       return; // a renewal is half done
     }
-    former.release();
+    this.#open.forEach((_, target) => this.#connect(target));
   }
 
   #stampFiles() {

@@ -4,11 +4,13 @@
 const { readFileSync } = require('node:fs');
 const { definitions, grpc, services } = require('./api');
 const { Channels } = require('./channels');
+const { Choices, endsChoice } = require('./choices');
 const { pack } = require('./requests');
 const { onAbort, signalOf, sleep } = require('./signals');
-const { SourceError, Stream } = require('./streams');
+const { LONGEST_TIMER, SourceError, Stream } = require('./streams');
 
 const Health = definitions['grpc.health.v1.Health'];
+const FIRST_PAUSE = 200, LONGEST_PAUSE = 1000;
 
 // What the service says of an error beside its text.
 function readDetails(failure) {
@@ -44,6 +46,9 @@ class BiomatchError extends Error {
     // gRPC reports INTERNAL if the peer ends the whole connection with an error, as a proxy does when it stops.
     if (this.code === 'INTERNAL' && !known.reason && /Session closed with error code/.test(failure.details))
       this.code = 'UNAVAILABLE';
+    // Older versions of grpc-js report a dropped connection so. The caller's own cancelling has another text.
+    if (this.code === 'CANCELLED' && failure.details === 'Call cancelled')
+      this.code = 'UNAVAILABLE';
     this.reason = ''; // the service's stable reason; '' where the answer came from gRPC itself
     this.metadata = {}; // further facts of the reason
     this.field = ''; // the field of the request that is at fault
@@ -78,15 +83,14 @@ class Seen {
 }
 
 const asPacked = (bytes) => bytes;
+const typed = (failure) => (failure.details === undefined ? failure : new BiomatchError(failure));
+const isLastResort = (status) => status.metadata.get('biomatch-last-resort').length > 0;
 
-function unary(channel, { path, responseDeserialize }, packed, timeout, signal, seen = new Seen()) {
-  let unwatch;
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted();
-    const call = channel.makeUnaryRequest(path, asPacked, responseDeserialize, packed, seen.headers(), { deadline: Date.now() + timeout },
-      (error, answer) => (error ? reject(error) : resolve(answer))).on('status', seen.note);
-    unwatch = onAbort(signal, () => call.cancel());
-  }).finally(() => unwatch?.());
+// Whether the failure of a further try becomes the error of the call.
+function replaces(failure, earlier, paused) {
+  if (failure.code === 'DEADLINE_EXCEEDED') // the last try may be too short to learn again why no connection can be made
+    return earlier.code !== 'UNAVAILABLE' || earlier.reason !== '';
+  return failure.retryable || paused;
 }
 
 function checkOptions(files, times, others) {
@@ -106,11 +110,12 @@ function checkOptions(files, times, others) {
 class Client {
   #targets;
   #channels;
-  #chosen = new Map(); // the address that serves, and until when it is used, by gRPC service
+  #choices;
+  #closed = false;
+  #running = 0; // calls and streams; each may finish its try after close()
   #seen = new Seen();
   #oneTry;
   #allTries;
-  #returnAfter;
 
   // targets: "host:port", the nearest first, as a list or with commas; ca, cert, key: paths of PEM files, which are
   // read again when they change.
@@ -118,15 +123,33 @@ class Client {
     checkOptions({ ca, cert, key }, { oneTry, allTries, returnAfter }, others);
     this.#oneTry = Number(oneTry);
     this.#allTries = Number(allTries);
-    this.#returnAfter = Number(returnAfter);
     this.#targets = [targets].flat().join().split(',').map((target) => target.trim()).filter(Boolean);
     if (!this.#targets.length)
       throw new TypeError('targets has no address; name one as "host:port"');
     this.#channels = new Channels(this.#targets, [ca, key, cert]);
+    this.#choices = new Choices(this.#targets, Number(returnAfter));
   }
 
   close() {
-    this.#channels.close();
+    if (!this.#closed && !this.#running)
+      this.#channels.close();
+    this.#closed = true;
+  }
+
+  #checkOpen() {
+    if (this.#closed)
+      throw new BiomatchError({ code: grpc.status.CANCELLED, details: 'the client is closed; make a new one' });
+  }
+
+  #begin(signal) {
+    signal?.throwIfAborted();
+    this.#checkOpen();
+    this.#running++;
+  }
+
+  #end() {
+    if (--this.#running === 0 && this.#closed)
+      this.#channels.close();
   }
 
   // Repeats the request until it is answered, cannot be answered, or the time is over.
@@ -169,7 +192,7 @@ class Client {
           throw error;
         failure = error;
       }
-      const pause = Math.max(200, failure?.retryAfter ?? 0), rest = left();
+      const pause = Math.max(FIRST_PAUSE, failure?.retryAfter ?? 0), rest = left();
       await sleep(Math.min(pause, rest), signal);
       if (pause >= rest) // a timer may fire a little early
         break;
@@ -177,24 +200,39 @@ class Client {
     throw new BiomatchError({ code: grpc.status.DEADLINE_EXCEEDED, details: failure?.message ?? 'the case has no verdict yet' });
   }
 
-  async #repeat(service, method, packed, limit, signal) {
-    const end = performance.now() + limit;
-    let elsewhere = this.#targets.length > 1; // another address may answer at once
-    for (let pause = 100; ;) {
-      try {
-        return await this.#once(service, method, packed, end, signal);
-      } catch (failure) {
-        signal?.throwIfAborted();
-        const error = this.#noteError(service, failure);
-        pause = Math.max(Math.min(pause * 2, 5000), error.retryAfter);
-        let wait = pause * (1 + Math.random() / 2); // so that a hall full of kiosks does not come back as one
-        if (elsewhere && !error.retryAfter) {
-          wait = 0;
-          elsewhere = false;
-        }
-        if (!error.retryable || performance.now() + wait > end)
+  #repeat(service, method, packed, limit, signal) {
+    this.#begin(signal);
+    return this.#tries(service, method, packed, limit, signal).finally(() => this.#end());
+  }
+
+  async #tries(service, method, packed, limit, signal) {
+    const end = performance.now() + limit, left = () => end - performance.now();
+    const tried = new Set(); // since the last pause
+    let target = await this.#choose(service, limit, signal), error;
+    for (let pause = FIRST_PAUSE; ; this.#checkOpen()) {
+      const timeout = Math.min(this.#oneTry, left()), patience = this.#oneTry / 5;
+      // Only the first try is watched: on a slow link, the request itself can hold up a health check.
+      const watched = !error && this.#targets.length > 1 && timeout > 2 * patience;
+      const { answer, error: failure, status } = await this.#send(target, method, packed, this.#seen.headers(), timeout, signal,
+        watched ? this.#watch.bind(this, service, target, patience) : undefined);
+      this.#seen.note(status);
+      this.#choices.note(service, target, failure, isLastResort(status));
+      if (!failure)
+        return answer;
+      if (!endsChoice(failure))
+        throw failure;
+      if (!error || replaces(failure, error, !tried.size))
+        error = failure;
+      tried.add(target);
+      if (left() > 0)
+        target = await this.#choose(service, left(), signal);
+      if (tried.has(target) || left() <= 0) {
+        const wait = Math.max(pause, error.retryAfter) * (1 + Math.random() / 2); // so that a hall full of kiosks does not come back as one
+        if (!error.retryable || wait > left())
           throw this.#giveUp(error);
         await sleep(wait, signal);
+        pause = Math.min(2 * pause, LONGEST_PAUSE);
+        tried.clear();
       }
     }
   }
@@ -208,36 +246,68 @@ class Client {
     const source = requests?.[Symbol.asyncIterator]?.() ?? requests?.[Symbol.iterator]?.();
     if (!source)
       throw new TypeError(`${name} needs an iterable of requests, such as an array or a generator`);
-    let used;
+    let target, link;
+    this.#begin(signal);
     try {
-      used = this.#channels.use();
-      const channel = await this.#choose(used.channels, service, this.#allTries, signal);
+      target = await this.#choose(service, this.#allTries, signal);
       signal?.throwIfAborted();
-      const call = channel.makeBidiStreamRequest(path, asPacked, responseDeserialize, this.#seen.headers()).on('status', this.#seen.note);
+      link = this.#channels.use(target);
+      const call = link.channel.makeBidiStreamRequest(path, asPacked, responseDeserialize, this.#seen.headers()).on('status', (status) => {
+        this.#seen.note(status);
+        this.#choices.note(service, target, undefined, isLastResort(status));
+      });
       yield* new Stream(name, call, this.#allTries).run(source, (request) => pack(requestType, request), signal);
+      link.note();
     } catch (failure) {
       signal?.throwIfAborted();
-      throw failure instanceof SourceError ? failure.cause : this.#giveUp(this.#noteError(service, failure));
+      if (failure instanceof SourceError)
+        throw failure.cause;
+      const error = typed(failure);
+      link?.note(error);
+      this.#choices.note(service, target, error, false);
+      throw this.#giveUp(error);
     } finally {
-      used?.release();
+      link?.release();
+      this.#end();
     }
   }
 
-  async #once(service, method, packed, end, signal) {
-    const used = this.#channels.use();
+  // Makes one try or health check. Returns its status, and its answer or its error. watch may end it with an error of its own.
+  async #send(target, { path, responseDeserialize }, packed, headers, timeout, signal, watch) {
+    signal?.throwIfAborted();
+    const link = this.#channels.use(target), ended = new AbortController();
+    let answer, error, unwatch;
     try {
-      const channel = await this.#choose(used.channels, service, end - performance.now(), signal);
-      return await unary(channel, method, packed, Math.min(this.#oneTry, end - performance.now()), signal, this.#seen);
+      const call = link.channel.makeUnaryRequest(path, asPacked, responseDeserialize, packed, headers, { deadline: Date.now() + timeout },
+        (failure, response) => {
+          answer = response;
+          error = failure ? error ?? typed(failure) : undefined;
+        });
+      unwatch = onAbort(signal, () => call.cancel());
+      watch?.(ended.signal).then((silence) => {
+        if (silence && !answer) {
+          error ??= silence;
+          call.cancel();
+        }
+      }, () => {}); // the try has ended
+      const status = await new Promise((resolve) => call.on('status', resolve));
+      if (error)
+        signal?.throwIfAborted(); // an aborted try says nothing about the address
+      link.note(error);
+      return { answer, error, status };
     } finally {
-      used.release();
+      ended.abort();
+      unwatch?.();
+      link.release();
     }
   }
 
-  #noteError(service, failure) {
-    const error = failure.details === undefined ? failure : new BiomatchError(failure);
-    if (error.retryable)
-      this.#chosen.delete(service); // ask for health again before the next call
-    return error;
+  // Returns an error if the node of a waiting try is frozen. A node that is only slow answers a health check.
+  async #watch(service, target, patience, signal) {
+    await sleep(Math.min(patience, LONGEST_TIMER), signal);
+    const { error } = await this.#askHealth(service, target, patience, signal);
+    return error?.code === 'DEADLINE_EXCEEDED'
+      && new BiomatchError({ code: grpc.status.DEADLINE_EXCEEDED, details: `${target} answers neither the call nor a health check` });
   }
 
   #giveUp(error) {
@@ -246,28 +316,33 @@ class Client {
     return error;
   }
 
-  // The channel for a call that has so many milliseconds left.
-  async #choose(channels, service, left, signal) {
-    const chosen = this.#chosen.get(service);
-    if (performance.now() < chosen?.until)
-      return channels.get(chosen.target);
-    if (chosen) // other calls stay there, and need not wait for an address that is still silent
-      chosen.until = performance.now() + this.#returnAfter;
-    const target = await this.#firstServing(channels, service, Math.min(1000, left / channels.size), signal);
-    this.#chosen.set(service, { target, until: target === this.#targets[0] ? Infinity : performance.now() + this.#returnAfter });
-    return channels.get(target);
+  // The address for a call that has so many milliseconds left.
+  async #choose(service, left, signal) {
+    const candidates = this.#choices.candidates(service);
+    if (candidates.length === 1)
+      return candidates[0];
+    const target = await this.#firstServing(candidates, service, Math.min(1000, left / candidates.length), signal);
+    this.#choices.keep(service, target);
+    return target;
   }
 
-  // The first address whose health says that it serves.
-  async #firstServing(channels, service, timeout, signal) {
-    const question = pack(Health.Check.requestType, { service: `biomatch.v1.${service}` });
-    for (const target of this.#targets.length > 1 ? this.#targets : []) {
-      const health = await unary(channels.get(target), Health.Check, question, timeout, signal).catch(() => null);
-      signal?.throwIfAborted(); // an aborted check says nothing about the address
-      if (health?.status === 'SERVING')
+  // The first address that serves and is no last resort, or else the best last resort.
+  async #firstServing(candidates, service, timeout, signal) {
+    const fallbacks = new Map(); // by whether they serve
+    for (const target of candidates) {
+      const { answer, status } = await this.#askHealth(service, target, fallbacks.size ? timeout / 2 : timeout, signal);
+      const serves = answer?.status === 'SERVING';
+      if (serves && !isLastResort(status))
         return target;
+      if (answer && isLastResort(status) && !fallbacks.has(serves))
+        fallbacks.set(serves, target);
     }
-    return this.#targets[0]; // whose own error then says what is wrong
+    return fallbacks.get(true) ?? fallbacks.get(false) ?? this.#targets[0]; // whose own error then says what is wrong
+  }
+
+  #askHealth(service, target, timeout, signal) {
+    const question = pack(Health.Check.requestType, { service: `biomatch.v1.${service}` });
+    return this.#send(target, Health.Check, question, new grpc.Metadata(), timeout, signal);
   }
 
   static {

@@ -117,4 +117,4 @@ class Stream {
   }
 }
 
-module.exports = { SourceError, Stream };
+module.exports = { LONGEST_TIMER, SourceError, Stream };

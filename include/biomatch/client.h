@@ -3,7 +3,7 @@
  * certificate. A client has one connection. It connects at the first call, and
  * again when the connection is lost. What it has seen of one node it waits for at the next
  * (biomatch-at-least). After a failure the next call pauses before it connects: 50 ms at first,
- * doubled up to 2 s, plus random jitter, and never more than half of the call's time.
+ * doubled up to 1 s, plus random jitter, and never more than half of the call's time.
  *
  * A gate or kiosk uses struct biomatch_service, at the end of this file. It adds several
  * addresses, repeats and request ids.

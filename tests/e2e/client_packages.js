@@ -71,7 +71,9 @@ test('mistakes', async () => {
   assert.throws(() => new Client(target, { ...options, key: readFileSync(options.key) }), /key must be the path/);
   assert.throws(() => new Client('', options), /no address/);
   const closed = new Client(target, options);
+  const running = closed.Verify({});
   closed.close();
+  await assert.rejects(running, ({ reason }) => reason !== ''); // the service has answered
   await assert.rejects(closed.Verify({}), { name: 'BiomatchError', code: 'CANCELLED' });
 });
 

@@ -4,16 +4,18 @@ import (
 	"context"
 	"errors"
 	"hash/maphash"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 )
 
 const (
 	firstPause   = 200 * time.Millisecond
-	longestPause = 5 * time.Second
+	longestPause = time.Second
 )
 
 // method names an RPC.
@@ -40,73 +42,91 @@ func (c *Client) repeat(ctx context.Context, m method, request, response any) er
 	ctx, cancel := context.WithTimeout(ctx, c.allTries)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	pauses := pauses{base: firstPause, skipOne: len(c.pool.config.Addresses) > 1}
+	pauses, address := pauses{base: firstPause}, c.router.choose(ctx, m.service)
+	tried := map[int]bool{} // Since the last pause.
+	var last, failure *Error
 	for {
-		err := c.try(ctx, m, request, response)
-		var failure *Error
-		if !errors.As(err, &failure) || !failure.Retryable() {
+		// Only the first try is watched: on a slow link, the request itself can hold up a health check.
+		err := c.try(ctx, m, address, last == nil && len(c.pool.config.Addresses) > 1, request, response)
+		if !errors.As(err, &failure) || !endsChoice(failure) {
 			return err
 		}
-		pause := pauses.next(failure.RetryAfter)
-		if pause >= time.Until(deadline) {
-			return err
+		if last == nil || replaces(failure, last, len(tried) == 0) {
+			last = failure
+		}
+		tried[address] = true
+		if time.Until(deadline) > 0 {
+			address = c.router.choose(ctx, m.service)
+		}
+		if !tried[address] && time.Until(deadline) > 0 {
+			continue
+		}
+		pause := pauses.next(last.RetryAfter)
+		if !last.Retryable() || pause >= time.Until(deadline) {
+			return last
 		}
 		select {
 		case <-time.After(pause):
+			tried = map[int]bool{}
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
 				return errorOf(ctx.Err())
 			}
-			return err
+			return last
 		}
 	}
 }
 
-func (c *Client) try(ctx context.Context, m method, request, response any) error {
-	return c.withConn(ctx, m.service, func(conn *grpc.ClientConn) error {
-		ctx, cancel := context.WithTimeout(c.position.attach(ctx), c.oneTry)
+// replaces reports whether the failure of a further try becomes the error of the call.
+func replaces(failure, earlier *Error, hasPaused bool) bool {
+	if failure.Code == codes.DeadlineExceeded {
+		// The last try may be too short to learn again why no connection can be made.
+		return earlier.Code != codes.Unavailable || earlier.Reason != ""
+	}
+	return failure.Retryable() || hasPaused
+}
+
+// try gives a watched try up early if its node is frozen. A node that is only slow answers a health check.
+func (c *Client) try(ctx context.Context, m method, address int, isWatched bool, request, response any) error {
+	return c.withConn(m.service, address, func(conn *grpc.ClientConn, trailer *metadata.MD) error {
+		ctx, cancel := context.WithTimeout(ctx, c.oneTry)
 		defer cancel()
-		var trailer metadata.MD
-		err := conn.Invoke(ctx, m.path(), request, response, grpc.Trailer(&trailer))
-		c.position.advance(trailer)
-		return errorOf(err)
+		var isFrozen atomic.Bool
+		if patience := c.oneTry / 5; isWatched {
+			defer time.AfterFunc(patience, func() {
+				if _, err := c.router.askHealth(ctx, m.service, address, patience); errors.Is(err, context.DeadlineExceeded) {
+					isFrozen.Store(true)
+					cancel()
+				}
+			}).Stop()
+		}
+		err := errorOf(conn.Invoke(c.position.attach(ctx), m.path(), request, response, grpc.Trailer(trailer)))
+		if isFrozen.Load() && errors.Is(err, context.Canceled) {
+			message := c.pool.config.Addresses[address] + " answers neither the call nor a health check"
+			return &Error{Code: codes.DeadlineExceeded, Message: message}
+		}
+		return err
 	})
 }
 
-// withConn runs one try or one stream at the address that serves, with the newest keys.
-func (c *Client) withConn(ctx context.Context, service string, use func(*grpc.ClientConn) error) error {
-	current, err := c.pool.acquire()
-	if err != nil {
-		return err
-	}
-	defer c.pool.release(current)
-	address := c.router.choose(ctx, service, current.conns)
-	err = use(current.conns[address])
+// withConn runs one try or one stream, which stores its trailer, and notes how it has ended.
+func (c *Client) withConn(service string, address int, run func(*grpc.ClientConn, *metadata.MD) error) error {
+	var trailer metadata.MD
+	err := c.pool.use(address, func(conn *grpc.ClientConn) error { return run(conn, &trailer) })
 	var failure *Error
-	if !errors.As(err, &failure) {
-		return err
-	}
-	if c.pool.isClosed() {
+	if errors.As(err, &failure) && c.pool.isClosed() {
 		return ErrClosed // gRPC's own error may look retryable.
 	}
-	if failure.Retryable() {
-		c.router.forget(service, address)
-	}
+	c.position.advance(trailer)
+	c.router.note(service, address, failure, trailer)
 	return err
 }
 
 // pauses is the exponential back-off between the tries of one call.
-type pauses struct {
-	base    time.Duration
-	skipOne bool // Another address may answer at once.
-}
+type pauses struct{ base time.Duration }
 
 // next returns the next pause, which is at least the one that the service has asked for.
 func (p *pauses) next(asked time.Duration) time.Duration {
-	if p.skipOne && asked == 0 {
-		p.skipOne = false
-		return 0
-	}
 	pause := p.base
 	if p.base *= 2; p.base > longestPause {
 		p.base = longestPause

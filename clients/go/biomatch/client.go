@@ -51,7 +51,7 @@ func New(config Config) (*Client, error) {
 		oneTry:   config.OneTry,
 		allTries: config.AllTries,
 		pool:     pool,
-		router:   router{returnAfter: config.ReturnAfter, choices: map[string]choice{}},
+		router:   router{pool: pool, returnAfter: config.ReturnAfter, choices: map[string]choice{}},
 	}, nil
 }
 

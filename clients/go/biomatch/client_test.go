@@ -167,6 +167,6 @@ func TestGoroutinesShareAClientWhileItsKeysChange(t *testing.T) {
 		must(t, os.WriteFile(file(t, "changing.key"), key, 0o600))
 	}
 	if open := len(client.pool.users); open != 1 {
-		t.Errorf("%d generations are open, want 1", open)
+		t.Errorf("%d connections are open, want 1", open)
 	}
 }

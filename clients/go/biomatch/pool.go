@@ -1,6 +1,7 @@
 package biomatch
 
 import (
+	"errors"
 	"net/url"
 	"reflect"
 	"sync"
@@ -8,54 +9,88 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
 )
 
 const largestResponse = 32 << 20
 
-// generation has a connection to each address, all made with the same keys.
-type generation struct {
-	conns []*grpc.ClientConn
+// replacedAt is the age at which a connection without an answer is replaced. A slow handshake gets time to finish.
+var replacedAt = map[codes.Code]time.Duration{
+	codes.Unavailable:      200 * time.Millisecond,
+	codes.DeadlineExceeded: 4 * time.Second,
 }
 
-func (g *generation) close() {
-	for _, conn := range g.conns {
-		_ = conn.Close() // It fails only if the connection is closed already.
-	}
+// link is a connection to one address. A failed one would recover too late, because gRPC and TCP pause ever longer.
+type link struct {
+	conn      *grpc.ClientConn
+	firstUsed time.Time
+	lifetime  time.Duration // It is 0, which means no limit, while the address answers.
 }
 
-// pool makes new connections when the keys are renewed, and closes former ones when their last call has ended.
+func (l *link) close() {
+	_ = l.conn.Close() // It fails only if the connection is closed already.
+}
+
+// pool replaces connections when they fail or the keys are renewed, and closes former ones after their last call.
 type pool struct {
 	config   Config
 	mu       sync.Mutex
-	contents [][]byte            // The files of the keys as they were read last, whether valid or not.
-	current  *generation         // It is nil once the pool is closed.
-	users    map[*generation]int // The running calls of every open generation.
+	contents [][]byte // The files of the keys as they were read last, whether valid or not.
+	keys     credentials.TransportCredentials
+	current  []*link       // It has a link for each address, and is nil once the pool is closed.
+	users    map[*link]int // The running calls of every open link, and one more while the link is current.
 }
 
 func newPool(config Config) (*pool, error) {
-	p := &pool{config: config, users: map[*generation]int{}}
-	return p, p.renew()
+	p := &pool{config: config, current: make([]*link, len(config.Addresses)), users: map[*link]int{}}
+	err := p.renew()
+	if err != nil {
+		p.close()
+	}
+	return p, err
 }
 
-// acquire returns the newest connections. They stay open until release.
-func (p *pool) acquire() (*generation, error) {
+// use runs a try, a stream or a health check on the newest connection to an address.
+func (p *pool) use(address int, run func(*grpc.ClientConn) error) (err error) {
+	used, err := p.acquire(address)
+	if err != nil {
+		return err
+	}
+	defer func() { p.release(used, err) }()
+	return run(used.conn)
+}
+
+func (p *pool) acquire(address int) (*link, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current == nil {
 		return nil, ErrClosed
 	}
 	_ = p.renew() // While a renewal is half done, the former keys stay in use.
-	p.users[p.current]++
-	return p.current, nil
+	if former := p.current[address]; former.lifetime > 0 && time.Since(former.firstUsed) >= former.lifetime {
+		if err := p.connect(address); err != nil {
+			return nil, err
+		}
+	}
+	used := p.current[address]
+	if used.firstUsed.IsZero() {
+		used.firstUsed = time.Now()
+	}
+	p.users[used]++
+	return used, nil
 }
 
-func (p *pool) release(used *generation) {
+func (p *pool) release(used *link, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.users[used]--
-	p.closeUnused()
+	used.lifetime = 0
+	var failure *Error
+	if errors.As(err, &failure) && failure.Reason == "" {
+		used.lifetime = replacedAt[failure.Code]
+	}
+	p.drop(used)
 }
 
 func (p *pool) close() {
@@ -73,7 +108,7 @@ func (p *pool) isClosed() bool {
 	return p.current == nil
 }
 
-// renew starts a generation if the files have changed. It compares their contents, since a copy may keep a file's time.
+// renew replaces all connections if the files have changed. It compares their contents, since a copy may keep a file's time.
 func (p *pool) renew() error {
 	contents, err := p.config.Keys.read()
 	if err != nil || reflect.DeepEqual(contents, p.contents) {
@@ -84,25 +119,36 @@ func (p *pool) renew() error {
 	if err != nil {
 		return err
 	}
-	next, err := dial(p.config, credentials.NewTLS(settings))
-	if err != nil {
-		return err
+	p.keys = credentials.NewTLS(settings)
+	for address := range p.current {
+		if err := p.connect(address); err != nil {
+			return err
+		}
 	}
-	p.current, p.users[next] = next, 0
-	p.closeUnused()
 	return nil
 }
 
-func (p *pool) closeUnused() {
-	for open, users := range p.users {
-		if users == 0 && open != p.current {
-			delete(p.users, open)
-			go open.close() // Closing may wait for a frozen peer.
-		}
+func (p *pool) connect(address int) error {
+	conn, err := dial(p.config, address, p.keys)
+	if err != nil {
+		return err
+	}
+	if former := p.current[address]; former != nil {
+		p.drop(former)
+	}
+	next := &link{conn: conn}
+	p.current[address], p.users[next] = next, 1
+	return nil
+}
+
+func (p *pool) drop(used *link) {
+	if p.users[used]--; p.users[used] == 0 {
+		delete(p.users, used)
+		go used.close() // Closing may wait for a frozen peer.
 	}
 }
 
-func dial(config Config, keys credentials.TransportCredentials) (*generation, error) {
+func dial(config Config, address int, keys credentials.TransportCredentials) (*grpc.ClientConn, error) {
 	reconnect := backoff.DefaultConfig
 	reconnect.BaseDelay, reconnect.MaxDelay = 200*time.Millisecond, 2*time.Second
 	options := append([]grpc.DialOption{
@@ -117,15 +163,6 @@ func dial(config Config, keys credentials.TransportCredentials) (*generation, er
 			Time: 20 * time.Second, Timeout: 5 * time.Second, PermitWithoutStream: true,
 		}),
 	}, config.DialOptions...)
-	next := new(generation)
-	for _, address := range config.Addresses {
-		// With passthrough, each reconnection looks up the host's name again.
-		conn, err := grpc.NewClient("passthrough:///"+url.PathEscape(address), options...)
-		if err != nil {
-			next.close()
-			return nil, err
-		}
-		next.conns = append(next.conns, conn)
-	}
-	return next, nil
+	// With passthrough, each reconnection looks up the host's name again.
+	return grpc.NewClient("passthrough:///"+url.PathEscape(config.Addresses[address]), options...)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strconv"
 	"strings"
@@ -12,12 +13,27 @@ import (
 
 	"google.golang.org/grpc"
 	health "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
 )
 
-const longestHealthCheck = time.Second
+const (
+	longestHealthCheck = time.Second
+	longestLastResort  = 3 * time.Second
+)
+
+// rank orders the results of health checks, the worst first.
+type rank int
+
+const (
+	rankNone rank = iota
+	rankLastResort
+	rankServingLastResort
+	rankServing
+)
 
 // router chooses an address for each gRPC service, because a node may serve some services and not others.
 type router struct {
+	pool        *pool
 	returnAfter time.Duration
 	mu          sync.Mutex
 	choices     map[string]choice
@@ -25,52 +41,95 @@ type router struct {
 
 type choice struct {
 	address int // The index in Config.Addresses.
-	made    time.Time
+	since   time.Time
+	lasts   time.Duration
+	failed  bool
 }
 
-// choose returns the index of the first address that serves. If none does, it returns 0, and the call's own error
-// then says what is wrong.
-func (r *router) choose(ctx context.Context, service string, conns []*grpc.ClientConn) int {
-	if len(conns) == 1 {
+// choose returns the index of the address to call.
+func (r *router) choose(ctx context.Context, service string) int {
+	if len(r.pool.config.Addresses) == 1 {
 		return 0
 	}
-	if address, ok := r.recall(service); ok {
-		return address
-	}
-	timeout := healthTimeout(ctx, len(conns))
-	for address, conn := range conns {
-		if serves(ctx, conn, service, timeout) {
+	address, isChosen := r.recall(service)
+	if !isChosen {
+		if address = r.firstServing(ctx, service, address); ctx.Err() == nil {
 			r.remember(service, address)
-			return address
 		}
 	}
-	if ctx.Err() == nil {
-		r.remember(service, 0)
-	}
-	return 0
+	return address
 }
 
-func (r *router) recall(service string) (int, bool) {
+// firstServing returns the first address that serves and is no last resort, or else the best last resort.
+// If there is neither, it returns 0, and the call's own error then says what is wrong.
+func (r *router) firstServing(ctx context.Context, service string, from int) int {
+	count := len(r.pool.config.Addresses)
+	whole := healthTimeout(ctx, count)
+	timeout, best, bestRank := whole, 0, rankNone
+	for i := 0; i < count && bestRank != rankServing; i++ {
+		address := (from + i) % count
+		if found, _ := r.askHealth(ctx, service, address, timeout); found > bestRank {
+			timeout, best, bestRank = whole/2, address, found
+		}
+	}
+	return best
+}
+
+// recall returns the chosen address, or else the address whose health is asked first.
+func (r *router) recall(service string) (address int, isChosen bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	chosen, ok := r.choices[service]
-	return chosen.address, ok && (chosen.address == 0 || time.Since(chosen.made) < r.returnAfter)
+	if ok && time.Since(chosen.since) < chosen.lasts {
+		if chosen.failed {
+			return chosen.address + 1, false
+		}
+		return chosen.address, true
+	}
+	if ok && !chosen.failed { // Other calls stay there, and need not wait for an address that is still silent.
+		chosen.since = time.Now()
+		r.choices[service] = chosen
+	}
+	return 0, false
 }
 
 func (r *router) remember(service string, address int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.choices[service] = choice{address, time.Now()}
+	chosen := choice{address: address, since: time.Now(), lasts: r.returnAfter}
+	if address == 0 {
+		chosen.lasts = math.MaxInt64
+	}
+	r.choices[service] = chosen
 }
 
-// forget ends the choice of an address that has failed, unless another call has moved on already.
-func (r *router) forget(service string, address int) {
+// note records how a try or a stream has ended, unless another call has moved on already. The failure may be nil.
+func (r *router) note(service string, address int, failure *Error, trailer metadata.MD) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.choices[service].address == address {
-		delete(r.choices, service)
+	chosen, ok := r.choices[service]
+	if !ok || chosen.address != address || chosen.failed {
+		return
 	}
+	if failure != nil && endsChoice(failure) {
+		chosen = choice{address: address, since: time.Now(), lasts: r.returnAfter, failed: true}
+	} else if isLastResort(trailer) {
+		if chosen.lasts = r.returnAfter; chosen.lasts > longestLastResort {
+			chosen.lasts = longestLastResort
+		}
+	}
+	r.choices[service] = chosen
 }
+
+func endsChoice(failure *Error) bool {
+	switch failure.Reason {
+	case ReasonStoreFull, ReasonStoreMapFull, ReasonStoreCorrupt, ReasonStoreKey, ReasonTemplateModel, ReasonPackInvalid:
+		return true // A repeat at the same node would fail again, but another node has its own disk and pack.
+	}
+	return failure.Retryable()
+}
+
+func isLastResort(trailer metadata.MD) bool { return len(trailer.Get("biomatch-last-resort")) > 0 }
 
 // healthTimeout shares a short deadline among the addresses, so that a frozen one cannot use it up.
 func healthTimeout(ctx context.Context, addresses int) time.Duration {
@@ -82,11 +141,26 @@ func healthTimeout(ctx context.Context, addresses int) time.Duration {
 	return longestHealthCheck
 }
 
-func serves(ctx context.Context, conn *grpc.ClientConn, service string, timeout time.Duration) bool {
+func (r *router) askHealth(ctx context.Context, service string, address int, timeout time.Duration) (rank, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	answer, err := health.NewHealthClient(conn).Check(ctx, &health.HealthCheckRequest{Service: service})
-	return err == nil && answer.Status == health.HealthCheckResponse_SERVING
+	var trailer metadata.MD
+	var serves bool
+	err := r.pool.use(address, func(conn *grpc.ClientConn) error {
+		question := &health.HealthCheckRequest{Service: service}
+		answer, err := health.NewHealthClient(conn).Check(ctx, question, grpc.Trailer(&trailer))
+		serves = answer.GetStatus() == health.HealthCheckResponse_SERVING
+		return errorOf(err)
+	})
+	switch {
+	case serves && !isLastResort(trailer):
+		return rankServing, nil
+	case serves:
+		return rankServingLastResort, nil
+	case err == nil && isLastResort(trailer):
+		return rankLastResort, nil
+	}
+	return rankNone, err
 }
 
 // parseAddresses checks the addresses, and returns them without surrounding spaces.

@@ -7,6 +7,7 @@ import (
 
 	v1 "git.example.org/biomatchd.git/clients/go/biomatch/v1"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -44,7 +45,7 @@ func (c *Client) BulkEnrol(
 func stream[Request proto.Message, Response any](
 	ctx context.Context, c *Client, m method, window int, source Source[Request], handle func(*Response) error,
 ) error {
-	err := c.withConn(ctx, m.service, func(conn *grpc.ClientConn) error {
+	err := c.withConn(m.service, c.router.choose(ctx, m.service), func(conn *grpc.ClientConn, trailer *metadata.MD) error {
 		ctx, cancel := context.WithCancel(ctx)
 		flow := newFlow(window, c.allTries, cancel)
 		defer flow.end(nil) // This also cancels the stream if handle panics.
@@ -59,7 +60,7 @@ func stream[Request proto.Message, Response any](
 				flow.end(err)
 			}
 		}()
-		return flow.end(receive(wire, flow, &c.position, handle))
+		return flow.end(receive(wire, flow, trailer, handle))
 	})
 	c.position.resetAfter(err)
 	return err
@@ -89,11 +90,11 @@ func send[Request proto.Message](ctx context.Context, wire grpc.ClientStream, fl
 	return nil
 }
 
-func receive[Response any](wire grpc.ClientStream, flow *flow, seen *position, handle func(*Response) error) error {
+func receive[Response any](wire grpc.ClientStream, flow *flow, trailer *metadata.MD, handle func(*Response) error) error {
 	for {
 		response := new(Response)
 		if err := wire.RecvMsg(response); err != nil {
-			seen.advance(wire.Trailer())
+			*trailer = wire.Trailer()
 			if err == io.EOF {
 				return nil
 			}

@@ -63,7 +63,7 @@ bool camera_has_frame(struct camera *c);
 /* Exchanges the newest frame for the buffer of out, if it has at most room bytes. */
 bool camera_take(struct camera *c, size_t room, struct camera_frame *out);
 
-/* Returns when to try a camera or the service again: after a growing pause with jitter. */
+/* Returns when to try a camera again: after a growing pause with jitter. */
 int64_t camera_reconnect_ns(unsigned earlier_failures);
 
 /* The sources: file.c and http.c. Each returns when it has ended, failed or was stopped. */

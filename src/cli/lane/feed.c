@@ -9,12 +9,16 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "camera.h"
 #include "net/wire/wire.h"
 
 /* The service drops frames beyond 4 MB that are unanswered. The rest is for the other fields. */
 #define UNANSWERED_BYTES_MAX 3900000
+/* With these pauses between streams, a lane is back within three seconds of its service. */
+#define FEED_PAUSE_FIRST_MS   200
+#define FEED_PAUSE_LONGEST_MS 1000
 
 static const struct method walk_method = {"/biomatch.v1.LaneService/Walk",
 					  &biomatch__v1__walk_response__descriptor, false};
@@ -241,6 +245,9 @@ static bool feed_may_reconnect(const struct feed *f, const struct biomatch_statu
 /* Pauses after a stream has broken, and drops the frames that have grown old meanwhile. */
 static void feed_pause(struct feed *f, const struct biomatch_status *status)
 {
+	const uint32_t pause_ms =
+		status->retry_ms +
+		backoff_ms(FEED_PAUSE_FIRST_MS, FEED_PAUSE_LONGEST_MS, f->failures++);
 	char text[sizeof(f->reported)] = "";
 
 	text_clean(*status->message ? status->message : "the service ended the stream", text,
@@ -249,8 +256,7 @@ static void feed_pause(struct feed *f, const struct biomatch_status *status)
 		fprintf(stderr, "biomatch: %s; %sconnecting again\n", text,
 			f->answered ? "open passages get no answer; " : "");
 	memcpy(f->reported, text, sizeof(text));
-	(void)camera_wait(&f->cameras[0], -1,
-			  camera_reconnect_ns(f->failures++) + status->retry_ms * CLOCK_NS_PER_MS);
+	(void)camera_wait(&f->cameras[0], -1, clock_monotonic_ns() + pause_ms * CLOCK_NS_PER_MS);
 	for (size_t i = 0; i < f->n; i++) {
 		if (!f->cameras[i].is_recording)
 			(void)camera_take(&f->cameras[i], SIZE_MAX, &f->frame);

@@ -6,10 +6,12 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "call.h"
 #include "grpc/health/v1/health.pb-c.h"
 #include "handle.h"
 
-#define HEALTH_MS 1000
+#define HEALTH_MS      1000
+#define LAST_RESORT_MS 3000U
 
 static int addresses_add(struct addresses *a, const struct biomatch_options *options,
 			 char message[BIOMATCH_MESSAGE_MAX])
@@ -62,26 +64,33 @@ static uint32_t addresses_health_ms(const struct addresses *a, int64_t deadline_
 	return ms < 1 ? 1 : (uint32_t)MIN(ms, HEALTH_MS);
 }
 
-static bool addresses_is_serving(struct biomatch_client *client, char *service, uint32_t timeout_ms)
+/* The results of a health check, the worst first. */
+enum rank { RANK_NONE, RANK_LAST_RESORT, RANK_SERVING_LAST_RESORT, RANK_SERVING };
+
+static enum rank addresses_ask_health(struct biomatch_client *client, char *service,
+				      uint32_t timeout_ms)
 {
 	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
 	struct biomatch_status status;
 	struct arena arena = {0};
 	ProtobufCMessage *reply;
-	bool serving;
+	bool serving, last_resort;
 
 	request.service = service;
 	/* A health check waits neither for a position nor for the pause after a failure. */
 	client->position = 0;
 	client->retry_ns = 0;
-	serving = !biomatch_client_call(client, "/grpc.health.v1.Health/Check", &request.base,
+	serving = !biomatch_client_call(client, CALL_HEALTH_PATH, &request.base,
 					&grpc__health__v1__health_check_response__descriptor,
 					timeout_ms, &arena, &reply, &status) &&
 		  reply &&
 		  ((Grpc__Health__V1__HealthCheckResponse *)reply)->status ==
 			  GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+	last_resort = reply && client->last_resort;
 	arena_deinit(&arena);
-	return serving;
+	if (last_resort)
+		return serving ? RANK_SERVING_LAST_RESORT : RANK_LAST_RESORT;
+	return serving ? RANK_SERVING : RANK_NONE;
 }
 
 /* Returns the entry for the service of "/service/method". A full table reuses its last entry. */
@@ -109,23 +118,51 @@ static void addresses_renew(struct addresses *a)
 	}
 }
 
+/* Returns the first address that serves and is no last resort, else the best last resort, or 0. */
+static size_t addresses_first_serving(struct addresses *a, char *service, size_t from,
+				      int64_t deadline_ns)
+{
+	const uint32_t timeout_ms = addresses_health_ms(a, deadline_ns);
+	enum rank best = RANK_NONE;
+	size_t chosen = 0;
+
+	for (size_t i = 0; a->n > 1 && i < a->n && best != RANK_SERVING; i++) {
+		const size_t at = (from + i) % a->n;
+		const enum rank rank = addresses_ask_health(
+			a->clients[at], service, best == RANK_NONE ? timeout_ms : timeout_ms / 2);
+
+		if (rank > best) {
+			best = rank;
+			chosen = at;
+		}
+	}
+	return chosen;
+}
+
 struct address_choice *addresses_choose(struct addresses *a, const char *path, int64_t deadline_ns)
 {
 	struct address_choice *choice = addresses_find_choice(a, path);
-	size_t chosen = 0;
+	const bool holds = clock_monotonic_ns() < choice->until_ns;
 
 	addresses_renew(a);
-	if (clock_monotonic_ns() < choice->until_ns)
+	if (holds && !choice->failed)
 		return choice;
-	for (size_t i = 0; a->n > 1 && i < a->n; i++) {
-		if (addresses_is_serving(a->clients[i], choice->service,
-					 addresses_health_ms(a, deadline_ns))) {
-			chosen = i;
-			break;
-		}
-	}
-	choice->client = a->clients[chosen];
-	choice->until_ns = chosen ? clock_monotonic_ns() + a->return_after_ms * CLOCK_NS_PER_MS
-				  : CLOCK_FOREVER;
+	choice->index = addresses_first_serving(a, choice->service, holds ? choice->index + 1 : 0,
+						deadline_ns);
+	choice->client = a->clients[choice->index];
+	choice->failed = false;
+	choice->since_ns = clock_monotonic_ns();
+	choice->until_ns = choice->index ? choice->since_ns + a->return_after_ms * CLOCK_NS_PER_MS
+					 : CLOCK_FOREVER;
 	return choice;
+}
+
+void addresses_note_end(const struct addresses *a, struct address_choice *choice, bool failed)
+{
+	choice->failed = failed;
+	if (failed)
+		choice->until_ns = clock_monotonic_ns() + a->return_after_ms * CLOCK_NS_PER_MS;
+	else if (choice->client->last_resort)
+		choice->until_ns = choice->since_ns +
+				   MIN(LAST_RESORT_MS, a->return_after_ms) * CLOCK_NS_PER_MS;
 }

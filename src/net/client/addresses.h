@@ -15,7 +15,9 @@
 struct address_choice {
 	char service[128];
 	struct biomatch_client *client;
-	int64_t until_ns; /* set it to 0 to end the choice */
+	size_t index; /* of client among the addresses */
+	int64_t since_ns, until_ns;
+	bool failed; /* until until_ns, the next choice asks this address last */
 };
 
 struct addresses {
@@ -29,7 +31,9 @@ struct addresses {
 int addresses_init(struct addresses *a, const struct biomatch_options *options,
 		   uint32_t return_after_ms, char message[BIOMATCH_MESSAGE_MAX]) BM_MUST_CHECK;
 void addresses_deinit(struct addresses *a);
-/* Returns the choice for a method. If no address serves, it is the first: its error says why. */
+/* Returns the choice for a method. If no address fits, it is the first: its error says why. */
 struct address_choice *addresses_choose(struct addresses *a, const char *path, int64_t deadline_ns);
+/* Notes how a try or a stream at the chosen address has ended. */
+void addresses_note_end(const struct addresses *a, struct address_choice *choice, bool failed);
 
 #endif

@@ -147,6 +147,8 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
 		call->grpc_status = header_number(value, len);
 	else if (named("biomatch-position", name, name_len))
 		header_position(call, value, len);
+	else if (named("biomatch-last-resort", name, name_len))
+		call->last_resort = true;
 	else if (named("grpc-message", name, name_len))
 		header_text(call->message, sizeof(call->message), value, len);
 	else if (named("grpc-status-details-bin", name, name_len))
@@ -353,13 +355,11 @@ int call_run_stream(struct call *call, struct connection *c, const struct target
 	return error;
 }
 
-int call_run(struct call *call, struct connection *c, const struct target *target, const char *path,
-	     int64_t deadline_ns, struct fault *fault)
+static int call_finish(struct call *call, struct connection *c, int64_t deadline_ns,
+		       struct fault *fault)
 {
-	int error = submit(call, c, target, path, deadline_ns, fault);
+	int error = connection_run(c, &call->ended, deadline_ns, fault);
 
-	if (!error)
-		error = connection_run(c, &call->ended, deadline_ns, fault);
 	if (error)
 		return error;
 	/* Answered before the request was sent whole: the rest is not wanted. */
@@ -370,4 +370,35 @@ int call_run(struct call *call, struct connection *c, const struct target *targe
 			return fault_set(fault, BM_ENOMEM, "out of memory");
 	}
 	return 0;
+}
+
+/* Returns BM_EDEADLINE if the node is frozen. A node that is only slow answers a health check. */
+static int call_watch(const struct call *call, struct connection *c, const struct target *target,
+		      int64_t patience_ns, struct fault *fault)
+{
+	struct call check = {.ready_fd = -1}; /* with the empty request */
+	int error = connection_run(c, &call->ended, clock_monotonic_ns() + patience_ns, fault);
+
+	if (error != BM_EDEADLINE)
+		return error;
+	if (c->got_goaway)
+		return 0;
+	error = submit(&check, c, target, CALL_HEALTH_PATH, CLOCK_FOREVER, fault)
+			?: call_finish(&check, c, clock_monotonic_ns() + patience_ns, fault);
+	if (error)
+		connection_close(c); /* its session still points to the check */
+	call_deinit(&check);
+	return error;
+}
+
+int call_run(struct call *call, struct connection *c, const struct target *target, const char *path,
+	     int64_t deadline_ns, int64_t patience_ns, struct fault *fault)
+{
+	int error = submit(call, c, target, path, deadline_ns, fault);
+
+	if (!error && patience_ns && clock_monotonic_ns() + 2 * patience_ns < deadline_ns)
+		error = call_watch(call, c, target, patience_ns, fault);
+	if (error)
+		return call->ended ? 0 : error; /* the answer may have come during the check */
+	return call_finish(call, c, deadline_ns, fault);
 }

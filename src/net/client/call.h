@@ -15,6 +15,8 @@
 #include "base/bytes.h"
 #include "connection.h"
 
+#define CALL_HEALTH_PATH "/grpc.health.v1.Health/Check"
+
 #define GRPC_PREFIX 5
 /* Bytes of one reply message. */
 #define CALL_MAX_REPLY       (4 << 20)
@@ -32,6 +34,7 @@ struct call {
 	char message[CALL_MAX_MESSAGE];
 	char details[CALL_MAX_DETAILS];
 	uint64_t position; /* to be sent as biomatch-at-least; then what the answer names */
+	bool last_resort;  /* the answer has the trailer biomatch-last-resort */
 
 	uint8_t reply_prefix[GRPC_PREFIX];
 	uint8_t *reply; /* NULL until its prefix is whole */
@@ -59,9 +62,12 @@ struct call {
 int call_init(struct call *call, const ProtobufCMessage *request) BM_MUST_CHECK;
 void call_deinit(struct call *call);
 
-/* Sends it and waits for the end. BM_E* of the connection; the rest is in call. */
+/*
+ * Sends it and waits for the end. BM_E* of the connection; the rest is in call. If patience_ns is
+ * not 0, a call that waits so long causes a health check, and is given up if that waits as long.
+ */
 int call_run(struct call *call, struct connection *c, const struct target *target, const char *path,
-	     int64_t deadline_ns, struct fault *fault) BM_MUST_CHECK;
+	     int64_t deadline_ns, int64_t patience_ns, struct fault *fault) BM_MUST_CHECK;
 /* The same for a stream, until no message comes for idle_ms. */
 int call_run_stream(struct call *call, struct connection *c, const struct target *target,
 		    const char *path, uint32_t idle_ms, struct fault *fault) BM_MUST_CHECK;

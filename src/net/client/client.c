@@ -16,7 +16,7 @@
 
 /* The pause before a new connection, after one that failed. */
 #define CLIENT_PAUSE_FIRST_MS   50
-#define CLIENT_PAUSE_LONGEST_MS 2000
+#define CLIENT_PAUSE_LONGEST_MS 1000
 /* Requests of BulkEnrol that may be unanswered before its first response. */
 #define CLIENT_FIRST_WINDOW 8
 
@@ -102,6 +102,7 @@ static int client_back_off(struct biomatch_client *client, int64_t deadline_ns)
 /* Sets the pause before the next connection by how a call has ended. */
 static void client_note_end(struct biomatch_client *client, const struct call *call, int error)
 {
+	client->last_resort = call->last_resort;
 	if (call->answered) {
 		client->failures = 0;
 		client->retry_ns = 0;
@@ -136,12 +137,15 @@ static int connect_client(struct biomatch_client *client, int64_t deadline_ns)
 static int attempt(struct biomatch_client *client, struct call *call, const char *path,
 		   int64_t deadline_ns)
 {
-	int error = connect_client(client, deadline_ns);
+	const int64_t frozen_ns = client->patience_ns
+					  ? clock_monotonic_ns() + 2 * client->patience_ns
+					  : CLOCK_FOREVER;
+	int error = connect_client(client, frozen_ns < deadline_ns ? frozen_ns : deadline_ns);
 
 	if (error)
 		return error;
 	error = call_run(call, &client->connection, &client->target, path, deadline_ns,
-			 &client->fault);
+			 client->patience_ns, &client->fault);
 	/*
 	 * A late call ends its connection too: that stops the work at the other end,
 	 * and the connection may be why it was late.

@@ -16,7 +16,7 @@
 #define ALL_TRIES_MS     15000
 #define RETURN_AFTER_MS  10000
 #define PAUSE_FIRST_MS   200
-#define PAUSE_LONGEST_MS 5000
+#define PAUSE_LONGEST_MS 1000
 
 struct biomatch_service {
 	struct addresses addresses;
@@ -83,6 +83,19 @@ bool biomatch_status_is_retryable(const struct biomatch_status *status)
 	       failover_has_reason(status, BM_EFOLLOWER);
 }
 
+static bool failover_ends_choice(const struct biomatch_status *status)
+{
+	/* A repeat at the same node would fail again, but another has its own disk and pack. */
+	static const int faults[] = {BM_EFULL, BM_EMAPFULL, BM_ECORRUPT,
+				     BM_EKEY,  BM_EMODEL,   BM_EPACK};
+
+	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
+		if (failover_has_reason(status, faults[i]))
+			return true;
+	}
+	return biomatch_status_is_retryable(status);
+}
+
 /* Returns the status for a failure on the caller's side. */
 static struct biomatch_status failover_status_of(int error)
 {
@@ -102,15 +115,6 @@ static int failover_add_id(struct biomatch_service *service, const ProtobufCMess
 	return request_id_add(&service->copy, request);
 }
 
-static struct address_choice *failover_begin_try(struct biomatch_service *service, const char *path,
-						 int64_t end_ns)
-{
-	struct address_choice *choice = addresses_choose(&service->addresses, path, end_ns);
-
-	choice->client->position = service->position;
-	return choice;
-}
-
 static void failover_end_try(struct biomatch_service *service, struct address_choice *choice,
 			     int error, struct arena *arena, struct biomatch_status *status)
 {
@@ -121,8 +125,10 @@ static void failover_end_try(struct biomatch_service *service, struct address_ch
 		*status = failover_status_of(error);
 		status->message = arena_strndup(arena, text, strlen(text)) ?: status->message;
 	}
-	if (biomatch_status_is_retryable(status))
-		choice->until_ns = 0;
+	/* If a proxy has sent this status, a new connection may reach another one. */
+	if (status->code == GRPC_UNAVAILABLE && !*status->reason)
+		connection_close(&choice->client->connection);
+	addresses_note_end(&service->addresses, choice, failover_ends_choice(status));
 }
 
 /* A service that does not reach the position may have been restored from before it. */
@@ -137,7 +143,8 @@ static void failover_end_call(struct biomatch_service *service,
 struct tries {
 	int64_t end_ns;
 	uint32_t pause_ms;
-	bool elsewhere; /* one repeat needs no pause, since another address may answer */
+	uint32_t tried; /* a bit for each address that has failed since the last pause */
+	struct biomatch_status failure; /* its code is GRPC_OK before the first one */
 };
 
 static void failover_sleep_until(int64_t due_ns)
@@ -146,24 +153,46 @@ static void failover_sleep_until(int64_t due_ns)
 		(void)poll(NULL, 0, clock_poll_timeout(due_ns));
 }
 
-/* Waits until the next try is due. Returns false if there is none. */
-static bool failover_await_repeat(struct tries *tries, const struct biomatch_status *status)
+/* Returns true if the failure of a try becomes that of the call. */
+static bool failover_replaces(const struct tries *tries, const struct biomatch_status *status)
 {
-	int64_t due_ns = clock_monotonic_ns();
+	/* The last try may be too short to learn again why no connection can be made. */
+	if (status->code == GRPC_DEADLINE_EXCEEDED)
+		return tries->failure.code != GRPC_UNAVAILABLE || *tries->failure.reason;
+	return biomatch_status_is_retryable(status) || !tries->tried;
+}
 
-	if (!biomatch_status_is_retryable(status))
-		return false;
-	if (tries->elsewhere && !status->retry_ms) {
-		tries->elsewhere = false;
-	} else {
-		due_ns +=
-			backoff_jitter_ms(MAX(tries->pause_ms, status->retry_ms)) * CLOCK_NS_PER_MS;
-		tries->pause_ms = MIN(2 * tries->pause_ms, PAUSE_LONGEST_MS);
-	}
-	if (due_ns >= tries->end_ns)
+/* Returns false at once if no try can follow the pause. */
+static bool failover_pause(struct tries *tries)
+{
+	const uint32_t pause_ms = backoff_jitter_ms(MAX(tries->pause_ms, tries->failure.retry_ms));
+	const int64_t due_ns = clock_monotonic_ns() + pause_ms * CLOCK_NS_PER_MS;
+
+	if (!biomatch_status_is_retryable(&tries->failure) || due_ns >= tries->end_ns)
 		return false;
 	failover_sleep_until(due_ns);
+	tries->pause_ms = MIN(2 * tries->pause_ms, PAUSE_LONGEST_MS);
+	tries->tried = 0;
 	return true;
+}
+
+/* Returns the address of the next try once that is due, or NULL with the call's final status. */
+static struct address_choice *failover_await_repeat(struct addresses *addresses, const char *path,
+						    struct tries *tries,
+						    struct address_choice *choice,
+						    struct biomatch_status *status)
+{
+	if (!choice->failed)
+		return NULL;
+	if (failover_replaces(tries, status))
+		tries->failure = *status;
+	*status = tries->failure;
+	tries->tried |= 1U << choice->index;
+	if (clock_monotonic_ns() < tries->end_ns)
+		choice = addresses_choose(addresses, path, tries->end_ns);
+	if (!(tries->tried & (1U << choice->index)) && clock_monotonic_ns() < tries->end_ns)
+		return choice;
+	return failover_pause(tries) ? choice : NULL;
 }
 
 static ProtobufCMessage *failover_call(struct biomatch_service *service, uint32_t limit_ms,
@@ -171,8 +200,9 @@ static ProtobufCMessage *failover_call(struct biomatch_service *service, uint32_
 				       const ProtobufCMessageDescriptor *reply_type,
 				       struct arena *arena, struct biomatch_status *status)
 {
-	struct tries tries = {clock_monotonic_ns() + limit_ms * CLOCK_NS_PER_MS, PAUSE_FIRST_MS,
-			      service->addresses.n > 1};
+	struct tries tries = {.end_ns = clock_monotonic_ns() + limit_ms * CLOCK_NS_PER_MS,
+			      .pause_ms = PAUSE_FIRST_MS};
+	struct address_choice *choice;
 	ProtobufCMessage *reply;
 	int error = failover_add_id(service, &request);
 
@@ -180,17 +210,23 @@ static ProtobufCMessage *failover_call(struct biomatch_service *service, uint32_
 		*status = failover_status_of(error);
 		return NULL;
 	}
+	choice = addresses_choose(&service->addresses, path, tries.end_ns);
+	/* Only the first try is watched: on a slow link, its request can hold up a health check. */
+	if (service->addresses.n > 1)
+		choice->client->patience_ns = service->one_try_ms * CLOCK_NS_PER_MS / 5;
 	do {
-		struct address_choice *choice = failover_begin_try(service, path, tries.end_ns);
 		const uint32_t left_ms = (uint32_t)clock_poll_timeout(tries.end_ns) ?: 1;
 
 		/* The pauses of this loop replace those of the client. */
 		choice->client->retry_ns = 0;
+		choice->client->position = service->position;
 		error = biomatch_client_call(choice->client, path, request, reply_type,
 					     MIN(left_ms, service->one_try_ms), arena, &reply,
 					     status);
+		choice->client->patience_ns = 0;
 		failover_end_try(service, choice, error, arena, status);
-	} while (failover_await_repeat(&tries, status));
+		choice = failover_await_repeat(&service->addresses, path, &tries, choice, status);
+	} while (choice);
 	failover_end_call(service, status);
 	return reply;
 }
@@ -337,7 +373,8 @@ int biomatch_service_stream(struct biomatch_service *service, const char *path,
 		*status = failover_status_of(error);
 		return 0;
 	}
-	choice = failover_begin_try(service, path, CLOCK_FOREVER);
+	choice = addresses_choose(&service->addresses, path, CLOCK_FOREVER);
+	choice->client->position = service->position;
 	error = biomatch_client_stream(choice->client, path, request, message_type, &relayed, arena,
 				       status);
 	failover_end_try(service, choice, error, arena, status);

@@ -20,6 +20,8 @@ struct biomatch_client {
 	struct fault fault;
 	/* If true, replies may be large, and streams keep the position and BulkEnrol's window. */
 	bool in_service;
+	bool last_resort;    /* the last answer had the trailer biomatch-last-resort */
+	int64_t patience_ns; /* for call_run; a connection then has twice this time to open */
 };
 
 #endif

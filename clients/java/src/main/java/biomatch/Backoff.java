@@ -9,23 +9,25 @@ import java.util.concurrent.TimeUnit;
 /** The times of one call: the deadline of each try, and the pauses between them. */
 final class Backoff {
   private static final long FIRST_MS = 200;
-  private static final long LONGEST_MS = 5000;
+  private static final long LONGEST_MS = 1000;
 
   private final long begun = System.nanoTime();
   private final Duration oneTry;
   private final Duration allTries;
-  private boolean elsewhere;
   private long pauseMs = FIRST_MS;
 
-  /** Begins a call. If it can go elsewhere, one repeat has no pause. */
-  Backoff(Duration oneTry, Duration allTries, boolean elsewhere) {
+  /** Begins a call. */
+  Backoff(Duration oneTry, Duration allTries) {
     this.oneTry = oneTry;
     this.allTries = allTries;
-    this.elsewhere = elsewhere;
   }
 
   Duration left() {
     return allTries.minusNanos(System.nanoTime() - begun);
+  }
+
+  boolean isOver() {
+    return left().toMillis() <= 0;
   }
 
   Duration nextTry() {
@@ -49,10 +51,6 @@ final class Backoff {
   }
 
   private long nextPause(long askedMs) {
-    if (elsewhere && askedMs == 0) {
-      elsewhere = false;
-      return 0;
-    }
     long least = Math.max(pauseMs, askedMs);
     pauseMs = Math.min(2 * pauseMs, LONGEST_MS);
     // The jitter keeps a hall full of kiosks from coming back at the same moment.

@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.ProxyDetector;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -18,14 +19,40 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
-/** A channel to each address, made again when the certificate, the key or the CA is renewed. */
+/** A channel to each address, made again when it has failed, or when the files are renewed. */
 final class Channels {
+  /** The age at which a silent channel is replaced. A slow handshake gets time to finish. */
+  private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  private static final class Link {
+    private final ManagedChannel channel;
+    private final long made = System.nanoTime();
+    private volatile boolean lost;
+    private volatile boolean silent;
+
+    Link(ManagedChannel channel) {
+      this.channel = channel;
+    }
+
+    void note(BiomatchException error) {
+      Status.Code code = error != null && error.reasonName().isEmpty() ? error.code() : null;
+      lost = code == Status.Code.UNAVAILABLE;
+      silent = code == Status.Code.DEADLINE_EXCEEDED;
+    }
+
+    /** A failed channel waits up to two minutes before it connects again. A new one does not. */
+    boolean hasFailed() {
+      return lost || silent && System.nanoTime() - made >= SILENT_NANOS
+          || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
+    }
+  }
+
   private final Path ca;
   private final Identity.Store store;
   private final ProxyDetector proxy;
-  private final Map<String, ManagedChannel> current = new HashMap<>();
+  private final Map<String, Link> current = new HashMap<>();
   private final List<ManagedChannel> former = new ArrayList<>();
   private KeyFiles lastRead;
   private SslContext tls;
@@ -39,7 +66,8 @@ final class Channels {
   }
 
   /** Starts a call under the lock, so that no renewal shuts its channel down first. */
-  synchronized <T> T start(String address, Function<Channel, T> call) {
+  synchronized <T> T start(
+      String address, Exchange.Observer observer, BiFunction<Channel, Exchange.Observer, T> call) {
     if (closed) {
       throw closedError();
     }
@@ -48,17 +76,19 @@ final class Channels {
     } catch (IOException halfRenewed) {
       System.getLogger("biomatch").log(Level.DEBUG, "the former keys stay in use", halfRenewed);
     }
-    ManagedChannel channel = current.get(address);
-    // A failed channel waits up to two minutes before it connects again. A new one does not wait.
-    if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+    if (current.containsKey(address) && current.get(address).hasFailed()) {
       retire(address);
     }
-    return call.apply(current.computeIfAbsent(address, this::connect));
+    Link link = current.computeIfAbsent(address, absent -> new Link(connect(absent)));
+    return call.apply(link.channel, (trailers, error) -> {
+      link.note(error);
+      observer.ended(trailers, error);
+    });
   }
 
   synchronized void close() {
     closed = true;
-    current.values().forEach(ManagedChannel::shutdownNow);
+    current.values().forEach(link -> link.channel.shutdownNow());
     former.forEach(ManagedChannel::shutdownNow);
   }
 
@@ -85,7 +115,7 @@ final class Channels {
   /** Closes a channel once its last call has ended. */
   private void retire(String address) {
     former.removeIf(ManagedChannel::isTerminated);
-    former.add(current.remove(address).shutdown());
+    former.add(current.remove(address).channel.shutdown());
   }
 
   private ManagedChannel connect(String address) {

@@ -64,7 +64,7 @@ public final class Client extends Calls implements AutoCloseable {
   public CompletableFuture<AwaitCaseResponse> awaitVerdictAsync(
       String purpose, String caseId, Duration timeout) {
     var request = AwaitCaseRequest.newBuilder().setPurpose(purpose).setCaseId(caseId).build();
-    var times = new Backoff(oneTry, Builder.positive("timeout", timeout), false);
+    var times = new Backoff(oneTry, Builder.positive("timeout", timeout));
     // Each call is short, so that its pauses stay short during an outage.
     return tasks.start(() -> new Verdicts(times, caseId,
         id -> repeat("biomatch.v1.CaseService/AwaitCase", request.toBuilder().setCaseId(id).build(),
@@ -80,18 +80,22 @@ public final class Client extends Calls implements AutoCloseable {
       String name, Message request, R response, Duration limit) {
     var method = Exchange.method(MethodType.UNARY, name, response);
     Message named = RequestIds.named(request);
-    var backoff = new Backoff(oneTry, limit, failover.hasSeveral());
-    return new Repeats<>(backoff, position, () -> once(method, named, backoff)).run();
+    var backoff = new Backoff(oneTry, limit);
+    return new Repeats<R>(backoff, position,
+        () -> failover.choose(method.getServiceName(), backoff.left()),
+        (address, isFirst) -> once(method, named, backoff, address, isFirst)).run();
   }
 
-  /** Makes one try. Its deadline is set last, because health checks take time. */
-  private <R> CompletableFuture<R> once(
-      MethodDescriptor<Message, R> method, Message request, Backoff backoff) {
-    return failover.choose(method.getServiceName(), backoff.left()).thenCompose(address -> {
-      var call = channels.start(address, channel ->
-          new Unary<>(channel, method, backoff.nextTry(), position.headers(), observer(method)));
-      return call.ask(request);
-    });
+  private <R> CompletableFuture<R> once(MethodDescriptor<Message, R> method, Message request,
+      Backoff backoff, String address, boolean isFirst) {
+    var call = channels.start(address, observer(method, address), (channel, observer) ->
+        new Unary<>(channel, method, backoff.nextTry(), position.headers(), observer));
+    var answer = call.ask(request);
+    // Only the first try is watched: on a slow link, the request itself can hold up a health check.
+    if (isFirst) {
+      failover.watch(method.getServiceName(), address, oneTry.dividedBy(5), call, answer);
+    }
+    return answer;
   }
 
   @Override
@@ -113,17 +117,16 @@ public final class Client extends Calls implements AutoCloseable {
   }
 
   private <R extends Message> Exchange<R> open(MethodDescriptor<Message, R> method) {
-    var address = tasks.start(() -> failover.choose(method.getServiceName(), allTries));
-    return channels.start(Tasks.await(address),
-        channel -> new Exchange<>(channel, method, allTries, position.headers(), observer(method)));
+    String address =
+        Tasks.await(tasks.start(() -> failover.choose(method.getServiceName(), allTries)));
+    return channels.start(address, observer(method, address), (channel, observer) ->
+        new Exchange<>(channel, method, allTries, position.headers(), observer));
   }
 
-  private Exchange.Observer observer(MethodDescriptor<Message, ?> method) {
+  private Exchange.Observer observer(MethodDescriptor<Message, ?> method, String address) {
     return (trailers, error) -> {
       position.note(trailers);
-      if (error != null && error.isRetryable()) {
-        failover.forget(method.getServiceName());
-      }
+      failover.note(method.getServiceName(), address, trailers, error);
       if (error != null && method.getType() != MethodType.UNARY) {
         position.failed(error);
       }

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /** Attempts with pauses between them. No thread waits meanwhile. */
 abstract class Loop<R> {
   /** The common pool may be busy with the program's own work. */
-  private static final Executor THREADS = Executors.newCachedThreadPool(work -> {
+  static final Executor THREADS = Executors.newCachedThreadPool(work -> {
     var thread = new Thread(work, "biomatch-repeat");
     thread.setDaemon(true);
     return thread;

@@ -1,27 +1,51 @@
 package biomatch;
 
 import io.grpc.Status;
-import java.io.IOException;
+import java.util.HashSet;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Repeats a request until it is answered, cannot be answered, or the time is over. */
 final class Repeats<R> extends Loop<R> {
+  interface Try<R> {
+    CompletableFuture<R> at(String address, boolean isFirst);
+  }
+
   private final Backoff backoff;
   private final Position position;
-  private final Supplier<CompletableFuture<R>> ask;
-  private BiomatchException notConnected;
+  private final Supplier<CompletableFuture<String>> choose;
+  private final Try<R> ask;
+  private final Set<String> triedSincePause = new HashSet<>();
+  private String address;
+  private BiomatchException last;
 
-  Repeats(Backoff backoff, Position position, Supplier<CompletableFuture<R>> ask) {
+  Repeats(
+      Backoff backoff, Position position, Supplier<CompletableFuture<String>> choose, Try<R> ask) {
     this.backoff = backoff;
     this.position = position;
+    this.choose = choose;
     this.ask = ask;
   }
 
+  /** Makes one try. If it fails, the next address is chosen at once: the pause depends on it. */
   @Override
   CompletableFuture<R> attempt() {
-    return ask.get();
+    if (address == null) {
+      return chooseAnd(this::attempt);
+    }
+    var answer = ask.at(address, last == null);
+    return answer.exceptionallyCompose(failure -> {
+      if (!(Tasks.cause(failure) instanceof BiomatchException e && Failover.endsChoice(e))) {
+        return answer;
+      }
+      if (last == null || replacesLast(e)) {
+        last = e;
+      }
+      triedSincePause.add(address);
+      return backoff.isOver() ? answer : chooseAnd(() -> answer);
+    });
   }
 
   @Override
@@ -29,14 +53,33 @@ final class Repeats<R> extends Loop<R> {
     if (error == null) {
       return OptionalLong.empty();
     }
-    OptionalLong pause = backoff.pause(error);
-    if (pause.isEmpty()) {
-      position.failed(error);
-      // The last try may be too short to learn again why no connection can be made.
-      boolean timedOut = error.code() == Status.Code.DEADLINE_EXCEEDED;
-      throw timedOut && notConnected != null ? notConnected : error;
+    if (last == null || !Failover.endsChoice(error)) {
+      throw error;
     }
-    notConnected = error.getCause() instanceof IOException ? error : null;
+    if (!triedSincePause.contains(address) && !backoff.isOver()) {
+      return OptionalLong.of(0);
+    }
+    OptionalLong pause = backoff.pause(last);
+    if (pause.isEmpty()) {
+      position.failed(last);
+      throw last;
+    }
+    triedSincePause.clear();
     return pause;
+  }
+
+  private CompletableFuture<R> chooseAnd(Supplier<CompletableFuture<R>> next) {
+    return choose.get().thenCompose(chosen -> {
+      address = chosen;
+      return next.get();
+    });
+  }
+
+  private boolean replacesLast(BiomatchException error) {
+    if (error.code() == Status.Code.DEADLINE_EXCEEDED) {
+      // The last try may be too short to learn again why no connection can be made.
+      return last.code() != Status.Code.UNAVAILABLE || !last.reasonName().isEmpty();
+    }
+    return error.isRetryable() || triedSincePause.isEmpty();
   }
 }

@@ -21,6 +21,7 @@ final class Unary<R> extends ClientCall.Listener<R> {
   private final CompletableFuture<R> result = new CompletableFuture<>();
   private final ClientCall<Message, R> call;
   private final Exchange.Observer observer;
+  private volatile Status givenUp;
   private R response;
   private int responses;
 
@@ -39,6 +40,12 @@ final class Unary<R> extends ClientCall.Listener<R> {
     return result;
   }
 
+  /** Cancels the try, which then fails with this status. Call it only after {@link #ask}. */
+  void giveUp(Status status) {
+    givenUp = status;
+    call.cancel(status.getDescription(), null);
+  }
+
   @Override
   public void onMessage(R message) {
     response = message;
@@ -48,6 +55,9 @@ final class Unary<R> extends ClientCall.Listener<R> {
   @Override
   public void onClose(Status status, Metadata trailers) {
     Status outcome = status.isOk() && responses != 1 ? NOT_ONE : status;
+    if (givenUp != null && status.getCode() == Status.Code.CANCELLED) {
+      outcome = givenUp;
+    }
     BiomatchException error = outcome.isOk() ? null : BiomatchException.of(outcome, trailers);
     try {
       observer.ended(trailers, error);

@@ -47,7 +47,7 @@ final class Verdicts extends Loop<AwaitCaseResponse> {
 
   @Override
   CompletableFuture<AwaitCaseResponse> attempt() {
-    over = times.left().toMillis() <= 0;
+    over = times.isOver();
     if (over) {
       throw BiomatchException.of(Status.DEADLINE_EXCEEDED.withDescription(last), new Metadata());
     }
