@@ -9,12 +9,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import addresses, calls, dictionaries, renewal, streams, tasks, verdicts
+from . import absences, addresses, calls, dictionaries, renewal, streams, tasks, verdicts
 from .driver import Driver, Hung, Unsupported, Wrong
 from .office import Office, Programs, SetupError
 from .scene import CASES, Case, Scene
 
-ORDER = [module.__name__ for module in (calls, addresses, streams, verdicts, renewal, tasks, dictionaries)]
+ORDER = [module.__name__ for module in (calls, addresses, absences, streams, verdicts, renewal, tasks, dictionaries)]
 
 
 def parse() -> argparse.Namespace:

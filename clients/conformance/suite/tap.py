@@ -52,12 +52,13 @@ class Tap(grpc.GenericRpcHandler):
         self.asked: list[str] = []  # the services whose health was asked
         self.not_serving: set[str] = set()
         self.frozen = False
+        self.last_resort = ""  # the reason in the trailer of every answer
         # This socket keeps the port from other programs while the tap is stopped.
         self._holder = socket.socket()
         self._holder.bind(("127.0.0.1", 0))
         self._holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
-        self._port = self._holder.getsockname()[1]
-        self.address = f"127.0.0.1:{self._port}"
+        self.port = self._holder.getsockname()[1]
+        self.address = f"127.0.0.1:{self.port}"
         self.start()
 
     def start(self) -> None:
@@ -77,7 +78,7 @@ class Tap(grpc.GenericRpcHandler):
     def is_connected(self, call: Record) -> bool:
         """Whether the connection of this call is still established."""
         rows = (line.split() for table in Path("/proc/net").glob("tcp*") for line in table.read_text().splitlines())
-        return any((row[1][-4:], row[2][-4:], row[3]) == (f"{self._port:04X}", f"{call.port:04X}", "01") for row in rows)
+        return any((row[1][-4:], row[2][-4:], row[3]) == (f"{self.port:04X}", f"{call.port:04X}", "01") for row in rows)
 
     def service(self, details: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler:
         # On the wire, every kind of call is a pair of streams.
@@ -98,7 +99,8 @@ class Tap(grpc.GenericRpcHandler):
                 fault = Fault.of(failure)
         if plan.hang:
             record.ended.wait()
-        trailers = {DETAILS: fault and fault.details, "biomatch-position": plan.position and str(plan.position)}
+        trailers = {DETAILS: fault and fault.details, "biomatch-position": plan.position and str(plan.position),
+                    "biomatch-last-resort": self.last_resort}
         context.set_trailing_metadata([(name, value) for name, value in trailers.items() if value])
         if fault:
             context.abort(fault.code, fault.text)

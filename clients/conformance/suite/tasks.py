@@ -4,9 +4,9 @@ import time
 from typing import Callable
 
 from google.protobuf.message import Message
-from grpc import StatusCode
 
-from .messages import Fault, frame, item, path_of, verify
+from .addresses import overloaded
+from .messages import frame, item, path_of, verify
 from .scene import LONG, Scene, case, packed, require, same
 from .streams import CHANGES
 from .tap import Plan
@@ -27,10 +27,6 @@ def cancel_when(scene: Scene, condition: Callable[[], object], command: list[obj
     scene.wait_for(lambda: condition() or scene.driver.has_printed(), "the client does not ask")
     scene.release(name)
     scene.finish("cancelled")
-
-
-def overloaded(seconds: float) -> Plan:
-    return Plan(Fault.invented(StatusCode.RESOURCE_EXHAUSTED, "OVERLOADED", round(1000 * seconds)))
 
 
 @case(optional=True)
