@@ -19,6 +19,7 @@
 #include "policy/review.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
+#include "store/writer/writer.h"
 
 /* Ticks from a refused file of revocation lists to the next try. */
 #define CRL_RETRY 30
@@ -292,8 +293,7 @@ static int daemon_reload_map_size(struct daemon *daemon, uint64_t bytes)
 	return error;
 }
 
-/* Of the configuration itself the size of the map and what is logged can change while it is used.
- */
+/* A reload applies only the map's size, the log's level and max_age. */
 static void daemon_reload_configuration(struct daemon *daemon, const char *config)
 {
 	char message[CONF_MESSAGE_LEN] = "";
@@ -304,6 +304,8 @@ static void daemon_reload_configuration(struct daemon *daemon, const char *confi
 		log_error("configuration_refused", "message=%s", message);
 	} else {
 		log_set_level(conf->log.level);
+		writer_set_max_age(daemon->writer, daemon->log ? conf->store.postgresql.max_age
+							       : conf->follow.max_age);
 		error = daemon_reload_map_size(daemon, conf->store.map_size);
 		conf_close(conf);
 	}

@@ -30,7 +30,8 @@ static void transport_finish(void *ctx, enum grpc_status status, const char *mes
 	const struct net_status end = {.code = status,
 				       .message = message,
 				       .details = details,
-				       .position = service_position(joint->service)};
+				       .position = service_position(joint->service),
+				       .last_resort = service_last_resort(joint->service)};
 
 	net_call_finish(joint->net, &end);
 }

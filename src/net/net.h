@@ -57,9 +57,10 @@ struct net_peer {
  */
 struct net_status {
 	enum grpc_status code;
-	const char *message;  /* plain text, percent-encoded on the wire; NULL for none */
-	struct bytes details; /* google.rpc.Status for grpc-status-details-bin, or empty */
-	uint64_t position;    /* for the trailer biomatch-position; 0 for none */
+	const char *message;     /* plain text, percent-encoded on the wire; NULL for none */
+	struct bytes details;    /* google.rpc.Status for grpc-status-details-bin, or empty */
+	uint64_t position;       /* for the trailer biomatch-position; 0 for none */
+	const char *last_resort; /* static, for the trailer biomatch-last-resort; or NULL */
 };
 
 struct net_handler {

@@ -16,7 +16,7 @@
 #define CALL_UNSENT_MAX ((size_t)1 << 20)
 #define CONN_UNSENT_MAX ((size_t)4 << 20)
 
-#define STREAM_MAX_TRAILERS 4
+#define STREAM_MAX_TRAILERS 5
 
 /* A message of the handler's for the loop. */
 struct message_post {
@@ -80,6 +80,8 @@ static size_t stream_add_trailers(const struct net_call *call, nghttp2_nv *nva, 
 		nva[n++] = stream_header("grpc-status-details-bin", call->details);
 	if (*call->position)
 		nva[n++] = stream_header("biomatch-position", call->position);
+	if (call->last_resort)
+		nva[n++] = stream_header("biomatch-last-resort", call->last_resort);
 	return n;
 }
 
@@ -413,6 +415,7 @@ static void stream_run_finish(struct loop_post *post)
 	if (!call->answered) {
 		call->status_message = end->message;
 		call->details = end->details;
+		call->last_resort = end->last_resort;
 		if (end->position)
 			snprintf(call->position, sizeof(call->position), "%" PRIu64, end->position);
 		stream_answer(call, end->code);
@@ -452,6 +455,7 @@ void net_call_finish(struct net_call *call, const struct net_status *status)
 	end->post.run = stream_run_finish;
 	end->code = status->code;
 	end->position = status->position;
+	end->last_resort = status->last_resort;
 	end->message = stream_encode_message(call, status);
 	if (!call->connect.is_used && details->len && details->len <= NET_STATUS_DETAILS_MAX)
 		end->details = grpc_binary_encode(details->data, details->len);

@@ -33,6 +33,7 @@ struct finish_post {
 	char *message; /* percent-encoded; for Connect, the whole error in JSON */
 	char *details; /* in base64 */
 	uint64_t position;
+	const char *last_resort;
 };
 
 enum stream_encoding { STREAM_IDENTITY, STREAM_GZIP, STREAM_UNSUPPORTED };
@@ -73,7 +74,7 @@ struct connect_fault {
 };
 
 struct connect_head {
-	nghttp2_nv fields[8]; /* :status is the first */
+	nghttp2_nv fields[9]; /* :status is the first */
 	size_t n;
 	char status[STREAM_NUMBER_MAX], length[STREAM_NUMBER_MAX];
 };
@@ -126,6 +127,7 @@ struct net_call {
 	struct chunk *out, **out_tail;
 	int64_t moved_ns; /* when the client last took some, or there first was some */
 	enum grpc_status code;
+	const char *last_resort; /* static; NULL for none */
 	char *status_message, *details;
 	char position[STREAM_NUMBER_MAX]; /* "" for none */
 	struct bytes body;                /* what is left of a file, or of an answer of Connect */

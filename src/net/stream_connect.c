@@ -164,6 +164,8 @@ void connect_make_head(struct net_call *call, struct connect_head *head)
 		connect_add(head, "accept-encoding", STREAM_ENCODINGS);
 	if (*call->position)
 		connect_add(head, "trailer-biomatch-position", call->position);
+	if (call->last_resort)
+		connect_add(head, "trailer-biomatch-last-resort", call->last_resort);
 	if (call->is_head)
 		call->body.len = 0;
 }

@@ -305,6 +305,8 @@ int service_call_open(struct service *service, const char *path, const struct se
 bool service_call_only_waits(const struct service_call *call);
 /* The position that the answer of a call carries: it shows nothing later. Any thread. */
 uint64_t service_position(const struct service *service);
+/* Returns why clients should prefer another daemon, as static text; or NULL. Any thread. */
+const char *service_last_resort(const struct service *service);
 /* Whether more than one message may come, for as long as the caller likes. */
 bool service_call_takes_messages(const struct service_call *call);
 /* One request message; data is malloc'ed and becomes the service's. */

@@ -376,8 +376,8 @@ store.postgresql:
       default: 40s
       range: [3s, 1d]
       text: >-
-        How old what this daemon reads may be while it cannot reach the log. Then it answers LOG_STALE. Choose more than
-        a failover of PostgreSQL takes.
+        How old what this daemon reads may be while it cannot reach the log. Then it answers LOG_STALE. Set 1h, so that
+        gates work on while PostgreSQL is repaired. A restart does not renew the time. Read again on SIGHUP.
     allow_single:
       kind: bool
       default: false
@@ -577,10 +577,12 @@ audit:
         second, or before it. With before, no decision is made while the log cannot be written.
     unshipped:
       kind: count
-      default: 100000
+      default: 100000000
       range: [1000, 100000000]
       tuning: true
-      text: Entries that the log may lack. Beyond that, decisions are answered LOG_UNAVAILABLE.
+      text: >-
+        Entries that the log may lack. Beyond that, decisions are answered LOG_UNAVAILABLE. A low number closes the
+        gates before `store.postgresql.max_age` has passed.
 
 follow:
   title: being a standby
@@ -611,7 +613,9 @@ follow:
       kind: duration
       default: 10s
       range: [2s, 1d]
-      text: A standby whose data is older than this answers no reads (STANDBY_STALE).
+      text: >-
+        A standby whose data is older than this answers no reads (STANDBY_STALE). `biomatch standby prepare` sets 1h. A
+        restart does not renew the time. Read again on SIGHUP.
 
 changes:
   title: the change log

@@ -208,7 +208,7 @@ int init_add_follow(const struct cli *cli, const char *config, const char *leade
 	if (settings_open(cli, config, &s.tree))
 		return EXIT_LOCAL;
 	server = settings_read_address(s.tree, "server", SETTINGS_SERVER);
-	settings_add(&s, "follow", "max_age", "15m");
+	settings_add(&s, "follow", "max_age", "1h");
 	settings_add(&s, "follow", "purpose", purpose);
 	settings_add(&s, "follow", "ca", "pki/ca.pem");
 	settings_add(&s, "follow", "private_key", "pki/standby.key");

@@ -96,7 +96,13 @@ static bool health_changes_served(struct service *service)
 	struct writer_log_stat log;
 
 	writer_log_stat(service->options.writer, &log);
-	return !writer_may_change(service->options.writer) && (!log.is_shared || log.connected);
+	return !writer_may_change(service->options.writer) && (!log.is_shared || log.connected) &&
+	       !writer_contact(service->options.writer).is_cut_off;
+}
+
+const char *service_last_resort(const struct service *service)
+{
+	return writer_contact(service->options.writer).is_cut_off ? "CUT_OFF" : NULL;
 }
 
 /* Under the service's lock, for draining. */

@@ -318,6 +318,9 @@ static uint32_t pair_follow(struct pair *pair)
 	const bool was_connected = pair_stream(pair);
 	const uint32_t longest = pair_longest_retry_ms[end->kind];
 
+	/* A standby that its leader has turned away does not answer after a restart. */
+	if (!was_connected && end->kind != LINK_REFUSED && !follow_look(pair->follow).refusal)
+		writer_set_lost(pair->writer);
 	if (pair_has_news(pair, was_connected ? 0 : PAIR_LOG_NS))
 		log_error("standby_disconnected", "leader=%s reason=%s message=%s",
 			  pair->service->options.leader.target, end->reason, end->message);

@@ -99,8 +99,8 @@ static int promote_apply(struct service_call *call, struct db_txn *txn, struct o
 	promotion->at_ms = clock_wall_ms();
 	promotion->before = pair_look(call->service->pair);
 	promotion->peer = service_peer_state(call->service);
-	promotion->doubt =
-		promotion->before.refusal ? promotion->before.refusal : writer_may_read(writer);
+	promotion->doubt = promotion->before.refusal ? promotion->before.refusal
+						     : writer_may_take_over(writer);
 	if (promotion->doubt && !request->force)
 		return promote_refuse(call, promotion);
 	error = promote_store(call, txn, promotion);

@@ -102,6 +102,10 @@ int audit_finish_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t
 
 /* Puts back the next entry, packed, after the transaction that had made it was undone. */
 int audit_restore(struct db_txn *txn, struct bytes packed) BM_MUST_CHECK;
+/* Removes the entries from this number on, while a log is being restored from its copy. */
+int audit_cut_back(struct db_txn *txn, uint64_t first) BM_MUST_CHECK;
+/* Appends a packed entry under a new number, with the original in `remains`. None may be signed. */
+int audit_append_again(struct db_txn *txn, struct bytes packed) BM_MUST_CHECK;
 /* Adds that what the entries of these numbers say was not done, for this error. */
 #define AUDIT_MAX_WITHDRAWN 256
 int audit_withdraw(struct db_txn *txn, uint64_t first, uint64_t last, int64_t now_ms,

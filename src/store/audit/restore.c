@@ -32,6 +32,41 @@ int audit_restore(struct db_txn *txn, struct bytes packed)
 	return error;
 }
 
+int audit_cut_back(struct db_txn *txn, uint64_t first)
+{
+	uint64_t oldest, last = 0;
+	const int error = audit_range(txn, &oldest, &last);
+	uint8_t key[8];
+
+	for (; !error && first <= last; first++) {
+		bytes_put_be64(key, first);
+		db_delete(txn, DB_AUDIT, (struct bytes){key, sizeof(key)});
+	}
+	return error ?: txn->error;
+}
+
+int audit_append_again(struct db_txn *txn, struct bytes packed)
+{
+	Biomatch__V1__AuditEntry *entry;
+	struct audit_receipt receipt;
+	struct arena arena;
+	int error;
+
+	arena_init(&arena, ENTRY_ARENA);
+	error = entry_unpack(packed, &arena, &entry);
+	if (!error && entry->signature.len)
+		error = BM_EAUDIT;
+	if (!error) {
+		entry->checksum = (ProtobufCBinaryData){0};
+		if (packed.len < AUDIT_ENTRY_MAX / 4)
+			entry->remains = (ProtobufCBinaryData){packed.len,
+							       (uint8_t *)(uintptr_t)packed.data};
+		error = audit_append(txn, entry, &receipt);
+	}
+	arena_deinit(&arena);
+	return error;
+}
+
 int audit_withdraw(struct db_txn *txn, uint64_t first, uint64_t last, int64_t now_ms, int reason)
 {
 	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;

@@ -109,6 +109,18 @@ struct changes_origin {
 	enum changes_doubt doubt;
 };
 
+/* When a store last had all changes of its shared log or its leader. */
+struct changes_contact {
+	uint64_t sum;
+	int64_t written_ms, age_ms; /* the time of this record, and the contact's age then */
+	int64_t extended_ms;        /* the age that an administrator has allowed; 0 for none */
+	uint64_t shipped;           /* an audit entry that the shared log is known to have */
+};
+/* Returns false if the record is missing or damaged. A restored store has none. */
+bool changes_contact(struct db_txn *txn, struct changes_contact *out);
+/* NULL removes the record. */
+void changes_set_contact(struct db_txn *txn, struct changes_contact *contact);
+
 /* False in a store of the version that had no log. */
 bool changes_exist(struct db_txn *txn);
 /* Makes an empty log in a store that has none. */

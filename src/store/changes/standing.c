@@ -1,4 +1,4 @@
-/* What a store remembers of the other daemon of its pair. */
+/* What a store remembers of the other daemon of its pair, or of its shared log. */
 #include "record.h"
 #include "store/db/damage.h"
 
@@ -69,6 +69,30 @@ void changes_set_origin(struct db_txn *txn, const struct changes_origin *origin)
 	db_put_record(txn, DB_META, standing_origin_key(), &record, sizeof(record));
 }
 
+static struct bytes standing_contact_key(void)
+{
+	return bytes_of_text("contact");
+}
+
+bool changes_contact(struct db_txn *txn, struct changes_contact *out)
+{
+	struct bytes value;
+
+	if (!db_get(txn, DB_META, standing_contact_key(), &value) ||
+	    db_record_check(value, sizeof(*out)))
+		return false;
+	memcpy(out, value.data, sizeof(*out));
+	return true;
+}
+
+void changes_set_contact(struct db_txn *txn, struct changes_contact *contact)
+{
+	if (contact)
+		db_put_record(txn, DB_META, standing_contact_key(), contact, sizeof(*contact));
+	else
+		db_delete(txn, DB_META, standing_contact_key());
+}
+
 bool changes_had_peer(struct db_txn *txn)
 {
 	const struct changes_standing standing = changes_standing(txn);
@@ -97,4 +121,5 @@ void changes_mark_restored(struct db_txn *txn)
 	changes_set_role(txn, CHANGES_AS_CONFIGURED);
 	changes_set_origin(txn, &origin);
 	db_delete(txn, DB_META, standing_key());
+	changes_set_contact(txn, NULL);
 }

@@ -9,6 +9,7 @@
 
 #include "base/pulse.h"
 #include "budget.h"
+#include "contact.h"
 #include "job_slot.h"
 #include "pace.h"
 #include "writer.h"
@@ -81,7 +82,7 @@ struct writer {
 	_Atomic uint64_t visible;  /* the same, or that of the commit under way */
 	_Atomic uint64_t audited;  /* the last entry of the audit log */
 	atomic_int role;
-	_Atomic int64_t fresh_ns; /* when a standby had all that its leader had; 0 for never */
+	struct contact contact;
 	struct pulse pulse;
 	struct jobs jobs;
 	_Atomic uint64_t budget, largest_commit; /* in pages */
@@ -146,9 +147,8 @@ int role_may_read(const struct writer *writer) BM_MUST_CHECK;
 /* The role with which a daemon starts; errors stick to the transaction. */
 enum writer_role role_at_start(const struct writer *writer, struct db_txn *txn);
 
-/* Whether this node has come to the shared log: before, it writes nothing. */
-bool log_thread_joined(const struct log_thread *sharing);
-/* Whether a job has to go through it; BM_ELOG where it cannot be made at all for now. */
+/* Whether a job has to go through the shared log; BM_ELOG where it cannot be made at all for now.
+ */
 int log_thread_wants(const struct log_thread *sharing, const struct writer_job *job,
 		     bool *wants) BM_MUST_CHECK;
 /* Jobs for the shared log. */

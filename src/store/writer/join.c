@@ -16,6 +16,7 @@
 struct joining {
 	struct writer_task task;
 	struct writer *writer;
+	struct log_thread *sharing;
 	struct sharedlog *log;
 	struct changes_place base;
 	struct db_txn txn;
@@ -56,7 +57,7 @@ static int join_take_audit(void *ctx, uint64_t sequence, struct bytes packed)
 
 	(void)sequence;
 	writer_beat(joining->writer);
-	return audit_restore(&joining->txn, packed);
+	return audit_branch_restore(&joining->txn, packed);
 }
 
 /* A daemon that ended between the two commits of a round lacks the entries of the first. */
@@ -166,7 +167,7 @@ static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 
 static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 {
-	const struct sharedlog_view *view;
+	const struct sharedlog_view *view = NULL;
 	struct audit_receipt audit;
 	struct changes_place place;
 	int error = join_look(joining, &place, &audit, &view);
@@ -190,6 +191,9 @@ static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 		db_abort(&txn);
 		sharedlog_clear(joining->log);
 	}
+	if (error == BM_EAUDIT && view && contact_is_recalled(joining->writer))
+		error = audit_branch_mend(joining->sharing, view->audit.sequence,
+					  joining->deadline_ns);
 	if (error == BM_EAUDIT)
 		return join_fail(
 			message, error,
@@ -202,6 +206,7 @@ int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]
 {
 	struct joining joining = {
 		.writer = sharing->writer,
+		.sharing = sharing,
 		.log = sharing->log,
 		.deadline_ns =
 			clock_monotonic_ns() + sharing->options.patience_ms * CLOCK_NS_PER_MS,

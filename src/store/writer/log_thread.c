@@ -28,18 +28,14 @@
 /* The most that a node keeps in memory in order to go on answering while it catches up. */
 #define GATHERED_BYTES ((size_t)256 << 20)
 
-bool log_thread_joined(const struct log_thread *sharing)
-{
-	return atomic_load(&sharing->joined);
-}
-
 int log_thread_wants(const struct log_thread *sharing, const struct writer_job *job, bool *wants)
 {
 	uint64_t audited = atomic_load(&sharing->writer->audited);
 
-	if (!log_thread_joined(sharing))
-		return BM_ELOG;
 	*wants = job->shared || sharing->options.decisions_too;
+	/* An empty or restored store must first get its audit entries back from the log. */
+	if (!atomic_load(&sharing->joined) && (*wants || !writer_contact(sharing->writer).is_known))
+		return BM_ELOG;
 	/* The log's own number may be ahead of the last group here. */
 	return !*wants && audited > atomic_load(&sharing->audit_sequence) +
 					       sharing->options.max_unshipped
@@ -83,14 +79,12 @@ int writer_may_read(const struct writer *writer)
 {
 	const struct log_thread *sharing = writer->sharing;
 	int error = role_may_read(writer);
-	int64_t age_ns;
 
 	if (!error && sharing)
 		error = atomic_load(&sharing->fault);
 	if (error || !sharing)
 		return error;
-	age_ns = clock_monotonic_ns() - atomic_load(&sharing->fresh_ns);
-	return age_ns > sharing->options.max_age_ms * CLOCK_NS_PER_MS ? BM_ELOGSTALE : 0;
+	return contact_allows_reads(writer) ? 0 : BM_ELOGSTALE;
 }
 
 static int64_t log_thread_in_ms(uint32_t ms)
@@ -184,6 +178,7 @@ static void log_thread_diverged(struct log_thread *sharing, const char *why)
 		log_error("log_diverged", "applied=%llu head=%llu reason=%s",
 			  (unsigned long long)writer_position(sharing->writer),
 			  (unsigned long long)atomic_load(&sharing->head_sequence), why);
+	contact_void(sharing->writer);
 	log_thread_disconnect(sharing);
 }
 
@@ -191,6 +186,9 @@ static void log_thread_lost(struct log_thread *sharing)
 {
 	if (atomic_load(&sharing->connected))
 		log_error("log_lost", "reason=%s", sharedlog_error(sharing->log));
+	/* A working node first tries a new connection. */
+	if (!atomic_load(&sharing->connected) || writer_age_ms(sharing->writer) < 0)
+		writer_set_lost(sharing->writer);
 	log_thread_disconnect(sharing);
 }
 
@@ -251,7 +249,7 @@ static void log_thread_note_place(struct log_thread *sharing, const struct share
 	sharing->is_behind = place->sequence < view->head.sequence;
 	sharing->error = 0;
 	if (!sharing->is_behind)
-		atomic_store(&sharing->fresh_ns, asked_ns);
+		contact_make(sharing->writer, asked_ns);
 }
 
 /* What was read cannot be applied here: by this store for now, or never. */
@@ -309,6 +307,10 @@ static void log_thread_run_round(struct log_thread *sharing, struct round *round
 		if (round->is_locked)
 			sharing->sent_counts.n = 0;
 		log_thread_note_place(sharing, round->view, &round->place, asked_ns);
+		/* The next write would bring all entries of an outage at once, under the lock. */
+		if (round->settles &&
+		    round->audit.last > round->view->audit.sequence + ROUND_MAX_AUDIT)
+			sharing->is_behind = true;
 	} else if (round->end != ROUND_IN_DOUBT) {
 		/* The transaction that holds the lock ends with the connection. */
 		log_thread_disconnect(sharing);
@@ -479,14 +481,13 @@ static int log_thread_keep(struct changes_batch *batch, const struct sharedlog_v
 static bool log_thread_gather(struct log_thread *sharing, const struct sharedlog_view **view,
 			      struct changes_batch *batch)
 {
-	const int64_t too_old_ns = (sharing->options.max_age_ms + INT64_C(1)) * CLOCK_NS_PER_MS;
 	int error;
 
 	while (!(error = log_thread_keep(batch, *view)) && !log_thread_reaches_head(*view)) {
 		const struct changes_place *last = &batch->entries[batch->n - 1].place;
 
 		if (batch->bytes > GATHERED_BYTES) {
-			atomic_store(&sharing->fresh_ns, clock_monotonic_ns() - too_old_ns);
+			contact_void(sharing->writer);
 			break;
 		}
 		if (log_thread_resume(sharing, sharedlog_read(sharing->log, last->sequence,
@@ -716,6 +717,7 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 {
 	struct log_thread *sharing = calloc(1, sizeof(*sharing));
 	int error = BM_ENOMEM;
+	bool is_lost;
 
 	message[0] = '\0';
 	if (!sharing)
@@ -727,8 +729,7 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	writer->options.changes = (struct changes_limits){INT64_MAX, KEPT_CHANGES};
 	sharing->log = log;
 	sharing->must_settle = true;
-	/* Nothing that is here was ever compared with the log. */
-	atomic_init(&sharing->fresh_ns, INT64_MIN / 2);
+	atomic_init(&sharing->audit_sequence, contact_recall(writer, options->max_age_ms));
 	pthread_mutex_init(&sharing->lock, NULL);
 	pthread_mutex_init(&sharing->group_lock, NULL);
 	sharing->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -736,7 +737,8 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	sharing->known = calloc(options->max_group, sizeof(*sharing->known));
 	if (sharing->group && sharing->known && sharing->wake_fd >= 0)
 		error = log_thread_join(sharing, message);
-	if (error == BM_ELOG) {
+	is_lost = error == BM_ELOG;
+	if (is_lost) {
 		log_error("log_lost", "reason=%s", sharedlog_error(log));
 		error = 0;
 	}
@@ -746,7 +748,12 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	if (error) {
 		writer->sharing = NULL;
 		log_thread_free(sharing);
+	} else if (is_lost) {
+		writer_set_lost(writer);
 	}
+	/* A store that does not fit the log must not answer at a later start without the log. */
+	if (*message)
+		contact_void(writer);
 	return error;
 }
 

@@ -40,11 +40,10 @@ struct log_thread {
 	int64_t nodes_ns;
 
 	/* For others to read. */
-	atomic_bool joined; /* before, not even a decision can be written */
+	atomic_bool joined; /* store and log were compared since the start */
 	atomic_int fault;   /* 0, or why this node can never follow again */
 	atomic_bool connected, knows_head;
-	atomic_bool ready;        /* by the daemon's own word */
-	_Atomic int64_t fresh_ns; /* when this node had all that the log had */
+	atomic_bool ready; /* by the daemon's own word */
 	_Atomic uint64_t head_sequence, audit_sequence;
 
 	/* The thread holds this lock, except while it waits for the server or for work. */
@@ -75,6 +74,15 @@ struct log_thread {
  * cannot be reached; any other error is for a person to mend.
  */
 int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]) BM_MUST_CHECK;
+
+/*
+ * Makes the log's copy of the audit log follow this store's again (audit_branch.c). Returns
+ * BM_EAUDIT unless the two differ by a short branch.
+ */
+int audit_branch_mend(struct log_thread *sharing, uint64_t shared_end,
+		      int64_t deadline_ns) BM_MUST_CHECK;
+/* As audit_restore, for any row of the log's copy. */
+int audit_branch_restore(struct db_txn *txn, struct bytes row) BM_MUST_CHECK;
 
 /* Ends the thread's sleep. Of an eventfd, this fails only where the thread is woken already. */
 static inline void log_thread_wake(const struct log_thread *sharing)

@@ -16,7 +16,7 @@ void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 	out->applied = writer_position(sharing->writer);
 	out->head = atomic_load(&sharing->head_sequence);
 	out->audit = atomic_load(&sharing->audit_sequence);
-	out->age_ms = (clock_monotonic_ns() - atomic_load(&sharing->fresh_ns)) / CLOCK_NS_PER_MS;
+	out->age_ms = writer_contact(writer).age_ms;
 }
 
 void writer_set_ready(struct writer *writer, bool is_ready)

@@ -15,7 +15,7 @@
 int overdue_limit(const struct log_thread *sharing, struct writer_job *job)
 {
 	const int64_t wait_ns = sharing->options.patience_ms * CLOCK_NS_PER_MS / OVERDUE_DIVISOR;
-	const int64_t age_ns = job->submitted_ns - atomic_load(&sharing->fresh_ns);
+	const int64_t age_ns = job->submitted_ns - writer_contact(sharing->writer).at_ns;
 
 	if (sharing->options.decisions_too)
 		job->optional_ns = 0;

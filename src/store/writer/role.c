@@ -2,7 +2,6 @@
  * The role of a daemon in a pair, as a state machine: who changes the galleries, and who may read
  * them (docs/standby.md#roles).
  */
-#include "base/clock.h"
 #include "base/log.h"
 #include "group.h"
 
@@ -94,8 +93,10 @@ void writer_change_role(struct writer *writer, enum writer_event event)
 	to = role_next(writer, from, event);
 	/* A leader that becomes a standby has yet to learn what it has missed. */
 	if (to != from && to == WRITER_FOLLOWS)
-		atomic_store(&writer->fresh_ns, 0);
+		contact_void(writer);
 	atomic_store(&writer->role, (int)to);
+	if (to != from && from == WRITER_FOLLOWS)
+		contact_void(writer);
 	pthread_mutex_unlock(&writer->lock);
 	if (role_answers[to].shown != role_answers[from].shown)
 		log_notice("role_changed", "role=%s", names[role_answers[to].shown]);
@@ -126,22 +127,17 @@ int writer_may_change(const struct writer *writer)
 int role_may_read(const struct writer *writer)
 {
 	const struct role_answer *role = role_now(writer);
-	int64_t age_ms;
 
 	if (role->shown != WRITER_FOLLOWS)
 		return role->read;
-	age_ms = writer_age_ms(writer);
-	return age_ms < 0 || age_ms > writer->options.max_age_ms ? BM_ESTALE : 0;
+	return contact_allows_reads(writer) ? 0 : BM_ESTALE;
 }
 
-void writer_set_fresh(struct writer *writer)
+int writer_may_take_over(const struct writer *writer)
 {
-	atomic_store(&writer->fresh_ns, clock_monotonic_ns());
-}
+	const int64_t age_ms = writer_age_ms(writer);
 
-int64_t writer_age_ms(const struct writer *writer)
-{
-	int64_t fresh_ns = atomic_load(&writer->fresh_ns);
-
-	return fresh_ns ? (clock_monotonic_ns() - fresh_ns) / CLOCK_NS_PER_MS : -1;
+	if (writer_role(writer) != WRITER_FOLLOWS)
+		return writer_may_read(writer);
+	return age_ms < 0 || age_ms > writer_contact(writer).max_age_ms ? BM_ESTALE : 0;
 }

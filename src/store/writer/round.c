@@ -190,6 +190,12 @@ static int round_keep_audit(struct audit_span *audit, struct db_txn *txn, uint64
 	return 0;
 }
 
+static bool round_may_split_write(const struct round *round, size_t all)
+{
+	return (round->is_stale && round->n_entries < all) ||
+	       round->entries[all - 1].place.sequence < round->view->head.sequence;
+}
+
 /*
  * A shared log does not mark the ends of writes, so a node that answers takes a batch whole. The
  * jobs wait for a round that reaches the head.
@@ -202,6 +208,10 @@ static int round_follow(struct round *round, struct db_txn *txn)
 
 	if (round->n_entries < all)
 		round->n = 0;
+	if (!error && all && round_may_split_write(round, all)) {
+		contact_void(round->writer);
+		changes_set_contact(txn, NULL);
+	}
 	return error;
 }
 

@@ -69,6 +69,7 @@ static bool writer_take_group(struct writer *writer, unsigned *taken)
 	while (!writer_is_wanted(writer)) {
 		int64_t until_ns = MIN(writer_next_wait_ns(writer), writer->overdue_ns), wait_ns;
 
+		until_ns = MIN(until_ns, contact_due_ns(writer));
 		if (writer->queue.bulk)
 			until_ns = MIN(until_ns, writer->pace.rest_until_ns);
 		until_ns = MIN(until_ns, MAX(writer->upkeep_due_ns, writer->pace.rest_until_ns));
@@ -168,6 +169,8 @@ static void *writer_run(void *arg)
 		/* Bulk jobs start the next rest, so check now whether upkeep may run. */
 		const bool has_rested = !writer_rests(writer);
 
+		if (contact_due_ns(writer) <= clock_monotonic_ns())
+			contact_save(writer);
 		for (unsigned done = 0; done < n;)
 			done += writer_serve_group(writer, writer->group + done, n - done);
 		/* It may wait for the log, and looks whether jobs have come meanwhile. */
@@ -186,6 +189,8 @@ static void *writer_run(void *arg)
 			writer->upkeep_due_ns = 0; /* checked again when the rest ends */
 		}
 	}
+	if (contact_due_ns(writer) != CLOCK_FOREVER)
+		contact_save(writer);
 	upkeep_end(writer);
 	pulse_end(&writer->pulse);
 	return NULL;
@@ -219,6 +224,7 @@ static void writer_free(struct writer *writer)
 	pthread_cond_destroy(&writer->task_done);
 	pthread_cond_destroy(&writer->work);
 	pthread_mutex_destroy(&writer->listener_lock);
+	pthread_mutex_destroy(&writer->contact.lock);
 	pthread_mutex_destroy(&writer->lock);
 	free(writer->group);
 	free(writer);
@@ -251,6 +257,10 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
 	pthread_mutex_init(&writer->listener_lock, NULL);
 	pthread_cond_init(&writer->work, NULL);
 	pthread_cond_init(&writer->task_done, NULL);
+	writer->contact = (struct contact){.at_ns = CONTACT_NEVER, .due_ns = CLOCK_FOREVER};
+	pthread_mutex_init(&writer->contact.lock, NULL);
+	if (options->follows)
+		(void)contact_recall(writer, options->max_age_ms);
 	if (!writer->group || pthread_create(&writer->thread, NULL, writer_run, writer)) {
 		writer_free(writer);
 		return BM_ENOMEM;

@@ -51,8 +51,8 @@ struct writer_job {
 	void (*done)(struct writer_job *job, int error);
 
 	enum writer_job_kind kind;
-	bool shared; /* changes galleries */
-	bool has_request;
+	bool shared;      /* changes galleries */
+	bool has_request; /* apply may clear it, so that its reply is not remembered */
 	struct requests_id id;
 	/*
 	 * Set by apply and borrowed until done; for a repeated request set by the
@@ -108,8 +108,9 @@ struct writer_sharing {
 /*
  * Has shared jobs go through a log, before there are any, and follows it from here on. Of the
  * changes that the log has, the store keeps the last ones alone. The log is
- * the writer's until writer_close. One that cannot be reached is tried again and again, and until
- * then every job is BM_ELOG. Where the store does not fit the log, message says what to do.
+ * the writer's until writer_close. One that cannot be reached is tried again and again. Until
+ * then shared jobs are BM_ELOG, and so are all others if the store knows no earlier contact. If the
+ * store does not fit the log, message says what to do.
  */
 int writer_share(struct writer *writer, struct sharedlog *log, const struct writer_sharing *options,
 		 char message[WRITER_MESSAGE_MAX]) BM_MUST_CHECK;
@@ -169,6 +170,28 @@ bool writer_is_new_write(const struct changes_entry *before, const struct change
  * follow. */
 void writer_set_fresh(struct writer *writer);
 int64_t writer_age_ms(const struct writer *writer);
+/* The log or the leader could not be reached. The contact from before the start counts now. */
+void writer_set_lost(struct writer *writer);
+void writer_set_max_age(struct writer *writer, uint32_t max_age_ms);
+/* As writer_may_read, but neither an extension nor a contact from before the start counts. */
+int writer_may_take_over(const struct writer *writer);
+
+/* When a node or a standby last had all changes. All is 0 for any other daemon. */
+struct writer_contact {
+	bool is_cut_off; /* it may be missing changes now */
+	bool is_known;   /* otherwise it must catch up before it answers */
+	int64_t at_ns;   /* monotonic */
+	int64_t age_ms;
+	uint32_t max_age_ms; /* as configured */
+};
+struct writer_contact writer_contact(const struct writer *writer);
+/*
+ * These allow reads up to a greater age, until the next contact. A job calls the first in its
+ * transaction, and the second after the commit.
+ */
+void writer_store_extension(const struct writer *writer, struct db_txn *txn,
+			    const struct writer_contact *outage, uint32_t max_age_ms);
+void writer_extend(struct writer *writer, const struct writer_contact *outage, uint32_t max_age_ms);
 
 int writer_submit(struct writer *writer, struct writer_job *job) BM_MUST_CHECK;
 
