@@ -324,6 +324,25 @@ bool crls_revoke(struct crls *crls, const STACK_OF(X509) * chain)
 	return is_revoked;
 }
 
+bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms)
+{
+	BIGNUM *number = NULL;
+	ASN1_INTEGER *wanted = BN_hex2bn(&number, serial) ? BN_to_ASN1_INTEGER(number, NULL) : NULL;
+	bool is_revoked = false;
+	X509_REVOKED *found;
+
+	pthread_mutex_lock(&crls->lock);
+	for (const struct crls_entry *entry = crls->first; wanted && entry; entry = entry->next) {
+		if (X509_CRL_get0_by_serial(entry->crl.parsed, &found, wanted) == 1)
+			is_revoked |= ASN1_TIME_cmp_time_t(X509_REVOKED_get0_revocationDate(found),
+							   (time_t)(at_ms / 1000)) <= 0;
+	}
+	pthread_mutex_unlock(&crls->lock);
+	ASN1_INTEGER_free(wanted);
+	BN_free(number);
+	return is_revoked;
+}
+
 struct crls_of_ca crls_describe(struct crls *crls, const X509 *ca)
 {
 	struct crls_of_ca out = {0};

@@ -45,6 +45,8 @@ int crls_copy(struct crls *crls, const struct crl_id *id, uint8_t **out, size_t 
 
 /* Returns whether a list names any certificate of a verified chain. */
 bool crls_revoke(struct crls *crls, const STACK_OF(X509) * chain);
+/* Returns whether a list of any CA had revoked a serial number, in hexadecimal, by that time. */
+bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms);
 
 struct crls_of_ca {
 	bool has_list, has_file;

@@ -323,6 +323,8 @@ int run_expected(struct cli *cli);
 int run_walk(struct cli *cli);
 int run_standby_prepare(struct cli *cli);
 int run_standby_promote(struct cli *cli);
+int run_outage_extend(struct cli *cli);
+int run_outage_passes(struct cli *cli);
 int run_liveness_show(struct cli *cli);
 int run_liveness_accept(struct cli *cli);
 int run_renewals(struct cli *cli);

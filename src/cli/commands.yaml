@@ -380,7 +380,7 @@ topics:
   Policy: [policy]
   Audit log: [audit]
   Certificates and keys: [cert, renew, key, csca]
-  Running the service: [health, top, estate, reload, backup, standby, version]
+  Running the service: [health, top, estate, reload, backup, standby, outage, version]
 
 # These commands make calls of several operations. Without --purpose, all use the purpose that allows this one.
 leading_operations: {enrol: enrol, duplicates: duplicates}
@@ -394,6 +394,7 @@ groups:
   key: The store key and its generations
   audit: "The audit log: query, follow, export, archive, check, prune"
   standby: The standby daemon
+  outage: "Gates without the log or the leader: extend, passes"
   cert: "Keys and certificates: make, sign, list, revoke"
   encounter: "One encounter of a subject: update, place, move"
   model: "A second model: stage, cut over, roll back, drop"
@@ -1469,6 +1470,27 @@ commands:
       Makes the standby at `--target` the leader. Stop the old leader first: what it accepts from then on is lost.
       Prints when the standby was last in step with its leader. A standby that is stale, pruned or diverged is refused
       (STANDBY_BEHIND) without `--force`. Needs the operation `promote` or `admin` of the purpose.
+
+  outage extend:
+    usage: HOURS
+    summary: Let gates work for longer without the shared log or the leader
+    run: run_outage_extend
+    examples: outage extend 12 --target=hall-1.example:8443
+    manual: >-
+      Lets the daemon at `--target` answer until HOURS after its last contact, at most 12. Meanwhile it misses new
+      referrals, erasures and revocations. Run it at each daemon that is cut off. The extension is audited, survives a
+      restart, and ends with the outage.
+
+  outage passes:
+    summary: List the passes of an outage that a missed change may have stopped
+    run: run_outage_passes
+    options:
+      - from: Only passes at or after this time [24 hours ago]
+    examples: outage passes --target=hall-1.example:8443
+    manual: >-
+      Checks the matches that the daemon at `--target` answered while it was cut off. Prints a line for each doubtful
+      one, with its time, audit entry, cause, endpoint, gallery and subject. Run it at each daemon, soon after all have
+      caught up.
 
   retention run:
     summary: Erase what has expired now, and report how much that was

@@ -29,7 +29,8 @@ void daemon_close(struct daemon *daemon);
 uint16_t daemon_port(const struct daemon *daemon);
 /*
  * Reads again the store key, the policy, the certificates and lists of server and documents, and
- * of the configuration store.map_size and log.level. What is not valid is logged and not used.
+ * of the configuration store.map_size, log.level and max_age. What is not valid is logged and not
+ * used.
  */
 void daemon_reload(struct daemon *daemon, const char *config);
 /* Every second. False while a part hangs: do not notify the watchdog then. */

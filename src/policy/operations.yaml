@@ -66,7 +66,7 @@ admin:
   text: create, list, show and delete galleries; prune the audit log; includes export and promote
   replay:
     nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, Reload, RunRetention, ListRestores,
-              FindPseudonyms, RepeatErasures, restore, load]
+              FindPseudonyms, RepeatErasures, ExtendOutage, ListDoubtfulPasses, restore, load]
     repeated: [DeleteGallery, protection]
     protections: [EndSignIn]
     listed:

@@ -325,6 +325,7 @@ static struct service_call *service_new_call(const struct service_peer *peer,
 		.sink = *sink,
 		.uri = strdup(peer->uri),
 		.traceparent = strdup(peer->traceparent ? peer->traceparent : ""),
+		.serial = strdup(peer->serial ?: ""),
 		.opened_ns = clock_monotonic_ns(),
 		.deadline_ns = peer->deadline_ns,
 		.impersonal = peer->impersonal,
@@ -333,14 +334,12 @@ static struct service_call *service_new_call(const struct service_peer *peer,
 	if (peer->person) {
 		call->client.person = strdup(peer->person);
 		call->client.title = strdup(peer->title);
-		call->client.serial = strdup(peer->serial);
 		call->client.staff_id = strdup(peer->staff_id ? peer->staff_id : "");
 	}
 	call->wait.position = peer->at_least;
 	atomic_init(&call->owners, 1);
-	if (call->client.uri && call->client.traceparent &&
-	    (!peer->person || (call->client.person && call->client.title && call->client.serial &&
-			       call->client.staff_id)))
+	if (call->client.uri && call->client.traceparent && call->client.serial &&
+	    (!peer->person || (call->client.person && call->client.title && call->client.staff_id)))
 		return call;
 	call_unref(call);
 	return NULL;
@@ -373,6 +372,7 @@ static int service_add_call(struct service *service, struct service_call *call)
 	struct policy_ref *former;
 	int error = 0;
 
+	call->contact = writer_contact(service->options.writer);
 	pthread_mutex_lock(&service->lock);
 	former = service_turn_policy(service);
 	if (stays && service->draining) {

@@ -65,7 +65,7 @@ int call_allow(struct service_call *call, const char *purpose, const char *galle
 		return error;
 	call->item.priority = allow_priority(call);
 	if (call->rpc->shared)
-		return call_may_change(call);
+		return call->stays_local ? call_may_read(call) : call_may_change(call);
 	return gallery && !call->rpc->apply ? call_may_read(call) : 0;
 }
 

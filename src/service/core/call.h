@@ -19,9 +19,10 @@
 struct call_client {
 	struct service_sink sink;
 	char *uri, *traceparent;
-	char *person, *title, *serial; /* from a personal certificate; else NULL */
-	char *staff_id;                /* the same; "" if it has none */
-	const char *impersonal;        /* static: why the certificate is not personal; or NULL */
+	char *person, *title;   /* from a personal certificate; else NULL */
+	char *staff_id;         /* the same; "" if it has none */
+	char *serial;           /* of the certificate; "" if it is not known */
+	const char *impersonal; /* static: why the certificate is not personal; or NULL */
 	int64_t opened_ns, deadline_ns;
 	size_t json_limit; /* see struct service_peer */
 };
@@ -96,6 +97,8 @@ struct service_call {
 	struct service_call *next, **at;
 
 	struct call_client client;
+	struct writer_contact contact; /* when the call began */
+	bool stays_local;              /* its RPC changes galleries, but this call does not */
 	struct policy_ref *policy;
 	const struct policy_purpose *purpose; /* once policy allows it */
 	struct call_request request;

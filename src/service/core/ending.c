@@ -124,7 +124,7 @@ static void ending_answer_error(struct service_call *call, int code)
 	if (call->error.code != code)
 		call->error = (struct wire_error){.code = code};
 	ending_explain(call, code);
-	if (code == BM_EBUSY || code == BM_ELOG)
+	if (code == BM_EBUSY || (code == BM_ELOG && !call->stays_local))
 		call->error.retry_ms = ENDING_RETRY_MS;
 	wire_error_message(&call->error, message);
 	if (wire_pack_error(&call->error, &details, &len))
@@ -191,6 +191,12 @@ void call_write(struct service_call *call)
 	}
 }
 
+static int ending_enter(struct service_call *call, struct db_txn *txn, int refusal)
+{
+	return FEATURES_ASK(call->service, call_enters, call, txn, refusal)
+		       ?: audit_entry_append(call, txn);
+}
+
 static int ending_apply_refusal(struct writer_job *job, struct gallery_store *store,
 				struct db_txn *txn)
 {
@@ -199,7 +205,7 @@ static int ending_apply_refusal(struct writer_job *job, struct gallery_store *st
 	int error = change ? change->apply(call, txn, change) : 0;
 
 	(void)store;
-	return error ? error : audit_entry_append(call, txn);
+	return error ? error : ending_enter(call, txn, call->outcome.reason);
 }
 
 static void ending_done_refusal(struct writer_job *job, int error)
@@ -429,7 +435,7 @@ static int ending_apply(struct writer_job *job, struct gallery_store *store, str
 	if (!error && outcome->change)
 		error = outcome->change->apply(call, txn, outcome->change);
 	if (!error && !outcome->is_unlogged)
-		error = audit_entry_append(call, txn);
+		error = ending_enter(call, txn, 0);
 	if (error || !outcome->response)
 		return error;
 	error = wire_pack(outcome->response, &call->reply, &call->reply_len);
@@ -527,7 +533,7 @@ void call_conclude(struct service_call *call)
 		call_end(call, error);
 		return;
 	}
-	call->job.shared = call->rpc->shared || call->outcome.change;
+	call->job.shared = (call->rpc->shared && !call->stays_local) || call->outcome.change;
 	if (call->outcome.change && !call->rpc->apply && !call->job.optional_ns)
 		call->job.optional_ns = ending_half_time_ns(call);
 	call->job.kind = call->item.priority != BATCH_BULK ? WRITER_URGENT

@@ -48,6 +48,8 @@ struct feature {
 	bool (*call_diverted)(struct service_call *call);
 	/* Any call: it begins again under another model, or is given up before its face stage. */
 	void (*call_undone)(struct service_call *call);
+	/* Any call: its entry is about to be appended. error is 0 for a response. */
+	int (*call_enters)(struct service_call *call, struct db_txn *txn, int error);
 	/* Any call: its entry is on disk. */
 	void (*call_settled)(struct service_call *call);
 	/* Any call, on any thread: its answer is about to be sent. error is 0 for a response. */

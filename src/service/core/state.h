@@ -65,7 +65,7 @@ struct service {
 	struct cameras *cameras;
 	struct case_queue *case_queue;
 	struct case_waits *case_waits;
-	struct backlog *closing, *renewals, *suspicions, *camera_findings;
+	struct backlog *closing, *renewals, *camera_findings;
 	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
 	struct feeder *feeder;

@@ -5,6 +5,7 @@
  * stored. With a capture, the photograph that the applicant has brought is stored.
  */
 #include "base/clock.h"
+#include "resend.h"
 #include "service/admission/admission.h"
 #include "service/admission/encounter_facts.h"
 #include "service/core/allow.h"
@@ -116,8 +117,10 @@ static int enrol_prepare(struct service_call *call)
 	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
 	struct enrol *enrol = call->state;
 	struct compare *compare = &enrol->document.compare;
-	int error = enrol_allow(call, request);
+	int error;
 
+	call->stays_local = resend_applies(call);
+	error = enrol_allow(call, request) ?: resend_prepare(call);
 	if (error)
 		return error;
 	enrol->write = (struct admission){.kind = WRITE_KIND(ENROL),
@@ -147,7 +150,7 @@ static int enrol_face(struct service_call *call, struct faceworker *worker)
 	const int error = enrol_compares(call) ? document_run(call, worker, &enrol->document)
 					       : probe_run(call, worker, enrol->write.probe);
 
-	if (error || compare->probe.finding || compare->reference.finding)
+	if (error || call->stays_local || compare->probe.finding || compare->reference.finding)
 		return error;
 	return admission_face(call, worker);
 }
@@ -193,7 +196,10 @@ static int enrol_vet(struct service_call *call, struct outcome *outcome)
 		enrol->finding = BM_EDIFFERS;
 	else if (!enrol->finding)
 		enrol->finding = outcome->reason;
-	return enrol_refer_comparison(call, enrol);
+	if (!call->stays_local)
+		return enrol_refer_comparison(call, enrol);
+	resend_forgo_case(outcome);
+	return 0;
 }
 
 /* The remembered answer is erased with the people whom it is about. */
@@ -257,6 +263,10 @@ static int enrol_respond(struct service_call *call, const struct enrol *enrol, i
 	}
 	if (finding)
 		return enrol_respond_referred(call, enrol, finding, out);
+	if (call->stays_local) {
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_NOT_STORED;
+		return 0;
+	}
 	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
 	out->encounter_id = result->encounter;
 	out->image_kept = call->purpose->keep_image;
@@ -292,7 +302,9 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 	const struct enrol *enrol = call->state;
 	Biomatch__V1__EnrolResponse *out =
 		call_message(call, &biomatch__v1__enrol_response__descriptor);
-	const int finding = out ? admission_apply(call, txn, enrol->finding) : BM_ENOMEM;
+	const int finding = !out                ? BM_ENOMEM
+			    : call->stays_local ? resend_apply(call, txn, enrol->finding)
+						: admission_apply(call, txn, enrol->finding);
 	int error = 0;
 
 	if (!out || (finding && finding != enrol->finding && !admission_refers(finding)))

@@ -27,11 +27,10 @@ int standing_clear(struct service_call *call, struct db_txn *txn, const char *ga
 		   const char *subject, int64_t until_ms) BM_MUST_CHECK;
 
 /*
- * A call may end without having stored its suspicion, as on a standby. This daemon then keeps the
- * suspicion in memory and acts on it, until a job can store it.
+ * If a call has not logged its suspicion, as on a standby, these store it here (unshared.h). The
+ * first runs in the transaction of the call's entry. The second is for a call that has left none.
  */
-int standing_open(struct service *service) BM_MUST_CHECK;
-void standing_remember(struct service_call *call, int error);
-extern const struct job suspicions_job;
+int standing_keep(struct service_call *call, struct db_txn *txn, int error) BM_MUST_CHECK;
+void standing_keep_late(struct service_call *call, int error);
 
 #endif

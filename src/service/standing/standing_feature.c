@@ -8,9 +8,9 @@
 #include "attempts.h"
 #include "base/clock.h"
 #include "face_counts.h"
-#include "service/core/backlog.h"
 #include "service/core/feature.h"
 #include "standing.h"
+#include "unshared.h"
 
 static bool standing_has_ended(void *ctx, struct db_txn *txn)
 {
@@ -32,11 +32,7 @@ static const struct job old_referrals_job = {
 
 static int standing_open_all(struct service *service)
 {
-	int error = attempt_counts_open(&service->attempts);
-
-	if (!error)
-		error = face_counts_open(&service->face_counts);
-	return error ?: standing_open(service);
+	return attempt_counts_open(&service->attempts) ?: face_counts_open(&service->face_counts);
 }
 
 static void standing_tick(struct service *service)
@@ -48,13 +44,12 @@ static void standing_close(struct service *service)
 {
 	attempt_counts_close(service->attempts);
 	face_counts_close(service->face_counts);
-	backlog_free(service->suspicions);
 }
 
 /* A write that ends with UNAVAILABLE reveals nothing and will be retried, so it uses no attempt. */
 static void standing_end_call(struct service_call *call, int error)
 {
-	standing_remember(call, error);
+	standing_keep_late(call, error);
 	if (call->admission && bm_error_grpc(error) == GRPC_UNAVAILABLE)
 		attempts_return(call);
 }
@@ -66,6 +61,7 @@ const struct feature standing_feature = {
 	.tick = standing_tick,
 	.close = standing_close,
 	.call_undone = attempts_return,
+	.call_enters = standing_keep,
 	.call_settled = attempts_settle,
 	.call_ends = standing_end_call,
 };

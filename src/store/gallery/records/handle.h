@@ -35,6 +35,10 @@ struct gallery_store {
 	struct rotation *rotations;
 	struct heads *heads;          /* in the order of their sets */
 	struct gallery_patrol patrol; /* its job's thread alone */
+	struct {
+		uint8_t owner[REQUESTS_OWNER_LEN];
+		uint64_t move; /* stands for the encounter and the change's time */
+	} last_put;
 };
 
 struct gallery_snapshot {

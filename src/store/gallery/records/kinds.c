@@ -91,6 +91,8 @@ static const struct kind kinds[] = {
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      YES,      YES,   STAYS),
 	ITEM("endpoint's liveness scores", "liveness-scores/", NULL, NULL,
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
+	RECORD("suspicion that waits for the log", "DB_META",
+	       PERSON,    WITH_LAST,      WITH_LAST,      FOLLOWS, WITH_LAST,      NONE,  NO,      NO,       NO,    STAYS),
 	RECORD("monthly counts", "DB_RATES",
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       NO,    OWN),
 	RECORD("export approvals, the store's state", "DB_META",

@@ -18,6 +18,7 @@
 #include "store/gallery/records/tally.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/salvage.h"
+#include "store/gallery/suspicions.h"
 #include "store/gallery/templates/gather.h"
 #include "store/gallery/templates/move.h"
 #include "store/gallery/templates/reencode.h"
@@ -275,8 +276,10 @@ static int remove_from_subject(struct gallery_store *store, struct db_txn *txn,
 	logged.result = is_last ? CHANGE_LEFT_NONE : CHANGE_LEFT_SOME;
 	if (!error)
 		error = remove_encounters(store, txn, record, subject, change, outcome);
-	if (!error && is_last)
+	if (!error && is_last) {
+		suspicions_see_end(store, txn, person.data, change);
 		error = encounter_erase_told(store, txn, &person, (struct bytes){0});
+	}
 	if (!error)
 		error = change_log(store, txn, &logged);
 	return error || !is_last || change->replica
@@ -401,6 +404,7 @@ static int apply_put(struct gallery_store *store, struct db_txn *txn, struct gal
 {
 	int error = 0;
 
+	suspicions_see_put(store, subject_key(record->id, subject->pseudonym).data, change);
 	if (!change->supersede || subject->is_held)
 		return encounter_put(store, txn, record, subject, change, outcome);
 	*outcome = (struct gallery_outcome){0};
