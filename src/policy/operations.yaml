@@ -83,7 +83,7 @@ audit:
 follow:
   text: the change log, for a standby (docs/standby.md)
   replay:
-    nothing: [StreamChanges, ExchangeAsStandby, GetRevocations, OfferRevocations]
+    nothing: [StreamChanges, ExchangeAsStandby, GetRevocations, OfferRevocations, OfferSuspicions]
 verify_document:
   traits: [captures, compares]
   text: is this the person of this passport chip, and is its signature valid?

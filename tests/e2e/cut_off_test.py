@@ -1,0 +1,235 @@
+#!/usr/bin/python3 -B
+# Needs: postgres
+"""A node without its shared log, and a standby without its leader (docs/outage.md)."""
+from __future__ import annotations
+
+import math
+import os
+import shutil
+import socket
+import time
+import unittest
+from typing import Any
+
+import grpc
+
+from daemons import Site, follow
+from harness import WAIT, digests, moved_clock, wait_for
+from lasting import LASTING, PURPOSE, SEARCH, Lasting, attack, encounters, face, gate, level, said
+from messages import admin, audit, common, enrolment, health
+from postgres import PORTS, Postgres
+from seeded.line import Line
+from served import ADMIN, PEOPLE, picture, read, told
+
+COUNTER = PURPOSE % ("counter", SEARCH + "operations: [compare, enrol], fresh_captures: true, capture_lifetime: 1s, retry_within: 1s")
+
+
+def last_resort(site: Site) -> str | None:
+    check = site.lane.method("/grpc.health.v1.Health/Check", health.HealthCheckResponse)
+    return dict(check.with_call(health.HealthCheckRequest(), timeout=WAIT)[1].trailing_metadata()).get("biomatch-last-resort")
+
+
+def once(call: Any, *arguments: Any) -> str:
+    """Returns what one try says, or the reason of its error."""
+    try:
+        return said(call(*arguments))
+    except grpc.RpcError as error:
+        return told(error)[0]
+
+
+def entries(site: Site, **query: Any) -> list[Any]:
+    page = site.office.call(ADMIN + "QueryAudit", admin.QueryAuditRequest(purpose="office", **query), admin.QueryAuditResponse)
+    return [audit.AuditEntry.FromString(packed) for packed in page.entries]
+
+
+def arrival(subject: str, person: str = "ada", **more: Any) -> Any:
+    return enrolment.EnrolRequest(purpose="counter", request_id=subject, gallery="people", subject_id=subject, reference=face(person),
+                                  document={"picture": picture(read(PEOPLE + "/ada/02.jpg"))},
+                                  **{"can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time())}}, **more})
+
+
+class CutOff(Lasting):
+    """`far` reaches its log or its leader through a line that a test can cut. `near` always accepts writes."""
+
+    policy = LASTING + COUNTER
+    near: Site
+    far: Site
+    line: Line
+    stale: str
+    refusal: str
+
+    def limit(self, seconds: int) -> None:
+        raise NotImplementedError
+
+    def cut(self) -> None:
+        level(self.near, self.far)
+        wait_for(lambda: not last_resort(self.far), "a contact")
+        self.line.cut()
+        wait_for(lambda: last_resort(self.far) == "CUT_OFF", "the trailer")
+
+    def mend(self) -> None:
+        self.line.cut(math.inf)
+        wait_for(lambda: not last_resort(self.far), "the end of the outage")
+
+    def crash(self, clock: str = "") -> None:
+        self.far.kill()
+        self.far.environment = moved_clock(clock) if clock else None
+        daemon = self.far.start().daemon
+        wait_for(lambda: daemon.events("log_lost") or daemon.events("standby_disconnected"), "an attempt to connect")
+
+    def lane(self) -> str:
+        return once(self.far.lane.verify, "fay", face("fay"))
+
+    def send(self, request: Any) -> Any:
+        return self.far.office.call("/biomatch.v1.EnrolmentService/Enrol", request, enrolment.EnrolResponse)
+
+    def extend(self, hours: int) -> str:
+        return self.far.ask("outage", "extend", str(hours)).stderr
+
+    def test_the_hour_and_its_extension(self) -> None:
+        wait_for(lambda: "not cut off" in self.near.ask("outage", "extend", "2").stderr, "a refusal")
+        self.cut()
+        self.assertEqual(self.lane(), "MATCH")
+        self.crash("+40m")
+        self.assertEqual((self.lane(), last_resort(self.far)), ("MATCH", "CUT_OFF"))
+        self.crash("+80m")
+        self.assertEqual(self.lane(), self.stale)
+        self.assertIn("hours ago", self.extend(1))
+        self.assertIn("from 1 to 12", self.extend(13))
+        self.assertIn("PURPOSE_DENIED", self.far.ask_as("lane", "gate", "outage", "extend", "2").stderr)
+        self.assertEqual((self.extend(12), self.lane()), ("", "MATCH"))
+        entry, = entries(self.far, operations=["ExtendOutage"], outcomes=["DONE"])
+        self.assertEqual(entry.answers_until.seconds - entry.cut_off_since.seconds, 12 * 3600)
+        self.crash("+11h")
+        self.assertEqual(self.lane(), "MATCH")
+        self.crash()
+        self.assertEqual(self.lane(), self.stale, "a clock that goes back renews nothing")
+        self.assertEqual((self.extend(12), self.lane()), ("", "MATCH"))
+        self.mend()
+        self.cut()
+        self.limit(3)
+        self.assertEqual(self.far.ask("reload").returncode, 0)
+        wait_for(lambda: not self.far.ready(), "the new limit, without the former extension")
+        self.limit(3600)
+        self.assertEqual((self.far.ask("reload").returncode, self.lane()), (0, "MATCH"))
+        self.save(self.far, "--backup")
+        self.far.stop()
+        self.far.empty_store()
+        self.far.offline("--restore=" + self.path("saved"), "--key=" + self.path("backup.key"))
+        self.far.start()
+        self.assertNotEqual(self.extend(12), "")
+        self.assertEqual(self.lane(), self.stale, "a restored store waits")
+
+    def test_what_each_side_has_missed(self) -> None:
+        near, far = self.near, self.far
+        for person in "iris", "june":
+            near.desk.enrol(person, face(person))
+        os.unlink(far.path("pki"))
+        shutil.copytree(self.path("pki"), far.path("pki"))
+        self.cut()
+        self.assertEqual(gate(far, "iris"), "MATCH")
+        attack(near, "iris")
+        near.desk.does("Enrolment.DeleteSubject", subject_id="hana")
+        near.desk.does("Enrolment.DeleteSubject", subject_id="june")
+        near.desk.enrol("june", face("june"))
+        near.desk.does("Enrolment.MergeSubjects", subject_id="bea", target_subject_id="heir")
+        self.cert("revoke", self.path("pki/ca"), self.path("pki/lane.pem"))
+        self.assertEqual([gate(far, person) for person in ("iris", "hana", "fay")] + [self.lane()], ["MATCH"] * 4)
+        for person in "fay", "bea", "june":
+            attack(far, person)
+        self.crash()
+        self.assertEqual(gate(far, "fay"), "EARLIER_FINDING")
+        self.assertIn(self.stale, far.ask("outage", "passes").stderr)
+        self.line.cut(math.inf)
+        for site in far, near:
+            site.daemon.wait_until_idle("suspicions")
+        level(near, far)
+        referred = near.desk.does("Case.ListReferrals").referrals
+        self.assertEqual({one.subject_id for one in referred}, {"fay", "heir", "iris"})
+        done = wait_for(lambda: (done := far.ask("outage", "passes")) and "REVOKED" in done.stdout and done, "the revocation list")
+        self.assertEqual([line.split("\t")[2::3] for line in done.stdout.splitlines()], [["REFERRED", "iris"], ["ERASED", "-"], ["REVOKED", "fay"]])
+        self.assertIn("3 of 5 passes", done.stderr)
+        self.assertEqual(*digests(near, far)[1])
+
+    def test_a_counter_sends_its_arrival_later(self) -> None:
+        self.assertEqual(once(self.near.office.call, "/biomatch.v1.EnrolmentService/Enrol", arrival("ada", encounter=None), enrolment.EnrolResponse),
+                         "INVALID_ARGUMENT")
+        attack(self.near, "bea")
+        self.near.daemon.wait_until_idle("suspicions")
+        self.cut()
+        request = arrival("ada")
+        self.assertEqual(once(self.send, request), self.refusal, "the client first looks for another daemon")
+        answer = self.send(request)
+        self.assertEqual((said(answer), answer.comparison.decision, answer.encounter_id), ("NOT_STORED", common.DECISION_MATCH, ""))
+        seen = time.monotonic()
+        self.assertEqual(once(self.send, arrival("other", "iris")), "PHOTOGRAPH_DIFFERS")
+        self.assertEqual(once(self.send, arrival("bea", encounter=request.encounter)), "EARLIER_FINDING")
+        self.assertEqual(encounters(self.far, "ada"), 0)
+        self.accept_writes()
+        wait_for(lambda: time.monotonic() > seen + 1, "the end of the capture's lifetime")
+        wait_for(lambda: once(self.send, request) not in ("NOT_STORED", self.refusal), "the write")
+        self.assertEqual((once(self.send, request), encounters(self.far, "ada")), ("CREATED", 1))
+
+    def accept_writes(self) -> None:
+        self.mend()
+
+
+class Standby(CutOff):
+    stale, refusal = "STANDBY_STALE", "FOLLOWS_ANOTHER"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.near = self.begin(Site(self, "near"))
+        self.line = Line(self, socket.AF_INET, ("127.0.0.1", self.near.port))
+        self.far = self.serve(Site(self, "far", follow(self.line)).copy_from(self.near))
+
+    def limit(self, seconds: int) -> None:
+        self.far.configure(follow(self.line, seconds))
+
+    def accept_writes(self) -> None:
+        self.assertEqual(once(self.send, arrival("ada", can_resend=False)), self.refusal)
+        self.assertEqual(self.far.ask("standby", "promote").returncode, 0)
+
+
+class Node(CutOff):
+    stale, refusal = "LOG_STALE", "LOG_UNAVAILABLE"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.postgres = Postgres(self)
+        self.line = Line(self, socket.AF_UNIX, "%s/.s.PGSQL.%d" % (self.postgres.dir, PORTS["primary"]))
+        self.near, self.far = Site(self, "near").share(), Site(self, "far")
+        self.limit(3600)
+        self.near.offline("--log-init")
+        level(self.begin(self.near), self.serve(self.far))
+
+    def limit(self, seconds: int) -> None:
+        self.far.share(max_age="%ds" % seconds, conninfo=self.postgres.conninfo() + " host=127.0.0.1 port=%d" % self.line.port)
+
+    def test_a_crash_between_the_two_commits_of_a_write(self) -> None:
+        """PostgreSQL has an erasure's entry that the store lacks, and a gate then gets a receipt with the same number."""
+        far = self.far
+        self.assertEqual(self.lane(), "MATCH")
+        far.stop()
+        shutil.copy(far.path("store/data.mdb"), self.path("before"))
+        erased = self.serve(far).desk.does("Enrolment.DeleteSubject", subject_id="bea").receipt
+        far.kill()
+        shutil.copy(self.path("before"), far.path("store/data.mdb"))
+        self.line.cut()
+        passed = far.start().lane.verify("fay", face("fay")).receipt
+        self.assertLessEqual(passed.sequence, erased.sequence)
+        self.mend()
+        far.desk.does("Enrolment.DeleteSubject", subject_id="hana")
+        kept = entries(far, operations=["Verify", "DeleteSubject"])
+        self.assertEqual(kept[1].sequence, passed.sequence)
+        self.assertIn(erased.sequence, [audit.AuditEntry.FromString(entry.remains).sequence for entry in kept])
+        far.stop()
+        far.empty_store()
+        self.assertEqual(entries(self.serve(far), operations=["Verify", "DeleteSubject"]), kept)
+        far.offline("--fsck")
+
+
+del CutOff
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
