@@ -73,7 +73,7 @@ class CutOff(Lasting):
 
     def crash(self, clock: str = "") -> None:
         self.far.kill()
-        self.far.environment = moved_clock(clock) if clock else None
+        self.far.environment = moved_clock(clock) if clock else {}
         daemon = self.far.start().daemon
         wait_for(lambda: daemon.events("log_lost") or daemon.events("standby_disconnected"), "an attempt to connect")
 
@@ -122,19 +122,20 @@ class CutOff(Lasting):
 
     def test_what_each_side_has_missed(self) -> None:
         near, far = self.near, self.far
-        for person in "iris", "june":
-            near.desk.enrol(person, face(person))
+        for person in "ada", "june":
+            self.assertEqual(said(near.desk.enrol(person, face(person))), "CREATED")
         os.unlink(far.path("pki"))
         shutil.copytree(self.path("pki"), far.path("pki"))
         self.cut()
-        self.assertEqual(gate(far, "iris"), "MATCH")
-        attack(near, "iris")
+        self.assertEqual(gate(far, "ada"), "MATCH")
+        attack(near, "ada")
+        near.daemon.wait_until_idle("suspicions")
         near.desk.does("Enrolment.DeleteSubject", subject_id="hana")
         near.desk.does("Enrolment.DeleteSubject", subject_id="june")
         near.desk.enrol("june", face("june"))
         near.desk.does("Enrolment.MergeSubjects", subject_id="bea", target_subject_id="heir")
         self.cert("revoke", self.path("pki/ca"), self.path("pki/lane.pem"))
-        self.assertEqual([gate(far, person) for person in ("iris", "hana", "fay")] + [self.lane()], ["MATCH"] * 4)
+        self.assertEqual([gate(far, person) for person in ("ada", "hana", "fay")] + [self.lane()], ["MATCH"] * 4)
         for person in "fay", "bea", "june":
             attack(far, person)
         self.crash()
@@ -145,9 +146,9 @@ class CutOff(Lasting):
             site.daemon.wait_until_idle("suspicions")
         level(near, far)
         referred = near.desk.does("Case.ListReferrals").referrals
-        self.assertEqual({one.subject_id for one in referred}, {"fay", "heir", "iris"})
+        self.assertEqual({one.subject_id for one in referred}, {"fay", "heir", "ada"})
         done = wait_for(lambda: (done := far.ask("outage", "passes")) and "REVOKED" in done.stdout and done, "the revocation list")
-        self.assertEqual([line.split("\t")[2::3] for line in done.stdout.splitlines()], [["REFERRED", "iris"], ["ERASED", "-"], ["REVOKED", "fay"]])
+        self.assertEqual([line.split("\t")[2::3] for line in done.stdout.splitlines()], [["REFERRED", "ada"], ["ERASED", "-"], ["REVOKED", "fay"]])
         self.assertIn("3 of 5 passes", done.stderr)
         self.assertEqual(*digests(near, far)[1])
 
