@@ -161,14 +161,14 @@ class CutOff(Lasting):
         request = arrival("ada")
         self.assertEqual(once(self.send, request), self.refusal, "the client first looks for another daemon")
         answer = self.send(request)
-        self.assertEqual((said(answer), answer.comparison.decision, answer.encounter_id), ("NOT_STORED", common.DECISION_MATCH, ""))
+        self.assertEqual((said(answer), answer.not_stored, answer.comparison.decision), ("REFER", True, common.DECISION_MATCH))
         seen = time.monotonic()
         self.assertEqual(once(self.send, arrival("other", "iris")), "PHOTOGRAPH_DIFFERS")
         self.assertEqual(once(self.send, arrival("bea", encounter=request.encounter)), "EARLIER_FINDING")
         self.assertEqual(encounters(self.far, "ada"), 0)
         self.accept_writes()
         wait_for(lambda: time.monotonic() > seen + 1, "the end of the capture's lifetime")
-        wait_for(lambda: once(self.send, request) not in ("NOT_STORED", self.refusal), "the write")
+        wait_for(lambda: once(self.send, request) not in ("REFER", self.refusal), "the write")
         self.assertEqual((once(self.send, request), encounters(self.far, "ada")), ("CREATED", 1))
 
     def accept_writes(self) -> None:
@@ -219,6 +219,11 @@ class Node(CutOff):
         self.line.cut()
         passed = far.start().lane.verify("fay", face("fay")).receipt
         self.assertLessEqual(passed.sequence, erased.sequence)
+        read_subject = far.lane.method("/biomatch.v1.EnrolmentService/GetSubject", enrolment.GetSubjectResponse)
+        request = enrolment.GetSubjectRequest(purpose="gate", gallery="people", subject_id="fay")
+        for _ in range(140):  # more entries than one commit takes to PostgreSQL
+            for answer in [read_subject.future(request, timeout=WAIT) for _ in range(8)]:
+                answer.result()
         self.mend()
         far.desk.does("Enrolment.DeleteSubject", subject_id="hana")
         kept = entries(far, operations=["Verify", "DeleteSubject"])

@@ -253,6 +253,7 @@ static int enrol_respond(struct service_call *call, const struct enrol *enrol, i
 	const struct admission_result *result = &enrol->write.result;
 
 	out->case_id = result->case_id;
+	out->not_stored = call->stays_local;
 	if (finding == BM_EDUPLICATE) {
 		call->outcome.verdict = "DUPLICATE";
 		call->outcome.reason = 0;
@@ -264,7 +265,7 @@ static int enrol_respond(struct service_call *call, const struct enrol *enrol, i
 	if (finding)
 		return enrol_respond_referred(call, enrol, finding, out);
 	if (call->stays_local) {
-		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_NOT_STORED;
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_REFER;
 		return 0;
 	}
 	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
