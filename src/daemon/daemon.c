@@ -176,6 +176,7 @@ static int daemon_open_log(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 		.conninfo = conf->store.postgresql.conninfo,
 		.node = conf->store.postgresql.node,
 		.allow_single = conf->store.postgresql.allow_single,
+		.patience_ms = conf->store.postgresql.patience,
 		.keys = d->keys,
 		.dated_key = conf->store.postgresql.dated_key,
 	};

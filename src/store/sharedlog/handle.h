@@ -88,6 +88,11 @@ const char *dated_fault(int error);
 void sharedlog_send_proof(struct sharedlog *log);
 int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
 
+/* Ends the sessions that lock rows of the log, and have waited for their node for too long. */
+int stalled_end(const struct sharedlog *log, struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;
+/* Lets every long wait of the log's connection do that. */
+void stalled_watch(struct sharedlog *log);
+
 /* The error of an answer that had to come: one that has not come closes the connection, too. */
 int sharedlog_must_end(struct sharedlog *log, int error) BM_MUST_CHECK;
 

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <netdb.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -94,13 +93,27 @@ static void pg_on_notice(void *ctx, const PGresult *result)
 /* Whether the socket was ready in time. */
 static bool pg_wait(const struct pg *pg, short events, int64_t deadline_ns)
 {
-	struct pollfd p = {.fd = PQsocket(pg->conn), .events = events};
+	struct pollfd p[2] = {{.fd = PQsocket(pg->conn), .events = events},
+			      pg->yields_to ? *pg->yields_to : (struct pollfd){.fd = -1}};
 	int n;
 
 	do
-		n = poll(&p, 1, clock_poll_timeout(deadline_ns));
+		n = poll(p, 2, clock_poll_timeout(deadline_ns));
 	while (n < 0 && errno == EINTR);
-	return n > 0;
+	return n > 0 && !p[1].revents;
+}
+
+static bool pg_wait_for_result(const struct pg *pg, short events, int64_t deadline_ns)
+{
+	const struct pollfd awaited = {.fd = PQsocket(pg->conn), .events = events};
+	const struct pg_silence *silence = &pg->silence;
+
+	while (silence->ns && clock_monotonic_ns() + silence->ns < deadline_ns) {
+		if (pg_wait(pg, events, clock_monotonic_ns() + silence->ns))
+			return true;
+		silence->call(silence->ctx, &awaited, deadline_ns);
+	}
+	return pg_wait(pg, events, deadline_ns);
 }
 
 static int pg_dial(struct pg *pg, int64_t deadline_ns)
@@ -480,7 +493,9 @@ static int pg_await(struct pg *pg, int64_t deadline_ns)
 
 		if (left < 0)
 			return pg_fail(pg, PQerrorMessage(pg->conn));
-		if (!pg_wait(pg, (short)(left ? POLLIN | POLLOUT : POLLIN), deadline_ns))
+		pg->was_late = !pg_wait_for_result(pg, (short)(left ? POLLIN | POLLOUT : POLLIN),
+						   deadline_ns);
+		if (pg->was_late)
 			return BM_EBUSY;
 		if (!PQconsumeInput(pg->conn))
 			return pg_fail(pg, PQerrorMessage(pg->conn));

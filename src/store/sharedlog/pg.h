@@ -6,12 +6,20 @@
 #define STORE_SHAREDLOG_PG_H
 
 #include <libpq-fe.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
 
 #define PG_ERROR_MAX 256
+
+/* Called whenever a wait for a result has been silent for `ns`. Never called if that is 0. */
+struct pg_silence {
+	int64_t ns;
+	void (*call)(void *ctx, const struct pollfd *awaited, int64_t deadline_ns);
+	void *ctx;
+};
 
 struct pg {
 	PGconn *conn;    /* NULL while there is none */
@@ -20,6 +28,9 @@ struct pg {
 	int64_t warned_ns; /* when another of its warnings was last logged */
 	bool is_read;      /* the result of the command under way; a NULL follows */
 	char error[PG_ERROR_MAX];
+	struct pg_silence silence;
+	bool was_late;                  /* the last wait for a result reached its deadline */
+	const struct pollfd *yields_to; /* if set, waits end as soon as this socket is ready */
 	/* These two take the place of the pipeline with libpq 13 (pg_queue.h). */
 	struct pg_queued *queue;
 	bool is_running; /* a command was sent, and its end has not been read */

@@ -6,8 +6,6 @@
 
 /* The bytes of entries that are read at once, unless the first has more. */
 #define READ_BYTES "33554432"
-/* What others wait at most for a daemon that died while it held the lock. */
-#define LOCK_LEFT "2s"
 
 int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **out)
 {
@@ -17,6 +15,7 @@ int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **o
 		return BM_ENOMEM;
 	log->options = *options;
 	log->reading = &log->readings[0];
+	stalled_watch(log);
 	sharedlog_clear(log);
 	if (options->dated_key && keys_open_dated(options->keys, options->dated_key)) {
 		sharedlog_close(log);
@@ -129,34 +128,45 @@ static int sharedlog_check_version(struct sharedlog *log, const PGresult *result
 	return pg_fail(&log->pg, text);
 }
 
+static const char *const sharedlog_session[] = {
+	"SET synchronous_commit = on",
+	"SET statement_timeout = 0",
+	"SET default_transaction_isolation = 'read committed'",
+	"SET client_min_messages = warning",
+	/* Frees the lock of a daemon that died between two commands; stalled.c does the rest. */
+	"SET idle_in_transaction_session_timeout = '2s'",
+	/*
+	 * A backend that waits for a standby does not notice that its client has gone. Those after
+	 * it wait for this node's row, and there they do.
+	 */
+	"SET client_connection_check_interval = '1s'",
+	/* The session of a node that is cut off would keep its connection slot for hours. */
+	"SET tcp_keepalives_idle = 2",
+	"SET tcp_keepalives_interval = 1",
+	"SET tcp_keepalives_count = 3",
+	/* Wrong estimates of small tables would have it compile short statements. */
+	"SET jit = off",
+	"LISTEN biomatch",
+	("LISTEN " PG_CLOCK_CHANNEL),
+};
+
 static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 {
+	const size_t n = sizeof(sharedlog_session) / sizeof(sharedlog_session[0]);
 	struct pg *pg = &log->pg;
 	struct pg_params params = {0};
 	PGresult *result;
 	int error;
 
-	pg_send(pg, "SET synchronous_commit = on", NULL);
-	pg_send(pg, "SET statement_timeout = 0", NULL);
-	pg_send(pg, "SET default_transaction_isolation = 'read committed'", NULL);
-	pg_send(pg, "SET client_min_messages = warning", NULL);
-	pg_send(pg, "SET idle_in_transaction_session_timeout = '" LOCK_LEFT "'", NULL);
-	/*
-	 * A backend that waits for a standby does not notice that its client has gone. Those after
-	 * it wait for this node's row, and there they do.
-	 */
-	pg_send(pg, "SET client_connection_check_interval = '1s'", NULL);
-	/* Wrong estimates of small tables would have it compile short statements. */
-	pg_send(pg, "SET jit = off", NULL);
-	pg_send(pg, "LISTEN biomatch", NULL);
-	pg_send(pg, "LISTEN " PG_CLOCK_CHANNEL, NULL);
+	for (size_t i = 0; i < n; i++)
+		pg_send(pg, sharedlog_session[i], NULL);
 	pg_send(pg, "SELECT version, feature FROM biomatch.meta", NULL);
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
 	pg_add_int(&params, SHAREDLOG_FEATURE);
 	pg_send(pg, "SELECT biomatch.join_node($1::text, $2::text, $3::bigint::int)", &params);
 	pg_sync(pg);
-	for (int i = 0; i < 9; i++) {
+	for (size_t i = 0; i < n; i++) {
 		error = pg_skip(pg, deadline_ns);
 		if (error)
 			return error;
@@ -194,6 +204,10 @@ int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 	log->state = IDLE;
 	log->attempts_since = 0;
 	error = pg_open(&log->pg, log->options.conninfo, deadline_ns);
+	/* That wait may have been too short for a second connection, or the server had none left.
+	 */
+	if (!error && log->pg.was_late && log->options.patience_ms)
+		error = stalled_end(log, &log->pg, deadline_ns);
 	if (!error)
 		error = sharedlog_greet(log, deadline_ns);
 	return sharedlog_must_end(log, error);

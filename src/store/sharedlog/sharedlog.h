@@ -46,6 +46,9 @@ struct sharedlog_options {
 	bool allow_single;     /* also a server that acknowledges without a standby */
 	struct keys *keys;     /* borrowed */
 	const char *dated_key; /* the file that they have dated keys from; NULL for none */
+	/* While it waits, this node ends sessions that have stalled for half of this; 0 for never.
+	 */
+	uint32_t patience_ms;
 };
 
 /* BM_EKEY where there is no dated key in the file. */
