@@ -8,6 +8,8 @@ etcd:
 
 restapi:
   listen: 0.0.0.0:8008
+  # Other machines, such as that of Prometheus, can only read.
+  allowlist: [localhost, hall-1, hall-2, hall-3]
 
 # Read once, when the first machine makes the cluster. Change dcs later with `patronictl edit-config`.
 bootstrap:
@@ -16,6 +18,8 @@ bootstrap:
     ttl: 20
     loop_wait: 2
     retry_timeout: 5
+    # Without etcd, the primary continues for as long as it reaches Patroni on all other machines.
+    failsafe_mode: true
     # After a crash, fail over at once instead of waiting for the server to recover.
     primary_start_timeout: 0
     # No commit without a standby, even if there is none: what was acknowledged survives the loss of any machine.

@@ -151,11 +151,11 @@ tests:
     interval: 1m
     input_series:
       - series: 'biomatch_standby_lag_seconds{instance="b:8444",job="biomatchd"}'
-        values: '0.5x4 30 90x9'
+        values: '0.5x4 30 0.5 30x9'
     alert_rule_test:
       - {eval_time: 5m, alertname: BiomatchStandbyBehind, exp_alerts: []}
       - {eval_time: 7m, alertname: BiomatchStandbyBehind, exp_alerts: []}
-      - eval_time: 9m
+      - eval_time: 8m
         alertname: BiomatchStandbyBehind
         exp_alerts:
           - exp_labels: {severity: critical, instance: "b:8444", job: biomatchd}
@@ -178,6 +178,23 @@ tests:
             exp_annotations:
               summary: This node does not keep up with the shared log.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogbehind
+
+  - name: BiomatchEtcdAway
+    interval: 1m
+    input_series:
+      - series: 'patroni_dcs_last_seen{instance="a:8008",job="patroni",scope="biomatch"}'
+        values: '0+60x9 540x9'
+      - series: 'patroni_dcs_last_seen{instance="b:8008",job="patroni",scope="other"}'
+        values: '0x19'
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BiomatchEtcdAway, exp_alerts: []}
+      - eval_time: 11m
+        alertname: BiomatchEtcdAway
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8008", job: patroni, scope: biomatch}
+            exp_annotations:
+              summary: Patroni does not reach etcd, so PostgreSQL cannot fail over.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchetcdaway
 
   - name: BiomatchLogDiverged
     interval: 1m
@@ -384,6 +401,22 @@ tests:
             exp_annotations:
               summary: Calls are turned away because a queue is full.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchoverloaded
+
+  - name: BiomatchCallsTurnedAway
+    interval: 1m
+    input_series:
+      - series: 'biomatch_errors_total{instance="a:8444",job="biomatchd",reason="OVERLOADED"}'
+        values: '0x9 5x9 50x19'
+    alert_rule_test:
+      - {eval_time: 11m, alertname: BiomatchCallsTurnedAway, exp_alerts: []}
+      - eval_time: 20m
+        alertname: BiomatchCallsTurnedAway
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444"}
+            exp_annotations:
+              summary: A full queue has turned away more than 20 calls in five minutes.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcallsturnedaway
+      - {eval_time: 30m, alertname: BiomatchCallsTurnedAway, exp_alerts: []}
 
   - name: BiomatchDeadlines
     interval: 1m

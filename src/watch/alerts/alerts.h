@@ -4,7 +4,7 @@
  * Prometheus would. A test runs both on the same figures.
  *
  * Alerts that only an observer outside the daemon can see are left to Prometheus: that it does
- * not answer, and that it restarts again and again.
+ * not answer, that it restarts again and again, and that Patroni has lost etcd.
  *
  * Thread: any; calls lock.
  * Errors: BM_ENOMEM.

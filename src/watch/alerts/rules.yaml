@@ -21,7 +21,7 @@ BiomatchDown:
   expr: >-
     up{job="biomatchd"} == 0 or up{app_kubernetes_io_name="biomatchd"} == 0
     or (absent(up{job="biomatchd"}) unless on () up{app_kubernetes_io_name="biomatchd"})
-  for: 1m
+  for: 30s
 
 BiomatchRestarts:
   summary: The daemon keeps restarting.
@@ -45,7 +45,7 @@ BiomatchNoFaceWorker:
   what: biomatch_face_workers_down
   per: biomatch_pool_threads{pool=face}
   test: at_least 1
-  for: 1m
+  for: 30s
   reasons: [NO_FACE_WORKER]
 
 BiomatchFaceWorkersDown:
@@ -75,7 +75,7 @@ BiomatchStoreFull:
   severity: critical
   what: biomatch_store_grows
   test: below 1
-  for: 1m
+  for: 30s
   reasons: [STORE_FULL, STORE_MAP_FULL]
 
 BiomatchStoreCorrupt:
@@ -136,6 +136,14 @@ BiomatchOverloaded:
   test: above 0
   for: 5m
 
+BiomatchCallsTurnedAway:
+  summary: A full queue has turned away more than 20 calls in five minutes.
+  severity: warning
+  what: biomatch_errors_total{reason=OVERLOADED}
+  window: 5m
+  test: above 20
+  follows: [BiomatchOverloaded]
+
 BiomatchDeadlines:
   summary: More than one call in a hundred is answered too late.
   severity: warning
@@ -157,8 +165,8 @@ BiomatchStandbyBehind:
   summary: The standby does not keep up with its leader.
   severity: critical
   what: biomatch_standby_lag_seconds
-  test: above 60
-  for: 2m
+  test: above 20
+  for: 20s
   reasons: [STANDBY_STALE]
 
 BiomatchNoLeader:
@@ -198,9 +206,15 @@ BiomatchLogBehind:
   severity: critical
   what: biomatch_log_age_seconds
   test: above 20
-  for: 1m
+  for: 20s
   reasons: [LOG_STALE]
   follows: [BiomatchLogDiverged]
+
+BiomatchEtcdAway:
+  summary: Patroni does not reach etcd, so PostgreSQL cannot fail over.
+  severity: critical
+  expr: timestamp(patroni_dcs_last_seen{scope="biomatch"}) - patroni_dcs_last_seen > 20
+  for: 20s
 
 BiomatchLogDiverged:
   summary: The shared log has lost what this node holds.

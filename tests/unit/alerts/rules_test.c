@@ -16,7 +16,7 @@
 #define SERIES    16
 
 /* Only an observer outside the daemon can judge these. */
-static const char *const outside[] = {"BiomatchDown", "BiomatchRestarts"};
+static const char *const outside[] = {"BiomatchDown", "BiomatchRestarts", "BiomatchEtcdAway"};
 
 struct feed {
 	const char *name;
@@ -54,7 +54,7 @@ static const char *text_of(const struct yaml_value *map, const char *key)
 
 static bool is_outside(const char *name)
 {
-	return !strcmp(name, outside[0]) || !strcmp(name, outside[1]);
+	return !strcmp(name, outside[0]) || !strcmp(name, outside[1]) || !strcmp(name, outside[2]);
 }
 
 static double number(const char *text, char **end)
@@ -196,7 +196,7 @@ static void test_rules_are_those_of_the_file(void **state)
 	(void)state;
 	for (const struct yaml_value *rule = child(group, "rules")->first; rule;
 	     rule = rule->next) {
-		const char *name = text_of(rule, "alert");
+		const char *name = text_of(rule, "alert"), *wait = text_of(rule, "for");
 		const struct rule *own = find_rule(name);
 
 		if (is_outside(name)) {
@@ -207,7 +207,7 @@ static void test_rules_are_those_of_the_file(void **state)
 		assert_string_equal(own->summary, text_of(child(rule, "annotations"), "summary"));
 		assert_string_equal(own->critical ? "critical" : "warning",
 				    text_of(child(rule, "labels"), "severity"));
-		assert_int_equal(own->for_s, 60 * atoi(text_of(rule, "for")));
+		assert_int_equal(own->for_s, (strchr(wait, 'm') ? 60 : 1) * atoi(wait));
 		n++;
 	}
 	assert_int_equal(n, n_rules);
