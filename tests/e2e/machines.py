@@ -112,6 +112,7 @@ class Machine(Folder):
     def __init__(self, cluster, number):
         self.cluster, self.number, self.name = cluster, number, NAMES[number - 1]
         self.address, self.core = "10.8.%d.2" % number, "10.9.0.%d" % number
+        self.gateway = "10.8.%d.1" % number  # at which the machine reaches the program
         self.dir = cluster.path(self.name)
         self.holder = self.daemon = self.etcd = self.patroni = None
         os.mkdir(self.dir)
@@ -135,7 +136,7 @@ class Machine(Folder):
         for link, peer in (("core-%d" % self.number, "core"), ("hall-%d" % self.number, "hall")):
             do("ip", "link", "add", link, "type", "veth", "peer", "name", peer, "netns", str(self.holder.pid))
             do("ip", "link", "set", link, "up")
-        do("ip", "address", "add", "10.8.%d.1/24" % self.number, "dev", "hall-%d" % self.number)
+        do("ip", "address", "add", self.gateway + "/24", "dev", "hall-%d" % self.number)
         for link, address in (("core", self.core), ("hall", self.address)):
             self.do("ip", "address", "add", address + "/24", "dev", link)
             self.do("ip", "link", "set", link, "up")
@@ -255,9 +256,9 @@ class Machine(Folder):
 
     def repair(self):
         """Starts what has ended, as systemd would, and a daemon that has to be started again after a full disk."""
-        if self.etcd.poll() is not None:
+        if self.etcd and self.etcd.poll() is not None:
             self.start_etcd()
-        if self.patroni.poll() is not None:
+        if self.patroni and self.patroni.poll() is not None:
             self.start_patroni()
         if self.daemon.process.poll() is None and "STORE_READ_ONLY" in self.page("/readyz")[1]:
             self.daemon.stop(signal.SIGKILL)
@@ -305,6 +306,7 @@ class Machine(Folder):
 class Cluster:
     """Three machines that share a log. `options` are those of store.postgresql."""
 
+    names = NAMES
     # What to change in config/patroni/config.yml: pairs of text.
     patroni = ()
     # The synchronous standbys that this makes.
@@ -314,7 +316,7 @@ class Cluster:
         self.policy, self.options, self.passwords = policy, options, {}
         self.dir = tempfile.mkdtemp(dir=DIR)
         os.chmod(self.dir, 0o755)
-        self.machines = [Machine(self, i + 1) for i in range(len(NAMES))]
+        self.machines = [Machine(self, i + 1) for i in range(len(self.names))]
         hosts = self.path("hosts")
         write(hosts, "127.0.0.1 localhost\n" + "".join("%s %s\n" % (m.address, m.name) for m in self.machines))
         do("mount", "--bind", hosts, "/etc/hosts")

@@ -1,0 +1,190 @@
+"""The travellers of bench/bad-day, the endpoints that they use, and the record of all that the service has acknowledged."""
+import collections
+import concurrent.futures
+import contextlib
+import dataclasses
+import itertools
+import random
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import biomatch
+from bad_day_site import OFFICE, Site
+from crossing_frames import film, find_travellers, retake, scan
+from crossing_site import outcome, probe
+from harness import WAIT
+
+GATES, COUNTERS, ATTACKERS = 9, 3, 3
+PATIENT = {"one_try": WAIT, "all_tries": WAIT}  # for the calls that are not measured
+LATE = 5  # seconds
+
+
+@dataclasses.dataclass
+class Result:
+    total: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
+    mishaps: collections.Counter[tuple[str, str]] = dataclasses.field(default_factory=collections.Counter)  # by kind and cause
+    longest: float = 0  # of the departures, in seconds
+    lost: int = 0
+    alert_after: float | None = None
+
+    def bad(self, kind: str) -> int:
+        return sum(n for (of, _), n in self.mishaps.items() if of == kind)
+
+
+class Hall:
+    """The methods that play a traveller return what went wrong, or an empty text."""
+
+    def __init__(self, site: Site, one_try: float, faces: int) -> None:
+        self.site, self.one_try, self.draw, self.numbers = site, one_try, random.Random(1), itertools.count()
+        self.lock, self.result = threading.Lock(), Result()
+        self.faces = [(film(who.earlier, "720p")[0], film(who.now, "720p")[0], scan(who.now)) for who in find_travellers(faces)]
+        self.stored = dict[str, bytes]()  # the subjects whose arrival was acknowledged, with a frame for their departure
+        self.findings = dict[str, str]()  # the cases whose verdict was acknowledged, with their subjects
+        self.honest, self.attackers = list[str](), collections.deque[str]()
+        self.connect(**PATIENT)
+        with self.client(OFFICE, "admin", 1, **PATIENT) as admin:
+            for name in ("arrivals", "visitors", "drivers", "residents"):
+                admin.CreateGallery(purpose="administration", name=name)
+        # A face that the models refuse says nothing about a fault.
+        self.faces = [face for face in self.faces if self.passes(face)] or self.faces
+
+    def client(self, site: str, kind: str, number: int = 1, **times: float) -> Any:
+        return biomatch.Client(self.site.addresses(number), *self.site.certify(site, kind, number), **times)
+
+    def connect(self, **times: float) -> None:
+        self.gates = [self.client("airport", "echannel-departure", n + 1, **times or {"one_try": self.one_try}) for n in range(GATES)]
+        self.counters = [self.client("airport", "arrival-counter", n + 1, **times) for n in range(COUNTERS)]
+        self.desk = self.client(OFFICE, "officer", 1, **times)
+
+    def enrol(self, face: tuple[bytes, bytes, bytes], into: Any) -> str:
+        subject = "V%08d" % next(self.numbers)
+        answer = outcome(self.draw.choice(self.counters).Enrol(
+            purpose="arrival", gallery="arrivals", subject_id=subject, reference=probe([retake(face[0])]), document={"picture": probe([face[2]])}))
+        if answer != "CREATED":
+            return answer
+        self.stored[subject] = face[1]
+        into.append(subject)
+        return ""
+
+    def verify(self, subject: str, gate: Any = None, **camera: str) -> Any:
+        return (gate or self.draw.choice(self.gates)).Verify(
+            purpose="departure", gallery="arrivals", subject_id=subject, probe={"image": {"data": retake(self.stored[subject]), **camera}})
+
+    def passes(self, face: tuple[bytes, bytes, bytes]) -> bool:
+        arrived = list[str]()
+        if self.enrol(face, arrived):
+            return False
+        self.site.catch_up()
+        return all(outcome(self.verify(arrived[0])) == "MATCH" for _ in range(2))
+
+    def prepare(self) -> None:
+        """Only visitors who arrived before a fault depart during it. At least one subject is referred by then."""
+        self.connect(**PATIENT)
+        for group, n in ((self.honest, 2 * len(self.faces)), (self.attackers, ATTACKERS)):
+            for _ in range(n - len(group)):
+                self.enrol(self.draw.choice(self.faces), group)
+        self.site.catch_up()
+        assert self.honest, "nobody can arrive even without a fault"
+        end = time.monotonic() + WAIT
+        while not self.findings and (mishap := self.verdict()):
+            assert time.monotonic() < end, "no verdict even without a fault: " + mishap
+            self.arrival()
+        self.site.catch_up()
+        self.visitors, self.suspects, self.result = list(self.honest), list(self.findings.values()), Result()
+        self.connect()
+        # An empty request lets each client choose its daemon, so that the fault meets open connections.
+        for call in [gate.Verify for gate in self.gates] + [counter.Enrol for counter in self.counters] + [self.desk.GetCase]:
+            with contextlib.suppress(biomatch.Error):
+                call()
+
+    def arrival(self) -> str:
+        return self.enrol(self.draw.choice(self.faces), self.honest if len(self.attackers) >= ATTACKERS else self.attackers)
+
+    def departure(self, nearest: str = "") -> str:
+        gate = self.draw.choice([gate for n, gate in enumerate(self.gates) if self.site.addresses(n + 1)[0].startswith(nearest)])
+        answer = outcome(self.verify(self.draw.choice(self.visitors), gate))
+        return "" if answer == "MATCH" else answer
+
+    def referred(self) -> str:
+        """The subject shows the face that is on file. A gate stays shut after an error."""
+        with contextlib.suppress(biomatch.Error):
+            if outcome(self.verify(self.draw.choice(self.suspects))) == "MATCH":
+                return "passed"
+        return ""
+
+    def verdict(self) -> str:
+        """A gate's camera reports an attack, and the desk confirms it."""
+        if not self.attackers:
+            return "nobody has arrived"
+        subject = self.attackers.popleft()
+        case = self.verify(subject, camera_verdict="CAMERA_VERDICT_ATTACK").case_id
+        if not case:
+            return "referred without a case"
+        self.desk.ClaimCase(purpose="casework", case_id=case)
+        self.desk.DecideCase(purpose="casework", case_id=case, finding="CASE_FINDING_ATTACK")
+        self.findings[case] = subject
+        return ""
+
+    def count(self, due: float, traveller: Callable[..., str], *arguments: str) -> None:
+        try:
+            mishap = traveller(*arguments)
+        except biomatch.Error as error:
+            mishap = error.reason or error.code.name
+        kind, waited = traveller.__name__, time.monotonic() - due
+        with self.lock:
+            self.result.total[kind] += 1
+            if kind == "departure":
+                self.result.longest = max(self.result.longest, waited)
+                mishap = mishap or "late" * (waited > LATE)
+            if mishap:
+                self.result.mishaps[kind, mishap] += 1
+
+    @contextlib.contextmanager
+    def flow(self, rate: float, traveller: Callable[..., str], *arguments: str) -> Iterator[None]:
+        """Travellers come on time however long those before them wait, so that a stall counts in full."""
+        over, calls = threading.Event(), []
+
+        def admit() -> None:
+            due = time.monotonic() + self.draw.uniform(0, min(1, 1 / rate))
+            while not over.wait(max(due - time.monotonic(), 0)):
+                calls.append(pool.submit(self.count, due, traveller, *arguments))
+                due += self.draw.uniform(0.5, 1.5) / rate
+        with concurrent.futures.ThreadPoolExecutor(256) as pool:
+            calls.append(pool.submit(admit))
+            try:
+                yield
+            finally:
+                over.set()
+                for call in calls:
+                    call.result()
+
+    @contextlib.contextmanager
+    def at_work(self, rate: float) -> Iterator[None]:
+        """The departures end first, so that none is counted while the last arrivals wait."""
+        with self.flow(rate / 32, self.verdict), self.flow(rate / 6, self.arrival), self.flow(rate / 8, self.referred), self.flow(rate, self.departure):
+            yield
+
+    def missing_at(self, name: str) -> set[str]:
+        missing, token = set(self.stored) | set(self.findings), ""
+        with biomatch.Client(name + ":8443", *self.site.certify(OFFICE, "registrar"), **PATIENT) as registrar:
+            while True:
+                page = registrar.ListSubjects(purpose="register-check", gallery="arrivals", page_size=1000, page_token=token)
+                missing -= {subject.subject_id for subject in page.subjects if subject.encounter_ids}
+                if not (token := page.next_page_token):
+                    break
+            for case in self.findings:
+                with contextlib.suppress(biomatch.Refused):
+                    if registrar.GetCase(purpose="registrar", case_id=case).found.finding:
+                        missing.remove(case)
+        return missing
+
+    def count_lost(self) -> int:
+        """Returns the number of acknowledged arrivals and verdicts that any daemon lacks, and forgets them."""
+        lost = set[str]().union(*map(self.missing_at, self.site.names))
+        self.stored = {subject: frame for subject, frame in self.stored.items() if subject not in lost}
+        self.findings = {case: subject for case, subject in self.findings.items() if not lost & {case, subject}}
+        self.honest = [subject for subject in self.honest if subject not in lost]
+        self.attackers = collections.deque(subject for subject in self.attackers if subject not in lost)
+        return len(lost)
