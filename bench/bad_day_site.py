@@ -69,8 +69,10 @@ class Site(machines.Cluster):
         self.catch_up()
 
     def catch_up(self) -> None:
-        changes = max(machine.metrics()["biomatch_changes_total"] for machine in self.machines)
-        wait_for(lambda: all(machine.metrics()["biomatch_changes_total"] >= changes for machine in self.machines), "every daemon to catch up")
+        def positions() -> list[float]:
+            return [wait_for(machine.metrics, "a daemon's metrics")["biomatch_changes_total"] for machine in self.machines]
+        first = positions()
+        wait_for(lambda: min(first) == max(first) or min(positions()) >= max(first), "every daemon to catch up")
 
     def keep_logs(self, folder: Path) -> None:
         folder.mkdir(parents=True, exist_ok=True)

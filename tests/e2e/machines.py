@@ -8,6 +8,7 @@ one that is cut off from the others.
 """
 import contextlib
 import glob
+import http.client
 import json
 import os
 import re
@@ -176,7 +177,7 @@ class Machine(Folder):
         """The status and the body of a page of the operators' port; 0 if it doesn't answer."""
         try:
             return fetch(self.address, 8444, path)
-        except OSError:
+        except (OSError, http.client.HTTPException):
             return 0, ""
 
     def ready(self):

@@ -204,8 +204,7 @@ int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 	log->state = IDLE;
 	log->attempts_since = 0;
 	error = pg_open(&log->pg, log->options.conninfo, deadline_ns);
-	/* That wait may have been too short for a second connection, or the server had none left.
-	 */
+	/* The last wait may have had no time, or no free slot, for a second connection. */
 	if (!error && log->pg.was_late && log->options.patience_ms)
 		error = stalled_end(log, &log->pg, deadline_ns);
 	if (!error)

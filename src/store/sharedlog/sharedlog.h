@@ -46,8 +46,7 @@ struct sharedlog_options {
 	bool allow_single;     /* also a server that acknowledges without a standby */
 	struct keys *keys;     /* borrowed */
 	const char *dated_key; /* the file that they have dated keys from; NULL for none */
-	/* While it waits, this node ends sessions that have stalled for half of this; 0 for never.
-	 */
+	/* A waiting node ends sessions that have stalled for half of this time; 0 for never. */
 	uint32_t patience_ms;
 };
 
