@@ -29,7 +29,7 @@ class Fault(NamedTuple):
 class Day:
     def __init__(self, site: Site, options: argparse.Namespace) -> None:
         site.recover()
-        self.site, self.options, self.hall = site, options, Hall(site, options.one_try, options.faces)
+        self.site, self.options, self.hall = site, options, Hall(site, options.faces)
 
     def play(self, fault: Fault) -> Result:
         self.alert = fault.alerts[self.options.setup]

@@ -36,8 +36,8 @@ class Result:
 class Hall:
     """The methods that play a traveller return what went wrong, or an empty text."""
 
-    def __init__(self, site: Site, one_try: float, faces: int) -> None:
-        self.site, self.one_try, self.draw, self.numbers = site, one_try, random.Random(1), itertools.count()
+    def __init__(self, site: Site, faces: int) -> None:
+        self.site, self.draw, self.numbers = site, random.Random(1), itertools.count()
         self.lock, self.result = threading.Lock(), Result()
         self.faces = [(film(who.earlier, "720p")[0], film(who.now, "720p")[0], scan(who.now)) for who in find_travellers(faces)]
         self.stored = dict[str, bytes]()  # the subjects whose arrival was acknowledged, with a frame for their departure
@@ -54,7 +54,7 @@ class Hall:
         return biomatch.Client(self.site.addresses(number), *self.site.certify(site, kind, number), **times)
 
     def connect(self, **times: float) -> None:
-        self.gates = [self.client("airport", "echannel-departure", n + 1, **times or {"one_try": self.one_try}) for n in range(GATES)]
+        self.gates = [self.client("airport", "echannel-departure", n + 1, **times) for n in range(GATES)]
         self.counters = [self.client("airport", "arrival-counter", n + 1, **times) for n in range(COUNTERS)]
         self.desk = self.client(OFFICE, "officer", 1, **times)
 
