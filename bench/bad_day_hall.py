@@ -38,10 +38,11 @@ class Hall:
 
     def __init__(self, site: Site, faces: int) -> None:
         self.site, self.draw, self.numbers = site, random.Random(1), itertools.count()
-        self.lock, self.result = threading.Lock(), Result()
+        self.lock, self.result, self.first_gate = threading.Lock(), Result(), 1
         self.faces = [(film(who.earlier, "720p")[0], film(who.now, "720p")[0], scan(who.now)) for who in find_travellers(faces)]
         self.stored = dict[str, bytes]()  # the subjects whose arrival was acknowledged, with a frame for their departure
         self.findings = dict[str, str]()  # the cases whose verdict was acknowledged, with their subjects
+        self.visitors = list[str]()  # the honest subjects who depart during this fault
         self.honest, self.attackers = list[str](), collections.deque[str]()
         self.connect(**PATIENT)
         with self.client(OFFICE, "admin", 1, **PATIENT) as admin:
@@ -54,8 +55,8 @@ class Hall:
         return biomatch.Client(self.site.addresses(number), *self.site.certify(site, kind, number), **times)
 
     def connect(self, **times: float) -> None:
-        self.gates = [self.client("airport", "echannel-departure", n + 1, **times) for n in range(GATES)]
-        self.counters = [self.client("airport", "arrival-counter", n + 1, **times) for n in range(COUNTERS)]
+        self.gates = [self.client("lo-wu", "echannel-departure", self.first_gate + n, **times) for n in range(GATES)]
+        self.counters = [self.client("lo-wu", "arrival-counter", n + 1, **times) for n in range(COUNTERS)]
         self.desk = self.client(OFFICE, "officer", 1, **times)
 
     def enrol(self, face: tuple[bytes, bytes, bytes], into: Any) -> str:
@@ -81,6 +82,10 @@ class Hall:
 
     def prepare(self) -> None:
         """Only visitors who arrived before a fault depart during it. At least one subject is referred by then."""
+        # Attempts that one fault has used up, of a subject or of a face at a gate, must not count against the next.
+        if self.result.bad("departure"):
+            self.honest = self.honest[len(self.visitors):]
+            self.first_gate = (self.first_gate + GATES) % (9 * GATES)
         self.connect(**PATIENT)
         for group, n in ((self.honest, 2 * len(self.faces)), (self.attackers, ATTACKERS)):
             for _ in range(n - len(group)):
@@ -103,7 +108,7 @@ class Hall:
         return self.enrol(self.draw.choice(self.faces), self.honest if len(self.attackers) >= ATTACKERS else self.attackers)
 
     def departure(self, nearest: str = "") -> str:
-        gate = self.draw.choice([gate for n, gate in enumerate(self.gates) if self.site.addresses(n + 1)[0].startswith(nearest)])
+        gate = self.draw.choice([gate for n, gate in enumerate(self.gates) if self.site.addresses(self.first_gate + n)[0].startswith(nearest)])
         answer = outcome(self.verify(self.draw.choice(self.visitors), gate))
         return "" if answer == "MATCH" else answer
 
