@@ -104,6 +104,7 @@ class Clocks(Lasting):
     def is_outvoted(self, site, days):
         self.move(site, days)
         wait_for(lambda: gate(site, "fay") == "MATCH" and leap(site) == abs(days), "the time of the other daemon")
+        wait_for(lambda: site.last_resort() == "CLOCK_DOUBTED", "the advice to leave")
         self.is_unharmed(site)
 
     def test_a_standby_uses_the_time_of_its_leader(self):

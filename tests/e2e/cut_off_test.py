@@ -16,17 +16,12 @@ import grpc
 from daemons import Site, follow
 from harness import WAIT, digests, moved_clock, wait_for
 from lasting import LASTING, PURPOSE, SEARCH, Lasting, attack, encounters, face, gate, level, said
-from messages import admin, audit, common, enrolment, health
+from messages import admin, audit, common, enrolment
 from postgres import PORTS, Postgres
 from seeded.line import Line
 from served import ADMIN, PEOPLE, picture, read, told
 
 COUNTER = PURPOSE % ("counter", SEARCH + "operations: [compare, enrol], fresh_captures: true, capture_lifetime: 1s, retry_within: 1s")
-
-
-def last_resort(site: Site) -> str | None:
-    check = site.lane.method("/grpc.health.v1.Health/Check", health.HealthCheckResponse)
-    return dict(check.with_call(health.HealthCheckRequest(), timeout=WAIT)[1].trailing_metadata()).get("biomatch-last-resort")
 
 
 def once(call: Any, *arguments: Any) -> str:
@@ -63,13 +58,13 @@ class CutOff(Lasting):
 
     def cut(self) -> None:
         level(self.near, self.far)
-        wait_for(lambda: not last_resort(self.far), "a contact")
+        wait_for(lambda: self.far.last_resort() != "CUT_OFF", "a contact")
         self.line.cut()
-        wait_for(lambda: last_resort(self.far) == "CUT_OFF", "the trailer")
+        wait_for(lambda: self.far.last_resort() == "CUT_OFF", "the trailer")
 
     def mend(self) -> None:
         self.line.cut(math.inf)
-        wait_for(lambda: not last_resort(self.far), "the end of the outage")
+        wait_for(lambda: self.far.last_resort() != "CUT_OFF", "the end of the outage")
 
     def crash(self, clock: str = "") -> None:
         self.far.kill()
@@ -91,7 +86,7 @@ class CutOff(Lasting):
         self.cut()
         self.assertEqual(self.lane(), "MATCH")
         self.crash("+40m")
-        self.assertEqual((self.lane(), last_resort(self.far)), ("MATCH", "CUT_OFF"))
+        self.assertEqual((self.lane(), self.far.last_resort()), ("MATCH", "CUT_OFF"))
         self.crash("+80m")
         self.assertEqual(self.lane(), self.stale)
         self.assertIn("hours ago", self.extend(1))

@@ -3,7 +3,7 @@ import os
 import shutil
 import signal
 
-from harness import BUILD, FACEPLUGIN, ROOT, Daemon, Folder, own_port, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, WAIT, Daemon, Folder, own_port, run, wait_for
 from messages import health
 from persons import Desk
 from served import Client
@@ -108,6 +108,10 @@ class Site(Folder):
     def serving(self, service):
         return self.lane.call("/grpc.health.v1.Health/Check", health.HealthCheckRequest(service=service),
                               health.HealthCheckResponse).status == 1
+
+    def last_resort(self):
+        check = self.lane.method("/grpc.health.v1.Health/Check", health.HealthCheckResponse)
+        return dict(check.with_call(health.HealthCheckRequest(), timeout=WAIT)[1].trailing_metadata()).get("biomatch-last-resort")
 
     def ready(self):
         return self.daemon.page("/readyz")[0] == 200

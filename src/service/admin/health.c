@@ -1,6 +1,7 @@
 #include "health.h"
 
 #include "base/pulse.h"
+#include "base/steady.h"
 #include "grpc/health/v1/health.pb-c.h"
 #include "service/core/ending.h"
 #include "store/db/db.h"
@@ -102,7 +103,9 @@ static bool health_changes_served(struct service *service)
 
 const char *service_last_resort(const struct service *service)
 {
-	return writer_contact(service->options.writer).is_cut_off ? "CUT_OFF" : NULL;
+	if (writer_contact(service->options.writer).is_cut_off)
+		return "CUT_OFF";
+	return steady_read().leap_ms ? "CLOCK_DOUBTED" : NULL;
 }
 
 /* Under the service's lock, for draining. */

@@ -80,7 +80,7 @@ int erasure_check_gallery(struct service_call *call, struct db_txn *txn,
 	if (!erasure_is_by_junior(call, gallery->name))
 		return 0;
 	for (const char *const *prefix = referrals_prefixes; *prefix; prefix++) {
-		items_name_timed(*prefix, clock_wall_ms(), "", name);
+		items_name_timed(*prefix, clock_earliest_ms(), "", name);
 		while (!error && items_next(txn, *prefix, name)) {
 			error = gallery_item_owners(txn, name, &owner, 1, &n);
 			if (!error && n && bytes_get_be32(owner) == gallery->id)

@@ -22,7 +22,7 @@ int unshared_check(struct service_call *call, struct db_txn *txn, const char *ga
 		error = gallery_owner(call->service->options.store, txn, place.gallery,
 				      place.subject, owner);
 		if (!error && suspicions_get(txn, owner, &found) &&
-		    found.until_ms > clock_wall_ms())
+		    found.until_ms > clock_earliest_ms())
 			return BM_EEARLIER;
 	}
 	return error ?: txn->error;
@@ -79,7 +79,7 @@ static int unshared_find(const struct service *service, struct db_txn *txn,
 	*out->id = '\0';
 	items_name_timed(REFERRALS_PREFIX, suspicion->until_ms, "", prefix);
 	items_name_timed(REFERRALS_PREFIX, suspicion->until_ms, "", name);
-	if (suspicion->until_ms <= clock_wall_ms() ||
+	if (suspicion->until_ms <= clock_earliest_ms() ||
 	    gallery_next_item_of(txn, suspicion->owner, prefix, name))
 		return txn->error;
 	return gallery_find_person(service->options.store, txn, suspicion->gallery,

@@ -1,6 +1,6 @@
 #include <sys/param.h>
 
-#include "base/clock.h"
+#include "base/steady.h"
 #include "log_thread.h"
 
 /* After a crash, the stored contact is older than the real one by this time at most. */
@@ -28,7 +28,9 @@ static int64_t contact_age_ms(const struct contact *contact)
 /* If the clock went back, the length of the stop is unknown. An administrator must then extend. */
 static void contact_continue(struct contact *contact, const struct changes_contact *stored)
 {
-	const int64_t stopped_ms = clock_wall_ms() - stored->written_ms;
+	/* The steady time has stood still, so only the machine's clock can tell. */
+	const int64_t now_ms = steady_read().leap_ms < 0 ? clock_earliest_ms() : clock_latest_ms();
+	const int64_t stopped_ms = now_ms - stored->written_ms;
 	int64_t age_ms = stored->age_ms + MAX(stopped_ms, 0);
 
 	if (stopped_ms < -CONTACT_CLOCK_SLACK_MS)
