@@ -71,6 +71,8 @@ type AnyRequest = { [Name in
   | keyof exact.ReloadRequest
   | keyof exact.StreamChangesRequest
   | keyof exact.PromoteStandbyRequest
+  | keyof exact.ExtendOutageRequest
+  | keyof exact.ListDoubtfulPassesRequest
   | keyof exact.AnalyseRequest
   | keyof exact.ExtractRequest
   | keyof exact.MeasureLivenessRequest
@@ -358,7 +360,7 @@ export type StandingReferral = Answer<{
   get gallery(): string; set gallery(value: any);
   /** The subject. */
   get subject_id(): string; set subject_id(value: any);
-  /** The case, which is kept as long as it refers, except for DUPLICATE; empty if none could be opened. */
+  /** The case, which is kept as long as it refers, except for DUPLICATE; empty if the subject has no such case. */
   get case_id(): string; set case_id(value: any);
   /** The finding. It is unset for a suspicion, which the next SAME about the subject ends. */
   get finding(): exact.CaseFinding; set finding(value: any);
@@ -372,9 +374,12 @@ export type StandingReferral = Answer<{
   until: any;
   /**
    * Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
-   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject.
+   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject. So is
+   * one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
    */
   get reason(): exact.Reason; set reason(value: any);
+  /** Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. */
+  get candidates(): List<string>; set candidates(value: any);
 }>;
 
 export type CaseWrite = Answer<{
@@ -1006,7 +1011,7 @@ export type Encounter = Answer<{
 export type EnrolResponse = Answer<{
   /** CREATED, DUPLICATE or REFER. */
   get outcome(): exact.EnrolOutcome; set outcome(value: any);
-  /** Set when outcome is REFER. */
+  /** Set when outcome is REFER, unless not_stored is the only cause. */
   get reason(): exact.Reason; set reason(value: any);
   /** The encounter stored. */
   get encounter_id(): string; set encounter_id(value: any);
@@ -1044,6 +1049,11 @@ export type EnrolResponse = Answer<{
   get comparison(): CompareResponse; set comparison(value: any);
   /** If the request has the files of a chip: whether they are authentic. */
   get document(): DocumentVerdict; set document(value: any);
+  /**
+   * Only with can_resend: the daemon cannot store now, so send the same request again later. The outcome is REFER.
+   * If reason is unset, the capture matches the document. It was not compared with any face on file.
+   */
+  get not_stored(): boolean; set not_stored(value: any);
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
@@ -1714,6 +1724,43 @@ export type PromoteStandbyResponse = Answer<{
   get forced_despite(): string; set forced_despite(value: any);
   /** Which store had more when the two last differed, in words. Empty if they have agreed since. */
   get history(): string; set history(value: any);
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
+export type ExtendOutageResponse = Answer<{
+  /** When the daemon last had all changes. */
+  cut_off_since: any;
+  /** When it stops answering, unless the outage has ended. */
+  answers_until: any;
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
+export type DoubtfulPass = Answer<{
+  /** The number of its audit entry, as in the endpoint's receipt. */
+  sequence: any;
+  /** When it was answered. */
+  time: any;
+  /** The endpoint that asked. */
+  get endpoint(): string; set endpoint(value: any);
+  /** The subject's gallery. */
+  get gallery(): string; set gallery(value: any);
+  /** Empty if the subject is no longer enrolled, or the purpose lacks the gallery. */
+  get subject_id(): string; set subject_id(value: any);
+  /** Why it is listed. */
+  get doubt(): exact.PassDoubt; set doubt(value: any);
+}>;
+
+export type ListDoubtfulPassesResponse = Answer<{
+  /** The oldest first. */
+  get passes(): List<DoubtfulPass>; set passes(value: any);
+  /** The matches of outages that this page has checked. */
+  get checked(): number; set checked(value: any);
+  /** Where the next page begins; 0 after the last. */
+  next: any;
+  /** True if entries of that time are pruned or damaged, or a subject's record is damaged. */
+  get incomplete(): boolean; set incomplete(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2400,6 +2447,8 @@ export interface Answers {
   Reload: ByLevel<never, ReloadResponse, any>;
   StreamChanges: ByLevel<never, StreamChangesResponse, any>;
   PromoteStandby: ByLevel<never, PromoteStandbyResponse, any>;
+  ExtendOutage: ByLevel<never, ExtendOutageResponse, any>;
+  ListDoubtfulPasses: ByLevel<never, ListDoubtfulPassesResponse, any>;
   Analyse: ByLevel<never, AnalyseResponse, any>;
   Extract: ByLevel<never, ExtractResponse, any>;
   MeasureLiveness: ByLevel<never, MeasureLivenessResponse, any>;
@@ -2796,6 +2845,17 @@ export interface Methods {
   PromoteStandby<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PromoteStandbyRequest, Extra>, options?: exact.CallOptions): Promise<Answers['PromoteStandby'] & Own>;
   PromoteStandby<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   PromoteStandby<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PromoteStandbyRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /**
+   * Lets this daemon answer for longer without its shared log or leader. It needs neither, and ends with the
+   * outage.
+   */
+  ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtendOutageRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ExtendOutage'] & Own>;
+  ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtendOutageRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListDoubtfulPassesRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListDoubtfulPasses'] & Own>;
+  ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListDoubtfulPassesRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /** What is in this picture? For photo kiosks and capture guidance. */
   Analyse<Own = unknown, Extra extends never[] = any>(request: Fields<exact.AnalyseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['Analyse'] & Own>;
   Analyse<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

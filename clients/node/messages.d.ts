@@ -389,6 +389,15 @@ export type HistoryOrder =
   | 'HISTORY_ORDER_FAR_AHEAD'
   | 'HISTORY_ORDER_FAR_BEHIND';
 
+/** Why a pass is doubtful. If several causes apply, the first is named. */
+export type PassDoubt =
+  | 'PASS_DOUBT_UNSPECIFIED'
+  | 'PASS_DOUBT_REFERRED'
+  | 'PASS_DOUBT_ERASED'
+  | 'PASS_DOUBT_INACTIVE'
+  | 'PASS_DOUBT_REVOKED'
+  | 'PASS_DOUBT_DENIED';
+
 /** What kind of thing happened. */
 export type HistoryKind =
   | 'HISTORY_KIND_UNSPECIFIED'
@@ -1202,6 +1211,13 @@ export interface EnrolRequest {
   document?: DocumentInput | null | undefined;
   /** The person's age, for the comparison with document or capture. */
   age?: AgeInput | null | undefined;
+  /**
+   * True if the caller can keep this request and send it again later. A daemon without its shared log or leader
+   * then compares, and answers REFER with not_stored. It needs document, request_id and encounter.captured_at, and
+   * has no effect in BulkEnrol.
+   */
+  can_resend?: boolean | null | undefined;
+  canResend?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -1835,6 +1851,24 @@ export interface PromoteStandbyRequest {
    * it lacks are lost.
    */
   force?: boolean | null | undefined;
+}
+
+/** Asks a daemon that is cut off to answer for longer. A repeat changes nothing. */
+export interface ExtendOutageRequest {
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** Hours since the last contact, from 1 to 12. They replace an earlier extension. */
+  hours?: number | null | undefined;
+}
+
+/** Asks for a page of doubtful passes. */
+export interface ListDoubtfulPassesRequest {
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** Only passes at or after this time; unset for the last 24 hours. */
+  since?: TimestampInput | null | undefined;
+  /** `next` of the page before; 0 for the first page. */
+  first?: Int64Input | null | undefined;
 }
 
 /** Asks for an approval to be stored. */
@@ -2582,7 +2616,7 @@ export interface StandingReferral {
   gallery: string;
   /** The subject. */
   subject_id: string;
-  /** The case, which is kept as long as it refers, except for DUPLICATE; empty if none could be opened. */
+  /** The case, which is kept as long as it refers, except for DUPLICATE; empty if the subject has no such case. */
   case_id: string;
   /** The finding. It is unset for a suspicion, which the next SAME about the subject ends. */
   finding: CaseFinding;
@@ -2596,9 +2630,12 @@ export interface StandingReferral {
   until: Timestamp | null;
   /**
    * Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
-   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject.
+   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject. So is
+   * one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
    */
   reason: Reason;
+  /** Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. */
+  candidates: string[];
 }
 
 /** The write that a case keeps. The final verdict applies or drops it, so nobody sends it again. */
@@ -3274,7 +3311,7 @@ export interface Encounter {
 export interface EnrolResponse {
   /** CREATED, DUPLICATE or REFER. */
   outcome: EnrolOutcome;
-  /** Set when outcome is REFER. */
+  /** Set when outcome is REFER, unless not_stored is the only cause. */
   reason: Reason;
   /** The encounter stored. */
   encounter_id: string;
@@ -3312,6 +3349,11 @@ export interface EnrolResponse {
   comparison: CompareResponse | null;
   /** If the request has the files of a chip: whether they are authentic. */
   document: DocumentVerdict | null;
+  /**
+   * Only with can_resend: the daemon cannot store now, so send the same request again later. The outcome is REFER.
+   * If reason is unset, the capture matches the document. It was not compared with any face on file.
+   */
+  not_stored: boolean;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
@@ -4051,6 +4093,46 @@ export interface PromoteStandbyResponse {
   forced_despite: string;
   /** Which store had more when the two last differed, in words. Empty if they have agreed since. */
   history: string;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** The extension is on disk. */
+export interface ExtendOutageResponse {
+  /** When the daemon last had all changes. */
+  cut_off_since: Timestamp | null;
+  /** When it stops answering, unless the outage has ended. */
+  answers_until: Timestamp | null;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** A match that the daemon answered while it was cut off. */
+export interface DoubtfulPass {
+  /** The number of its audit entry, as in the endpoint's receipt. */
+  sequence: string;
+  /** When it was answered. */
+  time: Timestamp | null;
+  /** The endpoint that asked. */
+  endpoint: string;
+  /** The subject's gallery. */
+  gallery: string;
+  /** Empty if the subject is no longer enrolled, or the purpose lacks the gallery. */
+  subject_id: string;
+  /** Why it is listed. */
+  doubt: PassDoubt;
+}
+
+/** A page of doubtful passes. It may be empty although more follow. */
+export interface ListDoubtfulPassesResponse {
+  /** The oldest first. */
+  passes: DoubtfulPass[];
+  /** The matches of outages that this page has checked. */
+  checked: number;
+  /** Where the next page begins; 0 after the last. */
+  next: string;
+  /** True if entries of that time are pruned or damaged, or a subject's record is damaged. */
+  incomplete: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4941,6 +5023,13 @@ export interface Calls {
    * pruned or diverged. An old leader that can be reached accepts no changes once this returns.
    */
   PromoteStandby(request: PromoteStandbyRequest, options?: CallOptions): Promise<PromoteStandbyResponse>;
+  /**
+   * Lets this daemon answer for longer without its shared log or leader. It needs neither, and ends with the
+   * outage.
+   */
+  ExtendOutage(request: ExtendOutageRequest, options?: CallOptions): Promise<ExtendOutageResponse>;
+  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  ListDoubtfulPasses(request: ListDoubtfulPassesRequest, options?: CallOptions): Promise<ListDoubtfulPassesResponse>;
   /** What is in this picture? For photo kiosks and capture guidance. */
   Analyse(request: AnalyseRequest, options?: CallOptions): Promise<AnalyseResponse>;
   /** Turns a picture into a template, for callers with that right. */

@@ -10,7 +10,7 @@ groups:
 
       - alert: BiomatchDown
         expr: up{job="biomatchd"} == 0 or up{app_kubernetes_io_name="biomatchd"} == 0 or (absent(up{job="biomatchd"}) unless on () up{app_kubernetes_io_name="biomatchd"})
-        for: 1m
+        for: 30s
         labels: {severity: critical}
         annotations:
           summary: "The daemon does not answer."
@@ -33,7 +33,7 @@ groups:
 
       - alert: BiomatchNoFaceWorker
         expr: biomatch_face_workers_down / on (instance, job) biomatch_pool_threads{pool="face"} >= 1
-        for: 1m
+        for: 30s
         labels: {severity: critical}
         annotations:
           summary: "No picture can be processed."
@@ -63,7 +63,7 @@ groups:
 
       - alert: BiomatchStoreFull
         expr: biomatch_store_grows < 1
-        for: 1m
+        for: 30s
         labels: {severity: critical}
         annotations:
           summary: "Enrolment is refused because the store is full."
@@ -123,6 +123,13 @@ groups:
           summary: "Calls are turned away because a queue is full."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchoverloaded
 
+      - alert: BiomatchCallsTurnedAway
+        expr: sum by (instance) (increase(biomatch_errors_total{reason="OVERLOADED"}[5m])) > 20
+        labels: {severity: warning}
+        annotations:
+          summary: "A full queue has turned away more than 20 calls in five minutes."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcallsturnedaway
+
       - alert: BiomatchDeadlines
         expr: sum by (instance) (increase(biomatch_errors_total{reason="DEADLINE"}[5m])) / sum by (instance) (increase(biomatch_rpcs_total[5m])) > 0.01
         for: 5m
@@ -140,8 +147,8 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchslow
 
       - alert: BiomatchStandbyBehind
-        expr: biomatch_standby_lag_seconds > 60
-        for: 2m
+        expr: biomatch_standby_lag_seconds > 20
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: "The standby does not keep up with its leader."
@@ -185,11 +192,19 @@ groups:
 
       - alert: BiomatchLogBehind
         expr: biomatch_log_age_seconds > 20
-        for: 1m
+        for: 20s
         labels: {severity: critical}
         annotations:
           summary: "This node does not keep up with the shared log."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogbehind
+
+      - alert: BiomatchEtcdAway
+        expr: timestamp(patroni_dcs_last_seen{scope="biomatch"}) - patroni_dcs_last_seen > 20
+        for: 20s
+        labels: {severity: critical}
+        annotations:
+          summary: "Patroni does not reach etcd, so PostgreSQL cannot fail over."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchetcdaway
 
       - alert: BiomatchLogDiverged
         expr: biomatch_log_diverged > 0

@@ -160,6 +160,7 @@ const struct command_group command_groups[] = {
 	{"key", "The store key and its generations"},
 	{"audit", "The audit log: query, follow, export, archive, check, prune"},
 	{"standby", "The standby daemon"},
+	{"outage", "Gates without the log or the leader: extend, passes"},
 	{"cert", "Keys and certificates: make, sign, list, revoke"},
 	{"encounter", "One encounter of a subject: update, place, move"},
 	{"model", "A second model: stage, cut over, roll back, drop"},
@@ -211,6 +212,7 @@ const char *const command_first_words[] = {
 	"reload",
 	"backup",
 	"standby",
+	"outage",
 	"version",
 	NULL,
 };
@@ -679,6 +681,7 @@ const struct command commands[] = {
 	 1, CLI_MAX_ARGS, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"force", KEY_FORCE, NULL, 0, "Close a purpose although its cases wait; their faces will not be stored", 0},
 		{0}},
 	 run_policy_close, NULL, "policy close register-import", "", "Policy"},
 	{"policy rollback", "NUMBER", "Propose an earlier version once more",
@@ -911,6 +914,15 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_standby_promote, NULL, "standby promote --target=standby.example:8443", "", "Running the service"},
+	{"outage extend", "HOURS", "Let gates work for longer without the shared log or the leader",
+	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{0}},
+	 run_outage_extend, NULL, "outage extend 12 --target=hall-1.example:8443", "", "Running the service"},
+	{"outage passes", "", "List the passes of an outage that a missed change may have stopped",
+	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
+		{"from", KEY_FROM, "TIME", 0, "Only passes at or after this time [24 hours ago]", 0},
+		{0}},
+	 run_outage_passes, NULL, "outage passes --target=hall-1.example:8443", "", "Running the service"},
 	{"version", "", "Print the version",
 	 0, 0, 0, (const struct argp_option[]){
 		{0}},

@@ -36,4 +36,5 @@ const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"walk",
 	"export",
 	"history",
+	"promote",
 };

@@ -170,6 +170,18 @@ func (c *Client) PromoteStandby(ctx context.Context, request *v1.PromoteStandbyR
 	return unary[v1.PromoteStandbyResponse](ctx, c, method{"biomatch.v1.AdminService", "PromoteStandby"}, request)
 }
 
+// ExtendOutage is a call of AdminService. Lets this daemon answer for longer without its shared log or leader. It
+// needs neither, and ends with the outage.
+func (c *Client) ExtendOutage(ctx context.Context, request *v1.ExtendOutageRequest) (*v1.ExtendOutageResponse, error) {
+	return unary[v1.ExtendOutageResponse](ctx, c, method{"biomatch.v1.AdminService", "ExtendOutage"}, request)
+}
+
+// ListDoubtfulPasses is a call of AdminService. After an outage: lists this daemon's matches that a missed change
+// may have stopped.
+func (c *Client) ListDoubtfulPasses(ctx context.Context, request *v1.ListDoubtfulPassesRequest) (*v1.ListDoubtfulPassesResponse, error) {
+	return unary[v1.ListDoubtfulPassesResponse](ctx, c, method{"biomatch.v1.AdminService", "ListDoubtfulPasses"}, request)
+}
+
 // Analyse is a call of AnalysisService. What is in this picture? For photo kiosks and capture guidance.
 func (c *Client) Analyse(ctx context.Context, request *v1.AnalyseRequest) (*v1.AnalyseResponse, error) {
 	return unary[v1.AnalyseResponse](ctx, c, method{"biomatch.v1.AnalysisService", "Analyse"}, request)

@@ -335,6 +335,7 @@ class Calls:
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
+        can_resend: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -905,6 +906,26 @@ class Calls:
         """Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the standby is stale,
         pruned or diverged. An old leader that can be reached accepts no changes once this returns."""
 
+    def ExtendOutage(
+        self,
+        request: _checks.Lenient[_admin_service.ExtendOutageRequest | _types.ExtendOutageRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        hours: _checks.Lenient[int | None] = ...,
+    ) -> _admin_service.ExtendOutageResponse:
+        """Lets this daemon answer for longer without its shared log or leader. It needs neither, and ends with the
+        outage."""
+
+    def ListDoubtfulPasses(
+        self,
+        request: _checks.Lenient[_admin_service.ListDoubtfulPassesRequest | _types.ListDoubtfulPassesRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        first: _checks.Lenient[int | None] = ...,
+    ) -> _admin_service.ListDoubtfulPassesResponse:
+        """After an outage: lists this daemon's matches that a missed change may have stopped."""
+
     def Analyse(
         self,
         request: _checks.Lenient[_analysis_service.AnalyseRequest | _types.AnalyseRequestDict] | None = ...,
@@ -1423,6 +1444,7 @@ class AsyncCalls:
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
+        can_resend: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -1992,6 +2014,26 @@ class AsyncCalls:
     ) -> _admin_service.PromoteStandbyResponse:
         """Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the standby is stale,
         pruned or diverged. An old leader that can be reached accepts no changes once this returns."""
+
+    async def ExtendOutage(
+        self,
+        request: _checks.Lenient[_admin_service.ExtendOutageRequest | _types.ExtendOutageRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        hours: _checks.Lenient[int | None] = ...,
+    ) -> _admin_service.ExtendOutageResponse:
+        """Lets this daemon answer for longer without its shared log or leader. It needs neither, and ends with the
+        outage."""
+
+    async def ListDoubtfulPasses(
+        self,
+        request: _checks.Lenient[_admin_service.ListDoubtfulPassesRequest | _types.ListDoubtfulPassesRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        first: _checks.Lenient[int | None] = ...,
+    ) -> _admin_service.ListDoubtfulPassesResponse:
+        """After an outage: lists this daemon's matches that a missed change may have stopped."""
 
     async def Analyse(
         self,

@@ -83,7 +83,7 @@ const struct conf_option conf_rows[] = {
 	{"audit", "key", CONF_KEY_PATH, offsetof(struct conf, audit.key), "audit.key", NULL, NULL, NULL},
 	{"audit", "checkpoint", CONF_DURATION, offsetof(struct conf, audit.checkpoint), "10m", "1s", "1d", NULL},
 	{"audit", "replicate", CONF_TEXT, offsetof(struct conf, audit.replicate), "behind", NULL, NULL, (const char *const[]){"behind", "before", NULL}},
-	{"audit", "unshipped", CONF_COUNT, offsetof(struct conf, audit.unshipped), "100000", "1000", "100000000", NULL},
+	{"audit", "unshipped", CONF_COUNT, offsetof(struct conf, audit.unshipped), "100000000", "1000", "100000000", NULL},
 	{"follow", "leader", CONF_TEXT_MAYBE, offsetof(struct conf, follow.leader), NULL, NULL, NULL, NULL},
 	{"follow", "certificate", CONF_FILE_MAYBE, offsetof(struct conf, follow.certificate), NULL, NULL, NULL, NULL},
 	{"follow", "private_key", CONF_KEY_MAYBE, offsetof(struct conf, follow.private_key), NULL, NULL, NULL, NULL},

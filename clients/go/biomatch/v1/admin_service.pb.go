@@ -143,6 +143,70 @@ func (HistoryOrder) EnumDescriptor() ([]byte, []int) {
 	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{1}
 }
 
+// Why a pass is doubtful. If several causes apply, the first is named.
+type PassDoubt int32
+
+const (
+	PassDoubt_PASS_DOUBT_UNSPECIFIED PassDoubt = 0
+	// A referral of the subject had begun before the pass.
+	PassDoubt_PASS_DOUBT_REFERRED PassDoubt = 1
+	// The subject has been erased, or merged into another, perhaps only after the pass.
+	PassDoubt_PASS_DOUBT_ERASED PassDoubt = 2
+	// All the subject's encounters are inactive now.
+	PassDoubt_PASS_DOUBT_INACTIVE PassDoubt = 3
+	// The endpoint's certificate had been revoked before the pass.
+	PassDoubt_PASS_DOUBT_REVOKED PassDoubt = 4
+	// The present policy does not allow the endpoint that call.
+	PassDoubt_PASS_DOUBT_DENIED PassDoubt = 5
+)
+
+// Enum value maps for PassDoubt.
+var (
+	PassDoubt_name = map[int32]string{
+		0: "PASS_DOUBT_UNSPECIFIED",
+		1: "PASS_DOUBT_REFERRED",
+		2: "PASS_DOUBT_ERASED",
+		3: "PASS_DOUBT_INACTIVE",
+		4: "PASS_DOUBT_REVOKED",
+		5: "PASS_DOUBT_DENIED",
+	}
+	PassDoubt_value = map[string]int32{
+		"PASS_DOUBT_UNSPECIFIED": 0,
+		"PASS_DOUBT_REFERRED":    1,
+		"PASS_DOUBT_ERASED":      2,
+		"PASS_DOUBT_INACTIVE":    3,
+		"PASS_DOUBT_REVOKED":     4,
+		"PASS_DOUBT_DENIED":      5,
+	}
+)
+
+func (x PassDoubt) Enum() *PassDoubt {
+	p := new(PassDoubt)
+	*p = x
+	return p
+}
+
+func (x PassDoubt) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PassDoubt) Descriptor() protoreflect.EnumDescriptor {
+	return file_biomatch_v1_admin_service_proto_enumTypes[2].Descriptor()
+}
+
+func (PassDoubt) Type() protoreflect.EnumType {
+	return &file_biomatch_v1_admin_service_proto_enumTypes[2]
+}
+
+func (x PassDoubt) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PassDoubt.Descriptor instead.
+func (PassDoubt) EnumDescriptor() ([]byte, []int) {
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{2}
+}
+
 // A gallery and how full it is.
 type Gallery struct {
 	state         protoimpl.MessageState
@@ -3646,6 +3710,377 @@ func (x *PromoteStandbyResponse) GetReceipt() *Receipt {
 	return nil
 }
 
+// Asks a daemon that is cut off to answer for longer. A repeat changes nothing.
+type ExtendOutageRequest struct {
+	state         protoimpl.MessageState
+	sizeCache     protoimpl.SizeCache
+	unknownFields protoimpl.UnknownFields
+
+	// The purpose under which the caller asks. It may be left out if only one fits.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// Hours since the last contact, from 1 to 12. They replace an earlier extension.
+	Hours uint32 `protobuf:"varint,2,opt,name=hours,proto3" json:"hours,omitempty"`
+}
+
+func (x *ExtendOutageRequest) Reset() {
+	*x = ExtendOutageRequest{}
+	if protoimpl.UnsafeEnabled {
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[46]
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		ms.StoreMessageInfo(mi)
+	}
+}
+
+func (x *ExtendOutageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendOutageRequest) ProtoMessage() {}
+
+func (x *ExtendOutageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[46]
+	if protoimpl.UnsafeEnabled && x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendOutageRequest.ProtoReflect.Descriptor instead.
+func (*ExtendOutageRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *ExtendOutageRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *ExtendOutageRequest) GetHours() uint32 {
+	if x != nil {
+		return x.Hours
+	}
+	return 0
+}
+
+// The extension is on disk.
+type ExtendOutageResponse struct {
+	state         protoimpl.MessageState
+	sizeCache     protoimpl.SizeCache
+	unknownFields protoimpl.UnknownFields
+
+	// When the daemon last had all changes.
+	CutOffSince *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=cut_off_since,json=cutOffSince,proto3" json:"cut_off_since,omitempty"`
+	// When it stops answering, unless the outage has ended.
+	AnswersUntil *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=answers_until,json=answersUntil,proto3" json:"answers_until,omitempty"`
+	// The entry that this call left in the audit log.
+	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+}
+
+func (x *ExtendOutageResponse) Reset() {
+	*x = ExtendOutageResponse{}
+	if protoimpl.UnsafeEnabled {
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[47]
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		ms.StoreMessageInfo(mi)
+	}
+}
+
+func (x *ExtendOutageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendOutageResponse) ProtoMessage() {}
+
+func (x *ExtendOutageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[47]
+	if protoimpl.UnsafeEnabled && x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendOutageResponse.ProtoReflect.Descriptor instead.
+func (*ExtendOutageResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *ExtendOutageResponse) GetCutOffSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CutOffSince
+	}
+	return nil
+}
+
+func (x *ExtendOutageResponse) GetAnswersUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AnswersUntil
+	}
+	return nil
+}
+
+func (x *ExtendOutageResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+// Asks for a page of doubtful passes.
+type ListDoubtfulPassesRequest struct {
+	state         protoimpl.MessageState
+	sizeCache     protoimpl.SizeCache
+	unknownFields protoimpl.UnknownFields
+
+	// The purpose under which the caller asks. It may be left out if only one fits.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// Only passes at or after this time; unset for the last 24 hours.
+	Since *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
+	// `next` of the page before; 0 for the first page.
+	First uint64 `protobuf:"varint,3,opt,name=first,proto3" json:"first,omitempty"`
+}
+
+func (x *ListDoubtfulPassesRequest) Reset() {
+	*x = ListDoubtfulPassesRequest{}
+	if protoimpl.UnsafeEnabled {
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[48]
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		ms.StoreMessageInfo(mi)
+	}
+}
+
+func (x *ListDoubtfulPassesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListDoubtfulPassesRequest) ProtoMessage() {}
+
+func (x *ListDoubtfulPassesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[48]
+	if protoimpl.UnsafeEnabled && x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListDoubtfulPassesRequest.ProtoReflect.Descriptor instead.
+func (*ListDoubtfulPassesRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *ListDoubtfulPassesRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *ListDoubtfulPassesRequest) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *ListDoubtfulPassesRequest) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+// A match that the daemon answered while it was cut off.
+type DoubtfulPass struct {
+	state         protoimpl.MessageState
+	sizeCache     protoimpl.SizeCache
+	unknownFields protoimpl.UnknownFields
+
+	// The number of its audit entry, as in the endpoint's receipt.
+	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// When it was answered.
+	Time *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3" json:"time,omitempty"`
+	// The endpoint that asked.
+	Endpoint string `protobuf:"bytes,3,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	// The subject's gallery.
+	Gallery string `protobuf:"bytes,4,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	// Empty if the subject is no longer enrolled, or the purpose lacks the gallery.
+	SubjectId string `protobuf:"bytes,5,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
+	// Why it is listed.
+	Doubt PassDoubt `protobuf:"varint,6,opt,name=doubt,proto3,enum=biomatch.v1.PassDoubt" json:"doubt,omitempty"`
+}
+
+func (x *DoubtfulPass) Reset() {
+	*x = DoubtfulPass{}
+	if protoimpl.UnsafeEnabled {
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[49]
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		ms.StoreMessageInfo(mi)
+	}
+}
+
+func (x *DoubtfulPass) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DoubtfulPass) ProtoMessage() {}
+
+func (x *DoubtfulPass) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[49]
+	if protoimpl.UnsafeEnabled && x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DoubtfulPass.ProtoReflect.Descriptor instead.
+func (*DoubtfulPass) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *DoubtfulPass) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *DoubtfulPass) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *DoubtfulPass) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *DoubtfulPass) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+func (x *DoubtfulPass) GetSubjectId() string {
+	if x != nil {
+		return x.SubjectId
+	}
+	return ""
+}
+
+func (x *DoubtfulPass) GetDoubt() PassDoubt {
+	if x != nil {
+		return x.Doubt
+	}
+	return PassDoubt_PASS_DOUBT_UNSPECIFIED
+}
+
+// A page of doubtful passes. It may be empty although more follow.
+type ListDoubtfulPassesResponse struct {
+	state         protoimpl.MessageState
+	sizeCache     protoimpl.SizeCache
+	unknownFields protoimpl.UnknownFields
+
+	// The oldest first.
+	Passes []*DoubtfulPass `protobuf:"bytes,1,rep,name=passes,proto3" json:"passes,omitempty"`
+	// The matches of outages that this page has checked.
+	Checked uint32 `protobuf:"varint,2,opt,name=checked,proto3" json:"checked,omitempty"`
+	// Where the next page begins; 0 after the last.
+	Next uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
+	// True if entries of that time are pruned or damaged, or a subject's record is damaged.
+	Incomplete bool `protobuf:"varint,4,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// The entry that this call left in the audit log.
+	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+}
+
+func (x *ListDoubtfulPassesResponse) Reset() {
+	*x = ListDoubtfulPassesResponse{}
+	if protoimpl.UnsafeEnabled {
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[50]
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		ms.StoreMessageInfo(mi)
+	}
+}
+
+func (x *ListDoubtfulPassesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListDoubtfulPassesResponse) ProtoMessage() {}
+
+func (x *ListDoubtfulPassesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[50]
+	if protoimpl.UnsafeEnabled && x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListDoubtfulPassesResponse.ProtoReflect.Descriptor instead.
+func (*ListDoubtfulPassesResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *ListDoubtfulPassesResponse) GetPasses() []*DoubtfulPass {
+	if x != nil {
+		return x.Passes
+	}
+	return nil
+}
+
+func (x *ListDoubtfulPassesResponse) GetChecked() uint32 {
+	if x != nil {
+		return x.Checked
+	}
+	return 0
+}
+
+func (x *ListDoubtfulPassesResponse) GetNext() uint64 {
+	if x != nil {
+		return x.Next
+	}
+	return 0
+}
+
+func (x *ListDoubtfulPassesResponse) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
+func (x *ListDoubtfulPassesResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
 // Asks for an approval to be stored.
 type ApproveSubjectExportRequest struct {
 	state         protoimpl.MessageState
@@ -3669,7 +4104,7 @@ type ApproveSubjectExportRequest struct {
 func (x *ApproveSubjectExportRequest) Reset() {
 	*x = ApproveSubjectExportRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[46]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[51]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -3682,7 +4117,7 @@ func (x *ApproveSubjectExportRequest) String() string {
 func (*ApproveSubjectExportRequest) ProtoMessage() {}
 
 func (x *ApproveSubjectExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[46]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[51]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3695,7 +4130,7 @@ func (x *ApproveSubjectExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveSubjectExportRequest.ProtoReflect.Descriptor instead.
 func (*ApproveSubjectExportRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{46}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ApproveSubjectExportRequest) GetPurpose() string {
@@ -3755,7 +4190,7 @@ type ApproveSubjectExportResponse struct {
 func (x *ApproveSubjectExportResponse) Reset() {
 	*x = ApproveSubjectExportResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[47]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[52]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -3768,7 +4203,7 @@ func (x *ApproveSubjectExportResponse) String() string {
 func (*ApproveSubjectExportResponse) ProtoMessage() {}
 
 func (x *ApproveSubjectExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[47]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[52]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +4216,7 @@ func (x *ApproveSubjectExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveSubjectExportResponse.ProtoReflect.Descriptor instead.
 func (*ApproveSubjectExportResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{47}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ApproveSubjectExportResponse) GetExpiresAt() *timestamppb.Timestamp {
@@ -3826,7 +4261,7 @@ type ExportSubjectRequest struct {
 func (x *ExportSubjectRequest) Reset() {
 	*x = ExportSubjectRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[48]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[53]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -3839,7 +4274,7 @@ func (x *ExportSubjectRequest) String() string {
 func (*ExportSubjectRequest) ProtoMessage() {}
 
 func (x *ExportSubjectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[48]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[53]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +4287,7 @@ func (x *ExportSubjectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSubjectRequest.ProtoReflect.Descriptor instead.
 func (*ExportSubjectRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{48}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExportSubjectRequest) GetPurpose() string {
@@ -3935,7 +4370,7 @@ type ExportSubjectResponse struct {
 func (x *ExportSubjectResponse) Reset() {
 	*x = ExportSubjectResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[49]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[54]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -3948,7 +4383,7 @@ func (x *ExportSubjectResponse) String() string {
 func (*ExportSubjectResponse) ProtoMessage() {}
 
 func (x *ExportSubjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[49]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[54]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3961,7 +4396,7 @@ func (x *ExportSubjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSubjectResponse.ProtoReflect.Descriptor instead.
 func (*ExportSubjectResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{49}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExportSubjectResponse) GetSealed() []byte {
@@ -4054,7 +4489,7 @@ type SubjectExport struct {
 func (x *SubjectExport) Reset() {
 	*x = SubjectExport{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[50]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[55]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4067,7 +4502,7 @@ func (x *SubjectExport) String() string {
 func (*SubjectExport) ProtoMessage() {}
 
 func (x *SubjectExport) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[50]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[55]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4080,7 +4515,7 @@ func (x *SubjectExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubjectExport.ProtoReflect.Descriptor instead.
 func (*SubjectExport) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{50}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SubjectExport) GetFormat() string {
@@ -4238,7 +4673,7 @@ type KeptImage struct {
 func (x *KeptImage) Reset() {
 	*x = KeptImage{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[51]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[56]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4251,7 +4686,7 @@ func (x *KeptImage) String() string {
 func (*KeptImage) ProtoMessage() {}
 
 func (x *KeptImage) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[51]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[56]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4264,7 +4699,7 @@ func (x *KeptImage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptImage.ProtoReflect.Descriptor instead.
 func (*KeptImage) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{51}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *KeptImage) GetEncounterId() string {
@@ -4305,7 +4740,7 @@ type PlaceLegalHoldRequest struct {
 func (x *PlaceLegalHoldRequest) Reset() {
 	*x = PlaceLegalHoldRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[52]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[57]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4318,7 +4753,7 @@ func (x *PlaceLegalHoldRequest) String() string {
 func (*PlaceLegalHoldRequest) ProtoMessage() {}
 
 func (x *PlaceLegalHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[52]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[57]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4766,7 @@ func (x *PlaceLegalHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceLegalHoldRequest.ProtoReflect.Descriptor instead.
 func (*PlaceLegalHoldRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{52}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PlaceLegalHoldRequest) GetPurpose() string {
@@ -4391,7 +4826,7 @@ type PlaceLegalHoldResponse struct {
 func (x *PlaceLegalHoldResponse) Reset() {
 	*x = PlaceLegalHoldResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[53]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[58]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4404,7 +4839,7 @@ func (x *PlaceLegalHoldResponse) String() string {
 func (*PlaceLegalHoldResponse) ProtoMessage() {}
 
 func (x *PlaceLegalHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[53]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[58]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4417,7 +4852,7 @@ func (x *PlaceLegalHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceLegalHoldResponse.ProtoReflect.Descriptor instead.
 func (*PlaceLegalHoldResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{53}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PlaceLegalHoldResponse) GetHolds() uint32 {
@@ -4457,7 +4892,7 @@ type ReleaseLegalHoldRequest struct {
 func (x *ReleaseLegalHoldRequest) Reset() {
 	*x = ReleaseLegalHoldRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[54]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[59]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4470,7 +4905,7 @@ func (x *ReleaseLegalHoldRequest) String() string {
 func (*ReleaseLegalHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseLegalHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[54]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[59]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4918,7 @@ func (x *ReleaseLegalHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLegalHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseLegalHoldRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{54}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReleaseLegalHoldRequest) GetPurpose() string {
@@ -4543,7 +4978,7 @@ type ReleaseLegalHoldResponse struct {
 func (x *ReleaseLegalHoldResponse) Reset() {
 	*x = ReleaseLegalHoldResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[55]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[60]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4556,7 +4991,7 @@ func (x *ReleaseLegalHoldResponse) String() string {
 func (*ReleaseLegalHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseLegalHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[55]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[60]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +5004,7 @@ func (x *ReleaseLegalHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLegalHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseLegalHoldResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{55}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReleaseLegalHoldResponse) GetHolds() uint32 {
@@ -4605,7 +5040,7 @@ type ListLegalHoldsRequest struct {
 func (x *ListLegalHoldsRequest) Reset() {
 	*x = ListLegalHoldsRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[56]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[61]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4618,7 +5053,7 @@ func (x *ListLegalHoldsRequest) String() string {
 func (*ListLegalHoldsRequest) ProtoMessage() {}
 
 func (x *ListLegalHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[56]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[61]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4631,7 +5066,7 @@ func (x *ListLegalHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLegalHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListLegalHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{56}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListLegalHoldsRequest) GetPurpose() string {
@@ -4677,7 +5112,7 @@ type ListLegalHoldsResponse struct {
 func (x *ListLegalHoldsResponse) Reset() {
 	*x = ListLegalHoldsResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[57]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[62]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4690,7 +5125,7 @@ func (x *ListLegalHoldsResponse) String() string {
 func (*ListLegalHoldsResponse) ProtoMessage() {}
 
 func (x *ListLegalHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[57]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[62]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4703,7 +5138,7 @@ func (x *ListLegalHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLegalHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListLegalHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{57}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListLegalHoldsResponse) GetHolds() []*LegalHold {
@@ -4735,7 +5170,7 @@ type LegalHold struct {
 func (x *LegalHold) Reset() {
 	*x = LegalHold{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[58]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[63]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4748,7 +5183,7 @@ func (x *LegalHold) String() string {
 func (*LegalHold) ProtoMessage() {}
 
 func (x *LegalHold) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[58]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[63]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4761,7 +5196,7 @@ func (x *LegalHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LegalHold.ProtoReflect.Descriptor instead.
 func (*LegalHold) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{58}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LegalHold) GetMatter() string {
@@ -4793,7 +5228,7 @@ type ReloadRequest struct {
 func (x *ReloadRequest) Reset() {
 	*x = ReloadRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[59]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[64]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4806,7 +5241,7 @@ func (x *ReloadRequest) String() string {
 func (*ReloadRequest) ProtoMessage() {}
 
 func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[59]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[64]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +5254,7 @@ func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
 func (*ReloadRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{59}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReloadRequest) GetPurpose() string {
@@ -4851,7 +5286,7 @@ type ReloadResponse struct {
 func (x *ReloadResponse) Reset() {
 	*x = ReloadResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[60]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[65]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4864,7 +5299,7 @@ func (x *ReloadResponse) String() string {
 func (*ReloadResponse) ProtoMessage() {}
 
 func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[60]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[65]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +5312,7 @@ func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
 func (*ReloadResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{60}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReloadResponse) GetParts() []*ReloadedPart {
@@ -4911,7 +5346,7 @@ type ReloadedPart struct {
 func (x *ReloadedPart) Reset() {
 	*x = ReloadedPart{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[61]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[66]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -4924,7 +5359,7 @@ func (x *ReloadedPart) String() string {
 func (*ReloadedPart) ProtoMessage() {}
 
 func (x *ReloadedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[61]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[66]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4937,7 +5372,7 @@ func (x *ReloadedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadedPart.ProtoReflect.Descriptor instead.
 func (*ReloadedPart) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{61}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReloadedPart) GetPart() string {
@@ -4992,7 +5427,7 @@ type QueryAuditRequest struct {
 func (x *QueryAuditRequest) Reset() {
 	*x = QueryAuditRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[62]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[67]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5005,7 +5440,7 @@ func (x *QueryAuditRequest) String() string {
 func (*QueryAuditRequest) ProtoMessage() {}
 
 func (x *QueryAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[62]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[67]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5018,7 +5453,7 @@ func (x *QueryAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryAuditRequest.ProtoReflect.Descriptor instead.
 func (*QueryAuditRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{62}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *QueryAuditRequest) GetPurpose() string {
@@ -5114,7 +5549,7 @@ type QueryAuditResponse struct {
 func (x *QueryAuditResponse) Reset() {
 	*x = QueryAuditResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[63]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[68]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5127,7 +5562,7 @@ func (x *QueryAuditResponse) String() string {
 func (*QueryAuditResponse) ProtoMessage() {}
 
 func (x *QueryAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[63]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[68]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5140,7 +5575,7 @@ func (x *QueryAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryAuditResponse.ProtoReflect.Descriptor instead.
 func (*QueryAuditResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{63}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *QueryAuditResponse) GetEntries() [][]byte {
@@ -5193,7 +5628,7 @@ type RunRetentionRequest struct {
 func (x *RunRetentionRequest) Reset() {
 	*x = RunRetentionRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[64]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[69]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5206,7 +5641,7 @@ func (x *RunRetentionRequest) String() string {
 func (*RunRetentionRequest) ProtoMessage() {}
 
 func (x *RunRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[64]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[69]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5219,7 +5654,7 @@ func (x *RunRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRetentionRequest.ProtoReflect.Descriptor instead.
 func (*RunRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{64}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RunRetentionRequest) GetPurpose() string {
@@ -5253,7 +5688,7 @@ type RunRetentionResponse struct {
 func (x *RunRetentionResponse) Reset() {
 	*x = RunRetentionResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[65]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[70]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5266,7 +5701,7 @@ func (x *RunRetentionResponse) String() string {
 func (*RunRetentionResponse) ProtoMessage() {}
 
 func (x *RunRetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[65]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[70]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5279,7 +5714,7 @@ func (x *RunRetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRetentionResponse.ProtoReflect.Descriptor instead.
 func (*RunRetentionResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{65}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RunRetentionResponse) GetErased() uint32 {
@@ -5320,7 +5755,7 @@ type BackupRequest struct {
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[66]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[71]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5333,7 +5768,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[66]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[71]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5346,7 +5781,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{66}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *BackupRequest) GetPurpose() string {
@@ -5390,7 +5825,7 @@ type BackupResponse struct {
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[67]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[72]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5403,7 +5838,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[67]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[72]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5416,7 +5851,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{67}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -5467,7 +5902,7 @@ type GalleryCalibration struct {
 func (x *GalleryCalibration) Reset() {
 	*x = GalleryCalibration{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[68]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[73]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5480,7 +5915,7 @@ func (x *GalleryCalibration) String() string {
 func (*GalleryCalibration) ProtoMessage() {}
 
 func (x *GalleryCalibration) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[68]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[73]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5493,7 +5928,7 @@ func (x *GalleryCalibration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GalleryCalibration.ProtoReflect.Descriptor instead.
 func (*GalleryCalibration) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{68}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GalleryCalibration) GetCalibrationId() string {
@@ -5543,7 +5978,7 @@ type KeepCalibrationRequest struct {
 func (x *KeepCalibrationRequest) Reset() {
 	*x = KeepCalibrationRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[69]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[74]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5556,7 +5991,7 @@ func (x *KeepCalibrationRequest) String() string {
 func (*KeepCalibrationRequest) ProtoMessage() {}
 
 func (x *KeepCalibrationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[69]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[74]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5569,7 +6004,7 @@ func (x *KeepCalibrationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCalibrationRequest.ProtoReflect.Descriptor instead.
 func (*KeepCalibrationRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{69}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *KeepCalibrationRequest) GetPurpose() string {
@@ -5615,7 +6050,7 @@ type KeepCalibrationResponse struct {
 func (x *KeepCalibrationResponse) Reset() {
 	*x = KeepCalibrationResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[70]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[75]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5628,7 +6063,7 @@ func (x *KeepCalibrationResponse) String() string {
 func (*KeepCalibrationResponse) ProtoMessage() {}
 
 func (x *KeepCalibrationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[70]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[75]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5641,7 +6076,7 @@ func (x *KeepCalibrationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepCalibrationResponse.ProtoReflect.Descriptor instead.
 func (*KeepCalibrationResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{70}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *KeepCalibrationResponse) GetCalibration() *GalleryCalibration {
@@ -5673,7 +6108,7 @@ type GetErrorRatesRequest struct {
 func (x *GetErrorRatesRequest) Reset() {
 	*x = GetErrorRatesRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[71]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[76]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5686,7 +6121,7 @@ func (x *GetErrorRatesRequest) String() string {
 func (*GetErrorRatesRequest) ProtoMessage() {}
 
 func (x *GetErrorRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[71]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[76]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5699,7 +6134,7 @@ func (x *GetErrorRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetErrorRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetErrorRatesRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{71}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GetErrorRatesRequest) GetPurpose() string {
@@ -5755,7 +6190,7 @@ type ErrorCounts struct {
 func (x *ErrorCounts) Reset() {
 	*x = ErrorCounts{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[72]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[77]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5768,7 +6203,7 @@ func (x *ErrorCounts) String() string {
 func (*ErrorCounts) ProtoMessage() {}
 
 func (x *ErrorCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[72]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[77]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5781,7 +6216,7 @@ func (x *ErrorCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorCounts.ProtoReflect.Descriptor instead.
 func (*ErrorCounts) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{72}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ErrorCounts) GetMonth() string {
@@ -5896,7 +6331,7 @@ type CameraFinding struct {
 func (x *CameraFinding) Reset() {
 	*x = CameraFinding{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[73]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[78]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5909,7 +6344,7 @@ func (x *CameraFinding) String() string {
 func (*CameraFinding) ProtoMessage() {}
 
 func (x *CameraFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[73]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[78]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5922,7 +6357,7 @@ func (x *CameraFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CameraFinding.ProtoReflect.Descriptor instead.
 func (*CameraFinding) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{73}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CameraFinding) GetCamera() string {
@@ -5980,7 +6415,7 @@ type TravellerCount struct {
 func (x *TravellerCount) Reset() {
 	*x = TravellerCount{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[74]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[79]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -5993,7 +6428,7 @@ func (x *TravellerCount) String() string {
 func (*TravellerCount) ProtoMessage() {}
 
 func (x *TravellerCount) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[74]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[79]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6006,7 +6441,7 @@ func (x *TravellerCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TravellerCount.ProtoReflect.Descriptor instead.
 func (*TravellerCount) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{74}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TravellerCount) GetSite() string {
@@ -6061,7 +6496,7 @@ type GetErrorRatesResponse struct {
 func (x *GetErrorRatesResponse) Reset() {
 	*x = GetErrorRatesResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_biomatch_v1_admin_service_proto_msgTypes[75]
+		mi := &file_biomatch_v1_admin_service_proto_msgTypes[80]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -6074,7 +6509,7 @@ func (x *GetErrorRatesResponse) String() string {
 func (*GetErrorRatesResponse) ProtoMessage() {}
 
 func (x *GetErrorRatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_admin_service_proto_msgTypes[75]
+	mi := &file_biomatch_v1_admin_service_proto_msgTypes[80]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6087,7 +6522,7 @@ func (x *GetErrorRatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetErrorRatesResponse.ProtoReflect.Descriptor instead.
 func (*GetErrorRatesResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{75}
+	return file_biomatch_v1_admin_service_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GetErrorRatesResponse) GetNode() string {
@@ -6628,6 +7063,58 @@ var file_biomatch_v1_admin_service_proto_rawDesc = []byte{
 	0x12, 0x2e, 0x0a, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x18, 0x0f, 0x20, 0x01, 0x28,
 	0x0b, 0x32, 0x14, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
 	0x52, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x52, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74,
+	0x22, 0x45, 0x0a, 0x13, 0x45, 0x78, 0x74, 0x65, 0x6e, 0x64, 0x4f, 0x75, 0x74, 0x61, 0x67, 0x65,
+	0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x12, 0x18, 0x0a, 0x07, 0x70, 0x75, 0x72, 0x70, 0x6f,
+	0x73, 0x65, 0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52, 0x07, 0x70, 0x75, 0x72, 0x70, 0x6f, 0x73,
+	0x65, 0x12, 0x14, 0x0a, 0x05, 0x68, 0x6f, 0x75, 0x72, 0x73, 0x18, 0x02, 0x20, 0x01, 0x28, 0x0d,
+	0x52, 0x05, 0x68, 0x6f, 0x75, 0x72, 0x73, 0x22, 0xc7, 0x01, 0x0a, 0x14, 0x45, 0x78, 0x74, 0x65,
+	0x6e, 0x64, 0x4f, 0x75, 0x74, 0x61, 0x67, 0x65, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65,
+	0x12, 0x3e, 0x0a, 0x0d, 0x63, 0x75, 0x74, 0x5f, 0x6f, 0x66, 0x66, 0x5f, 0x73, 0x69, 0x6e, 0x63,
+	0x65, 0x18, 0x01, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1a, 0x2e, 0x67, 0x6f, 0x6f, 0x67, 0x6c, 0x65,
+	0x2e, 0x70, 0x72, 0x6f, 0x74, 0x6f, 0x62, 0x75, 0x66, 0x2e, 0x54, 0x69, 0x6d, 0x65, 0x73, 0x74,
+	0x61, 0x6d, 0x70, 0x52, 0x0b, 0x63, 0x75, 0x74, 0x4f, 0x66, 0x66, 0x53, 0x69, 0x6e, 0x63, 0x65,
+	0x12, 0x3f, 0x0a, 0x0d, 0x61, 0x6e, 0x73, 0x77, 0x65, 0x72, 0x73, 0x5f, 0x75, 0x6e, 0x74, 0x69,
+	0x6c, 0x18, 0x02, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1a, 0x2e, 0x67, 0x6f, 0x6f, 0x67, 0x6c, 0x65,
+	0x2e, 0x70, 0x72, 0x6f, 0x74, 0x6f, 0x62, 0x75, 0x66, 0x2e, 0x54, 0x69, 0x6d, 0x65, 0x73, 0x74,
+	0x61, 0x6d, 0x70, 0x52, 0x0c, 0x61, 0x6e, 0x73, 0x77, 0x65, 0x72, 0x73, 0x55, 0x6e, 0x74, 0x69,
+	0x6c, 0x12, 0x2e, 0x0a, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x18, 0x0f, 0x20, 0x01,
+	0x28, 0x0b, 0x32, 0x14, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
+	0x2e, 0x52, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x52, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70,
+	0x74, 0x22, 0x7d, 0x0a, 0x19, 0x4c, 0x69, 0x73, 0x74, 0x44, 0x6f, 0x75, 0x62, 0x74, 0x66, 0x75,
+	0x6c, 0x50, 0x61, 0x73, 0x73, 0x65, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x12, 0x18,
+	0x0a, 0x07, 0x70, 0x75, 0x72, 0x70, 0x6f, 0x73, 0x65, 0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52,
+	0x07, 0x70, 0x75, 0x72, 0x70, 0x6f, 0x73, 0x65, 0x12, 0x30, 0x0a, 0x05, 0x73, 0x69, 0x6e, 0x63,
+	0x65, 0x18, 0x02, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1a, 0x2e, 0x67, 0x6f, 0x6f, 0x67, 0x6c, 0x65,
+	0x2e, 0x70, 0x72, 0x6f, 0x74, 0x6f, 0x62, 0x75, 0x66, 0x2e, 0x54, 0x69, 0x6d, 0x65, 0x73, 0x74,
+	0x61, 0x6d, 0x70, 0x52, 0x05, 0x73, 0x69, 0x6e, 0x63, 0x65, 0x12, 0x14, 0x0a, 0x05, 0x66, 0x69,
+	0x72, 0x73, 0x74, 0x18, 0x03, 0x20, 0x01, 0x28, 0x04, 0x52, 0x05, 0x66, 0x69, 0x72, 0x73, 0x74,
+	0x22, 0xdd, 0x01, 0x0a, 0x0c, 0x44, 0x6f, 0x75, 0x62, 0x74, 0x66, 0x75, 0x6c, 0x50, 0x61, 0x73,
+	0x73, 0x12, 0x1a, 0x0a, 0x08, 0x73, 0x65, 0x71, 0x75, 0x65, 0x6e, 0x63, 0x65, 0x18, 0x01, 0x20,
+	0x01, 0x28, 0x04, 0x52, 0x08, 0x73, 0x65, 0x71, 0x75, 0x65, 0x6e, 0x63, 0x65, 0x12, 0x2e, 0x0a,
+	0x04, 0x74, 0x69, 0x6d, 0x65, 0x18, 0x02, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1a, 0x2e, 0x67, 0x6f,
+	0x6f, 0x67, 0x6c, 0x65, 0x2e, 0x70, 0x72, 0x6f, 0x74, 0x6f, 0x62, 0x75, 0x66, 0x2e, 0x54, 0x69,
+	0x6d, 0x65, 0x73, 0x74, 0x61, 0x6d, 0x70, 0x52, 0x04, 0x74, 0x69, 0x6d, 0x65, 0x12, 0x1a, 0x0a,
+	0x08, 0x65, 0x6e, 0x64, 0x70, 0x6f, 0x69, 0x6e, 0x74, 0x18, 0x03, 0x20, 0x01, 0x28, 0x09, 0x52,
+	0x08, 0x65, 0x6e, 0x64, 0x70, 0x6f, 0x69, 0x6e, 0x74, 0x12, 0x18, 0x0a, 0x07, 0x67, 0x61, 0x6c,
+	0x6c, 0x65, 0x72, 0x79, 0x18, 0x04, 0x20, 0x01, 0x28, 0x09, 0x52, 0x07, 0x67, 0x61, 0x6c, 0x6c,
+	0x65, 0x72, 0x79, 0x12, 0x1d, 0x0a, 0x0a, 0x73, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x5f, 0x69,
+	0x64, 0x18, 0x05, 0x20, 0x01, 0x28, 0x09, 0x52, 0x09, 0x73, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74,
+	0x49, 0x64, 0x12, 0x2c, 0x0a, 0x05, 0x64, 0x6f, 0x75, 0x62, 0x74, 0x18, 0x06, 0x20, 0x01, 0x28,
+	0x0e, 0x32, 0x16, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x50, 0x61, 0x73, 0x73, 0x44, 0x6f, 0x75, 0x62, 0x74, 0x52, 0x05, 0x64, 0x6f, 0x75, 0x62, 0x74,
+	0x22, 0xcd, 0x01, 0x0a, 0x1a, 0x4c, 0x69, 0x73, 0x74, 0x44, 0x6f, 0x75, 0x62, 0x74, 0x66, 0x75,
+	0x6c, 0x50, 0x61, 0x73, 0x73, 0x65, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12,
+	0x31, 0x0a, 0x06, 0x70, 0x61, 0x73, 0x73, 0x65, 0x73, 0x18, 0x01, 0x20, 0x03, 0x28, 0x0b, 0x32,
+	0x19, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x6f,
+	0x75, 0x62, 0x74, 0x66, 0x75, 0x6c, 0x50, 0x61, 0x73, 0x73, 0x52, 0x06, 0x70, 0x61, 0x73, 0x73,
+	0x65, 0x73, 0x12, 0x18, 0x0a, 0x07, 0x63, 0x68, 0x65, 0x63, 0x6b, 0x65, 0x64, 0x18, 0x02, 0x20,
+	0x01, 0x28, 0x0d, 0x52, 0x07, 0x63, 0x68, 0x65, 0x63, 0x6b, 0x65, 0x64, 0x12, 0x12, 0x0a, 0x04,
+	0x6e, 0x65, 0x78, 0x74, 0x18, 0x03, 0x20, 0x01, 0x28, 0x04, 0x52, 0x04, 0x6e, 0x65, 0x78, 0x74,
+	0x12, 0x1e, 0x0a, 0x0a, 0x69, 0x6e, 0x63, 0x6f, 0x6d, 0x70, 0x6c, 0x65, 0x74, 0x65, 0x18, 0x04,
+	0x20, 0x01, 0x28, 0x08, 0x52, 0x0a, 0x69, 0x6e, 0x63, 0x6f, 0x6d, 0x70, 0x6c, 0x65, 0x74, 0x65,
+	0x12, 0x2e, 0x0a, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x18, 0x0f, 0x20, 0x01, 0x28,
+	0x0b, 0x32, 0x14, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x52, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x52, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74,
 	0x22, 0xce, 0x01, 0x0a, 0x1b, 0x41, 0x70, 0x70, 0x72, 0x6f, 0x76, 0x65, 0x53, 0x75, 0x62, 0x6a,
 	0x65, 0x63, 0x74, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74,
 	0x12, 0x18, 0x0a, 0x07, 0x70, 0x75, 0x72, 0x70, 0x6f, 0x73, 0x65, 0x18, 0x01, 0x20, 0x01, 0x28,
@@ -6987,162 +7474,184 @@ var file_biomatch_v1_admin_service_proto_rawDesc = []byte{
 	0x1b, 0x0a, 0x17, 0x48, 0x49, 0x53, 0x54, 0x4f, 0x52, 0x59, 0x5f, 0x4f, 0x52, 0x44, 0x45, 0x52,
 	0x5f, 0x46, 0x41, 0x52, 0x5f, 0x41, 0x48, 0x45, 0x41, 0x44, 0x10, 0x05, 0x12, 0x1c, 0x0a, 0x18,
 	0x48, 0x49, 0x53, 0x54, 0x4f, 0x52, 0x59, 0x5f, 0x4f, 0x52, 0x44, 0x45, 0x52, 0x5f, 0x46, 0x41,
-	0x52, 0x5f, 0x42, 0x45, 0x48, 0x49, 0x4e, 0x44, 0x10, 0x06, 0x32, 0xf3, 0x12, 0x0a, 0x0c, 0x41,
-	0x64, 0x6d, 0x69, 0x6e, 0x53, 0x65, 0x72, 0x76, 0x69, 0x63, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x43,
-	0x72, 0x65, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12, 0x21, 0x2e, 0x62,
-	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x72, 0x65, 0x61, 0x74,
-	0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a,
-	0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x72,
-	0x65, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x73, 0x70, 0x6f,
-	0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x4c, 0x69, 0x73, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65,
-	0x72, 0x69, 0x65, 0x73, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
-	0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x69, 0x65, 0x73,
-	0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74,
-	0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72,
-	0x69, 0x65, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a, 0x0a, 0x47,
-	0x65, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65,
-	0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65,
-	0x72, 0x79, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x44, 0x65,
-	0x6c, 0x65, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12, 0x21, 0x2e, 0x62, 0x69,
-	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x65, 0x6c, 0x65, 0x74, 0x65,
-	0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22,
-	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x65, 0x6c,
-	0x65, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e,
-	0x73, 0x65, 0x12, 0x4a, 0x0a, 0x09, 0x53, 0x65, 0x74, 0x49, 0x64, 0x52, 0x75, 0x6c, 0x65, 0x12,
-	0x1d, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x65,
-	0x74, 0x49, 0x64, 0x52, 0x75, 0x6c, 0x65, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1e,
-	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x65, 0x74,
-	0x49, 0x64, 0x52, 0x75, 0x6c, 0x65, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56,
-	0x0a, 0x0d, 0x52, 0x6f, 0x74, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12,
-	0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x6f,
-	0x74, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65,
-	0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
-	0x2e, 0x52, 0x6f, 0x74, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65,
-	0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x5c, 0x0a, 0x0f, 0x4b, 0x65, 0x65, 0x70, 0x43, 0x61,
-	0x6c, 0x69, 0x62, 0x72, 0x61, 0x74, 0x69, 0x6f, 0x6e, 0x12, 0x23, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4b, 0x65, 0x65, 0x70, 0x43, 0x61, 0x6c, 0x69,
-	0x62, 0x72, 0x61, 0x74, 0x69, 0x6f, 0x6e, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x24,
-	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4b, 0x65, 0x65,
-	0x70, 0x43, 0x61, 0x6c, 0x69, 0x62, 0x72, 0x61, 0x74, 0x69, 0x6f, 0x6e, 0x52, 0x65, 0x73, 0x70,
-	0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a, 0x0a, 0x53, 0x74, 0x61, 0x67, 0x65, 0x4d, 0x6f, 0x64,
-	0x65, 0x6c, 0x12, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
-	0x2e, 0x53, 0x74, 0x61, 0x67, 0x65, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x71, 0x75, 0x65,
-	0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
-	0x2e, 0x53, 0x74, 0x61, 0x67, 0x65, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x73, 0x70, 0x6f,
-	0x6e, 0x73, 0x65, 0x12, 0x4a, 0x0a, 0x09, 0x47, 0x65, 0x74, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x73,
-	0x12, 0x1d, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47,
-	0x65, 0x74, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a,
-	0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65,
-	0x74, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12,
-	0x53, 0x0a, 0x0c, 0x43, 0x75, 0x74, 0x4f, 0x76, 0x65, 0x72, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x12,
-	0x20, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x75,
-	0x74, 0x4f, 0x76, 0x65, 0x72, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73,
-	0x74, 0x1a, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
-	0x43, 0x75, 0x74, 0x4f, 0x76, 0x65, 0x72, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x73, 0x70,
-	0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x52, 0x6f, 0x6c, 0x6c, 0x42, 0x61, 0x63, 0x6b,
-	0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68,
-	0x2e, 0x76, 0x31, 0x2e, 0x52, 0x6f, 0x6c, 0x6c, 0x42, 0x61, 0x63, 0x6b, 0x4d, 0x6f, 0x64, 0x65,
-	0x6c, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61,
-	0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x6f, 0x6c, 0x6c, 0x42, 0x61, 0x63, 0x6b, 0x4d,
-	0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4a, 0x0a, 0x09,
-	0x44, 0x72, 0x6f, 0x70, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x12, 0x1d, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x72, 0x6f, 0x70, 0x4d, 0x6f, 0x64, 0x65,
-	0x6c, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61,
-	0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x72, 0x6f, 0x70, 0x4d, 0x6f, 0x64, 0x65, 0x6c,
-	0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x6b, 0x0a, 0x14, 0x41, 0x70, 0x70, 0x72,
-	0x6f, 0x76, 0x65, 0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74,
-	0x12, 0x28, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x41,
-	0x70, 0x70, 0x72, 0x6f, 0x76, 0x65, 0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x45, 0x78, 0x70,
-	0x6f, 0x72, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x29, 0x2e, 0x62, 0x69, 0x6f,
-	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x41, 0x70, 0x70, 0x72, 0x6f, 0x76, 0x65,
-	0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x52, 0x65, 0x73,
-	0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x53,
-	0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63,
-	0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x53, 0x75, 0x62, 0x6a, 0x65,
-	0x63, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x53, 0x75,
-	0x62, 0x6a, 0x65, 0x63, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x59, 0x0a,
-	0x0e, 0x50, 0x6c, 0x61, 0x63, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x12,
-	0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x6c,
-	0x61, 0x63, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x52, 0x65, 0x71, 0x75,
-	0x65, 0x73, 0x74, 0x1a, 0x23, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76,
-	0x31, 0x2e, 0x50, 0x6c, 0x61, 0x63, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64,
-	0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x5f, 0x0a, 0x10, 0x52, 0x65, 0x6c, 0x65,
-	0x61, 0x73, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x12, 0x24, 0x2e, 0x62,
-	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x65, 0x6c, 0x65, 0x61,
-	0x73, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x52, 0x65, 0x71, 0x75, 0x65,
-	0x73, 0x74, 0x1a, 0x25, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
-	0x2e, 0x52, 0x65, 0x6c, 0x65, 0x61, 0x73, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c,
-	0x64, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x59, 0x0a, 0x0e, 0x4c, 0x69, 0x73,
-	0x74, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x73, 0x12, 0x22, 0x2e, 0x62, 0x69,
-	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74, 0x4c, 0x65,
-	0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a,
-	0x23, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69,
-	0x73, 0x74, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x73, 0x52, 0x65, 0x73, 0x70,
-	0x6f, 0x6e, 0x73, 0x65, 0x12, 0x53, 0x0a, 0x0c, 0x52, 0x75, 0x6e, 0x52, 0x65, 0x74, 0x65, 0x6e,
-	0x74, 0x69, 0x6f, 0x6e, 0x12, 0x20, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
-	0x76, 0x31, 0x2e, 0x52, 0x75, 0x6e, 0x52, 0x65, 0x74, 0x65, 0x6e, 0x74, 0x69, 0x6f, 0x6e, 0x52,
-	0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63,
-	0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x75, 0x6e, 0x52, 0x65, 0x74, 0x65, 0x6e, 0x74, 0x69, 0x6f,
-	0x6e, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x6e, 0x0a, 0x15, 0x43, 0x72, 0x65,
-	0x61, 0x74, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x43, 0x68, 0x65, 0x63, 0x6b, 0x70, 0x6f, 0x69,
-	0x6e, 0x74, 0x12, 0x29, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
-	0x2e, 0x43, 0x72, 0x65, 0x61, 0x74, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x43, 0x68, 0x65, 0x63,
-	0x6b, 0x70, 0x6f, 0x69, 0x6e, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x2a, 0x2e,
-	0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x72, 0x65, 0x61,
-	0x74, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x43, 0x68, 0x65, 0x63, 0x6b, 0x70, 0x6f, 0x69, 0x6e,
-	0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x50, 0x0a, 0x0b, 0x45, 0x78, 0x70,
-	0x6f, 0x72, 0x74, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1f, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61,
-	0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x41, 0x75, 0x64,
-	0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x20, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x41, 0x75,
-	0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a, 0x0a, 0x51,
-	0x75, 0x65, 0x72, 0x79, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x51, 0x75, 0x65, 0x72, 0x79, 0x41, 0x75, 0x64,
-	0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x51, 0x75, 0x65, 0x72, 0x79, 0x41, 0x75, 0x64,
-	0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x50, 0x0a, 0x0b, 0x46, 0x6f,
-	0x6c, 0x6c, 0x6f, 0x77, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1f, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x46, 0x6f, 0x6c, 0x6c, 0x6f, 0x77, 0x41, 0x75,
-	0x64, 0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x20, 0x2e, 0x62, 0x69, 0x6f,
-	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x46, 0x6f, 0x6c, 0x6c, 0x6f, 0x77, 0x41,
-	0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a, 0x0a,
-	0x50, 0x72, 0x75, 0x6e, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1e, 0x2e, 0x62, 0x69, 0x6f,
-	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x75, 0x6e, 0x65, 0x41, 0x75,
-	0x64, 0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69, 0x6f,
-	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x75, 0x6e, 0x65, 0x41, 0x75,
-	0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x47,
-	0x65, 0x74, 0x45, 0x72, 0x72, 0x6f, 0x72, 0x52, 0x61, 0x74, 0x65, 0x73, 0x12, 0x21, 0x2e, 0x62,
-	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65, 0x74, 0x45, 0x72,
-	0x72, 0x6f, 0x72, 0x52, 0x61, 0x74, 0x65, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a,
-	0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65,
-	0x74, 0x45, 0x72, 0x72, 0x6f, 0x72, 0x52, 0x61, 0x74, 0x65, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f,
-	0x6e, 0x73, 0x65, 0x12, 0x43, 0x0a, 0x06, 0x42, 0x61, 0x63, 0x6b, 0x75, 0x70, 0x12, 0x1a, 0x2e,
-	0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x42, 0x61, 0x63, 0x6b,
-	0x75, 0x70, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1b, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
-	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x42, 0x61, 0x63, 0x6b, 0x75, 0x70, 0x52, 0x65,
-	0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x30, 0x01, 0x12, 0x41, 0x0a, 0x06, 0x52, 0x65, 0x6c, 0x6f,
-	0x61, 0x64, 0x12, 0x1a, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
-	0x2e, 0x52, 0x65, 0x6c, 0x6f, 0x61, 0x64, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1b,
+	0x52, 0x5f, 0x42, 0x45, 0x48, 0x49, 0x4e, 0x44, 0x10, 0x06, 0x2a, 0x9f, 0x01, 0x0a, 0x09, 0x50,
+	0x61, 0x73, 0x73, 0x44, 0x6f, 0x75, 0x62, 0x74, 0x12, 0x1a, 0x0a, 0x16, 0x50, 0x41, 0x53, 0x53,
+	0x5f, 0x44, 0x4f, 0x55, 0x42, 0x54, 0x5f, 0x55, 0x4e, 0x53, 0x50, 0x45, 0x43, 0x49, 0x46, 0x49,
+	0x45, 0x44, 0x10, 0x00, 0x12, 0x17, 0x0a, 0x13, 0x50, 0x41, 0x53, 0x53, 0x5f, 0x44, 0x4f, 0x55,
+	0x42, 0x54, 0x5f, 0x52, 0x45, 0x46, 0x45, 0x52, 0x52, 0x45, 0x44, 0x10, 0x01, 0x12, 0x15, 0x0a,
+	0x11, 0x50, 0x41, 0x53, 0x53, 0x5f, 0x44, 0x4f, 0x55, 0x42, 0x54, 0x5f, 0x45, 0x52, 0x41, 0x53,
+	0x45, 0x44, 0x10, 0x02, 0x12, 0x17, 0x0a, 0x13, 0x50, 0x41, 0x53, 0x53, 0x5f, 0x44, 0x4f, 0x55,
+	0x42, 0x54, 0x5f, 0x49, 0x4e, 0x41, 0x43, 0x54, 0x49, 0x56, 0x45, 0x10, 0x03, 0x12, 0x16, 0x0a,
+	0x12, 0x50, 0x41, 0x53, 0x53, 0x5f, 0x44, 0x4f, 0x55, 0x42, 0x54, 0x5f, 0x52, 0x45, 0x56, 0x4f,
+	0x4b, 0x45, 0x44, 0x10, 0x04, 0x12, 0x15, 0x0a, 0x11, 0x50, 0x41, 0x53, 0x53, 0x5f, 0x44, 0x4f,
+	0x55, 0x42, 0x54, 0x5f, 0x44, 0x45, 0x4e, 0x49, 0x45, 0x44, 0x10, 0x05, 0x32, 0xaf, 0x14, 0x0a,
+	0x0c, 0x41, 0x64, 0x6d, 0x69, 0x6e, 0x53, 0x65, 0x72, 0x76, 0x69, 0x63, 0x65, 0x12, 0x56, 0x0a,
+	0x0d, 0x43, 0x72, 0x65, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12, 0x21,
+	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x72, 0x65,
+	0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73,
+	0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x43, 0x72, 0x65, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x73,
+	0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x4c, 0x69, 0x73, 0x74, 0x47, 0x61, 0x6c,
+	0x6c, 0x65, 0x72, 0x69, 0x65, 0x73, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63,
+	0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x69,
+	0x65, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
+	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74, 0x47, 0x61, 0x6c, 0x6c,
+	0x65, 0x72, 0x69, 0x65, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a,
+	0x0a, 0x47, 0x65, 0x74, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12, 0x1e, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65, 0x74, 0x47, 0x61, 0x6c,
+	0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65, 0x74, 0x47, 0x61, 0x6c,
+	0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d,
+	0x44, 0x65, 0x6c, 0x65, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x12, 0x21, 0x2e,
+	0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x65, 0x6c, 0x65,
+	0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74,
+	0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44,
+	0x65, 0x6c, 0x65, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x73, 0x70,
+	0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4a, 0x0a, 0x09, 0x53, 0x65, 0x74, 0x49, 0x64, 0x52, 0x75, 0x6c,
+	0x65, 0x12, 0x1d, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x53, 0x65, 0x74, 0x49, 0x64, 0x52, 0x75, 0x6c, 0x65, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74,
+	0x1a, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x53,
+	0x65, 0x74, 0x49, 0x64, 0x52, 0x75, 0x6c, 0x65, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65,
+	0x12, 0x56, 0x0a, 0x0d, 0x52, 0x6f, 0x74, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72,
+	0x79, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x52, 0x6f, 0x74, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79, 0x52, 0x65, 0x71,
+	0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x52, 0x6f, 0x74, 0x61, 0x74, 0x65, 0x47, 0x61, 0x6c, 0x6c, 0x65, 0x72, 0x79,
+	0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x5c, 0x0a, 0x0f, 0x4b, 0x65, 0x65, 0x70,
+	0x43, 0x61, 0x6c, 0x69, 0x62, 0x72, 0x61, 0x74, 0x69, 0x6f, 0x6e, 0x12, 0x23, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4b, 0x65, 0x65, 0x70, 0x43, 0x61,
+	0x6c, 0x69, 0x62, 0x72, 0x61, 0x74, 0x69, 0x6f, 0x6e, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74,
+	0x1a, 0x24, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4b,
+	0x65, 0x65, 0x70, 0x43, 0x61, 0x6c, 0x69, 0x62, 0x72, 0x61, 0x74, 0x69, 0x6f, 0x6e, 0x52, 0x65,
+	0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a, 0x0a, 0x53, 0x74, 0x61, 0x67, 0x65, 0x4d,
+	0x6f, 0x64, 0x65, 0x6c, 0x12, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x53, 0x74, 0x61, 0x67, 0x65, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x71,
+	0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x53, 0x74, 0x61, 0x67, 0x65, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x73,
+	0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4a, 0x0a, 0x09, 0x47, 0x65, 0x74, 0x4d, 0x6f, 0x64, 0x65,
+	0x6c, 0x73, 0x12, 0x1d, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
+	0x2e, 0x47, 0x65, 0x74, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73,
+	0x74, 0x1a, 0x1e, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x47, 0x65, 0x74, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73,
+	0x65, 0x12, 0x53, 0x0a, 0x0c, 0x43, 0x75, 0x74, 0x4f, 0x76, 0x65, 0x72, 0x4d, 0x6f, 0x64, 0x65,
+	0x6c, 0x12, 0x20, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x43, 0x75, 0x74, 0x4f, 0x76, 0x65, 0x72, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x71, 0x75,
+	0x65, 0x73, 0x74, 0x1a, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76,
+	0x31, 0x2e, 0x43, 0x75, 0x74, 0x4f, 0x76, 0x65, 0x72, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65,
+	0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x52, 0x6f, 0x6c, 0x6c, 0x42, 0x61,
+	0x63, 0x6b, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74,
+	0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x6f, 0x6c, 0x6c, 0x42, 0x61, 0x63, 0x6b, 0x4d, 0x6f,
+	0x64, 0x65, 0x6c, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f,
+	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x6f, 0x6c, 0x6c, 0x42, 0x61, 0x63,
+	0x6b, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4a,
+	0x0a, 0x09, 0x44, 0x72, 0x6f, 0x70, 0x4d, 0x6f, 0x64, 0x65, 0x6c, 0x12, 0x1d, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x72, 0x6f, 0x70, 0x4d, 0x6f,
+	0x64, 0x65, 0x6c, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1e, 0x2e, 0x62, 0x69, 0x6f,
+	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x44, 0x72, 0x6f, 0x70, 0x4d, 0x6f, 0x64,
+	0x65, 0x6c, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x6b, 0x0a, 0x14, 0x41, 0x70,
+	0x70, 0x72, 0x6f, 0x76, 0x65, 0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x45, 0x78, 0x70, 0x6f,
+	0x72, 0x74, 0x12, 0x28, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
+	0x2e, 0x41, 0x70, 0x70, 0x72, 0x6f, 0x76, 0x65, 0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x45,
+	0x78, 0x70, 0x6f, 0x72, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x29, 0x2e, 0x62,
+	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x41, 0x70, 0x70, 0x72, 0x6f,
+	0x76, 0x65, 0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x52,
+	0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a, 0x0d, 0x45, 0x78, 0x70, 0x6f, 0x72,
+	0x74, 0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x12, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61,
+	0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x53, 0x75, 0x62,
+	0x6a, 0x65, 0x63, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74,
+	0x53, 0x75, 0x62, 0x6a, 0x65, 0x63, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12,
+	0x59, 0x0a, 0x0e, 0x50, 0x6c, 0x61, 0x63, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c,
+	0x64, 0x12, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x50, 0x6c, 0x61, 0x63, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x52, 0x65,
+	0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x23, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68,
+	0x2e, 0x76, 0x31, 0x2e, 0x50, 0x6c, 0x61, 0x63, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f,
+	0x6c, 0x64, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x5f, 0x0a, 0x10, 0x52, 0x65,
+	0x6c, 0x65, 0x61, 0x73, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x12, 0x24,
 	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x65, 0x6c,
-	0x6f, 0x61, 0x64, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x58, 0x0a, 0x0d, 0x53,
-	0x74, 0x72, 0x65, 0x61, 0x6d, 0x43, 0x68, 0x61, 0x6e, 0x67, 0x65, 0x73, 0x12, 0x21, 0x2e, 0x62,
-	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x74, 0x72, 0x65, 0x61,
-	0x6d, 0x43, 0x68, 0x61, 0x6e, 0x67, 0x65, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a,
-	0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x74,
-	0x72, 0x65, 0x61, 0x6d, 0x43, 0x68, 0x61, 0x6e, 0x67, 0x65, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f,
-	0x6e, 0x73, 0x65, 0x30, 0x01, 0x12, 0x59, 0x0a, 0x0e, 0x50, 0x72, 0x6f, 0x6d, 0x6f, 0x74, 0x65,
-	0x53, 0x74, 0x61, 0x6e, 0x64, 0x62, 0x79, 0x12, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74,
-	0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x6f, 0x6d, 0x6f, 0x74, 0x65, 0x53, 0x74, 0x61,
-	0x6e, 0x64, 0x62, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x23, 0x2e, 0x62, 0x69,
-	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x6f, 0x6d, 0x6f, 0x74,
-	0x65, 0x53, 0x74, 0x61, 0x6e, 0x64, 0x62, 0x79, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65,
-	0x42, 0x36, 0x5a, 0x34, 0x67, 0x69, 0x74, 0x2e, 0x65, 0x78, 0x61, 0x6d, 0x70, 0x6c, 0x65, 0x2e,
-	0x6f, 0x72, 0x67, 0x2f, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x64, 0x2e, 0x67, 0x69,
-	0x74, 0x2f, 0x63, 0x6c, 0x69, 0x65, 0x6e, 0x74, 0x73, 0x2f, 0x67, 0x6f, 0x2f, 0x62, 0x69, 0x6f,
-	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2f, 0x76, 0x31, 0x62, 0x06, 0x70, 0x72, 0x6f, 0x74, 0x6f, 0x33,
+	0x65, 0x61, 0x73, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x52, 0x65, 0x71,
+	0x75, 0x65, 0x73, 0x74, 0x1a, 0x25, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x52, 0x65, 0x6c, 0x65, 0x61, 0x73, 0x65, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48,
+	0x6f, 0x6c, 0x64, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x59, 0x0a, 0x0e, 0x4c,
+	0x69, 0x73, 0x74, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x73, 0x12, 0x22, 0x2e,
+	0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74,
+	0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73,
+	0x74, 0x1a, 0x23, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x4c, 0x69, 0x73, 0x74, 0x4c, 0x65, 0x67, 0x61, 0x6c, 0x48, 0x6f, 0x6c, 0x64, 0x73, 0x52, 0x65,
+	0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x53, 0x0a, 0x0c, 0x52, 0x75, 0x6e, 0x52, 0x65, 0x74,
+	0x65, 0x6e, 0x74, 0x69, 0x6f, 0x6e, 0x12, 0x20, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63,
+	0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x75, 0x6e, 0x52, 0x65, 0x74, 0x65, 0x6e, 0x74, 0x69, 0x6f,
+	0x6e, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61,
+	0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52, 0x75, 0x6e, 0x52, 0x65, 0x74, 0x65, 0x6e, 0x74,
+	0x69, 0x6f, 0x6e, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x6e, 0x0a, 0x15, 0x43,
+	0x72, 0x65, 0x61, 0x74, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x43, 0x68, 0x65, 0x63, 0x6b, 0x70,
+	0x6f, 0x69, 0x6e, 0x74, 0x12, 0x29, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x43, 0x72, 0x65, 0x61, 0x74, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x43, 0x68,
+	0x65, 0x63, 0x6b, 0x70, 0x6f, 0x69, 0x6e, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a,
+	0x2a, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x72,
+	0x65, 0x61, 0x74, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x43, 0x68, 0x65, 0x63, 0x6b, 0x70, 0x6f,
+	0x69, 0x6e, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x50, 0x0a, 0x0b, 0x45,
+	0x78, 0x70, 0x6f, 0x72, 0x74, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1f, 0x2e, 0x62, 0x69, 0x6f,
+	0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74, 0x41,
+	0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x20, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x45, 0x78, 0x70, 0x6f, 0x72, 0x74,
+	0x41, 0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d, 0x0a,
+	0x0a, 0x51, 0x75, 0x65, 0x72, 0x79, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1e, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x51, 0x75, 0x65, 0x72, 0x79, 0x41,
+	0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x51, 0x75, 0x65, 0x72, 0x79, 0x41,
+	0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x50, 0x0a, 0x0b,
+	0x46, 0x6f, 0x6c, 0x6c, 0x6f, 0x77, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1f, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x46, 0x6f, 0x6c, 0x6c, 0x6f, 0x77,
+	0x41, 0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x20, 0x2e, 0x62,
+	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x46, 0x6f, 0x6c, 0x6c, 0x6f,
+	0x77, 0x41, 0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x4d,
+	0x0a, 0x0a, 0x50, 0x72, 0x75, 0x6e, 0x65, 0x41, 0x75, 0x64, 0x69, 0x74, 0x12, 0x1e, 0x2e, 0x62,
+	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x75, 0x6e, 0x65,
+	0x41, 0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1f, 0x2e, 0x62,
+	0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x75, 0x6e, 0x65,
+	0x41, 0x75, 0x64, 0x69, 0x74, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x56, 0x0a,
+	0x0d, 0x47, 0x65, 0x74, 0x45, 0x72, 0x72, 0x6f, 0x72, 0x52, 0x61, 0x74, 0x65, 0x73, 0x12, 0x21,
+	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x47, 0x65, 0x74,
+	0x45, 0x72, 0x72, 0x6f, 0x72, 0x52, 0x61, 0x74, 0x65, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73,
+	0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x47, 0x65, 0x74, 0x45, 0x72, 0x72, 0x6f, 0x72, 0x52, 0x61, 0x74, 0x65, 0x73, 0x52, 0x65, 0x73,
+	0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x43, 0x0a, 0x06, 0x42, 0x61, 0x63, 0x6b, 0x75, 0x70, 0x12,
+	0x1a, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x42, 0x61,
+	0x63, 0x6b, 0x75, 0x70, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x1b, 0x2e, 0x62, 0x69,
+	0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x42, 0x61, 0x63, 0x6b, 0x75, 0x70,
+	0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x30, 0x01, 0x12, 0x41, 0x0a, 0x06, 0x52, 0x65,
+	0x6c, 0x6f, 0x61, 0x64, 0x12, 0x1a, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x52, 0x65, 0x6c, 0x6f, 0x61, 0x64, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74,
+	0x1a, 0x1b, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x52,
+	0x65, 0x6c, 0x6f, 0x61, 0x64, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x58, 0x0a,
+	0x0d, 0x53, 0x74, 0x72, 0x65, 0x61, 0x6d, 0x43, 0x68, 0x61, 0x6e, 0x67, 0x65, 0x73, 0x12, 0x21,
+	0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x74, 0x72,
+	0x65, 0x61, 0x6d, 0x43, 0x68, 0x61, 0x6e, 0x67, 0x65, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73,
+	0x74, 0x1a, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e,
+	0x53, 0x74, 0x72, 0x65, 0x61, 0x6d, 0x43, 0x68, 0x61, 0x6e, 0x67, 0x65, 0x73, 0x52, 0x65, 0x73,
+	0x70, 0x6f, 0x6e, 0x73, 0x65, 0x30, 0x01, 0x12, 0x59, 0x0a, 0x0e, 0x50, 0x72, 0x6f, 0x6d, 0x6f,
+	0x74, 0x65, 0x53, 0x74, 0x61, 0x6e, 0x64, 0x62, 0x79, 0x12, 0x22, 0x2e, 0x62, 0x69, 0x6f, 0x6d,
+	0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x6f, 0x6d, 0x6f, 0x74, 0x65, 0x53,
+	0x74, 0x61, 0x6e, 0x64, 0x62, 0x79, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x23, 0x2e,
+	0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x50, 0x72, 0x6f, 0x6d,
+	0x6f, 0x74, 0x65, 0x53, 0x74, 0x61, 0x6e, 0x64, 0x62, 0x79, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e,
+	0x73, 0x65, 0x12, 0x53, 0x0a, 0x0c, 0x45, 0x78, 0x74, 0x65, 0x6e, 0x64, 0x4f, 0x75, 0x74, 0x61,
+	0x67, 0x65, 0x12, 0x20, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31,
+	0x2e, 0x45, 0x78, 0x74, 0x65, 0x6e, 0x64, 0x4f, 0x75, 0x74, 0x61, 0x67, 0x65, 0x52, 0x65, 0x71,
+	0x75, 0x65, 0x73, 0x74, 0x1a, 0x21, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e,
+	0x76, 0x31, 0x2e, 0x45, 0x78, 0x74, 0x65, 0x6e, 0x64, 0x4f, 0x75, 0x74, 0x61, 0x67, 0x65, 0x52,
+	0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x65, 0x0a, 0x12, 0x4c, 0x69, 0x73, 0x74, 0x44,
+	0x6f, 0x75, 0x62, 0x74, 0x66, 0x75, 0x6c, 0x50, 0x61, 0x73, 0x73, 0x65, 0x73, 0x12, 0x26, 0x2e,
+	0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74,
+	0x44, 0x6f, 0x75, 0x62, 0x74, 0x66, 0x75, 0x6c, 0x50, 0x61, 0x73, 0x73, 0x65, 0x73, 0x52, 0x65,
+	0x71, 0x75, 0x65, 0x73, 0x74, 0x1a, 0x27, 0x2e, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68,
+	0x2e, 0x76, 0x31, 0x2e, 0x4c, 0x69, 0x73, 0x74, 0x44, 0x6f, 0x75, 0x62, 0x74, 0x66, 0x75, 0x6c,
+	0x50, 0x61, 0x73, 0x73, 0x65, 0x73, 0x52, 0x65, 0x73, 0x70, 0x6f, 0x6e, 0x73, 0x65, 0x42, 0x36,
+	0x5a, 0x34, 0x67, 0x69, 0x74, 0x2e, 0x65, 0x78, 0x61, 0x6d, 0x70, 0x6c, 0x65, 0x2e, 0x6f, 0x72,
+	0x67, 0x2f, 0x62, 0x69, 0x6f, 0x6d, 0x61, 0x74, 0x63, 0x68, 0x64, 0x2e, 0x67, 0x69, 0x74, 0x2f,
+	0x63, 0x6c, 0x69, 0x65, 0x6e, 0x74, 0x73, 0x2f, 0x67, 0x6f, 0x2f, 0x62, 0x69, 0x6f, 0x6d, 0x61,
+	0x74, 0x63, 0x68, 0x2f, 0x76, 0x31, 0x62, 0x06, 0x70, 0x72, 0x6f, 0x74, 0x6f, 0x33,
 }
 
 var (
@@ -7157,251 +7666,269 @@ func file_biomatch_v1_admin_service_proto_rawDescGZIP() []byte {
 	return file_biomatch_v1_admin_service_proto_rawDescData
 }
 
-var file_biomatch_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_biomatch_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+var file_biomatch_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_biomatch_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_biomatch_v1_admin_service_proto_goTypes = []interface{}{
 	(LetterCase)(0),                       // 0: biomatch.v1.LetterCase
 	(HistoryOrder)(0),                     // 1: biomatch.v1.HistoryOrder
-	(*Gallery)(nil),                       // 2: biomatch.v1.Gallery
-	(*IdRule)(nil),                        // 3: biomatch.v1.IdRule
-	(*SetIdRuleRequest)(nil),              // 4: biomatch.v1.SetIdRuleRequest
-	(*SetIdRuleResponse)(nil),             // 5: biomatch.v1.SetIdRuleResponse
-	(*CreateGalleryRequest)(nil),          // 6: biomatch.v1.CreateGalleryRequest
-	(*CreateGalleryResponse)(nil),         // 7: biomatch.v1.CreateGalleryResponse
-	(*ListGalleriesRequest)(nil),          // 8: biomatch.v1.ListGalleriesRequest
-	(*ListGalleriesResponse)(nil),         // 9: biomatch.v1.ListGalleriesResponse
-	(*GetGalleryRequest)(nil),             // 10: biomatch.v1.GetGalleryRequest
-	(*GetGalleryResponse)(nil),            // 11: biomatch.v1.GetGalleryResponse
-	(*StrangerSurvey)(nil),                // 12: biomatch.v1.StrangerSurvey
-	(*StrangerRate)(nil),                  // 13: biomatch.v1.StrangerRate
-	(*DeleteGalleryRequest)(nil),          // 14: biomatch.v1.DeleteGalleryRequest
-	(*DeleteGalleryResponse)(nil),         // 15: biomatch.v1.DeleteGalleryResponse
-	(*RotateGalleryRequest)(nil),          // 16: biomatch.v1.RotateGalleryRequest
-	(*RotateGalleryResponse)(nil),         // 17: biomatch.v1.RotateGalleryResponse
-	(*StageModelRequest)(nil),             // 18: biomatch.v1.StageModelRequest
-	(*StageModelResponse)(nil),            // 19: biomatch.v1.StageModelResponse
-	(*GetModelsRequest)(nil),              // 20: biomatch.v1.GetModelsRequest
-	(*ModelTrial)(nil),                    // 21: biomatch.v1.ModelTrial
-	(*ModelForecast)(nil),                 // 22: biomatch.v1.ModelForecast
-	(*StagedModel)(nil),                   // 23: biomatch.v1.StagedModel
-	(*ModelProposal)(nil),                 // 24: biomatch.v1.ModelProposal
-	(*CutOverModelRequest)(nil),           // 25: biomatch.v1.CutOverModelRequest
-	(*CutOverModelResponse)(nil),          // 26: biomatch.v1.CutOverModelResponse
-	(*RollBackModelRequest)(nil),          // 27: biomatch.v1.RollBackModelRequest
-	(*RollBackModelResponse)(nil),         // 28: biomatch.v1.RollBackModelResponse
-	(*GetModelsResponse)(nil),             // 29: biomatch.v1.GetModelsResponse
-	(*DropModelRequest)(nil),              // 30: biomatch.v1.DropModelRequest
-	(*DropModelResponse)(nil),             // 31: biomatch.v1.DropModelResponse
-	(*CreateAuditCheckpointRequest)(nil),  // 32: biomatch.v1.CreateAuditCheckpointRequest
-	(*CreateAuditCheckpointResponse)(nil), // 33: biomatch.v1.CreateAuditCheckpointResponse
-	(*ExportAuditRequest)(nil),            // 34: biomatch.v1.ExportAuditRequest
-	(*GalleryIdRule)(nil),                 // 35: biomatch.v1.GalleryIdRule
-	(*ExportAuditResponse)(nil),           // 36: biomatch.v1.ExportAuditResponse
-	(*FollowAuditRequest)(nil),            // 37: biomatch.v1.FollowAuditRequest
-	(*FollowAuditResponse)(nil),           // 38: biomatch.v1.FollowAuditResponse
-	(*PruneAuditRequest)(nil),             // 39: biomatch.v1.PruneAuditRequest
-	(*PruneAuditResponse)(nil),            // 40: biomatch.v1.PruneAuditResponse
-	(*ChangePlace)(nil),                   // 41: biomatch.v1.ChangePlace
-	(*Change)(nil),                        // 42: biomatch.v1.Change
-	(*PeerHistory)(nil),                   // 43: biomatch.v1.PeerHistory
-	(*StreamChangesRequest)(nil),          // 44: biomatch.v1.StreamChangesRequest
-	(*StreamChangesResponse)(nil),         // 45: biomatch.v1.StreamChangesResponse
-	(*PromoteStandbyRequest)(nil),         // 46: biomatch.v1.PromoteStandbyRequest
-	(*PromoteStandbyResponse)(nil),        // 47: biomatch.v1.PromoteStandbyResponse
-	(*ApproveSubjectExportRequest)(nil),   // 48: biomatch.v1.ApproveSubjectExportRequest
-	(*ApproveSubjectExportResponse)(nil),  // 49: biomatch.v1.ApproveSubjectExportResponse
-	(*ExportSubjectRequest)(nil),          // 50: biomatch.v1.ExportSubjectRequest
-	(*ExportSubjectResponse)(nil),         // 51: biomatch.v1.ExportSubjectResponse
-	(*SubjectExport)(nil),                 // 52: biomatch.v1.SubjectExport
-	(*KeptImage)(nil),                     // 53: biomatch.v1.KeptImage
-	(*PlaceLegalHoldRequest)(nil),         // 54: biomatch.v1.PlaceLegalHoldRequest
-	(*PlaceLegalHoldResponse)(nil),        // 55: biomatch.v1.PlaceLegalHoldResponse
-	(*ReleaseLegalHoldRequest)(nil),       // 56: biomatch.v1.ReleaseLegalHoldRequest
-	(*ReleaseLegalHoldResponse)(nil),      // 57: biomatch.v1.ReleaseLegalHoldResponse
-	(*ListLegalHoldsRequest)(nil),         // 58: biomatch.v1.ListLegalHoldsRequest
-	(*ListLegalHoldsResponse)(nil),        // 59: biomatch.v1.ListLegalHoldsResponse
-	(*LegalHold)(nil),                     // 60: biomatch.v1.LegalHold
-	(*ReloadRequest)(nil),                 // 61: biomatch.v1.ReloadRequest
-	(*ReloadResponse)(nil),                // 62: biomatch.v1.ReloadResponse
-	(*ReloadedPart)(nil),                  // 63: biomatch.v1.ReloadedPart
-	(*QueryAuditRequest)(nil),             // 64: biomatch.v1.QueryAuditRequest
-	(*QueryAuditResponse)(nil),            // 65: biomatch.v1.QueryAuditResponse
-	(*RunRetentionRequest)(nil),           // 66: biomatch.v1.RunRetentionRequest
-	(*RunRetentionResponse)(nil),          // 67: biomatch.v1.RunRetentionResponse
-	(*BackupRequest)(nil),                 // 68: biomatch.v1.BackupRequest
-	(*BackupResponse)(nil),                // 69: biomatch.v1.BackupResponse
-	(*GalleryCalibration)(nil),            // 70: biomatch.v1.GalleryCalibration
-	(*KeepCalibrationRequest)(nil),        // 71: biomatch.v1.KeepCalibrationRequest
-	(*KeepCalibrationResponse)(nil),       // 72: biomatch.v1.KeepCalibrationResponse
-	(*GetErrorRatesRequest)(nil),          // 73: biomatch.v1.GetErrorRatesRequest
-	(*ErrorCounts)(nil),                   // 74: biomatch.v1.ErrorCounts
-	(*CameraFinding)(nil),                 // 75: biomatch.v1.CameraFinding
-	(*TravellerCount)(nil),                // 76: biomatch.v1.TravellerCount
-	(*GetErrorRatesResponse)(nil),         // 77: biomatch.v1.GetErrorRatesResponse
-	(*timestamppb.Timestamp)(nil),         // 78: google.protobuf.Timestamp
-	(*Receipt)(nil),                       // 79: biomatch.v1.Receipt
-	(*MeasuredShare)(nil),                 // 80: biomatch.v1.MeasuredShare
-	(*Encounter)(nil),                     // 81: biomatch.v1.Encounter
-	(*Case)(nil),                          // 82: biomatch.v1.Case
-	(*ExpectedList)(nil),                  // 83: biomatch.v1.ExpectedList
-	(*LookAlikes)(nil),                    // 84: biomatch.v1.LookAlikes
-	(*Renewal)(nil),                       // 85: biomatch.v1.Renewal
-	(*StandingReferral)(nil),              // 86: biomatch.v1.StandingReferral
+	(PassDoubt)(0),                        // 2: biomatch.v1.PassDoubt
+	(*Gallery)(nil),                       // 3: biomatch.v1.Gallery
+	(*IdRule)(nil),                        // 4: biomatch.v1.IdRule
+	(*SetIdRuleRequest)(nil),              // 5: biomatch.v1.SetIdRuleRequest
+	(*SetIdRuleResponse)(nil),             // 6: biomatch.v1.SetIdRuleResponse
+	(*CreateGalleryRequest)(nil),          // 7: biomatch.v1.CreateGalleryRequest
+	(*CreateGalleryResponse)(nil),         // 8: biomatch.v1.CreateGalleryResponse
+	(*ListGalleriesRequest)(nil),          // 9: biomatch.v1.ListGalleriesRequest
+	(*ListGalleriesResponse)(nil),         // 10: biomatch.v1.ListGalleriesResponse
+	(*GetGalleryRequest)(nil),             // 11: biomatch.v1.GetGalleryRequest
+	(*GetGalleryResponse)(nil),            // 12: biomatch.v1.GetGalleryResponse
+	(*StrangerSurvey)(nil),                // 13: biomatch.v1.StrangerSurvey
+	(*StrangerRate)(nil),                  // 14: biomatch.v1.StrangerRate
+	(*DeleteGalleryRequest)(nil),          // 15: biomatch.v1.DeleteGalleryRequest
+	(*DeleteGalleryResponse)(nil),         // 16: biomatch.v1.DeleteGalleryResponse
+	(*RotateGalleryRequest)(nil),          // 17: biomatch.v1.RotateGalleryRequest
+	(*RotateGalleryResponse)(nil),         // 18: biomatch.v1.RotateGalleryResponse
+	(*StageModelRequest)(nil),             // 19: biomatch.v1.StageModelRequest
+	(*StageModelResponse)(nil),            // 20: biomatch.v1.StageModelResponse
+	(*GetModelsRequest)(nil),              // 21: biomatch.v1.GetModelsRequest
+	(*ModelTrial)(nil),                    // 22: biomatch.v1.ModelTrial
+	(*ModelForecast)(nil),                 // 23: biomatch.v1.ModelForecast
+	(*StagedModel)(nil),                   // 24: biomatch.v1.StagedModel
+	(*ModelProposal)(nil),                 // 25: biomatch.v1.ModelProposal
+	(*CutOverModelRequest)(nil),           // 26: biomatch.v1.CutOverModelRequest
+	(*CutOverModelResponse)(nil),          // 27: biomatch.v1.CutOverModelResponse
+	(*RollBackModelRequest)(nil),          // 28: biomatch.v1.RollBackModelRequest
+	(*RollBackModelResponse)(nil),         // 29: biomatch.v1.RollBackModelResponse
+	(*GetModelsResponse)(nil),             // 30: biomatch.v1.GetModelsResponse
+	(*DropModelRequest)(nil),              // 31: biomatch.v1.DropModelRequest
+	(*DropModelResponse)(nil),             // 32: biomatch.v1.DropModelResponse
+	(*CreateAuditCheckpointRequest)(nil),  // 33: biomatch.v1.CreateAuditCheckpointRequest
+	(*CreateAuditCheckpointResponse)(nil), // 34: biomatch.v1.CreateAuditCheckpointResponse
+	(*ExportAuditRequest)(nil),            // 35: biomatch.v1.ExportAuditRequest
+	(*GalleryIdRule)(nil),                 // 36: biomatch.v1.GalleryIdRule
+	(*ExportAuditResponse)(nil),           // 37: biomatch.v1.ExportAuditResponse
+	(*FollowAuditRequest)(nil),            // 38: biomatch.v1.FollowAuditRequest
+	(*FollowAuditResponse)(nil),           // 39: biomatch.v1.FollowAuditResponse
+	(*PruneAuditRequest)(nil),             // 40: biomatch.v1.PruneAuditRequest
+	(*PruneAuditResponse)(nil),            // 41: biomatch.v1.PruneAuditResponse
+	(*ChangePlace)(nil),                   // 42: biomatch.v1.ChangePlace
+	(*Change)(nil),                        // 43: biomatch.v1.Change
+	(*PeerHistory)(nil),                   // 44: biomatch.v1.PeerHistory
+	(*StreamChangesRequest)(nil),          // 45: biomatch.v1.StreamChangesRequest
+	(*StreamChangesResponse)(nil),         // 46: biomatch.v1.StreamChangesResponse
+	(*PromoteStandbyRequest)(nil),         // 47: biomatch.v1.PromoteStandbyRequest
+	(*PromoteStandbyResponse)(nil),        // 48: biomatch.v1.PromoteStandbyResponse
+	(*ExtendOutageRequest)(nil),           // 49: biomatch.v1.ExtendOutageRequest
+	(*ExtendOutageResponse)(nil),          // 50: biomatch.v1.ExtendOutageResponse
+	(*ListDoubtfulPassesRequest)(nil),     // 51: biomatch.v1.ListDoubtfulPassesRequest
+	(*DoubtfulPass)(nil),                  // 52: biomatch.v1.DoubtfulPass
+	(*ListDoubtfulPassesResponse)(nil),    // 53: biomatch.v1.ListDoubtfulPassesResponse
+	(*ApproveSubjectExportRequest)(nil),   // 54: biomatch.v1.ApproveSubjectExportRequest
+	(*ApproveSubjectExportResponse)(nil),  // 55: biomatch.v1.ApproveSubjectExportResponse
+	(*ExportSubjectRequest)(nil),          // 56: biomatch.v1.ExportSubjectRequest
+	(*ExportSubjectResponse)(nil),         // 57: biomatch.v1.ExportSubjectResponse
+	(*SubjectExport)(nil),                 // 58: biomatch.v1.SubjectExport
+	(*KeptImage)(nil),                     // 59: biomatch.v1.KeptImage
+	(*PlaceLegalHoldRequest)(nil),         // 60: biomatch.v1.PlaceLegalHoldRequest
+	(*PlaceLegalHoldResponse)(nil),        // 61: biomatch.v1.PlaceLegalHoldResponse
+	(*ReleaseLegalHoldRequest)(nil),       // 62: biomatch.v1.ReleaseLegalHoldRequest
+	(*ReleaseLegalHoldResponse)(nil),      // 63: biomatch.v1.ReleaseLegalHoldResponse
+	(*ListLegalHoldsRequest)(nil),         // 64: biomatch.v1.ListLegalHoldsRequest
+	(*ListLegalHoldsResponse)(nil),        // 65: biomatch.v1.ListLegalHoldsResponse
+	(*LegalHold)(nil),                     // 66: biomatch.v1.LegalHold
+	(*ReloadRequest)(nil),                 // 67: biomatch.v1.ReloadRequest
+	(*ReloadResponse)(nil),                // 68: biomatch.v1.ReloadResponse
+	(*ReloadedPart)(nil),                  // 69: biomatch.v1.ReloadedPart
+	(*QueryAuditRequest)(nil),             // 70: biomatch.v1.QueryAuditRequest
+	(*QueryAuditResponse)(nil),            // 71: biomatch.v1.QueryAuditResponse
+	(*RunRetentionRequest)(nil),           // 72: biomatch.v1.RunRetentionRequest
+	(*RunRetentionResponse)(nil),          // 73: biomatch.v1.RunRetentionResponse
+	(*BackupRequest)(nil),                 // 74: biomatch.v1.BackupRequest
+	(*BackupResponse)(nil),                // 75: biomatch.v1.BackupResponse
+	(*GalleryCalibration)(nil),            // 76: biomatch.v1.GalleryCalibration
+	(*KeepCalibrationRequest)(nil),        // 77: biomatch.v1.KeepCalibrationRequest
+	(*KeepCalibrationResponse)(nil),       // 78: biomatch.v1.KeepCalibrationResponse
+	(*GetErrorRatesRequest)(nil),          // 79: biomatch.v1.GetErrorRatesRequest
+	(*ErrorCounts)(nil),                   // 80: biomatch.v1.ErrorCounts
+	(*CameraFinding)(nil),                 // 81: biomatch.v1.CameraFinding
+	(*TravellerCount)(nil),                // 82: biomatch.v1.TravellerCount
+	(*GetErrorRatesResponse)(nil),         // 83: biomatch.v1.GetErrorRatesResponse
+	(*timestamppb.Timestamp)(nil),         // 84: google.protobuf.Timestamp
+	(*Receipt)(nil),                       // 85: biomatch.v1.Receipt
+	(*MeasuredShare)(nil),                 // 86: biomatch.v1.MeasuredShare
+	(*Encounter)(nil),                     // 87: biomatch.v1.Encounter
+	(*Case)(nil),                          // 88: biomatch.v1.Case
+	(*ExpectedList)(nil),                  // 89: biomatch.v1.ExpectedList
+	(*LookAlikes)(nil),                    // 90: biomatch.v1.LookAlikes
+	(*Renewal)(nil),                       // 91: biomatch.v1.Renewal
+	(*StandingReferral)(nil),              // 92: biomatch.v1.StandingReferral
 }
 var file_biomatch_v1_admin_service_proto_depIdxs = []int32{
-	78,  // 0: biomatch.v1.Gallery.created_at:type_name -> google.protobuf.Timestamp
-	3,   // 1: biomatch.v1.Gallery.id_rule:type_name -> biomatch.v1.IdRule
+	84,  // 0: biomatch.v1.Gallery.created_at:type_name -> google.protobuf.Timestamp
+	4,   // 1: biomatch.v1.Gallery.id_rule:type_name -> biomatch.v1.IdRule
 	0,   // 2: biomatch.v1.IdRule.letter_case:type_name -> biomatch.v1.LetterCase
-	3,   // 3: biomatch.v1.SetIdRuleRequest.id_rule:type_name -> biomatch.v1.IdRule
-	2,   // 4: biomatch.v1.SetIdRuleResponse.gallery:type_name -> biomatch.v1.Gallery
-	79,  // 5: biomatch.v1.SetIdRuleResponse.receipt:type_name -> biomatch.v1.Receipt
-	3,   // 6: biomatch.v1.CreateGalleryRequest.id_rule:type_name -> biomatch.v1.IdRule
-	2,   // 7: biomatch.v1.CreateGalleryResponse.gallery:type_name -> biomatch.v1.Gallery
-	79,  // 8: biomatch.v1.CreateGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
-	2,   // 9: biomatch.v1.ListGalleriesResponse.galleries:type_name -> biomatch.v1.Gallery
-	79,  // 10: biomatch.v1.ListGalleriesResponse.receipt:type_name -> biomatch.v1.Receipt
-	2,   // 11: biomatch.v1.GetGalleryResponse.gallery:type_name -> biomatch.v1.Gallery
-	70,  // 12: biomatch.v1.GetGalleryResponse.calibration:type_name -> biomatch.v1.GalleryCalibration
-	12,  // 13: biomatch.v1.GetGalleryResponse.surveys:type_name -> biomatch.v1.StrangerSurvey
-	79,  // 14: biomatch.v1.GetGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 15: biomatch.v1.StrangerSurvey.measured_at:type_name -> google.protobuf.Timestamp
-	13,  // 16: biomatch.v1.StrangerSurvey.rates:type_name -> biomatch.v1.StrangerRate
-	80,  // 17: biomatch.v1.StrangerRate.by_pack:type_name -> biomatch.v1.MeasuredShare
-	80,  // 18: biomatch.v1.StrangerRate.corrected:type_name -> biomatch.v1.MeasuredShare
-	79,  // 19: biomatch.v1.DeleteGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
-	2,   // 20: biomatch.v1.RotateGalleryResponse.gallery:type_name -> biomatch.v1.Gallery
-	79,  // 21: biomatch.v1.RotateGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 22: biomatch.v1.StageModelResponse.receipt:type_name -> biomatch.v1.Receipt
-	80,  // 23: biomatch.v1.ModelForecast.missed_by_serving:type_name -> biomatch.v1.MeasuredShare
-	80,  // 24: biomatch.v1.ModelForecast.missed_by_staged:type_name -> biomatch.v1.MeasuredShare
-	78,  // 25: biomatch.v1.StagedModel.staged_at:type_name -> google.protobuf.Timestamp
-	78,  // 26: biomatch.v1.StagedModel.complete_at:type_name -> google.protobuf.Timestamp
-	21,  // 27: biomatch.v1.StagedModel.trials:type_name -> biomatch.v1.ModelTrial
-	24,  // 28: biomatch.v1.StagedModel.proposal:type_name -> biomatch.v1.ModelProposal
-	22,  // 29: biomatch.v1.StagedModel.forecasts:type_name -> biomatch.v1.ModelForecast
-	78,  // 30: biomatch.v1.ModelProposal.time:type_name -> google.protobuf.Timestamp
-	79,  // 31: biomatch.v1.CutOverModelResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 32: biomatch.v1.RollBackModelResponse.receipt:type_name -> biomatch.v1.Receipt
-	23,  // 33: biomatch.v1.GetModelsResponse.staged:type_name -> biomatch.v1.StagedModel
-	79,  // 34: biomatch.v1.GetModelsResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 35: biomatch.v1.DropModelResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 36: biomatch.v1.CreateAuditCheckpointResponse.receipt:type_name -> biomatch.v1.Receipt
+	4,   // 3: biomatch.v1.SetIdRuleRequest.id_rule:type_name -> biomatch.v1.IdRule
+	3,   // 4: biomatch.v1.SetIdRuleResponse.gallery:type_name -> biomatch.v1.Gallery
+	85,  // 5: biomatch.v1.SetIdRuleResponse.receipt:type_name -> biomatch.v1.Receipt
+	4,   // 6: biomatch.v1.CreateGalleryRequest.id_rule:type_name -> biomatch.v1.IdRule
+	3,   // 7: biomatch.v1.CreateGalleryResponse.gallery:type_name -> biomatch.v1.Gallery
+	85,  // 8: biomatch.v1.CreateGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
+	3,   // 9: biomatch.v1.ListGalleriesResponse.galleries:type_name -> biomatch.v1.Gallery
+	85,  // 10: biomatch.v1.ListGalleriesResponse.receipt:type_name -> biomatch.v1.Receipt
+	3,   // 11: biomatch.v1.GetGalleryResponse.gallery:type_name -> biomatch.v1.Gallery
+	76,  // 12: biomatch.v1.GetGalleryResponse.calibration:type_name -> biomatch.v1.GalleryCalibration
+	13,  // 13: biomatch.v1.GetGalleryResponse.surveys:type_name -> biomatch.v1.StrangerSurvey
+	85,  // 14: biomatch.v1.GetGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 15: biomatch.v1.StrangerSurvey.measured_at:type_name -> google.protobuf.Timestamp
+	14,  // 16: biomatch.v1.StrangerSurvey.rates:type_name -> biomatch.v1.StrangerRate
+	86,  // 17: biomatch.v1.StrangerRate.by_pack:type_name -> biomatch.v1.MeasuredShare
+	86,  // 18: biomatch.v1.StrangerRate.corrected:type_name -> biomatch.v1.MeasuredShare
+	85,  // 19: biomatch.v1.DeleteGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
+	3,   // 20: biomatch.v1.RotateGalleryResponse.gallery:type_name -> biomatch.v1.Gallery
+	85,  // 21: biomatch.v1.RotateGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 22: biomatch.v1.StageModelResponse.receipt:type_name -> biomatch.v1.Receipt
+	86,  // 23: biomatch.v1.ModelForecast.missed_by_serving:type_name -> biomatch.v1.MeasuredShare
+	86,  // 24: biomatch.v1.ModelForecast.missed_by_staged:type_name -> biomatch.v1.MeasuredShare
+	84,  // 25: biomatch.v1.StagedModel.staged_at:type_name -> google.protobuf.Timestamp
+	84,  // 26: biomatch.v1.StagedModel.complete_at:type_name -> google.protobuf.Timestamp
+	22,  // 27: biomatch.v1.StagedModel.trials:type_name -> biomatch.v1.ModelTrial
+	25,  // 28: biomatch.v1.StagedModel.proposal:type_name -> biomatch.v1.ModelProposal
+	23,  // 29: biomatch.v1.StagedModel.forecasts:type_name -> biomatch.v1.ModelForecast
+	84,  // 30: biomatch.v1.ModelProposal.time:type_name -> google.protobuf.Timestamp
+	85,  // 31: biomatch.v1.CutOverModelResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 32: biomatch.v1.RollBackModelResponse.receipt:type_name -> biomatch.v1.Receipt
+	24,  // 33: biomatch.v1.GetModelsResponse.staged:type_name -> biomatch.v1.StagedModel
+	85,  // 34: biomatch.v1.GetModelsResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 35: biomatch.v1.DropModelResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 36: biomatch.v1.CreateAuditCheckpointResponse.receipt:type_name -> biomatch.v1.Receipt
 	0,   // 37: biomatch.v1.GalleryIdRule.letter_case:type_name -> biomatch.v1.LetterCase
-	35,  // 38: biomatch.v1.ExportAuditResponse.id_rules:type_name -> biomatch.v1.GalleryIdRule
-	79,  // 39: biomatch.v1.ExportAuditResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 40: biomatch.v1.FollowAuditRequest.after:type_name -> biomatch.v1.Receipt
-	79,  // 41: biomatch.v1.FollowAuditResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 42: biomatch.v1.PruneAuditRequest.checkpoint:type_name -> biomatch.v1.Receipt
-	79,  // 43: biomatch.v1.PruneAuditResponse.receipt:type_name -> biomatch.v1.Receipt
-	41,  // 44: biomatch.v1.Change.place:type_name -> biomatch.v1.ChangePlace
-	78,  // 45: biomatch.v1.Change.time:type_name -> google.protobuf.Timestamp
+	36,  // 38: biomatch.v1.ExportAuditResponse.id_rules:type_name -> biomatch.v1.GalleryIdRule
+	85,  // 39: biomatch.v1.ExportAuditResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 40: biomatch.v1.FollowAuditRequest.after:type_name -> biomatch.v1.Receipt
+	85,  // 41: biomatch.v1.FollowAuditResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 42: biomatch.v1.PruneAuditRequest.checkpoint:type_name -> biomatch.v1.Receipt
+	85,  // 43: biomatch.v1.PruneAuditResponse.receipt:type_name -> biomatch.v1.Receipt
+	42,  // 44: biomatch.v1.Change.place:type_name -> biomatch.v1.ChangePlace
+	84,  // 45: biomatch.v1.Change.time:type_name -> google.protobuf.Timestamp
 	1,   // 46: biomatch.v1.PeerHistory.order:type_name -> biomatch.v1.HistoryOrder
-	41,  // 47: biomatch.v1.StreamChangesRequest.after:type_name -> biomatch.v1.ChangePlace
-	78,  // 48: biomatch.v1.StreamChangesRequest.leads_since:type_name -> google.protobuf.Timestamp
-	43,  // 49: biomatch.v1.StreamChangesRequest.history:type_name -> biomatch.v1.PeerHistory
-	41,  // 50: biomatch.v1.StreamChangesRequest.compare:type_name -> biomatch.v1.ChangePlace
-	42,  // 51: biomatch.v1.StreamChangesResponse.changes:type_name -> biomatch.v1.Change
-	41,  // 52: biomatch.v1.StreamChangesResponse.head:type_name -> biomatch.v1.ChangePlace
-	78,  // 53: biomatch.v1.StreamChangesResponse.leads_since:type_name -> google.protobuf.Timestamp
-	43,  // 54: biomatch.v1.StreamChangesResponse.history:type_name -> biomatch.v1.PeerHistory
-	78,  // 55: biomatch.v1.StreamChangesResponse.sent_at:type_name -> google.protobuf.Timestamp
-	41,  // 56: biomatch.v1.PromoteStandbyResponse.head:type_name -> biomatch.v1.ChangePlace
-	78,  // 57: biomatch.v1.PromoteStandbyResponse.in_step_at:type_name -> google.protobuf.Timestamp
-	79,  // 58: biomatch.v1.PromoteStandbyResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 59: biomatch.v1.ApproveSubjectExportResponse.expires_at:type_name -> google.protobuf.Timestamp
-	79,  // 60: biomatch.v1.ApproveSubjectExportResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 61: biomatch.v1.ExportSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 62: biomatch.v1.SubjectExport.made_at:type_name -> google.protobuf.Timestamp
-	81,  // 63: biomatch.v1.SubjectExport.encounters:type_name -> biomatch.v1.Encounter
-	53,  // 64: biomatch.v1.SubjectExport.images:type_name -> biomatch.v1.KeptImage
-	82,  // 65: biomatch.v1.SubjectExport.cases:type_name -> biomatch.v1.Case
-	83,  // 66: biomatch.v1.SubjectExport.expected:type_name -> biomatch.v1.ExpectedList
-	84,  // 67: biomatch.v1.SubjectExport.look_alikes:type_name -> biomatch.v1.LookAlikes
-	85,  // 68: biomatch.v1.SubjectExport.renewal:type_name -> biomatch.v1.Renewal
-	78,  // 69: biomatch.v1.SubjectExport.entries_moved_before:type_name -> google.protobuf.Timestamp
-	86,  // 70: biomatch.v1.SubjectExport.referrals:type_name -> biomatch.v1.StandingReferral
-	79,  // 71: biomatch.v1.PlaceLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 72: biomatch.v1.ReleaseLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
-	60,  // 73: biomatch.v1.ListLegalHoldsResponse.holds:type_name -> biomatch.v1.LegalHold
-	79,  // 74: biomatch.v1.ListLegalHoldsResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 75: biomatch.v1.LegalHold.placed_at:type_name -> google.protobuf.Timestamp
-	63,  // 76: biomatch.v1.ReloadResponse.parts:type_name -> biomatch.v1.ReloadedPart
-	79,  // 77: biomatch.v1.ReloadResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 78: biomatch.v1.QueryAuditRequest.from:type_name -> google.protobuf.Timestamp
-	78,  // 79: biomatch.v1.QueryAuditRequest.before:type_name -> google.protobuf.Timestamp
-	79,  // 80: biomatch.v1.QueryAuditResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 81: biomatch.v1.RunRetentionResponse.receipt:type_name -> biomatch.v1.Receipt
-	79,  // 82: biomatch.v1.BackupResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 83: biomatch.v1.GalleryCalibration.valid_until:type_name -> google.protobuf.Timestamp
-	70,  // 84: biomatch.v1.KeepCalibrationResponse.calibration:type_name -> biomatch.v1.GalleryCalibration
-	79,  // 85: biomatch.v1.KeepCalibrationResponse.receipt:type_name -> biomatch.v1.Receipt
-	78,  // 86: biomatch.v1.CameraFinding.found_at:type_name -> google.protobuf.Timestamp
-	74,  // 87: biomatch.v1.GetErrorRatesResponse.counts:type_name -> biomatch.v1.ErrorCounts
-	74,  // 88: biomatch.v1.GetErrorRatesResponse.by_reference_age:type_name -> biomatch.v1.ErrorCounts
-	75,  // 89: biomatch.v1.GetErrorRatesResponse.cameras:type_name -> biomatch.v1.CameraFinding
-	76,  // 90: biomatch.v1.GetErrorRatesResponse.travellers:type_name -> biomatch.v1.TravellerCount
-	79,  // 91: biomatch.v1.GetErrorRatesResponse.receipt:type_name -> biomatch.v1.Receipt
-	6,   // 92: biomatch.v1.AdminService.CreateGallery:input_type -> biomatch.v1.CreateGalleryRequest
-	8,   // 93: biomatch.v1.AdminService.ListGalleries:input_type -> biomatch.v1.ListGalleriesRequest
-	10,  // 94: biomatch.v1.AdminService.GetGallery:input_type -> biomatch.v1.GetGalleryRequest
-	14,  // 95: biomatch.v1.AdminService.DeleteGallery:input_type -> biomatch.v1.DeleteGalleryRequest
-	4,   // 96: biomatch.v1.AdminService.SetIdRule:input_type -> biomatch.v1.SetIdRuleRequest
-	16,  // 97: biomatch.v1.AdminService.RotateGallery:input_type -> biomatch.v1.RotateGalleryRequest
-	71,  // 98: biomatch.v1.AdminService.KeepCalibration:input_type -> biomatch.v1.KeepCalibrationRequest
-	18,  // 99: biomatch.v1.AdminService.StageModel:input_type -> biomatch.v1.StageModelRequest
-	20,  // 100: biomatch.v1.AdminService.GetModels:input_type -> biomatch.v1.GetModelsRequest
-	25,  // 101: biomatch.v1.AdminService.CutOverModel:input_type -> biomatch.v1.CutOverModelRequest
-	27,  // 102: biomatch.v1.AdminService.RollBackModel:input_type -> biomatch.v1.RollBackModelRequest
-	30,  // 103: biomatch.v1.AdminService.DropModel:input_type -> biomatch.v1.DropModelRequest
-	48,  // 104: biomatch.v1.AdminService.ApproveSubjectExport:input_type -> biomatch.v1.ApproveSubjectExportRequest
-	50,  // 105: biomatch.v1.AdminService.ExportSubject:input_type -> biomatch.v1.ExportSubjectRequest
-	54,  // 106: biomatch.v1.AdminService.PlaceLegalHold:input_type -> biomatch.v1.PlaceLegalHoldRequest
-	56,  // 107: biomatch.v1.AdminService.ReleaseLegalHold:input_type -> biomatch.v1.ReleaseLegalHoldRequest
-	58,  // 108: biomatch.v1.AdminService.ListLegalHolds:input_type -> biomatch.v1.ListLegalHoldsRequest
-	66,  // 109: biomatch.v1.AdminService.RunRetention:input_type -> biomatch.v1.RunRetentionRequest
-	32,  // 110: biomatch.v1.AdminService.CreateAuditCheckpoint:input_type -> biomatch.v1.CreateAuditCheckpointRequest
-	34,  // 111: biomatch.v1.AdminService.ExportAudit:input_type -> biomatch.v1.ExportAuditRequest
-	64,  // 112: biomatch.v1.AdminService.QueryAudit:input_type -> biomatch.v1.QueryAuditRequest
-	37,  // 113: biomatch.v1.AdminService.FollowAudit:input_type -> biomatch.v1.FollowAuditRequest
-	39,  // 114: biomatch.v1.AdminService.PruneAudit:input_type -> biomatch.v1.PruneAuditRequest
-	73,  // 115: biomatch.v1.AdminService.GetErrorRates:input_type -> biomatch.v1.GetErrorRatesRequest
-	68,  // 116: biomatch.v1.AdminService.Backup:input_type -> biomatch.v1.BackupRequest
-	61,  // 117: biomatch.v1.AdminService.Reload:input_type -> biomatch.v1.ReloadRequest
-	44,  // 118: biomatch.v1.AdminService.StreamChanges:input_type -> biomatch.v1.StreamChangesRequest
-	46,  // 119: biomatch.v1.AdminService.PromoteStandby:input_type -> biomatch.v1.PromoteStandbyRequest
-	7,   // 120: biomatch.v1.AdminService.CreateGallery:output_type -> biomatch.v1.CreateGalleryResponse
-	9,   // 121: biomatch.v1.AdminService.ListGalleries:output_type -> biomatch.v1.ListGalleriesResponse
-	11,  // 122: biomatch.v1.AdminService.GetGallery:output_type -> biomatch.v1.GetGalleryResponse
-	15,  // 123: biomatch.v1.AdminService.DeleteGallery:output_type -> biomatch.v1.DeleteGalleryResponse
-	5,   // 124: biomatch.v1.AdminService.SetIdRule:output_type -> biomatch.v1.SetIdRuleResponse
-	17,  // 125: biomatch.v1.AdminService.RotateGallery:output_type -> biomatch.v1.RotateGalleryResponse
-	72,  // 126: biomatch.v1.AdminService.KeepCalibration:output_type -> biomatch.v1.KeepCalibrationResponse
-	19,  // 127: biomatch.v1.AdminService.StageModel:output_type -> biomatch.v1.StageModelResponse
-	29,  // 128: biomatch.v1.AdminService.GetModels:output_type -> biomatch.v1.GetModelsResponse
-	26,  // 129: biomatch.v1.AdminService.CutOverModel:output_type -> biomatch.v1.CutOverModelResponse
-	28,  // 130: biomatch.v1.AdminService.RollBackModel:output_type -> biomatch.v1.RollBackModelResponse
-	31,  // 131: biomatch.v1.AdminService.DropModel:output_type -> biomatch.v1.DropModelResponse
-	49,  // 132: biomatch.v1.AdminService.ApproveSubjectExport:output_type -> biomatch.v1.ApproveSubjectExportResponse
-	51,  // 133: biomatch.v1.AdminService.ExportSubject:output_type -> biomatch.v1.ExportSubjectResponse
-	55,  // 134: biomatch.v1.AdminService.PlaceLegalHold:output_type -> biomatch.v1.PlaceLegalHoldResponse
-	57,  // 135: biomatch.v1.AdminService.ReleaseLegalHold:output_type -> biomatch.v1.ReleaseLegalHoldResponse
-	59,  // 136: biomatch.v1.AdminService.ListLegalHolds:output_type -> biomatch.v1.ListLegalHoldsResponse
-	67,  // 137: biomatch.v1.AdminService.RunRetention:output_type -> biomatch.v1.RunRetentionResponse
-	33,  // 138: biomatch.v1.AdminService.CreateAuditCheckpoint:output_type -> biomatch.v1.CreateAuditCheckpointResponse
-	36,  // 139: biomatch.v1.AdminService.ExportAudit:output_type -> biomatch.v1.ExportAuditResponse
-	65,  // 140: biomatch.v1.AdminService.QueryAudit:output_type -> biomatch.v1.QueryAuditResponse
-	38,  // 141: biomatch.v1.AdminService.FollowAudit:output_type -> biomatch.v1.FollowAuditResponse
-	40,  // 142: biomatch.v1.AdminService.PruneAudit:output_type -> biomatch.v1.PruneAuditResponse
-	77,  // 143: biomatch.v1.AdminService.GetErrorRates:output_type -> biomatch.v1.GetErrorRatesResponse
-	69,  // 144: biomatch.v1.AdminService.Backup:output_type -> biomatch.v1.BackupResponse
-	62,  // 145: biomatch.v1.AdminService.Reload:output_type -> biomatch.v1.ReloadResponse
-	45,  // 146: biomatch.v1.AdminService.StreamChanges:output_type -> biomatch.v1.StreamChangesResponse
-	47,  // 147: biomatch.v1.AdminService.PromoteStandby:output_type -> biomatch.v1.PromoteStandbyResponse
-	120, // [120:148] is the sub-list for method output_type
-	92,  // [92:120] is the sub-list for method input_type
-	92,  // [92:92] is the sub-list for extension type_name
-	92,  // [92:92] is the sub-list for extension extendee
-	0,   // [0:92] is the sub-list for field type_name
+	42,  // 47: biomatch.v1.StreamChangesRequest.after:type_name -> biomatch.v1.ChangePlace
+	84,  // 48: biomatch.v1.StreamChangesRequest.leads_since:type_name -> google.protobuf.Timestamp
+	44,  // 49: biomatch.v1.StreamChangesRequest.history:type_name -> biomatch.v1.PeerHistory
+	42,  // 50: biomatch.v1.StreamChangesRequest.compare:type_name -> biomatch.v1.ChangePlace
+	43,  // 51: biomatch.v1.StreamChangesResponse.changes:type_name -> biomatch.v1.Change
+	42,  // 52: biomatch.v1.StreamChangesResponse.head:type_name -> biomatch.v1.ChangePlace
+	84,  // 53: biomatch.v1.StreamChangesResponse.leads_since:type_name -> google.protobuf.Timestamp
+	44,  // 54: biomatch.v1.StreamChangesResponse.history:type_name -> biomatch.v1.PeerHistory
+	84,  // 55: biomatch.v1.StreamChangesResponse.sent_at:type_name -> google.protobuf.Timestamp
+	42,  // 56: biomatch.v1.PromoteStandbyResponse.head:type_name -> biomatch.v1.ChangePlace
+	84,  // 57: biomatch.v1.PromoteStandbyResponse.in_step_at:type_name -> google.protobuf.Timestamp
+	85,  // 58: biomatch.v1.PromoteStandbyResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 59: biomatch.v1.ExtendOutageResponse.cut_off_since:type_name -> google.protobuf.Timestamp
+	84,  // 60: biomatch.v1.ExtendOutageResponse.answers_until:type_name -> google.protobuf.Timestamp
+	85,  // 61: biomatch.v1.ExtendOutageResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 62: biomatch.v1.ListDoubtfulPassesRequest.since:type_name -> google.protobuf.Timestamp
+	84,  // 63: biomatch.v1.DoubtfulPass.time:type_name -> google.protobuf.Timestamp
+	2,   // 64: biomatch.v1.DoubtfulPass.doubt:type_name -> biomatch.v1.PassDoubt
+	52,  // 65: biomatch.v1.ListDoubtfulPassesResponse.passes:type_name -> biomatch.v1.DoubtfulPass
+	85,  // 66: biomatch.v1.ListDoubtfulPassesResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 67: biomatch.v1.ApproveSubjectExportResponse.expires_at:type_name -> google.protobuf.Timestamp
+	85,  // 68: biomatch.v1.ApproveSubjectExportResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 69: biomatch.v1.ExportSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 70: biomatch.v1.SubjectExport.made_at:type_name -> google.protobuf.Timestamp
+	87,  // 71: biomatch.v1.SubjectExport.encounters:type_name -> biomatch.v1.Encounter
+	59,  // 72: biomatch.v1.SubjectExport.images:type_name -> biomatch.v1.KeptImage
+	88,  // 73: biomatch.v1.SubjectExport.cases:type_name -> biomatch.v1.Case
+	89,  // 74: biomatch.v1.SubjectExport.expected:type_name -> biomatch.v1.ExpectedList
+	90,  // 75: biomatch.v1.SubjectExport.look_alikes:type_name -> biomatch.v1.LookAlikes
+	91,  // 76: biomatch.v1.SubjectExport.renewal:type_name -> biomatch.v1.Renewal
+	84,  // 77: biomatch.v1.SubjectExport.entries_moved_before:type_name -> google.protobuf.Timestamp
+	92,  // 78: biomatch.v1.SubjectExport.referrals:type_name -> biomatch.v1.StandingReferral
+	85,  // 79: biomatch.v1.PlaceLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 80: biomatch.v1.ReleaseLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
+	66,  // 81: biomatch.v1.ListLegalHoldsResponse.holds:type_name -> biomatch.v1.LegalHold
+	85,  // 82: biomatch.v1.ListLegalHoldsResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 83: biomatch.v1.LegalHold.placed_at:type_name -> google.protobuf.Timestamp
+	69,  // 84: biomatch.v1.ReloadResponse.parts:type_name -> biomatch.v1.ReloadedPart
+	85,  // 85: biomatch.v1.ReloadResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 86: biomatch.v1.QueryAuditRequest.from:type_name -> google.protobuf.Timestamp
+	84,  // 87: biomatch.v1.QueryAuditRequest.before:type_name -> google.protobuf.Timestamp
+	85,  // 88: biomatch.v1.QueryAuditResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 89: biomatch.v1.RunRetentionResponse.receipt:type_name -> biomatch.v1.Receipt
+	85,  // 90: biomatch.v1.BackupResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 91: biomatch.v1.GalleryCalibration.valid_until:type_name -> google.protobuf.Timestamp
+	76,  // 92: biomatch.v1.KeepCalibrationResponse.calibration:type_name -> biomatch.v1.GalleryCalibration
+	85,  // 93: biomatch.v1.KeepCalibrationResponse.receipt:type_name -> biomatch.v1.Receipt
+	84,  // 94: biomatch.v1.CameraFinding.found_at:type_name -> google.protobuf.Timestamp
+	80,  // 95: biomatch.v1.GetErrorRatesResponse.counts:type_name -> biomatch.v1.ErrorCounts
+	80,  // 96: biomatch.v1.GetErrorRatesResponse.by_reference_age:type_name -> biomatch.v1.ErrorCounts
+	81,  // 97: biomatch.v1.GetErrorRatesResponse.cameras:type_name -> biomatch.v1.CameraFinding
+	82,  // 98: biomatch.v1.GetErrorRatesResponse.travellers:type_name -> biomatch.v1.TravellerCount
+	85,  // 99: biomatch.v1.GetErrorRatesResponse.receipt:type_name -> biomatch.v1.Receipt
+	7,   // 100: biomatch.v1.AdminService.CreateGallery:input_type -> biomatch.v1.CreateGalleryRequest
+	9,   // 101: biomatch.v1.AdminService.ListGalleries:input_type -> biomatch.v1.ListGalleriesRequest
+	11,  // 102: biomatch.v1.AdminService.GetGallery:input_type -> biomatch.v1.GetGalleryRequest
+	15,  // 103: biomatch.v1.AdminService.DeleteGallery:input_type -> biomatch.v1.DeleteGalleryRequest
+	5,   // 104: biomatch.v1.AdminService.SetIdRule:input_type -> biomatch.v1.SetIdRuleRequest
+	17,  // 105: biomatch.v1.AdminService.RotateGallery:input_type -> biomatch.v1.RotateGalleryRequest
+	77,  // 106: biomatch.v1.AdminService.KeepCalibration:input_type -> biomatch.v1.KeepCalibrationRequest
+	19,  // 107: biomatch.v1.AdminService.StageModel:input_type -> biomatch.v1.StageModelRequest
+	21,  // 108: biomatch.v1.AdminService.GetModels:input_type -> biomatch.v1.GetModelsRequest
+	26,  // 109: biomatch.v1.AdminService.CutOverModel:input_type -> biomatch.v1.CutOverModelRequest
+	28,  // 110: biomatch.v1.AdminService.RollBackModel:input_type -> biomatch.v1.RollBackModelRequest
+	31,  // 111: biomatch.v1.AdminService.DropModel:input_type -> biomatch.v1.DropModelRequest
+	54,  // 112: biomatch.v1.AdminService.ApproveSubjectExport:input_type -> biomatch.v1.ApproveSubjectExportRequest
+	56,  // 113: biomatch.v1.AdminService.ExportSubject:input_type -> biomatch.v1.ExportSubjectRequest
+	60,  // 114: biomatch.v1.AdminService.PlaceLegalHold:input_type -> biomatch.v1.PlaceLegalHoldRequest
+	62,  // 115: biomatch.v1.AdminService.ReleaseLegalHold:input_type -> biomatch.v1.ReleaseLegalHoldRequest
+	64,  // 116: biomatch.v1.AdminService.ListLegalHolds:input_type -> biomatch.v1.ListLegalHoldsRequest
+	72,  // 117: biomatch.v1.AdminService.RunRetention:input_type -> biomatch.v1.RunRetentionRequest
+	33,  // 118: biomatch.v1.AdminService.CreateAuditCheckpoint:input_type -> biomatch.v1.CreateAuditCheckpointRequest
+	35,  // 119: biomatch.v1.AdminService.ExportAudit:input_type -> biomatch.v1.ExportAuditRequest
+	70,  // 120: biomatch.v1.AdminService.QueryAudit:input_type -> biomatch.v1.QueryAuditRequest
+	38,  // 121: biomatch.v1.AdminService.FollowAudit:input_type -> biomatch.v1.FollowAuditRequest
+	40,  // 122: biomatch.v1.AdminService.PruneAudit:input_type -> biomatch.v1.PruneAuditRequest
+	79,  // 123: biomatch.v1.AdminService.GetErrorRates:input_type -> biomatch.v1.GetErrorRatesRequest
+	74,  // 124: biomatch.v1.AdminService.Backup:input_type -> biomatch.v1.BackupRequest
+	67,  // 125: biomatch.v1.AdminService.Reload:input_type -> biomatch.v1.ReloadRequest
+	45,  // 126: biomatch.v1.AdminService.StreamChanges:input_type -> biomatch.v1.StreamChangesRequest
+	47,  // 127: biomatch.v1.AdminService.PromoteStandby:input_type -> biomatch.v1.PromoteStandbyRequest
+	49,  // 128: biomatch.v1.AdminService.ExtendOutage:input_type -> biomatch.v1.ExtendOutageRequest
+	51,  // 129: biomatch.v1.AdminService.ListDoubtfulPasses:input_type -> biomatch.v1.ListDoubtfulPassesRequest
+	8,   // 130: biomatch.v1.AdminService.CreateGallery:output_type -> biomatch.v1.CreateGalleryResponse
+	10,  // 131: biomatch.v1.AdminService.ListGalleries:output_type -> biomatch.v1.ListGalleriesResponse
+	12,  // 132: biomatch.v1.AdminService.GetGallery:output_type -> biomatch.v1.GetGalleryResponse
+	16,  // 133: biomatch.v1.AdminService.DeleteGallery:output_type -> biomatch.v1.DeleteGalleryResponse
+	6,   // 134: biomatch.v1.AdminService.SetIdRule:output_type -> biomatch.v1.SetIdRuleResponse
+	18,  // 135: biomatch.v1.AdminService.RotateGallery:output_type -> biomatch.v1.RotateGalleryResponse
+	78,  // 136: biomatch.v1.AdminService.KeepCalibration:output_type -> biomatch.v1.KeepCalibrationResponse
+	20,  // 137: biomatch.v1.AdminService.StageModel:output_type -> biomatch.v1.StageModelResponse
+	30,  // 138: biomatch.v1.AdminService.GetModels:output_type -> biomatch.v1.GetModelsResponse
+	27,  // 139: biomatch.v1.AdminService.CutOverModel:output_type -> biomatch.v1.CutOverModelResponse
+	29,  // 140: biomatch.v1.AdminService.RollBackModel:output_type -> biomatch.v1.RollBackModelResponse
+	32,  // 141: biomatch.v1.AdminService.DropModel:output_type -> biomatch.v1.DropModelResponse
+	55,  // 142: biomatch.v1.AdminService.ApproveSubjectExport:output_type -> biomatch.v1.ApproveSubjectExportResponse
+	57,  // 143: biomatch.v1.AdminService.ExportSubject:output_type -> biomatch.v1.ExportSubjectResponse
+	61,  // 144: biomatch.v1.AdminService.PlaceLegalHold:output_type -> biomatch.v1.PlaceLegalHoldResponse
+	63,  // 145: biomatch.v1.AdminService.ReleaseLegalHold:output_type -> biomatch.v1.ReleaseLegalHoldResponse
+	65,  // 146: biomatch.v1.AdminService.ListLegalHolds:output_type -> biomatch.v1.ListLegalHoldsResponse
+	73,  // 147: biomatch.v1.AdminService.RunRetention:output_type -> biomatch.v1.RunRetentionResponse
+	34,  // 148: biomatch.v1.AdminService.CreateAuditCheckpoint:output_type -> biomatch.v1.CreateAuditCheckpointResponse
+	37,  // 149: biomatch.v1.AdminService.ExportAudit:output_type -> biomatch.v1.ExportAuditResponse
+	71,  // 150: biomatch.v1.AdminService.QueryAudit:output_type -> biomatch.v1.QueryAuditResponse
+	39,  // 151: biomatch.v1.AdminService.FollowAudit:output_type -> biomatch.v1.FollowAuditResponse
+	41,  // 152: biomatch.v1.AdminService.PruneAudit:output_type -> biomatch.v1.PruneAuditResponse
+	83,  // 153: biomatch.v1.AdminService.GetErrorRates:output_type -> biomatch.v1.GetErrorRatesResponse
+	75,  // 154: biomatch.v1.AdminService.Backup:output_type -> biomatch.v1.BackupResponse
+	68,  // 155: biomatch.v1.AdminService.Reload:output_type -> biomatch.v1.ReloadResponse
+	46,  // 156: biomatch.v1.AdminService.StreamChanges:output_type -> biomatch.v1.StreamChangesResponse
+	48,  // 157: biomatch.v1.AdminService.PromoteStandby:output_type -> biomatch.v1.PromoteStandbyResponse
+	50,  // 158: biomatch.v1.AdminService.ExtendOutage:output_type -> biomatch.v1.ExtendOutageResponse
+	53,  // 159: biomatch.v1.AdminService.ListDoubtfulPasses:output_type -> biomatch.v1.ListDoubtfulPassesResponse
+	130, // [130:160] is the sub-list for method output_type
+	100, // [100:130] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_admin_service_proto_init() }
@@ -7967,7 +8494,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[46].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ApproveSubjectExportRequest); i {
+			switch v := v.(*ExtendOutageRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -7979,7 +8506,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[47].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ApproveSubjectExportResponse); i {
+			switch v := v.(*ExtendOutageResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -7991,7 +8518,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[48].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ExportSubjectRequest); i {
+			switch v := v.(*ListDoubtfulPassesRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8003,7 +8530,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[49].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ExportSubjectResponse); i {
+			switch v := v.(*DoubtfulPass); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8015,7 +8542,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[50].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*SubjectExport); i {
+			switch v := v.(*ListDoubtfulPassesResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8027,7 +8554,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[51].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*KeptImage); i {
+			switch v := v.(*ApproveSubjectExportRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8039,7 +8566,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[52].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*PlaceLegalHoldRequest); i {
+			switch v := v.(*ApproveSubjectExportResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8051,7 +8578,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[53].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*PlaceLegalHoldResponse); i {
+			switch v := v.(*ExportSubjectRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8063,7 +8590,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[54].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ReleaseLegalHoldRequest); i {
+			switch v := v.(*ExportSubjectResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8075,7 +8602,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[55].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ReleaseLegalHoldResponse); i {
+			switch v := v.(*SubjectExport); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8087,7 +8614,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[56].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ListLegalHoldsRequest); i {
+			switch v := v.(*KeptImage); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8099,7 +8626,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[57].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ListLegalHoldsResponse); i {
+			switch v := v.(*PlaceLegalHoldRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8111,7 +8638,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[58].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*LegalHold); i {
+			switch v := v.(*PlaceLegalHoldResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8123,7 +8650,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[59].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ReloadRequest); i {
+			switch v := v.(*ReleaseLegalHoldRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8135,7 +8662,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[60].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ReloadResponse); i {
+			switch v := v.(*ReleaseLegalHoldResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8147,7 +8674,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[61].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ReloadedPart); i {
+			switch v := v.(*ListLegalHoldsRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8159,7 +8686,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[62].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*QueryAuditRequest); i {
+			switch v := v.(*ListLegalHoldsResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8171,7 +8698,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[63].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*QueryAuditResponse); i {
+			switch v := v.(*LegalHold); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8183,7 +8710,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[64].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*RunRetentionRequest); i {
+			switch v := v.(*ReloadRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8195,7 +8722,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[65].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*RunRetentionResponse); i {
+			switch v := v.(*ReloadResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8207,7 +8734,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[66].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*BackupRequest); i {
+			switch v := v.(*ReloadedPart); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8219,7 +8746,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[67].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*BackupResponse); i {
+			switch v := v.(*QueryAuditRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8231,7 +8758,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[68].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*GalleryCalibration); i {
+			switch v := v.(*QueryAuditResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8243,7 +8770,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[69].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*KeepCalibrationRequest); i {
+			switch v := v.(*RunRetentionRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8255,7 +8782,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[70].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*KeepCalibrationResponse); i {
+			switch v := v.(*RunRetentionResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8267,7 +8794,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[71].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*GetErrorRatesRequest); i {
+			switch v := v.(*BackupRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8279,7 +8806,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[72].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*ErrorCounts); i {
+			switch v := v.(*BackupResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8291,7 +8818,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[73].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*CameraFinding); i {
+			switch v := v.(*GalleryCalibration); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8303,7 +8830,7 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[74].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*TravellerCount); i {
+			switch v := v.(*KeepCalibrationRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -8315,6 +8842,66 @@ func file_biomatch_v1_admin_service_proto_init() {
 			}
 		}
 		file_biomatch_v1_admin_service_proto_msgTypes[75].Exporter = func(v interface{}, i int) interface{} {
+			switch v := v.(*KeepCalibrationResponse); i {
+			case 0:
+				return &v.state
+			case 1:
+				return &v.sizeCache
+			case 2:
+				return &v.unknownFields
+			default:
+				return nil
+			}
+		}
+		file_biomatch_v1_admin_service_proto_msgTypes[76].Exporter = func(v interface{}, i int) interface{} {
+			switch v := v.(*GetErrorRatesRequest); i {
+			case 0:
+				return &v.state
+			case 1:
+				return &v.sizeCache
+			case 2:
+				return &v.unknownFields
+			default:
+				return nil
+			}
+		}
+		file_biomatch_v1_admin_service_proto_msgTypes[77].Exporter = func(v interface{}, i int) interface{} {
+			switch v := v.(*ErrorCounts); i {
+			case 0:
+				return &v.state
+			case 1:
+				return &v.sizeCache
+			case 2:
+				return &v.unknownFields
+			default:
+				return nil
+			}
+		}
+		file_biomatch_v1_admin_service_proto_msgTypes[78].Exporter = func(v interface{}, i int) interface{} {
+			switch v := v.(*CameraFinding); i {
+			case 0:
+				return &v.state
+			case 1:
+				return &v.sizeCache
+			case 2:
+				return &v.unknownFields
+			default:
+				return nil
+			}
+		}
+		file_biomatch_v1_admin_service_proto_msgTypes[79].Exporter = func(v interface{}, i int) interface{} {
+			switch v := v.(*TravellerCount); i {
+			case 0:
+				return &v.state
+			case 1:
+				return &v.sizeCache
+			case 2:
+				return &v.unknownFields
+			default:
+				return nil
+			}
+		}
+		file_biomatch_v1_admin_service_proto_msgTypes[80].Exporter = func(v interface{}, i int) interface{} {
 			switch v := v.(*GetErrorRatesResponse); i {
 			case 0:
 				return &v.state
@@ -8332,8 +8919,8 @@ func file_biomatch_v1_admin_service_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: file_biomatch_v1_admin_service_proto_rawDesc,
-			NumEnums:      2,
-			NumMessages:   76,
+			NumEnums:      3,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

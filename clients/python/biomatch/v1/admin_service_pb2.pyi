@@ -48,6 +48,27 @@ HISTORY_ORDER_FAR_AHEAD: HistoryOrder
 HISTORY_ORDER_FAR_BEHIND: HistoryOrder
 """The other is longer, and has pruned the place where it ends."""
 
+class PassDoubt(_protobuf.Enum[_types.PassDoubtName]):
+    """Why a pass is doubtful. If several causes apply, the first is named."""
+    PASS_DOUBT_UNSPECIFIED: _t.ClassVar[PassDoubt]
+    PASS_DOUBT_REFERRED: _t.ClassVar[PassDoubt]
+    PASS_DOUBT_ERASED: _t.ClassVar[PassDoubt]
+    PASS_DOUBT_INACTIVE: _t.ClassVar[PassDoubt]
+    PASS_DOUBT_REVOKED: _t.ClassVar[PassDoubt]
+    PASS_DOUBT_DENIED: _t.ClassVar[PassDoubt]
+
+PASS_DOUBT_UNSPECIFIED: PassDoubt
+PASS_DOUBT_REFERRED: PassDoubt
+"""A referral of the subject had begun before the pass."""
+PASS_DOUBT_ERASED: PassDoubt
+"""The subject has been erased, or merged into another, perhaps only after the pass."""
+PASS_DOUBT_INACTIVE: PassDoubt
+"""All the subject's encounters are inactive now."""
+PASS_DOUBT_REVOKED: PassDoubt
+"""The endpoint's certificate had been revoked before the pass."""
+PASS_DOUBT_DENIED: PassDoubt
+"""The present policy does not allow the endpoint that call."""
+
 class Gallery(_protobuf.Message, _checks.Base):
     """A gallery and how full it is."""
     NAME_FIELD_NUMBER: _t.ClassVar[int]
@@ -1275,6 +1296,134 @@ class PromoteStandbyResponse(_protobuf.Message, _checks.Base):
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["head", "in_step_at", "receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["head", "in_step_at", "missing_changes", "forced_despite", "history", "receipt"]]) -> None: ...
+
+class ExtendOutageRequest(_protobuf.Message, _checks.Base):
+    """Asks a daemon that is cut off to answer for longer. A repeat changes nothing."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    HOURS_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks. It may be left out if only one fits."""
+    hours: int
+    """Hours since the last contact, from 1 to 12. They replace an earlier extension."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        hours: _checks.Lenient[int | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "hours"]]) -> None: ...
+
+class ExtendOutageResponse(_protobuf.Message, _checks.Base):
+    """The extension is on disk."""
+    CUT_OFF_SINCE_FIELD_NUMBER: _t.ClassVar[int]
+    ANSWERS_UNTIL_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def cut_off_since(self) -> _protobuf.Timestamp:
+        """When the daemon last had all changes."""
+    @property
+    def answers_until(self) -> _protobuf.Timestamp:
+        """When it stops answering, unless the outage has ended."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        cut_off_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        answers_until: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["cut_off_since", "answers_until", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["cut_off_since", "answers_until", "receipt"]]) -> None: ...
+
+class ListDoubtfulPassesRequest(_protobuf.Message, _checks.Base):
+    """Asks for a page of doubtful passes."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    SINCE_FIELD_NUMBER: _t.ClassVar[int]
+    FIRST_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks. It may be left out if only one fits."""
+    @property
+    def since(self) -> _protobuf.Timestamp:
+        """Only passes at or after this time; unset for the last 24 hours."""
+    first: int
+    """`next` of the page before; 0 for the first page."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        first: _checks.Lenient[int | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["since"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "since", "first"]]) -> None: ...
+
+class DoubtfulPass(_protobuf.Message, _checks.Base):
+    """A match that the daemon answered while it was cut off."""
+    SEQUENCE_FIELD_NUMBER: _t.ClassVar[int]
+    TIME_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    DOUBT_FIELD_NUMBER: _t.ClassVar[int]
+    sequence: int
+    """The number of its audit entry, as in the endpoint's receipt."""
+    @property
+    def time(self) -> _protobuf.Timestamp:
+        """When it was answered."""
+    endpoint: str
+    """The endpoint that asked."""
+    gallery: str
+    """The subject's gallery."""
+    subject_id: str
+    """Empty if the subject is no longer enrolled, or the purpose lacks the gallery."""
+    doubt: PassDoubt
+    """Why it is listed."""
+    def __init__(
+        self,
+        *,
+        sequence: _checks.Lenient[int | None] = ...,
+        time: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        subject_id: _checks.Lenient[str | None] = ...,
+        doubt: _checks.Lenient[PassDoubt | _types.PassDoubtName | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["time"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "time", "endpoint", "gallery", "subject_id", "doubt"]]) -> None: ...
+
+class ListDoubtfulPassesResponse(_protobuf.Message, _checks.Base):
+    """A page of doubtful passes. It may be empty although more follow."""
+    PASSES_FIELD_NUMBER: _t.ClassVar[int]
+    CHECKED_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
+    INCOMPLETE_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def passes(self) -> _protobuf.Messages[DoubtfulPass]:
+        """The oldest first."""
+    checked: int
+    """The matches of outages that this page has checked."""
+    next: int
+    """Where the next page begins; 0 after the last."""
+    incomplete: bool
+    """True if entries of that time are pruned or damaged, or a subject's record is damaged."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        passes: _checks.Lenient[_t.Iterable[DoubtfulPass | _types.DoubtfulPassDict] | None] = ...,
+        checked: _checks.Lenient[int | None] = ...,
+        next: _checks.Lenient[int | None] = ...,
+        incomplete: _checks.Lenient[bool | None] = ...,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["passes", "checked", "next", "incomplete", "receipt"]]) -> None: ...
 
 class ApproveSubjectExportRequest(_protobuf.Message, _checks.Base):
     """Asks for an approval to be stored."""

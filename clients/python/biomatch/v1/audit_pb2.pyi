@@ -203,6 +203,9 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     REPLAY_FIELD_NUMBER: _t.ClassVar[int]
     HINT_FIELD_NUMBER: _t.ClassVar[int]
     FAILURES_FIELD_NUMBER: _t.ClassVar[int]
+    CUT_OFF_SINCE_FIELD_NUMBER: _t.ClassVar[int]
+    ANSWERS_UNTIL_FIELD_NUMBER: _t.ClassVar[int]
+    RECHECK_FIELD_NUMBER: _t.ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """1 for the first entry, one more for each that follows."""
@@ -242,11 +245,11 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     def inputs(self) -> _protobuf.Scalars[bytes]:
         """SHA-256 of every picture and template it brought."""
     outcome: str
-    """MATCH, NO_MATCH, REFER; CREATED, DUPLICATE; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or INACTIVE, as
-    an encounter is from then on; UNDECIDED for a search of Walk that did not end its passage; REHEARSED for
-    whatever a rehearsal answered; DRY_RUN for an Expect that changed nothing; DENIED where policy refused;
-    REFUSED where the stored data did not allow it; FAILED if a call about a subject had an unusable request
-    or picture; DONE for everything else."""
+    """MATCH, NO_MATCH, REFER; CREATED, DUPLICATE, NOT_STORED; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or
+    INACTIVE, as an encounter is from then on; UNDECIDED for a search of Walk that did not end its passage;
+    REHEARSED for whatever a rehearsal answered; DRY_RUN for an Expect that changed nothing; DENIED where
+    policy refused; REFUSED where the stored data did not allow it; FAILED if a call about a subject had an
+    unusable request or picture; DONE for everything else."""
     @property
     def reasons(self) -> _protobuf.Scalars[str]:
         """Why it was referred, denied or refused; the names of Reason and of ErrorInfo.reason."""
@@ -327,7 +330,8 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     stands_for: bytes
     """Of "damaged": the hash that the next entry names as its previous."""
     remains: bytes
-    """Of "damaged": the damaged bytes, up to 128 KiB."""
+    """Of "damaged": the damaged bytes, up to 128 KiB. Of an entry that got a new number after a crash during an
+    outage: the entry as it was."""
     @property
     def left_galleries(self) -> _protobuf.Scalars[str]:
         """Of UpdateEncounterGalleries: the galleries that the encounter left."""
@@ -338,6 +342,14 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     """Of REFER: what the traveller was asked to do, as a HintKind without its prefix."""
     failures: int
     """Of "failures": failed calls of the endpoint within a minute or so, beyond those that have an entry."""
+    @property
+    def cut_off_since(self) -> _protobuf.Timestamp:
+        """Of ExtendOutage, and of a match while the daemon was cut off: its last contact with its log or leader."""
+    @property
+    def answers_until(self) -> _protobuf.Timestamp:
+        """Of ExtendOutage: until when the daemon answers."""
+    recheck: bytes
+    """Of such a match: what ListDoubtfulPasses needs, sealed. It holds no subject id."""
     checksum: bytes
     """The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage to an
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""
@@ -393,10 +405,13 @@ class AuditEntry(_protobuf.Message, _checks.Base):
         replay: _checks.Lenient[AuditReplay | _types.AuditReplayDict | None] = ...,
         hint: _checks.Lenient[str | None] = ...,
         failures: _checks.Lenient[int | None] = ...,
+        cut_off_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        answers_until: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        recheck: _checks.Lenient[bytes | None] = ...,
         checksum: _checks.Lenient[bytes | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change", "replay"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "checksum"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change", "replay", "cut_off_since", "answers_until"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum"]]) -> None: ...
 
 class AuditExport(_protobuf.Message, _checks.Base):
     """An exported log. The file is this message, written in field order."""

@@ -209,12 +209,13 @@ class StandingReferral(_protobuf.Message, _checks.Base):
     SINCE_FIELD_NUMBER: _t.ClassVar[int]
     UNTIL_FIELD_NUMBER: _t.ClassVar[int]
     REASON_FIELD_NUMBER: _t.ClassVar[int]
+    CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     gallery: str
     """The gallery."""
     subject_id: str
     """The subject."""
     case_id: str
-    """The case, which is kept as long as it refers, except for DUPLICATE; empty if none could be opened."""
+    """The case, which is kept as long as it refers, except for DUPLICATE; empty if the subject has no such case."""
     finding: CaseFinding
     """The finding. It is unset for a suspicion, which the next SAME about the subject ends."""
     officer: str
@@ -229,7 +230,12 @@ class StandingReferral(_protobuf.Message, _checks.Base):
         """When it ends."""
     reason: _common.Reason
     """Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
-    duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject."""
+    duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject.
+    So is one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict
+    to get it."""
+    @property
+    def candidates(self) -> _protobuf.Scalars[str]:
+        """Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery."""
     def __init__(
         self,
         *,
@@ -242,9 +248,10 @@ class StandingReferral(_protobuf.Message, _checks.Base):
         since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         until: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         reason: _checks.Lenient[_common.Reason | _types.ReasonName | None] = ...,
+        candidates: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["since", "until"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "case_id", "finding", "officer", "rank", "since", "until", "reason"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "case_id", "finding", "officer", "rank", "since", "until", "reason", "candidates"]]) -> None: ...
 
 class CaseWrite(_protobuf.Message, _checks.Base):
     """The write that a case keeps. The final verdict applies or drops it, so nobody sends it again."""

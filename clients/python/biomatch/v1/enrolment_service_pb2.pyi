@@ -134,6 +134,7 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
     CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
     DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
     AGE_FIELD_NUMBER: _t.ClassVar[int]
+    CAN_RESEND_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
@@ -165,6 +166,10 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
     @property
     def age(self) -> _matching_service.Age:
         """The person's age, for the comparison with document or capture."""
+    can_resend: bool
+    """True if the caller can keep this request and send it again later. A daemon without its shared log or
+    leader then compares, and answers REFER with not_stored. It needs document, request_id and
+    encounter.captured_at, and has no effect in BulkEnrol."""
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
@@ -181,10 +186,11 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         document: _checks.Lenient[Document | _types.DocumentDict | None] = ...,
         age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
+        can_resend: _checks.Lenient[bool | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "rehearsal"]]) -> None: ...
 
 class EnrolResponse(_protobuf.Message, _checks.Base):
     """What became of an enrolment."""
@@ -205,12 +211,13 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     RENEW_FIELD_NUMBER: _t.ClassVar[int]
     COMPARISON_FIELD_NUMBER: _t.ClassVar[int]
     DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
+    NOT_STORED_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     outcome: EnrolOutcome
     """CREATED, DUPLICATE or REFER."""
     reason: _common.Reason
-    """Set when outcome is REFER."""
+    """Set when outcome is REFER, unless not_stored is the only cause."""
     encounter_id: str
     """The encounter stored."""
     @property
@@ -251,6 +258,9 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     @property
     def document(self) -> _matching_service.DocumentVerdict:
         """If the request has the files of a chip: whether they are authentic."""
+    not_stored: bool
+    """Only with can_resend: the daemon cannot store now, so send the same request again later. The outcome is
+    REFER. If reason is unset, the capture matches the document. It was not compared with any face on file."""
     rehearsed: bool
     """True if this answer was asked for in a rehearsal, and is about nobody."""
     @property
@@ -276,11 +286,12 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
         renew: _checks.Lenient[bool | None] = ...,
         comparison: _checks.Lenient[_matching_service.CompareResponse | _types.CompareResponseDict | None] = ...,
         document: _checks.Lenient[_matching_service.DocumentVerdict | _types.DocumentVerdictDict | None] = ...,
+        not_stored: _checks.Lenient[bool | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "capture", "comparison", "document", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "rehearsed", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt"]]) -> None: ...
 
 class BulkEnrolRequest(_protobuf.Message, _checks.Base):
     """One face to store. The fields are those of EnrolRequest."""

@@ -393,6 +393,15 @@ HistoryOrderName = _t.Literal[
     "HISTORY_ORDER_FAR_BEHIND",
 ]
 
+PassDoubtName = _t.Literal[
+    "PASS_DOUBT_UNSPECIFIED",
+    "PASS_DOUBT_REFERRED",
+    "PASS_DOUBT_ERASED",
+    "PASS_DOUBT_INACTIVE",
+    "PASS_DOUBT_REVOKED",
+    "PASS_DOUBT_DENIED",
+]
+
 HistoryKindName = _t.Literal[
     "HISTORY_KIND_UNSPECIFIED",
     "HISTORY_KIND_DECISION",
@@ -628,6 +637,7 @@ StandingReferralDict = _t.TypedDict("StandingReferralDict", {
     "since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "until": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
+    "candidates": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 CaseWriteDict = _t.TypedDict("CaseWriteDict", {
@@ -1197,6 +1207,7 @@ EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "capture": "_checks.Lenient[_common.Probe | ProbeDict | None]",
     "document": "_checks.Lenient[_enrolment_service.Document | DocumentDict | None]",
     "age": "_checks.Lenient[_matching_service.Age | AgeDict | None]",
+    "can_resend": "_checks.Lenient[bool | None]",
     "rehearsal": "_checks.Lenient[_common.Rehearsal | RehearsalDict | None]",
 }, total=False)
 
@@ -1218,6 +1229,7 @@ EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
     "renew": "_checks.Lenient[bool | None]",
     "comparison": "_checks.Lenient[_matching_service.CompareResponse | CompareResponseDict | None]",
     "document": "_checks.Lenient[_matching_service.DocumentVerdict | DocumentVerdictDict | None]",
+    "not_stored": "_checks.Lenient[bool | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
@@ -1885,6 +1897,40 @@ PromoteStandbyResponseDict = _t.TypedDict("PromoteStandbyResponseDict", {
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
+ExtendOutageRequestDict = _t.TypedDict("ExtendOutageRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "hours": "_checks.Lenient[int | None]",
+}, total=False)
+
+ExtendOutageResponseDict = _t.TypedDict("ExtendOutageResponseDict", {
+    "cut_off_since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "answers_until": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+ListDoubtfulPassesRequestDict = _t.TypedDict("ListDoubtfulPassesRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "first": "_checks.Lenient[int | None]",
+}, total=False)
+
+DoubtfulPassDict = _t.TypedDict("DoubtfulPassDict", {
+    "sequence": "_checks.Lenient[int | None]",
+    "time": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "subject_id": "_checks.Lenient[str | None]",
+    "doubt": "_checks.Lenient[_admin_service.PassDoubt | PassDoubtName | None]",
+}, total=False)
+
+ListDoubtfulPassesResponseDict = _t.TypedDict("ListDoubtfulPassesResponseDict", {
+    "passes": "_checks.Lenient[_t.Iterable[_admin_service.DoubtfulPass | DoubtfulPassDict] | None]",
+    "checked": "_checks.Lenient[int | None]",
+    "next": "_checks.Lenient[int | None]",
+    "incomplete": "_checks.Lenient[bool | None]",
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
 ApproveSubjectExportRequestDict = _t.TypedDict("ApproveSubjectExportRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "request_id": "_checks.Lenient[str | None]",
@@ -2247,6 +2293,9 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "replay": "_checks.Lenient[_audit.AuditReplay | AuditReplayDict | None]",
     "hint": "_checks.Lenient[str | None]",
     "failures": "_checks.Lenient[int | None]",
+    "cut_off_since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "answers_until": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "recheck": "_checks.Lenient[bytes | None]",
     "checksum": "_checks.Lenient[bytes | None]",
 }, total=False)
 

@@ -20,6 +20,8 @@ import biomatch.v1.AdminServiceOuterClass.ExportAuditRequest;
 import biomatch.v1.AdminServiceOuterClass.ExportAuditResponse;
 import biomatch.v1.AdminServiceOuterClass.ExportSubjectRequest;
 import biomatch.v1.AdminServiceOuterClass.ExportSubjectResponse;
+import biomatch.v1.AdminServiceOuterClass.ExtendOutageRequest;
+import biomatch.v1.AdminServiceOuterClass.ExtendOutageResponse;
 import biomatch.v1.AdminServiceOuterClass.FollowAuditRequest;
 import biomatch.v1.AdminServiceOuterClass.FollowAuditResponse;
 import biomatch.v1.AdminServiceOuterClass.GetErrorRatesRequest;
@@ -30,6 +32,8 @@ import biomatch.v1.AdminServiceOuterClass.GetModelsRequest;
 import biomatch.v1.AdminServiceOuterClass.GetModelsResponse;
 import biomatch.v1.AdminServiceOuterClass.KeepCalibrationRequest;
 import biomatch.v1.AdminServiceOuterClass.KeepCalibrationResponse;
+import biomatch.v1.AdminServiceOuterClass.ListDoubtfulPassesRequest;
+import biomatch.v1.AdminServiceOuterClass.ListDoubtfulPassesResponse;
 import biomatch.v1.AdminServiceOuterClass.ListGalleriesRequest;
 import biomatch.v1.AdminServiceOuterClass.ListGalleriesResponse;
 import biomatch.v1.AdminServiceOuterClass.ListLegalHoldsRequest;
@@ -1873,6 +1877,57 @@ public abstract sealed class Calls permits Client {
     var request = PromoteStandbyRequest.newBuilder();
     fields.accept(request);
     return promoteStandbyAsync(request.build());
+  }
+
+  /**
+   * Lets this daemon answer for longer without its shared log or leader. It needs neither, and
+   * ends with the outage.
+   */
+  public ExtendOutageResponse extendOutage(ExtendOutageRequest request) {
+    return Tasks.await(extendOutageAsync(request));
+  }
+
+  /** Calls {@link #extendOutage(ExtendOutageRequest)} with the fields that a lambda sets. */
+  public ExtendOutageResponse extendOutage(Consumer<ExtendOutageRequest.Builder> fields) {
+    var request = ExtendOutageRequest.newBuilder();
+    fields.accept(request);
+    return extendOutage(request.build());
+  }
+
+  /** Begins {@link #extendOutage(ExtendOutageRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ExtendOutageResponse> extendOutageAsync(ExtendOutageRequest request) {
+    return call("biomatch.v1.AdminService/ExtendOutage", request, ExtendOutageResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #extendOutageAsync(ExtendOutageRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ExtendOutageResponse> extendOutageAsync(Consumer<ExtendOutageRequest.Builder> fields) {
+    var request = ExtendOutageRequest.newBuilder();
+    fields.accept(request);
+    return extendOutageAsync(request.build());
+  }
+
+  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  public ListDoubtfulPassesResponse listDoubtfulPasses(ListDoubtfulPassesRequest request) {
+    return Tasks.await(listDoubtfulPassesAsync(request));
+  }
+
+  /** Calls {@link #listDoubtfulPasses(ListDoubtfulPassesRequest)} with the fields that a lambda sets. */
+  public ListDoubtfulPassesResponse listDoubtfulPasses(Consumer<ListDoubtfulPassesRequest.Builder> fields) {
+    var request = ListDoubtfulPassesRequest.newBuilder();
+    fields.accept(request);
+    return listDoubtfulPasses(request.build());
+  }
+
+  /** Begins {@link #listDoubtfulPasses(ListDoubtfulPassesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListDoubtfulPassesResponse> listDoubtfulPassesAsync(ListDoubtfulPassesRequest request) {
+    return call("biomatch.v1.AdminService/ListDoubtfulPasses", request, ListDoubtfulPassesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listDoubtfulPassesAsync(ListDoubtfulPassesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListDoubtfulPassesResponse> listDoubtfulPassesAsync(Consumer<ListDoubtfulPassesRequest.Builder> fields) {
+    var request = ListDoubtfulPassesRequest.newBuilder();
+    fields.accept(request);
+    return listDoubtfulPassesAsync(request.build());
   }
 
   /** What is in this picture? For photo kiosks and capture guidance. */

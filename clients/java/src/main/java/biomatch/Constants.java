@@ -641,6 +641,25 @@ public final class Constants {
       biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_FAR_BEHIND;
   /**
    */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_UNSPECIFIED =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_UNSPECIFIED;
+  /** A referral of the subject had begun before the pass. */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_REFERRED =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_REFERRED;
+  /** The subject has been erased, or merged into another, perhaps only after the pass. */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_ERASED =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_ERASED;
+  /** All the subject's encounters are inactive now. */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_INACTIVE =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_INACTIVE;
+  /** The endpoint's certificate had been revoked before the pass. */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_REVOKED =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_REVOKED;
+  /** The present policy does not allow the endpoint that call. */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_DENIED =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_DENIED;
+  /**
+   */
   public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_UNSPECIFIED =
       biomatch.v1.OfficerServiceOuterClass.HistoryKind.HISTORY_KIND_UNSPECIFIED;
   /** The service compared a face. <code>outcome</code> is MATCH, NO_MATCH or REFER. */
