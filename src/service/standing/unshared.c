@@ -76,7 +76,7 @@ static int unshared_find(const struct service *service, struct db_txn *txn,
 {
 	char prefix[ITEM_NAME_LEN], name[ITEM_NAME_LEN];
 
-	*out->id = '\0';
+	*out = (struct gallery_person){0};
 	items_name_timed(REFERRALS_PREFIX, suspicion->until_ms, "", prefix);
 	items_name_timed(REFERRALS_PREFIX, suspicion->until_ms, "", name);
 	if (suspicion->until_ms <= clock_earliest_ms() ||

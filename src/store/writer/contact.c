@@ -92,7 +92,7 @@ struct writer_contact writer_contact(const struct writer *writer)
 	struct writer_contact out = {0};
 	struct contact *contact;
 
-	if (!writer->sharing && writer_role(writer) != WRITER_FOLLOWS)
+	if (!writer->sharing && atomic_load(&writer->role) != WRITER_FOLLOWS)
 		return out;
 	contact = contact_lock(writer);
 	out.is_cut_off = contact_is_cut_off(contact);
@@ -202,26 +202,17 @@ int64_t contact_due_ns(const struct writer *writer)
 	return due_ns;
 }
 
-void contact_save(struct writer *writer)
+void contact_save(struct writer *writer, struct db_txn *txn)
 {
 	struct contact *contact = contact_lock(writer);
 	const bool is_known = contact->state != CONTACT_NONE;
 	const uint32_t extended_ms = contact->extended_ms;
 	const int64_t at_ns = contact->at_ns;
-	struct db_txn txn;
-	int error;
 
-	contact->due_ns = is_known ? clock_monotonic_ns() + CONTACT_SAVE_NS : CLOCK_FOREVER;
+	contact->due_ns = is_known || !txn ? clock_monotonic_ns() + CONTACT_SAVE_NS : CLOCK_FOREVER;
 	pthread_mutex_unlock(&contact->lock);
-	writer_beat(writer);
-	/* Readiness reports a full or read-only store. */
-	if (writer_begin(writer, &txn))
-		return;
-	if (is_known)
-		contact_store(writer, &txn, at_ns, extended_ms);
-	else
-		changes_set_contact(&txn, NULL);
-	error = budget_commit(writer, &txn);
-	if (error)
-		writer_note_group(writer, NULL, 0, error);
+	if (txn && is_known)
+		contact_store(writer, txn, at_ns, extended_ms);
+	else if (txn)
+		changes_set_contact(txn, NULL);
 }

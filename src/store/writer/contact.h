@@ -35,7 +35,7 @@ void contact_void(struct writer *writer);
 
 /* The rest is for the writer's thread. */
 int64_t contact_due_ns(const struct writer *writer);
-/* Stores the contact in a transaction of its own. */
-void contact_save(struct writer *writer);
+/* Stores the contact. If no transaction could be begun, txn is NULL, and it is due again later. */
+void contact_save(struct writer *writer, struct db_txn *txn);
 
 #endif

@@ -138,6 +138,6 @@ int writer_may_take_over(const struct writer *writer)
 	const int64_t age_ms = writer_age_ms(writer);
 
 	if (writer_role(writer) != WRITER_FOLLOWS)
-		return writer_may_read(writer);
+		return role_may_read(writer);
 	return age_ms < 0 || age_ms > writer_contact(writer).max_age_ms ? BM_ESTALE : 0;
 }

@@ -156,6 +156,20 @@ static unsigned writer_serve_group(struct writer *writer, struct member *group, 
 	return n;
 }
 
+static void writer_save_contact(struct writer *writer)
+{
+	struct db_txn txn;
+	int error;
+
+	writer_beat(writer);
+	error = writer_begin(writer, &txn);
+	contact_save(writer, error ? NULL : &txn);
+	if (!error)
+		error = budget_commit(writer, &txn);
+	if (error)
+		writer_note_group(writer, NULL, 0, error);
+}
+
 static void *writer_run(void *arg)
 {
 	struct writer *writer = arg;
@@ -170,7 +184,7 @@ static void *writer_run(void *arg)
 		const bool has_rested = !writer_rests(writer);
 
 		if (contact_due_ns(writer) <= clock_monotonic_ns())
-			contact_save(writer);
+			writer_save_contact(writer);
 		for (unsigned done = 0; done < n;)
 			done += writer_serve_group(writer, writer->group + done, n - done);
 		/* It may wait for the log, and looks whether jobs have come meanwhile. */
@@ -190,7 +204,7 @@ static void *writer_run(void *arg)
 		}
 	}
 	if (contact_due_ns(writer) != CLOCK_FOREVER)
-		contact_save(writer);
+		writer_save_contact(writer);
 	upkeep_end(writer);
 	pulse_end(&writer->pulse);
 	return NULL;
