@@ -14,7 +14,7 @@ from typing import Any
 import grpc
 
 from daemons import Site, follow
-from harness import WAIT, digests, moved_clock, wait_for
+from harness import BUILD, WAIT, digests, moved_clock, run, wait_for
 from lasting import LASTING, PURPOSE, SEARCH, Lasting, attack, encounters, face, gate, level, said
 from messages import admin, audit, common, enrolment
 from postgres import PORTS, Postgres
@@ -223,7 +223,10 @@ class Node(CutOff):
         far.desk.does("Enrolment.DeleteSubject", subject_id="hana")
         kept = entries(far, operations=["Verify", "DeleteSubject"])
         self.assertEqual(kept[1].sequence, passed.sequence)
-        self.assertIn(erased.sequence, [audit.AuditEntry.FromString(entry.remains).sequence for entry in kept])
+        self.assertEqual(far.ask("audit", "export", self.path("export")).returncode, 0)
+        for number, digest, status in (passed.sequence, passed.hash, 0), (erased.sequence, erased.hash, 0), (erased.sequence + 1, erased.hash, 1):
+            done = run(BUILD + "/biomatch", "audit", "prove", self.path("export"), "%d:%s" % (number, digest.hex()), "--public-key=" + far.path("audit.pem"))
+            self.assertEqual(done.returncode, status, done.stderr)
         far.stop()
         far.empty_store()
         self.assertEqual(entries(self.serve(far), operations=["Verify", "DeleteSubject"]), kept)

@@ -35,6 +35,18 @@ int entry_unpack(struct bytes packed, struct arena *arena, Biomatch__V1__AuditEn
 	return error && error != BM_ENOMEM ? BM_EAUDIT : error;
 }
 
+bool entry_had_receipt(const Biomatch__V1__AuditEntry *entry, const struct audit_receipt *receipt,
+		       struct arena *arena)
+{
+	const struct bytes packed = {entry->remains.data, entry->remains.len};
+	Biomatch__V1__AuditEntry *original;
+	uint8_t hash[AUDIT_HASH_LEN];
+
+	return packed.len && !entry->stands_for.len && !audit_hash(packed, hash) &&
+	       !memcmp(hash, receipt->hash, sizeof(hash)) &&
+	       !entry_unpack(packed, arena, &original) && original->sequence == receipt->sequence;
+}
+
 size_t entry_packed_size(const Biomatch__V1__AuditEntry *entry)
 {
 	return protobuf_c_message_get_packed_size(&entry->base) + ENTRY_CHECKSUM_LEN;

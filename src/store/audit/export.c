@@ -155,11 +155,13 @@ static int walk(struct audit_export *x, const struct audit_receipt *receipt,
 	arena_init(&arena, 64 * AUDIT_ENTRY_MAX);
 	while (!(error = audit_export_next(x, &packed)) && packed.len) {
 		error = audit_chain_take(&out->chain, packed, &arena, &entry);
+		if (!error && receipt && entry_had_receipt(entry, receipt, &arena))
+			out->receipt_found = true;
 		arena_reset(&arena);
 		if (error)
 			break;
 		if (receipt && receipt->sequence == out->chain.head.sequence)
-			out->receipt_found =
+			out->receipt_found |=
 				!memcmp(receipt->hash, out->chain.head.hash, AUDIT_HASH_LEN);
 	}
 	arena_deinit(&arena);
