@@ -138,7 +138,10 @@ static void finish(struct held *held, enum grpc_status code, const char *message
 	if (!held->in_use || held->finished)
 		return;
 	held->finished = true;
-	net_call_finish(held->call, &(struct net_status){code, message, {zeros, details}, details});
+	net_call_finish(
+		held->call,
+		&(struct net_status){
+			code, message, {zeros, details}, details, details % 2 ? "CUT_OFF" : NULL});
 }
 
 static void send_message(struct held *held, size_t len)
