@@ -69,7 +69,7 @@ class Hall:
         into.append(subject)
         return ""
 
-    def verify(self, subject: str, gate: Any = None, **camera: str) -> Any:
+    def verify(self, subject: str, gate: Any = None, **camera: Any) -> Any:
         return (gate or self.draw.choice(self.gates)).Verify(
             purpose="departure", gallery="arrivals", subject_id=subject, probe={"image": {"data": retake(self.stored[subject]), **camera}})
 
