@@ -18,7 +18,7 @@ from harness import WAIT
 
 GATES, COUNTERS, ATTACKERS = 9, 3, 3
 PATIENT = {"one_try": WAIT, "all_tries": WAIT}  # for the calls that are not measured
-LATE = 5  # seconds
+LATE, RESEND = 5, 10  # seconds
 
 
 @dataclasses.dataclass
@@ -60,11 +60,15 @@ class Hall:
         self.desk = self.client(OFFICE, "officer", 1, **times)
 
     def enrol(self, face: tuple[bytes, bytes, bytes], into: Any) -> str:
-        subject = "V%08d" % next(self.numbers)
-        answer = outcome(self.draw.choice(self.counters).Enrol(
-            purpose="arrival", gallery="arrivals", subject_id=subject, reference=probe([retake(face[0])]), document={"picture": probe([face[2]])}))
-        if answer != "CREATED":
-            return answer
+        """The counter behaves as docs/outage.md says."""
+        subject, counter = "V%08d" % next(self.numbers), self.draw.choice(self.counters)
+        request = {"purpose": "arrival", "gallery": "arrivals", "subject_id": subject, "reference": probe([retake(face[0])]),
+                   "document": {"picture": probe([face[2]])}, "can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time())}}}
+        if (answer := counter.Enrol(**request)).not_stored:
+            time.sleep(RESEND)
+            answer = counter.Enrol(**request)
+        if outcome(answer) != "CREATED":
+            return "not_stored" if answer.not_stored else outcome(answer)
         self.stored[subject] = face[1]
         into.append(subject)
         return ""
