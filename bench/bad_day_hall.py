@@ -60,9 +60,9 @@ class Hall:
         self.desk = self.client(OFFICE, "officer", 1, **times)
 
     def enrol(self, face: tuple[bytes, bytes, bytes], into: Any) -> str:
-        """The counter behaves as docs/outage.md says."""
+        """The counter keeps its request, as docs/integrate.md#when-nothing-can-be-stored says."""
         subject, counter = "V%08d" % next(self.numbers), self.draw.choice(self.counters)
-        request = {"purpose": "arrival", "gallery": "arrivals", "subject_id": subject, "reference": probe([retake(face[0])]),
+        request = {"purpose": "arrival", "gallery": "arrivals", "subject_id": subject, "request_id": subject, "reference": probe([retake(face[0])]),
                    "document": {"picture": probe([face[2]])}, "can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time())}}}
         if (answer := counter.Enrol(**request)).not_stored:
             time.sleep(RESEND)
