@@ -40,8 +40,10 @@ class Day:
             with self.hall.at_work(self.options.rate):
                 self.began = time.monotonic()
                 fault.happen(self, machine)
-                self.site.recover()
-        self.site.catch_up()
+                # On a computer that is too busy, the daemons recover only after the travellers have gone.
+                end = time.monotonic() + 60
+                wait_for(lambda: self.site.repair() or time.monotonic() > end, "the recovery")
+        self.site.recover()
         self.hall.result.lost = self.hall.count_lost()
         return self.hall.result
 
@@ -146,7 +148,6 @@ def break_link(day: Day, primary: Machine) -> None:
     day.began = time.monotonic()
     day.endure(machine)
     proxy.works.set()
-    day.site.recover()
     with day.site.editing(machine) as settings:
         settings["store"]["postgresql"]["conninfo"] = direct
     restart(machine)

@@ -59,13 +59,14 @@ class Site(machines.Cluster):
             settings["server"].update(certificate="server.pem", private_key="server.key")
             self.connect(machine, settings)
 
+    def repair(self) -> bool:
+        """Starts what has ended. Returns whether every daemon serves again."""
+        for machine in self.machines:
+            machine.repair()
+        return all(machine.ready() for machine in self.machines) and self.is_connected()
+
     def recover(self) -> None:
-        """Starts what has ended, and waits until every daemon is ready and has all changes."""
-        def is_whole() -> bool:
-            for machine in self.machines:
-                machine.repair()
-            return all(machine.ready() for machine in self.machines) and self.is_connected()
-        wait_for(is_whole, "every daemon to serve again")
+        wait_for(self.repair, "every daemon to serve again")
         self.catch_up()
 
     def catch_up(self) -> None:
