@@ -1837,6 +1837,9 @@ export interface StreamChangesRequest {
    * without changes, and no role changes.
    */
   compare?: ChangePlaceInput | null | undefined;
+  /** The caller's time, unless it doubts its clock. A leader that doubts its own uses this one. */
+  sent_at?: TimestampInput | null | undefined;
+  sentAt?: TimestampInput | null | undefined;
 }
 
 /** Asks a standby to become the leader. */

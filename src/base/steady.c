@@ -62,9 +62,11 @@ static bool steady_is_sure(int64_t uptime_ms, int64_t machine_ms)
 	return kept.state == STEADY_KNOWN && steady_agree(uptime_ms + kept.own_ms, machine_ms);
 }
 
+/* A time beyond both of this daemon's own would be the word of one clock. */
 static bool steady_defers(int64_t uptime_ms, int64_t machine_ms)
 {
-	return uptime_ms < kept.heard_until_ms && !steady_is_sure(uptime_ms, machine_ms);
+	return uptime_ms < kept.heard_until_ms && !steady_is_sure(uptime_ms, machine_ms) &&
+	       kept.heard_ms <= MAX(kept.own_ms, machine_ms - uptime_ms) + STEADY_SLACK_MS;
 }
 
 /* The caller holds the lock. */

@@ -107,13 +107,15 @@ class Clocks(Lasting):
         wait_for(lambda: site.last_resort() == "CLOCK_DOUBTED", "the advice to leave")
         self.is_unharmed(site)
 
-    def test_a_standby_uses_the_time_of_its_leader(self):
+    def test_each_of_a_pair_uses_the_time_of_the_other(self):
         leader = self.fill(Site(self, "leader"))
         standby = Site(self, "standby", follow(leader)).copy_from(leader)
         self.is_outvoted(standby, 200)
         standby.confirm_clock()
         wait_for(lambda: standby.daemon.events("clock_not_confirmed"), "the refusal")
         self.assertEqual((leap(leader), leap(standby)), (0, 200))
+        self.move(standby, 0)
+        self.is_outvoted(leader, 200)
 
     def cluster(self):
         self.postgres = Postgres(self)

@@ -891,6 +891,7 @@ class Calls:
         leads_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         history: _checks.Lenient[_admin_service.PeerHistory | _types.PeerHistoryDict | None] = ...,
         compare: _checks.Lenient[_admin_service.ChangePlace | _types.ChangePlaceDict | None] = ...,
+        sent_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
     ) -> _checks.Responses[_admin_service.StreamChangesResponse]:
         """Streams the change log from any place, then every new change, until the caller disconnects. Standbys
         follow this."""
@@ -2000,6 +2001,7 @@ class AsyncCalls:
         leads_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         history: _checks.Lenient[_admin_service.PeerHistory | _types.PeerHistoryDict | None] = ...,
         compare: _checks.Lenient[_admin_service.ChangePlace | _types.ChangePlaceDict | None] = ...,
+        sent_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
     ) -> _t.AsyncGenerator[_admin_service.StreamChangesResponse, None]:
         """Streams the change log from any place, then every new change, until the caller disconnects. Standbys
         follow this."""

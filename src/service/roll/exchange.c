@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/steady.h"
 #include "biomatch/client.h"
 #include "roll_state.h"
 #include "service/nodes/nodes.h"
@@ -49,6 +50,8 @@ static int exchange_answer(struct service_call *call, struct outcome *outcome)
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;
+	/* This is the only regular call that a leader gets from its standby. */
+	steady_hear(request->sent_ms);
 	issued_refresh(call->service);
 	error = sightings_list(own, request->skip, &call->arena, &out->list, &out->n_list);
 	return error ? error : sightings_merge(own, request->list, request->n_list);
@@ -102,6 +105,7 @@ static int exchange_page(struct roll_peer *peer, uint32_t skip, bool *has_more)
 	int error = sightings_list(own, skip, &peer->arena, &request.list, &request.n_list);
 
 	request.skip = skip;
+	request.sent_ms = steady_vouch();
 	if (!error)
 		error = exchange_call(peer, &request, &reply);
 	if (error)

@@ -308,7 +308,7 @@ static int changes_prepare(struct service_call *call)
 {
 	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
 	struct changes_place place;
-	int64_t since_ms;
+	int64_t since_ms, sent_ms;
 	int error = call_allow(call, request->purpose, NULL);
 
 	if (!error && request->after && place_from_wire(request->after, &place))
@@ -317,6 +317,8 @@ static int changes_prepare(struct service_call *call)
 		error = call_fail(call, BM_EINVAL, "compare.hash", NULL);
 	if (!error && request->leads_since && wire_time_ms(request->leads_since, &since_ms))
 		error = call_fail(call, BM_EINVAL, "leads_since", NULL);
+	if (!error && request->sent_at && !wire_time_ms(request->sent_at, &sent_ms))
+		steady_hear(sent_ms);
 	return error;
 }
 

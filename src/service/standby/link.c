@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/steady.h"
 #include "grpc/health/v1/health.pb-c.h"
 #include "place.h"
 
@@ -70,19 +71,22 @@ static void link_note_status(struct link *link, const struct biomatch_status *st
 			 status->message);
 }
 
-static void link_call(struct link *link, Biomatch__V1__StreamChangesRequest *request,
+static void link_call(struct link *link, Biomatch__V1__StreamChangesRequest request,
 		      const struct link_question *question)
 {
 	const struct biomatch_stream stream = {.take = question->take,
 					       .ctx = question->ctx,
 					       .idle_ms = question->idle_ms,
 					       .wake_fd = link->wake_fd};
+	Google__Protobuf__Timestamp sent = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	struct biomatch_status status = {0};
 	int error;
 
-	request->purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
+	wire_set_time(&sent, steady_vouch());
+	request.sent_at = sent.seconds ? &sent : NULL;
+	request.purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
 	error = biomatch_client_stream(
-		link->client, "/biomatch.v1.AdminService/StreamChanges", &request->base,
+		link->client, "/biomatch.v1.AdminService/StreamChanges", &request.base,
 		&biomatch__v1__stream_changes_response__descriptor, &stream, &link->arena, &status);
 	link->end.kind = LINK_FAILED;
 	if (error)
@@ -106,7 +110,7 @@ void link_stream(struct link *link, const struct link_question *question)
 	request.history = &history;
 	wire_set_time(&since, own->since_ms);
 	request.leads_since = own->since_ms ? &since : NULL;
-	link_call(link, &request, question);
+	link_call(link, request, question);
 }
 
 struct link_comparison {
@@ -156,7 +160,7 @@ bool link_compare(struct link *link, uint32_t idle_ms, struct rank *out)
 	}
 	place_to_wire(&out->own.head, &here);
 	request.compare = &here;
-	link_call(link, &request,
+	link_call(link, request,
 		  &(struct link_question){
 			  .idle_ms = idle_ms, .take = link_take_comparison, .ctx = &comparison});
 	/* An earlier version may prune its oldest change before it has sent it. */

@@ -67,12 +67,26 @@ static void test_small_steps_do_not_add_up(void **state)
 	assert_int_equal(steady.ms, BEGIN + 2 * HOUR);
 }
 
+static void test_another_daemon_decides_only_between_the_two_times(void **state)
+{
+	const int64_t now = clock_machine_ms();
+
+	(void)state;
+	steady_begin((struct steady){now - 30 * DAY, 0});
+	assert_int_equal(steady_vouch(), 0);
+	steady_hear(now + 200 * DAY);
+	assert_true(steady_tick().ms < now - 29 * DAY && clock_earliest_ms() < now - 29 * DAY);
+	steady_hear(now);
+	assert_true(steady_tick().ms >= now && steady_vouch() >= now);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_an_hour_of_a_wrong_clock_leaves_nothing),
 		cmocka_unit_test(test_a_month_off_is_made_up_in_a_month),
 		cmocka_unit_test(test_small_steps_do_not_add_up),
+		cmocka_unit_test(test_another_daemon_decides_only_between_the_two_times),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

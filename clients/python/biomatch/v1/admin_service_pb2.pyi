@@ -1162,6 +1162,7 @@ class StreamChangesRequest(_protobuf.Message, _checks.Base):
     LEADS_SINCE_FIELD_NUMBER: _t.ClassVar[int]
     HISTORY_FIELD_NUMBER: _t.ClassVar[int]
     COMPARE_FIELD_NUMBER: _t.ClassVar[int]
+    SENT_AT_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     first: int
@@ -1184,6 +1185,9 @@ class StreamChangesRequest(_protobuf.Message, _checks.Base):
     def compare(self) -> ChangePlace:
         """Instead of first and after: only compares the log with one that ends here. The stream has one response,
         without changes, and no role changes."""
+    @property
+    def sent_at(self) -> _protobuf.Timestamp:
+        """The caller's time, unless it doubts its clock. A leader that doubts its own uses this one."""
     def __init__(
         self,
         *,
@@ -1193,9 +1197,10 @@ class StreamChangesRequest(_protobuf.Message, _checks.Base):
         leads_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         history: _checks.Lenient[PeerHistory | _types.PeerHistoryDict | None] = ...,
         compare: _checks.Lenient[ChangePlace | _types.ChangePlaceDict | None] = ...,
+        sent_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["after", "leads_since", "history", "compare"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "first", "after", "leads_since", "history", "compare"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["after", "leads_since", "history", "compare", "sent_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "first", "after", "leads_since", "history", "compare", "sent_at"]]) -> None: ...
 
 class StreamChangesResponse(_protobuf.Message, _checks.Base):
     """New changes. Without any, an empty response at least once a second."""

@@ -1871,6 +1871,7 @@ StreamChangesRequestDict = _t.TypedDict("StreamChangesRequestDict", {
     "leads_since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "history": "_checks.Lenient[_admin_service.PeerHistory | PeerHistoryDict | None]",
     "compare": "_checks.Lenient[_admin_service.ChangePlace | ChangePlaceDict | None]",
+    "sent_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
 }, total=False)
 
 StreamChangesResponseDict = _t.TypedDict("StreamChangesResponseDict", {
