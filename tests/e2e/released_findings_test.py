@@ -28,9 +28,11 @@ class UpgradedFindings(LeftFindings):
         self.replace_store("--load", "dump")
         self.serve()
         self.check_people(has_trials=False)
-        # Without the records, the same calls get other answers.
-        self.assertEqual((self.admitted(), self.refusals()), (["lane", "stolen"], ["", "", ""]))
-        self.assertNotEqual(self.threshold(), self.known["threshold"])
+        if not self.release.endswith("90de61d"):
+            self.check_guards()
+        else:  # Its dump lacks the records, so the same calls get other answers.
+            self.assertEqual((self.admitted(), self.refusals()), (["lane", "stolen"], ["", "", ""]))
+            self.assertNotEqual(self.threshold(), self.known["threshold"])
         self.end()
 
     def check_store(self) -> None:
