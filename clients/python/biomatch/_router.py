@@ -209,11 +209,17 @@ class Router(abc.ABC):
         """Returns whether the address serves, and whether it is a last resort."""
         with self.channels._link(target) as link:
             check = link.channel.unary_unary(HEALTH, response_deserializer=HealthResponse.FromString)
+            call = check.future(pack(HealthRequest(service=_service(path))), timeout, [])
             try:
-                health, call = await self._send(check, pack(HealthRequest(service=_service(path))), timeout, [])
-            except grpc.RpcError as failure:
-                link.note(error := error_of(failure))
+                # Behind a picture that a lost machine does not accept, a call of grpcio outlasts its deadline.
+                if not await self._ends(call, timeout):
+                    raise Unavailable(f"{target} answers no health check", grpc.StatusCode.DEADLINE_EXCEEDED)
+                health = call.result()
+            except (grpc.RpcError, Error) as failure:
+                link.note(error := failure if isinstance(failure, Error) else error_of(failure))
                 raise error from None
+            finally:
+                call.cancel()
             link.note(None)
         return health.status == SERVING, LAST_RESORT in _trailers(call)
 

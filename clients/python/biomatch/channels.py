@@ -114,7 +114,7 @@ class Channels:
             if link.users:
                 return
             self._former.remove(link)
-        link.channel.close()
+        threading.Thread(target=link.channel.close, daemon=True).start()  # it waits for writes that may be stuck
 
     def _stamp_files(self) -> list[tuple[int, int, int]]:
         return [(status.st_ino, status.st_size, status.st_ctime_ns) for status in map(os.stat, self._files)]
