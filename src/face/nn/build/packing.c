@@ -8,6 +8,19 @@
 #include "face/nn/run/layer.h"
 #include "weights.h"
 
+/* Most rows are stored in order, and are read four weights at a time. */
+static void packing_read_row(const struct layer *layer, const uint8_t *stored, float factor,
+			     size_t i, size_t end, float *restrict to)
+{
+	typedef float four __attribute__((vector_size(4 * sizeof(float)), aligned(1), may_alias));
+	const bool is_in_order = !layer->kept_inputs && layer->stride[1] == 1;
+
+	for (; is_in_order && i + 4 <= end; i += 4)
+		*(four *)(to + i) = *(const four *)(stored + i * sizeof(float)) * factor;
+	for (; i < end; i++)
+		to[i] = layer_weight(layer, stored, i) * factor;
+}
+
 /* Reads the weights of n channels in the order of im2col: [channel][tap][input]. */
 static void packing_read(const struct layer *layer, size_t first, size_t n, float *restrict to)
 {
@@ -23,9 +36,8 @@ static void packing_read(const struct layer *layer, size_t first, size_t n, floa
 			const uint8_t *stored = layer_stored(layer, c, row % taps);
 			const float factor = layer->factor[c];
 
-			for (size_t i = start; i < end; i++)
-				to[row * layer->inputs + i] =
-					layer_weight(layer, stored, i) * factor;
+			packing_read_row(layer, stored, factor, start, end,
+					 to + row * layer->inputs);
 		}
 	}
 }
