@@ -16,7 +16,8 @@ static void packing_read_row(const struct layer *layer, const uint8_t *stored, f
 	const bool is_in_order = !layer->kept_inputs && layer->stride[1] == 1;
 
 	for (; is_in_order && i + 4 <= end; i += 4)
-		*(four *)(to + i) = *(const four *)(stored + i * sizeof(float)) * factor;
+		*(four *)(to + i) =
+			*(const four *)(const void *)(stored + i * sizeof(float)) * factor;
 	for (; i < end; i++)
 		to[i] = layer_weight(layer, stored, i) * factor;
 }

@@ -4,7 +4,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/clones.h"
 #include "kernel.h"
 
 /* The weights of one 16-bit sum: the same half of each word of a block. */
@@ -187,7 +186,7 @@ static void int8_pack_group(struct int8_group *g, uint32_t *to)
 	memcpy(to + NN_LANES, &sums, sizeof(sums));
 }
 
-BM_CLONES void int8_pack(const float *weights, size_t n, size_t k, bool narrow, void *to)
+static void int8_pack_all(const float *weights, size_t n, size_t k, bool narrow, void *to)
 {
 	for (size_t first = 0; first < n || first % NN_LANES; first += INT8_LANES) {
 		const size_t lane = first % NN_LANES;
@@ -200,4 +199,24 @@ BM_CLONES void int8_pack(const float *weights, size_t n, size_t k, bool narrow, 
 		int8_pack_group(&group,
 				(uint32_t *)to + (first - lane) * int8_words(k, narrow) + lane);
 	}
+}
+
+/* BM_CLONES would make no such version under a sanitizer. Without FMA, it gives the same bits. */
+#ifdef __x86_64__
+__attribute__((flatten, target("avx2"))) static void int8_pack_wide(const float *weights, size_t n,
+								    size_t k, bool narrow, void *to)
+{
+	int8_pack_all(weights, n, k, narrow, to);
+}
+#endif
+
+void int8_pack(const float *weights, size_t n, size_t k, bool narrow, void *to)
+{
+#ifdef __x86_64__
+	if (__builtin_cpu_supports("avx2")) {
+		int8_pack_wide(weights, n, k, narrow, to);
+		return;
+	}
+#endif
+	int8_pack_all(weights, n, k, narrow, to);
 }
