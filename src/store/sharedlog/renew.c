@@ -4,6 +4,7 @@
  * former key.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -159,7 +160,7 @@ int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns)
 	assert(log->state == IDLE);
 	if (!dated.number)
 		return 0;
-	renew_watch(log, &dated, age_ms);
+	renew_watch(log, &dated, MIN(age_ms, INT64_MAX / 2));
 	if (dated.oldest < dated.number)
 		error = renew_step(log, dated.number, deadline_ns);
 	else if (renew_is_due(&dated, age_ms))

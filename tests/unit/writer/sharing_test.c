@@ -792,7 +792,7 @@ static void test_unreachable(void **state)
 	struct fixture *f = fixture_of(state);
 	struct node late = {.name = "late"};
 	char place[128], message[256];
-	struct job job;
+	struct job job = {0};
 
 	snprintf(place, sizeof(place), "%s/later", postgres.dir);
 	snprintf(f->conninfo, sizeof(f->conninfo), "host=%s port=6401 user=postgres dbname=%s",
