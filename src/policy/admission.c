@@ -20,7 +20,7 @@ bool policy_is_admission_key(const char *key)
 			return true;
 	}
 	return !strcmp(key, "standing") || !strcmp(key, "erase_rank") ||
-	       !strcmp(key, "reserve_ids");
+	       !strcmp(key, "reserve_ids") || !strcmp(key, "findings_about");
 }
 
 static const struct gallery_rules *gallery_rules_find(const struct policy *policy, const char *name)
@@ -44,6 +44,18 @@ static int gallery_rules_load_reserve(struct policy_loader *l, const struct yaml
 	return 0;
 }
 
+static int gallery_rules_load_about(struct policy_loader *l, const struct yaml_value *map,
+				    const struct yaml_value *v, bool *is_face)
+{
+	*is_face = v->text && !strcmp(v->text, "face");
+	if (!*is_face && (!v->text || strcmp(v->text, "id") != 0))
+		return POLICY_FAIL(l, v, "findings_about is id or face");
+	if (!yaml_find(map, "standing"))
+		return POLICY_FAIL(l, v,
+				   "findings_about needs a standing; add one to this gallery");
+	return 0;
+}
+
 static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *map,
 			      struct gallery_rules *out)
 {
@@ -61,6 +73,8 @@ static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *
 			error = policy_read_count(l, v, 1, POLICY_MAX_RANK, &out->erase_rank);
 		else if (!strcmp(v->key, "reserve_ids"))
 			error = gallery_rules_load_reserve(l, map, v, &out->reserve_ms);
+		else if (!strcmp(v->key, "findings_about"))
+			error = gallery_rules_load_about(l, map, v, &out->findings_about_face);
 		else if (option)
 			error = option->kind->load(l, option, v, &out->rules);
 	}
@@ -121,6 +135,11 @@ unsigned policy_erase_rank(const struct policy *policy, const char *gallery)
 uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery)
 {
 	return gallery_rules_find(policy, gallery)->reserve_ms;
+}
+
+bool policy_findings_about_face(const struct policy *policy, const char *gallery)
+{
+	return gallery_rules_find(policy, gallery)->findings_about_face;
 }
 
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at)
@@ -194,6 +213,9 @@ static void gallery_rules_compare(const char *name, const struct gallery_rules *
 	if (from->erase_rank != to->erase_rank)
 		fprintf(out, "gallery %s: erasure under a finding from rank %u -> %u\n", name,
 			(unsigned)from->erase_rank, (unsigned)to->erase_rank);
+	if (from->findings_about_face != to->findings_about_face)
+		fprintf(out, "gallery %s: findings at gates are about the %s\n", name,
+			to->findings_about_face ? "id -> face" : "face -> id");
 	if (from->reserve_ms != to->reserve_ms) {
 		fprintf(out, "gallery %s: merged ids reserved for ", name);
 		policy_put_ms(from->reserve_ms, out);

@@ -24,6 +24,8 @@ const char *policy_standing(const struct policy *policy, const char *gallery);
 unsigned policy_erase_rank(const struct policy *policy, const char *gallery);
 /* Returns how long an id is reserved after a merge or a move; 0 if it is free at once. */
 uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery);
+/* Returns whether a finding at a gate is about the face that the officer saw, not about the id. */
+bool policy_findings_about_face(const struct policy *policy, const char *gallery);
 /* Returns the gallery, then each other with the same standing, and then NULL. *at begins at 0. */
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at);
 /*

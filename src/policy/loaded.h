@@ -29,6 +29,7 @@ struct estate_group {
 struct gallery_rules {
 	const char *name, *standing; /* the latter is NULL for none */
 	uint64_t erase_rank, reserve_ms;
+	bool findings_about_face;
 	struct policy_purpose rules;
 };
 

@@ -20,16 +20,17 @@ struct admission_target {
 	struct policy_purpose rules;
 	struct search search; /* for duplicates; it has no probe if none was planned */
 	bool is_vouched;      /* the face is the subject's by a verdict alone */
-	/* The subject's faces and cases, as read in the writer's transaction. */
+	/* The subject's faces, cases and blocks, as read in the writer's transaction. */
 	struct gallery_faces has;
 	struct history *history;
+	struct block *blocks;
 	bool is_reserved, has_new_holder; /* of the id; the latter by a verdict (reserved.c) */
 };
 
 struct admission_result {
 	char *case_id;    /* that has referred or allowed the write; "" for none */
 	bool is_repeated; /* the verdict in that case has made the write already */
-	bool faces_differ;
+	bool faces_differ, is_barred;
 	char *encounter;
 	uint32_t encounters; /* left after a move, or moved by a merge */
 	uint32_t superseded;

@@ -78,6 +78,7 @@ int reserved_begin(struct service_call *call, struct db_txn *txn)
 
 	reservation.gallery = write->gallery;
 	reservation.subject_id = write->source;
+	reservation.endpoint = (char *)(uintptr_t)write->endpoint;
 	reservation.rank = call->request.officer ? call->request.officer->rank : 0;
 	/* An item cannot belong to subjects of two galleries. */
 	reservation.candidates = &write->subject;

@@ -31,6 +31,7 @@ int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch_
 	referral.finding = decided->finding;
 	referral.officer = decided->officer;
 	referral.rank = case_highest_rank(decided);
+	referral.endpoint = decided->endpoint;
 	referral.reason = reason;
 	return referrals_begin(call->service, txn, referral, now_ms, now_ms + for_ms);
 }

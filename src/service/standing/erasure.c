@@ -26,7 +26,7 @@ static int erasure_check_referrals(struct referrals_walk walk, const char *cause
 	while (referrals_next(&walk)) {
 		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
 
-		if (!found || found->finding || !strcmp(walk.prefix, RESERVED_PREFIX))
+		if (!found || found->finding || walk.stops == STOPS(OTHER_FACES))
 			return walk.error ?: erasure_refuse(walk.call, walk.gallery, cause);
 	}
 	return walk.error;

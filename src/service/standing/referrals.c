@@ -5,29 +5,39 @@
 #include "service/core/protections.h"
 #include "store/gallery/kinds.h"
 
-const char *const referrals_prefixes[] = {REFERRALS_PREFIX, BARRED_PREFIX, RESERVED_PREFIX, NULL};
+/* In the order of `stops`. */
+const char *const referrals_prefixes[] = {
+	REFERRALS_PREFIX, BARRED_PREFIX,           RESERVED_PREFIX,   BLOCKED_PREFIX,
+	REFUSED_PREFIX,   REFUSED_AT_GATES_PREFIX, BARRED_FOR_PREFIX, NULL};
+
+static const char *referrals_prefix(Biomatch__V1__ReferralStops stops)
+{
+	return referrals_prefixes[stops - STOPS(MATCHES)];
+}
+
+struct referrals_walk referrals_among(struct service_call *call, struct db_txn *txn,
+				      const char *gallery, const char *subject, unsigned scopes)
+{
+	return (struct referrals_walk){
+		call, txn, scopes, gallery, subject, .is_shared = true, .stops = STOPS(MATCHES)};
+}
 
 struct referrals_walk referrals_of(struct service_call *call, struct db_txn *txn,
 				   const char *gallery, const char *subject)
 {
-	return (struct referrals_walk){call,    txn,     REFERRALS_PREFIX,
-				       gallery, subject, .is_shared = true};
+	return referrals_among(call, txn, gallery, subject, SCOPE(MATCHES));
 }
 
 struct referrals_walk referrals_barring(struct service_call *call, struct db_txn *txn,
 					const char *gallery, const char *subject)
 {
-	return (struct referrals_walk){call,    txn,     BARRED_PREFIX,
-				       gallery, subject, .is_shared = false};
+	return referrals_among(call, txn, gallery, subject, SCOPE(ENROLMENT));
 }
 
 struct referrals_walk referrals_reserving(struct service_call *call, struct db_txn *txn,
 					  const char *gallery, const char *subject)
 {
-	struct referrals_walk walk = referrals_of(call, txn, gallery, subject);
-
-	walk.prefix = RESERVED_PREFIX;
-	return walk;
+	return referrals_among(call, txn, gallery, subject, SCOPE(OTHER_FACES));
 }
 
 struct referrals_walk referrals_unshared(struct referrals_walk walk)
@@ -36,49 +46,80 @@ struct referrals_walk referrals_unshared(struct referrals_walk walk)
 	return walk;
 }
 
-/* Skips the reservations of the subject's former ids, whose names have another pseudonym. */
-static bool referrals_next_own(struct referrals_walk *walk)
+/* A referral also belongs to its candidates, but stops only its first owner. */
+static bool referrals_is_own(const struct referrals_walk *walk)
 {
-	while (gallery_next_item_of(walk->txn, walk->owner, walk->prefix, walk->name)) {
-		const struct kind *kind = kind_of(bytes_of_text(walk->name));
-		char own[ITEM_NAME_LEN];
+	const struct kind *kind = kind_of(bytes_of_text(walk->name));
+	uint8_t first[REQUESTS_OWNER_LEN];
+	char own[ITEM_NAME_LEN];
+	size_t n;
 
-		strcpy(own, walk->name);
-		if (!kind || kind_name_owners(kind, walk->owner, 1, own) ||
-		    !strcmp(own, walk->name))
-			return true;
-	}
-	return false;
+	if (!kind || kind->owners == OWNERS_PERSON)
+		return true;
+	strcpy(own, walk->name);
+	if (walk->stops == STOPS(OTHER_FACES))
+		return kind_name_owners(kind, walk->owner, 1, own) || !strcmp(own, walk->name);
+	return gallery_item_owners(walk->txn, walk->name, &first, 1, &n) || !n ||
+	       !memcmp(first, walk->owner, sizeof(first));
 }
 
 static bool referrals_next_gallery(struct referrals_walk *walk)
 {
-	if (walk->at && !walk->is_shared)
+	if (walk->at && (!walk->is_shared || walk->stops == STOPS(ENROLMENT)))
 		return false;
 	if (!ids_next_sharing(walk->call, walk->txn, walk->gallery, walk->subject, &walk->at,
 			      &walk->place, &walk->error))
 		return false;
-	items_name_timed(walk->prefix, clock_earliest_ms(), "", walk->name);
+	items_name_timed(referrals_prefix(walk->stops), clock_earliest_ms(), "", walk->name);
 	walk->error = gallery_owner(walk->call->service->options.store, walk->txn,
 				    walk->place.gallery, walk->place.subject, walk->owner);
 	return !walk->error;
 }
 
+static bool referrals_next_of_subject(struct referrals_walk *walk)
+{
+	const char *prefix = referrals_prefix(walk->stops);
+
+	do {
+		while (walk->at &&
+		       gallery_next_item_of(walk->txn, walk->owner, prefix, walk->name)) {
+			if (referrals_is_own(walk))
+				return true;
+		}
+	} while (referrals_next_gallery(walk));
+	walk->at = 0;
+	return false;
+}
+
+static bool referrals_next_of_anybody(struct referrals_walk *walk)
+{
+	const char *prefix = referrals_prefix(walk->stops);
+	char now[ITEM_NAME_LEN];
+
+	if (*walk->name && strncmp(walk->name, prefix, strlen(prefix)) != 0)
+		return false;
+	items_name_timed(prefix, clock_earliest_ms(), "", now);
+	if (strcmp(walk->name, now) < 0)
+		strcpy(walk->name, now);
+	walk->place = (struct gallery_target){0};
+	if (items_next(walk->txn, prefix, walk->name))
+		return true;
+	*walk->name = '\0';
+	return false;
+}
+
 bool referrals_next(struct referrals_walk *walk)
 {
-	bool found;
+	for (; !walk->error && walk->stops <= STOPS(FACE_AT_GATES); walk->stops++) {
+		const bool found = walk->scopes >> walk->stops & 1 &&
+				   (walk->subject ? referrals_next_of_subject(walk)
+						  : referrals_next_of_anybody(walk));
 
-	if (walk->error)
-		return false;
-	if (!walk->subject) {
-		found = items_next(walk->txn, walk->prefix, walk->name);
-	} else {
-		do {
-			found = walk->at && referrals_next_own(walk);
-		} while (!found && referrals_next_gallery(walk));
+		walk->error = walk->error ?: walk->txn->error;
+		if (found)
+			return true;
 	}
-	walk->error = walk->error ?: walk->txn->error;
-	return found;
+	return false;
 }
 
 Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk)
@@ -90,14 +131,19 @@ Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk)
 	Biomatch__V1__StandingReferral *referral = error ? NULL : (void *)message;
 
 	walk->error = error == BM_ECORRUPT ? walk->txn->error : error;
+	if (!referral)
+		return NULL;
+	referral->stops = walk->stops;
+	if (!walk->subject)
+		walk->place = (struct gallery_target){referral->gallery, referral->subject_id};
 	/* Recovery repeats a referral without its id if the store has lost that. */
-	if (referral && !*referral->subject_id && walk->place.subject)
+	if (!*referral->subject_id)
 		referral->subject_id = (char *)(uintptr_t)walk->place.subject;
 	return referral;
 }
 
 /* A referral's name ends with the random part of its case's id. */
-static bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id)
+bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id)
 {
 	return strstr(walk->name, case_id + ITEM_TIME_LEN);
 }
@@ -175,9 +221,10 @@ int referrals_begin(const struct service *service, struct db_txn *txn,
 		return error;
 	wire_set_time(&since, since_ms);
 	wire_set_time(&until, until_ms);
+	referral.stops = referral.stops ?: bars ? STOPS(ENROLMENT) : STOPS(MATCHES);
 	referral.since = &since;
 	referral.until = &until;
-	items_name_timed(bars ? BARRED_PREFIX : REFERRALS_PREFIX, until_ms,
+	items_name_timed(referrals_prefix(referral.stops), until_ms,
 			 *referral.case_id ? referral.case_id + ITEM_TIME_LEN : random, name);
 	error = referrals_leave_entry(service, txn, name, referral);
 	return error ? error : items_put_message(service, txn, name, owner, 1, &referral.base);
@@ -198,6 +245,7 @@ int referrals_reserve(const struct service *service, struct db_txn *txn,
 	wire_set_time(&until, now_ms + for_ms);
 	reservation.since = &since;
 	reservation.until = &until;
+	reservation.stops = STOPS(OTHER_FACES);
 	reservation.reason = BIOMATCH__V1__REASON__REASON_FACES_DIFFER;
 	items_name_timed(RESERVED_PREFIX, now_ms + for_ms, "/" KIND_SUBJECT, name);
 	for (size_t i = 0; !error && i < n; i++)

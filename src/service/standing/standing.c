@@ -51,6 +51,7 @@ int standing_suspect(struct service_call *call, struct db_txn *txn, const char *
 	referral.gallery = (char *)(uintptr_t)call->request.galleries[0];
 	referral.subject_id = (char *)(uintptr_t)attempts_sole_subject(call);
 	referral.case_id = (char *)(uintptr_t)case_id;
+	referral.endpoint = call->client.uri;
 	until_ms = now_ms + (int64_t)call->purpose->cases.refer_ms;
 	walk = referrals_of(call, txn, referral.gallery, referral.subject_id);
 	while (referrals_next(&walk)) {
