@@ -12,7 +12,7 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 net net/client net/http1 net/outbound net/protojson net/wire \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/backup store/changes store/db store/dump store/fsck store/gallery store/keys store/sharedlog store/writer \
-                policy passport service cli/launch gateway tools/hub tools/calibrate/import
+                policy policy/step passport service cli/launch gateway tools/hub tools/calibrate/import
 PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs \
                 tools/preview tools/try
 
@@ -148,11 +148,13 @@ DEPS_dump := base audit changes db gallery wire
 DEPS_policy    := base conf text pack batch quality
 HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h
 
+DEPS_step := base wire
+
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours backup fsck outbound
+                metrics quality client neighbours backup fsck outbound step
 HEADERS_service := service.h peer_state.h roll.h feeds.h
 LIBS_service := -ljansson
 
@@ -162,7 +164,7 @@ DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog 
 DEPS_launch := base client wire
 LIBS_launch := -ljansson
 
-DEPS_cli := launch pack policy text alerts passport accuracy base conf client outbound wire audit keys
+DEPS_cli := launch pack policy step text alerts passport accuracy base conf client outbound wire audit keys
 LIBS_cli := -ljansson -lncurses -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core

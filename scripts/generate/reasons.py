@@ -46,6 +46,13 @@ def c_file(reasons: Row, questions: Row) -> list[str]:
             "/* NOLINTEND(bugprone-branch-clone) */"]
 
 
+def retakes_file(reasons: Row) -> list[str]:
+    return [f"/* {notice(SOURCE)} */", "/* clang-format off */", '#include "step.h"', "",
+            "bool step_may_retake(Biomatch__V1__Reason reason)", "{", "\tswitch (reason) {",
+            *(f"\tcase BIOMATCH__V1__REASON__REASON_{name}:" for name, row in reasons.items() if row["retake"] == "true"),
+            "\t\treturn true;", "\tdefault:", "\t\treturn false;", "\t}", "}"]
+
+
 def js_file(files: Files, reasons: Row, questions: Row) -> list[str]:
     def table(name: str, prefix: str, rows: Row) -> list[str]:
         lines = (f"  {full_name(files, prefix, key)}: {json.dumps(row, ensure_ascii=False)}," for key, row in rows.items())
@@ -62,9 +69,10 @@ def js_file(files: Files, reasons: Row, questions: Row) -> list[str]:
 def generate(files: Files) -> None:
     source = load(SOURCE)
     reasons, questions = source["reasons"], source["questions"]
-    check_rows(reasons, "text question gravity", set(values(files, "REASON")))
+    check_rows(reasons, "text question gravity retake", set(values(files, "REASON")))
     check_rows(questions, "text pictures findings", set(values(files, "CASE_QUESTION")) - {"UNSPECIFIED"})
     for row in questions.values():
         check_rows(row["findings"], "key text", {"UNDECIDED"})
     files["src/service/cases/reasons.gen.c"] = "\n".join([*c_file(reasons, questions), ""])
+    files["src/policy/step/retakes.gen.c"] = "\n".join([*retakes_file(reasons), ""])
     files["src/daemon/officers/reasons.gen.js"] = "\n".join([*js_file(files, reasons, questions), ""])

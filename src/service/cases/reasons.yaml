@@ -49,116 +49,146 @@ questions:
 #
 # A case has the reason of its gravest capture. In rising order, gravity is: empty, poor and missed (the traveller tries
 # again first), unseen (nothing was compared), doubt, attack (the case stays when its subject passes).
+#
+# retake says whether the next step may be another capture (src/policy/step). The hint SEE_OFFICER still rules that out.
 reasons:
   UNSPECIFIED:
     text: ["Enrolled under another name?", 是否曾以其他姓名登記？, 是否曾以其他姓名登记？]
     question: DUPLICATE
     gravity: doubt
+    retake: false
   NO_FACE:
     text: [No face found, 偵測不到人臉, 未检测到人脸]
     question: SAME_PERSON
     gravity: empty
+    retake: true
   SEVERAL_FACES:
     text: [Several faces, 有多張人臉, 有多张人脸]
     question: SAME_PERSON
     gravity: poor
+    retake: true
   FACE_TOO_SMALL:
     text: [Face too small, 人臉太小, 人脸太小]
     question: SAME_PERSON
     gravity: poor
+    retake: true
   NO_REFERENCE:
     text: [Nothing on file to compare with, 沒有可供比對的檔案, 没有可供比对的档案]
     question: SAME_PERSON
     gravity: doubt
+    retake: false
   REFERENCE_EXPIRED:
     text: [What is on file has expired, 檔案已過期, 档案已过期]
     question: SAME_PERSON
     gravity: doubt
+    retake: false
   FACE_INCOMPLETE:
     text: [Part of the face is missing, 人臉不完整, 人脸不完整]
     question: SAME_PERSON
     gravity: poor
+    retake: true
   PRESENTATION_ATTACK:
     text: [Face may not be live, 可能並非真人, 可能并非真人]
     question: LIVE
     gravity: attack
+    retake: true  # after a narrow miss
   FRAMES_DIFFER:
     text: [Pictures of several people, 相片屬於不同的人, 照片属于不同的人]
     question: SAME_PERSON
     gravity: doubt
+    retake: true
   ATTEMPTS_EXCEEDED:
     text: [Too many failed attempts, 嘗試失敗次數過多, 尝试失败次数过多]
     question: SAME_PERSON
     gravity: unseen
+    retake: false
   LOW_QUALITY:
     text: [Picture too poor, 相片質素太差, 照片质量太差]
     question: SAME_PERSON
     gravity: poor
+    retake: true
   NOT_A_PORTRAIT:
     text: [Not a portrait, 不符合證件相片規格, 不符合证件照规格]
     question: SAME_PERSON
     gravity: poor
+    retake: true
   UNCERTAIN:
     text: ["Similar, but not clearly the same", 相似，但未能確定為同一人, 相似，但不能确定为同一人]
     question: SAME_PERSON
     gravity: doubt
+    retake: true  # if the picture is poor
   FACE_NOT_RECOGNISABLE:
     text: [Face not recognisable, 人臉無法辨認, 人脸无法辨认]
     question: SAME_PERSON
     gravity: poor
+    retake: true
   OTHER_FITS_BETTER:
     text: [Somebody else fits better, 與另一人更吻合, 与另一人更吻合]
     question: SAME_PERSON
     gravity: doubt
+    retake: false
   UNDER_AGE:
     text: [Too young for an automatic decision, 年齡太小，不能自動核實, 年龄太小，不能自动核验]
     question: SAME_PERSON
     gravity: doubt
+    retake: false
   REFERENCE_TOO_OLD:
     text: [The picture on file is too old, 檔案相片太舊, 档案照片太旧]
     question: SAME_PERSON
     gravity: doubt
+    retake: false
   FACES_DIFFER:
     text: [Not the face that is on file, 與檔案中的人臉不符, 与档案中的人脸不符]
     question: FURTHER_FACE
     gravity: doubt
+    retake: false
   NEWER_CAPTURE:
     text: [A newer picture is on file, 檔案中已有較新的相片, 档案中已有较新的照片]
     question: FURTHER_FACE
     gravity: doubt
+    retake: false
   CAPTURE_NOT_FRESH:
     text: [Not a new picture from the camera, 並非鏡頭剛拍攝的相片, 并非摄像头刚拍摄的照片]
     question: LIVE
     gravity: attack
+    retake: false
   LIVENESS_NOT_JUDGED:
     text: [Cannot tell whether live, 無法判斷是否真人, 无法判断是否真人]
     question: LIVE
     gravity: doubt  # a print without colour gets this reason
+    retake: true  # if the face is too close, or the camera doubts it
   MORPH_SUSPECTED:
     text: [Photograph may be a morph of two people, 相片可能由兩人的容貌合成, 照片可能由两人的面容合成]
     question: APPLICATION
     gravity: attack
+    retake: false
   PHOTOGRAPH_DIFFERS:
     text: [Photograph shows another person, 相片並非申請人, 照片并非申请人]
     question: APPLICATION
     gravity: doubt
+    retake: true
   EARLIER_FINDING:
     text: [Referred because of an earlier finding, 因先前的裁定而轉交人員處理, 因此前的裁定而转交人工处理]
     question: SAME_PERSON
     gravity: doubt
+    retake: false
   DUPLICATE:
     text: [Enrolled under another name, 已以其他姓名登記, 已以其他姓名登记]
     question: DUPLICATE
     gravity: doubt
+    retake: false
   DOCUMENT_NEEDED:
     text: [Not compared with a document, 未與證件比對, 未与证件比对]
     question: APPLICATION
     gravity: unseen
+    retake: false
   DOCUMENT_UNTRUSTED:
     text: [Document not found authentic, 未能證實證件真確, 未能证实证件真实]
     question: APPLICATION
     gravity: doubt
+    retake: false
   NOT_MATCHED:
     text: [Did not match the face on file, 與檔案中的人臉比對不符, 与档案中的人脸比对不符]
     question: SAME_PERSON
     gravity: missed
+    retake: true

@@ -50,6 +50,9 @@ struct feature {
 	void (*call_undone)(struct service_call *call);
 	/* Any call: its entry is about to be appended. error is 0 for a response. */
 	int (*call_enters)(struct service_call *call, struct db_txn *txn, int error);
+	/* Any call: its response is about to be packed. A write may still fail, or be tried again.
+	 */
+	int (*call_responds)(struct service_call *call);
 	/* Any call: its entry is on disk. */
 	void (*call_settled)(struct service_call *call);
 	/* Any call, on any thread: its answer is about to be sent. error is 0 for a response. */

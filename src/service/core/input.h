@@ -22,6 +22,7 @@ enum probe_role {
 /* From LIVENESS_LIVE on, the face was judged. */
 enum liveness_result {
 	LIVENESS_UNSEEN,
+	LIVENESS_CAMERA_DOUBT,
 	LIVENESS_NO_ROOM,
 	LIVENESS_NO_COLOUR,
 	LIVENESS_NO_VERDICT,   /* of a camera */
@@ -41,8 +42,8 @@ struct liveness {
 /* These two return the words of answers, audit entries and metrics. */
 static inline const char *liveness_result_name(const struct liveness *liveness)
 {
-	static const char *const names[] = {
-		"", "too_close", "no_colour", "no_verdict", "pack_changed", "live", "attack"};
+	static const char *const names[] = {"",           "camera_doubt", "too_close", "no_colour",
+					    "no_verdict", "pack_changed", "live",      "attack"};
 
 	return names[liveness->result];
 }

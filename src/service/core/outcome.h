@@ -54,6 +54,7 @@ struct outcome {
 	const char *listed_after;
 	const struct outcome_change *change; /* NULL for none */
 	const char *case_id;
+	unsigned case_tries;    /* the captures of a gate's case, with this one; else 0 */
 	const char *signed_out; /* the officer whose sessions were ended; NULL for none */
 	bool is_unlogged;       /* the response reveals nothing, and leaves no entry */
 	bool is_rehearsed;      /* the response, or the error, is what the caller asked for */

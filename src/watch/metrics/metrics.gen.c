@@ -13,7 +13,7 @@ const struct metrics_family metrics_families[METRICS_FAMILIES] = {
 	{"biomatch_travellers_stopped_total", "Travellers who did not get through, by the one reason that stopped each", METRICS_COUNTER, 2048, {"site", "class", "reason"}},
 	{"biomatch_score_bands_total", "Comparisons, by the band of the score", METRICS_COUNTER, 64, {"method", "band"}},
 	{"biomatch_recognisability", "How well faces can be distinguished, including refused ones", METRICS_SHARES, 64, {"class"}},
-	{"biomatch_liveness_total", "Captures by their liveness (live, attack, too_close, no_colour, no_verdict, pack_changed), and by the purpose's pad", METRICS_COUNTER, 1024, {"result", "mode", "class", "supplier"}},
+	{"biomatch_liveness_total", "Captures by their liveness (live, attack, too_close, camera_doubt, no_colour, no_verdict, pack_changed), and by the purpose's pad", METRICS_COUNTER, 1024, {"result", "mode", "class", "supplier"}},
 	{"biomatch_liveness_score", "How live the judged captures look", METRICS_SHARES, 128, {"class", "supplier"}},
 	{"biomatch_camera_faults_total", "Frames that a camera has delivered empty, damaged or padded", METRICS_COUNTER, 128, {"cause", "class"}},
 	{"biomatch_stale_captures_total", "Captures that were not fresh: same_picture, copy_of_reference, seen_before or frozen", METRICS_COUNTER, 256, {"cause", "class"}},

@@ -69,7 +69,7 @@ biomatch_liveness_total:
   kind: counter
   labels: [result, mode, class, supplier]
   series: 1024
-  help: "Captures by their liveness (live, attack, too_close, no_colour, no_verdict, pack_changed), and by the purpose's pad."
+  help: "Captures by their liveness (live, attack, too_close, camera_doubt, no_colour, no_verdict, pack_changed), and by the purpose's pad."
 biomatch_liveness_score:
   id: LIVENESS_SCORE
   kind: shares

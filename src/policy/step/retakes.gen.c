@@ -1,0 +1,25 @@
+/* Generated from src/service/cases/reasons.yaml by `make generated`. Do not edit. */
+/* clang-format off */
+#include "step.h"
+
+bool step_may_retake(Biomatch__V1__Reason reason)
+{
+	switch (reason) {
+	case BIOMATCH__V1__REASON__REASON_NO_FACE:
+	case BIOMATCH__V1__REASON__REASON_SEVERAL_FACES:
+	case BIOMATCH__V1__REASON__REASON_FACE_TOO_SMALL:
+	case BIOMATCH__V1__REASON__REASON_FACE_INCOMPLETE:
+	case BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK:
+	case BIOMATCH__V1__REASON__REASON_FRAMES_DIFFER:
+	case BIOMATCH__V1__REASON__REASON_LOW_QUALITY:
+	case BIOMATCH__V1__REASON__REASON_NOT_A_PORTRAIT:
+	case BIOMATCH__V1__REASON__REASON_UNCERTAIN:
+	case BIOMATCH__V1__REASON__REASON_FACE_NOT_RECOGNISABLE:
+	case BIOMATCH__V1__REASON__REASON_LIVENESS_NOT_JUDGED:
+	case BIOMATCH__V1__REASON__REASON_PHOTOGRAPH_DIFFERS:
+	case BIOMATCH__V1__REASON__REASON_NOT_MATCHED:
+		return true;
+	default:
+		return false;
+	}
+}
