@@ -114,8 +114,10 @@
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
 #                    one subject or reference without a match within the window. Further calls are referred
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it verify or, where the purpose
-#                    lacks that, all. If the gallery has a standing, all endpoints count together. See
-#                    docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify and verify_document.
+#                    lacks that, all. If the gallery has a standing, all endpoints count together, and the last attempt
+#                    raises a suspicion for refer_for. With used_up: wait it raises none, so the subject only waits for
+#                    the window's end. See docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify
+#                    and verify_document.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
 #                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
 #                    ever. For enrol and update.
@@ -177,8 +179,8 @@
 #                    From 1s to 1h. Default: 5m. For verify, compare, identify, enrol, analyse, extract,
 #                    verify_document, update and walk.
 #   retry_within     With fresh_captures: how long after a match the endpoint may repeat the call, three times at most.
-#                    From 1s to 10m. Default: 15s. For verify, compare, identify, enrol, analyse, extract,
-#                    verify_document, update and walk.
+#                    A repeated call also gets its case for this long after the verdict. From 1s to 10m. Default: 15s.
+#                    For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
 #                    {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below
 #                    a minimum is poor (LOW_QUALITY), and the reply has the components, worst first. Templates are
@@ -193,13 +195,14 @@
 #                    weight refuses. Passport portraits are always this strict. Walk follows every face. See
 #                    docs/pictures.md#which-face-is-used. Default: false. For verify, compare, identify, enrol, analyse,
 #                    extract, verify_document, update and walk.
-#   cases            {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99,
-#                    keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for which
-#                    a case is opened, so that an officer makes them later or elsewhere. Compare and VerifyDocument open
-#                    cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
-#                    every gate for refer_for. If the gallery has a standing, a clear attack or used-up attempts do the
-#                    same until an officer decides. See docs/cases.md. Default: none. For verify, compare, enrol,
-#                    verify_document and update.
+#   cases            {open: [refer, uncertain, duplicate, faces_differ, dead_end], keep: 30d, within: 10m, min_rank: 1
+#                    to 99, keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for
+#                    which a case is opened, so that an officer makes them later or elsewhere. dead_end is an enrolment
+#                    or a comparison that another capture cannot help, as with a child's old passport. Compare and
+#                    VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the
+#                    subject is referred at every gate for refer_for. If the gallery has a standing, a clear attack or
+#                    used-up attempts do the same until an officer decides. See docs/cases.md. Default: none. For
+#                    verify, compare, enrol, verify_document and update.
 #   morphs           {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
 #                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are
@@ -240,7 +243,8 @@
 #   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits
 #                    clearly better makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that
 #                    open for refer. See docs/lanes.md#a-better-fit. Default: false. For verify, identify and walk.
-#   renewals         true: subjects whose answer has renew are put on the list of `biomatch renewals`. See
+#   renewals         true: subjects whose answer has renew are put on the list of `biomatch renewals`. So are those
+#                    whose face did not match, but whom an officer found to be the same person. See
 #                    docs/lanes.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
 #                    class. See docs/lanes.md#cameras. Default: false. For verify, compare, identify, enrol,

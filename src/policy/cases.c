@@ -6,7 +6,7 @@
 #define CASES_MAX_RANK 99
 
 static const char *const policy_case_names[POLICY_CASE_KINDS] = {"refer", "uncertain", "duplicate",
-								 "faces_differ"};
+								 "faces_differ", "dead_end"};
 
 static int cases_load_open(const struct yaml_value *list, uint32_t *out)
 {
@@ -31,10 +31,10 @@ static int cases_load_open(const struct yaml_value *list, uint32_t *out)
 static int cases_read_kinds(struct policy_loader *l, const struct yaml_value *v, uint32_t *out)
 {
 	if (cases_load_open(v, out))
-		return POLICY_FAIL(
-			l, v,
-			"%s needs a list with some of [refer, uncertain, duplicate, faces_differ]",
-			v->key);
+		return POLICY_FAIL(l, v,
+				   "%s needs a list with some of [refer, uncertain, duplicate, "
+				   "faces_differ, dead_end]",
+				   v->key);
 	return 0;
 }
 

@@ -72,6 +72,7 @@ enum policy_case {
 	POLICY_CASE_UNCERTAIN,    /* only for its score; or an application under morphs */
 	POLICY_CASE_DUPLICATE,    /* Enrol finds somebody */
 	POLICY_CASE_FACES_DIFFER, /* a subject is to get the face of another person */
+	POLICY_CASE_DEAD_END,     /* another capture cannot help an applicant */
 	POLICY_CASE_KINDS
 };
 struct policy_cases {
@@ -163,6 +164,7 @@ struct policy_purpose {
 		unsigned limit;
 		uint64_t window_ms;
 		uint32_t operations; /* see policy_limits_attempts */
+		bool only_wait;      /* used-up attempts raise no suspicion */
 	} attempts;
 	uint64_t retention_ms;       /* what it enrols expires so long after capture; 0 for never */
 	bool supersede;              /* what it enrols replaces the subject's others of its type */

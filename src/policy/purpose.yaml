@@ -181,7 +181,8 @@ attempts:
     {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one subject or
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
     is limited; without it verify or, where the purpose lacks that, all. If the gallery has a standing, all endpoints
-    count together. See docs/accuracy.md#attempts.
+    count together, and the last attempt raises a suspicion for refer_for. With used_up: wait it raises none, so the
+    subject only waits for the window's end. See docs/accuracy.md#attempts.
 retention:
   words: retention
   kind: time
@@ -328,7 +329,8 @@ retry_within:
   default: 15s
   field: retry_within_ms
   for: captures
-  text: "With fresh_captures: how long after a match the endpoint may repeat the call, three times at most."
+  text: "With fresh_captures: how long after a match the endpoint may repeat the call, three times at most. A
+    repeated call also gets its case for this long after the verdict."
 min_quality:
   words: least quality
   kind: quality
@@ -362,9 +364,10 @@ cases:
   kind: cases
   for: [compares, stores]
   text: >-
-    {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true or
+    {open: [refer, uncertain, duplicate, faces_differ, dead_end], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true or
     portrait, refer_for: 7d, second_officer: [duplicate]}:
-    the decisions for which a case is opened, so that an officer makes them later or elsewhere. Compare and
+    the decisions for which a case is opened, so that an officer makes them later or elsewhere. dead_end is an
+    enrolment or a comparison that another capture cannot help, as with a child's old passport. Compare and
     VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
     every gate for refer_for. If the gallery has a standing, a clear attack or used-up attempts do the same until an
     officer decides. See docs/cases.md.
@@ -490,7 +493,8 @@ renewals:
   kind: flag
   for: verify
   text: >-
-    true: subjects whose answer has renew are put on the list of `biomatch renewals`. See
+    true: subjects whose answer has renew are put on the list of `biomatch renewals`. So are those whose face did
+    not match, but whom an officer found to be the same person. See
     docs/lanes.md#worn-references.
 compare_cameras:
   words: compares cameras

@@ -55,6 +55,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "biomatch.v1.CaseService/RenewClaim", .how = POLICY_REPLAY_LISTED, .under = POLICY_CASES, .advice = "these cases may be in the queue again"},
 	{.operation = "biomatch.v1.CaseService/ReviewCase", .how = POLICY_REPLAY_LISTED, .under = POLICY_CASES, .advice = "the cases lack these findings; tell the officers"},
 	{.operation = "biomatch.v1.CaseService/SetLookAlikes", .how = POLICY_REPLAY_PROTECTIONS, .under = POLICY_CASES, .advice = NULL},
+	{.operation = "biomatch.v1.CaseService/UndoCamera", .how = POLICY_REPLAY_PROTECTIONS, .under = POLICY_CASES, .advice = NULL},
 	{.operation = "biomatch.v1.EnrolmentService/BulkEnrol", .how = POLICY_REPLAY_LISTED, .under = POLICY_ENROL, .advice = "have the register send these enrolments again"},
 	{.operation = "biomatch.v1.EnrolmentService/CheckSubjects", .how = POLICY_REPLAY_NOTHING, .under = POLICY_LIST, .advice = NULL},
 	{.operation = "biomatch.v1.EnrolmentService/DeleteEncounter", .how = POLICY_REPLAY_REPEATED, .under = POLICY_DELETE, .advice = NULL},

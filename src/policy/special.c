@@ -97,6 +97,17 @@ static int load_attempts_operations(struct policy_loader *l, const struct policy
 		       : POLICY_FAIL(l, list, "operations needs a list, as in [verify, compare]");
 }
 
+static int load_attempts_used_up(struct policy_loader *l, const struct yaml_value *v,
+				 struct policy_purpose *p)
+{
+	const char *text = v->kind == YAML_SCALAR ? v->text : "";
+
+	p->attempts.only_wait = !strcmp(text, "wait");
+	if (p->attempts.only_wait || !strcmp(text, "suspect"))
+		return 0;
+	return POLICY_FAIL(l, v, "used_up is suspect or wait, not \"%s\"", text);
+}
+
 static int load_attempts(struct policy_loader *l, const struct policy_option *o,
 			 const struct yaml_value *map, struct policy_purpose *p)
 {
@@ -108,9 +119,12 @@ static int load_attempts(struct policy_loader *l, const struct policy_option *o,
 			error = policy_read_count(l, v, 1, POLICY_MAX_ATTEMPTS, &limit);
 		else if (map->kind == YAML_MAP && !strcmp(v->key, "operations"))
 			error = load_attempts_operations(l, o, v, p);
+		else if (map->kind == YAML_MAP && !strcmp(v->key, "used_up"))
+			error = load_attempts_used_up(l, v, p);
 		else if (map->kind != YAML_MAP || strcmp(v->key, "window") != 0)
-			error = POLICY_FAIL(
-				l, v, "attempts has limit and window, and may have operations");
+			error = POLICY_FAIL(l, v,
+					    "attempts has limit and window, and may have "
+					    "operations and used_up");
 		else
 			error = policy_read_time(l, v, 1000, POLICY_MAX_WINDOW_MS,
 						 &p->attempts.window_ms);
@@ -134,6 +148,8 @@ static bool special_put_attempts(const struct policy_option *o, const struct pol
 	if (p->attempts.operations)
 		fputs(" by ", out);
 	policy_put_set(p->attempts.operations, policy_operation_names, out);
+	if (p->attempts.only_wait)
+		fputs(", without a suspicion", out);
 	return true;
 }
 
