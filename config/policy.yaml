@@ -238,6 +238,12 @@
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
 #                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.
+#   own_reviews      Lets an officer withdraw or change a finding that they gave alone. The finding `attack` and a
+#                    verdict of several officers still need a senior. See docs/cases.md#correct-a-finding. Default:
+#                    false. For cases.
+#   office_of_one    Declares that one person does all casework. Under this purpose no case needs a second officer, and
+#                    every officer counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
+#                    Default: false. For cases.
 #   pictures_on_file  true: officers see the stored pictures of the people whom a case names. The operation image gives
 #                    those of everybody. Default: false. For cases.
 #   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits
@@ -299,6 +305,8 @@
 # With `standing: NAME`, a refusal holds at every endpoint, and in all galleries with that NAME. See docs/guards.md.
 # With `erase_rank: 3`, erasing a subject under an adverse finding needs that rank. With a standing and `reserve_ids: 10y`, another
 # face gets a merged id only by a verdict, for that time.
+# With a standing and `new_documents: true`, officers may find that a duplicate is the same person with a new document. With
+# `wrong_pictures: true`, two officers may find that the picture on file is wrong. See docs/cases.md.
 #
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
 #

@@ -552,7 +552,7 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_cases_decide, NULL, "cases decide CASE different\ncases decide CASE A123=different A124=same", "", "Officers"},
-	{"cases review", "CASE FINDING\nCASE CANDIDATE=FINDING...", "Confirm or reverse a decision, as a senior",
+	{"cases review", "CASE FINDING\nCASE CANDIDATE=FINDING...", "Confirm or reverse a decision, as a senior or as its officer",
 	 2, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},

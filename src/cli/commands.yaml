@@ -1156,15 +1156,19 @@ commands:
       `enrol`, `turned-away` or `undecided`; at a gate also `attack`. A duplicate gets a finding for each candidate. A
       single finding is about the first candidate alone. The final verdict applies or drops the case's write.
 
+      If the gallery allows them, a duplicate also accepts `new-document`, and an enrolment `file-wrong`. In a duplicate,
+      `same` means a second identity. `cases show` lists the findings that a case accepts.
+
   cases review:
     usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
-    summary: Confirm or reverse a decision, as a senior
+    summary: Confirm or reverse a decision, as a senior or as its officer
     run: run_cases_review
     options: [officer, rank, note, request-id]
     examples: cases review CASE same --note=fingerprints
     manual: >-
       Replaces the finding of a decided case, and needs `--note`. Look-alikes, the standing referral and the error rates
-      follow the new finding.
+      follow the new finding. If the purpose has `own_reviews`, an officer may change a finding that they gave alone,
+      except `attack`. The finding `undecided` withdraws it.
 
   cases wait:
     usage: CASE

@@ -20,7 +20,8 @@ bool policy_is_admission_key(const char *key)
 			return true;
 	}
 	return !strcmp(key, "standing") || !strcmp(key, "erase_rank") ||
-	       !strcmp(key, "reserve_ids") || !strcmp(key, "findings_about");
+	       !strcmp(key, "reserve_ids") || !strcmp(key, "findings_about") ||
+	       !strcmp(key, "new_documents") || !strcmp(key, "wrong_pictures");
 }
 
 static const struct gallery_rules *gallery_rules_find(const struct policy *policy, const char *name)
@@ -56,6 +57,16 @@ static int gallery_rules_load_about(struct policy_loader *l, const struct yaml_v
 	return 0;
 }
 
+static int gallery_rules_load_finding(struct policy_loader *l, const struct yaml_value *map,
+				      const struct yaml_value *v, bool *out)
+{
+	if (!v->text || parse_bool(v->text, out))
+		return POLICY_FAIL(l, v, "%s needs true or false", v->key);
+	if (*out && !yaml_find(map, "standing"))
+		return POLICY_FAIL(l, v, "%s needs a standing; add one to this gallery", v->key);
+	return 0;
+}
+
 static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *map,
 			      struct gallery_rules *out)
 {
@@ -75,6 +86,10 @@ static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *
 			error = gallery_rules_load_reserve(l, map, v, &out->reserve_ms);
 		else if (!strcmp(v->key, "findings_about"))
 			error = gallery_rules_load_about(l, map, v, &out->findings_about_face);
+		else if (!strcmp(v->key, "new_documents"))
+			error = gallery_rules_load_finding(l, map, v, &out->new_documents);
+		else if (!strcmp(v->key, "wrong_pictures"))
+			error = gallery_rules_load_finding(l, map, v, &out->wrong_pictures);
 		else if (option)
 			error = option->kind->load(l, option, v, &out->rules);
 	}
@@ -140,6 +155,16 @@ uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery)
 bool policy_findings_about_face(const struct policy *policy, const char *gallery)
 {
 	return gallery_rules_find(policy, gallery)->findings_about_face;
+}
+
+bool policy_new_documents(const struct policy *policy, const char *gallery)
+{
+	return gallery_rules_find(policy, gallery)->new_documents;
+}
+
+bool policy_wrong_pictures(const struct policy *policy, const char *gallery)
+{
+	return gallery_rules_find(policy, gallery)->wrong_pictures;
 }
 
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at)
@@ -216,6 +241,12 @@ static void gallery_rules_compare(const char *name, const struct gallery_rules *
 	if (from->findings_about_face != to->findings_about_face)
 		fprintf(out, "gallery %s: findings at gates are about the %s\n", name,
 			to->findings_about_face ? "id -> face" : "face -> id");
+	if (from->new_documents != to->new_documents)
+		fprintf(out, "gallery %s: officers accept new documents %s\n", name,
+			to->new_documents ? "no -> yes" : "yes -> no");
+	if (from->wrong_pictures != to->wrong_pictures)
+		fprintf(out, "gallery %s: officers set wrong pictures aside %s\n", name,
+			to->wrong_pictures ? "no -> yes" : "yes -> no");
 	if (from->reserve_ms != to->reserve_ms) {
 		fprintf(out, "gallery %s: merged ids reserved for ", name);
 		policy_put_ms(from->reserve_ms, out);

@@ -8,7 +8,7 @@
 #define RULES_USAGE                                                                                \
 	"a gallery may have pattern, case (upper or lower) and ignore, as in {case: upper}, "      \
 	"and standing, erase_rank, reserve_ids, findings_about, target_fmr, faces_differ, "        \
-	"duplicate_check, retention and supersede"
+	"duplicate_check, retention, supersede, new_documents and wrong_pictures"
 
 static const char *const rules_cases[] = {"as written", "upper", "lower"};
 

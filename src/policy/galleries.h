@@ -26,6 +26,9 @@ unsigned policy_erase_rank(const struct policy *policy, const char *gallery);
 uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery);
 /* Returns whether a finding at a gate is about the face that the officer saw, not about the id. */
 bool policy_findings_about_face(const struct policy *policy, const char *gallery);
+/* These return whether the gallery's cases offer the findings NEW_DOCUMENT and FILE_WRONG. */
+bool policy_new_documents(const struct policy *policy, const char *gallery);
+bool policy_wrong_pictures(const struct policy *policy, const char *gallery);
 /* Returns the gallery, then each other with the same standing, and then NULL. *at begins at 0. */
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at);
 /*

@@ -30,6 +30,7 @@ struct gallery_rules {
 	const char *name, *standing; /* the latter is NULL for none */
 	uint64_t erase_rank, reserve_ms;
 	bool findings_about_face;
+	bool new_documents, wrong_pictures;
 	struct policy_purpose rules;
 };
 

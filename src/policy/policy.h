@@ -200,6 +200,8 @@ struct policy_purpose {
 	uint64_t decide_within_ms; /* from a passage's first frame */
 	bool forgets_lookalikes;   /* what its officers find about two subjects is not stored */
 	unsigned senior_rank;      /* 0 if a senior is whoever outranks the officers concerned */
+	bool own_reviews;          /* officers may change a finding that they gave alone */
+	bool office_of_one;        /* no step needs a second officer or a senior */
 	bool authenticates_officers;
 	bool pictures_on_file; /* pictures of the people whom a case names */
 	bool better_fit;       /* a narrow match is followed by a search */

@@ -471,6 +471,22 @@ senior_rank:
   text: >-
     The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a referral. Without it,
     that takes a higher rank than that of the officers concerned. See docs/cases.md#seniors.
+own_reviews:
+  words: officers correct their own findings
+  quiet: true
+  kind: flag
+  for: cases
+  text: >-
+    Lets an officer withdraw or change a finding that they gave alone. The finding `attack` and a verdict of several
+    officers still need a senior. See docs/cases.md#correct-a-finding.
+office_of_one:
+  words: one officer decides everything
+  quiet: true
+  kind: flag
+  for: cases
+  text: >-
+    Declares that one person does all casework. Under this purpose no case needs a second officer, and every officer
+    counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
 pictures_on_file:
   words: shows pictures on file with cases
   quiet: true

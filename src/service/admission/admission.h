@@ -20,6 +20,7 @@ struct admission_target {
 	struct policy_purpose rules;
 	struct search search; /* for duplicates; it has no probe if none was planned */
 	bool is_vouched;      /* the face is the subject's by a verdict alone */
+	bool corrects_file;   /* a verdict has set the subject's pictures aside for this face */
 	/* The subject's faces, cases and blocks, as read in the writer's transaction. */
 	struct gallery_faces has;
 	struct history *history;
@@ -60,6 +61,7 @@ struct admission {
 	size_t n_targets;
 	struct probe searched;           /* the face, as the search for duplicates sees it */
 	struct bytes picture;            /* that is kept with a new face */
+	struct bytes document;           /* its picture, for a case that the write may open */
 	struct gallery_faces from;       /* of the source */
 	ProtobufCBinaryData face, asked; /* digests, by which cases know the face and the request */
 	struct admission_result result;

@@ -81,6 +81,8 @@ static int rights_add_purpose(struct service_call *call, char *name,
 		return BM_ENOMEM;
 	rights->purpose = name;
 	rights->senior_rank = purpose->senior_rank;
+	rights->own_reviews = purpose->own_reviews;
+	rights->office_of_one = purpose->office_of_one;
 	out->rights[out->n_rights++] = rights;
 	for (unsigned i = 0; !error && i < RIGHTS_OPERATIONS; i++) {
 		if (purpose->operations >> i & 1)

@@ -120,6 +120,8 @@ static void test_mistakes_are_named(void **state)
 		{"a: {erase_rank: 100}", "from 1 to 99"},
 		{"a: {standing: x, reserve_ids: 0s}", "from 1s"},
 		{"a: {reserve_ids: 1d}", "needs a standing"},
+		{"a: {new_documents: true}", "needs a standing"},
+		{"a: {standing: x, wrong_pictures: ask}", "true or false"},
 		{"a: {retention: 0s}", "retention"},
 		{"a: {target_fmr: 0.5}", "target_fmr"},
 		{"a: {target_fmr: 0.000002}", "raise it above 4e-06"},
@@ -157,6 +159,10 @@ static void test_an_approver_sees_every_change(void **state)
 	check_change("a: {standing: x, erase_rank: 3, reserve_ids: 2d}", "a: {standing: x}",
 		     "gallery a: erasure under a finding from rank 3 -> 0\n"
 		     "gallery a: merged ids reserved for 2d -> 0d\n");
+	check_change("a: {standing: x, wrong_pictures: true}",
+		     "a: {standing: x, new_documents: true}",
+		     "gallery a: officers accept new documents no -> yes\n"
+		     "gallery a: officers set wrong pictures aside yes -> no\n");
 	check_change("a: {target_fmr: 0.001}", "a: {target_fmr: 0.01}",
 		     "gallery a: FMR 0.001 -> 0.01\n");
 	check_change(
