@@ -65,6 +65,7 @@ struct service {
 	struct cameras *cameras;
 	struct case_queue *case_queue;
 	struct case_waits *case_waits;
+	struct conversion *conversion;
 	struct backlog *closing, *renewals, *camera_findings;
 	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
