@@ -189,7 +189,7 @@ struct Biomatch__V1__AwaitCaseResponse; /* biomatch/v1/case_service.pb-c.h */
 
 /*
  * Waits until a case of this endpoint has ended, also through restarts and fail-overs. purpose is
- * that of the call that returned case_id. A gate opens only for the finding SAME. Returns NULL
+ * that of the call that returned case_id. Follow the step in the reply's next. Returns NULL
  * after a failure that is not retryable, or with GRPC_DEADLINE_EXCEEDED after timeout_ms. The reply
  * and the texts of status belong to the service, and last until its next wait.
  *
