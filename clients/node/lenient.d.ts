@@ -16,6 +16,7 @@ type AnyRequest = { [Name in
   | keyof exact.ReviewCaseRequest
   | keyof exact.ListReferralsRequest
   | keyof exact.LiftReferralRequest
+  | keyof exact.UndoCameraRequest
   | keyof exact.SetLookAlikesRequest
   | keyof exact.VerifyRequest
   | keyof exact.CompareRequest
@@ -205,7 +206,10 @@ export type Liveness = Answer<{
   get room(): number; set room(value: any);
   /** Whose verdict counts: "networks" or "camera". */
   get judged_by(): string; set judged_by(value: any);
-  /** Why nothing was judged: "too_close", "no_colour", "no_verdict" or "pack_changed". Otherwise empty. */
+  /**
+   * Why nothing was judged: "too_close", "camera_doubt", "no_colour", "no_verdict" or "pack_changed". Otherwise
+   * empty.
+   */
   get not_judged(): string; set not_judged(value: any);
 }>;
 
@@ -334,6 +338,24 @@ export type Hint = Answer<{
   get texts(): List<HintText>; set texts(value: any);
 }>;
 
+export type NextStep = Answer<{
+  /** What to do. A rehearsed answer has CALL_OFFICER in place of GO_ON, so it opens no gate. */
+  get step(): exact.Step; set step(value: any);
+  /**
+   * What to tell the person: how to do better with CAPTURE_AGAIN, and SEE_OFFICER with CALL_OFFICER. Otherwise
+   * unset.
+   */
+  get hint(): Hint; set hint(value: any);
+  /** The hint in the purpose's first language, ready to show; empty without a hint. */
+  get text(): string; set text(value: any);
+  /** The case to wait for. Set only with WAIT_FOR_CASE. */
+  get case_id(): string; set case_id(value: any);
+  /** With CAPTURE_AGAIN: the most captures that the service will still ask for, at least 1. Otherwise 0. */
+  get attempts_left(): number; set attempts_left(value: any);
+  /** Only in a rehearsal: the step of a real answer, which can be GO_ON. Only a test bench may follow it. */
+  get rehearsed_step(): exact.Step; set rehearsed_step(value: any);
+}>;
+
 export type CaseOpinion = Answer<{
   /** The officer's name. */
   get officer(): string; set officer(value: any);
@@ -378,8 +400,17 @@ export type StandingReferral = Answer<{
    * one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
    */
   get reason(): exact.Reason; set reason(value: any);
-  /** Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. */
+  /**
+   * Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. With
+   * WRITES and FACE: the candidates of the case.
+   */
   get candidates(): List<string>; set candidates(value: any);
+  /** For the service alone: a checksum of the endpoint, if the suspicion was stored without its name. */
+  get endpoint_sum(): exact.Bytes; set endpoint_sum(value: any);
+  /** What it stops. */
+  get stops(): exact.ReferralStops; set stops(value: any);
+  /** The endpoint that sent the capture or the write; empty if an earlier version has stored the referral. */
+  get endpoint(): string; set endpoint(value: any);
 }>;
 
 export type CaseWrite = Answer<{
@@ -433,6 +464,13 @@ export type CaseCapture = Answer<{
   get has_image(): boolean; set has_image(value: any);
   /** Whether its main face does not match the face before it in this case. */
   get face_differs(): boolean; set face_differs(value: any);
+}>;
+
+export type SetAside = Answer<{
+  /** The case's gallery, or one that shares its ids. */
+  get gallery(): string; set gallery(value: any);
+  /** The encounter. */
+  get encounter_id(): string; set encounter_id(value: any);
 }>;
 
 export type Case = Answer<{
@@ -498,7 +536,7 @@ export type Case = Answer<{
    * means that the photograph shows the applicant and nobody else.
    */
   get is_application(): boolean; set is_application(value: any);
-  /** Whether that photograph is stored with it. */
+  /** Whether that photograph is stored with it. In another case of Enrol, it is the document's picture. */
   get has_photograph(): boolean; set has_photograph(value: any);
   /** For the service alone: which face it was, so that it is recognised when it comes again. Set for a write. */
   get face(): exact.Bytes; set face(value: any);
@@ -506,7 +544,7 @@ export type Case = Answer<{
   get question(): exact.CaseQuestion; set question(value: any);
   /** That question in English. */
   get question_text(): string; set question_text(value: any);
-  /** The findings that answer it. */
+  /** The findings that answer it, as far as the policy allows them. */
   get findings(): List<exact.CaseFinding>; set findings(value: any);
   /** How many further captures have joined the case. */
   get joined(): number; set joined(value: any);
@@ -572,6 +610,29 @@ export type Case = Answer<{
    * show.
    */
   get overtaken(): boolean; set overtaken(value: any);
+  /**
+   * True if a write has opened the case, but no verdict can store it: the case is about another subject or
+   * gallery.
+   */
+  get write_not_kept(): boolean; set write_not_kept(value: any);
+  /** For the service alone: the latest requests that it shows, so that a repeated one is recognised. */
+  get requests(): exact.Bytes; set requests(value: any);
+  /** For the service alone: the counts of attempts on an applicant's photograph, which a verdict resets. */
+  get attempts(): exact.Bytes; set attempts(value: any);
+  /**
+   * Earlier cases in which an officer has found DIFFERENT at a gate, and which still refer the subject. Show their
+   * captures (CASE_PICTURE_EARLIER) before the verdict. Set only under the gallery's `findings_about: face`.
+   */
+  get earlier_case_ids(): List<string>; set earlier_case_ids(value: any);
+  /**
+   * With `earlier_case_ids`: whether SAME ends those referrals for this person. That needs a face that matches the
+   * one on file, and none of the refused ones.
+   */
+  get same_frees_holder(): boolean; set same_frees_holder(value: any);
+  /** The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back. */
+  get set_aside(): List<SetAside>; set set_aside(value: any);
+  /** The subject's other ids, from findings of NEW_DOCUMENT. */
+  get linked_ids(): List<string>; set linked_ids(value: any);
 }>;
 
 export type AwaitCaseResponse = Answer<{
@@ -588,6 +649,11 @@ export type AwaitCaseResponse = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. Only an answer with a finding leaves one. */
   receipt: any;
+  /**
+   * What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a further
+   * case. It is never CAPTURE_AGAIN.
+   */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type ListCasesResponse = Answer<{
@@ -620,7 +686,7 @@ export type GetCaseResponse = Answer<{
    * the stored pictures of the subjects.
    */
   get image(): Image; set image(value: any);
-  /** Of an application: the photograph that was brought, under the same conditions. */
+  /** The photograph that was brought, or the document's picture, under the same conditions. */
   get photograph(): Image; set photograph(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
@@ -698,6 +764,19 @@ export type LiftReferralResponse = Answer<{
   receipt: any;
 }>;
 
+export type UndoCameraResponse = Answer<{
+  /** The suspicions that have ended. */
+  get suspicions(): number; set suspicions(value: any);
+  /** The cases that have closed. */
+  get cases(): number; set cases(value: any);
+  /** The endpoint's undecided cases of that period that an officer still has to decide. */
+  get cases_left(): number; set cases_left(value: any);
+  /** Empty after the last page. A page may count nothing and not be the last. */
+  get next_page_token(): string; set next_page_token(value: any);
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
 export type SetLookAlikesResponse = Answer<{
   /** The entry that this call left in the audit log. */
   receipt: any;
@@ -745,6 +824,8 @@ export type VerifyResponse = Answer<{
   receipt: any;
   /** With `return_template`: the probe as it was compared, its frames fused. Unset if nothing was compared. */
   probe_template: any;
+  /** What the endpoint does now. */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type CompareResponse = Answer<{
@@ -782,6 +863,8 @@ export type CompareResponse = Answer<{
   probe_template: any;
   /** The same for the reference. */
   reference_template: any;
+  /** What the endpoint does now. Unset if this message is a part of another answer. */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type DocumentRemark = Answer<{
@@ -813,6 +896,8 @@ export type VerifyDocumentResponse = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /** What the endpoint does now. It is CALL_OFFICER unless the document is authentic. */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type Candidate = Answer<{
@@ -855,6 +940,11 @@ export type IdentifyResponse = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /**
+   * What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to a search
+   * for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
+   */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type IdentifySubjectResponse = Answer<{
@@ -1058,6 +1148,11 @@ export type EnrolResponse = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /**
+   * What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a reason;
+   * that request must still be sent again.
+   */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type BulkEnrolError = Answer<{
@@ -1364,6 +1459,11 @@ export type Passage = Answer<{
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry of this answer in the audit log. */
   receipt: any;
+  /**
+   * What the lane does when this person is at its gate. With CAPTURE_AGAIN it keeps sending frames. Only a better
+   * picture brings a new answer, so the lane calls an officer if none comes.
+   */
+  get next(): NextStep; set next(value: any);
 }>;
 
 export type WalkResponse = Answer<{
@@ -2153,6 +2253,10 @@ export type PurposeRights = Answer<{
   get galleries(): List<string>; set galleries(value: any);
   /** Its `senior_rank`; 0 if it has none. */
   get senior_rank(): number; set senior_rank(value: any);
+  /** Whether it lets officers change a finding that they gave alone. */
+  get own_reviews(): boolean; set own_reviews(value: any);
+  /** Whether it declares an office of one, whose officer needs no second officer and no senior. */
+  get office_of_one(): boolean; set office_of_one(value: any);
 }>;
 
 export type ListRightsResponse = Answer<{
@@ -2392,6 +2496,7 @@ export interface Answers {
   ReviewCase: ByLevel<never, ReviewCaseResponse, any>;
   ListReferrals: ByLevel<never, ListReferralsResponse, any>;
   LiftReferral: ByLevel<never, LiftReferralResponse, any>;
+  UndoCamera: ByLevel<never, UndoCameraResponse, any>;
   SetLookAlikes: ByLevel<never, SetLookAlikesResponse, any>;
   Verify: ByLevel<never, VerifyResponse, any>;
   Compare: ByLevel<never, CompareResponse, any>;
@@ -2522,7 +2627,8 @@ export interface Methods {
   DecideCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.DecideCaseRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral and
-   * the error rates follow the new finding.
+   * the error rates follow the new finding. Under `own_reviews`, officers may also change a finding that they gave
+   * alone, except ATTACK.
    */
   ReviewCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ReviewCaseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ReviewCase'] & Own>;
   ReviewCase<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
@@ -2535,6 +2641,14 @@ export interface Methods {
   LiftReferral<Own = unknown, Extra extends never[] = any>(request: Fields<exact.LiftReferralRequest, Extra>, options?: exact.CallOptions): Promise<Answers['LiftReferral'] & Own>;
   LiftReferral<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   LiftReferral<Own = unknown, Extra extends never[] = any>(request: Fields<exact.LiftReferralRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /**
+   * Undoes what a faulty camera has caused in a period, for a senior: its suspicions end, and its undecided cases
+   * close. Officers' findings and other endpoints' suspicions stay. Call it again with `next_page_token` until
+   * that is empty. It can be repeated safely.
+   */
+  UndoCamera<Own = unknown, Extra extends never[] = any>(request: Fields<exact.UndoCameraRequest, Extra>, options?: exact.CallOptions): Promise<Answers['UndoCamera'] & Own>;
+  UndoCamera<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  UndoCamera<Own = unknown, Extra extends never[] = any>(request: Fields<exact.UndoCameraRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT in the case of a
    * duplicate stores the same. If duplicates need two officers, only their finding lets a look-alike pass the

@@ -253,6 +253,18 @@ export type HintKind =
   | 'HINT_KIND_OTHER_PHOTOGRAPH'
   | 'HINT_KIND_SEE_OFFICER';
 
+/**
+ * What a gate, kiosk or counter does after an answer. An unset or unknown step means CALL_OFFICER. So does a
+ * call that has failed after the client's repeats, as for a torn picture: an error has no step. To keep one torn
+ * picture from stopping a traveller, send several frames.
+ */
+export type Step =
+  | 'STEP_UNSPECIFIED'
+  | 'STEP_GO_ON'
+  | 'STEP_CAPTURE_AGAIN'
+  | 'STEP_WAIT_FOR_CASE'
+  | 'STEP_CALL_OFFICER';
+
 /** Where a case stands. */
 export type CaseState =
   | 'CASE_STATE_UNSPECIFIED'
@@ -270,7 +282,9 @@ export type CaseFinding =
   | 'CASE_FINDING_UNDECIDED'
   | 'CASE_FINDING_ENROL'
   | 'CASE_FINDING_TURNED_AWAY'
-  | 'CASE_FINDING_ATTACK';
+  | 'CASE_FINDING_ATTACK'
+  | 'CASE_FINDING_NEW_DOCUMENT'
+  | 'CASE_FINDING_FILE_WRONG';
 
 /** What the officer is asked. */
 export type CaseQuestion =
@@ -281,6 +295,16 @@ export type CaseQuestion =
   | 'CASE_QUESTION_DUPLICATE'
   | 'CASE_QUESTION_FURTHER_FACE'
   | 'CASE_QUESTION_APPLICATION';
+
+/** What a standing referral stops. */
+export type ReferralStops =
+  | 'REFERRAL_STOPS_UNSPECIFIED'
+  | 'REFERRAL_STOPS_MATCHES'
+  | 'REFERRAL_STOPS_ENROLMENT'
+  | 'REFERRAL_STOPS_OTHER_FACES'
+  | 'REFERRAL_STOPS_WRITES'
+  | 'REFERRAL_STOPS_FACE'
+  | 'REFERRAL_STOPS_FACE_AT_GATES';
 
 /** Which write has opened a case. */
 export type WriteKind =
@@ -304,7 +328,8 @@ export type CasePicture =
   | 'CASE_PICTURE_UNSPECIFIED'
   | 'CASE_PICTURE_CAPTURE'
   | 'CASE_PICTURE_PHOTOGRAPH'
-  | 'CASE_PICTURE_ON_FILE';
+  | 'CASE_PICTURE_ON_FILE'
+  | 'CASE_PICTURE_EARLIER';
 
 /** Ages in full years, for error rates. */
 export type AgeGroup =
@@ -569,7 +594,10 @@ export interface RehearsalInput {
   /** How long the answer is held back, at most 60,000 milliseconds. */
   delay_ms?: number | null | undefined;
   delayMs?: number | null | undefined;
-  /** The hint of a REFER; unset for the usual one of its reason. */
+  /**
+   * The hint of a REFER; unset for the usual one of its reason. SEE_OFFICER, or a verdict, makes a REFER or
+   * NO_MATCH the traveller's last try.
+   */
   hint?: HintKind | null | undefined;
   /** The subject that a search finds; empty for "rehearsal". */
   subject_id?: string | null | undefined;
@@ -601,7 +629,7 @@ export interface CandidateFindingInput {
   /** The candidate. */
   subject_id?: string | null | undefined;
   subjectId?: string | null | undefined;
-  /** SAME, DIFFERENT or UNDECIDED. */
+  /** One of the case's `findings`. */
   finding?: CaseFinding | null | undefined;
 }
 
@@ -694,6 +722,9 @@ export interface GetCasePictureRequest {
   forDisplay?: boolean | null | undefined;
   /** For CAPTURE: the `number` of one of the case's `captures`; 0 for the latest face. */
   capture?: number | null | undefined;
+  /** For EARLIER: one of the case's `earlier_case_ids`; empty for the first. */
+  earlier_case_id?: string | null | undefined;
+  earlierCaseId?: string | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -813,8 +844,8 @@ export interface DecideCaseRequest {
   /** Why, 500 bytes at most. */
   note?: string | null | undefined;
   /**
-   * Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one is,
-   * DIFFERENT if all are, and otherwise UNDECIDED.
+   * Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one is, else
+   * UNDECIDED if one is, else NEW_DOCUMENT if one is, and otherwise DIFFERENT.
    */
   candidates?: readonly CandidateFindingInput[] | null | undefined;
   /**
@@ -882,6 +913,36 @@ export interface LiftReferralRequest {
   /** The subject. If no finding refers them, the call fails with REFERRAL_UNKNOWN. */
   subject_id?: string | null | undefined;
   subjectId?: string | null | undefined;
+  /** From FinishSignIn, if the officer has signed in with the provider. */
+  session?: string | null | undefined;
+}
+
+/** Names a faulty camera, and the period of its fault. */
+export interface UndoCameraRequest {
+  /** The purpose under which the caller asks; it must allow `cases`. Only its galleries count. */
+  purpose?: string | null | undefined;
+  /**
+   * Names this write, up to 64 bytes; each page needs its own. Without it, a repeated call counts only what is
+   * left.
+   */
+  request_id?: string | null | undefined;
+  requestId?: string | null | undefined;
+  /** The camera's endpoint, as in its certificate: biomatch://DEPLOYMENT/SITE/CLASS/NUMBER. */
+  endpoint?: string | null | undefined;
+  /** The officer, as in ClaimCase. */
+  officer?: string | null | undefined;
+  /** The officer's rank, as in ClaimCase. */
+  rank?: number | null | undefined;
+  /** When the fault began; required. */
+  since?: TimestampInput | null | undefined;
+  /** When it ended; unset for now. */
+  before?: TimestampInput | null | undefined;
+  /** True for a preview, which changes nothing. */
+  dry_run?: boolean | null | undefined;
+  dryRun?: boolean | null | undefined;
+  /** From the previous response, for the next page. */
+  page_token?: string | null | undefined;
+  pageToken?: string | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -2453,7 +2514,10 @@ export interface Liveness {
   room: number;
   /** Whose verdict counts: "networks" or "camera". */
   judged_by: string;
-  /** Why nothing was judged: "too_close", "no_colour", "no_verdict" or "pack_changed". Otherwise empty. */
+  /**
+   * Why nothing was judged: "too_close", "camera_doubt", "no_colour", "no_verdict" or "pack_changed". Otherwise
+   * empty.
+   */
   not_judged: string;
 }
 
@@ -2591,6 +2655,25 @@ export interface Hint {
   texts: HintText[];
 }
 
+/** The next step, with all that the endpoint needs to take it. */
+export interface NextStep {
+  /** What to do. A rehearsed answer has CALL_OFFICER in place of GO_ON, so it opens no gate. */
+  step: Step;
+  /**
+   * What to tell the person: how to do better with CAPTURE_AGAIN, and SEE_OFFICER with CALL_OFFICER. Otherwise
+   * unset.
+   */
+  hint: Hint | null;
+  /** The hint in the purpose's first language, ready to show; empty without a hint. */
+  text: string;
+  /** The case to wait for. Set only with WAIT_FOR_CASE. */
+  case_id: string;
+  /** With CAPTURE_AGAIN: the most captures that the service will still ask for, at least 1. Otherwise 0. */
+  attempts_left: number;
+  /** Only in a rehearsal: the step of a real answer, which can be GO_ON. Only a test bench may follow it. */
+  rehearsed_step: Step;
+}
+
 /** What one officer found in a case. */
 export interface CaseOpinion {
   /** The officer's name. */
@@ -2613,7 +2696,7 @@ export interface CaseOpinion {
   is_review: boolean;
 }
 
-/** A finding or a suspicion that refers a subject at every endpoint, with the reason EARLIER_FINDING. */
+/** Something that stops a person at every endpoint: a finding, a suspicion, an undecided write or a reservation. */
 export interface StandingReferral {
   /** The gallery. */
   gallery: string;
@@ -2637,8 +2720,17 @@ export interface StandingReferral {
    * one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
    */
   reason: Reason;
-  /** Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. */
+  /**
+   * Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. With
+   * WRITES and FACE: the candidates of the case.
+   */
   candidates: string[];
+  /** For the service alone: a checksum of the endpoint, if the suspicion was stored without its name. */
+  endpoint_sum: Bytes;
+  /** What it stops. */
+  stops: ReferralStops;
+  /** The endpoint that sent the capture or the write; empty if an earlier version has stored the referral. */
+  endpoint: string;
 }
 
 /** The write that a case keeps. The final verdict applies or drops it, so nobody sends it again. */
@@ -2694,6 +2786,14 @@ export interface CaseCapture {
   has_image: boolean;
   /** Whether its main face does not match the face before it in this case. */
   face_differs: boolean;
+}
+
+/** An encounter of a case's subject that showed somebody else, and is inactive now. */
+export interface SetAside {
+  /** The case's gallery, or one that shares its ids. */
+  gallery: string;
+  /** The encounter. */
+  encounter_id: string;
 }
 
 /** A decision that an officer makes. */
@@ -2760,7 +2860,7 @@ export interface Case {
    * means that the photograph shows the applicant and nobody else.
    */
   is_application: boolean;
-  /** Whether that photograph is stored with it. */
+  /** Whether that photograph is stored with it. In another case of Enrol, it is the document's picture. */
   has_photograph: boolean;
   /** For the service alone: which face it was, so that it is recognised when it comes again. Set for a write. */
   face: Bytes;
@@ -2768,7 +2868,7 @@ export interface Case {
   question: CaseQuestion;
   /** That question in English. */
   question_text: string;
-  /** The findings that answer it. */
+  /** The findings that answer it, as far as the policy allows them. */
   findings: CaseFinding[];
   /** How many further captures have joined the case. */
   joined: number;
@@ -2834,9 +2934,32 @@ export interface Case {
    * show.
    */
   overtaken: boolean;
+  /**
+   * True if a write has opened the case, but no verdict can store it: the case is about another subject or
+   * gallery.
+   */
+  write_not_kept: boolean;
+  /** For the service alone: the latest requests that it shows, so that a repeated one is recognised. */
+  requests: Bytes;
+  /** For the service alone: the counts of attempts on an applicant's photograph, which a verdict resets. */
+  attempts: Bytes;
+  /**
+   * Earlier cases in which an officer has found DIFFERENT at a gate, and which still refer the subject. Show their
+   * captures (CASE_PICTURE_EARLIER) before the verdict. Set only under the gallery's `findings_about: face`.
+   */
+  earlier_case_ids: string[];
+  /**
+   * With `earlier_case_ids`: whether SAME ends those referrals for this person. That needs a face that matches the
+   * one on file, and none of the refused ones.
+   */
+  same_frees_holder: boolean;
+  /** The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back. */
+  set_aside: SetAside[];
+  /** The subject's other ids, from findings of NEW_DOCUMENT. */
+  linked_ids: string[];
 }
 
-/** Where the case stands. A gate opens only for DECIDED with SAME. */
+/** Where the case stands. An endpoint follows `next`. */
 export interface AwaitCaseResponse {
   /**
    * OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in this
@@ -2851,6 +2974,11 @@ export interface AwaitCaseResponse {
   rehearsed: boolean;
   /** The entry that this call left in the audit log. Only an answer with a finding leaves one. */
   receipt: Receipt | null;
+  /**
+   * What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a further
+   * case. It is never CAPTURE_AGAIN.
+   */
+  next: NextStep | null;
 }
 
 /** A page of cases. */
@@ -2885,7 +3013,7 @@ export interface GetCaseResponse {
    * the stored pictures of the subjects.
    */
   image: Image | null;
-  /** Of an application: the photograph that was brought, under the same conditions. */
+  /** The photograph that was brought, or the document's picture, under the same conditions. */
   photograph: Image | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
@@ -2972,6 +3100,20 @@ export interface LiftReferralResponse {
   receipt: Receipt | null;
 }
 
+/** What one page has undone or, with `dry_run`, would undo. */
+export interface UndoCameraResponse {
+  /** The suspicions that have ended. */
+  suspicions: number;
+  /** The cases that have closed. */
+  cases: number;
+  /** The endpoint's undecided cases of that period that an officer still has to decide. */
+  cases_left: number;
+  /** Empty after the last page. A page may count nothing and not be the last. */
+  next_page_token: string;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
 /** The finding is stored, or forgotten. */
 export interface SetLookAlikesResponse {
   /** The entry that this call left in the audit log. */
@@ -3021,6 +3163,8 @@ export interface VerifyResponse {
   receipt: Receipt | null;
   /** With `return_template`: the probe as it was compared, its frames fused. Unset if nothing was compared. */
   probe_template: Template | null;
+  /** What the endpoint does now. */
+  next: NextStep | null;
 }
 
 /** The decision on two captures. */
@@ -3059,6 +3203,8 @@ export interface CompareResponse {
   probe_template: Template | null;
   /** The same for the reference. */
   reference_template: Template | null;
+  /** What the endpoint does now. Unset if this message is a part of another answer. */
+  next: NextStep | null;
 }
 
 /** A finding, and the check that it belongs to. */
@@ -3099,6 +3245,8 @@ export interface VerifyDocumentResponse {
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /** What the endpoint does now. It is CALL_OFFICER unless the document is authentic. */
+  next: NextStep | null;
 }
 
 /** A subject found by a search, at its best encounter. */
@@ -3143,6 +3291,11 @@ export interface IdentifyResponse {
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /**
+   * What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to a search
+   * for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
+   */
+  next: NextStep | null;
 }
 
 /** The result of a search with what is stored. */
@@ -3361,6 +3514,11 @@ export interface EnrolResponse {
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /**
+   * What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a reason;
+   * that request must still be sent again.
+   */
+  next: NextStep | null;
 }
 
 /** Why a face was not stored: what Enrol would have failed with. */
@@ -3692,6 +3850,11 @@ export interface Passage {
   rehearsed: boolean;
   /** The entry of this answer in the audit log. */
   receipt: Receipt | null;
+  /**
+   * What the lane does when this person is at its gate. With CAPTURE_AGAIN it keeps sending frames. Only a better
+   * picture brings a new answer, so the lane calls an officer if none comes.
+   */
+  next: NextStep | null;
 }
 
 /** News about a frame or a passage. They need not come in the order of the frames. */
@@ -4564,6 +4727,10 @@ export interface PurposeRights {
   galleries: string[];
   /** Its `senior_rank`; 0 if it has none. */
   senior_rank: number;
+  /** Whether it lets officers change a finding that they gave alone. */
+  own_reviews: boolean;
+  /** Whether it declares an office of one, whose officer needs no second officer and no senior. */
+  office_of_one: boolean;
 }
 
 /** What the endpoint may do. */
@@ -4843,13 +5010,20 @@ export interface Calls {
   DecideCase(request: DecideCaseRequest, options?: CallOptions): Promise<DecideCaseResponse>;
   /**
    * Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral and
-   * the error rates follow the new finding.
+   * the error rates follow the new finding. Under `own_reviews`, officers may also change a finding that they gave
+   * alone, except ATTACK.
    */
   ReviewCase(request: ReviewCaseRequest, options?: CallOptions): Promise<ReviewCaseResponse>;
   /** Lists the subjects whom a finding refers at every gate. */
   ListReferrals(request: ListReferralsRequest, options?: CallOptions): Promise<ListReferralsResponse>;
   /** Ends a subject's standing referrals, for a senior. The findings stay. */
   LiftReferral(request: LiftReferralRequest, options?: CallOptions): Promise<LiftReferralResponse>;
+  /**
+   * Undoes what a faulty camera has caused in a period, for a senior: its suspicions end, and its undecided cases
+   * close. Officers' findings and other endpoints' suspicions stay. Call it again with `next_page_token` until
+   * that is empty. It can be repeated safely.
+   */
+  UndoCamera(request: UndoCameraRequest, options?: CallOptions): Promise<UndoCameraResponse>;
   /**
    * Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT in the case of a
    * duplicate stores the same. If duplicates need two officers, only their finding lets a look-alike pass the

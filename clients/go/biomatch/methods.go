@@ -247,7 +247,8 @@ func (c *Client) DecideCase(ctx context.Context, request *v1.DecideCaseRequest) 
 }
 
 // ReviewCase is a call of CaseService. Confirms or reverses a decision, for a senior who had no part in it.
-// Look-alikes, the standing referral and the error rates follow the new finding.
+// Look-alikes, the standing referral and the error rates follow the new finding. Under `own_reviews`, officers may
+// also change a finding that they gave alone, except ATTACK.
 func (c *Client) ReviewCase(ctx context.Context, request *v1.ReviewCaseRequest) (*v1.ReviewCaseResponse, error) {
 	return unary[v1.ReviewCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "ReviewCase"}, request)
 }
@@ -260,6 +261,13 @@ func (c *Client) ListReferrals(ctx context.Context, request *v1.ListReferralsReq
 // LiftReferral is a call of CaseService. Ends a subject's standing referrals, for a senior. The findings stay.
 func (c *Client) LiftReferral(ctx context.Context, request *v1.LiftReferralRequest) (*v1.LiftReferralResponse, error) {
 	return unary[v1.LiftReferralResponse](ctx, c, method{"biomatch.v1.CaseService", "LiftReferral"}, request)
+}
+
+// UndoCamera is a call of CaseService. Undoes what a faulty camera has caused in a period, for a senior: its
+// suspicions end, and its undecided cases close. Officers' findings and other endpoints' suspicions stay. Call it
+// again with `next_page_token` until that is empty. It can be repeated safely.
+func (c *Client) UndoCamera(ctx context.Context, request *v1.UndoCameraRequest) (*v1.UndoCameraResponse, error) {
+	return unary[v1.UndoCameraResponse](ctx, c, method{"biomatch.v1.CaseService", "UndoCamera"}, request)
 }
 
 // SetLookAlikes is a call of CaseService. Stores that two subjects look alike and are different people, or

@@ -68,6 +68,7 @@ class Calls:
         find_face: _checks.Lenient[bool | None] = ...,
         for_display: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[int | None] = ...,
+        earlier_case_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.GetCasePictureResponse:
         """Returns one picture of a case, with its date and the position of the face."""
@@ -164,7 +165,8 @@ class Calls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.ReviewCaseResponse:
         """Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral
-        and the error rates follow the new finding."""
+        and the error rates follow the new finding. Under `own_reviews`, officers may also change a finding that
+        they gave alone, except ATTACK."""
 
     def ListReferrals(
         self,
@@ -191,6 +193,25 @@ class Calls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.LiftReferralResponse:
         """Ends a subject's standing referrals, for a senior. The findings stay."""
+
+    def UndoCamera(
+        self,
+        request: _checks.Lenient[_case_service.UndoCameraRequest | _types.UndoCameraRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        officer: _checks.Lenient[str | None] = ...,
+        rank: _checks.Lenient[int | None] = ...,
+        since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        dry_run: _checks.Lenient[bool | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> _case_service.UndoCameraResponse:
+        """Undoes what a faulty camera has caused in a period, for a senior: its suspicions end, and its undecided
+        cases close. Officers' findings and other endpoints' suspicions stay. Call it again with `next_page_token`
+        until that is empty. It can be repeated safely."""
 
     def SetLookAlikes(
         self,
@@ -1178,6 +1199,7 @@ class AsyncCalls:
         find_face: _checks.Lenient[bool | None] = ...,
         for_display: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[int | None] = ...,
+        earlier_case_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.GetCasePictureResponse:
         """Returns one picture of a case, with its date and the position of the face."""
@@ -1274,7 +1296,8 @@ class AsyncCalls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.ReviewCaseResponse:
         """Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral
-        and the error rates follow the new finding."""
+        and the error rates follow the new finding. Under `own_reviews`, officers may also change a finding that
+        they gave alone, except ATTACK."""
 
     async def ListReferrals(
         self,
@@ -1301,6 +1324,25 @@ class AsyncCalls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.LiftReferralResponse:
         """Ends a subject's standing referrals, for a senior. The findings stay."""
+
+    async def UndoCamera(
+        self,
+        request: _checks.Lenient[_case_service.UndoCameraRequest | _types.UndoCameraRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        officer: _checks.Lenient[str | None] = ...,
+        rank: _checks.Lenient[int | None] = ...,
+        since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        dry_run: _checks.Lenient[bool | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> _case_service.UndoCameraResponse:
+        """Undoes what a faulty camera has caused in a period, for a senior: its suspicions end, and its undecided
+        cases close. Officers' findings and other endpoints' suspicions stay. Call it again with `next_page_token`
+        until that is empty. It can be repeated safely."""
 
     async def SetLookAlikes(
         self,

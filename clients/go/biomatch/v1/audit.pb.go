@@ -490,11 +490,12 @@ type AuditEntry struct {
 	Inputs [][]byte `protobuf:"bytes,11,rep,name=inputs,proto3" json:"inputs,omitempty"`
 	// MATCH, NO_MATCH, REFER; CREATED, DUPLICATE, NOT_STORED; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or INACTIVE, as an encounter is from then on;
 	// UNDECIDED for a search of Walk that did not end its passage; REHEARSED for whatever a rehearsal answered;
-	// DRY_RUN for an Expect that changed nothing;
+	// DRY_RUN for an Expect or UndoCamera that changed nothing;
 	// DENIED where policy refused; REFUSED where the stored data did not allow it; FAILED if a call about a
 	// subject had an unusable request or picture; DONE for everything else.
 	Outcome string `protobuf:"bytes,12,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	// Why it was referred, denied or refused; the names of Reason and of ErrorInfo.reason.
+	// Why it was referred, denied or refused; the names of Reason and of ErrorInfo.reason. Of UndoCamera: the
+	// camera's endpoint, and the start and end of the period.
 	Reasons []string `protobuf:"bytes,13,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	// The model that compared, as "pack/version".
 	Model string `protobuf:"bytes,14,opt,name=model,proto3" json:"model,omitempty"`

@@ -1580,6 +1580,7 @@ class SubjectExport(_protobuf.Message, _checks.Base):
     ENTRIES_MOVED_BEFORE_FIELD_NUMBER: _t.ClassVar[int]
     FORMER_PSEUDONYM_FIELD_NUMBER: _t.ClassVar[int]
     REFERRALS_FIELD_NUMBER: _t.ClassVar[int]
+    LINKED_IDS_FIELD_NUMBER: _t.ClassVar[int]
     format: str
     """"biomatch-subject-1"."""
     gallery: str
@@ -1634,6 +1635,9 @@ class SubjectExport(_protobuf.Message, _checks.Base):
     @property
     def referrals(self) -> _protobuf.Messages[_case_service.StandingReferral]:
         """The findings that refer the subject at every gate."""
+    @property
+    def linked_ids(self) -> _protobuf.Messages[_case_service.LinkedIds]:
+        """The findings that the subject has a further document, without its id."""
     def __init__(
         self,
         *,
@@ -1657,9 +1661,10 @@ class SubjectExport(_protobuf.Message, _checks.Base):
         entries_moved_before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         former_pseudonym: _checks.Lenient[bytes | None] = ...,
         referrals: _checks.Lenient[_t.Iterable[_case_service.StandingReferral | _types.StandingReferralDict] | None] = ...,
+        linked_ids: _checks.Lenient[_t.Iterable[_case_service.LinkedIds | _types.LinkedIdsDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["made_at", "renewal", "entries_moved_before"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["format", "gallery", "subject_id", "made_at", "approved_by", "exported_by", "model", "dimension", "encounters", "pseudonym", "audit_entries", "images", "cases", "expected", "look_alikes", "renewal", "entries_moved", "entries_moved_before", "former_pseudonym", "referrals"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["format", "gallery", "subject_id", "made_at", "approved_by", "exported_by", "model", "dimension", "encounters", "pseudonym", "audit_entries", "images", "cases", "expected", "look_alikes", "renewal", "entries_moved", "entries_moved_before", "former_pseudonym", "referrals", "linked_ids"]]) -> None: ...
 
 class KeptImage(_protobuf.Message, _checks.Base):
     """A stored picture of an encounter."""

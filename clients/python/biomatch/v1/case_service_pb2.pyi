@@ -27,8 +27,8 @@ CASE_STATE_EXPIRED: CaseState
 """Nobody decided it in time. An officer can still claim and decide it, if it has a `write` or
 `refer_seconds`."""
 CASE_STATE_CLOSED: CaseState
-"""Nobody has to decide it any more, because the subject has since passed at some gate. It opens no gate: the
-person who waits may be somebody else."""
+"""Nobody has to decide it any more, because the subject has since passed at some gate, or after UndoCamera.
+It opens no gate: the person who waits may be somebody else."""
 
 class CaseFinding(_protobuf.Enum[_types.CaseFindingName]):
     """What an officer decides."""
@@ -39,10 +39,12 @@ class CaseFinding(_protobuf.Enum[_types.CaseFindingName]):
     CASE_FINDING_ENROL: _t.ClassVar[CaseFinding]
     CASE_FINDING_TURNED_AWAY: _t.ClassVar[CaseFinding]
     CASE_FINDING_ATTACK: _t.ClassVar[CaseFinding]
+    CASE_FINDING_NEW_DOCUMENT: _t.ClassVar[CaseFinding]
+    CASE_FINDING_FILE_WRONG: _t.ClassVar[CaseFinding]
 
 CASE_FINDING_UNSPECIFIED: CaseFinding
 CASE_FINDING_SAME: CaseFinding
-"""Both are the same person."""
+"""Both are the same person. Of a duplicate, it means a second identity."""
 CASE_FINDING_DIFFERENT: CaseFinding
 """They are different people."""
 CASE_FINDING_UNDECIDED: CaseFinding
@@ -53,6 +55,12 @@ CASE_FINDING_TURNED_AWAY: CaseFinding
 """Nobody was on file to compare with, and the person was turned away."""
 CASE_FINDING_ATTACK: CaseFinding
 """The capture shows a print, a screen or a mask, or was replayed. Only for cases of Verify."""
+CASE_FINDING_NEW_DOCUMENT: CaseFinding
+"""Of a duplicate: the same person, with a further genuine document. The write is applied, and the two ids
+share their standing. The gallery needs `new_documents`."""
+CASE_FINDING_FILE_WRONG: CaseFinding
+"""Of an enrolment: this is the id's holder, and the picture on file shows somebody else. That picture is set
+aside, and the write is applied. It takes two officers, and the gallery needs `wrong_pictures`."""
 
 class CaseQuestion(_protobuf.Enum[_types.CaseQuestionName]):
     """What the officer is asked."""
@@ -78,6 +86,31 @@ CASE_QUESTION_FURTHER_FACE: CaseQuestion
 is the candidate's."""
 CASE_QUESTION_APPLICATION: CaseQuestion
 """Does the photograph show the applicant and nobody else?"""
+
+class ReferralStops(_protobuf.Enum[_types.ReferralStopsName]):
+    """What a standing referral stops."""
+    REFERRAL_STOPS_UNSPECIFIED: _t.ClassVar[ReferralStops]
+    REFERRAL_STOPS_MATCHES: _t.ClassVar[ReferralStops]
+    REFERRAL_STOPS_ENROLMENT: _t.ClassVar[ReferralStops]
+    REFERRAL_STOPS_OTHER_FACES: _t.ClassVar[ReferralStops]
+    REFERRAL_STOPS_WRITES: _t.ClassVar[ReferralStops]
+    REFERRAL_STOPS_FACE: _t.ClassVar[ReferralStops]
+    REFERRAL_STOPS_FACE_AT_GATES: _t.ClassVar[ReferralStops]
+
+REFERRAL_STOPS_UNSPECIFIED: ReferralStops
+"""Only from a service before 1.4.0, or in its exports."""
+REFERRAL_STOPS_MATCHES: ReferralStops
+"""Every match with the subject, and every write of a face to the id."""
+REFERRAL_STOPS_ENROLMENT: ReferralStops
+"""Every enrolment of the id, which is barred as a confirmed duplicate."""
+REFERRAL_STOPS_OTHER_FACES: ReferralStops
+"""Writes of any face but the former holder's. The id is reserved after a merge or a move."""
+REFERRAL_STOPS_WRITES: ReferralStops
+"""Writes to the id, until a verdict allows one. The holder still passes gates."""
+REFERRAL_STOPS_FACE: ReferralStops
+"""Writes of the one face or photograph that an officer has refused."""
+REFERRAL_STOPS_FACE_AT_GATES: ReferralStops
+"""Matches of the one face that an officer has refused. A later SAME has freed the holder."""
 
 class WriteKind(_protobuf.Enum[_types.WriteKindName]):
     """Which write has opened a case."""
@@ -124,15 +157,19 @@ class CasePicture(_protobuf.Enum[_types.CasePictureName]):
     CASE_PICTURE_CAPTURE: _t.ClassVar[CasePicture]
     CASE_PICTURE_PHOTOGRAPH: _t.ClassVar[CasePicture]
     CASE_PICTURE_ON_FILE: _t.ClassVar[CasePicture]
+    CASE_PICTURE_EARLIER: _t.ClassVar[CasePicture]
 
 CASE_PICTURE_UNSPECIFIED: CasePicture
 CASE_PICTURE_CAPTURE: CasePicture
 """The picture of a capture, by default of the latest face. The caller must have claimed the case."""
 CASE_PICTURE_PHOTOGRAPH: CasePicture
-"""The photograph that an applicant brought. The caller must have claimed the case."""
+"""The photograph that an applicant brought, or the document's picture. The caller must have claimed the
+case."""
 CASE_PICTURE_ON_FILE: CasePicture
 """The latest stored picture of a person whom the case names. The purpose needs `pictures_on_file` or the
 operation `image`."""
+CASE_PICTURE_EARLIER: CasePicture
+"""The refused capture of one of the case's `earlier_case_ids`. The caller must have claimed this case."""
 
 class CaseOpinion(_protobuf.Message, _checks.Base):
     """What one officer found in a case."""
@@ -188,7 +225,7 @@ class CandidateFinding(_protobuf.Message, _checks.Base):
     subject_id: str
     """The candidate."""
     finding: CaseFinding
-    """SAME, DIFFERENT or UNDECIDED."""
+    """One of the case's `findings`."""
     def __init__(
         self,
         *,
@@ -199,7 +236,8 @@ class CandidateFinding(_protobuf.Message, _checks.Base):
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "finding"]]) -> None: ...
 
 class StandingReferral(_protobuf.Message, _checks.Base):
-    """A finding or a suspicion that refers a subject at every endpoint, with the reason EARLIER_FINDING."""
+    """Something that stops a person at every endpoint: a finding, a suspicion, an undecided write or a
+    reservation."""
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -210,6 +248,9 @@ class StandingReferral(_protobuf.Message, _checks.Base):
     UNTIL_FIELD_NUMBER: _t.ClassVar[int]
     REASON_FIELD_NUMBER: _t.ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_SUM_FIELD_NUMBER: _t.ClassVar[int]
+    STOPS_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
     gallery: str
     """The gallery."""
     subject_id: str
@@ -235,7 +276,14 @@ class StandingReferral(_protobuf.Message, _checks.Base):
     to get it."""
     @property
     def candidates(self) -> _protobuf.Scalars[str]:
-        """Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery."""
+        """Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery.
+        With WRITES and FACE: the candidates of the case."""
+    endpoint_sum: bytes
+    """For the service alone: a checksum of the endpoint, if the suspicion was stored without its name."""
+    stops: ReferralStops
+    """What it stops."""
+    endpoint: str
+    """The endpoint that sent the capture or the write; empty if an earlier version has stored the referral."""
     def __init__(
         self,
         *,
@@ -249,9 +297,12 @@ class StandingReferral(_protobuf.Message, _checks.Base):
         until: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         reason: _checks.Lenient[_common.Reason | _types.ReasonName | None] = ...,
         candidates: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        endpoint_sum: _checks.Lenient[bytes | None] = ...,
+        stops: _checks.Lenient[ReferralStops | _types.ReferralStopsName | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["since", "until"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "case_id", "finding", "officer", "rank", "since", "until", "reason", "candidates"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "case_id", "finding", "officer", "rank", "since", "until", "reason", "candidates", "endpoint_sum", "stops", "endpoint"]]) -> None: ...
 
 class CaseWrite(_protobuf.Message, _checks.Base):
     """The write that a case keeps. The final verdict applies or drops it, so nobody sends it again."""
@@ -364,6 +415,23 @@ class CaseCapture(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["taken_at", "raw"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["number", "taken_at", "endpoint", "decision", "reason", "band", "raw", "width", "height", "faces", "has_image", "face_differs"]]) -> None: ...
 
+class SetAside(_protobuf.Message, _checks.Base):
+    """An encounter of a case's subject that showed somebody else, and is inactive now."""
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    gallery: str
+    """The case's gallery, or one that shares its ids."""
+    encounter_id: str
+    """The encounter."""
+    def __init__(
+        self,
+        *,
+        gallery: _checks.Lenient[str | None] = ...,
+        encounter_id: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "encounter_id"]]) -> None: ...
+
 class Case(_protobuf.Message, _checks.Base):
     """A decision that an officer makes."""
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -415,6 +483,13 @@ class Case(_protobuf.Message, _checks.Base):
     PASSED_AT_FIELD_NUMBER: _t.ClassVar[int]
     PASSED_ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
     OVERTAKEN_FIELD_NUMBER: _t.ClassVar[int]
+    WRITE_NOT_KEPT_FIELD_NUMBER: _t.ClassVar[int]
+    REQUESTS_FIELD_NUMBER: _t.ClassVar[int]
+    ATTEMPTS_FIELD_NUMBER: _t.ClassVar[int]
+    EARLIER_CASE_IDS_FIELD_NUMBER: _t.ClassVar[int]
+    SAME_FREES_HOLDER_FIELD_NUMBER: _t.ClassVar[int]
+    SET_ASIDE_FIELD_NUMBER: _t.ClassVar[int]
+    LINKED_IDS_FIELD_NUMBER: _t.ClassVar[int]
     case_id: str
     """Its id, as in the answer that opened it."""
     state: CaseState
@@ -474,7 +549,7 @@ class Case(_protobuf.Message, _checks.Base):
     """Whether it is about an application: a live capture, and a photograph that the applicant brought. SAME then
     means that the photograph shows the applicant and nobody else."""
     has_photograph: bool
-    """Whether that photograph is stored with it."""
+    """Whether that photograph is stored with it. In another case of Enrol, it is the document's picture."""
     face: bytes
     """For the service alone: which face it was, so that it is recognised when it comes again. Set for a write."""
     question: CaseQuestion
@@ -483,7 +558,7 @@ class Case(_protobuf.Message, _checks.Base):
     """That question in English."""
     @property
     def findings(self) -> _protobuf.Scalars[CaseFinding]:
-        """The findings that answer it."""
+        """The findings that answer it, as far as the policy allows them."""
     joined: int
     """How many further captures have joined the case."""
     changed: bool
@@ -542,6 +617,27 @@ class Case(_protobuf.Message, _checks.Base):
     overtaken: bool
     """True if the verdict opens no gate any more, because the gate has since sent a capture that the case does
     not show."""
+    write_not_kept: bool
+    """True if a write has opened the case, but no verdict can store it: the case is about another subject or
+    gallery."""
+    requests: bytes
+    """For the service alone: the latest requests that it shows, so that a repeated one is recognised."""
+    attempts: bytes
+    """For the service alone: the counts of attempts on an applicant's photograph, which a verdict resets."""
+    @property
+    def earlier_case_ids(self) -> _protobuf.Scalars[str]:
+        """Earlier cases in which an officer has found DIFFERENT at a gate, and which still refer the subject. Show
+        their captures (CASE_PICTURE_EARLIER) before the verdict. Set only under the gallery's `findings_about:
+        face`."""
+    same_frees_holder: bool
+    """With `earlier_case_ids`: whether SAME ends those referrals for this person. That needs a face that matches
+    the one on file, and none of the refused ones."""
+    @property
+    def set_aside(self) -> _protobuf.Messages[SetAside]:
+        """The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back."""
+    @property
+    def linked_ids(self) -> _protobuf.Scalars[str]:
+        """The subject's other ids, from findings of NEW_DOCUMENT."""
     def __init__(
         self,
         *,
@@ -594,9 +690,16 @@ class Case(_protobuf.Message, _checks.Base):
         passed_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         passed_endpoint: _checks.Lenient[str | None] = ...,
         overtaken: _checks.Lenient[bool | None] = ...,
+        write_not_kept: _checks.Lenient[bool | None] = ...,
+        requests: _checks.Lenient[bytes | None] = ...,
+        attempts: _checks.Lenient[bytes | None] = ...,
+        earlier_case_ids: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        same_frees_holder: _checks.Lenient[bool | None] = ...,
+        set_aside: _checks.Lenient[_t.Iterable[SetAside | _types.SetAsideDict] | None] = ...,
+        linked_ids: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral", "write", "joined_at", "offered_at", "passed_at"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken", "write_not_kept", "requests", "attempts", "earlier_case_ids", "same_frees_holder", "set_aside", "linked_ids"]]) -> None: ...
 
 class AwaitCaseRequest(_protobuf.Message, _checks.Base):
     """Asks for the verdict in a case."""
@@ -626,12 +729,13 @@ class AwaitCaseRequest(_protobuf.Message, _checks.Base):
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "case_id", "known_state", "wait_ms"]]) -> None: ...
 
 class AwaitCaseResponse(_protobuf.Message, _checks.Base):
-    """Where the case stands. A gate opens only for DECIDED with SAME."""
+    """Where the case stands. An endpoint follows `next`."""
     STATE_FIELD_NUMBER: _t.ClassVar[int]
     FINDING_FIELD_NUMBER: _t.ClassVar[int]
     WRITE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     state: CaseState
     """OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in
     this gate: the traveller has changed gates, or another face has come after the verdict."""
@@ -645,6 +749,10 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log. Only an answer with a finding leaves one."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a
+        further case. It is never CAPTURE_AGAIN."""
     def __init__(
         self,
         *,
@@ -653,9 +761,10 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
         write: _checks.Lenient[CaseWrite | _types.CaseWriteDict | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["write", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["state", "finding", "write", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["write", "receipt", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["state", "finding", "write", "rehearsed", "receipt", "next"]]) -> None: ...
 
 class ListCasesRequest(_protobuf.Message, _checks.Base):
     """Asks for cases."""
@@ -793,7 +902,7 @@ class GetCaseResponse(_protobuf.Message, _checks.Base):
         returns the stored pictures of the subjects."""
     @property
     def photograph(self) -> _common.Image:
-        """Of an application: the photograph that was brought, under the same conditions."""
+        """The photograph that was brought, or the document's picture, under the same conditions."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -817,6 +926,7 @@ class GetCasePictureRequest(_protobuf.Message, _checks.Base):
     FIND_FACE_FIELD_NUMBER: _t.ClassVar[int]
     FOR_DISPLAY_FIELD_NUMBER: _t.ClassVar[int]
     CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
+    EARLIER_CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
@@ -833,6 +943,8 @@ class GetCasePictureRequest(_protobuf.Message, _checks.Base):
     1,600 pixels a side. The report then refers to that JPEG."""
     capture: int
     """For CAPTURE: the `number` of one of the case's `captures`; 0 for the latest face."""
+    earlier_case_id: str
+    """For EARLIER: one of the case's `earlier_case_ids`; empty for the first."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -845,10 +957,11 @@ class GetCasePictureRequest(_protobuf.Message, _checks.Base):
         find_face: _checks.Lenient[bool | None] = ...,
         for_display: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[int | None] = ...,
+        earlier_case_id: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "case_id", "picture", "subject_id", "find_face", "for_display", "capture", "session"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "case_id", "picture", "subject_id", "find_face", "for_display", "capture", "earlier_case_id", "session"]]) -> None: ...
 
 class GetCasePictureResponse(_protobuf.Message, _checks.Base):
     """The picture. If none is stored, the call fails with NOT_FOUND and the reason IMAGE_NOT_KEPT."""
@@ -1145,7 +1258,7 @@ class DecideCaseRequest(_protobuf.Message, _checks.Base):
     @property
     def candidates(self) -> _protobuf.Messages[CandidateFinding]:
         """Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one is,
-        DIFFERENT if all are, and otherwise UNDECIDED."""
+        else UNDECIDED if one is, else NEW_DOCUMENT if one is, and otherwise DIFFERENT."""
     revision: int
     """The case's `revision` that the officer has seen; 0 for the one that the last claim returned. If the case
     has another one by now, the call fails with CASE_CHANGED."""
@@ -1361,6 +1474,88 @@ class LiftReferralResponse(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> None: ...
 
+class UndoCameraRequest(_protobuf.Message, _checks.Base):
+    """Names a faulty camera, and the period of its fault."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    OFFICER_FIELD_NUMBER: _t.ClassVar[int]
+    RANK_FIELD_NUMBER: _t.ClassVar[int]
+    SINCE_FIELD_NUMBER: _t.ClassVar[int]
+    BEFORE_FIELD_NUMBER: _t.ClassVar[int]
+    DRY_RUN_FIELD_NUMBER: _t.ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    SESSION_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks; it must allow `cases`. Only its galleries count."""
+    request_id: str
+    """Names this write, up to 64 bytes; each page needs its own. Without it, a repeated call counts only what is
+    left."""
+    endpoint: str
+    """The camera's endpoint, as in its certificate: biomatch://DEPLOYMENT/SITE/CLASS/NUMBER."""
+    officer: str
+    """The officer, as in ClaimCase."""
+    rank: int
+    """The officer's rank, as in ClaimCase."""
+    @property
+    def since(self) -> _protobuf.Timestamp:
+        """When the fault began; required."""
+    @property
+    def before(self) -> _protobuf.Timestamp:
+        """When it ended; unset for now."""
+    dry_run: bool
+    """True for a preview, which changes nothing."""
+    page_token: str
+    """From the previous response, for the next page."""
+    session: str
+    """From FinishSignIn, if the officer has signed in with the provider."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+        endpoint: _checks.Lenient[str | None] = ...,
+        officer: _checks.Lenient[str | None] = ...,
+        rank: _checks.Lenient[int | None] = ...,
+        since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        dry_run: _checks.Lenient[bool | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["since", "before"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "endpoint", "officer", "rank", "since", "before", "dry_run", "page_token", "session"]]) -> None: ...
+
+class UndoCameraResponse(_protobuf.Message, _checks.Base):
+    """What one page has undone or, with `dry_run`, would undo."""
+    SUSPICIONS_FIELD_NUMBER: _t.ClassVar[int]
+    CASES_FIELD_NUMBER: _t.ClassVar[int]
+    CASES_LEFT_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    suspicions: int
+    """The suspicions that have ended."""
+    cases: int
+    """The cases that have closed."""
+    cases_left: int
+    """The endpoint's undecided cases of that period that an officer still has to decide."""
+    next_page_token: str
+    """Empty after the last page. A page may count nothing and not be the last."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        suspicions: _checks.Lenient[int | None] = ...,
+        cases: _checks.Lenient[int | None] = ...,
+        cases_left: _checks.Lenient[int | None] = ...,
+        next_page_token: _checks.Lenient[str | None] = ...,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["suspicions", "cases", "cases_left", "next_page_token", "receipt"]]) -> None: ...
+
 class LookAlikes(_protobuf.Message, _checks.Base):
     """An officer's finding that two subjects are different people."""
     OFFICER_FIELD_NUMBER: _t.ClassVar[int]
@@ -1382,6 +1577,33 @@ class LookAlikes(_protobuf.Message, _checks.Base):
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["decided_at"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["officer", "decided_at", "case_id"]]) -> None: ...
+
+class LinkedIds(_protobuf.Message, _checks.Base):
+    """The finding that two ids belong to one person, who has a document for each."""
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
+    CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
+    DECIDED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    subject_id: str
+    """The id of the new document."""
+    @property
+    def candidates(self) -> _protobuf.Scalars[str]:
+        """The other id, as the only entry."""
+    case_id: str
+    """The case in which it was found."""
+    @property
+    def decided_at(self) -> _protobuf.Timestamp:
+        """When it was found."""
+    def __init__(
+        self,
+        *,
+        subject_id: _checks.Lenient[str | None] = ...,
+        candidates: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        case_id: _checks.Lenient[str | None] = ...,
+        decided_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["decided_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "candidates", "case_id", "decided_at"]]) -> None: ...
 
 class SetLookAlikesRequest(_protobuf.Message, _checks.Base):
     """Names two subjects who look alike."""

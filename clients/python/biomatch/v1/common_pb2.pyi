@@ -153,7 +153,8 @@ CAMERA_VERDICT_UNSPECIFIED: CameraVerdict
 CAMERA_VERDICT_LIVE: CameraVerdict
 """No attack. This counts only if the estate says that the endpoint's camera judges liveness."""
 CAMERA_VERDICT_FAILED: CameraVerdict
-"""The camera failed to assess the capture."""
+"""The camera could not assess the capture, or doubts it. Under `pad: refer` or `reject`, the picture is not
+compared, and the answer asks for another capture."""
 CAMERA_VERDICT_ATTACK: CameraVerdict
 """An attack. The capture passes under no purpose."""
 
@@ -304,6 +305,29 @@ HINT_KIND_OTHER_PHOTOGRAPH: HintKind
 """Use another photograph."""
 HINT_KIND_SEE_OFFICER: HintKind
 """Go to an officer: another picture will not help."""
+
+class Step(_protobuf.Enum[_types.StepName]):
+    """What a gate, kiosk or counter does after an answer. An unset or unknown step means CALL_OFFICER. So does a
+    call that has failed after the client's repeats, as for a torn picture: an error has no step. To keep one
+    torn picture from stopping a traveller, send several frames."""
+    STEP_UNSPECIFIED: _t.ClassVar[Step]
+    STEP_GO_ON: _t.ClassVar[Step]
+    STEP_CAPTURE_AGAIN: _t.ClassVar[Step]
+    STEP_WAIT_FOR_CASE: _t.ClassVar[Step]
+    STEP_CALL_OFFICER: _t.ClassVar[Step]
+
+STEP_UNSPECIFIED: Step
+"""Call an officer. A service of release 1.3.0 or older names no step."""
+STEP_GO_ON: Step
+"""Open the gate, or continue the transaction."""
+STEP_CAPTURE_AGAIN: Step
+"""Show the hint, and call again with a new capture, a new request_id, and the same subject and document. The
+hint OTHER_PHOTOGRAPH asks for another document or photograph. The service counts the captures, and names
+another step for the third at the latest."""
+STEP_WAIT_FOR_CASE: Step
+"""Keep the traveller there, call AwaitCase with the case_id, and follow the step of its answer."""
+STEP_CALL_OFFICER: Step
+"""Stay shut, and hand the traveller over to an officer."""
 
 class Image(_protobuf.Message, _checks.Base):
     """A picture of a face: JPEG, PNG, JPEG 2000, WebP, HEIF (HEIC), AVIF, TIFF, BMP or GIF, or the whole face
@@ -606,7 +630,8 @@ class Liveness(_protobuf.Message, _checks.Base):
     judged_by: str
     """Whose verdict counts: "networks" or "camera"."""
     not_judged: str
-    """Why nothing was judged: "too_close", "no_colour", "no_verdict" or "pack_changed". Otherwise empty."""
+    """Why nothing was judged: "too_close", "camera_doubt", "no_colour", "no_verdict" or "pack_changed".
+    Otherwise empty."""
     def __init__(
         self,
         *,
@@ -853,6 +878,41 @@ class Hint(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["kind", "texts"]]) -> None: ...
 
+class NextStep(_protobuf.Message, _checks.Base):
+    """The next step, with all that the endpoint needs to take it."""
+    STEP_FIELD_NUMBER: _t.ClassVar[int]
+    HINT_FIELD_NUMBER: _t.ClassVar[int]
+    TEXT_FIELD_NUMBER: _t.ClassVar[int]
+    CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ATTEMPTS_LEFT_FIELD_NUMBER: _t.ClassVar[int]
+    REHEARSED_STEP_FIELD_NUMBER: _t.ClassVar[int]
+    step: Step
+    """What to do. A rehearsed answer has CALL_OFFICER in place of GO_ON, so it opens no gate."""
+    @property
+    def hint(self) -> Hint:
+        """What to tell the person: how to do better with CAPTURE_AGAIN, and SEE_OFFICER with CALL_OFFICER. Otherwise
+        unset."""
+    text: str
+    """The hint in the purpose's first language, ready to show; empty without a hint."""
+    case_id: str
+    """The case to wait for. Set only with WAIT_FOR_CASE."""
+    attempts_left: int
+    """With CAPTURE_AGAIN: the most captures that the service will still ask for, at least 1. Otherwise 0."""
+    rehearsed_step: Step
+    """Only in a rehearsal: the step of a real answer, which can be GO_ON. Only a test bench may follow it."""
+    def __init__(
+        self,
+        *,
+        step: _checks.Lenient[Step | _types.StepName | None] = ...,
+        hint: _checks.Lenient[Hint | _types.HintDict | None] = ...,
+        text: _checks.Lenient[str | None] = ...,
+        case_id: _checks.Lenient[str | None] = ...,
+        attempts_left: _checks.Lenient[int | None] = ...,
+        rehearsed_step: _checks.Lenient[Step | _types.StepName | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["hint"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["step", "hint", "text", "case_id", "attempts_left", "rehearsed_step"]]) -> None: ...
+
 class Rehearsal(_protobuf.Message, _checks.Base):
     """The answer that a purpose with `rehearsal` is to give. No picture is looked at, and nothing is stored or
     counted."""
@@ -876,7 +936,8 @@ class Rehearsal(_protobuf.Message, _checks.Base):
     delay_ms: int
     """How long the answer is held back, at most 60,000 milliseconds."""
     hint: HintKind
-    """The hint of a REFER; unset for the usual one of its reason."""
+    """The hint of a REFER; unset for the usual one of its reason. SEE_OFFICER, or a verdict, makes a REFER or
+    NO_MATCH the traveller's last try."""
     subject_id: str
     """The subject that a search finds; empty for "rehearsal"."""
     renew: bool

@@ -214,6 +214,7 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     NOT_STORED_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     outcome: EnrolOutcome
     """CREATED, DUPLICATE or REFER."""
     reason: _common.Reason
@@ -266,6 +267,10 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a
+        reason; that request must still be sent again."""
     def __init__(
         self,
         *,
@@ -289,9 +294,10 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
         not_stored: _checks.Lenient[bool | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "capture", "comparison", "document", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "capture", "comparison", "document", "receipt", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt", "next"]]) -> None: ...
 
 class BulkEnrolRequest(_protobuf.Message, _checks.Base):
     """One face to store. The fields are those of EnrolRequest."""

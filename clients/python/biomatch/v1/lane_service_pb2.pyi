@@ -328,6 +328,7 @@ class Passage(_protobuf.Message, _checks.Base):
     REPLACES_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     passage: int
     """Its number in this stream, from 1."""
     decision: _common.Decision
@@ -365,6 +366,10 @@ class Passage(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry of this answer in the audit log."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What the lane does when this person is at its gate. With CAPTURE_AGAIN it keeps sending frames. Only a
+        better picture brings a new answer, so the lane calls an officer if none comes."""
     def __init__(
         self,
         *,
@@ -383,9 +388,10 @@ class Passage(_protobuf.Message, _checks.Base):
         replaces: _checks.Lenient[int | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["known", "hint", "box", "basis", "error", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["passage", "decision", "reason", "known", "hint", "camera", "frame", "box", "faces_used", "elapsed_ms", "basis", "error", "replaces", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["known", "hint", "box", "basis", "error", "receipt", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["passage", "decision", "reason", "known", "hint", "camera", "frame", "box", "faces_used", "elapsed_ms", "basis", "error", "replaces", "rehearsed", "receipt", "next"]]) -> None: ...
 
 class WalkResponse(_protobuf.Message, _checks.Base):
     """News about a frame or a passage. They need not come in the order of the frames."""

@@ -243,6 +243,7 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     PROBE_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH, NO_MATCH or REFER."""
     reason: _common.Reason
@@ -285,6 +286,9 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
     @property
     def probe_template(self) -> _common.Template:
         """With `return_template`: the probe as it was compared, its frames fused. Unset if nothing was compared."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What the endpoint does now."""
     def __init__(
         self,
         *,
@@ -304,9 +308,10 @@ class VerifyResponse(_protobuf.Message, _checks.Base):
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
         probe_template: _checks.Lenient[_common.Template | _types.TemplateDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "times", "hint", "receipt", "probe_template"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "band", "encounter_id", "raw", "basis", "probe", "times", "retry_after_ms", "case_id", "hint", "renew", "attempt_case_id", "rehearsed", "receipt", "probe_template"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "times", "hint", "receipt", "probe_template", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "band", "encounter_id", "raw", "basis", "probe", "times", "retry_after_ms", "case_id", "hint", "renew", "attempt_case_id", "rehearsed", "receipt", "probe_template", "next"]]) -> None: ...
 
 class CompareRequest(_protobuf.Message, _checks.Base):
     """Asks whether two captures show the same person."""
@@ -369,6 +374,7 @@ class CompareResponse(_protobuf.Message, _checks.Base):
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     PROBE_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
     REFERENCE_TEMPLATE_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH, NO_MATCH or REFER."""
     reason: _common.Reason
@@ -412,6 +418,9 @@ class CompareResponse(_protobuf.Message, _checks.Base):
     @property
     def reference_template(self) -> _common.Template:
         """The same for the reference."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What the endpoint does now. Unset if this message is a part of another answer."""
     def __init__(
         self,
         *,
@@ -432,9 +441,10 @@ class CompareResponse(_protobuf.Message, _checks.Base):
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
         probe_template: _checks.Lenient[_common.Template | _types.TemplateDict | None] = ...,
         reference_template: _checks.Lenient[_common.Template | _types.TemplateDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "reference", "times", "hint", "receipt", "probe_template", "reference_template"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "reason_is_reference", "band", "raw", "basis", "probe", "reference", "times", "retry_after_ms", "hint", "renew", "case_id", "rehearsed", "receipt", "probe_template", "reference_template"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["raw", "basis", "probe", "reference", "times", "hint", "receipt", "probe_template", "reference_template", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "reason_is_reference", "band", "raw", "basis", "probe", "reference", "times", "retry_after_ms", "hint", "renew", "case_id", "rehearsed", "receipt", "probe_template", "reference_template", "next"]]) -> None: ...
 
 class VerifyDocumentRequest(_protobuf.Message, _checks.Base):
     """Asks whether the probe shows the person of an electronic passport, and whether the passport is authentic."""
@@ -538,6 +548,7 @@ class VerifyDocumentResponse(_protobuf.Message, _checks.Base):
     FACE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def document(self) -> DocumentVerdict:
         """Whether the document is authentic."""
@@ -549,6 +560,9 @@ class VerifyDocumentResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What the endpoint does now. It is CALL_OFFICER unless the document is authentic."""
     def __init__(
         self,
         *,
@@ -556,9 +570,10 @@ class VerifyDocumentResponse(_protobuf.Message, _checks.Base):
         face: _checks.Lenient[CompareResponse | _types.CompareResponseDict | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["document", "face", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["document", "face", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["document", "face", "receipt", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["document", "face", "rehearsed", "receipt", "next"]]) -> None: ...
 
 class IdentifyFilter(_protobuf.Message, _checks.Base):
     """Narrows an identification. An empty list or an unset time does not narrow."""
@@ -679,6 +694,7 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
     HINT_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH if there is a candidate, NO_MATCH if there is none, REFER if the search could not be made, or a
     subject outside it fits better than the first candidate."""
@@ -707,6 +723,10 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def next(self) -> _common.NextStep:
+        """What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to a
+        search for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol."""
     def __init__(
         self,
         *,
@@ -720,9 +740,10 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
         hint: _checks.Lenient[_common.Hint | _types.HintDict | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "candidates", "basis", "probe", "times", "retry_after_ms", "hint", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "receipt", "next"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "candidates", "basis", "probe", "times", "retry_after_ms", "hint", "rehearsed", "receipt", "next"]]) -> None: ...
 
 class IdentifySubjectRequest(_protobuf.Message, _checks.Base):
     """Asks who else looks like a subject."""

@@ -155,6 +155,8 @@ class PurposeRights(_protobuf.Message, _checks.Base):
     OPERATIONS_FIELD_NUMBER: _t.ClassVar[int]
     GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     SENIOR_RANK_FIELD_NUMBER: _t.ClassVar[int]
+    OWN_REVIEWS_FIELD_NUMBER: _t.ClassVar[int]
+    OFFICE_OF_ONE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose."""
     @property
@@ -165,6 +167,10 @@ class PurposeRights(_protobuf.Message, _checks.Base):
         """The galleries that exist and that it may use, sorted."""
     senior_rank: int
     """Its `senior_rank`; 0 if it has none."""
+    own_reviews: bool
+    """Whether it lets officers change a finding that they gave alone."""
+    office_of_one: bool
+    """Whether it declares an office of one, whose officer needs no second officer and no senior."""
     def __init__(
         self,
         *,
@@ -172,9 +178,11 @@ class PurposeRights(_protobuf.Message, _checks.Base):
         operations: _checks.Lenient[_t.Iterable[str] | None] = ...,
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         senior_rank: _checks.Lenient[int | None] = ...,
+        own_reviews: _checks.Lenient[bool | None] = ...,
+        office_of_one: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "operations", "galleries", "senior_rank"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "operations", "galleries", "senior_rank", "own_reviews", "office_of_one"]]) -> None: ...
 
 class ListRightsResponse(_protobuf.Message, _checks.Base):
     """What the endpoint may do."""

@@ -260,6 +260,14 @@ HintKindName = _t.Literal[
     "HINT_KIND_SEE_OFFICER",
 ]
 
+StepName = _t.Literal[
+    "STEP_UNSPECIFIED",
+    "STEP_GO_ON",
+    "STEP_CAPTURE_AGAIN",
+    "STEP_WAIT_FOR_CASE",
+    "STEP_CALL_OFFICER",
+]
+
 CaseStateName = _t.Literal[
     "CASE_STATE_UNSPECIFIED",
     "CASE_STATE_OPEN",
@@ -277,6 +285,8 @@ CaseFindingName = _t.Literal[
     "CASE_FINDING_ENROL",
     "CASE_FINDING_TURNED_AWAY",
     "CASE_FINDING_ATTACK",
+    "CASE_FINDING_NEW_DOCUMENT",
+    "CASE_FINDING_FILE_WRONG",
 ]
 
 CaseQuestionName = _t.Literal[
@@ -287,6 +297,16 @@ CaseQuestionName = _t.Literal[
     "CASE_QUESTION_DUPLICATE",
     "CASE_QUESTION_FURTHER_FACE",
     "CASE_QUESTION_APPLICATION",
+]
+
+ReferralStopsName = _t.Literal[
+    "REFERRAL_STOPS_UNSPECIFIED",
+    "REFERRAL_STOPS_MATCHES",
+    "REFERRAL_STOPS_ENROLMENT",
+    "REFERRAL_STOPS_OTHER_FACES",
+    "REFERRAL_STOPS_WRITES",
+    "REFERRAL_STOPS_FACE",
+    "REFERRAL_STOPS_FACE_AT_GATES",
 ]
 
 WriteKindName = _t.Literal[
@@ -311,6 +331,7 @@ CasePictureName = _t.Literal[
     "CASE_PICTURE_CAPTURE",
     "CASE_PICTURE_PHOTOGRAPH",
     "CASE_PICTURE_ON_FILE",
+    "CASE_PICTURE_EARLIER",
 ]
 
 AgeGroupName = _t.Literal[
@@ -597,6 +618,15 @@ HintDict = _t.TypedDict("HintDict", {
     "texts": "_checks.Lenient[_t.Iterable[_common.HintText | HintTextDict] | None]",
 }, total=False)
 
+NextStepDict = _t.TypedDict("NextStepDict", {
+    "step": "_checks.Lenient[_common.Step | StepName | None]",
+    "hint": "_checks.Lenient[_common.Hint | HintDict | None]",
+    "text": "_checks.Lenient[str | None]",
+    "case_id": "_checks.Lenient[str | None]",
+    "attempts_left": "_checks.Lenient[int | None]",
+    "rehearsed_step": "_checks.Lenient[_common.Step | StepName | None]",
+}, total=False)
+
 RehearsalDict = _t.TypedDict("RehearsalDict", {
     "decision": "_checks.Lenient[_common.Decision | DecisionName | None]",
     "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
@@ -638,6 +668,9 @@ StandingReferralDict = _t.TypedDict("StandingReferralDict", {
     "until": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
     "candidates": "_checks.Lenient[_t.Iterable[str] | None]",
+    "endpoint_sum": "_checks.Lenient[bytes | None]",
+    "stops": "_checks.Lenient[_case_service.ReferralStops | ReferralStopsName | None]",
+    "endpoint": "_checks.Lenient[str | None]",
 }, total=False)
 
 CaseWriteDict = _t.TypedDict("CaseWriteDict", {
@@ -666,6 +699,11 @@ CaseCaptureDict = _t.TypedDict("CaseCaptureDict", {
     "faces": "_checks.Lenient[_t.Iterable[_common.Box | BoxDict] | None]",
     "has_image": "_checks.Lenient[bool | None]",
     "face_differs": "_checks.Lenient[bool | None]",
+}, total=False)
+
+SetAsideDict = _t.TypedDict("SetAsideDict", {
+    "gallery": "_checks.Lenient[str | None]",
+    "encounter_id": "_checks.Lenient[str | None]",
 }, total=False)
 
 CaseDict = _t.TypedDict("CaseDict", {
@@ -718,6 +756,13 @@ CaseDict = _t.TypedDict("CaseDict", {
     "passed_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "passed_endpoint": "_checks.Lenient[str | None]",
     "overtaken": "_checks.Lenient[bool | None]",
+    "write_not_kept": "_checks.Lenient[bool | None]",
+    "requests": "_checks.Lenient[bytes | None]",
+    "attempts": "_checks.Lenient[bytes | None]",
+    "earlier_case_ids": "_checks.Lenient[_t.Iterable[str] | None]",
+    "same_frees_holder": "_checks.Lenient[bool | None]",
+    "set_aside": "_checks.Lenient[_t.Iterable[_case_service.SetAside | SetAsideDict] | None]",
+    "linked_ids": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -733,6 +778,7 @@ AwaitCaseResponseDict = _t.TypedDict("AwaitCaseResponseDict", {
     "write": "_checks.Lenient[_case_service.CaseWrite | CaseWriteDict | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 ListCasesRequestDict = _t.TypedDict("ListCasesRequestDict", {
@@ -780,6 +826,7 @@ GetCasePictureRequestDict = _t.TypedDict("GetCasePictureRequestDict", {
     "find_face": "_checks.Lenient[bool | None]",
     "for_display": "_checks.Lenient[bool | None]",
     "capture": "_checks.Lenient[int | None]",
+    "earlier_case_id": "_checks.Lenient[str | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
@@ -916,10 +963,38 @@ LiftReferralResponseDict = _t.TypedDict("LiftReferralResponseDict", {
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
+UndoCameraRequestDict = _t.TypedDict("UndoCameraRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "request_id": "_checks.Lenient[str | None]",
+    "endpoint": "_checks.Lenient[str | None]",
+    "officer": "_checks.Lenient[str | None]",
+    "rank": "_checks.Lenient[int | None]",
+    "since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "before": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "dry_run": "_checks.Lenient[bool | None]",
+    "page_token": "_checks.Lenient[str | None]",
+    "session": "_checks.Lenient[str | None]",
+}, total=False)
+
+UndoCameraResponseDict = _t.TypedDict("UndoCameraResponseDict", {
+    "suspicions": "_checks.Lenient[int | None]",
+    "cases": "_checks.Lenient[int | None]",
+    "cases_left": "_checks.Lenient[int | None]",
+    "next_page_token": "_checks.Lenient[str | None]",
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
 LookAlikesDict = _t.TypedDict("LookAlikesDict", {
     "officer": "_checks.Lenient[str | None]",
     "decided_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "case_id": "_checks.Lenient[str | None]",
+}, total=False)
+
+LinkedIdsDict = _t.TypedDict("LinkedIdsDict", {
+    "subject_id": "_checks.Lenient[str | None]",
+    "candidates": "_checks.Lenient[_t.Iterable[str] | None]",
+    "case_id": "_checks.Lenient[str | None]",
+    "decided_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
 }, total=False)
 
 SetLookAlikesRequestDict = _t.TypedDict("SetLookAlikesRequestDict", {
@@ -976,6 +1051,7 @@ VerifyResponseDict = _t.TypedDict("VerifyResponseDict", {
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
     "probe_template": "_checks.Lenient[_common.Template | TemplateDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 CompareRequestDict = _t.TypedDict("CompareRequestDict", {
@@ -1006,6 +1082,7 @@ CompareResponseDict = _t.TypedDict("CompareResponseDict", {
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
     "probe_template": "_checks.Lenient[_common.Template | TemplateDict | None]",
     "reference_template": "_checks.Lenient[_common.Template | TemplateDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 VerifyDocumentRequestDict = _t.TypedDict("VerifyDocumentRequestDict", {
@@ -1037,6 +1114,7 @@ VerifyDocumentResponseDict = _t.TypedDict("VerifyDocumentResponseDict", {
     "face": "_checks.Lenient[_matching_service.CompareResponse | CompareResponseDict | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 IdentifyFilterDict = _t.TypedDict("IdentifyFilterDict", {
@@ -1076,6 +1154,7 @@ IdentifyResponseDict = _t.TypedDict("IdentifyResponseDict", {
     "hint": "_checks.Lenient[_common.Hint | HintDict | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 IdentifySubjectRequestDict = _t.TypedDict("IdentifySubjectRequestDict", {
@@ -1232,6 +1311,7 @@ EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
     "not_stored": "_checks.Lenient[bool | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 BulkEnrolRequestDict = _t.TypedDict("BulkEnrolRequestDict", {
@@ -1571,6 +1651,7 @@ PassageDict = _t.TypedDict("PassageDict", {
     "replaces": "_checks.Lenient[int | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
 }, total=False)
 
 WalkResponseDict = _t.TypedDict("WalkResponseDict", {
@@ -1986,6 +2067,7 @@ SubjectExportDict = _t.TypedDict("SubjectExportDict", {
     "entries_moved_before": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "former_pseudonym": "_checks.Lenient[bytes | None]",
     "referrals": "_checks.Lenient[_t.Iterable[_case_service.StandingReferral | StandingReferralDict] | None]",
+    "linked_ids": "_checks.Lenient[_t.Iterable[_case_service.LinkedIds | LinkedIdsDict] | None]",
 }, total=False)
 
 KeptImageDict = _t.TypedDict("KeptImageDict", {
@@ -2475,6 +2557,8 @@ PurposeRightsDict = _t.TypedDict("PurposeRightsDict", {
     "operations": "_checks.Lenient[_t.Iterable[str] | None]",
     "galleries": "_checks.Lenient[_t.Iterable[str] | None]",
     "senior_rank": "_checks.Lenient[int | None]",
+    "own_reviews": "_checks.Lenient[bool | None]",
+    "office_of_one": "_checks.Lenient[bool | None]",
 }, total=False)
 
 ListRightsResponseDict = _t.TypedDict("ListRightsResponseDict", {

@@ -92,6 +92,8 @@ import biomatch.v1.CaseServiceOuterClass.ReviewCaseRequest;
 import biomatch.v1.CaseServiceOuterClass.ReviewCaseResponse;
 import biomatch.v1.CaseServiceOuterClass.SetLookAlikesRequest;
 import biomatch.v1.CaseServiceOuterClass.SetLookAlikesResponse;
+import biomatch.v1.CaseServiceOuterClass.UndoCameraRequest;
+import biomatch.v1.CaseServiceOuterClass.UndoCameraResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.BulkEnrolRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.BulkEnrolResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.CheckSubjectsRequest;
@@ -429,7 +431,9 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the
-   * standing referral and the error rates follow the new finding.
+   * standing referral and the error rates follow the new finding. Under
+   * <code>own_reviews</code>, officers may also change a finding that they gave alone, except
+   * ATTACK.
    */
   public ReviewCaseResponse reviewCase(ReviewCaseRequest request) {
     return Tasks.await(reviewCaseAsync(request));
@@ -500,6 +504,34 @@ public abstract sealed class Calls permits Client {
     var request = LiftReferralRequest.newBuilder();
     fields.accept(request);
     return liftReferralAsync(request.build());
+  }
+
+  /**
+   * Undoes what a faulty camera has caused in a period, for a senior: its suspicions end, and
+   * its undecided cases close. Officers' findings and other endpoints' suspicions stay. Call it
+   * again with <code>next_page_token</code> until that is empty. It can be repeated safely.
+   */
+  public UndoCameraResponse undoCamera(UndoCameraRequest request) {
+    return Tasks.await(undoCameraAsync(request));
+  }
+
+  /** Calls {@link #undoCamera(UndoCameraRequest)} with the fields that a lambda sets. */
+  public UndoCameraResponse undoCamera(Consumer<UndoCameraRequest.Builder> fields) {
+    var request = UndoCameraRequest.newBuilder();
+    fields.accept(request);
+    return undoCamera(request.build());
+  }
+
+  /** Begins {@link #undoCamera(UndoCameraRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<UndoCameraResponse> undoCameraAsync(UndoCameraRequest request) {
+    return call("biomatch.v1.CaseService/UndoCamera", request, UndoCameraResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #undoCameraAsync(UndoCameraRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<UndoCameraResponse> undoCameraAsync(Consumer<UndoCameraRequest.Builder> fields) {
+    var request = UndoCameraRequest.newBuilder();
+    fields.accept(request);
+    return undoCameraAsync(request.build());
   }
 
   /**

@@ -181,7 +181,10 @@ public final class Constants {
   /** No attack. This counts only if the estate says that the endpoint's camera judges liveness. */
   public static final biomatch.v1.Common.CameraVerdict CAMERA_VERDICT_LIVE =
       biomatch.v1.Common.CameraVerdict.CAMERA_VERDICT_LIVE;
-  /** The camera failed to assess the capture. */
+  /**
+   * The camera could not assess the capture, or doubts it. Under <code>pad: refer</code> or
+   * <code>reject</code>, the picture is not compared, and the answer asks for another capture.
+   */
   public static final biomatch.v1.Common.CameraVerdict CAMERA_VERDICT_FAILED =
       biomatch.v1.Common.CameraVerdict.CAMERA_VERDICT_FAILED;
   /** An attack. The capture passes under no purpose. */
@@ -334,6 +337,28 @@ public final class Constants {
   /** Go to an officer: another picture will not help. */
   public static final biomatch.v1.Common.HintKind HINT_KIND_SEE_OFFICER =
       biomatch.v1.Common.HintKind.HINT_KIND_SEE_OFFICER;
+  /** Call an officer. A service of release 1.3.0 or older names no step. */
+  public static final biomatch.v1.Common.Step STEP_UNSPECIFIED =
+      biomatch.v1.Common.Step.STEP_UNSPECIFIED;
+  /** Open the gate, or continue the transaction. */
+  public static final biomatch.v1.Common.Step STEP_GO_ON =
+      biomatch.v1.Common.Step.STEP_GO_ON;
+  /**
+   * Show the hint, and call again with a new capture, a new request_id, and the same subject
+   * and document. The hint OTHER_PHOTOGRAPH asks for another document or photograph. The
+   * service counts the captures, and names another step for the third at the latest.
+   */
+  public static final biomatch.v1.Common.Step STEP_CAPTURE_AGAIN =
+      biomatch.v1.Common.Step.STEP_CAPTURE_AGAIN;
+  /**
+   * Keep the traveller there, call AwaitCase with the case_id, and follow the step of its
+   * answer.
+   */
+  public static final biomatch.v1.Common.Step STEP_WAIT_FOR_CASE =
+      biomatch.v1.Common.Step.STEP_WAIT_FOR_CASE;
+  /** Stay shut, and hand the traveller over to an officer. */
+  public static final biomatch.v1.Common.Step STEP_CALL_OFFICER =
+      biomatch.v1.Common.Step.STEP_CALL_OFFICER;
   /**
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_UNSPECIFIED =
@@ -354,8 +379,8 @@ public final class Constants {
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_EXPIRED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
   /**
-   * Nobody has to decide it any more, because the subject has since passed at some gate. It
-   * opens no gate: the person who waits may be somebody else.
+   * Nobody has to decide it any more, because the subject has since passed at some gate, or
+   * after UndoCamera. It opens no gate: the person who waits may be somebody else.
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_CLOSED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_CLOSED;
@@ -363,7 +388,7 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_UNSPECIFIED =
       biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_UNSPECIFIED;
-  /** Both are the same person. */
+  /** Both are the same person. Of a duplicate, it means a second identity. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_SAME =
       biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_SAME;
   /** They are different people. */
@@ -381,6 +406,19 @@ public final class Constants {
   /** The capture shows a print, a screen or a mask, or was replayed. Only for cases of Verify. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_ATTACK =
       biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_ATTACK;
+  /**
+   * Of a duplicate: the same person, with a further genuine document. The write is applied, and
+   * the two ids share their standing. The gallery needs <code>new_documents</code>.
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_NEW_DOCUMENT =
+      biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_NEW_DOCUMENT;
+  /**
+   * Of an enrolment: this is the id's holder, and the picture on file shows somebody else. That
+   * picture is set aside, and the write is applied. It takes two officers, and the gallery
+   * needs <code>wrong_pictures</code>.
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_FILE_WRONG =
+      biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_FILE_WRONG;
   /**
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_UNSPECIFIED =
@@ -406,6 +444,27 @@ public final class Constants {
   /** Does the photograph show the applicant and nobody else? */
   public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_APPLICATION =
       biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_APPLICATION;
+  /** Only from a service before 1.4.0, or in its exports. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_UNSPECIFIED =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_UNSPECIFIED;
+  /** Every match with the subject, and every write of a face to the id. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_MATCHES =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_MATCHES;
+  /** Every enrolment of the id, which is barred as a confirmed duplicate. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_ENROLMENT =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_ENROLMENT;
+  /** Writes of any face but the former holder's. The id is reserved after a merge or a move. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_OTHER_FACES =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_OTHER_FACES;
+  /** Writes to the id, until a verdict allows one. The holder still passes gates. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_WRITES =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_WRITES;
+  /** Writes of the one face or photograph that an officer has refused. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_FACE =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_FACE;
+  /** Matches of the one face that an officer has refused. A later SAME has freed the holder. */
+  public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_FACE_AT_GATES =
+      biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_FACE_AT_GATES;
   /**
    */
   public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_UNSPECIFIED =
@@ -457,7 +516,10 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_CAPTURE =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_CAPTURE;
-  /** The photograph that an applicant brought. The caller must have claimed the case. */
+  /**
+   * The photograph that an applicant brought, or the document's picture. The caller must have
+   * claimed the case.
+   */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_PHOTOGRAPH =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_PHOTOGRAPH;
   /**
@@ -466,6 +528,12 @@ public final class Constants {
    */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_ON_FILE =
       biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_ON_FILE;
+  /**
+   * The refused capture of one of the case's <code>earlier_case_ids</code>. The caller must
+   * have claimed this case.
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_EARLIER =
+      biomatch.v1.CaseServiceOuterClass.CasePicture.CASE_PICTURE_EARLIER;
   /** Not stated. */
   public static final biomatch.v1.MatchingServiceOuterClass.AgeGroup AGE_GROUP_UNSPECIFIED =
       biomatch.v1.MatchingServiceOuterClass.AgeGroup.AGE_GROUP_UNSPECIFIED;
