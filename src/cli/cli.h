@@ -317,6 +317,7 @@ int run_cases_review(struct cli *cli);
 int run_cases_wait(struct cli *cli);
 int run_cases_referrals(struct cli *cli);
 int run_cases_lift(struct cli *cli);
+int run_cases_undo_camera(struct cli *cli);
 int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);
