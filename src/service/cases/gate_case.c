@@ -3,13 +3,11 @@
 #include "base/clock.h"
 #include "captures.h"
 #include "offer.h"
+#include "policy/step/step.h"
 #include "service/core/ids.h"
+#include "service/decide/hint.h"
 #include "service/decide/kept.h"
-#include "service/decide/liveness.h"
 #include "service/standing/standing.h"
-
-/* The case is offered with this try, even if the gate does not ask. */
-#define GATE_CASE_TRIES 3
 
 /* The case that a capture joins. */
 struct gate_attempt {
@@ -103,12 +101,10 @@ static bool gate_case_may_retry(const struct service_call *call, Biomatch__V1__R
 {
 	if (standing_suspicion(call))
 		return false;
-	if (reason == CASE_REASON(PRESENTATION_ATTACK))
-		return liveness_invites_retry(call, call->request.probes);
-	if (reason == CASE_REASON(LIVENESS_NOT_JUDGED))
-		return call->request.probes->liveness.result == LIVENESS_NO_ROOM;
-	return reason == CASE_REASON(FRAMES_DIFFER) ||
-	       case_reason_row(reason).gravity <= CASE_MISSED;
+	/* A gate that knows no steps calls an officer for UNCERTAIN, and may not ask for the case.
+	 */
+	return step_may_retake(reason) && reason != CASE_REASON(UNCERTAIN) &&
+	       hint_choose(call, call->request.probes, call->outcome.reason) != HINT(SEE_OFFICER);
 }
 
 static int gate_case_open(struct service_call *call, struct db_txn *txn,
@@ -187,7 +183,7 @@ static int gate_case_join(struct service_call *call, struct db_txn *txn,
 	message->endpoint = now->endpoint;
 	if (gate_case_is_graver(now, message))
 		message->reason = now->reason;
-	if (message->joined + 1 < GATE_CASE_TRIES && gate_case_may_retry(call, now->reason))
+	if (message->joined + 1 < STEP_TRIES && gate_case_may_retry(call, now->reason))
 		return 0;
 	return offer_make(call, txn, message);
 }

@@ -89,7 +89,8 @@ static bool opening_writes_the_same(const Biomatch__V1__Case *earlier,
 				    const Biomatch__V1__Case *now)
 {
 	if (!now->write || !earlier->write)
-		return now->write == earlier->write;
+		return now->write == earlier->write &&
+		       now->write_not_kept == earlier->write_not_kept;
 	if (now->write->is_stored_face || earlier->write->is_stored_face)
 		return case_same_digest(now->face, earlier->face);
 	return now->write->kind == earlier->write->kind &&
@@ -189,6 +190,7 @@ static int opening_apply_at_gate(struct service_call *call, struct db_txn *txn,
 	if (error)
 		return error;
 	snprintf(opening->id, sizeof(opening->id), "%s", stored ? stored->case_id : "");
+	call->outcome.case_tries = stored ? stored->joined + 1 : 0;
 	answer->attempt_case_id = answer->case_id = opening->id;
 	if (stored && stored->retrying && !answer->reason)
 		answer->case_id = (char *)(uintptr_t) "";
@@ -319,6 +321,7 @@ int opening_refer(struct service_call *call, const struct referral *referral)
 		error = pending_keep(call, &opening->message, &opening->face.write);
 	if (error)
 		return error;
+	opening->message.write_not_kept = call->admission && !opening->message.write;
 	if (is_gate && !referral->reason)
 		opening_set_no_match(call, &opening->message);
 	kept_ask_for_case(call);

@@ -19,7 +19,7 @@ struct case_wait {
 	struct service_call *call;
 	Biomatch__V1__AwaitCaseResponse response;
 	int64_t until_ns;
-	bool goes_on, must_offer;
+	bool goes_on, must_offer, lets_pass;
 	int error;
 };
 
@@ -103,6 +103,8 @@ static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *
 	struct call_request *request = &call->request;
 
 	wait->response.finding = message->finding;
+	wait->lets_pass = message->finding == FINDING(SAME) && !message->write_not_kept &&
+			  (case_is_of_gate(message) || message->is_application);
 	call->outcome.is_unlogged = false;
 	call->outcome.verdict = case_finding_name(message->finding);
 	request->galleries[0] =
@@ -292,6 +294,11 @@ static int waits_defer(struct service_call *call)
 	}
 	pthread_mutex_unlock(&waits->lock);
 	return has_room ? 0 : BM_EBUSY;
+}
+
+bool waits_lets_pass(const struct service_call *call)
+{
+	return ((const struct case_wait *)call->state)->lets_pass;
 }
 
 struct case_waits *waits_new(struct service *service)

@@ -13,5 +13,7 @@ struct case_waits *waits_new(struct service *service);
 void waits_drain(struct service *service);
 /* No call may be left. */
 void waits_free(struct case_waits *waits);
+/* For an answered AwaitCase without a write: returns whether the verdict lets the person pass. */
+bool waits_lets_pass(const struct service_call *call);
 
 #endif

@@ -379,6 +379,12 @@ static void ending_send_reply(struct service_call *call)
 	ending_answer(call, GRPC_OK, NULL, (struct bytes){0});
 }
 
+static int ending_pack(struct service_call *call)
+{
+	return FEATURES_ASK(call->service, call_responds, call)
+		       ?: wire_pack(call->outcome.response, &call->reply, &call->reply_len);
+}
+
 void call_end(struct service_call *call, int error)
 {
 	const char *verdict;
@@ -403,7 +409,7 @@ void call_end(struct service_call *call, int error)
 		return;
 	}
 	if (!error && !call->reply && call->outcome.response)
-		error = wire_pack(call->outcome.response, &call->reply, &call->reply_len);
+		error = ending_pack(call);
 	FEATURES_CALL(call->service, call_ends, call, error);
 	if (error) {
 		ending_answer_error(call, error);
@@ -438,7 +444,7 @@ static int ending_apply(struct writer_job *job, struct gallery_store *store, str
 		error = ending_enter(call, txn, 0);
 	if (error || !outcome->response)
 		return error;
-	error = wire_pack(outcome->response, &call->reply, &call->reply_len);
+	error = ending_pack(call);
 	if (!error)
 		job->reply = (struct bytes){call->reply, call->reply_len};
 	return error;

@@ -216,6 +216,8 @@ Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct
 	case BM_EFACESMALL:
 		return HINT(COME_CLOSER);
 	case BM_ENOROOM:
+		if (probe->liveness.result == LIVENESS_CAMERA_DOUBT)
+			return HINT(LOOK_AT_CAMERA);
 		return liveness_has_fault(&probe->liveness) ? HINT(SEE_OFFICER) : HINT(STEP_BACK);
 	case BM_EATTACK:
 		return liveness_invites_retry(call, probe) ? HINT(LOOK_AT_CAMERA)

@@ -110,6 +110,8 @@ static enum liveness_result liveness_judge(const struct service_call *call,
 		return LIVENESS_ATTACK;
 	if (!report->n_faces || !liveness_is_judged(call, probe))
 		return LIVENESS_UNSEEN;
+	if (probe->verdict == FACE_VERDICT_FAILED)
+		return LIVENESS_CAMERA_DOUBT;
 	if (probe->liveness.by_camera)
 		return probe->verdict == FACE_VERDICT_LIVE ? LIVENESS_LIVE : LIVENESS_NO_VERDICT;
 	if (memcmp(report->liveness_id, call->pack->liveness_id, PACK_LIVENESS_ID_LEN) != 0)

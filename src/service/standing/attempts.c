@@ -1,9 +1,12 @@
 #include "attempts.h"
 
+#include <sys/param.h>
+
 #include "attempt_counts.h"
 #include "base/clock.h"
 #include "face_counts.h"
 #include "policy/galleries.h"
+#include "policy/step/step.h"
 
 struct attempt {
 	uint8_t name[KEYS_PSEUDONYM_LEN]; /* that it is counted under */
@@ -184,6 +187,26 @@ bool attempts_use_last(const struct service_call *call)
 	return call->attempts.n && first->is_of_standing && first->end == ATTEMPT_STAYS &&
 	       attempt_counts_get(call->service->attempts, first->name) >=
 		       call->purpose->attempts.limit;
+}
+
+unsigned attempts_left(const struct service_call *call)
+{
+	const struct attempts *attempts = &call->attempts;
+	const unsigned limit = call->purpose->attempts.limit;
+	unsigned left = STEP_NO_LIMIT;
+
+	if (attempts->wait_ms ||
+	    (attempts->face && !attempts->face_returns &&
+	     face_counts_get(call->service->face_counts, attempts->face) >= limit))
+		return 0;
+	for (size_t i = 0; i < attempts->n; i++) {
+		const unsigned used =
+			attempt_counts_get(call->service->attempts, attempts->list[i].name);
+		const unsigned allowed = limit + (attempts->list[i].end != ATTEMPT_STAYS);
+
+		left = MIN(left, allowed - MIN(used, allowed));
+	}
+	return left;
 }
 
 void attempts_forget_subject(const struct service_call *call, const char *gallery,

@@ -50,6 +50,8 @@ void attempts_end(struct service_call *call, enum attempt_end end);
  * After attempts_end: returns whether the call uses up the subject's last attempt at all endpoints.
  */
 bool attempts_use_last(const struct service_call *call);
+/* Between attempts_end and attempts_settle: returns the most that are left after this call. */
+unsigned attempts_left(const struct service_call *call);
 /*
  * After an officer has cleared a person, these reset the counts of the subject, and of the faces at
  * their gate.

@@ -155,6 +155,20 @@ bool face_counts_remain(struct face_counts *counts, const struct face_attempt *a
 	return remain;
 }
 
+unsigned face_counts_get(struct face_counts *counts, uint64_t ticket)
+{
+	struct face_count *const *set = counts->sets[ticket % FACES_SETS];
+	unsigned taken = 0;
+
+	pthread_mutex_lock(&counts->lock);
+	for (size_t i = 0; i < FACES_WAYS; i++) {
+		if (set[i] && set[i]->ticket == ticket)
+			taken = set[i]->taken;
+	}
+	pthread_mutex_unlock(&counts->lock);
+	return taken;
+}
+
 void face_counts_return(struct face_counts *counts, uint64_t ticket)
 {
 	struct face_count **set = counts->sets[ticket % FACES_SETS];

@@ -34,6 +34,8 @@ int face_counts_take(struct face_counts *counts, const struct face_attempt *atte
 /* Whether face_counts_take would find an attempt left. */
 bool face_counts_remain(struct face_counts *counts, const struct face_attempt *attempt,
 			int64_t now_ns);
+/* Returns how many attempts the face of a ticket has taken. */
+unsigned face_counts_get(struct face_counts *counts, uint64_t ticket);
 /* The attempt does not count. Those before it stay. */
 void face_counts_return(struct face_counts *counts, uint64_t ticket);
 void face_counts_clear(struct face_counts *counts, uint64_t owner);

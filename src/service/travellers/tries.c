@@ -2,6 +2,7 @@
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "policy/step/step.h"
 #include "service/walk/lane.h"
 
 #define TRIES_REQUEST(name) (&biomatch__v1__##name##_request__descriptor)
@@ -112,23 +113,12 @@ static const char *tries_stop(const struct service_call *call, enum traveller_st
 	return call->outcome.verdict;
 }
 
-/* These are the reasons that a person can correct (docs/integrate.md#decisions). */
-static bool tries_wants_picture(int reason)
+/* After a NO_MATCH, a picture that names nobody is more likely the next person's. */
+static bool tries_wants_picture(const struct service_call *call)
 {
-	switch (reason) {
-	case BM_ENOFACE:
-	case BM_EMANYFACES:
-	case BM_EFACESMALL:
-	case BM_EFACECUT:
-	case BM_EFRAMES:
-	case BM_ENOROOM:
-	case BM_EUNRECOGNISABLE:
-	case BM_ELOWQUALITY:
-	case BM_ENOPORTRAIT:
-		return true;
-	default:
-		return false;
-	}
+	const Biomatch__V1__NextStep *next = tries_part(call, "next");
+
+	return call->outcome.reason && next && next->step == NEXT_STEP(CAPTURE_AGAIN);
 }
 
 static uint64_t tries_checksum(struct bytes data)
@@ -189,14 +179,13 @@ static void tries_read_passage(const struct service_call *call, struct traveller
 	out->is_last_step = true;
 }
 
-static void tries_read_request(const struct service_call *call, int reason,
-			       struct traveller_try *out)
+static void tries_read_request(const struct service_call *call, struct traveller_try *out)
 {
 	out->spot = tries_name_spot(call, 0);
 	out->purpose = tries_checksum(bytes_of_text(call->purpose->name));
 	out->subject = tries_name_subject(call, call->request.subject);
 	tries_read_document(call, out);
-	out->wants_picture = tries_wants_picture(reason);
+	out->wants_picture = tries_wants_picture(call);
 	out->is_last_step = out->step == TRAVELLER_ENROL || !tries_allows(call, POLICY_ENROL);
 }
 
@@ -221,7 +210,7 @@ bool tries_read(const struct service_call *call, int error, struct traveller_try
 	if (call->stream)
 		tries_read_passage(call, out);
 	else
-		tries_read_request(call, error ? error : call->outcome.reason, out);
+		tries_read_request(call, out);
 	if (!error && tries_seeks_duplicates(call, step))
 		out->duplicate = tries_name_duplicate(call);
 	return true;

@@ -1,0 +1,22 @@
+/* What the answers to a capture have in common, whichever RPC has made them. */
+#ifndef SERVICE_NEXT_ANSWER_H
+#define SERVICE_NEXT_ANSWER_H
+
+#include "policy/step/step.h"
+
+struct answer {
+	struct step_facts facts; /* without tries and attempts */
+	char *case_id;           /* NULL or "" for none */
+	/* The fields of the response. The second hint is that of an enrolment's comparison, or
+	 * NULL. */
+	Biomatch__V1__NextStep **next;
+	Biomatch__V1__Hint **hints[2];
+};
+
+/*
+ * Returns false for any other response. The facts come only from the response, so the step cannot
+ * reveal what the endpoint is not told, such as a morph.
+ */
+bool answer_read(ProtobufCMessage *response, struct answer *out);
+
+#endif
