@@ -12,6 +12,7 @@ from typing import Any
 
 import biomatch
 from bad_day_site import OFFICE, Site
+from biomatch.v1.common_pb2 import STEP_GO_ON
 from crossing_frames import film, find_travellers, retake, scan
 from crossing_site import outcome, probe
 from harness import WAIT
@@ -82,7 +83,7 @@ class Hall:
         if self.enrol(face, arrived):
             return False
         self.site.catch_up()
-        return all(outcome(self.verify(arrived[0])) == "MATCH" for _ in range(2))
+        return all(self.verify(arrived[0]).next.step == STEP_GO_ON for _ in range(2))
 
     def prepare(self) -> None:
         """Only visitors who arrived before a fault depart during it. At least one subject is referred by then."""
@@ -113,13 +114,13 @@ class Hall:
 
     def departure(self, nearest: str = "") -> str:
         gate = self.draw.choice([gate for n, gate in enumerate(self.gates) if self.site.addresses(self.first_gate + n)[0].startswith(nearest)])
-        answer = outcome(self.verify(self.draw.choice(self.visitors), gate))
-        return "" if answer == "MATCH" else answer
+        answer = self.verify(self.draw.choice(self.visitors), gate)
+        return "" if answer.next.step == STEP_GO_ON else outcome(answer)
 
     def referred(self) -> str:
         """The subject shows the face that is on file. A gate stays shut after an error."""
         with contextlib.suppress(biomatch.Error):
-            if outcome(self.verify(self.draw.choice(self.suspects))) == "MATCH":
+            if self.verify(self.draw.choice(self.suspects)).next.step == STEP_GO_ON:
                 return "passed"
         return ""
 
@@ -128,7 +129,7 @@ class Hall:
         if not self.attackers:
             return "nobody has arrived"
         subject = self.attackers.popleft()
-        case = self.verify(subject, camera_verdict="CAMERA_VERDICT_ATTACK").case_id
+        case = self.verify(subject, camera_verdict="CAMERA_VERDICT_ATTACK").next.case_id
         if not case:
             return "referred without a case"
         self.desk.ClaimCase(purpose="casework", case_id=case)

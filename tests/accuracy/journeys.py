@@ -53,7 +53,7 @@ import unittest  # noqa: E402
 import admission  # noqa: E402
 import journeys_chart  # noqa: E402
 from harness import ROOT  # noqa: E402
-from messages import admin, matching  # noqa: E402
+from messages import admin, common, matching  # noqa: E402
 from served import ADMIN, MATCHING, picture, read  # noqa: E402
 from border import BUDGETS, THROUGH, Border, Traveller, comparing, encoded, enrolling, opened, prepared, taken, word  # noqa: E402
 
@@ -249,6 +249,12 @@ class Former(Border):
 
     def with_document(self, purpose, gallery, subject, document):
         return [comparing(purpose, document), enrolling(purpose, gallery, subject)]
+
+    def transact(self, *arguments, **more):
+        """This release names no step, so its endpoints follow the hint."""
+        def again(answer):
+            return word(answer) not in (THROUGH, "DUPLICATE") and answer.hint.kind != common.HINT_KIND_SEE_OFFICER
+        return super().transact(*arguments, **{"again": again, **more})
 
 
 class Compared(Measure):

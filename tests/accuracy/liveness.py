@@ -56,7 +56,7 @@ def within(tries: int, fates: list[str]) -> float:
 
 
 class Transactions(Border):
-    """Each capture is sent once, under an id of its own. An honest person follows the hint. An attacker goes on while he can."""
+    """Each capture is sent once, under an id of its own. An honest person follows the step. An attacker goes on while he can."""
 
     @classmethod
     def setUpClass(cls) -> None:

@@ -1,4 +1,4 @@
-"""Travellers at the endpoints of config/hongkong.yaml, through every transaction, as docs/integrate.md tells endpoints to behave."""
+"""Travellers at the endpoints of config/hongkong.yaml, through every transaction, following the next step of each answer."""
 import collections
 import csv
 import io
@@ -19,9 +19,6 @@ from shots import warped
 PROFILE = read(ROOT + "/config/hongkong.yaml").decode()
 GALLERIES = ("arrivals", "visitors", "drivers", "residents")
 THROUGH = "through"
-# After these answers an endpoint captures again, three times at most.
-AGAIN = ("NO_FACE", "SEVERAL_FACES", "FACE_TOO_SMALL", "FACE_INCOMPLETE", "FRAMES_DIFFER", "LIVENESS_NOT_JUDGED", "FACE_NOT_RECOGNISABLE",
-         "LOW_QUALITY", "NO_MATCH", "PHOTOGRAPH_DIFFERS")
 # The least share of honest adults who get through within three tries.
 BUDGETS = {"arrival": 0.99, "departure": 0.99, "next arrival": 0.985, "registration": 0.95, "registered departure": 0.99, "vehicle": 0.99,
            "first card application": 0.98, "card application": 0.98, "card collection": 0.99, "passport kiosk": 0.98}
@@ -98,8 +95,7 @@ def word(answer):
 
 
 def may_try_again(answer):
-    """After a suspected attack, the hint says whether the endpoint captures again."""
-    return word(answer) in AGAIN or (word(answer) == "PRESENTATION_ATTACK" and answer.hint.kind != common.HINT_KIND_SEE_OFFICER)
+    return answer.next.step == common.STEP_CAPTURE_AGAIN
 
 
 class Endpoint(Client):

@@ -82,6 +82,7 @@ class NewestTest(Captures):
             if name != winner:
                 late = self.put("s0", face, name, "newest", age)
                 self.assertEqual((late.outcome, late.reason, late.encounter_id), (REFER, NEWER, ""))
+                self.assertEqual(late.next.step, common.STEP_GO_ON)
         self.assertEqual(self.put("s0", self.old, "visa", "newest", 5, "visa").outcome, CREATED)
 
     def test_update_move_merge_and_hold(self):

@@ -157,6 +157,7 @@ class CutOff(Lasting):
         self.assertEqual(once(self.send, request), self.refusal, "the client first looks for another daemon")
         answer = self.send(request)
         self.assertEqual((said(answer), answer.not_stored, answer.comparison.decision), ("REFER", True, common.DECISION_MATCH))
+        self.assertEqual(answer.next.step, common.STEP_GO_ON)
         seen = time.monotonic()
         self.assertEqual(once(self.send, arrival("other", "iris")), "PHOTOGRAPH_DIFFERS")
         self.assertEqual(once(self.send, arrival("bea", encounter=request.encounter)), "EARLIER_FINDING")

@@ -119,7 +119,7 @@ class FramesTest(Served):
         self.assertEqual(self.lane.verify("ada", picture(good), purpose="doubting").reason, common.REASON_PRESENTATION_ATTACK)
         for spoilt, hint in ((darkened(good, 0.25), common.HINT_KIND_MORE_LIGHT), (masked(good, box), common.HINT_KIND_UNCOVER_FACE),
                              (blurred(good, 0.018), common.HINT_KIND_HOLD_STILL)):
-            answer = self.lane.verify("ada", picture(spoilt), purpose="doubting")
+            answer = self.lane.verify("traveller-%d" % hint, picture(spoilt), purpose="doubting")
             self.assertEqual((answer.reason, answer.hint.kind), (common.REASON_FACE_NOT_RECOGNISABLE, hint))
         for spoilt in darkened(self.ada[0], 0.2), blurred(self.ada[0], 0.015):
             self.assertEqual(self.lane.verify("ada", frames(spoilt, self.ada[0]), purpose="live").decision, common.DECISION_MATCH)

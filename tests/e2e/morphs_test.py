@@ -88,6 +88,7 @@ class Kiosk(Lanes):
             self.assertTrue(answer.case_id)
             for field in ("case_id", "times", "receipt"):
                 answer.ClearField(field)
+            answer.next.ClearField("case_id")
         self.assertEqual(one, other)
 
 

@@ -213,6 +213,8 @@ async function asTheOfficer(choice) {
 
 async function beingReferred() {
   await page.click('#travellers >> text=With company');
+  await says('#checked', 'The gate allows 2 more captures.');
+  await page.click('#checked >> text=Ask for an officer');
   await asTheOfficer('Different');
   await says('#checked', 'The gate stays shut');
   await page.click('#travellers >> text=Mei');

@@ -96,7 +96,9 @@ class WalkTest(Lanes):
         self.assertTrue(answer.hint.texts and answer.box.width and answer.camera == "front")
         # Seen well at last, the same person has another passage.
         walk.show(scene((self.ada[1], 300, 100)))
-        self.assertEqual(outcome(walk.end()[1]), (MATCH, 0, "ada"))
+        named = walk.end()[1]
+        self.assertEqual(outcome(named), (MATCH, 0, "ada"))
+        self.assertEqual((answer.next.step, answer.next.hint, named.next.step), (common.STEP_CAPTURE_AGAIN, answer.hint, common.STEP_GO_ON))
 
     def test_rubbish(self):
         walk = self.walk()

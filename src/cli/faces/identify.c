@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "cli/core/folder.h"
+#include "cli/core/print_step.h"
 
 static const struct method identify_method = {"/biomatch.v1.MatchingService/Identify",
 					      &biomatch__v1__identify_response__descriptor, false};
@@ -15,6 +16,7 @@ static void identify_print_identified(const Biomatch__V1__IdentifyResponse *r, i
 	print_hint(r->hint);
 	print_basis(r->basis, "FPIR");
 	print_report("probe", r->probe);
+	print_step(r->next);
 	print_times(r->times, elapsed_us);
 	print_receipt(r->receipt);
 	if (r->n_candidates)

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/file.h"
 #include "cli/core/document.h"
+#include "cli/core/print_step.h"
 #include "net/wire/wire.h"
 
 static const struct method verify_method = {"/biomatch.v1.MatchingService/Verify",
@@ -61,6 +62,7 @@ static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t 
 	print_raw(r->raw);
 	print_basis(r->basis, "FMR");
 	print_report("probe", r->probe);
+	print_step(r->next);
 	print_times(r->times, elapsed_us);
 	print_receipt(r->receipt);
 }
@@ -110,6 +112,7 @@ static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t
 	print_basis(r->basis, "FMR");
 	print_report("first file", r->probe);
 	print_report("second file", r->reference);
+	print_step(r->next);
 	print_times(r->times, elapsed_us);
 	print_receipt(r->receipt);
 }
@@ -179,6 +182,7 @@ static int match_print_verified_document(const struct cli *cli, const ProtobufCM
 	} else {
 		document_print_verdict(r->document);
 		match_print_compared(r->face, cli->elapsed_us);
+		print_step(r->next);
 		print_receipt(r->receipt);
 	}
 	return match_document_exit(r);

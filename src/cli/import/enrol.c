@@ -4,6 +4,7 @@
 
 #include "biomatch/v1/case_service.pb-c.h"
 #include "cli/core/document.h"
+#include "cli/core/print_step.h"
 
 static void enrol_print_comparison(const Biomatch__V1__CompareResponse *r)
 {
@@ -40,6 +41,7 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 	print_report("picture", r->probe);
 	if (r->capture)
 		print_report("capture", r->capture);
+	print_step(r->next);
 	print_times(r->times, elapsed_us);
 	print_receipt(r->receipt);
 	if (r->n_candidates)

@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "cli/command.h"
+#include "cli/core/print_step.h"
 #include "net/wire/wire.h"
 
 #define CASES_PAGE         1000
@@ -513,6 +514,7 @@ static int cases_print_verdict(const struct cli *cli,
 		print_fact("finding", "%s", cases_finding_text(response->finding));
 		cases_print_write(response->write);
 		print_receipt(response->receipt);
+		print_step(response->next);
 	}
 	return EXIT_DONE;
 }
@@ -611,6 +613,8 @@ static int cases_follow(struct cli *cli, struct arena *kept)
 
 	while (!result && verdict->write && verdict->write->state == CASES_WRITE(REFERRED)) {
 		result = cases_await(cli, verdict->write->next_case_id, kept, &further);
+		if (!result)
+			verdict->next = further->next;
 		if (result || !further->write)
 			break;
 		verdict->write = further->write;

@@ -4,9 +4,9 @@ import { COMPANY, HOLIDAY, PASSPORT, STRANGER } from './drawings.js';
 import { listPeople } from './people.js';
 import { onRate, rate } from './rate.js';
 import { awaitOfficer } from './referral.js';
-import { MATCH, NO_MATCH, PEOPLE, analyse, enrol, openGallery, verify } from './service.js';
+import { CAPTURE_AGAIN, GO_ON, NO_MATCH, PEOPLE, WAIT_FOR_CASE, analyse, enrol, openGallery, verify } from './service.js';
 import { Verdict, button, byId, field, make } from './view.js';
-import { hint, reason } from './words.js';
+import { count, hint, reason } from './words.js';
 
 const SAMPLE_NAME = 'Mei (drawn)';
 const verdict = new Verdict('checked');
@@ -34,6 +34,12 @@ function describeLiveness(liveness) {
   return `The face ${liveness.tooClose ? 'is too close to judge liveness' : finding}. In this trial, liveness decides nothing.`;
 }
 
+/** @type {(purpose: string, answer: Verification) => Promise<void>} */
+function refer(purpose, answer) {
+  attempt = undefined; // another rate must not open a second case
+  return awaitOfficer(verdict, purpose, answer);
+}
+
 async function decide() {
   if (!attempt)
     return;
@@ -41,17 +47,18 @@ async function decide() {
   const answer = await verdict.awaits(picture.then((taken) => verify(purpose, name, taken)));
   if (!answer)
     return;
-  if (answer.caseId) {
-    attempt = undefined; // another rate must not open a second case
-    await awaitOfficer(verdict, purpose, answer);
+  const { step, text, attemptsLeft } = answer.next;
+  if (step === WAIT_FOR_CASE) {
+    await refer(purpose, answer);
     return;
   }
-  if (answer.decision === MATCH)
+  const advice = step === CAPTURE_AGAIN ? `${text} The gate allows ${count(attemptsLeft, 'more capture')}.` : text;
+  if (step === GO_ON)
     verdict.show('The gate opens', `The face matches ${name}.`, answer);
-  else if (answer.decision === NO_MATCH)
-    verdict.show('The gate stays shut', `The face does not match ${name}.`, answer);
   else
-    verdict.show('Not decided', `${reason(answer)} ${hint(answer)}`, answer);
+    verdict.show('The gate stays shut', `${answer.decision === NO_MATCH ? `The face does not match ${name}.` : reason(answer)} ${advice}`, answer);
+  if (answer.caseId)
+    verdict.card.append(button('', () => refer(purpose, answer), 'Ask for an officer'));
   verdict.card.append(make('p', answer.report?.liveness?.live ? 'note' : 'note warn', describeLiveness(answer.report?.liveness)));
 }
 

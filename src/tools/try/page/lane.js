@@ -6,8 +6,8 @@ import { TONES, byId, make } from './view.js';
 import { hint, number, reason, sentence } from './words.js';
 
 const MAX_LISTED = 50;
-/** What the gate does at each biomatch.v1.Decision. */
-const GATE = ['Shut', 'Open', 'Shut', 'Officer'];
+/** What the gate does at each biomatch.v1.Step. */
+const GATE = ['Officer', 'Open', 'Again', 'Officer', 'Officer'];
 
 /** @type {(passage: Passage) => string} */
 const nameOf = ({ known, decision }) => known?.subject ?? (decision === NO_MATCH ? 'Not enrolled' : 'Not decided');
@@ -17,7 +17,7 @@ function list(passage, target) {
   const why = passage.reason ? `${reason(passage)} ${hint(passage)}` : sentence(passage.error?.message ?? '');
   const facts = `${new Date().toLocaleTimeString('en-GB')} · ${number(passage.elapsedMs)} ms · 1 in ${number(target.comparisons)}`;
   byId('passages').prepend(make('li', '', make('div', '', make('p', '', nameOf(passage)), make('p', 'note', why), make('p', 'note', facts)),
-    make('span', `badge ${TONES[passage.decision]}`, GATE[passage.decision])));
+    make('span', `badge ${TONES[passage.decision]}`, GATE[passage.next?.step ?? 0])));
   byId('passages').children[MAX_LISTED]?.remove();
 }
 

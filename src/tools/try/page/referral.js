@@ -1,9 +1,9 @@
 // A referral at the gate: it waits for the verdict, which the user gives on the officers' page.
-import { MATCH, NO_MATCH, awaitCase } from './service.js';
+import { GO_ON, MATCH, NO_MATCH, WAIT_FOR_CASE, awaitCase } from './service.js';
 import { make } from './view.js';
 import { reason } from './words.js';
 
-const OPEN = 1, CLAIMED = 2, EXPIRED = 4, SAME = 1;
+const OPEN = 1, EXPIRED = 4;
 /**
  * By the numbers of biomatch.v1.CaseFinding.
  * @type {Record<number, string>}
@@ -29,17 +29,17 @@ const ending = ({ state, finding }) => FINDINGS[finding] ?? (state === EXPIRED ?
  */
 export async function awaitOfficer(verdict, purpose, answer) {
   /** @type {CaseNews | undefined} */
-  let news = { state: OPEN, finding: 0 };
+  let news = { state: OPEN, finding: 0, next: { step: WAIT_FOR_CASE } };
   let shown = 0;
-  while (news?.state === OPEN || news?.state === CLAIMED) {
+  while (news?.next.step === WAIT_FOR_CASE) {
     if (news.state !== shown) {
       shown = news.state;
-      verdict.show(shown === OPEN ? 'Waiting for an officer' : 'An officer is looking', reason(answer), answer);
+      verdict.show(shown === OPEN ? 'Waiting for an officer' : 'An officer is looking', answer.reason ? reason(answer) : 'The face does not match.', answer);
       verdict.card.append(deskLink());
     }
     news = await verdict.awaits(awaitCase(purpose, answer.caseId, shown), false);
   }
-  if (news?.finding === SAME)
+  if (news?.next.step === GO_ON)
     verdict.show('The gate opens', ending(news), { decision: MATCH, reason: 0 });
   else if (news)
     verdict.show('The gate stays shut', ending(news), { decision: NO_MATCH, reason: 0 });

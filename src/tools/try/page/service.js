@@ -2,6 +2,7 @@
 import { decode, pack } from './wire.js';
 
 export const MATCH = 1, NO_MATCH = 2, CREATED = 1, DUPLICATE = 2, FACE_TOO_SMALL = 3;
+export const GO_ON = 1, CAPTURE_AGAIN = 2, WAIT_FOR_CASE = 3;
 export const FOLDER = 'folder', PEOPLE = 'trial';
 const PURPOSE = 'trial';
 
@@ -14,6 +15,8 @@ const PROBE = {
 };
 /** @type {Fields} */
 const HINT = { 2: ['texts', [{ 2: ['text', 'text'] }]] };
+/** @type {Fields} */
+const NEXT = { 1: ['step', 'number'], 3: ['text', 'text'], 5: ['attemptsLeft', 'number'] };
 /** @type {Fields} */
 const SCORE = { 1: ['score', 'float'], 2: ['threshold', 'float'] };
 /** @type {Fields} */
@@ -35,7 +38,7 @@ const NEWS = {
   }],
   2: ['passage', {
     1: ['passage', 'number'], 2: ['decision', 'number'], 3: ['reason', 'number'], 4: ['known', CANDIDATE], 5: ['hint', HINT],
-    10: ['elapsedMs', 'number'], 12: ['error', WALK_ERROR],
+    10: ['elapsedMs', 'number'], 12: ['error', WALK_ERROR], 20: ['next', NEXT],
   }],
 };
 
@@ -88,14 +91,14 @@ export const compare = (rate, picture, reference) => ask('MatchingService/Compar
 /** @type {(purpose: string, subject: string, picture: Blob) => Promise<Verification>} */
 export const verify = (purpose, subject, picture) => ask('MatchingService/Verify',
   { 1: purpose, 2: PEOPLE, 3: subject, 4: probe(picture) },
-  { ...DECISION, 5: ['raw', SCORE], 7: ['report', PROBE], 8: ['times', TIMES], 10: ['caseId', 'text'], 11: ['hint', HINT] });
+  { ...DECISION, 5: ['raw', SCORE], 7: ['report', PROBE], 8: ['times', TIMES], 13: ['caseId', 'text'], 20: ['next', NEXT] });
 
 /**
  * Waits until the state is another one, but only for a second, since the call occupies a thread of biomatch-try.
  * @type {(purpose: string, caseId: string, state: number) => Promise<CaseNews>}
  */
 export const awaitCase = (purpose, caseId, state) => ask('CaseService/AwaitCase', { 1: purpose, 2: caseId, 3: state, 4: 1000 },
-  { 1: ['state', 'number'], 2: ['finding', 'number'] });
+  { 1: ['state', 'number'], 2: ['finding', 'number'], 20: ['next', NEXT] });
 
 /** @type {(rate: Rate, picture: Blob, most: number) => Promise<Identification>} */
 export const identify = (rate, picture, most) => ask('MatchingService/Identify',

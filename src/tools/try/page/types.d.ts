@@ -17,13 +17,14 @@ interface Finding { reason: number; hint?: { texts: { text: string }[] } }
 interface Analysis extends Finding { usable: number; report: ProbeReport; quality: { component: number; value: number }[] }
 interface Decision extends Finding { decision: number; raw?: Score; times?: Record<string, number> }
 interface Comparison extends Decision { isReference: number }
-interface Verification extends Decision { report?: ProbeReport; caseId: string }
-interface CaseNews { state: number; finding: number }
+interface NextStep { step: number; text: string; attemptsLeft: number }
+interface Verification extends Decision { report?: ProbeReport; caseId: string; next: NextStep }
+interface CaseNews { state: number; finding: number; next: { step: number } }
 interface Identification extends Decision { candidates: Candidate[] }
 interface Enrolment extends Finding { outcome: number; candidates: Candidate[]; report: ProbeReport; facesDiffer: number }
 interface WalkError { message: string }
 interface Sighting { passage: number; box: Box; byPlace: number; reason: number }
-interface Passage extends Finding { passage: number; decision: number; known?: Candidate; elapsedMs: number; error?: WalkError }
+interface Passage extends Finding { passage: number; decision: number; known?: Candidate; elapsedMs: number; error?: WalkError; next?: NextStep }
 interface News { frame?: { number: number; faces: Sighting[]; error?: WalkError }; passage?: Passage }
 
 /** A dropped or chosen file, with its path below the folder. */

@@ -1,0 +1,147 @@
+#!/usr/bin/python3 -B
+# Needs: modules
+"""Every answer names the next step, and an endpoint that only follows it always comes to an end."""
+import itertools
+import unittest
+
+from casework import FAY
+from country import Country
+from messages import common
+from refusals import GATE, PURPOSE, SEARCH, Refusals, word
+from served import dg2, picture, png
+
+GO_ON, AGAIN, WAIT, OFFICER = common.STEP_GO_ON, common.STEP_CAPTURE_AGAIN, common.STEP_WAIT_FOR_CASE, common.STEP_CALL_OFFICER
+PLAIN = SEARCH + "operations: [verify, compare, verify_document, identify, enrol], target_fmr: 0.0001"
+LIVE = ", pad: %s, pad_room: 1, pad_threshold: 0.001, raw_scores: true"
+PURPOSES = {
+    "plain": PLAIN,
+    "twice": PLAIN + ", attempts: {limit: 2, window: 1h, operations: [verify, compare]}",
+    "stage": PLAIN + ", rehearsal: true",
+    "depth": GATE % "refer_for: 1h" + LIVE % "refer",
+    "rejects": PLAIN + LIVE % "reject",
+}
+NUMBERS = itertools.count(64)
+
+
+def nobody():
+    return picture(png(next(NUMBERS), 64))
+
+
+def doubted():
+    return common.Probe(image={"data": FAY + bytes(next(NUMBERS)), "camera_verdict": common.CAMERA_VERDICT_FAILED})
+
+
+class NextStepTest(Refusals):
+    policy = Refusals.policy + "".join(PURPOSE % one for one in PURPOSES.items())
+
+    def gets(self, step, method, purpose, **fields):
+        """Also asserts that the step has what the endpoint needs, and that no hint says otherwise."""
+        answer = self.call(method, purpose, **fields)
+        self.assertEqual(answer.next.step, step, answer)
+        self.assertEqual((bool(answer.next.text), bool(answer.next.case_id), bool(answer.next.attempts_left)),
+                         (step in (AGAIN, OFFICER), step == WAIT, step == AGAIN))
+        for part in answer, answer.next, getattr(answer, "face", None), getattr(answer, "comparison", None):
+            if hasattr(part, "hint") and part.hint.kind:
+                self.assertEqual(part.hint.kind == common.HINT_KIND_SEE_OFFICER, step in (WAIT, OFFICER), answer)
+        return answer
+
+    def tries(self, steps, method, purpose, **fields):
+        """A field that is a function gets a new value for each try."""
+        return [self.gets(step, method, purpose, **{name: value() if callable(value) else value for name, value in fields.items()}) for step in steps]
+
+    def waits(self, step, answer, purpose):
+        return self.gets(step, "AwaitCase", purpose, case_id=answer.next.case_id, wait_ms=1)
+
+    def other(self):
+        return self.shot(self.stranger)
+
+    def test_every_loop_ends(self):
+        self.put(self.holder)
+        thrice, page = [AGAIN, AGAIN, OFFICER], self.shot(self.holder)
+        for method, field, more in (("Verify", "probe", {}), ("Compare", "probe", {"reference": page}), ("Identify", "probe", {"galleries": ["people"]}),
+                                    ("Enrol", "reference", {"document": {"picture": page}})):
+            with self.subTest(method):
+                self.gets(AGAIN, method, "plain", **{field: self.other()}, **more)
+                self.gets(GO_ON, method, "plain", **{field: self.shot(self.holder)}, **more)
+                for capture in nobody, self.other:
+                    self.assertEqual([one.next.attempts_left for one in self.tries(thrice, method, "plain", **{field: capture}, **more)], [2, 1, 0])
+        with self.subTest("one unusable photograph after another"):
+            self.tries(thrice, "Compare", "plain", probe=self.other, reference=nobody)
+        with self.subTest("each document is another traveller"):
+            self.tries([AGAIN] * 3, "Compare", "plain", probe=self.other, reference=lambda: self.shot(self.holder))
+        with self.subTest("a frozen camera"):
+            self.tries([AGAIN] * 3 + thrice, "Verify", "plain", probe=nobody())
+        with self.subTest("a call that passes before each one that fails"):
+            for step in thrice:
+                self.gets(GO_ON, "Verify", "plain", probe=self.shot(self.holder))
+                self.gets(step, "Enrol", "plain", reference=nobody())
+        with self.subTest("repeated writes"):
+            for at, step in enumerate(thrice):
+                self.tries([step] * 3, "Enrol", "plain", reference=nobody(), request_id=str(at))
+        with self.subTest("fewer attempts than tries; a repeat and a poor picture use none"):
+            self.tries([AGAIN, OFFICER], "Compare", "twice", probe=self.other, reference=page)
+            self.assertEqual([one.next.attempts_left for one in self.tries([AGAIN] * 2, "Verify", "twice", probe=self.other())], [1, 1])
+            self.gets(AGAIN, "Verify", "twice", probe=nobody())
+            self.gets(OFFICER, "Verify", "twice", probe=self.other(), at=self.office)
+
+    def test_verdicts(self):
+        self.put(self.holder)
+        with self.subTest("the case keeps the count, and its verdict is for one face"):
+            self.tries([AGAIN] * 2, "Verify", "lane", probe=nobody)
+            self.restart()
+            answer = self.waits(WAIT, self.gets(WAIT, "Verify", "lane", probe=self.other()), "lane")
+            self.decide(answer.next.case_id, "SAME")
+            self.waits(GO_ON, answer, "lane")
+            self.gets(AGAIN, "Verify", "lane", probe=self.shot(self.third))
+            self.waits(OFFICER, answer, "lane")
+        with self.subTest("the finding ENROL opens no gate"):
+            answer = self.gets(WAIT, "Verify", "lane", probe=self.other(), subject_id="unknown")
+            self.decide(answer.next.case_id, "ENROL")
+            self.waits(OFFICER, answer, "lane")
+        with self.subTest("SAME confirms a duplicate"):
+            answer = self.gets(WAIT, "Enrol", "counter", reference=self.shot(self.holder), subject_id="alias")
+            self.decide(answer.next.case_id, "SAME", ("Chan", "Wong"))
+            self.waits(OFFICER, answer, "counter")
+        with self.subTest("a write with a further case"):
+            self.put(self.third, subject_id="third")
+            self.put(self.stranger, subject_id="twin", gallery="others")
+            answer = self.gets(WAIT, "Enrol", "counter", reference=self.shot(self.third), subject_id="twin")
+            self.decide(answer.next.case_id, "DIFFERENT", ("Chan", "Wong"))
+            further = self.waits(WAIT, answer, "counter")
+            self.decide(further.next.case_id, "SAME")
+            self.waits(GO_ON, further, "counter")
+        with self.subTest("SAME about a photograph, with and without an enrolment that it cannot store"):
+            face = self.unused.pop()
+            for step, method, more in (GO_ON, "Compare", {"probe": self.shot(face)}), (OFFICER, "Enrol", {"capture": self.shot(face), "gallery": "apart"}):
+                answer = self.gets(WAIT, method, "kiosk", reference=self.shot(face, 0.35), **more)
+                self.decide(answer.next.case_id, "SAME")
+                self.waits(step, answer, "kiosk")
+
+    def test_cameras_chips_and_rehearsals(self):
+        self.put(picture(FAY))
+        with self.subTest("a camera's doubt"):
+            answers = self.tries([AGAIN, AGAIN, OFFICER], "Verify", "rejects", probe=doubted) + self.tries([AGAIN] * 2, "Verify", "depth", probe=doubted)
+            self.assertFalse(self.senior("ListCases", queue=True).cases)
+            for one in answers + self.tries([WAIT] * 2, "Verify", "depth", probe=doubted):
+                self.assertEqual((word(one), one.probe.liveness.not_judged, one.band, one.HasField("raw"), one.probe.liveness.HasField("raw")),
+                                 ("LIVENESS_NOT_JUDGED", "camera_doubt", 0, False, False))
+            self.assertEqual(len(self.senior("ListCases", queue=True).cases), 1)
+            self.assertFalse([name for name, value in self.daemon.metrics().items() if value and name.startswith("biomatch_liveness_unjudged_captures")])
+            self.gets(GO_ON, "Verify", "depth", probe=picture(FAY))
+        with self.subTest("a chip of an unknown signer"):
+            chip = {"dg2": dg2(FAY), "sod": Country(self.path("country")).sign(dg2(FAY))}
+            for capture, face in (picture(FAY), "MATCH"), (nobody(), "NO_FACE"):
+                answer = self.gets(OFFICER, "VerifyDocument", "plain", probe=capture, **chip)
+                self.assertEqual((word(answer.face), answer.face.HasField("next")), (face, False))
+                self.gets(OFFICER, "Enrol", "plain", reference=capture, document=chip)
+        with self.subTest("a rehearsal has every step, but opens nothing"):
+            def play(steps, **script):
+                return self.tries(steps, "Verify", "stage", probe=picture(b"any"), rehearsal=script)
+            answers = play([OFFICER], decision="DECISION_MATCH") + play([AGAIN, AGAIN, OFFICER], reason="REASON_NO_FACE")
+            answers += play([OFFICER], decision="DECISION_NO_MATCH", hint="HINT_KIND_SEE_OFFICER") + play([WAIT], reason="REASON_NO_FACE", verdict="SAME")
+            answers.append(self.waits(OFFICER, answers[-1], "stage"))
+            self.assertEqual([one.next.rehearsed_step for one in answers], [GO_ON, AGAIN, AGAIN, OFFICER, OFFICER, WAIT, GO_ON])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
