@@ -5,13 +5,12 @@ import itertools
 import unittest
 
 from casework import FAY
-from country import Country
 from messages import common
 from refusals import GATE, PURPOSE, SEARCH, Refusals, word
-from served import dg2, picture, png
+from served import picture, png
 
 GO_ON, AGAIN, WAIT, OFFICER = common.STEP_GO_ON, common.STEP_CAPTURE_AGAIN, common.STEP_WAIT_FOR_CASE, common.STEP_CALL_OFFICER
-PLAIN = SEARCH + "operations: [verify, compare, verify_document, identify, enrol], target_fmr: 0.0001"
+PLAIN = SEARCH + "operations: [verify, compare, identify, enrol], target_fmr: 0.0001"
 LIVE = ", pad: %s, pad_room: 1, pad_threshold: 0.001, raw_scores: true"
 PURPOSES = {
     "plain": PLAIN,
@@ -40,7 +39,7 @@ class NextStepTest(Refusals):
         self.assertEqual(answer.next.step, step, answer)
         self.assertEqual((bool(answer.next.text), bool(answer.next.case_id), bool(answer.next.attempts_left)),
                          (step in (AGAIN, OFFICER), step == WAIT, step == AGAIN))
-        for part in answer, answer.next, getattr(answer, "face", None), getattr(answer, "comparison", None):
+        for part in answer, answer.next, getattr(answer, "comparison", None):
             if hasattr(part, "hint") and part.hint.kind:
                 self.assertEqual(part.hint.kind == common.HINT_KIND_SEE_OFFICER, step in (WAIT, OFFICER), answer)
         return answer
@@ -117,7 +116,7 @@ class NextStepTest(Refusals):
                 self.decide(answer.next.case_id, "SAME")
                 self.waits(step, answer, "kiosk")
 
-    def test_cameras_chips_and_rehearsals(self):
+    def test_a_cameras_doubt_and_rehearsals(self):
         self.put(picture(FAY))
         with self.subTest("a camera's doubt"):
             answers = self.tries([AGAIN, AGAIN, OFFICER], "Verify", "rejects", probe=doubted) + self.tries([AGAIN] * 2, "Verify", "depth", probe=doubted)
@@ -128,12 +127,6 @@ class NextStepTest(Refusals):
             self.assertEqual(len(self.senior("ListCases", queue=True).cases), 1)
             self.assertFalse([name for name, value in self.daemon.metrics().items() if value and name.startswith("biomatch_liveness_unjudged_captures")])
             self.gets(GO_ON, "Verify", "depth", probe=picture(FAY))
-        with self.subTest("a chip of an unknown signer"):
-            chip = {"dg2": dg2(FAY), "sod": Country(self.path("country")).sign(dg2(FAY))}
-            for capture, face in (picture(FAY), "MATCH"), (nobody(), "NO_FACE"):
-                answer = self.gets(OFFICER, "VerifyDocument", "plain", probe=capture, **chip)
-                self.assertEqual((word(answer.face), answer.face.HasField("next")), (face, False))
-                self.gets(OFFICER, "Enrol", "plain", reference=capture, document=chip)
         with self.subTest("a rehearsal has every step, but opens nothing"):
             def play(steps, **script):
                 return self.tries(steps, "Verify", "stage", probe=picture(b"any"), rehearsal=script)

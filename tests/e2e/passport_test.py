@@ -174,6 +174,10 @@ class EnrolTest(Served):
                                       ({"sod": foreign}, None, (untrusted, common.DECISION_MATCH, matching.DOCUMENT_FINDING_SIGNER_UNKNOWN))):
             answer = self.enrol({**chip, **changed}, face)
             self.assertEqual((answer.reason, answer.comparison.decision, answer.document.finding), wanted)
+            checked = self.lane.call(MATCHING + "VerifyDocument", matching.VerifyDocumentRequest(
+                purpose="kiosk", probe=picture(face or self.ada[0]), **{**chip, **changed}), matching.VerifyDocumentResponse)
+            step = common.STEP_CALL_OFFICER if changed else common.STEP_CAPTURE_AGAIN
+            self.assertEqual((answer.next.step, checked.next.step, checked.face.HasField("next")), (step, step, False))
         child = self.chip(zone(5))
         self.assertEqual(self.enrol(child, age={"years": 30}).reason, common.REASON_UNDER_AGE)
         self.assertEqual(self.enrol({**child, "dg1": zone(30)}).reason, untrusted)
