@@ -7,7 +7,7 @@ deployment: doors
 
 galleries:
   # A refusal holds at every door, and a face that does not match its id waits for the administrator.
-  people: {standing: people, faces_differ: refer}
+  people: {standing: people, faces_differ: refer, wrong_pictures: true}
 
 purposes:
   # A door asks who this is. If it finds nobody, the person gives a badge or a number, and the door verifies that id.
@@ -50,6 +50,8 @@ purposes:
     galleries: ["*"]
     pictures_on_file: true
     senior_rank: 1
+    # One person decides everything, also about their own findings. Remove this line if several people do casework.
+    office_of_one: true
 
 estate:
   - {site: office, class: door, count: 5}

@@ -326,9 +326,9 @@ deployment: example
 # Here an enrolment searches for duplicates only if its caller asks, so that you can try one face under several ids. Before real
 # applicants come, give the registers `duplicate_check: new_subjects`, as hongkong.yaml does.
 galleries:
-  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001}
-  drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001}
-  residents: {standing: identity-cards, faces_differ: refer, target_fmr: 0.0001}
+  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, new_documents: true, wrong_pictures: true}
+  drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, new_documents: true, wrong_pictures: true}
+  residents: {standing: identity-cards, faces_differ: refer, target_fmr: 0.0001, wrong_pictures: true}
 
 purposes:
   # A visitor leaves by self-service: against the photograph taken on arrival.
@@ -488,6 +488,8 @@ purposes:
     pictures_on_file: true
     # From this rank on, officers take over cases, settle disagreements, review decisions and lift referrals.
     senior_rank: 3
+    # Any officer may correct a finding that they gave alone, except an attack.
+    own_reviews: true
     priority: bulk
 
   # Registrars see and correct one person's records, on the officers' page. An export takes two people. So does a merge of faces

@@ -1178,7 +1178,8 @@ commands:
     examples: [cases wait CASE, cases wait CASE --stored]
     manual: >-
       Waits until the case is decided, closed or expired. Name the purpose that opened it. The exit status is 0 for
-      `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end.
+      `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end. After `new-document` and
+      `file-wrong` it is as with `--stored`.
 
       The command waits through a restart of the service. It gives up after ten minutes without an answer, or after
       `--timeout` if the service has not answered at all.

@@ -69,6 +69,7 @@ static void undecidable_add_desk(const struct caseload *load, const struct polic
 	desks->see_file |= desk->pictures_on_file || desk->operations & BIT(POLICY_IMAGE);
 	desks->have_rank |= undecidable_has_rank(load->policy, desk, least);
 	desks->have_senior |=
+		desk->office_of_one ||
 		undecidable_has_rank(load->policy, desk, desk->senior_rank ?: least + 1);
 }
 

@@ -14,7 +14,8 @@ from served import PEOPLE, POLICY, picture, read
 PURPOSE = """  - {name: %s, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, %s}
 """
 SEARCH = "target_fpir: 0.1, gallery_size: 100, max_candidates: 2, keep_image: true, "
-GALLERIES = "galleries:\n  people: {standing: all, reserve_ids: 1d, faces_differ: refer, target_fmr: 0.001, duplicate_check: new_subjects}\n"
+GALLERIES = ("galleries:\n  people: {standing: all, reserve_ids: 1d, faces_differ: refer, target_fmr: 0.001, duplicate_check: new_subjects,"
+             " new_documents: true, wrong_pictures: true}\n")
 LASTING = (POLICY.replace("purposes:\n", GALLERIES + "purposes:\n") + STANDBY
            + PURPOSE % ("desk", SEARCH + "operations: [verify, enrol, update, read, delete, hold, cases, admin], faces_differ: refer,"
                         " cases: {open: [duplicate, faces_differ], keep: 1d, keep_image: true}")
@@ -100,12 +101,13 @@ class Lasting(Place):
         return site
 
     def leave_all(self, site: Site) -> None:
-        """Two writes wait, the id `alias` is barred and `former` reserved, bea is suspected, and ada has matched her document."""
+        """Two writes wait, the id `alias` is barred and `former` reserved, bea has two ids and is suspected, and ada has matched her document."""
         for source, target in ("fay", "former"), ("former", "fay"):
             site.desk.does("Enrolment.MergeSubjects", subject_id=source, target_subject_id=target)
         self.further = site.desk.enrol("fay", face("iris")).case_id
         self.twin = site.desk.enrol("twin", face("hana")).case_id
         settle(site, site.desk.enrol("alias", face("hana")).case_id)
+        settle(site, site.desk.enrol("renewed", face("bea")).case_id, cases.CASE_FINDING_NEW_DOCUMENT)
         self.attack = attack(site, "bea").case_id
         self.assertEqual((sign_up(site), compare(site)), ("DOCUMENT_NEEDED", "MATCH"))
 
@@ -114,7 +116,7 @@ class Lasting(Place):
         self.assertEqual(said(site.desk.enrol("alias", face("june"))), "DUPLICATE")
         self.assertEqual(said(site.desk.enrol("former", face("june"))), "EARLIER_FINDING")
         self.assertFalse(site.desk.does("Case.ListReferrals", subject_id="fay").referrals)
-        self.assertEqual(gate(site, "bea"), "EARLIER_FINDING")
+        self.assertEqual([gate(site, subject, "bea") for subject in ("bea", "renewed")], ["EARLIER_FINDING"] * 2)
         settle(site, self.attack)
         self.assertEqual(gate(site, "bea"), "MATCH")
         self.assertEqual([encounters(site, subject) for subject in ("fay", "twin", "alias")], [1, 0, 0])

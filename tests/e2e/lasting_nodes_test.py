@@ -47,6 +47,13 @@ class Nodes(Lasting):
         self.leave_all(self.one)
         level(self.one, self.two)
         self.find_all(self.two)
+        case = self.one.desk.enrol("bea", face("lena")).case_id
+        settle(self.one, case, cases.CASE_FINDING_FILE_WRONG)
+        level(self.one, self.two)
+        self.two.desk.does("Case.ClaimCase", case_id=case, officer="second")
+        self.two.desk.does("Case.DecideCase", case_id=case, officer="second", finding=cases.CASE_FINDING_FILE_WRONG)
+        level(self.one, self.two)
+        self.assertEqual([gate(self.one, "bea", person) for person in ("lena", "bea")], ["MATCH", "NO_MATCH"])
         self.assertEqual(*digests(self.one, self.two)[1])
 
     def test_another_node_follows_a_rotation(self) -> None:

@@ -110,7 +110,7 @@ class SecondModel(Lasting):
         self.site = self.begin(Site(self, "site"))
         self.leave_all(self.site)
         self.assertEqual(self.site.ask("model", "stage").returncode, 0)
-        self.wait_for_templates(3)
+        self.wait_for_templates(4)
 
     def wait_for_templates(self, n: int) -> None:
         wait_for(lambda: self.site.desk.does("Admin.GetModels", purpose="office").staged.references == n, "the second model's templates")
@@ -125,12 +125,12 @@ class SecondModel(Lasting):
 
     def test_it_is_staged(self) -> None:
         self.find_all(self.site)
-        self.wait_for_templates(6)
+        self.wait_for_templates(7)
 
     def test_it_decides(self) -> None:
         self.cut_over()
         self.find_all(self.site)
-        self.wait_for_templates(6)
+        self.wait_for_templates(7)
 
     def test_the_first_model_ends(self) -> None:
         self.cut_over()

@@ -8,8 +8,8 @@ import unittest
 from drawn import Crowd, Seal
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
 from harness import MODEL, PACK, ROOT, wait_for
-from messages import admin, common, lanes, matching
-from served import ADMIN, MATCHING, POLICY, Client, pack_with, picture, png
+from messages import admin, common, enrolment, lanes, matching
+from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, pack_with, picture, png
 from turned import make_pack
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], galleries: [people], priority: lane, raw_scores: true, neighbours: off, %s}\n"
@@ -41,6 +41,31 @@ class Naming(Lanes):
 
     def tell_apart(self):
         self.biomatch("cases", "look-alikes", "people", "ann", "amy", "--officer=Chan", "--purpose=desk")
+
+
+class LinkedTest(Naming):
+    policy = (Naming.policy + PURPOSE % ("counter", SEARCH.replace("walk, expect", "enrol, duplicates") + ", cases: {open: [duplicate], keep: 1h}")
+              + "galleries:\n  people: {standing: all, new_documents: true}\n")
+
+    def walked(self):
+        walk = Walk(self.lane, purpose="fit", gallery="people")
+        walk.show(self.ada[1])
+        return outcome(walk.end()[0])
+
+    def test_two_documents_are_no_rivals(self):
+        self.lane.enrol("ann", picture(self.ada[0]))
+        case = self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="counter", subject_id="amy", reference=picture(self.ada[0]), refuse_duplicates=True), enrolment.EnrolResponse).case_id
+        self.assertIn("same, new-document, different", self.biomatch("cases", "claim", case, "--officer=Chan", "--purpose=desk"))
+        self.assertRegex(self.biomatch("cases", "decide", case, "new-document", "--officer=Chan", "--purpose=desk"), "linked id +ann")
+        self.assertEqual(self.walked()[0], MATCH)
+        request = matching.FindDuplicatesRequest(purpose="counter", gallery="people")
+        self.assertFalse(self.lane.call(MATCHING + "FindDuplicates", request, matching.FindDuplicatesResponse).pairs)
+        self.lane.enrol("twin", picture(self.ada[0]))
+        self.assertEqual(self.walked(), (REFER, common.REASON_UNCERTAIN, ""))
+        self.lane.enrol("amy", picture(self.ada[1]))
+        self.tell_apart()
+        self.assertEqual(self.searches(self.ada[1], "ann", "fit"), {(MATCH, 0, "ann")})
 
 
 class RulesTest(Naming):

@@ -182,7 +182,7 @@ async function review() {
   await press(ho, 'Enter', 'Enter');
   await says(ho, 'notice', 'gwyn was enrolled after the first decision');
   await hasRows(ho, 1);
-  assert((await rows(ho))[0][3].includes(`On review: gwen: Same person ${MARKUP}`));
+  assert((await rows(ho))[0][3].includes(`On review: gwen: Same person, second identity ${MARKUP}`));
   await wong.clock.fastForward(IDLE_MS);
   await wong.waitForSelector('#paused');
 }

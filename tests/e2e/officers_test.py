@@ -187,7 +187,7 @@ class PageTest(OfficersTest):
         self.assertAlmostEqual(live["scale"] / kept["scale"], 2, delta=0.25)
         self.assertRegex(live["caption"] + kept["caption"], r"現場拍攝\s+20\d\d-\d\d-\d\d .*檔案相片：fay\s+20\d\d-")
         self.assertEqual((found["aligned"]["beyond"], found["aligned"]["complaints"]), (0, []))
-        self.assertEqual(found["aligned"]["done"], "已記錄：同一人。 請求已取消，未有儲存任何資料。")
+        self.assertEqual(found["aligned"]["done"], "已記錄：同一人，另有身分。 請求已取消，未有儲存任何資料。")
         self.assertEqual(found["card"]["who"], "Ho Mei Ling，职级 4")
         self.assertEqual(found["without rights"]["notice"], "This workplace has no right to work on cases. Ask your administrator.")
         self.assertIn("net::ERR_", found["without certificate"]["error"])
@@ -270,12 +270,15 @@ class WritesTest(OfficersTest):
     writes = """galleries: [people, others], target_fpir: 0.002, gallery_size: 10, max_candidates: 5, keep_image: true, priority: bulk,
      faces_differ: refer, cases: {open: [duplicate, faces_differ], within: 1s, keep: 1d, keep_image: true}"""
     policy = POLICY + opening("watched", "open: [refer], within: 1s, keep: 1d, keep_image: true, refer_for: 7d") + """    attempts: {limit: 1, window: 1h}
-  - {name: desk, legal_basis: test, classes: [admin], operations: [cases], galleries: ["*"], pictures_on_file: true, senior_rank: 5, priority: bulk}
+  - {name: desk, legal_basis: test, classes: [admin], operations: [cases], galleries: ["*"], pictures_on_file: true, senior_rank: 5, priority: bulk,
+     own_reviews: true}
+  - {name: arrival, legal_basis: test, classes: [lane], operations: [enrol, compare], galleries: [people], target_fmr: 0.001, keep_image: true,
+     priority: lane, faces_differ: refer, cases: {open: [faces_differ], keep: 1d, keep_image: portrait}}
   - {name: registrar, legal_basis: test, classes: [admin], operations: [read, image, cases, update], %s}
   - {name: counter, legal_basis: test, classes: [lane], operations: [enrol, update, delete], %s}
   - {name: import, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: bulk}
 galleries:
-  people: {standing: cards, faces_differ: refer, duplicate_check: new_subjects}
+  people: {standing: cards, faces_differ: refer, duplicate_check: new_subjects, new_documents: true, wrong_pictures: true, findings_about: face}
   others: {standing: cards, faces_differ: refer}
 """ % (writes, writes)
 
@@ -305,8 +308,14 @@ galleries:
     def erase(self, subject, face):
         self.change("DeleteEncounter", subject, encounter_id=subject + face)
 
-    def allow(self, case):
-        Officer(self.office, "Chan", 1).settle(case, SAME)
+    def allow(self, case, finding=SAME):
+        Officer(self.office, "Chan", 1).settle(case, finding)
+
+    def arrive(self, subject):
+        return self.change("Enrol", subject, purpose="arrival", reference=picture(self.ada[0]), document={"picture": picture(self.ada[1])}).case_id
+
+    def cross(self, subject, face):
+        return self.lane.verify(subject, picture(FACES[face]), purpose="watched").case_id
 
     def use_up_attempts(self, subject):
         case = self.lane.verify(subject, picture(self.ada[0]), purpose="watched").case_id

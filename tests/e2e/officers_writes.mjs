@@ -15,11 +15,11 @@ async function seek(tab, id, field = '#sought') {
   await ho.keyboard.press('Enter');
 }
 
-async function openCase(id, plan) {
+async function openCase(id, plan, pictures = 2) {
   await seek('history', id);
   await hasRows(ho, 1);
   await ho.click(`#cases button[value="${id}"]`);
-  await hasPictures(ho, 2);
+  await hasPictures(ho, pictures);
   await says(ho, 'earlier', plan);
 }
 
@@ -111,6 +111,45 @@ async function moveToSecondId() {
   await lift();
 }
 
+async function newDocument() {
+  await openCase(await want('enrol', 'renewed', 'gwen'), 'compare both documents');
+  await fits(ho, 'new-document');
+  await decide('r', 'same person, new document. The picture is enrolled.');
+}
+
+async function swappedPassport() {
+  await want('allow', await want('cross', 'gwen', 'lena'), 'CASE_FINDING_DIFFERENT');
+  await openCase(await want('cross', 'renewed', 'gwen'), 'ends the referral for the holder', 3);
+  await says(ho, 'facts', 'gwen');
+  await says(ho, 'refused', 'Refused earlier');
+  await fits(ho, 'swapped');
+  await decide('s', 'same person');
+  assert.equal(await want('cross', 'renewed', 'gwen'), '');
+}
+
+// Ho first presses the wrong key, and withdraws that finding.
+async function wrongPicture() {
+  await want('enrol', 'typo', 'lena', 'people', 'import');
+  const first = await want('arrive', 'typo');
+  await openCase(first, 'check the document', 3);
+  await says(ho, 'brought', 'In the document');
+  await fits(ho, 'wrong-picture');
+  await decide('d', 'The request is dropped');
+  await ho.click('#tab-referrals');
+  await says(ho, 'cases', 'the face that Ho has refused cannot be stored');
+  await says(ho, 'cases', 'The holder passes.');
+  await fits(ho, 'scopes');
+  await openCase(first, '“Undecided” withdraws it.', 3);
+  await press(ho, 'u');
+  await ho.fill('#note', 'wrong key');
+  await ho.click('#decide');
+  await says(ho, 'done', 'undecided');
+  const second = await want('arrive', 'typo');
+  await want('allow', second, 'CASE_FINDING_FILE_WRONG');
+  await openCase(second, 'You are the second officer.', 3);
+  await decide('w', 'the picture on file is wrong. The picture is enrolled.');
+}
+
 async function otherGallery() {
   await openCase(await want('enrol', 'fay', 'lena', 'others'), '“Same person” enrols the picture for fay in others.');
   assert.deepEqual(await widths(), [LENA, FAY]);
@@ -124,4 +163,4 @@ async function otherGallery() {
   await decide('s', '相片已登記。');
 }
 
-await play(suspicion, copyOfDuplicate, furtherFaces, mergeOfSuspect, moveToSecondId, otherGallery);
+await play(suspicion, copyOfDuplicate, furtherFaces, mergeOfSuspect, moveToSecondId, newDocument, swappedPassport, wrongPicture, otherGallery);

@@ -22,6 +22,12 @@
 	(&(const struct method){"/biomatch.v1.CaseService/" #Name,                                 \
 				&biomatch__v1__##name##_response__descriptor, true})
 
+/* The findings as an officer types them, in the order of CaseFinding. */
+static const char *const cases_words[] = {"",          "same",         "different",
+					  "undecided", "enrol",        "turned-away",
+					  "attack",    "new-document", "file-wrong"};
+#define CASES_WORDS (sizeof(cases_words) / sizeof(*cases_words))
+
 static const char *cases_state(const Biomatch__V1__Case *found)
 {
 	return enum_text(&biomatch__v1__case_state__descriptor, (int)found->state, "CASE_STATE_");
@@ -246,6 +252,34 @@ static void cases_print_attempt(const Biomatch__V1__Case *found)
 	cases_print_text("passed at", found->passed_endpoint);
 }
 
+static void cases_print_question(const Biomatch__V1__Case *found)
+{
+	char words[128] = "";
+
+	cases_print_text("question", found->question_text);
+	for (size_t i = 0; i < found->n_findings; i++) {
+		const size_t len = strlen(words), finding = found->findings[i];
+
+		if (finding < CASES_WORDS)
+			snprintf(words + len, sizeof(words) - len, "%s%s", len ? ", " : "",
+				 cases_words[finding]);
+	}
+	cases_print_text("answers", words);
+}
+
+static void cases_print_register(const Biomatch__V1__Case *found)
+{
+	char id[TEXT_ID_LEN];
+
+	for (size_t i = 0; i < found->n_linked_ids; i++)
+		cases_print_text("linked id", found->linked_ids[i]);
+	for (size_t i = 0; i < found->n_set_aside; i++)
+		print_fact("set aside", "%s in %s", text_id(found->set_aside[i]->encounter_id, id),
+			   found->set_aside[i]->gallery);
+	for (size_t i = 0; i < found->n_earlier_case_ids; i++)
+		cases_print_text("earlier case", found->earlier_case_ids[i]);
+}
+
 static void cases_print_case(const Biomatch__V1__Case *found)
 {
 	print_fact("case", "%s", found->case_id);
@@ -267,7 +301,7 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 		print_fact("least rank", "%u", found->min_rank);
 	cases_print_attempt(found);
 	if (!found->decided_at && !found->closed_at)
-		cases_print_text("question", found->question_text);
+		cases_print_question(found);
 	cases_print_opinions(found);
 	cases_print_text("officer", found->officer);
 	if (found->decided_at)
@@ -278,6 +312,7 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	cases_print_time("decided", found->decided_at);
 	cases_print_time("closed", found->closed_at);
 	cases_print_write(found->write);
+	cases_print_register(found);
 	if (found->referral)
 		cases_print_standing(found->referral);
 }
@@ -413,11 +448,9 @@ int run_cases_release(struct cli *cli)
 /* Returns 0 for a word that is no finding. */
 static Biomatch__V1__CaseFinding cases_finding(const char *text)
 {
-	static const char *const names[] = {"",      "same",        "different", "undecided",
-					    "enrol", "turned-away", "attack"};
-	size_t at = sizeof(names) / sizeof(names[0]) - 1;
+	size_t at = CASES_WORDS - 1;
 
-	while (at && strcmp(text, names[at]) != 0)
+	while (at && strcmp(text, cases_words[at]) != 0)
 		at--;
 	return (Biomatch__V1__CaseFinding)at;
 }
@@ -445,7 +478,8 @@ static int cases_read_findings(struct cli *cli, struct cases_findings *out)
 				&(struct failure){
 					.message = "FINDING is same, different or undecided; with "
 						   "nobody on file enrol, turned-away or "
-						   "undecided; at a gate also attack",
+						   "undecided; at a gate also attack; if the case "
+						   "offers it, new-document or file-wrong",
 					.hint = "for a duplicate, write CANDIDATE=FINDING for each "
 						"candidate"});
 		*sign = '\0';
@@ -531,6 +565,9 @@ static int cases_verdict_exit(const Biomatch__V1__AwaitCaseResponse *verdict)
 	switch (verdict->finding) {
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
 		return EXIT_DONE;
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_NEW_DOCUMENT:
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_FILE_WRONG:
+		return cases_write_exit(verdict->write);
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_TURNED_AWAY:
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ATTACK:

@@ -56,7 +56,8 @@ export const referralsOf = async (rights, subject) => (await allPages((pageToken
   .flatMap(({ referrals = [] }) => referrals).filter(({ gallery }) => gallery === subject.gallery);
 
 /** @type {(rank?: number) => boolean} Only chooses which buttons are offered; the service decides. */
-export const isSeniorTo = (rank = 0) => Boolean(desk.casework && desk.officer && desk.officer.rank >= (desk.casework.seniorRank || rank + 1));
+export const isSeniorTo = (rank = 0) => Boolean(desk.casework && desk.officer
+  && (desk.casework.officeOfOne || desk.officer.rank >= (desk.casework.seniorRank || rank + 1)));
 
 /** @type {(operation: string) => boolean} */
 export const registrarMay = (operation) => Boolean(desk.registrar?.operations?.includes(operation));

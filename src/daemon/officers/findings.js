@@ -3,13 +3,13 @@
 import { attemptWarnings, captureFigure, drawCaptures, facelessLast, inOrder, showsLatestFace } from './captures.js';
 import { interrupt, isInterrupted } from './interruption.js';
 import { inLanguage, t } from './language.js';
-import { CAPTURE, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
+import { CAPTURE, EARLIER, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
 import { areShown, figure, resetLook } from './pictures.js';
 import { resetTone } from './tone.js';
 import { $, button, element, fact, input, keyHint, show } from './view.js';
 import {
-  candidateTexts, findingText, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft,
-  timeWaited, writePlan, writeResult,
+  adviceText, candidateTexts, findingText, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText,
+  timeLeft, timeWaited, writePlan, writeResult,
 } from './words.js';
 
 // True from a change of the case until its new pictures are on the screen.
@@ -37,13 +37,23 @@ function figureOf({ found, people, at, capture = inOrder(found)[0] }, picture) {
   if (picture === CAPTURE)
     return figure('live', t('Taken at the endpoint'), found.hasImage ? { caseId, picture } : none);
   if (picture === PHOTOGRAPH)
-    return figure('brought', t('Photograph that was brought'), found.hasPhotograph ? { caseId, picture } : none);
+    return figure('brought', t(found.isApplication ? 'Photograph that was brought' : 'In the document'), found.hasPhotograph ? { caseId, picture } : none);
   if (!subjectId)
     return figure('kept', t('On file'), t('The applicant was not found on file.'));
   if (found.galleryOnFile && subjectId === found.subjectId)
     return figure('kept', t('On file: {0}', t('{0} in {1}', subjectId, found.galleryOnFile)), { caseId, picture, subjectId });
   return figure('kept', candidates.length ? t('On file: {0}', subjectId) : t('On file'), { caseId, picture, subjectId });
 }
+
+/** @type {(found: Case) => PictureKind[]} An enrolment may have brought a document, whatever the question is. */
+function picturesOf({ question, hasPhotograph }) {
+  const { pictures } = QUESTIONS[question];
+  return hasPhotograph && !pictures.includes(PHOTOGRAPH) ? [CAPTURE, PHOTOGRAPH, ...pictures.slice(1)] : pictures;
+}
+
+/** @type {(found: Case) => HTMLElement[]} */
+const refusedFigures = ({ caseId, earlierCaseIds }) => earlierCaseIds
+  .map((earlierCaseId, i) => figure(`refused${i || ''}`, t('Refused earlier'), { caseId, picture: EARLIER, earlierCaseId }));
 
 /** @type {(work: Work) => void} */
 export function drawTimes({ found, isReview }) {
@@ -55,7 +65,7 @@ export function drawTimes({ found, isReview }) {
 /** @type {(work: Work) => string} */
 function stageText({ found, isReview }) {
   if (isReview)
-    return t('Review: your finding replaces this decision.');
+    return `${t('Review: your finding replaces this decision.')} ${t('“{0}” withdraws it.', findingText(UNDECIDED))}`;
   if (!found.needsSecondOfficer)
     return '';
   if (found.opinions.length > 1)
@@ -66,10 +76,10 @@ function stageText({ found, isReview }) {
 /** @type {(work: Work) => void} */
 function drawFacts(work) {
   const { found } = work, stage = [stageText(work), writeResult(found), writePlan(found)].filter(Boolean).join(' ');
-  const warnings = attemptWarnings(found).join(' ');
+  const warnings = [...attemptWarnings(found), adviceText(found)].join(' ').trim();
   $('case-title').textContent = reasonText(found);
   $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
-    fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor),
+    ...found.linkedIds.map((id) => fact(t('Other document'), id)), fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor),
     found.captures.length ? '' : fact(t('Further captures'), String(found.joined || '')));
   $('earlier').replaceChildren(found.referral ? element('p', 'warning', referralText(found.referral)) : '',
     warnings && element('p', 'warning', warnings), stage && element('p', 'stage', stage), ...opinionLines(found));
@@ -143,8 +153,8 @@ export function showCapture(work, capture) {
   work.capture = capture;
   // The edges of a print or a screen lie outside the face.
   resetLook(found.question === 'CASE_QUESTION_LIVE');
-  $('pictures').replaceChildren(...QUESTIONS[found.question].pictures.map((picture) => (picture === ON_FILE && kept) || figureOf(work, picture)),
-    ...last ? [captureFigure('last', found, last)] : []);
+  $('pictures').replaceChildren(...picturesOf(found).map((picture) => (picture === ON_FILE && kept) || figureOf(work, picture)),
+    ...last ? [captureFigure('last', found, last)] : [], ...refusedFigures(found));
   resetTone();
   drawCaptures(work, (chosen) => showCapture(work, chosen));
   drawStep(work, false);

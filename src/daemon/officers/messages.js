@@ -2,8 +2,9 @@
 
 export const OPEN = 'CASE_STATE_OPEN', CLAIMED = 'CASE_STATE_CLAIMED', DECIDED = 'CASE_STATE_DECIDED', EXPIRED = 'CASE_STATE_EXPIRED';
 export const CLOSED = 'CASE_STATE_CLOSED';
-export const CAPTURE = 'CASE_PICTURE_CAPTURE', PHOTOGRAPH = 'CASE_PICTURE_PHOTOGRAPH', ON_FILE = 'CASE_PICTURE_ON_FILE';
+export const CAPTURE = 'CASE_PICTURE_CAPTURE', PHOTOGRAPH = 'CASE_PICTURE_PHOTOGRAPH', ON_FILE = 'CASE_PICTURE_ON_FILE', EARLIER = 'CASE_PICTURE_EARLIER';
 export const SAME = 'CASE_FINDING_SAME', DIFFERENT = 'CASE_FINDING_DIFFERENT', UNDECIDED = 'CASE_FINDING_UNDECIDED', ENROL = 'CASE_FINDING_ENROL';
+export const ATTACK = 'CASE_FINDING_ATTACK', NEW_DOCUMENT = 'CASE_FINDING_NEW_DOCUMENT', FILE_WRONG = 'CASE_FINDING_FILE_WRONG';
 export const WAITING = 'WRITE_STATE_WAITING', APPLIED = 'WRITE_STATE_APPLIED', DROPPED = 'WRITE_STATE_DROPPED';
 export const INACTIVE = 'ENCOUNTER_STATUS_INACTIVE';
 
@@ -47,6 +48,6 @@ export const METHODS = {
 
 /** JSON leaves out empty values. This adds those that the page computes with. */
 export const asCase = (/** @type {NonNullable<Answer<'GetCase'>['found']>} */ found) => ({
-  caseId: '', subjectId: '', endpoint: '', openedFor: '', rank: 0, minRank: 0, candidates: [], captures: [], findings: [], opinions: [], ...found,
-  question: found.question ?? 'CASE_QUESTION_SAME_PERSON',
+  caseId: '', subjectId: '', endpoint: '', openedFor: '', rank: 0, minRank: 0, candidates: [], captures: [], findings: [], opinions: [],
+  earlierCaseIds: [], linkedIds: [], ...found, question: found.question ?? 'CASE_QUESTION_SAME_PERSON',
 });

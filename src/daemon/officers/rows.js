@@ -4,11 +4,11 @@ import { claim } from './claim.js';
 import { ask, desk, isSeniorTo, reasonOf } from './desk.js';
 import { confirmAction } from './dialog.js';
 import { t } from './language.js';
-import { CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
+import { ATTACK, CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
   explain, isBar, isDuplicate, isReservation, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText,
-  timeLeft, timeWaited, writeResult,
+  stopsWrites, timeLeft, timeWaited, writeResult,
 } from './words.js';
 
 /** @type {Map<string, Child>} The small pictures of the queue's page, by case. */
@@ -64,6 +64,10 @@ function stateForOfficer(found) {
   return ms(found.claimedUntil) > Date.now() ? CLAIMED : OPEN;
 }
 
+/** @type {(found: Case) => boolean} Whether this officer may correct the verdict without a senior. The service refuses a namesake. */
+const isOwnVerdict = (found) => Boolean(desk.casework?.ownReviews) && found.finding !== ATTACK && !found.needsSecondOfficer
+  && [found, ...found.opinions].every(({ officer }) => officer === desk.officer?.name);
+
 /** @type {(found: Case) => Child} */
 function caseAction(found) {
   const { caseId, minRank } = found, state = stateForOfficer(found);
@@ -73,7 +77,7 @@ function caseAction(found) {
   if (!desk.officer || !desk.casework || state === EXPIRED || state === CLOSED)
     return '';
   if (state === DECIDED)
-    return isSeniorTo(found.rank) ? offer('Review', () => openCase({ caseId, review: true })) : '';
+    return isSeniorTo(found.rank) || isOwnVerdict(found) ? offer('Review', () => openCase({ caseId, review: true })) : '';
   if (minRank > desk.officer.rank)
     return element('span', 'needs', t('needs rank {0}', minRank));
   if (state === OPEN)
@@ -123,7 +127,8 @@ async function lift(referral) {
   const { gallery, subjectId = '' } = referral;
   const effect = isBar(referral) ? 'The id is no longer barred. The finding stays, and the duplicate check still applies.'
     : isReservation(referral) ? 'Anybody can then be enrolled under this id.'
-      : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
+      : stopsWrites(referral) ? 'Counters and kiosks will decide about this id again.'
+        : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
   const body = [referralText(referral), t(effect), t('Any other referral of this id ends, too.')].map((text) => element('p', '', text));
   if (await confirmAction({ title: subjectId, body, verb: t('Lift the referral') },
     (requestId) => ask(desk.casework, 'LiftReferral', { requestId, gallery, subjectId }))) {
@@ -141,5 +146,5 @@ export const caseButton = (caseId) => (caseId && desk.casework
 
 /** @type {(referrals: Referral[]) => HTMLElement} */
 export const referralTable = (referrals) => table('history', [t('Person'), t('Finding'), ''], referrals.map((one) => [
-  element('td', 'who', element('strong', '', one.subjectId ?? ''), element('small', '', one.gallery ?? '')),
+  element('td', 'who', element('strong', '', one.subjectId ?? ''), element('small', '', [one.gallery, place(one.endpoint)].filter(Boolean).join(' · '))),
   element('td', 'result', referralText(one), ' ', caseButton(one.caseId)), element('td', 'do', liftButton(one))]));

@@ -150,7 +150,6 @@ export const TEXTS = {
   'A review needs a note that says why.': ['覆核須在備註中說明理由。', '复核须在备注中说明理由。'],
   '{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.':
     ['{0} 在原有裁定後已獲登記。請登記主任合併或刪除：{1}。', '{0} 在原有裁定后已登记。请登记员合并或删除：{1}。'],
-  'Referred at every gate': ['在所有通道均須轉交人員處理', '在所有通道均须转交人工处理'],
   'Referred at every gate until {0}. Finding of {1}: {2}.':
     ['在所有通道均須轉交人員處理，直至 {0}。{1} 的裁定：{2}。', '在所有通道均须转交人工处理，直至 {0}。{1} 的裁定：{2}。'],
   'No referral was found.': ['找不到轉交紀錄。', '未找到转交记录。'],
@@ -224,8 +223,6 @@ export const TEXTS = {
   'Show the case': ['查看個案', '查看个案'],
   'This id cannot be enrolled until {0}. {1} has confirmed a duplicate.':
     ['此編號在 {0} 前不得登記。{1} 已確認屬重複登記。', '此编号在 {0} 前不得登记。{1} 已确认属于重复登记。'],
-  'To see whether an id is barred as a duplicate, search for it.':
-    ['如要查看某編號是否因重複登記而被禁用，請搜尋該編號。', '如需查看某编号是否因重复登记而被禁用，请搜索该编号。'],
   'Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.':
     ['除非經人員核實身分，否則在所有通道均須轉交人員處理，直至 {0}。疑點：{1}。', '除非经人工核实身份，否则在所有通道均须转交人工处理，直至 {0}。疑点：{1}。'],
   'The id is no longer barred. The finding stays, and the duplicate check still applies.':
@@ -235,6 +232,31 @@ export const TEXTS = {
     ['此編號的持有人已被合併或轉移，編號保留至 {0}。交予他人前，請先核對證件。', '此编号的持有人已被合并或转移，编号保留至 {0}。交予他人前，请先核对证件。'],
   'Anybody can then be enrolled under this id.': ['其後任何人均可用此編號登記。', '此后任何人均可用此编号登记。'],
   'Any other referral of this id ends, too.': ['此編號的其他轉交亦會一併解除。', '此编号的其他转交也会一并解除。'],
+
+  'So does “{0}”, and both ids then share their referrals.':
+    ['裁定「{0}」亦然，其後兩個編號的轉交互相適用。', '裁定“{0}”也是如此，此后两个编号的转交互相适用。'],
+  'So does “{0}”, which also sets that picture aside.': ['裁定「{0}」亦然，並會停用該檔案相片。', '裁定“{0}”也是如此，并会停用该档案照片。'],
+  'Every candidate needs one of these findings.': ['每名相似人士均須獲其中一項裁定。', '每名相似人员均须得到其中一项裁定。'],
+  'The service knows no names. If the face is the same, compare both documents: a new document has the same name and date of birth.':
+    ['系統沒有姓名資料。如人臉相同，請核對兩份證件：新證件的姓名及出生日期應與原有證件相同。', '系统没有姓名信息。如果人脸相同，请核对两份证件：新证件的姓名和出生日期应与原证件相同。'],
+  'If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.':
+    ['如人臉不符，請核對證件。如證件真確、屬於此人，而且編號完全相同，即檔案相片有誤。', '如果人脸不符，请核对证件。如果证件真实、属于此人，且编号完全相同，则档案照片有误。'],
+  'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.':
+    ['請查看先前被拒的人臉。如現時此人才是持證人，裁定「{0}」便會解除對持證人的轉交。', '请查看此前被拒的人脸。如果现在此人才是持证人，裁定“{0}”将解除对持证人的转交。'],
+  'A face was refused under this id. Check that it is not this person. “{0}” counts only once, and does not end that referral.':
+    ['此編號下曾有人臉被拒，請確認並非此人。裁定「{0}」只對今次有效，不會解除該轉交。', '此编号下曾有人脸被拒，请确认并非此人。裁定“{0}”仅对本次有效，不会解除该转交。'],
+  'Until {0}, a new picture for this id needs a verdict. Gates are not affected.':
+    ['在 {0} 前，此編號的新相片須經裁定才可儲存。通道不受影響。', '在 {0} 前，此编号的新照片须经裁定才能保存。通道不受影响。'],
+  'Until {0}, the face that {1} has refused cannot be stored for this id.':
+    ['在 {0} 前，被 {1} 拒絕的人臉不得以此編號儲存。', '在 {0} 前，被 {1} 拒绝的人脸不得以此编号保存。'],
+  'Until {0}, gates refer the face that {1} has refused. The holder passes.':
+    ['在 {0} 前，被 {1} 拒絕的人臉在通道須轉交人員處理。持證人可照常通過。', '在 {0} 前，被 {1} 拒绝的人脸在通道须转交人工处理。持证人可正常通过。'],
+  'Counters and kiosks will decide about this id again.':
+    ['櫃位及自助服務站將恢復自動處理此編號。', '柜台和自助终端将恢复自动处理此编号。'],
+  'In the document': ['證件相片', '证件照片'],
+  'Refused earlier': ['先前被拒的人臉', '此前被拒的人脸'],
+  'Other document': ['其他證件', '其他证件'],
+  '“{0}” withdraws it.': ['選擇「{0}」即撤回裁定。', '选择“{0}”即撤回裁定。'],
 
   Erase: ['刪除', '删除'],
   'Erase the record': ['刪除檔案', '删除档案'],

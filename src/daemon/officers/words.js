@@ -1,6 +1,6 @@
 // Refusals, times and cases in the officer's words.
 import { inLanguage, t } from './language.js';
-import { APPLIED, DECIDED, DIFFERENT, DROPPED, ENROL, SAME, WAITING } from './messages.js';
+import { APPLIED, DECIDED, DIFFERENT, DROPPED, ENROL, FILE_WRONG, NEW_DOCUMENT, SAME, WAITING } from './messages.js';
 import { element } from './view.js';
 
 /** @type {Record<string, English>} Other refusals are shown with the service's own text. */
@@ -126,8 +126,24 @@ export function writePlan(found) {
   if (!write || !texts || !(write.state === WAITING || (write.state === DROPPED && !write.cause)))
     return '';
   const allowing = findingText(isDuplicate(found) ? DIFFERENT : found.nobodyOnFile ? ENROL : SAME, found);
+  const isRenewable = found.findings.includes(NEW_DOCUMENT);
   return [t(texts[0], allowing, t('{0} in {1}', subjectId, gallery), candidates[0]),
-    ...isDuplicate(found) && candidates.length > 1 ? [t('Every candidate needs that finding.')] : [], t('Any other finding drops the request.')].join(' ');
+    isRenewable && t('So does “{0}”, and both ids then share their referrals.', findingText(NEW_DOCUMENT)),
+    found.findings.includes(FILE_WRONG) && t('So does “{0}”, which also sets that picture aside.', findingText(FILE_WRONG)),
+    isDuplicate(found) && candidates.length > 1 && t(isRenewable ? 'Every candidate needs one of these findings.' : 'Every candidate needs that finding.'),
+    t('Any other finding drops the request.')].filter(Boolean).join(' ');
+}
+
+/** @type {(found: Case) => string} What the officer has to check beyond the two faces; '' for nothing. */
+export function adviceText({ findings, earlierCaseIds, sameFreesHolder }) {
+  if (findings.includes(NEW_DOCUMENT))
+    return t('The service knows no names. If the face is the same, compare both documents: a new document has the same name and date of birth.');
+  if (findings.includes(FILE_WRONG))
+    return t('If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.');
+  if (!earlierCaseIds.length)
+    return '';
+  return t(sameFreesHolder ? 'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.'
+    : 'A face was refused under this id. Check that it is not this person. “{0}” counts only once, and does not end that referral.', findingText(SAME));
 }
 
 /** @type {(found: Case) => string} What became of the write; '' if there is none, or if it waits. */
@@ -145,18 +161,27 @@ export function writeResult({ write }) {
 }
 
 /** @type {(referral: Referral) => boolean} */
-export const isBar = ({ reason }) => reason === 'REASON_DUPLICATE';
+export const isBar = ({ stops }) => stops === 'REFERRAL_STOPS_ENROLMENT';
 
 /** @type {(referral: Referral) => boolean} */
-export const isReservation = ({ reason }) => reason === 'REASON_FACES_DIFFER';
+export const isReservation = ({ stops }) => stops === 'REFERRAL_STOPS_OTHER_FACES';
+
+/** @type {(referral: Referral) => boolean} */
+export const stopsWrites = ({ stops }) => stops === 'REFERRAL_STOPS_WRITES' || stops === 'REFERRAL_STOPS_FACE';
 
 /** @type {(referral: Referral) => string} */
 export function referralText(referral) {
-  const { until, officer, finding } = referral;
+  const { until, officer, finding, stops } = referral;
   if (isBar(referral))
     return t('This id cannot be enrolled until {0}. {1} has confirmed a duplicate.', moment(until), officer);
   if (isReservation(referral))
     return t('This id is reserved until {0}, because its holder was merged or moved. Check the document before another person gets it.', moment(until));
+  if (stops === 'REFERRAL_STOPS_WRITES')
+    return t('Until {0}, a new picture for this id needs a verdict. Gates are not affected.', moment(until));
+  if (stops === 'REFERRAL_STOPS_FACE')
+    return t('Until {0}, the face that {1} has refused cannot be stored for this id.', moment(until), officer);
+  if (stops === 'REFERRAL_STOPS_FACE_AT_GATES')
+    return t('Until {0}, gates refer the face that {1} has refused. The holder passes.', moment(until), officer);
   if (!finding)
     return t('Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.', moment(until), reasonText(referral));
   return t('Referred at every gate until {0}. Finding of {1}: {2}.', moment(until), officer, findingText(finding));

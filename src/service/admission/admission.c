@@ -83,6 +83,7 @@ int admission_face(struct service_call *call, struct faceworker *worker)
 		return 0;
 	if (write->probe && write->probe->report)
 		write->picture = kept_for_encounter(call, write->probe);
+	write->document = kept_for_case(call, kept_document(call));
 	if (!write->purpose->max_candidates)
 		return 0;
 	error = db_begin_read(call->service->options.db, &txn);
@@ -196,6 +197,7 @@ static int admission_check_match(struct service_call *call, const struct admissi
 		claim->judged.band == BIOMATCH__V1__SCORE_BAND__SCORE_BAND_STRANGER;
 
 	if (!claim->compared || claim_matched(claim) ||
+	    (target->corrects_file && claim->with_set_aside) ||
 	    !(target->rules.refers_other_face || is_stranger))
 		return 0;
 	call->outcome.reason = BM_EFACESDIFFER;
@@ -229,6 +231,8 @@ static int admission_check_subject(struct service_call *call, struct db_txn *txn
 	if (error || refusing)
 		return error ?: admission_refer_again(write, refusing);
 	allowed_ms = allowing ? case_latest_ms(allowing) : 0;
+	target->corrects_file = allowing && allowing->finding == FINDING(FILE_WRONG) &&
+				!further_has_reference(&target->has);
 	error = admission_check_match(call, target, claim, allowing)
 			?: earlier_check_standing(call, txn, target, allowed_ms);
 	if (!error)
@@ -263,6 +267,8 @@ static int admission_check_possible(const struct admission *write,
 static int admission_check_newest(const struct service_call *call, const struct admission *write,
 				  const struct admission_target *target)
 {
+	if (target->corrects_file)
+		return 0;
 	if (write->probe)
 		return newest_check(call, &target->has, &write->encounter);
 	if (write->kind != WRITE_KIND(MOVE) || write->from.is_held)

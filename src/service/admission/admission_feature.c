@@ -2,7 +2,7 @@
  * Admission: the one way by which a face reaches a subject.
  *
  * Page: docs/guards.md
- * Tests: e2e/admission_test
+ * Tests: e2e/admission_test e2e/findings_test
  */
 #include "matched.h"
 #include "service/core/feature.h"

@@ -20,7 +20,7 @@ int further_compare(struct service_call *call, struct db_txn *txn,
 		    const struct policy_purpose *rules, const struct gallery_faces *with,
 		    const char *except, struct claim *out) BM_MUST_CHECK;
 /*
- * The same for the target's subject. If the target has no face of this subject, the other galleries
+ * The same for the target's subject. If the target has no active face of it, the other galleries
  * with the same standing are tried.
  */
 int further_judge(struct service_call *call, struct db_txn *txn,
@@ -29,6 +29,19 @@ int further_judge(struct service_call *call, struct db_txn *txn,
 int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
 			    const struct admission_target *target,
 			    const struct gallery_target *place, struct claim *out) BM_MUST_CHECK;
+/* Finds only whether that is a match. */
+int further_matches(struct service_call *call, struct db_txn *txn,
+		    const struct admission_target *target, const struct gallery_target *place,
+		    bool *out) BM_MUST_CHECK;
+/* Finds another gallery of the standing with an active face of the id. Else out->gallery is NULL.
+ */
+int further_find_elsewhere(struct service_call *call, struct db_txn *txn,
+			   const struct admission_target *target,
+			   struct gallery_target *out) BM_MUST_CHECK;
+
+/* linking.c: runs just before the write is made. */
+int linking_apply(struct service_call *call, struct db_txn *txn,
+		  const struct admission_target *target) BM_MUST_CHECK;
 
 /* doubles.c */
 int doubles_plan(struct service_call *call, struct db_txn *txn,

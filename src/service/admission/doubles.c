@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "checks.h"
 #include "service/decide/sieve.h"
+#include "service/standing/links.h"
 #include "service/standing/referrals.h"
 #include "store/gallery/lookalikes.h"
 
@@ -196,7 +197,12 @@ static int doubles_are_lookalikes(struct service_call *call, struct db_txn *txn,
 static int doubles_is_cleared(struct service_call *call, struct db_txn *txn,
 			      const struct admission_target *target, const char *other, bool *out)
 {
+	struct linked_id *linked;
+	const int error = links_read(call, txn, target->gallery, call->admission->subject, &linked);
+
 	*out = true;
+	if (error || links_have(linked, other))
+		return error;
 	for (const struct history *h = target->history; h; h = h->next) {
 		const Biomatch__V1__Case *c = h->message;
 

@@ -158,6 +158,35 @@ int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
 		       ?: further_compare(call, txn, rules, &other, NULL, out);
 }
 
+int further_matches(struct service_call *call, struct db_txn *txn,
+		    const struct admission_target *target, const struct gallery_target *place,
+		    bool *out)
+{
+	struct claim claim = {0};
+	const int error = further_judge_elsewhere(call, txn, target, place, &claim);
+
+	*out = claim_matched(&claim);
+	bytes_wipe(&claim, sizeof(claim));
+	return error;
+}
+
+int further_find_elsewhere(struct service_call *call, struct db_txn *txn,
+			   const struct admission_target *target, struct gallery_target *out)
+{
+	struct gallery_faces faces;
+	size_t at = 1;
+	int error = 0;
+
+	while (ids_next_sharing(call, txn, target->gallery, call->admission->subject, &at, out,
+				&error)) {
+		error = further_load(call, txn, out->gallery, out->subject, &faces);
+		if (!error && faces.pack == call->pack && further_has_reference(&faces))
+			return 0;
+	}
+	*out = (struct gallery_target){0};
+	return error;
+}
+
 int further_judge(struct service_call *call, struct db_txn *txn,
 		  const struct admission_target *target, struct claim *out)
 {
@@ -170,5 +199,12 @@ int further_judge(struct service_call *call, struct db_txn *txn,
 	while (!out->compared &&
 	       ids_next_sharing(call, txn, target->gallery, write->subject, &at, &place, &error))
 		error = further_judge_elsewhere(call, txn, target, &place, out);
-	return error;
+	/* A copy would only be compared with itself. */
+	if (error || !out->compared || !out->with_set_aside ||
+	    (write->kind == WRITE_KIND(COPY) && !claim_matched(out)))
+		return error;
+	/* Whoever is in a wrong picture must not return by it, once the holder is on file. */
+	error = further_find_elsewhere(call, txn, target, &place);
+	return error || !place.gallery ? error
+				       : further_judge_elsewhere(call, txn, target, &place, out);
 }

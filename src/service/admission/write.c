@@ -3,6 +3,7 @@
 #include "checks.h"
 #include "encounter_facts.h"
 #include "newest.h"
+#include "policy/galleries.h"
 #include "service/core/allow.h"
 #include "service/core/feature.h"
 #include "service/standing/erasure.h"
@@ -66,7 +67,9 @@ static int write_face(struct service_call *call, struct db_txn *txn)
 	change.embedding = write->probe->embedding;
 	change.dim = call->pack->dim;
 	change.digest = call->pack->digest;
-	change.supersede = is_new && write->targets->rules.supersede;
+	/* A wrong picture stays for a review, or for a registrar who moves it to its owner. */
+	change.supersede =
+		is_new && write->targets->rules.supersede && !write->targets->corrects_file;
 	if (!error)
 		error = gallery_apply(call->service->options.store, txn, &change, made);
 	if (error)
@@ -97,6 +100,10 @@ static int write_move(struct service_call *call, struct db_txn *txn)
 	int error = encounter_facts_check_room(call);
 
 	change.to = (struct gallery_target){write->gallery, write->subject};
+	if (!error && empties && policy_new_documents(call->policy->policy, write->gallery))
+		error = erasure_pass_on(call, txn,
+					(struct gallery_target){write->gallery, write->source},
+					change.to, true);
 	if (!error && empties)
 		error = erasure_hand_over(call, txn, write->gallery, write->source);
 	if (!error)
@@ -236,7 +243,8 @@ int write_make(struct service_call *call, struct db_txn *txn)
 	int error = 0;
 
 	for (size_t i = 0; !error && i < write->n_targets; i++)
-		error = reserved_end(call, txn, &write->targets[i]);
+		error = reserved_end(call, txn, &write->targets[i])
+				?: linking_apply(call, txn, &write->targets[i]);
 	if (error)
 		return error;
 	if (write->probe)

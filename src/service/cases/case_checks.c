@@ -1,5 +1,6 @@
 /* Checks of a request about cases, and of its officer's rank. They do not read the store. */
 #include "casework.h"
+#include "policy/galleries.h"
 #include "service/core/officer.h"
 
 int case_prepare(struct service_call *call)
@@ -34,6 +35,37 @@ int case_prepare_list(struct service_call *call, size_t token_len)
 	return error ? error : call_may_read(call);
 }
 
+static const char *case_withholds_file_wrong(const struct service_call *call,
+					     const Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseWrite *write = message->write;
+
+	if (!policy_wrong_pictures(call->policy->policy, message->gallery) ||
+	    !policy_wrong_pictures(call->policy->policy, case_gallery_on_file(message)))
+		return "the gallery lacks wrong_pictures: true; ask a registrar to correct the "
+		       "record";
+	if (!write || write->kind != WRITE_KIND(ENROL) || write->applied_at || *write->cause ||
+	    *write->next_case_id)
+		return "FILE_WRONG needs an enrolment that waits; ask a registrar to correct the "
+		       "record";
+	if (message->decided_at && !message->needs_second_officer && !call->purpose->office_of_one)
+		return "FILE_WRONG needs two officers; review the case as UNDECIDED, and enrol the "
+		       "holder again";
+	return NULL;
+}
+
+const char *case_withholds(const struct service_call *call, const Biomatch__V1__Case *message,
+			   Biomatch__V1__CaseFinding finding)
+{
+	/* A review can always confirm. */
+	if (finding == message->finding)
+		return NULL;
+	if (finding == FINDING(NEW_DOCUMENT) &&
+	    !policy_new_documents(call->policy->policy, message->gallery))
+		return "the gallery lacks new_documents: true; ask a registrar to move the record";
+	return finding == FINDING(FILE_WRONG) ? case_withholds_file_wrong(call, message) : NULL;
+}
+
 uint32_t case_highest_rank(const Biomatch__V1__Case *message)
 {
 	uint32_t rank = message->rank;
@@ -47,6 +79,8 @@ uint32_t case_highest_rank(const Biomatch__V1__Case *message)
 
 uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned)
 {
+	if (call->purpose->office_of_one)
+		return 0;
 	if (call->purpose->senior_rank)
 		return call->purpose->senior_rank;
 	return concerned < POLICY_MAX_RANK ? concerned + 1 : POLICY_MAX_RANK;

@@ -4,6 +4,7 @@
 #include "casework.h"
 #include "service/admission/pending.h"
 #include "service/core/allow.h"
+#include "service/core/ids.h"
 #include "service/core/times.h"
 #include "service/decide/kept.h"
 #include "service/decide/probe.h"
@@ -64,11 +65,68 @@ static const char *case_picture_in_question(const Biomatch__V1__Case *found, con
 		       : "";
 }
 
+static const char *case_picture_latest(const struct gallery_subject *faces, const char *except,
+				       bool *has_active)
+{
+	const struct gallery_encounter *latest = NULL;
+
+	for (size_t i = 0; i < faces->n; i++) {
+		const struct gallery_encounter *one = &faces->encounters[i];
+
+		*has_active |= !one->inactive;
+		if (!one->inactive && one->has_image && strcmp(one->id, except) != 0 &&
+		    (!latest || one->captured_ms >= latest->captured_ms))
+			latest = one;
+	}
+	return latest ? latest->id : NULL;
+}
+
+/*
+ * A picture that was set aside may show somebody else. So this names an active one in the request,
+ * if necessary from a gallery that shares the id.
+ */
+static int case_picture_prefer_active(struct service_call *call, const char **gallery,
+				      const char *except)
+{
+	struct call_request *request = &call->request;
+	struct gallery_target place;
+	bool has_active = false;
+	struct gallery_snapshot *snapshot;
+	size_t at = 0;
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	while (!has_active && ids_next_sharing(call, gallery_snapshot_txn(snapshot), *gallery,
+					       request->subject, &at, &place, &error)) {
+		struct gallery_subject faces = {0};
+		struct gallery_info info;
+
+		error = gallery_find(snapshot, place.gallery, &info)
+				?: gallery_subject(snapshot, &info, place.subject, &call->arena,
+						   &faces);
+		if (error == BM_ENOREFERENCE || error == BM_EEXPIRED)
+			error = 0;
+		if (error || (place.gallery == *gallery && !faces.n))
+			break;
+		request->encounter = case_picture_latest(&faces, except, &has_active);
+		if (request->encounter) {
+			*gallery = place.gallery;
+			request->subject = place.subject;
+		}
+	}
+	gallery_snapshot_close(snapshot);
+	return error;
+}
+
 static int case_picture_on_file(struct service_call *call, const Biomatch__V1__Case *found,
 				struct bytes *picture, Google__Protobuf__Timestamp **taken)
 {
 	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
 	const bool is_subject = !strcmp(request->subject_id, found->subject_id);
+	const char *gallery = is_subject ? case_gallery_on_file(found) : found->gallery;
+	const char *except = case_picture_in_question(found, request->subject_id);
+	int error = 0;
 
 	call->request.subject = request->subject_id;
 	if (!is_subject && !case_lists(found->candidates, found->n_candidates, request->subject_id))
@@ -76,9 +134,14 @@ static int case_picture_on_file(struct service_call *call, const Biomatch__V1__C
 				 "the case does not name this person");
 	if (*found->moved_encounter_id && !is_subject)
 		call->request.encounter = found->moved_encounter_id;
-	return case_picture_kept(call, is_subject ? case_gallery_on_file(found) : found->gallery,
-				 case_picture_in_question(found, request->subject_id), picture,
-				 taken);
+	/* A review needs the picture that the officers have found wrong. */
+	for (size_t i = 0; is_subject && i < found->n_set_aside; i++) {
+		if (!strcmp(found->set_aside[i]->gallery, gallery))
+			call->request.encounter = found->set_aside[i]->encounter_id;
+	}
+	if (!call->request.encounter)
+		error = case_picture_prefer_active(call, &gallery, except);
+	return error ?: case_picture_kept(call, gallery, except, picture, taken);
 }
 
 /* The picture is read where it is stored, so it is gone once its encounter is erased. */

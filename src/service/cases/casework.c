@@ -5,6 +5,7 @@
 #include "offer.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
+#include "service/standing/links.h"
 #include "service/standing/referrals.h"
 
 /* Notes in the message where the case stands, and what its officer is asked. */
@@ -102,6 +103,27 @@ static int case_show_referral(struct service_call *call, struct db_txn *txn,
 	return case_show_latest(referrals_reserving(call, txn, gallery, subject), message);
 }
 
+static int case_show_links(struct service_call *call, struct db_txn *txn,
+			   Biomatch__V1__Case *message)
+{
+	struct linked_id *all;
+	size_t n = 0;
+	const int error = links_read(call, txn, message->gallery, message->subject_id, &all);
+
+	if (error || !all)
+		return error;
+	for (const struct linked_id *one = all; one; one = one->next)
+		n++;
+	message->n_linked_ids = 0;
+	message->linked_ids = call_alloc(call, n * sizeof(*message->linked_ids));
+	for (; message->linked_ids && all; all = all->next) {
+		if (policy_has_gallery(call->purpose, all->id.gallery))
+			message->linked_ids[message->n_linked_ids++] =
+				(char *)(uintptr_t)all->id.subject;
+	}
+	return message->linked_ids ? 0 : BM_ENOMEM;
+}
+
 int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
 {
 	struct case_question *question = call_alloc(call, sizeof(*question));
@@ -113,13 +135,17 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	message->question_text = (char *)(uintptr_t)question->text;
 	message->findings = question->findings;
 	message->n_findings = 0;
-	while (message->n_findings < CASE_FINDINGS_MAX && question->findings[message->n_findings])
-		message->n_findings++;
+	for (size_t i = 0; i < CASE_FINDINGS_MAX && question->findings[i]; i++) {
+		if (!case_withholds(call, message, question->findings[i]))
+			message->findings[message->n_findings++] = question->findings[i];
+	}
+	if (call->purpose->office_of_one && !message->decided_at)
+		message->needs_second_officer = false;
 	case_hide_first_opinion(message);
 	for (size_t i = 0; !call->purpose->raw_scores && i < message->n_captures; i++)
 		message->captures[i]->raw = NULL;
 	message->state = case_state(message, clock_wall_ms());
-	return case_show_referral(call, txn, message);
+	return case_show_links(call, txn, message) ?: case_show_referral(call, txn, message);
 }
 
 /* The answer that is kept for the request id is erased with each person whom it names. */
@@ -197,7 +223,7 @@ bool case_is_mine(const struct service_call *call, const Biomatch__V1__Case *mes
 const Biomatch__V1__CaseOpinion *case_own_opinion(const struct service_call *call,
 						  const Biomatch__V1__Case *message)
 {
-	for (size_t i = 0; i < message->n_opinions; i++) {
+	for (size_t i = 0; !call->purpose->office_of_one && i < message->n_opinions; i++) {
 		if (!officer_is_other(call, message->opinions[i]->officer,
 				      message->opinions[i]->officer_key))
 			return message->opinions[i];
@@ -235,12 +261,31 @@ int case_check_work(struct service_call *call, const Biomatch__V1__Case *message
 	return error;
 }
 
+/* Returns whether the officer may change the verdict, because nobody else had a part in it. */
+static bool case_is_own_verdict(const struct service_call *call, const Biomatch__V1__Case *message)
+{
+	if (!call->purpose->own_reviews || message->needs_second_officer ||
+	    message->finding == FINDING(ATTACK) || call->request.officer->rank < message->min_rank)
+		return false;
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		if (!officer_is(call, message->opinions[i]->officer,
+				message->opinions[i]->officer_key))
+			return false;
+	}
+	return officer_is(call, message->officer, message->officer_key);
+}
+
 int case_check_review(struct service_call *call, const Biomatch__V1__Case *message)
 {
-	int error = message->decided_at ? case_check_officer(call, message) : BM_ECASEUNDECIDED;
+	int error;
 
+	if (!message->decided_at)
+		return BM_ECASEUNDECIDED;
+	if (case_is_own_verdict(call, message))
+		return 0;
+	error = case_check_officer(call, message);
 	/* A case that an earlier version has decided has an officer, but no opinion. */
-	if (!error)
+	if (!error && !call->purpose->office_of_one)
 		error = officer_check_other(call, message->officer, message->officer_key,
 					    BM_ECASEOFFICER);
 	return error ? error : case_check_senior(call, case_highest_rank(message));

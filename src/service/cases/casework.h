@@ -29,9 +29,13 @@ void case_set_officer(Biomatch__V1__Case *message, const Biomatch__V1__CaseOpini
 void case_end_claim(Biomatch__V1__Case *message);
 /* Returns whether the last claim was this officer's, at this endpoint. */
 bool case_is_mine(const struct service_call *call, const Biomatch__V1__Case *message);
-/* Returns an opinion that may be this officer's, or NULL. */
+/* Returns an opinion that may be this officer's, or NULL. In an office of one, none counts. */
 const Biomatch__V1__CaseOpinion *case_own_opinion(const struct service_call *call,
 						  const Biomatch__V1__Case *message);
+
+/* Returns why a case does not offer a finding of its question; NULL if it does. */
+const char *case_withholds(const struct service_call *call, const Biomatch__V1__Case *message,
+			   Biomatch__V1__CaseFinding finding);
 
 uint32_t case_highest_rank(const Biomatch__V1__Case *message);
 /* Returns the least rank of a senior, given the highest rank of the officers concerned. */

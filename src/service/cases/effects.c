@@ -5,6 +5,7 @@
 #include "policy/galleries.h"
 #include "service/admission/matched.h"
 #include "service/standing/attempts.h"
+#include "service/standing/links.h"
 #include "service/standing/standing.h"
 
 /* How long the id of a confirmed duplicate is barred: the life of a passport. */
@@ -45,6 +46,7 @@ static int effects_clears_id(struct service_call *call, struct db_txn *txn,
 			     const Biomatch__V1__Case *decided, bool *out)
 {
 	struct gallery_target other = {0};
+	struct linked_id *linked = NULL;
 	bool is_enrolled = false;
 	int error = 0;
 
@@ -53,7 +55,9 @@ static int effects_clears_id(struct service_call *call, struct db_txn *txn,
 					    decided->subject_id, &is_enrolled)
 				?: referrals_find_elsewhere(call, txn, decided->gallery,
 							    decided->subject_id, &other);
-	*out = case_allows(decided) && !is_enrolled && !other.gallery &&
+	if (!error && decided->finding == FINDING(ENROL))
+		error = links_read(call, txn, decided->gallery, decided->subject_id, &linked);
+	*out = case_allows(decided) && !is_enrolled && !linked && !other.gallery &&
 	       (case_matter(decided) == CASE_OF_GATE || case_matter(decided) == CASE_OF_FACE);
 	return error;
 }

@@ -70,9 +70,10 @@ static int opening_write(struct service_call *call, struct db_txn *txn, struct o
 {
 	Biomatch__V1__Case *message = &opening->message;
 	Biomatch__Node__V1__RememberedFace *face = &opening->face;
-	int error = case_write_with(call->service, txn, &call->arena, message,
-				    kept_for_case(call, opening->capture),
-				    kept_for_case(call, opening->photograph));
+	int error = case_write_with(
+		call->service, txn, &call->arena, message, kept_for_case(call, opening->capture),
+		face->write && !opening->photograph ? call->admission->document
+						    : kept_for_case(call, opening->photograph));
 
 	remembered_note_liveness(call, opening->capture, face);
 	if (!error && opening->capture)

@@ -16,7 +16,8 @@ int opinion_prepare(struct service_call *call, const struct opinion_request *req
 	if (!request->n_candidates && !case_finding_name(request->finding))
 		return call_fail(call, BM_EINVAL, "finding",
 				 "the finding is SAME, DIFFERENT or UNDECIDED; with nobody on file "
-				 "ENROL, TURNED_AWAY or UNDECIDED; at a gate also ATTACK");
+				 "ENROL, TURNED_AWAY or UNDECIDED; at a gate also ATTACK; "
+				 "if the case offers it, NEW_DOCUMENT or FILE_WRONG");
 	error = call_check_text(call, "note", request->note, request->is_review, OPINION_NOTE_MAX);
 	if (!error && *request->note)
 		call->request.input = bytes_of_text(request->note);
@@ -27,11 +28,12 @@ static int opinion_check_finding(struct service_call *call, const Biomatch__V1__
 				 const char *field, Biomatch__V1__CaseFinding finding)
 {
 	const struct case_question question = case_question_row(message->question);
+	const char *obstacle = case_withholds(call, message, finding);
 
 	/* Released clients may answer DIFFERENT to every question. */
 	for (size_t i = 0; finding && i < CASE_FINDINGS_MAX; i++) {
 		if (finding == question.findings[i] || finding == FINDING(DIFFERENT))
-			return 0;
+			return obstacle ? call_fail(call, BM_EINVAL, field, obstacle) : 0;
 	}
 	return call_fail(call, BM_EINVAL, field,
 			 message->nobody_on_file ? "nobody is on file to be the same person as; "
@@ -71,7 +73,8 @@ static int opinion_read_candidates(struct service_call *call, const struct opini
 					  message->n_candidates);
 		error = opinion_check_finding(call, message, "candidates", finding);
 		out->candidate_findings[i] = finding;
-		if (finding != FINDING(DIFFERENT) && out->finding != FINDING(SAME))
+		if (finding == FINDING(SAME) ||
+		    (finding != FINDING(DIFFERENT) && case_clears_candidate(out->finding)))
 			out->finding = finding;
 	}
 	return error;
@@ -163,8 +166,10 @@ int opinion_give(struct service_call *call, const struct opinion_request *reques
 	error = opinion_spread(call, message, FINDING(UNDECIDED), opinion);
 	if (error)
 		return error;
-	/* A review with one finding would withdraw those about the other candidates unasked. */
-	if (request->n_candidates || (request->is_review && opinion->n_candidate_findings > 1))
+	/* One finding leaves the others undecided. That would withdraw them, or drop a renewal. */
+	if (request->n_candidates ||
+	    (opinion->n_candidate_findings > 1 &&
+	     (request->is_review || request->finding == FINDING(NEW_DOCUMENT))))
 		error = opinion_read_candidates(call, request, message, opinion);
 	else
 		error = opinion_check_finding(call, message, "finding", request->finding);

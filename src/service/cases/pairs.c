@@ -8,6 +8,7 @@
 #include "service/core/officer.h"
 #include "service/core/protections.h"
 #include "service/core/times.h"
+#include "service/standing/links.h"
 #include "store/gallery/lookalikes.h"
 
 struct pair {
@@ -58,7 +59,7 @@ static int pairs_remove(const struct service_call *call, struct db_txn *txn,
 		       ?: items_remove(call->service, txn, pair->name);
 }
 
-/* A review withdraws what its own case has stored, and with SAME also what another has. */
+/* UNDECIDED withdraws only what its own case has stored. */
 static int pairs_withdraw(struct service_call *call, struct db_txn *txn, const struct pair *pair,
 			  const char *case_id, Biomatch__V1__CaseFinding finding)
 {
@@ -68,17 +69,33 @@ static int pairs_withdraw(struct service_call *call, struct db_txn *txn, const s
 
 	if (error || !stored)
 		return error;
-	if (finding != FINDING(SAME) &&
+	if (finding == FINDING(UNDECIDED) &&
 	    strcmp(((Biomatch__V1__LookAlikes *)stored)->case_id, case_id) != 0)
 		return 0;
 	return pairs_remove(call, txn, pair);
+}
+
+/* Ids are linked when the write is made (admission/linking.c). A review may come after that. */
+static int pairs_relink(struct service_call *call, struct db_txn *txn,
+			const Biomatch__V1__Case *reviewed)
+{
+	bool is_enrolled = false;
+	int error =
+		links_end(call, txn, reviewed->gallery, reviewed->subject_id, reviewed->case_id);
+
+	if (!error && reviewed->write && reviewed->write->state != WRITE_STATE(DROPPED))
+		error = gallery_is_enrolled(call->service->options.store, txn, reviewed->gallery,
+					    reviewed->subject_id, &is_enrolled);
+	return error || !is_enrolled ? error : links_begin(call, txn, reviewed);
 }
 
 int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
 		const Biomatch__V1__CaseOpinion *opinion)
 {
 	struct pair pair = {0};
-	int error = 0;
+	int error = opinion->is_review && opinion->n_candidate_findings
+			    ? pairs_relink(call, txn, decided)
+			    : 0;
 
 	for (size_t i = 0; !error && i < opinion->n_candidate_findings; i++) {
 		const Biomatch__V1__CaseFinding finding = opinion->candidate_findings[i];

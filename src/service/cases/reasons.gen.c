@@ -82,9 +82,9 @@ struct case_question case_question_row(Biomatch__V1__CaseQuestion value)
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_NOBODY_ON_FILE:
 		return (struct case_question){"Nobody is on file. What happens to this person?", {FINDING(ENROL), FINDING(TURNED_AWAY), FINDING(ATTACK), FINDING(UNDECIDED)}};
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_DUPLICATE:
-		return (struct case_question){"Is the applicant this person on file?", {FINDING(SAME), FINDING(DIFFERENT), FINDING(UNDECIDED)}};
+		return (struct case_question){"Is the applicant this person on file?", {FINDING(SAME), FINDING(NEW_DOCUMENT), FINDING(DIFFERENT), FINDING(UNDECIDED)}};
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_FURTHER_FACE:
-		return (struct case_question){"Does the new face belong to the person on file?", {FINDING(SAME), FINDING(DIFFERENT), FINDING(UNDECIDED)}};
+		return (struct case_question){"Does the new face belong to the person on file?", {FINDING(SAME), FINDING(DIFFERENT), FINDING(FILE_WRONG), FINDING(UNDECIDED)}};
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_APPLICATION:
 		return (struct case_question){"Does the photograph show the applicant and nobody else?", {FINDING(SAME), FINDING(DIFFERENT), FINDING(UNDECIDED)}};
 	case _BIOMATCH__V1__CASE_QUESTION_IS_INT_SIZE:

@@ -2,7 +2,7 @@
 # A text is [English, traditional Chinese as written in Hong Kong, simplified Chinese].
 
 # A row for each CaseQuestion. pictures are values of CasePicture. findings are values of CaseFinding, each with its key
-# on the page and its text.
+# on the page and its text. A case offers NEW_DOCUMENT and FILE_WRONG only if its gallery allows them.
 questions:
   SAME_PERSON:
     text: ["Is this the person on file?", 此人是否檔案中的人？, 此人是否为档案中的人？]
@@ -31,11 +31,19 @@ questions:
   DUPLICATE:
     text: ["Is the applicant this person on file?", 申請人是否這份檔案中的人？, 申请人是否为这份档案中的人？]
     pictures: [CAPTURE, ON_FILE]
-    findings: {SAME: *same, DIFFERENT: *different, UNDECIDED: *undecided}
+    findings:
+      SAME: {key: s, text: ["Same person, second identity", 同一人，另有身分, 同一人，另有身份]}
+      NEW_DOCUMENT: {key: r, text: ["Same person, new document", 同一人，持新證件, 同一人，持新证件]}
+      DIFFERENT: *different
+      UNDECIDED: *undecided
   FURTHER_FACE:
     text: ["Does the new face belong to the person on file?", 新的人臉是否屬於檔案中的人？, 新的人脸是否属于档案中的人？]
     pictures: [CAPTURE, ON_FILE]
-    findings: {SAME: *same, DIFFERENT: *different, UNDECIDED: *undecided}
+    findings:
+      SAME: *same
+      DIFFERENT: *different
+      FILE_WRONG: {key: w, text: [The picture on file is wrong, 檔案相片有誤, 档案照片有误]}
+      UNDECIDED: *undecided
   APPLICATION:
     text: ["Does the photograph show the applicant and nobody else?", 相片是否只有申請人的容貌？, 照片是否只有申请人的面容？]
     pictures: [CAPTURE, PHOTOGRAPH, ON_FILE]

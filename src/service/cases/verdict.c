@@ -3,6 +3,7 @@
 #include "effects.h"
 #include "opinion.h"
 #include "pairs.h"
+#include "service/admission/wrong_file.h"
 #include "service/core/feature.h"
 #include "service/rates/correction.h"
 #include "store/gallery/faces.h"
@@ -16,17 +17,25 @@ struct verdict {
 	struct pending pending;
 };
 
-/* Returns false if this opinion cannot be a final verdict for the person. That saves a search. */
-static bool verdict_may_allow(const struct opinion_request *request,
-			      const Biomatch__V1__Case *message)
+static bool verdict_needs_two(const struct service_call *call, const Biomatch__V1__Case *message)
 {
+	const struct verdict *verdict = call->state;
+
+	return !call->purpose->office_of_one &&
+	       (message->needs_second_officer || verdict->request.finding == FINDING(FILE_WRONG));
+}
+
+/* Returns false if this opinion cannot be a final verdict for the person. That saves a search. */
+static bool verdict_may_allow(const struct service_call *call, const Biomatch__V1__Case *message)
+{
+	const struct opinion_request *request = &((const struct verdict *)call->state)->request;
 	Biomatch__V1__Case trial = *message;
 
 	if (!request->is_review &&
-	    (message->decided_at || (message->needs_second_officer && !message->n_opinions)))
+	    (message->decided_at || (verdict_needs_two(call, message) && !message->n_opinions)))
 		return false;
 	for (size_t i = 0; i < request->n_candidates; i++) {
-		if (request->candidates[i]->finding != FINDING(DIFFERENT))
+		if (!case_clears_candidate(request->candidates[i]->finding))
 			return false;
 	}
 	trial.n_opinions = 0;
@@ -46,9 +55,12 @@ static int verdict_read(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	error = case_find(call, &txn, &message);
-	if (!error && effects_has_write(message) && verdict_may_allow(&verdict->request, message))
+	if (!error && effects_has_write(message) && verdict_may_allow(call, message))
 		error = pending_load(call, &txn, message, &verdict->pending);
 	db_abort(&txn);
+	/* The id will have no face, so the holder's needs the search for duplicates. */
+	if (!error && call->admission && verdict->request.finding == FINDING(FILE_WRONG))
+		call->admission->targets->is_vouched = true;
 	return error;
 }
 
@@ -57,6 +69,32 @@ static int verdict_face(struct service_call *call, struct faceworker *worker)
 	struct verdict *verdict = call->state;
 
 	return call->admission ? pending_face(call, worker, &verdict->pending) : 0;
+}
+
+/* If the write opens a further case, that shows the document, too. */
+static int verdict_pass_document(struct service_call *call, struct db_txn *txn,
+				 const Biomatch__V1__Case *message)
+{
+	const int error = case_read_photograph(call->service, txn, &call->arena, message->case_id,
+					       &call->admission->document);
+
+	return error == BM_ECORRUPT ? txn->error : error;
+}
+
+/* If the holder cannot be stored any more, the pictures on file stay as they are. */
+static int verdict_correct_file(struct service_call *call, struct db_txn *txn,
+				Biomatch__V1__Case *message)
+{
+	const struct verdict *verdict = call->state;
+
+	if (verdict->former == message->finding)
+		return 0;
+	if (verdict->former == FINDING(FILE_WRONG))
+		return wrong_file_undo(call, txn, message);
+	if (message->finding != FINDING(FILE_WRONG) || !call->admission ||
+	    verdict->pending.obstacle)
+		return 0;
+	return wrong_file_correct(call, txn, message);
 }
 
 /* Makes the last opinion the decision of the case. */
@@ -75,7 +113,10 @@ static int verdict_reach(struct service_call *call, struct db_txn *txn,
 	message->note = opinion->note;
 	if (!message->decided_at)
 		message->decided_at = opinion->given_at;
-	error = pairs_learn(call, txn, message, opinion);
+	error = pairs_learn(call, txn, message, opinion)
+			?: verdict_correct_file(call, txn, message);
+	if (!error && call->admission)
+		error = verdict_pass_document(call, txn, message);
 	if (!error)
 		error = effects_apply(call, txn, refused, &verdict->pending, decided,
 				      &verdict->clears_id);
@@ -111,8 +152,9 @@ static int decide_case_prepare(struct service_call *call)
 /* Returns a case to the queue if it needs a further officer, and returns whether it does. */
 static bool decide_case_pass_on(const struct service_call *call, Biomatch__V1__Case *message)
 {
-	if (!message->needs_second_officer || message->n_opinions > 2)
+	if (!verdict_needs_two(call, message) || message->n_opinions > 2)
 		return false;
+	message->needs_second_officer = true;
 	if (message->n_opinions == 2) {
 		const uint32_t senior = case_senior_rank(call, case_highest_rank(message));
 
@@ -191,7 +233,8 @@ static bool review_case_withdraws(const Biomatch__V1__Case *message,
 					*now = opinion_last(message);
 
 	for (size_t i = 0; i < now->n_candidate_findings; i++) {
-		if (opinion_about(before, i) == allowing && opinion_about(now, i) != allowing)
+		if (case_clears_candidate(opinion_about(before, i)) &&
+		    !case_clears_candidate(opinion_about(now, i)))
 			return true;
 	}
 	return before->finding == allowing && now->finding != allowing;
@@ -236,6 +279,9 @@ static int review_case_enrolment(struct service_call *call, struct db_txn *txn,
 	const int64_t keep_ms = case_id_ms(message->case_id) - case_ms(message->opened_at);
 	int error;
 
+	/* Those pictures are set aside by now, so the holder need not be referred. */
+	if (former == FINDING(FILE_WRONG) && !case_allows(message))
+		return review_case_list_since(call, txn, out);
 	if (case_allows(message) || !review_case_withdraws(message, allowing))
 		return 0;
 	error = review_case_list_since(call, txn, out);

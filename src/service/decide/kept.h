@@ -25,5 +25,7 @@ struct bytes kept_for_case(const struct service_call *call, const struct probe *
 /* Replaces a stored picture by a JPEG that every browser shows. */
 int kept_display(struct service_call *call, struct faceworker *worker,
 		 ProtobufCBinaryData *picture) BM_MUST_CHECK;
+/* Returns the document's picture that an enrolment has brought, or NULL. */
+const struct probe *kept_document(const struct service_call *call);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "filter.h"
 #include "service/core/feature.h"
+#include "service/standing/links.h"
 #include "sieve.h"
 
 static int search_by_score(const void *a, const void *b)
@@ -348,6 +349,32 @@ static int search_find_rivals(struct service_call *call, struct gallery_snapshot
 	search_pass(snapshot, &call, 1, &error);
 	call->search = search;
 	call->decider = search->view.pack;
+	return error;
+}
+
+int search_past_links(struct service_call *call, struct gallery_snapshot *snapshot, void *unused)
+{
+	struct search *search = call->search, rest = *search;
+	struct linked_id *linked;
+	int error;
+
+	(void)unused;
+	if (!search->n_found || (search->n_found == 1 && !search->dropped))
+		return 0;
+	rest.other_than = search->found[0].candidate->subject;
+	error = links_read(call, gallery_snapshot_txn(snapshot), search->found[0].gallery,
+			   rest.other_than, &linked);
+	if (error || !linked)
+		return error;
+	rest.with_lookalikes = true;
+	rest.n_found = 1;
+	rest.dropped = 0;
+	call->search = &rest;
+	search_pass(snapshot, &call, 1, &error);
+	call->search = search;
+	search->found = rest.found;
+	search->n_found = rest.n_found;
+	search->dropped = rest.dropped;
 	return error;
 }
 

@@ -53,6 +53,8 @@ struct search {
 /* The search of a whole gallery for the one who fits a probe best, beside a subject. */
 struct search search_for_rivals(char **gallery, const char *field, const struct probe *probe,
 				const char *subject);
+/* A `further` step of a search for two: the second must not be another id of the first. */
+int search_past_links(struct service_call *call, struct gallery_snapshot *snapshot, void *unused);
 /* What the score of the first candidate means. */
 struct judgement search_judge_first(const struct search *search);
 /* Whether two searches are of the same galleries, and may go through them together. */

@@ -55,9 +55,11 @@ static bool verdict_allows_write(const struct staged_case *staged)
 	const Biomatch__V1__CaseFinding finding = staged->end.finding;
 
 	if (staged->matter == STAGED_DUPLICATE)
-		return finding == VERDICT_FINDING(DIFFERENT);
+		return finding == VERDICT_FINDING(DIFFERENT) ||
+		       finding == VERDICT_FINDING(NEW_DOCUMENT);
 	return staged->matter == STAGED_FACE &&
-	       (finding == VERDICT_FINDING(SAME) || finding == VERDICT_FINDING(ENROL));
+	       (finding == VERDICT_FINDING(SAME) || finding == VERDICT_FINDING(ENROL) ||
+		finding == VERDICT_FINDING(FILE_WRONG));
 }
 
 static int verdict_write_id(struct service_call *call, const struct staged_case *staged, char **out)

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "history.h"
+#include "links.h"
 #include "policy/galleries.h"
 #include "store/gallery/faces.h"
 
@@ -113,6 +114,40 @@ int erasure_hand_over(struct service_call *call, struct db_txn *txn, const char 
 	return walk.error;
 }
 
+int erasure_pass_on(struct service_call *call, struct db_txn *txn, struct gallery_target from,
+		    struct gallery_target to, bool is_merge)
+{
+	struct referrals_walk walk = referrals_of(call, txn, from.gallery, from.subject);
+
+	while (referrals_next(&walk) && !walk.linked) {
+		Biomatch__V1__StandingReferral *copy;
+
+		if (is_merge && !strcmp(walk.place.gallery, from.gallery))
+			continue;
+		copy = referrals_read(&walk);
+		if (!copy)
+			return walk.error ?: BM_ECORRUPT;
+		copy->gallery = (char *)(uintptr_t)to.gallery;
+		copy->subject_id = (char *)(uintptr_t)to.subject;
+		copy->case_id = (char *)(uintptr_t) "";
+		walk.error = referrals_begin(call->service, txn, *copy, case_ms(copy->since),
+					     case_ms(copy->until));
+	}
+	return walk.error;
+}
+
+/* The id's links end with its record, and that must not free the person's other ids. */
+static int erasure_pass_to_linked(struct service_call *call, struct db_txn *txn,
+				  struct gallery_target from)
+{
+	struct linked_id *linked;
+	int error = links_read(call, txn, from.gallery, from.subject, &linked);
+
+	for (; !error && linked; linked = linked->next)
+		error = erasure_pass_on(call, txn, from, linked->id, false);
+	return error;
+}
+
 /* A suspicion delays no erasure. A damaged subject may have no other encounter. */
 static int erasure_keep_suspicions(struct service_call *call, struct db_txn *txn,
 				   const struct gallery_change *change)
@@ -125,7 +160,9 @@ static int erasure_keep_suspicions(struct service_call *call, struct db_txn *txn
 				      change->subject, &call->arena, &faces);
 	if (error ? error != BM_ECORRUPT : faces.n > 1)
 		return error;
-	return erasure_hand_over(call, txn, change->gallery, change->subject);
+	return erasure_pass_to_linked(call, txn,
+				      (struct gallery_target){change->gallery, change->subject})
+		       ?: erasure_hand_over(call, txn, change->gallery, change->subject);
 }
 
 int erasure_apply(struct service_call *call, struct db_txn *txn,

@@ -24,5 +24,11 @@ int erasure_apply(struct service_call *call, struct db_txn *txn,
  */
 int erasure_hand_over(struct service_call *call, struct db_txn *txn, const char *gallery,
 		      const char *subject) BM_MUST_CHECK;
+/*
+ * Copies what stops the matches of one id to another id of that person, before the two lose their
+ * connection. A merge itself takes along the referrals in its own gallery.
+ */
+int erasure_pass_on(struct service_call *call, struct db_txn *txn, struct gallery_target from,
+		    struct gallery_target to, bool is_merge) BM_MUST_CHECK;
 
 #endif

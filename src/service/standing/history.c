@@ -19,12 +19,13 @@ bool case_allows(const Biomatch__V1__Case *message)
 		message->n_opinions ? message->opinions[message->n_opinions - 1] : NULL;
 
 	if (case_matter(message) != CASE_OF_DUPLICATE)
-		return message->finding == FINDING(SAME) || message->finding == FINDING(ENROL);
+		return message->finding == FINDING(SAME) || message->finding == FINDING(ENROL) ||
+		       message->finding == FINDING(FILE_WRONG);
 	for (size_t i = 0; last && i < last->n_candidate_findings; i++) {
-		if (last->candidate_findings[i] != FINDING(DIFFERENT))
+		if (!case_clears_candidate(last->candidate_findings[i]))
 			return false;
 	}
-	return message->finding == FINDING(DIFFERENT);
+	return case_clears_candidate(message->finding);
 }
 
 bool case_refuses(const Biomatch__V1__Case *message)

@@ -25,6 +25,12 @@ int64_t case_latest_ms(const Biomatch__V1__Case *message);
 int64_t case_queued_ms(const Biomatch__V1__Case *message);
 bool case_lists(char *const *list, size_t n, const char *text);
 
+/* Returns whether a finding about a duplicate's candidate lets the write pass. */
+static inline bool case_clears_candidate(Biomatch__V1__CaseFinding finding)
+{
+	return finding == FINDING(DIFFERENT) || finding == FINDING(NEW_DOCUMENT);
+}
+
 static inline bool case_waits(Biomatch__V1__CaseState state)
 {
 	return state == CASE_STATE(OPEN) || state == CASE_STATE(CLAIMED);

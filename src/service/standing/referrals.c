@@ -1,6 +1,7 @@
 #include "referrals.h"
 
 #include "base/clock.h"
+#include "links.h"
 #include "service/core/ids.h"
 #include "service/core/protections.h"
 #include "store/gallery/kinds.h"
@@ -63,12 +64,23 @@ static bool referrals_is_own(const struct referrals_walk *walk)
 	       !memcmp(first, walk->owner, sizeof(first));
 }
 
+/* What stops matches follows the person to linked ids. The other scopes protect one id. */
+static bool referrals_next_place(struct referrals_walk *walk)
+{
+	const struct gallery_target own = {walk->gallery, walk->subject};
+
+	if (walk->stops == STOPS(MATCHES) || walk->stops == STOPS(FACE_AT_GATES))
+		return links_next_sharing(walk->call, walk->txn, own, &walk->linked, &walk->at,
+					  &walk->place, &walk->error);
+	return ids_next_sharing(walk->call, walk->txn, own.gallery, own.subject, &walk->at,
+				&walk->place, &walk->error);
+}
+
 static bool referrals_next_gallery(struct referrals_walk *walk)
 {
 	if (walk->at && (!walk->is_shared || walk->stops == STOPS(ENROLMENT)))
 		return false;
-	if (!ids_next_sharing(walk->call, walk->txn, walk->gallery, walk->subject, &walk->at,
-			      &walk->place, &walk->error))
+	if (!referrals_next_place(walk))
 		return false;
 	items_name_timed(referrals_prefix(walk->stops), clock_earliest_ms(), "", walk->name);
 	walk->error = gallery_owner(walk->call->service->options.store, walk->txn,

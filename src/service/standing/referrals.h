@@ -45,6 +45,7 @@ struct referrals_walk {
 	int error;
 	Biomatch__V1__ReferralStops stops; /* of the referral at hand */
 	size_t at;
+	struct linked_id *linked;    /* the person's other id that is at hand, or NULL (links.h) */
 	struct gallery_target place; /* the subject, as the gallery at hand writes it */
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	char name[ITEM_NAME_LEN];

@@ -4,21 +4,23 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "links.h"
 #include "referrals.h"
-#include "service/core/ids.h"
 
 int unshared_check(struct service_call *call, struct db_txn *txn, const char *gallery,
 		   const char *subject)
 {
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	struct gallery_target place;
+	struct linked_id *linked = NULL;
 	struct suspicion found;
 	size_t at = 0;
 	int error = 0;
 
 	if (!suspicions_list(txn, NULL, 1))
 		return txn->error;
-	while (ids_next_sharing(call, txn, gallery, subject, &at, &place, &error)) {
+	while (links_next_sharing(call, txn, (struct gallery_target){gallery, subject}, &linked,
+				  &at, &place, &error)) {
 		error = gallery_owner(call->service->options.store, txn, place.gallery,
 				      place.subject, owner);
 		if (!error && suspicions_get(txn, owner, &found) &&

@@ -52,6 +52,7 @@ static int passage_search_prepare(struct service_call *call)
 	call->request.probes = &state->probe;
 	state->search.probe = &state->probe;
 	state->search.max_candidates = 2;
+	state->search.further = search_past_links;
 	state->search.gives_name = true;
 	state->search.attempts = errand->evidence->searches;
 	if (errand->evidence->faces && !errand->evidence->bar)

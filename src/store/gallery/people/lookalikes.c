@@ -23,23 +23,47 @@ size_t lookalikes_count(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_L
 	return n;
 }
 
+/* Adds the other subject of each pair that `of` is in, unless that is `except`. */
+static int lookalikes_add(struct db_txn *txn, const char *prefix, struct record_key of,
+			  const uint8_t *except, struct lookalikes *out)
+{
+	const bool is_link = !strcmp(prefix, LINKED_IDS_PREFIX);
+	const size_t max = is_link ? LOOKALIKES_MAX : 2 * LOOKALIKES_MAX;
+	char name[GALLERY_ITEM_MAX + 1];
+	struct item_people pair;
+
+	strcpy(name, prefix);
+	while (out->n < max && gallery_next_item_of(txn, of.data, prefix, name)) {
+		const uint8_t *other;
+
+		if (!item_people(txn, bytes_of_text(name), &pair) || pair.n != 2)
+			return txn->error ? txn->error : BM_ECORRUPT;
+		other = pair.owners[!memcmp(pair.owners[0], of.data, of.len)] + sizeof(uint32_t);
+		if (memcmp(other, except, KEYS_PSEUDONYM_LEN) != 0 && !lookalikes_have(out, other))
+			memcpy(out->subjects[out->n++], other, KEYS_PSEUDONYM_LEN);
+	}
+	return txn->error;
+}
+
+int lookalikes_read_linked(struct db_txn *txn, uint32_t gallery, const uint8_t *subject,
+			   struct lookalikes *out)
+{
+	int error = 0;
+
+	out->n = 0;
+	for (size_t i = 0; !error && i <= out->n; i++)
+		error = lookalikes_add(txn, LINKED_IDS_PREFIX,
+				       subject_key(gallery, i ? out->subjects[i - 1] : subject),
+				       subject, out);
+	return error;
+}
+
 int lookalikes_read(struct db_txn *txn, uint32_t gallery, const uint8_t *subject,
 		    struct lookalikes *out)
 {
-	const struct record_key own = subject_key(gallery, subject);
-	char name[GALLERY_ITEM_MAX + 1] = LOOKALIKES_PREFIX;
-	struct item_people pair;
-
-	out->n = 0;
-	while (out->n < LOOKALIKES_MAX &&
-	       gallery_next_item_of(txn, own.data, LOOKALIKES_PREFIX, name)) {
-		if (!item_people(txn, bytes_of_text(name), &pair) || pair.n != 2)
-			return txn->error ? txn->error : BM_ECORRUPT;
-		memcpy(out->subjects[out->n++],
-		       pair.owners[!memcmp(pair.owners[0], own.data, own.len)] + sizeof(gallery),
-		       KEYS_PSEUDONYM_LEN);
-	}
-	return txn->error;
+	return lookalikes_read_linked(txn, gallery, subject, out)
+		       ?: lookalikes_add(txn, LOOKALIKES_PREFIX, subject_key(gallery, subject),
+					 subject, out);
 }
 
 bool lookalikes_have(const struct lookalikes *lookalikes, const uint8_t *subject)
@@ -73,11 +97,20 @@ int lookalikes_visit(struct gallery_snapshot *snapshot, const struct gallery_inf
 {
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	struct lookalikes others;
+	size_t linked;
 	int error = subject_pseudonym(snapshot->store, gallery->id, subject, pseudonym);
 
 	if (!error)
-		error = lookalikes_read(&snapshot->txn, gallery->id, pseudonym, &others);
-	for (size_t i = 0; !error && i < others.n; i++)
+		error = lookalikes_read_linked(&snapshot->txn, gallery->id, pseudonym, &others);
+	if (error)
+		return error;
+	linked = others.n;
+	for (size_t i = 0; !error && i <= linked; i++)
+		error = lookalikes_add(
+			&snapshot->txn, LOOKALIKES_PREFIX,
+			subject_key(gallery->id, i ? others.subjects[i - 1] : pseudonym), pseudonym,
+			&others);
+	for (size_t i = linked; !error && i < others.n; i++)
 		error = lookalikes_visit_one(snapshot, gallery->id, others.subjects[i], visit, ctx);
 	return error;
 }

@@ -166,6 +166,8 @@ static void person_fold_finding(Biomatch__V1__CaseOpinion *opinion, size_t into,
 	if (from >= opinion->n_candidate_findings)
 		return;
 	if (findings[into] == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT ||
+	    (findings[into] == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_NEW_DOCUMENT &&
+	     findings[from] == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_UNDECIDED) ||
 	    findings[from] == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME)
 		findings[into] = findings[from];
 	opinion->n_candidate_findings--;

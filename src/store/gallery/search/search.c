@@ -29,9 +29,9 @@ static int search_prepare_filter(const struct gallery_pass *pass, struct seek *s
 	if (search->other_than)
 		error = subject_pseudonym(pass->store, pass->gallery->id, search->other_than,
 					  seek->other_than);
-	if (!error && search->other_than && !search->with_lookalikes)
-		error = lookalikes_read(pass->view, pass->gallery->id, seek->other_than,
-					&seek->lookalikes);
+	if (!error && search->other_than)
+		error = (search->with_lookalikes ? lookalikes_read_linked : lookalikes_read)(
+			pass->view, pass->gallery->id, seek->other_than, &seek->lookalikes);
 	if (error || !filter)
 		return error;
 	seek->types = text_sums(arena, filter->types, filter->n_types);
