@@ -29,15 +29,17 @@ class RebuildTest(unittest.TestCase):
         self.assertEqual(compiled, analysed)
         return compiled
 
-    def test_only_dependents(self):
+    def setUp(self):
         self.dir = tempfile.mkdtemp(prefix="biomatch-rebuild-")
         self.addCleanup(shutil.rmtree, self.dir)
         done = run("bash", "-c", 'cp -r --parents Makefile VERSION deps.mk .clang-tidy .cppcheck proto include scripts/version '
-                   '$(git ls-files "*/*.mk") "$0" && mkdir -p "$0/src/base"', self.dir, cwd=ROOT)
+                   'tests/lint/patterns tests/lint/older.txt $(git ls-files "*/*.mk") "$0" && mkdir -p "$0/src/base"', self.dir, cwd=ROOT)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.append("src/base/own.h", "int own(void);\n")
         for name, header in INCLUDES.items():
             self.append("src/" + name, '#include "%s"\n' % header)
+
+    def test_only_dependents(self):
         self.assertEqual(self.make(), set(INCLUDES))
         self.assertEqual(self.make(), set())
         self.append("proto/biomatch/v1/common.proto", "\n")
@@ -48,6 +50,17 @@ class RebuildTest(unittest.TestCase):
         self.assertEqual(self.make(), {HEALTH})
         self.append("src/base/own.h", "int later(void);\n")
         self.assertEqual(self.make(), {NEITHER})
+
+    def test_the_cache_hides_no_finding(self):
+        def passes(header):
+            with open(self.dir + "/src/base/own.h", "w", encoding="utf-8") as file:
+                file.write(header + "\n")
+            return not run("make", "MODE=release", "CC=gcc", "build/release/analyse/src/%s.ok" % NEITHER, cwd=self.dir,
+                           env={**os.environ, "CCACHE_SLOPPINESS": "include_file_mtime,include_file_ctime"}).returncode  # also stores new files
+
+        macro = "#define TWICE(x) x + x"
+        self.assertEqual([passes(macro + comment) for comment in (" // NOLINT", "", "", " // NOLINT")], [True, False, False, True])
+        self.assertFalse(passes("int own(void) { int a[1]; a[2] = 0; return 0; } // NOLINT"), "cppcheck")
 
 
 if __name__ == "__main__":

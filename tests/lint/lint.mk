@@ -29,22 +29,21 @@ ANALYSED ?= $(SOURCES) $(filter-out $(OLDER),$(shell git ls-files '*.c' '*.cpp' 
 analyse_flags = $(CPPFLAGS) $(INCLUDES) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<)))) \
                 $(if $(filter %.c,$<),-std=gnu11,-std=c++17) \
                 $(if $(filter tests/%,$<),-DBUILD_DIR='"$B"' -isystem tests/lint/include -Itests/support -include errors.h)
-tidy = clang-tidy --quiet --checks='$1' $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; }
-$B/analyse/%.ok: % .clang-tidy .cppcheck | $(GEN)/stamp
+PATTERN_RULES := tests/lint/patterns tests/lint/older.txt .clang-tidy .cppcheck
+# In its depend mode, ccache compares whole files, with the comments that silence a finding. It stores no failure.
+PATTERN_CACHE := $(if $(shell command -v ccache),CCACHE_DEPEND=1 CCACHE_EXTRAFILES=$(subst $() ,:,$(PATTERN_RULES)) \
+	CCACHE_COMPILERCHECK='stat -Lc %s.%Y $(shell command -v cppcheck; command -v clang-tidy)' ccache)
+$B/analyse/%.ok: % $(PATTERN_RULES) | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
-	$(Q)$(CC) $(analyse_flags) -MM -MP -MT $@ -MF $(@:.ok=.d) $<
-	$(Q)cppcheck --quiet --error-exitcode=1 --enable=warning,portability,performance \
-		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck $<
-	$(Q)$(if $(filter-out $(OLDER),$<),$(call tidy,-clang-analyzer-*))
-	@touch $@
+	$(Q)CC=$(CC) $(PATTERN_CACHE) tests/lint/patterns $(analyse_flags) -MD -MF $(@:.ok=.d) -c $< -o $@
 
 # The analysis of paths takes most of the time.
 $B/analyse/%.paths.ok: % .clang-tidy | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
 	$(Q)$(CC) $(analyse_flags) -MM -MP -MT $@ -MF $(@:.ok=.d) $<
-	$(Q)$(call tidy,-bugprone-*$(comma)-cert-*$(comma)-concurrency-*)
+	$(Q)clang-tidy --quiet --checks='-bugprone-*,-cert-*,-concurrency-*' $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; }
 	@touch $@
 
 analyse-patterns: $(ANALYSED:%=$B/analyse/%.ok)
