@@ -72,6 +72,8 @@ CFLAGS_rotation := -O3
 CFLAGS_orthonormal := -O2
 CFLAGS_screen   := -O3
 CFLAGS_code_probe := -O3 -fno-math-errno
+# Every write checks its pages, and -fPIC would keep the calls within that file from being inlined.
+CFLAGS_page     := -fno-semantic-interposition
 CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'
 # Kernels are compiled for their instruction set and run only where it is found.
 ifneq ($(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
@@ -194,6 +196,8 @@ $B/obj/base/version.c.o: $B/version
 # in the emulated ones.
 ifneq ($(filter asan tsan,$(MODE)),)
 $B/obj/face/nn/kernels/avx%.c.o: CFLAGS += -O2 -DNDEBUG=1 -fno-sanitize=all
+# These stay instrumented, and take half the time with the optimiser.
+$B/obj/match/score/%.c.o: CFLAGS += -O2
 endif
 # A network has no threads. Products of floats would take most of ThreadSanitizer's time; it still sees how their callers get
 # the vectors. Codes change while they are scanned, and stay checked.

@@ -8,32 +8,37 @@
 #define CHACHA_WORDS   16
 #define CHACHA_COUNTER 12
 
-static inline void chacha_step(uint32_t *x, int sum, int term, int mixed, int bits)
-{
-	x[sum] += x[term];
-	x[mixed] ^= x[sum];
-	x[mixed] = x[mixed] << bits | x[mixed] >> (32 - bits);
-}
+/* A row of the state. A round mixes its four columns at once. */
+typedef uint32_t chacha_row __attribute__((vector_size(16), aligned(4), may_alias));
 
-static inline void chacha_quarter(uint32_t *x, int a, int b, int c, int d)
+/* Moves the words of a row n places to the left. */
+#define CHACHA_TURN(row, n)                                                                        \
+	((chacha_row){(row)[n], (row)[((n) + 1) % 4], (row)[((n) + 2) % 4], (row)[((n) + 3) % 4]})
+
+static chacha_row chacha_rotate(chacha_row row, unsigned bits)
 {
-	chacha_step(x, a, b, d, 16);
-	chacha_step(x, c, d, b, 12);
-	chacha_step(x, a, b, d, 8);
-	chacha_step(x, c, d, b, 7);
+	return row << bits | row >> (32 - bits);
 }
 
 static void chacha_block(const uint32_t state[CHACHA_WORDS], uint32_t x[CHACHA_WORDS])
 {
-	memcpy(x, state, CHACHA_WORDS * sizeof(*x));
-	for (int round = 0; round < 20; round += 2) {
-#pragma GCC unroll 4
-		for (int i = 0; i < 4; i++)
-			chacha_quarter(x, i, 4 + i, 8 + i, 12 + i);
-#pragma GCC unroll 4
-		for (int i = 0; i < 4; i++)
-			chacha_quarter(x, i, 4 + (i + 1) % 4, 8 + (i + 2) % 4, 12 + (i + 3) % 4);
+	const chacha_row *in = (const chacha_row *)state;
+	chacha_row a = in[0], b = in[1], c = in[2], d = in[3], *out = (chacha_row *)x;
+
+	for (unsigned round = 0; round < 20; round++) {
+		d = chacha_rotate(d ^ (a += b), 16);
+		b = chacha_rotate(b ^ (c += d), 12);
+		d = chacha_rotate(d ^ (a += b), 8);
+		b = chacha_rotate(b ^ (c += d), 7);
+		/* The diagonals become columns for the next round, and return after it. */
+		b = round % 2 ? CHACHA_TURN(b, 3) : CHACHA_TURN(b, 1);
+		c = CHACHA_TURN(c, 2);
+		d = round % 2 ? CHACHA_TURN(d, 1) : CHACHA_TURN(d, 3);
 	}
+	out[0] = a;
+	out[1] = b;
+	out[2] = c;
+	out[3] = d;
 	for (int i = 0; i < CHACHA_WORDS; i++)
 		x[i] = htole32(x[i] + state[i]);
 }
