@@ -37,10 +37,13 @@ test_libs     = $(foreach d,$(call test_module,$1) $(call linked,$(call test_mod
 
 # Most tests take longer to optimise and link than to run; those that compute much themselves keep -O2. The code under test is
 # that of the programs. For a debugger, use MODE=debug.
+QUICK_LINK := $(if $(CROSS),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
 ifeq ($(MODE),release)
 $(patsubst %,$B/obj/tests/%/%.o,unit loopback fuzz): CFLAGS += -g1 $(if $(filter $(COMPUTING),$<),,-Og)
 COMPUTING := $(addprefix tests/unit/,accuracy/% score/% nn/%kernel_test.c face/quality_test.c face/scene_test.c)
-QUICK_LINK := -Wl,--strip-debug $(if $(CROSS),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
+QUICK_LINK += -Wl,--strip-debug
+endif
+ifneq ($(filter release asan,$(MODE)),)
 $(patsubst %,$B/%/%,tests layers): LDFLAGS += $(QUICK_LINK)
 endif
 

@@ -10,6 +10,8 @@ from served import Served, read
 
 
 class AccessTest(Served):
+    workers = 1
+
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")

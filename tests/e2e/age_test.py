@@ -32,6 +32,7 @@ def stamp(years):
 
 
 class AgeTest(Lanes):
+    workers = 1
     policy = POLICY + REGISTER + PURPOSE % RULES
 
     def setUp(self):

@@ -23,6 +23,7 @@ PORTRAITS = """  - name: portraits
 
 
 class BackupChainTest(Served):
+    workers = 1
     policy = POLICY + PORTRAITS
 
     def setUp(self):

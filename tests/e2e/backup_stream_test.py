@@ -26,6 +26,7 @@ MORE = """  - name: keeper
 
 
 class BackupStreamTest(Served):
+    workers = 1
     policy = POLICY + MORE
 
     def setUp(self):

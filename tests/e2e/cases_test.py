@@ -17,8 +17,6 @@ from served import ADMIN, ENROLMENT, Client, picture, read
 
 
 class CasesTest(Cases):
-    workers = 1
-
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")

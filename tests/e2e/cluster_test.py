@@ -53,6 +53,7 @@ CREATED, DUPLICATE = enrolment.ENROL_OUTCOME_CREATED, enrolment.ENROL_OUTCOME_DU
 
 
 class ClusterTest(Served):
+    workers = 1
     policy = POLICY.replace("analyse, extract]", "analyse, extract, expect]") + STRICT + KEEPER + NODES
     more = ""  # of the configuration
 

@@ -17,6 +17,7 @@ CROWD = "crowds:\n  - {source: a test, margin: %%g, weights: \"%s\", axes: \"%s\
 
 
 class CrowdsTest(Served):
+    workers = 1
     policy = POLICY.replace("identify, enrol", "identify, identify_stored, duplicates, enrol") + """  - name: fused
     legal_basis: test
     classes: [lane]

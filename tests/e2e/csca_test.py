@@ -17,6 +17,7 @@ ZONE = (b"P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<"
 
 
 class CscaTest(Served):
+    workers = 1
     policy = POLICY.replace("operations: [verify, compare,", "operations: [verify, compare, verify_document,")
 
     def configuration(self, more=""):

@@ -23,6 +23,7 @@ def shipped(name):
 
 
 class Office(Served):
+    workers = 1
     policy = (POLICY + shipped("casework") + shipped("policy") + OLDER
               + opening("watched", "open: [refer], keep: 1h, min_rank: 2, keep_image: true") + "    keep_image: true\n" + provider.RANKS)
 

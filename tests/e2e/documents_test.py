@@ -29,6 +29,8 @@ def bare(data):
 class DocumentsTest(Served):
     """Each record format through each RPC that takes a picture."""
 
+    workers = 1
+
     def compare(self, probe, reference):
         return self.lane.call(MATCHING + "Compare", matching.CompareRequest(
             purpose="gate", probe=picture(probe), reference=picture(reference)), matching.CompareResponse)

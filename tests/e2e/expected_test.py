@@ -48,6 +48,7 @@ estate:
 
 
 class ExpectedTest(Lanes):
+    workers = 1
     policy = POLICY + MORE
 
     def setUp(self):

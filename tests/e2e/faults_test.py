@@ -16,6 +16,7 @@ from served import ADMIN, Client, Served, told
 class FaultsTest(Served):
     """Every start of the daemon is under the shim, which fails a call while the file "fault" is there."""
 
+    workers = 1
     fails = "fdatasync:EIO"
 
     def start(self, **options):

@@ -15,6 +15,7 @@ PEOPLE = 300  # more than one step erases
 
 
 class Deleting(Served):
+    workers = 1
     policy = RECORDS_POLICY + ERASER
 
     def setUp(self):

@@ -1,6 +1,7 @@
 """What the end-to-end tests share: a place with certificates and keys, and a real daemon in it."""
 import atexit
 import contextlib
+import fcntl
 import functools
 import glob
 import http.client
@@ -15,6 +16,7 @@ import sys
 import tempfile
 import time
 import unittest
+import zlib
 
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "support"))
 from needs import DATA, missing  # noqa: E402
@@ -77,18 +79,35 @@ def run(*command, **options):
                           timeout=WAIT, **options)
 
 
-@functools.cache
-def new_pack(weights=MINIVISION):
-    """The chosen pack as `biomatch packs` installs it, from a folder with Minivision's weights. FETCHED has the liveness of earlier versions."""
-    folder = tempfile.mkdtemp(prefix="biomatch-pack-")
-    atexit.register(shutil.rmtree, folder)
-    os.chmod(folder, 0o755)  # some tests run the daemon as another user
-    os.symlink(FETCHED, folder + "/pack")
-    if weights:
-        os.symlink(os.path.abspath(weights), folder + "/weights")
-    done = run(BUILD + "/biomatch", "packs", MODEL.split("/")[0], "--source=" + folder, "--into=" + folder)
+def install_pack(folder, weights):
+    with tempfile.TemporaryDirectory(prefix="biomatch-source-") as source:
+        os.symlink(FETCHED, source + "/pack")
+        if weights:
+            os.symlink(os.path.abspath(weights), source + "/weights")
+        done = run(BUILD + "/biomatch", "packs", MODEL.split("/")[0], "--source=" + source, "--into=" + folder)
     assert done.returncode == 0 and bool(done.stderr) != bool(weights), done.stderr
     return done.stdout.strip()
+
+
+@functools.cache
+def new_pack(weights=MINIVISION):
+    """The chosen pack as `biomatch packs` installs it, from a folder with Minivision's weights. FETCHED has the liveness of earlier versions.
+
+    The tests of a run share it, so none may change it."""
+    shared = os.environ.get("TEST_SHARED")
+    if not shared:
+        shared = tempfile.mkdtemp(prefix="biomatch-pack-")
+        atexit.register(shutil.rmtree, shared)
+        os.chmod(shared, 0o755)  # some tests run the daemon as another user
+    folder = "%s/pack-%x" % (shared, zlib.crc32(repr((BUILD, FETCHED, weights)).encode()))
+    with open(folder + ".path", "a+", encoding="utf-8") as note:
+        fcntl.flock(note, fcntl.LOCK_EX)
+        if not note.seek(0, os.SEEK_END):
+            os.makedirs(folder, exist_ok=True)
+            os.chmod(folder, 0o755)
+            note.write(install_pack(folder, weights))
+        note.seek(0)
+        return note.read()
 
 
 # Tests get each pack as users do: SFace from `biomatch packs`, and faceplugin as it is packaged.

@@ -17,6 +17,8 @@ CYCLES, THREADS = 50, 4
 
 
 class KillTest(Served):
+    workers = 1
+
     def setUp(self):
         super().setUp()
         self.lock = threading.Lock()

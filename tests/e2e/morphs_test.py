@@ -34,6 +34,7 @@ CREATED, REFUSED = enrolment.ENROL_OUTCOME_CREATED, enrolment.ENROL_OUTCOME_REFE
 
 
 class Kiosk(Lanes):
+    workers = 1
     policy = (POLICY + MORE + KIOSK % ("kiosk", MORPHS) + KIOSK % ("limited", MORPHS + ", attempts: {limit: 2, window: 1h}")
               + KIOSK % ("elsewhere", MORPHS.replace("people", "others")) + KIOSK % ("strict", "morphs: {gallery: people, bpcer: 5e-6, gallery_size: 2}"))
 

@@ -138,7 +138,8 @@ class Broker:
         url = "broker:(stomp://127.0.0.1:%d)/test?persistent=true&useJmx=false&dataDirectory=%s" % (
             self.port, self.case.path("broker"))
         with open(log, "w", encoding="utf-8") as file:
-            self.process = subprocess.Popen(["java", "-Xmx256m", "-cp", CLASSES, "org.apache.activemq.console.Main", "start",
+            self.process = subprocess.Popen(["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                                             "-cp", CLASSES, "org.apache.activemq.console.Main", "start",
                                              url], stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         self.case.addCleanup(self.kill)
 

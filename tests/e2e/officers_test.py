@@ -331,7 +331,6 @@ galleries:
 @needs("browser", "node", "user-namespaces")
 class GatesTest(OfficersTest):
     """Attempts at two gates. The script has the assertions, and draws the faces."""
-    workers = 1
     policy = POLICY + """  - {name: desk, legal_basis: test, classes: [officer], operations: [cases, history], galleries: ["*"], pictures_on_file: true,
      priority: bulk}
   - {name: arrival, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: lane}

@@ -38,6 +38,7 @@ def aged(years, rest="0101"):
 
 
 class PapersTest(Served):
+    workers = 1
     policy = POLICY + PURPOSE
 
     def configuration(self, more=""):

@@ -108,6 +108,7 @@ class Prometheus:
 
 
 class SeriesTest(Served):
+    workers = 1
     policy = POLICY.replace("classes: [lane]", "classes: [lane, kiosk]")
 
     def test_every_reason_has_an_alert(self):
@@ -126,6 +127,8 @@ class SeriesTest(Served):
 
 
 class PrometheusTest(Served):
+    workers = 1
+
     def test_scrape(self):
         self.lane.enrol("ada", picture(self.ada[0]))
         self.lane.verify("ada", picture(self.ada[1]))

@@ -40,6 +40,7 @@ FAULTS = load_faults()
 
 
 class RecognisableTest(Served):
+    workers = 1
     # The rate of the shipped policy.
     policy = POLICY.replace("target_fmr: 0.001", "target_fmr: 0.0001")
 
@@ -131,6 +132,8 @@ class RecognisableTest(Served):
 
 class WithoutGateTest(Served):
     """A pack that has no gate serves, and whoever looks at the daemon is warned."""
+
+    workers = 1
 
     def test_warnings(self):
         self.assertEqual(self.daemon.stop(), 0)

@@ -19,6 +19,7 @@ def differs(site):
 class FormerRecordsTest(Served):
     """Ada's two photographs play the twins Ann and Amy."""
 
+    workers = 1
     policy = RECORDS_POLICY
     pack = FACEPLUGIN  # the release cannot run SFace
 

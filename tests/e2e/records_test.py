@@ -13,6 +13,7 @@ from served import Client
 class RecordsTest(Lanes):
     """Ada's two photographs play the twins Ann and Amy. An applicant was refused with Bea's picture."""
 
+    workers = 1
     policy = RECORDS_POLICY + LOOSE % ("loose", "renewals: true")
 
     def setUp(self):

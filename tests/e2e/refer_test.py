@@ -14,6 +14,7 @@ FAY, GWEN, HANA = (os.path.join(PEOPLE, name, "01.jpg") for name in ("fay", "gwe
 
 
 class ReferTest(Served):
+    workers = 1
     policy = POLICY + PURPOSE.replace("name: gate", "name: attended").replace(
         "target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
 

@@ -21,6 +21,7 @@ def purpose(name, options):
 
 
 class ReferencesTest(Served):
+    workers = 1
     policy = POLICY + purpose("newest", ["max_references: 1"]) + purpose("three", ["max_references: 3"]) + purpose(
         "fused", ["references: fused"]) + purpose("document", ["reference_types: [document]"])
 

@@ -29,6 +29,7 @@ ANYTHING = picture(b"no picture is looked at")
 
 
 class RehearsalTest(Lanes):
+    workers = 1
     policy = POLICY + STAGE
 
     def request(self, purpose="stage", **script):

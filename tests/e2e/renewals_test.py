@@ -15,6 +15,7 @@ REGISTER = "  - {name: register, legal_basis: test, classes: [admin], operations
 
 
 class RenewalsTest(Lanes):
+    workers = 1
     policy = POLICY + MONTHLY + REGISTER + LOOSE % ("loose", "renewals: false") + LOOSE % ("listing", "renewals: true")
 
     def listed(self):

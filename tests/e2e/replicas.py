@@ -58,6 +58,7 @@ def peers(nodes):
 class Pair(Served):
     """A leader, a, and its standby, b."""
 
+    workers = 1
     policy = CASES_POLICY
 
     def configuration(self, more=""):

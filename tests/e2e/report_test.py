@@ -31,6 +31,7 @@ MONTH = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m")
 
 
 class ReportTest(Served):
+    workers = 1
     policy = POLICY + REPORTING
 
     def setUp(self):

@@ -11,6 +11,7 @@ PURPOSE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")
 
 
 class RetentionTest(Served):
+    workers = 1
     policy = POLICY + PURPOSE.replace("name: gate", "name: visit").replace("raw_scores: true", "retention: 2s")
 
     def visit(self, subject):

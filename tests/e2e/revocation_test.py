@@ -16,6 +16,8 @@ PROMISED = 60
 
 
 class RevocationTest(Revocable, Served):
+    workers = 1
+
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/stolen"), "biomatch://example/hall/lane/2")

@@ -60,6 +60,8 @@ class Estate(Place):
 
 
 class RollTest(Estate, Served):
+    workers = 1
+
     def configuration(self, more=""):
         return super().configuration(more).replace("ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % own_port(self))
 

@@ -19,6 +19,7 @@ MORE = """  - {name: keeper, legal_basis: test, classes: [admin], operations: [b
 
 
 class RoomTest(Served):
+    workers = 1
     size = "16MiB"
     policy = POLICY.replace("enrol, read", "enrol, update, read") + MORE
 

@@ -498,6 +498,8 @@ class SlowTest(StreamTest):
 class PageTest(Served):
     """docs/standby.md, command by command, with two directories in place of two machines."""
 
+    workers = 1
+
     def setUp(self):
         super().setUp()
         self.lane.enrol("first", picture(self.ada[0]))

@@ -40,7 +40,7 @@ class StopTest(Place):
         self.addCleanup(self.stopping.set)
 
     def keep_calling(self):
-        while not self.stopping.is_set():
+        while not self.stopping.wait(0.04):  # together, they knock once in a millisecond
             with contextlib.suppress(OSError, ssl.SSLError), contextlib.closing(Peer(self.port, self.tls)) as peer:
                 for stream in range(1, 2000, 2):
                     path = VERIFY if stream % 4 == 1 else HEALTH

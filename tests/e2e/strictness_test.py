@@ -41,6 +41,7 @@ MEASURED = """  - name: moving
 
 
 class StrictnessTest(Served):
+    workers = 1
     policy = POLICY + MEASURED
 
     def cli(self, purpose, *command, status=0):

@@ -34,6 +34,7 @@ def opening(name, rule="", more=""):
 
 
 class Verdicts(Served):
+    workers = 1
     policy = (POLICY + MOVES + DESK + DESK.replace("desk", "ranked") + "    senior_rank: 8\n" + opening("watched", "refer_for: 1d")
               + opening("unsure").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
               + opening("counted", more="    attempts: {limit: 1, window: 1h}\n") + opening("urgent", "within: 10m, min_rank: 4")

@@ -119,11 +119,12 @@ static unsigned count_remains(unsigned fresh, unsigned *live, unsigned *back)
 	snprintf(path, sizeof(path), "%s/data.mdb", dir);
 	assert_int_equal(file_read(path, 256 << 20, &data, &len), 0);
 	*live = *back = 0;
-	for (at = data; (at = memmem(at, len - (size_t)(at - data), "<entry ", 7)); at++) {
+	/* For memmem, AddressSanitizer would check the whole rest of the file at every mark. */
+	for (at = data; (at = memchr(at, '<', len - (size_t)(at - data))); at++) {
 		if ((size_t)(at - data) + MARK > len)
 			break;
 		/* The end of a piece may cut a mark. */
-		if (at[MARK - 1] != '>' || memchr(at, 0, MARK))
+		if (at[MARK - 1] != '>' || memcmp(at, "<entry ", 7) || memchr(at, 0, MARK))
 			continue;
 		n = number_at(at + 7);
 		version = number_at(at + 17);
