@@ -7,7 +7,7 @@ deployment: doors
 
 galleries:
   # A refusal holds at every door, and a face that does not match its id waits for the administrator.
-  people: {standing: people, faces_differ: refer, wrong_pictures: true}
+  people: {standing: people, findings_about: face, faces_differ: refer, wrong_pictures: true}
 
 purposes:
   # A door asks who this is. If it finds nobody, the person gives a badge or a number, and the door verifies that id.

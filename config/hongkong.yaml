@@ -71,20 +71,21 @@ version: hongkong-1
 deployment: hongkong
 
 # These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
+# After DIFFERENT at a gate, one SAME frees the holder of the document, but not the refused face (findings_about).
 # Galleries with the same standing share their ids. Only a senior erases a subject under an adverse finding (erase_rank).
 # After a merge, another face gets the former id only by a verdict, while a document or a stay can last (reserve_ids).
 # Officers may find that a visitor or a driver has a new document; a resident keeps one number for life (new_documents).
 # Two officers may find that the picture on file is wrong (wrong_pictures).
 galleries:
   arrivals: {erase_rank: 3, reserve_ids: 180d, new_documents: true, wrong_pictures: true,
-             standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d, supersede: true}
+             standing: travel-documents, findings_about: face, faces_differ: refer, target_fmr: 0.0005, retention: 180d, supersede: true}
   visitors: {erase_rank: 3, reserve_ids: 10y, new_documents: true, wrong_pictures: true,
-             standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
+             standing: travel-documents, findings_about: face, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
   drivers: {erase_rank: 3, reserve_ids: 10y, new_documents: true, wrong_pictures: true,
-            standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
+            standing: driving-permits, findings_about: face, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
   # Residents are known by the number of their identity card. A123456(3), A1234563 and a123456 (3) are one person.
   residents: {pattern: '[A-Z]{1,2}[0-9]{6}[0-9A]', case: upper, ignore: '() ', erase_rank: 3, reserve_ids: 10y, wrong_pictures: true,
-              standing: identity-cards, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
+              standing: identity-cards, findings_about: face, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
 
 purposes:
   # 1a. A visitor leaves by self-service: against the photograph taken on arrival.

@@ -304,7 +304,8 @@
 # Its supersede holds for every purpose that enrols there.
 # With `standing: NAME`, a refusal holds at every endpoint, and in all galleries with that NAME. See docs/guards.md.
 # With `erase_rank: 3`, erasing a subject under an adverse finding needs that rank. With a standing and `reserve_ids: 10y`, another
-# face gets a merged id only by a verdict, for that time.
+# face gets a merged id only by a verdict, for that time. With a standing and `findings_about: face`, one SAME frees the
+# holder of a document after DIFFERENT, and TURNED_AWAY refers nobody.
 # With a standing and `new_documents: true`, officers may find that a duplicate is the same person with a new document. With
 # `wrong_pictures: true`, two officers may find that the picture on file is wrong. See docs/cases.md.
 #
@@ -326,9 +327,9 @@ deployment: example
 # Here an enrolment searches for duplicates only if its caller asks, so that you can try one face under several ids. Before real
 # applicants come, give the registers `duplicate_check: new_subjects`, as hongkong.yaml does.
 galleries:
-  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, new_documents: true, wrong_pictures: true}
-  drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, new_documents: true, wrong_pictures: true}
-  residents: {standing: identity-cards, faces_differ: refer, target_fmr: 0.0001, wrong_pictures: true}
+  arrivals: {standing: travel-documents, findings_about: face, faces_differ: refer, target_fmr: 0.0001, new_documents: true, wrong_pictures: true}
+  drivers: {standing: driving-permits, findings_about: face, faces_differ: refer, target_fmr: 0.0001, new_documents: true, wrong_pictures: true}
+  residents: {standing: identity-cards, findings_about: face, faces_differ: refer, target_fmr: 0.0001, wrong_pictures: true}
 
 purposes:
   # A visitor leaves by self-service: against the photograph taken on arrival.

@@ -569,7 +569,7 @@ const struct command commands[] = {
 	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_cases_referrals, NULL, "cases referrals residents", "", "Officers"},
-	{"cases lift", "GALLERY SUBJECT", "End a subject's standing referral, as a senior",
+	{"cases lift", "GALLERY SUBJECT", "End all that stops a subject, as a senior",
 	 2, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},

@@ -1193,13 +1193,15 @@ commands:
     run: run_cases_referrals
     examples: cases referrals residents
     manual: >-
-      Prints a line with tabs for each standing referral: gallery, subject, end, finding and case. With `--json`, each
-      is a JSON object. In place of the finding, a suspicion has PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. The barred id
-      of a confirmed duplicate has DUPLICATE, and a merged id RESERVED. These two are listed only if SUBJECT names them.
+      Prints a line with tabs for each standing referral: gallery, subject, end, finding, case, what it stops, and the
+      endpoint of the capture. With `--json`, each is a JSON object. In place of the finding, a suspicion has
+      PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED, a barred id DUPLICATE, a merged id RESERVED, and an undecided write
+      WAITING. A referral stops MATCHES and writes, only WRITES, writes of one FACE, that FACE_AT_GATES, the ENROLMENT of
+      a barred id, or OTHER_FACES than a reserved id's holder. Without SUBJECT, only those that stop MATCHES are listed.
 
   cases lift:
     usage: GALLERY SUBJECT
-    summary: End a subject's standing referral, as a senior
+    summary: End all that stops a subject, as a senior
     run: run_cases_lift
     options: [officer, rank, request-id]
     examples: cases lift residents A123

@@ -91,7 +91,7 @@ class AdmissionTest(Refusals):
         self.assertEqual(self.applied(missed, "DIFFERENT", TWO, "DROPPED").cause, "DUPLICATE")
         # The bar outlasts the cases, which are erased with their candidate.
         self.expect("DONE", "DeleteSubject", "registrar")
-        self.assertEqual(self.enrol("DUPLICATE", self.stranger, "import", subject_id="second").case_id, answer.case_id)
+        self.assertEqual(self.enrol("DUPLICATE", self.stranger, "import", subject_id="second").case_id, "")
         self.assertEqual([word(one) for one in self.senior("ListReferrals", gallery="people", subject_id="second").referrals], ["DUPLICATE"])
         self.senior("LiftReferral", gallery="people", subject_id="second")
         self.enrol("CREATED", self.stranger, subject_id="second")

@@ -115,7 +115,8 @@ class Lasting(Place):
         self.assertEqual(sign_up(site), "CREATED" if has_note else "DOCUMENT_NEEDED")
         self.assertEqual(said(site.desk.enrol("alias", face("june"))), "DUPLICATE")
         self.assertEqual(said(site.desk.enrol("former", face("june"))), "EARLIER_FINDING")
-        self.assertFalse(site.desk.does("Case.ListReferrals", subject_id="fay").referrals)
+        self.assertEqual([(one.stops, one.case_id) for one in site.desk.does("Case.ListReferrals", subject_id="fay").referrals],
+                         [(cases.REFERRAL_STOPS_WRITES, self.further)])
         self.assertEqual([gate(site, subject, "bea") for subject in ("bea", "renewed")], ["EARLIER_FINDING"] * 2)
         settle(site, self.attack)
         self.assertEqual(gate(site, "bea"), "MATCH")

@@ -8,7 +8,7 @@ import time
 import unittest
 
 from harness import ROOT, run, wait_for
-from messages import audit, common, recovery
+from messages import audit, cases, common, recovery
 from restored import Restored
 from served import PEOPLE, picture, read
 
@@ -50,6 +50,10 @@ class Protections(Restored):
     def referrals(self, subject):
         return list(self.do("ListReferrals", subject).referrals)
 
+    def repeatable(self, subject):
+        """Leaves out the referrals that are lost with their case, or with its verdict."""
+        return [one for one in self.referrals(subject) if one.stops in (cases.REFERRAL_STOPS_MATCHES, cases.REFERRAL_STOPS_ENROLMENT)]
+
     def set_status(self, subject, status):
         self.do("UpdateEncounterStatus", subject, encounter_id="1", status="ENCOUNTER_STATUS_" + status)
 
@@ -71,6 +75,7 @@ class Protections(Restored):
         for subject in ("impostor", "newcomer", "lifted", "erased", "leaves"):
             self.decide(self.suspect(subject), "DIFFERENT")
         self.decide(duplicates[0], "SAME")
+        self.decide(self.do("Enrol", "late", purpose="guard", reference=self.face, refuse_duplicates=True).case_id, "UNDECIDED")
         self.do("MergeSubjects", "merged", target_subject_id="target")
         self.suspect("target")
         for subject in ("lifted", "pardoned"):
@@ -81,7 +86,7 @@ class Protections(Restored):
             self.set_status(subject, "INACTIVE")
         self.set_status("back", "ACTIVE")
         self.do("UpdateEncounter", "updated", encounter={"encounter_id": "1", "status": "ENCOUNTER_STATUS_INACTIVE"})
-        before = [self.referrals(subject) for subject in kept]
+        before = [self.repeatable(subject) for subject in kept]
         self.assertTrue(all(before))
         self.export("lost")
         self.feed()
@@ -96,9 +101,11 @@ class Protections(Restored):
         self.assertEqual((result["protections"], result["tasks"], result["warnings"]),
                          (tried["protections"], ["PROTECTION_LOST ", "PROTECTION_LOST merged"], []))
         self.assertLessEqual({"Enrol": 12, "MergeSubjects": 1, "UpdateEncounter": 1, "UpdateEncounterStatus": 1}.items(), listed(result).items())
-        self.assertEqual([self.referrals(subject) for subject in kept + gone], before + [[]] * len(gone))
+        self.assertEqual([*map(self.repeatable, kept), *map(self.referrals, gone)], before + [[]] * len(gone))
         self.assertEqual([self.verify(subject).reason for subject in ("impostor", "off", "updated", "back", "wanted")],
                          [common.REASON_EARLIER_FINDING, common.REASON_NO_REFERENCE, common.REASON_NO_REFERENCE, 0, 0])
+
+        self.assertEqual(self.do("Enrol", "late", purpose="guard", reference=self.stranger).reason, common.REASON_EARLIER_FINDING)
 
         self.lift("impostor")
         self.set_status("off", "ACTIVE")
@@ -111,7 +118,7 @@ class Protections(Restored):
         self.feed()
         self.restore()
         self.replay("lines")
-        self.assertEqual([self.referrals(subject) for subject in kept + gone], [[]] + before[1:] + [[]] * len(gone))
+        self.assertEqual([*map(self.repeatable, kept), *map(self.referrals, gone)], [[]] + before[1:] + [[]] * len(gone))
         self.assertEqual(self.verify("off").decision, common.DECISION_MATCH)
 
     def settings(self):

@@ -61,6 +61,22 @@ class VacatedTest(Refusals):
         self.does("DeleteSubject")
         self.does("DeleteGallery", at=self.registrar(3), name="people")
 
+    def test_a_bar_ends_with_the_first_id_only_for_a_senior(self) -> None:
+        senior = self.registrar(3)
+        for alias in "renewed", "second":
+            self.decide(self.enrol("DUPLICATE", self.holder, subject_id=alias).case_id, "SAME", TWO)
+        self.put(self.stranger, subject_id="other")
+        self.does("MergeSubjects", "DUPLICATE", target_subject_id="renewed")
+        self.does("MergeSubjects", "DUPLICATE", at=senior, subject_id="other", target_subject_id="renewed")
+        self.does("MergeSubjects", at=senior, target_subject_id="renewed")
+        self.assertEqual((self.held("renewed"), self.held("second")[0]), ([], ("people", "DUPLICATE")))
+        self.enrol("CREATED", self.holder, gallery="others", subject_id="renewed")
+        self.does("DeleteSubject", at=senior, subject_id="renewed")
+        self.enrol("CREATED", self.holder, subject_id="second")
+        self.decide(self.enrol("DUPLICATE", self.holder, subject_id="third").case_id, "SAME", TWO)
+        self.does("DeleteSubject", subject_id="second")
+        self.assertEqual(self.enrol("DUPLICATE", self.holder, subject_id="third").case_id, "")
+
     def test_a_suspicion_stays_until_the_last_record_is_erased(self) -> None:
         self.put(self.holder, gallery="others")
         self.put(self.holder, encounter={"encounter_id": "2"})

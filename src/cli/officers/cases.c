@@ -208,9 +208,21 @@ static const char *cases_referral_cause(const Biomatch__V1__StandingReferral *re
 {
 	if (referral->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER)
 		return "RESERVED";
+	if (!referral->reason && !referral->finding)
+		return "WAITING";
 	return referral->reason ? enum_text(&biomatch__v1__reason__descriptor,
 					    (int)referral->reason, "REASON_")
 				: cases_finding_text(referral->finding);
+}
+
+/* A service before 1.4.0 does not say what a referral stops. */
+static const char *cases_referral_scope(const Biomatch__V1__StandingReferral *referral)
+{
+	if (!referral->stops)
+		return referral->reason == BIOMATCH__V1__REASON__REASON_DUPLICATE ? "ENROLMENT"
+										  : "MATCHES";
+	return enum_text(&biomatch__v1__referral_stops__descriptor, (int)referral->stops,
+			 "REFERRAL_STOPS_");
 }
 
 static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
@@ -224,6 +236,8 @@ static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
 	if (referral->reason && !is_bar)
 		print_fact("suspicion", "%s", cases_referral_cause(referral));
 	cases_print_time(is_bar ? "barred until" : "referred until", referral->until);
+	if (referral->stops >= BIOMATCH__V1__REFERRAL_STOPS__REFERRAL_STOPS_WRITES)
+		print_fact("stops", "%s", cases_referral_scope(referral));
 }
 
 static void cases_print_capture(const Biomatch__V1__CaseCapture *capture, bool is_latest_face)
@@ -680,8 +694,9 @@ static int cases_print_referral(const struct cli *cli,
 	if (cli->options.json)
 		return cases_print_json(cli, &referral->base);
 	time_format(referral->until, until);
-	printf("%s\t%s\t%s\t%s\t%s\n", referral->gallery, text_id(referral->subject_id, subject),
-	       until, cases_referral_cause(referral), referral->case_id);
+	printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", referral->gallery,
+	       text_id(referral->subject_id, subject), until, cases_referral_cause(referral),
+	       referral->case_id, cases_referral_scope(referral), referral->endpoint);
 	return EXIT_DONE;
 }
 

@@ -7,6 +7,7 @@
 #include "service/core/names.h"
 #include "service/decide/kept.h"
 #include "service/decide/report.h"
+#include "service/standing/blocking.h"
 #include "service/standing/standing.h"
 
 int admission_prepare(struct service_call *call, struct admission *write)
@@ -288,7 +289,7 @@ static int admission_check(struct service_call *call, struct db_txn *txn,
 		error = ids_check_subject(call, txn, target->gallery, "galleries", write->subject);
 	if (!error)
 		error = doubles_check(call, txn, target);
-	if (error == BM_EDUPLICATE && !*write->result.case_id && write->result.n_candidates)
+	if (error == BM_EDUPLICATE && !write->result.is_barred && write->result.n_candidates)
 		return admission_refer(call, target, error, NULL);
 	if (!error)
 		error = admission_check_subject(call, txn, target);
@@ -362,7 +363,8 @@ static int admission_read(struct service_call *call, struct db_txn *txn)
 		struct admission_target *target = &write->targets[i];
 
 		target->is_reserved = target->has_new_holder = false;
-		error = history_read(call, txn, target->gallery, write->subject, &target->history);
+		error = blocking_read(call, txn, target->gallery, write->subject, &target->history,
+				      &target->blocks);
 		if (!error && target->history)
 			error = earlier_make_digests(call);
 	}

@@ -48,7 +48,7 @@ int doubles_plan(struct service_call *call, struct db_txn *txn,
 		 struct admission_target *target) BM_MUST_CHECK;
 /*
  * Returns BM_EDUPLICATE for a duplicate, and sets result.candidates. If the id is barred,
- * result.case_id names the case that has barred it.
+ * result.case_id names the case that has barred it, as long as that is stored.
  */
 int doubles_check(struct service_call *call, struct db_txn *txn,
 		  struct admission_target *target) BM_MUST_CHECK;
@@ -71,13 +71,13 @@ Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 int earlier_allowing(struct service_call *call, struct db_txn *txn,
 		     const struct admission_target *target, Biomatch__V1__Case **out) BM_MUST_CHECK;
 /*
- * Finds a case in which an officer has refused this picture. With any_picture, another picture of
+ * Finds the case of a referral that stops this picture. With any_picture, another picture of
  * the same face counts, too.
  */
 int earlier_refusing(struct service_call *call, struct db_txn *txn,
 		     const struct admission_target *target, bool any_picture,
 		     Biomatch__V1__Case **out) BM_MUST_CHECK;
-/* Returns BM_EEARLIER if the subject or the source has a referral or a case from after a time. */
+/* Returns BM_EEARLIER if the subject or the source has a referral from after a time. */
 int earlier_check_standing(struct service_call *call, struct db_txn *txn,
 			   const struct admission_target *target, int64_t after_ms) BM_MUST_CHECK;
 

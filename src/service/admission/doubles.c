@@ -4,8 +4,9 @@
 #include "base/clock.h"
 #include "checks.h"
 #include "service/decide/sieve.h"
+#include "service/standing/bars.h"
+#include "service/standing/blocking.h"
 #include "service/standing/links.h"
-#include "service/standing/referrals.h"
 #include "store/gallery/lookalikes.h"
 
 /* Candidates of earlier cases that an answer names beside those of its search. */
@@ -29,6 +30,12 @@ static bool doubles_is_wanted(const struct admission *write, const struct admiss
 static bool doubles_is_internal(const struct admission *write)
 {
 	return write->kind == WRITE_KIND(MOVE) || write->kind == WRITE_KIND(MERGE);
+}
+
+static bool doubles_empties_source(const struct admission *write)
+{
+	return write->kind == WRITE_KIND(MERGE) ||
+	       (doubles_is_internal(write) && write->from.n == 1);
 }
 
 /*
@@ -272,17 +279,16 @@ static int doubles_add(struct service_call *call, struct db_txn *txn,
 	return 0;
 }
 
-/* The search may miss with another picture, so the candidates of the id's earlier cases stay. */
+/* The search may miss with another picture, so the candidates of the id's blocks stay. */
 static int doubles_recall(struct service_call *call, struct db_txn *txn,
 			  const struct admission_target *target)
 {
 	int error = 0;
 
-	for (const struct history *h = target->history; !error && h; h = h->next) {
-		const Biomatch__V1__Case *c = h->message;
+	for (const struct block *b = target->blocks; !error && b; b = b->next) {
+		const Biomatch__V1__Case *c = b->cause;
 
-		if (case_matter(c) != CASE_OF_DUPLICATE ||
-		    strcmp(c->gallery, target->gallery) != 0 || !history_holds(target->history, c))
+		if (!blocking_is_of_duplicate(b, target->gallery))
 			continue;
 		for (size_t i = 0; !error && i < c->n_candidates; i++)
 			error = doubles_add(call, txn, target, c->candidates[i]);
@@ -295,14 +301,18 @@ static int doubles_check_barred(struct service_call *call, struct db_txn *txn,
 {
 	struct admission *write = call->admission;
 	struct referrals_walk walk = referrals_barring(call, txn, target->gallery, write->subject);
-	const Biomatch__V1__StandingReferral *bar;
 
-	if (!referrals_next(&walk))
-		return walk.error;
-	bar = referrals_read(&walk);
-	if (bar)
-		write->result.case_id = bar->case_id;
-	return walk.error ?: BM_EDUPLICATE;
+	while (referrals_next(&walk)) {
+		if (doubles_empties_source(write) && bars_end_with(&walk, write->source))
+			continue;
+		write->result.is_barred = true;
+		for (const struct history *h = target->history; h; h = h->next) {
+			if (referrals_is_of_case(&walk, h->message->case_id))
+				write->result.case_id = h->message->case_id;
+		}
+		return walk.error ?: BM_EDUPLICATE;
+	}
+	return walk.error;
 }
 
 /* A move makes a duplicate if the source keeps another picture of the same face. */
@@ -328,7 +338,7 @@ int doubles_check(struct service_call *call, struct db_txn *txn, struct admissio
 	int error = 0;
 
 	/* The source ceases to exist, so the face has no more ids than before. */
-	if (write->kind == WRITE_KIND(MERGE) || (doubles_is_internal(write) && write->from.n == 1))
+	if (doubles_empties_source(write))
 		return is_new && write->from.n ? doubles_check_barred(call, txn, target) : 0;
 	if (doubles_is_internal(write)) {
 		error = is_wanted && is_new ? doubles_check_source(call, txn, target) : 0;

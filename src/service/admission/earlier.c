@@ -1,7 +1,8 @@
-/* What the earlier cases of a subject mean for a write. */
+/* What the referrals and the earlier cases of a subject mean for a write. */
 #include "checks.h"
 #include "policy/galleries.h"
 #include "service/decide/remembered.h"
+#include "service/standing/blocking.h"
 #include "service/standing/standing.h"
 
 struct earlier_digest {
@@ -121,6 +122,17 @@ Biomatch__V1__Case *earlier_applied(const struct admission *write,
 	return NULL;
 }
 
+/* Without a standing, a case blocks nothing. Only the same request gets its verdict again. */
+static bool earlier_still_refuses(const struct admission_target *target,
+				  const Biomatch__V1__Case *message)
+{
+	const struct block *block = target->blocks;
+
+	while (block && block->cause != message)
+		block = block->next;
+	return case_refuses(message) && (block || !target->rules.has_standing);
+}
+
 Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 				      const struct admission_target *target, unsigned matters)
 {
@@ -128,7 +140,7 @@ Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 		Biomatch__V1__Case *c = h->message;
 
 		if (matters >> case_matter(c) & 1 && earlier_is_about(write, target, c) &&
-		    (case_waits(c->state) || case_refuses(c)))
+		    (case_waits(c->state) || earlier_still_refuses(target, c)))
 			return c;
 	}
 	return NULL;
@@ -177,13 +189,13 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 	int error = 0;
 
 	*out = NULL;
-	for (const struct history *h = target->history; !error && !*out && h; h = h->next) {
-		Biomatch__V1__Case *c = h->message;
+	for (const struct block *b = target->blocks; !error && !*out && b; b = b->next) {
+		Biomatch__V1__Case *c = b->cause;
 		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
 
-		if (case_matter(c) == CASE_OF_DUPLICATE || !case_refuses(c))
+		if (b->stops == STOPS(WRITES) || !c)
 			continue;
-		if (any_picture && !c->is_application)
+		if ((any_picture || b->stops == STOPS(FACE_AT_GATES)) && !c->is_application)
 			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, c->case_id,
 						   write->probe, &likeness);
 		if (likeness == REMEMBERED_SAME || case_same_digest(c->face, write->face))
@@ -193,22 +205,17 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 }
 
 /*
- * Returns whether an earlier write's case blocks the id. Cases of Verify and Compare do not.
  * Duplicates in the same gallery are left to doubles.c, except undecided ones if that check will
  * not run.
  */
-static bool earlier_holds_id(const struct history *all, const struct gallery_faces *faces,
-			     bool is_unsearched, int64_t after_ms)
+static bool earlier_is_blocked(const struct block *block, const struct gallery_faces *faces,
+			       bool is_unsearched, int64_t after_ms)
 {
-	for (const struct history *h = all; h; h = h->next) {
-		const Biomatch__V1__Case *c = h->message;
-
-		if (case_matter(c) == CASE_OF_GATE || (c->is_application && !c->write))
+	for (; block; block = block->next) {
+		if (blocking_is_of_duplicate(block, faces->gallery) &&
+		    (block->cause->decided_at || !(is_unsearched || further_has_reference(faces))))
 			continue;
-		if (case_matter(c) == CASE_OF_DUPLICATE && !strcmp(c->gallery, faces->gallery) &&
-		    (c->decided_at || !(is_unsearched || further_has_reference(faces))))
-			continue;
-		if (history_time_ms(c) > after_ms && history_holds(all, c))
+		if (block->stops == STOPS(WRITES) && block->since_ms > after_ms)
 			return true;
 	}
 	return false;
@@ -220,14 +227,15 @@ static int earlier_check_source(struct service_call *call, struct db_txn *txn,
 {
 	const struct admission *write = call->admission;
 	const bool has_standing = policy_standing(call->policy->policy, write->gallery);
-	struct history *history = NULL;
+	struct block *blocks = NULL;
+	struct history *history;
 	int error = 0;
 
 	if (has_standing)
-		error = history_read(call, txn, write->gallery, write->source, &history);
+		error = blocking_read(call, txn, write->gallery, write->source, &history, &blocks);
 	else if (write->kind == WRITE_KIND(MERGE) || !target->rules.refers_other_face)
 		return 0;
-	if (!error && earlier_holds_id(history, &write->from, true, after_ms))
+	if (!error && earlier_is_blocked(blocks, &write->from, true, after_ms))
 		return BM_EEARLIER;
 	return error ?: standing_check(call, txn, write->gallery, write->source, after_ms);
 }
@@ -240,8 +248,7 @@ int earlier_check_standing(struct service_call *call, struct db_txn *txn,
 	const bool is_moved = write->kind == WRITE_KIND(MOVE) || write->kind == WRITE_KIND(MERGE);
 	int error = 0;
 
-	if (rules->has_standing &&
-	    earlier_holds_id(target->history, &target->has, is_moved, after_ms))
+	if (earlier_is_blocked(target->blocks, &target->has, is_moved, after_ms))
 		return BM_EEARLIER;
 	if (rules->has_standing || rules->refers_other_face)
 		error = standing_check(call, txn, target->gallery, write->subject, after_ms);

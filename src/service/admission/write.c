@@ -6,6 +6,7 @@
 #include "policy/galleries.h"
 #include "service/core/allow.h"
 #include "service/core/feature.h"
+#include "service/standing/bars.h"
 #include "service/standing/erasure.h"
 
 static struct gallery_change write_describe(const struct admission *write,
@@ -100,6 +101,10 @@ static int write_move(struct service_call *call, struct db_txn *txn)
 	int error = encounter_facts_check_room(call);
 
 	change.to = (struct gallery_target){write->gallery, write->subject};
+	if (!error && empties && from->n)
+		error = bars_end(call, txn, write->gallery, write->source, write->subject)
+				?: bars_end(call, txn, write->gallery, write->subject,
+					    write->source);
 	if (!error && empties && policy_new_documents(call->policy->policy, write->gallery))
 		error = erasure_pass_on(call, txn,
 					(struct gallery_target){write->gallery, write->source},

@@ -66,17 +66,6 @@ const char *case_withholds(const struct service_call *call, const Biomatch__V1__
 	return finding == FINDING(FILE_WRONG) ? case_withholds_file_wrong(call, message) : NULL;
 }
 
-uint32_t case_highest_rank(const Biomatch__V1__Case *message)
-{
-	uint32_t rank = message->rank;
-
-	for (size_t i = 0; i < message->n_opinions; i++) {
-		if (message->opinions[i]->rank > rank)
-			rank = message->opinions[i]->rank;
-	}
-	return rank;
-}
-
 uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned)
 {
 	if (call->purpose->office_of_one)

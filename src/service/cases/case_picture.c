@@ -2,6 +2,7 @@
  */
 #include "captures.h"
 #include "casework.h"
+#include "holder.h"
 #include "service/admission/pending.h"
 #include "service/core/allow.h"
 #include "service/core/ids.h"
@@ -24,11 +25,11 @@ static int case_picture_prepare(struct service_call *call)
 	int error = case_prepare(call);
 
 	if (error || request->picture == PICTURE(CAPTURE) ||
-	    request->picture == PICTURE(PHOTOGRAPH))
+	    request->picture == PICTURE(PHOTOGRAPH) || request->picture == PICTURE(EARLIER))
 		return error;
 	if (request->picture != PICTURE(ON_FILE))
 		return call_fail(call, BM_EINVAL, "picture",
-				 "it is CAPTURE, PHOTOGRAPH or ON_FILE");
+				 "it is CAPTURE, PHOTOGRAPH, ON_FILE or EARLIER");
 	if (!case_picture_may_see_file(call->purpose))
 		return call_fail(call, call_deny(call, BM_EDENIED), NULL,
 				 "the purpose lacks pictures_on_file: true");
@@ -173,6 +174,20 @@ static int case_picture_of_capture(struct service_call *call, struct db_txn *txn
 	return case_read_image(call->service, txn, &call->arena, found->case_id, number, picture);
 }
 
+static int case_picture_of_earlier(struct service_call *call, struct db_txn *txn,
+				   const Biomatch__V1__Case *found, struct bytes *picture,
+				   Google__Protobuf__Timestamp **taken)
+{
+	Biomatch__V1__Case *earlier;
+	const int error =
+		holder_find_earlier(call, txn, found, call_text(call, "earlier_case_id"), &earlier);
+
+	if (error)
+		return error;
+	*taken = earlier->opened_at;
+	return case_picture_of_capture(call, txn, earlier, picture, taken);
+}
+
 static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 				const Biomatch__V1__Case *found, struct bytes *picture,
 				Google__Protobuf__Timestamp **taken)
@@ -187,6 +202,8 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 	*taken = found->opened_at;
 	if (request->picture == PICTURE(CAPTURE))
 		error = case_picture_of_capture(call, txn, found, picture, taken);
+	else if (request->picture == PICTURE(EARLIER))
+		error = case_picture_of_earlier(call, txn, found, picture, taken);
 	else
 		error = case_read_photograph(call->service, txn, &call->arena, found->case_id,
 					     picture);

@@ -9,7 +9,6 @@
 #include "cases.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
 #include "sequel.h"
@@ -17,6 +16,7 @@
 #include "service/core/audit_entry.h"
 #include "service/core/items.h"
 #include "service/rates/correction.h"
+#include "service/standing/blocking.h"
 
 #define CASE_PREFIX    "case/"
 #define DECIDED_PREFIX "case-decided/"
@@ -27,14 +27,6 @@
 static void case_item_name(const char *prefix, const char *id, char out[GALLERY_ITEM_MAX + 1])
 {
 	snprintf(out, GALLERY_ITEM_MAX + 1, "%s%.*s", prefix, CASE_ID_LEN, id);
-}
-
-int64_t case_id_ms(const char *id)
-{
-	char time[CASE_TIME_LEN + 1];
-
-	snprintf(time, sizeof(time), "%.*s", CASE_TIME_LEN, id);
-	return (int64_t)strtoull(time, NULL, 16);
 }
 
 /* By enum case_set. */
@@ -401,8 +393,9 @@ int case_erase_images(const struct service *service, struct db_txn *txn, const c
 
 int case_erase(const struct service *service, struct db_txn *txn, const Biomatch__V1__Case *message)
 {
-	static const char *const prefixes[] = {(PHOTO_PREFIX), CASE_IMAGE_PREFIX,
-					       REMEMBERED_CASE_PREFIX, CASE_PREFIX, DECIDED_PREFIX};
+	static const char *const prefixes[] = {
+		(PHOTO_PREFIX),       CASE_IMAGE_PREFIX, REMEMBERED_CASE_PREFIX,
+		BLOCKING_NOTE_PREFIX, CASE_PREFIX,       DECIDED_PREFIX};
 	int error = case_leave_entry(service, txn, message, "retention");
 
 	for (size_t i = 0; !error && i < sizeof(prefixes) / sizeof(*prefixes); i++)

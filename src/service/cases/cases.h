@@ -21,8 +21,6 @@
 /* A capture that comes later than this after the first belongs to another attempt. */
 #define CASE_ATTEMPT_MS (INT64_C(30) * 60 * 1000)
 
-/* Returns the time with which an id begins. That is the end of its purpose's `keep`. */
-int64_t case_id_ms(const char *id);
 /* Returns whether an item is a case, and then writes its id. */
 bool case_id_of_item(struct bytes name, char id[CASE_ID_LEN + 1]);
 
@@ -104,6 +102,12 @@ int case_erase_images(const struct service *service, struct db_txn *txn,
 
 /* Returns a finding's name in the audit log; NULL for a number that is no finding. */
 const char *case_finding_name(Biomatch__V1__CaseFinding finding);
+
+/* Returns the gallery in which the officer finds the case's subject. */
+static inline const char *case_gallery_on_file(const Biomatch__V1__Case *message)
+{
+	return *message->gallery_on_file ? message->gallery_on_file : message->gallery;
+}
 
 /* Returns whether Verify has opened the case. */
 static inline bool case_is_of_gate(const Biomatch__V1__Case *message)

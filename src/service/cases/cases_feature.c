@@ -4,7 +4,10 @@
  * Page: docs/cases.md
  * Tests: e2e/cases_test e2e/retakes_test e2e/verdicts_test e2e/officers_test e2e/lookalikes_test
  */
+#include <stdlib.h>
+
 #include "cases.h"
+#include "conversion.h"
 #include "opening.h"
 #include "queue.h"
 #include "sequel.h"
@@ -32,11 +35,15 @@ static int cases_open(struct service *service)
 {
 	service->case_queue = queue_new();
 	service->case_waits = waits_new(service);
-	return service->case_queue && service->case_waits ? sequel_open(service) : BM_ENOMEM;
+	service->conversion = conversion_new();
+	return service->conversion && service->case_queue && service->case_waits
+		       ? sequel_open(service)
+		       : BM_ENOMEM;
 }
 
 static void cases_close(struct service *service)
 {
+	free(service->conversion);
 	waits_free(service->case_waits);
 	queue_free(service->case_queue);
 	backlog_free(service->closing);
@@ -44,7 +51,7 @@ static void cases_close(struct service *service)
 
 const struct feature cases_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&old_cases_job, &old_captures_job, &closed_cases_job),
+	.jobs = FEATURE_JOBS(&old_cases_job, &old_captures_job, &closed_cases_job, &conversion_job),
 	.open = cases_open,
 	.drain = waits_drain,
 	.close = cases_close,

@@ -2,6 +2,7 @@
 #include "casework.h"
 
 #include "base/clock.h"
+#include "holder.h"
 #include "offer.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
@@ -81,6 +82,8 @@ static int case_show_latest(struct referrals_walk walk, Biomatch__V1__Case *mess
 	while (referrals_next(&walk)) {
 		Biomatch__V1__StandingReferral *found = referrals_read(&walk);
 
+		if (walk.stops == STOPS(WRITES) && referrals_is_of_case(&walk, message->case_id))
+			continue;
 		if (found && (!message->referral ||
 			      case_ms(found->until) >= case_ms(message->referral->until)))
 			message->referral = found;
@@ -92,15 +95,21 @@ static int case_show_referral(struct service_call *call, struct db_txn *txn,
 			      Biomatch__V1__Case *message)
 {
 	const char *gallery = message->gallery, *subject = message->subject_id;
-	const int error =
-		case_show_latest(referrals_of(call, txn, gallery, subject), message)
-			?: case_show_latest(referrals_barring(call, txn, gallery, subject),
-					    message);
+	int error = case_show_latest(
+		referrals_among(call, txn, gallery, subject, SCOPE(MATCHES) | SCOPE(ENROLMENT)),
+		message);
 
 	/* A reservation lasts for years, and must not hide a finding. */
 	if (error || (message->referral && (message->referral->finding || !message->write)))
 		return error;
-	return case_show_latest(referrals_reserving(call, txn, gallery, subject), message);
+	error = case_show_latest(referrals_reserving(call, txn, gallery, subject), message);
+	if (error || message->referral || message->reason != CASE_REASON(EARLIER_FINDING))
+		return error;
+	/* Something narrower has caused this case. */
+	return case_show_latest(
+		referrals_among(call, txn, gallery, subject,
+				message->write ? SCOPE(WRITES) : SCOPE(FACE_AT_GATES)),
+		message);
 }
 
 static int case_show_links(struct service_call *call, struct db_txn *txn,
@@ -145,7 +154,7 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	for (size_t i = 0; !call->purpose->raw_scores && i < message->n_captures; i++)
 		message->captures[i]->raw = NULL;
 	message->state = case_state(message, clock_wall_ms());
-	return case_show_links(call, txn, message) ?: case_show_referral(call, txn, message);
+	return case_show_links(call, txn, message) ?: holder_present(call, txn, message) ?: case_show_referral(call, txn, message);
 }
 
 /* The answer that is kept for the request id is erased with each person whom it names. */

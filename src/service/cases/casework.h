@@ -37,7 +37,6 @@ const Biomatch__V1__CaseOpinion *case_own_opinion(const struct service_call *cal
 const char *case_withholds(const struct service_call *call, const Biomatch__V1__Case *message,
 			   Biomatch__V1__CaseFinding finding);
 
-uint32_t case_highest_rank(const Biomatch__V1__Case *message);
 /* Returns the least rank of a senior, given the highest rank of the officers concerned. */
 uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned);
 int case_check_senior(struct service_call *call, uint32_t concerned) BM_MUST_CHECK;
@@ -50,11 +49,5 @@ int case_check_review(struct service_call *call, const Biomatch__V1__Case *messa
  * case.
  */
 bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case *message);
-
-/* Returns the gallery in which the officer finds the case's subject. */
-static inline const char *case_gallery_on_file(const Biomatch__V1__Case *message)
-{
-	return *message->gallery_on_file ? message->gallery_on_file : message->gallery;
-}
 
 #endif

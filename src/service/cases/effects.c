@@ -2,9 +2,11 @@
 
 #include "base/clock.h"
 #include "casework.h"
+#include "holder.h"
 #include "policy/galleries.h"
 #include "service/admission/matched.h"
 #include "service/standing/attempts.h"
+#include "service/standing/blocking.h"
 #include "service/standing/links.h"
 #include "service/standing/standing.h"
 
@@ -23,16 +25,10 @@ bool effects_has_write(const Biomatch__V1__Case *message)
 int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
 		  Biomatch__V1__Reason reason, int64_t for_ms)
 {
-	Biomatch__V1__StandingReferral referral = BIOMATCH__V1__STANDING_REFERRAL__INIT;
+	Biomatch__V1__StandingReferral referral = blocking_describe(
+		decided, reason == CASE_REASON(DUPLICATE) ? STOPS(ENROLMENT) : STOPS(MATCHES));
 	const int64_t now_ms = clock_wall_ms();
 
-	referral.gallery = decided->gallery;
-	referral.subject_id = decided->subject_id;
-	referral.case_id = decided->case_id;
-	referral.finding = decided->finding;
-	referral.officer = decided->officer;
-	referral.rank = case_highest_rank(decided);
-	referral.endpoint = decided->endpoint;
 	referral.reason = reason;
 	return referrals_begin(call->service, txn, referral, now_ms, now_ms + for_ms);
 }
@@ -62,6 +58,29 @@ static int effects_clears_id(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
+/* Ends the referral of the case's former finding. A suspicion stays. */
+static int effects_end_finding(struct service_call *call, struct db_txn *txn,
+			       const Biomatch__V1__Case *decided)
+{
+	struct referrals_walk walk = referrals_of(call, txn, decided->gallery, decided->subject_id);
+
+	while (referrals_next(&walk)) {
+		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+
+		if (referrals_is_of_case(&walk, decided->case_id) && (!found || found->finding))
+			referrals_remove(&walk);
+	}
+	return walk.error;
+}
+
+/* If findings are about the face, each adverse finding at a gate has effects of its own. */
+static bool effects_refuses_anew(const struct service_call *call, const Biomatch__V1__Case *decided)
+{
+	return case_is_of_gate(decided) && decided->n_opinions > 1 &&
+	       decided->opinions[decided->n_opinions - 2]->finding != decided->finding &&
+	       policy_findings_about_face(call->policy->policy, decided->gallery);
+}
+
 static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
 			      const Biomatch__V1__Case *decided)
 {
@@ -71,6 +90,9 @@ static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
 				     EFFECTS_BARRED_MS);
 	if (!case_is_of_gate(decided) || !decided->refer_seconds)
 		return 0;
+	if (decided->finding == FINDING(TURNED_AWAY) &&
+	    policy_findings_about_face(call->policy->policy, decided->gallery))
+		return effects_end_finding(call, txn, decided);
 	return referrals_end(referrals_of(call, txn, decided->gallery, decided->subject_id),
 			     decided->case_id)
 		       ?: effects_refer(call, txn, decided,
@@ -88,12 +110,18 @@ static int effects_on_standing(struct service_call *call, struct db_txn *txn, bo
 	if (error || (decided->finding == FINDING(ENROL) && !*clears && !refused))
 		return error;
 	if (case_refuses(decided))
-		return refused ? 0 : effects_of_refusal(call, txn, decided);
-	if (case_allows(decided) || (refused && case_is_of_gate(decided)))
+		return refused && !effects_refuses_anew(call, decided)
+			       ? 0
+			       : effects_of_refusal(call, txn, decided);
+	if (refused && case_is_of_gate(decided) && !*clears)
+		error = effects_end_finding(call, txn, decided);
+	else if (case_allows(decided))
 		error = referrals_end(referrals_of(call, txn, gallery, subject), decided->case_id);
 	if (!error && refused)
 		error = referrals_end(referrals_barring(call, txn, gallery, subject),
 				      decided->case_id);
+	if (!error && decided->finding == FINDING(SAME))
+		error = holder_free(call, txn, decided);
 	return error || !*clears
 		       ? error
 		       : standing_clear(call, txn, gallery, subject, case_latest_ms(decided));
@@ -165,7 +193,10 @@ static int effects_on_write(struct service_call *call, struct db_txn *txn, struc
 	if (error)
 		return error;
 	(*decided)->write = write;
-	return effects_forget_write(call, txn, *decided);
+	/* The verdict also answers the blocks that a merge has just brought along. */
+	if (write->kind == WRITE_KIND(MERGE) && write->state == WRITE_STATE(APPLIED))
+		error = blocking_record(call, txn, *decided);
+	return error ?: effects_forget_write(call, txn, *decided);
 }
 
 int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
@@ -175,7 +206,8 @@ int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
 
 	*clears = false;
 	if (*(*decided)->subject_id)
-		error = effects_on_standing(call, txn, refused, *decided, clears);
+		error = effects_on_standing(call, txn, refused, *decided, clears)
+				?: blocking_record(call, txn, *decided);
 	if (error)
 		return error;
 	if (!(*decided)->write)

@@ -1,7 +1,7 @@
 /* The jobs that erase cases when their time is over. */
 #include "base/clock.h"
 #include "offer.h"
-#include "service/standing/referrals.h"
+#include "service/standing/blocking.h"
 
 #define OLD_CASES_AT_ONCE   8
 #define OLD_CASES_STRAYS_MS (INT64_C(10) * 60 * 1000)
@@ -101,21 +101,25 @@ const struct job old_cases_job = {
 	.step = old_cases_step,
 };
 
-/* A node of an earlier version erases a case with its first picture only. */
+/* A node of an earlier version erases a case with its first picture only, and leaves its note. */
 static bool old_cases_next_stray(struct db_txn *txn, char name[ITEM_NAME_LEN])
 {
+	static const char *const prefixes[] = {CASE_IMAGE_PREFIX, BLOCKING_NOTE_PREFIX, NULL};
 	uint8_t owner[REQUESTS_OWNER_LEN];
 
-	while (old_cases_next_item(txn, CASE_IMAGE_PREFIX, name)) {
-		if (!case_subject_owner(txn, name + strlen(CASE_IMAGE_PREFIX), owner))
-			return !txn->error;
+	for (const char *const *prefix = prefixes; *prefix; prefix++) {
+		strcpy(name, *prefix);
+		while (old_cases_next_item(txn, *prefix, name)) {
+			if (!case_subject_owner(txn, name + strlen(*prefix), owner))
+				return !txn->error;
+		}
 	}
 	return false;
 }
 
 static bool old_cases_have_strays(void *ctx, struct db_txn *txn)
 {
-	char name[ITEM_NAME_LEN] = CASE_IMAGE_PREFIX;
+	char name[ITEM_NAME_LEN];
 
 	(void)ctx;
 	return old_cases_next_stray(txn, name);
@@ -123,7 +127,7 @@ static bool old_cases_have_strays(void *ctx, struct db_txn *txn)
 
 static int old_cases_erase_stray(struct job_step *step)
 {
-	char name[ITEM_NAME_LEN] = CASE_IMAGE_PREFIX;
+	char name[ITEM_NAME_LEN];
 
 	step->more = old_cases_next_stray(step->txn, name);
 	return step->more ? items_remove(step->ctx, step->txn, name) : step->txn->error;

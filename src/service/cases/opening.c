@@ -11,6 +11,7 @@
 #include "service/decide/kept.h"
 #include "service/decide/report.h"
 #include "service/rates/correction.h"
+#include "service/standing/blocking.h"
 #include "service/standing/standing.h"
 
 /*
@@ -173,6 +174,8 @@ static int opening_apply(struct service_call *call, struct db_txn *txn,
 	if (!error)
 		error = earlier ? opening_join(call, txn, opening, earlier)
 				: opening_write(call, txn, opening);
+	if (!error && !earlier)
+		error = blocking_record(call, txn, message);
 	return error ?: standing_suspect(call, txn, opening->id);
 }
 

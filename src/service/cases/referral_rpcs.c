@@ -5,7 +5,7 @@
 #include "casework.h"
 #include "service/core/officer.h"
 #include "service/standing/attempts.h"
-#include "service/standing/referrals.h"
+#include "service/standing/blocking.h"
 
 #define REFERRALS_PAGE 100
 
@@ -50,15 +50,9 @@ static int list_referrals_of_all(struct referrals_walk walk,
 static int list_referrals_of_one(struct referrals_walk walk,
 				 Biomatch__V1__ListReferralsResponse *out)
 {
-	struct referrals_walk bars =
-		referrals_barring(walk.call, walk.txn, walk.gallery, walk.subject);
-	struct referrals_walk reservations =
-		referrals_reserving(walk.call, walk.txn, walk.gallery, walk.subject);
-
+	walk.scopes = SCOPES_ALL;
 	list_referrals_fill(&walk, out);
-	list_referrals_fill(&bars, out);
-	list_referrals_fill(&reservations, out);
-	return walk.error ?: bars.error ?: reservations.error;
+	return walk.error;
 }
 
 static int list_referrals(struct service_call *call, struct outcome *outcome)
@@ -118,7 +112,8 @@ static int lift_referral_all(struct referrals_walk walk, unsigned *n)
 		if (walk.error ||
 		    (referral && !policy_has_gallery(walk.call->purpose, referral->gallery)))
 			continue;
-		walk.call->outcome.case_id = referral ? referral->case_id : NULL;
+		if (!*n || walk.stops < STOPS(WRITES))
+			walk.call->outcome.case_id = referral ? referral->case_id : NULL;
 		walk.error =
 			case_check_senior(walk.call, referral ? referral->rank : POLICY_MAX_RANK);
 		referrals_remove(&walk);
@@ -131,12 +126,11 @@ static int lift_referral(struct service_call *call, struct db_txn *txn, struct o
 {
 	const char *gallery = call->request.galleries[0], *subject = call->request.subject;
 	unsigned n = 0;
-	int error =
-		lift_referral_all(referrals_of(call, txn, gallery, subject), &n)
-			?: lift_referral_all(referrals_barring(call, txn, gallery, subject), &n);
+	const int error =
+		blocking_convert(call, txn, gallery, subject)
+			?: lift_referral_all(
+				   referrals_among(call, txn, gallery, subject, SCOPES_ALL), &n);
 
-	if (!error)
-		error = lift_referral_all(referrals_reserving(call, txn, gallery, subject), &n);
 	if (error)
 		return error;
 	if (!n)

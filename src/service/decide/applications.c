@@ -2,7 +2,7 @@
 
 #include "remembered.h"
 #include "service/core/feature.h"
-#include "service/standing/history.h"
+#include "service/standing/blocking.h"
 
 static bool applications_has_photograph(const void *hash, const Biomatch__V1__Case *message)
 {
@@ -26,6 +26,12 @@ static int applications_read(struct service_call *call, struct db_txn *txn,
 					     applications_has_photograph, compare->reference.hash,
 					     out);
 	}
+	while (!error && *out) {
+		if (blocking_is_lifted(call, txn, (*out)->message))
+			*out = (*out)->next;
+		else
+			out = &(*out)->next;
+	}
 	return error;
 }
 
@@ -48,13 +54,18 @@ static int applications_find_verdict(struct service_call *call, struct db_txn *t
 	return error;
 }
 
-static bool applications_hold(const struct history *all)
+/* A photograph stays in doubt until a verdict allows it. Another photograph is not affected. */
+static bool applications_are_in_doubt(const struct history *all)
 {
-	for (const struct history *h = all; h; h = h->next) {
-		if (history_holds(all, h->message))
-			return true;
+	int64_t allowed_ms = 0, doubted_ms = 0;
+
+	for (; all; all = all->next) {
+		int64_t *latest_ms = case_allows(all->message) ? &allowed_ms : &doubted_ms;
+
+		if (history_time_ms(all->message) > *latest_ms)
+			*latest_ms = history_time_ms(all->message);
 	}
-	return false;
+	return doubted_ms > allowed_ms;
 }
 
 int applications_recall(struct service_call *call, struct compare *compare,
@@ -82,7 +93,7 @@ int applications_recall(struct service_call *call, struct compare *compare,
 		compare->morph.refers = false;
 		judged->decision = BIOMATCH__V1__DECISION__DECISION_MATCH;
 		judged->finding = 0;
-	} else if (decided || (call->purpose->has_standing && applications_hold(all))) {
+	} else if (decided || (call->purpose->has_standing && applications_are_in_doubt(all))) {
 		morph_doubt(&compare->morph, judged);
 	}
 	return error;

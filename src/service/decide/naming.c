@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "policy/galleries.h"
+#include "remembered.h"
 #include "service/standing/standing.h"
 #include "store/gallery/lookalikes.h"
 
@@ -77,9 +78,26 @@ static int naming_adopt(struct claim *claim, struct gallery_snapshot *snapshot,
 	return match_templates_of(search->view.pack, snapshot, gallery, &claim->gallery);
 }
 
+/* A face that cannot be compared with the refused one may be the same. */
+static int naming_check_refused(struct referrals_walk walk, const struct probe *probe)
+{
+	while (referrals_next(&walk)) {
+		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
+
+		if (found)
+			walk.error = remembered_compare(walk.call, walk.txn, REMEMBERED_CASE_PREFIX,
+							found->case_id, probe, &likeness);
+		if (likeness != REMEMBERED_OTHER)
+			return walk.error ?: BM_EEARLIER;
+	}
+	return walk.error;
+}
+
 /* An office that searches has to find a subject whom the gates refer. */
 static int naming_check_referred(struct service_call *call, struct gallery_snapshot *snapshot,
-				 const struct gallery_info *gallery, struct claim *claim)
+				 const struct gallery_info *gallery, const struct probe *probe,
+				 struct claim *claim)
 {
 	const enum batch_priority priority = call->purpose->priority;
 	const bool is_office = policy_standing(call->policy->policy, gallery->name)
@@ -92,6 +110,11 @@ static int naming_check_referred(struct service_call *call, struct gallery_snaps
 		return 0;
 	error = standing_check(call, gallery_snapshot_txn(snapshot), gallery->name, claim->subject,
 			       0);
+	if (!error)
+		error = naming_check_refused(referrals_among(call, gallery_snapshot_txn(snapshot),
+							     gallery->name, claim->subject,
+							     SCOPE(FACE_AT_GATES)),
+					     probe);
 	if (error != BM_EEARLIER)
 		return error;
 	match_overrule(&claim->judged, error);
@@ -116,7 +139,7 @@ int naming_decide(struct service_call *call, struct gallery_snapshot *snapshot,
 						    is_found ? search->rivals : search);
 	}
 	if (!error)
-		return naming_check_referred(call, snapshot, gallery, claim);
+		return naming_check_referred(call, snapshot, gallery, probe, claim);
 	if (error != BM_EMODEL || !is_found)
 		return error;
 	/* A rival was enrolled after the search, and its model has no template of them yet. */

@@ -37,9 +37,14 @@ int recovery_log_has(struct db_txn *txn, const Biomatch__V1__Receipt *receipt, b
 bool recovery_next_item(struct db_txn *txn, const uint8_t *owner, char name[ITEM_NAME_LEN])
 {
 	/* In the order of their names. */
-	static const char *const prefixes[] = {BARRED_PREFIX,      RECOVERY_CASES "-decided/",
-					       RECOVERY_CASES "/", REFERRALS_PREFIX,
-					       RESERVED_PREFIX,    NULL};
+	static const char *const prefixes[] = {BARRED_PREFIX,
+					       BLOCKED_PREFIX,
+					       RECOVERY_CASES "-decided/",
+					       RECOVERY_CASES "/",
+					       REFERRALS_PREFIX,
+					       REFUSED_AT_GATES_PREFIX,
+					       RESERVED_PREFIX,
+					       NULL};
 
 	for (const char *const *prefix = prefixes; *prefix; prefix++) {
 		const int order = strncmp(name, *prefix, strlen(*prefix));

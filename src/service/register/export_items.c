@@ -4,6 +4,7 @@
 
 #include "service/core/feature.h"
 #include "service/core/items.h"
+#include "service/standing/referrals.h"
 #include "store/db/db.h"
 #include "store/gallery/kinds.h"
 
@@ -87,6 +88,20 @@ static int export_by_case_id(const void *a, const void *b)
 		      (*(Biomatch__V1__Case *const *)b)->case_id);
 }
 
+/* A block is erased with the candidates of its case, but says nothing about them. */
+static void export_drop_blocks_of_others(Biomatch__V1__SubjectExport *export)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < export->n_referrals; i++) {
+		Biomatch__V1__StandingReferral *one = export->referrals[i];
+
+		if (*one->subject_id || (one->stops != STOPS(WRITES) && one->stops != STOPS(FACE)))
+			export->referrals[n++] = one;
+	}
+	export->n_referrals = n;
+}
+
 int export_items(struct service_call *call, struct db_txn *txn, const char *gallery,
 		 const char *subject, Biomatch__V1__SubjectExport *out)
 {
@@ -104,6 +119,8 @@ int export_items(struct service_call *call, struct db_txn *txn, const char *gall
 	}
 	if (!error)
 		export_hide_opinions(out);
+	if (!error)
+		export_drop_blocks_of_others(out);
 	if (!error && out->n_cases)
 		qsort(out->cases, out->n_cases, sizeof(*out->cases), export_by_case_id);
 	if (!error && has_others)

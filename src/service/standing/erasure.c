@@ -1,10 +1,13 @@
 #include "erasure.h"
 
+#include "bars.h"
 #include "base/clock.h"
-#include "history.h"
+#include "blocking.h"
 #include "links.h"
 #include "policy/galleries.h"
 #include "store/gallery/faces.h"
+
+#define ERASURE_AT_GATES (SCOPE(MATCHES) | SCOPE(FACE_AT_GATES))
 
 /* A caller without an officer, such as a gateway, has the lowest rank. */
 static bool erasure_is_by_junior(const struct service_call *call, const char *gallery)
@@ -21,53 +24,44 @@ static int erasure_refuse(struct service_call *call, const char *gallery, const 
 			  policy_erase_rank(call->policy->policy, gallery));
 }
 
-/* Refuses for anything but a suspicion. A damaged referral may be a finding. */
-static int erasure_check_referrals(struct referrals_walk walk, const char *cause)
+/*
+ * Returns why the referral at hand needs a senior, or NULL. A damaged referral may be a finding. A
+ * refused face counts through the referral that its case has put on the id.
+ */
+static const char *erasure_obstacle(struct referrals_walk *walk)
 {
-	while (referrals_next(&walk)) {
-		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+	const Biomatch__V1__StandingReferral *found = referrals_read(walk);
+	const bool is_here = !strcmp(walk->place.gallery, walk->gallery);
 
-		if (!found || found->finding || walk.stops == STOPS(OTHER_FACES))
-			return walk.error ?: erasure_refuse(walk.call, walk.gallery, cause);
-	}
-	return walk.error;
-}
-
-/* A refused write has no referral: its case alone keeps the face out. A duplicate has its bar. */
-static int erasure_check_cases(struct service_call *call, struct db_txn *txn, const char *gallery,
-			       const char *subject)
-{
-	struct history *all;
-	const int error = history_read(call, txn, gallery, subject, &all);
-
-	for (const struct history *h = all; !error && h; h = h->next) {
-		const Biomatch__V1__Case *c = h->message;
-
-		if (c->write && case_matter(c) != CASE_OF_DUPLICATE && case_refuses(c) &&
-		    !strcmp(c->gallery, gallery) && history_holds(all, c))
-			return erasure_refuse(call, gallery,
-					      "an officer has refused a face for this id");
-	}
-	return error;
+	if (walk->stops == STOPS(ENROLMENT))
+		return "this id is barred as a duplicate";
+	if (walk->stops == STOPS(OTHER_FACES))
+		return is_here ? "this id is reserved after a merge or a move" : NULL;
+	if (found && !found->finding)
+		return NULL;
+	if (walk->stops != STOPS(WRITES))
+		return "an adverse finding refers this subject";
+	return is_here && (!found || found->finding != FINDING(UNDECIDED))
+		       ? "an officer has refused a face for this id"
+		       : NULL;
 }
 
 int erasure_check(struct service_call *call, struct db_txn *txn, const char *gallery,
 		  const char *subject)
 {
-	int error;
+	struct referrals_walk walk =
+		referrals_among(call, txn, gallery, subject, SCOPES_ALL & ~SCOPE(FACE));
 
 	if (!erasure_is_by_junior(call, gallery))
 		return 0;
-	error = erasure_check_referrals(referrals_of(call, txn, gallery, subject),
-					"an adverse finding refers this subject");
-	if (!error)
-		error = erasure_check_referrals(referrals_barring(call, txn, gallery, subject),
-						"this id is barred as a duplicate");
-	if (!error)
-		error = erasure_check_referrals(
-			referrals_unshared(referrals_reserving(call, txn, gallery, subject)),
-			"this id is reserved after a merge or a move");
-	return error ?: erasure_check_cases(call, txn, gallery, subject);
+	walk.error = blocking_convert(call, txn, gallery, subject);
+	while (referrals_next(&walk)) {
+		const char *cause = erasure_obstacle(&walk);
+
+		if (cause)
+			return walk.error ?: erasure_refuse(call, gallery, cause);
+	}
+	return walk.error;
 }
 
 int erasure_check_gallery(struct service_call *call, struct db_txn *txn,
@@ -93,45 +87,43 @@ int erasure_check_gallery(struct service_call *call, struct db_txn *txn,
 	return error ?: txn->error;
 }
 
+/* The copy has no case, so nothing tells a refused face from the holder's. It stops both. */
+static int erasure_copy(struct referrals_walk *walk, struct gallery_target to)
+{
+	Biomatch__V1__StandingReferral *copy = referrals_read(walk);
+
+	if (!copy)
+		return walk->error ?: BM_ECORRUPT;
+	copy->gallery = (char *)(uintptr_t)to.gallery;
+	copy->subject_id = (char *)(uintptr_t)to.subject;
+	copy->case_id = (char *)(uintptr_t) "";
+	copy->stops = STOPS(MATCHES);
+	return referrals_begin(walk->call->service, walk->txn, *copy, case_ms(copy->since),
+			       case_ms(copy->until));
+}
+
 int erasure_hand_over(struct service_call *call, struct db_txn *txn, const char *gallery,
 		      const char *subject)
 {
-	struct referrals_walk walk = referrals_unshared(referrals_of(call, txn, gallery, subject));
+	struct referrals_walk walk =
+		referrals_unshared(referrals_among(call, txn, gallery, subject, ERASURE_AT_GATES));
 	struct gallery_target other;
 
 	walk.error = referrals_find_elsewhere(call, txn, gallery, subject, &other);
-	while (other.gallery && referrals_next(&walk)) {
-		Biomatch__V1__StandingReferral *copy = referrals_read(&walk);
-
-		if (!copy)
-			return walk.error ?: BM_ECORRUPT;
-		copy->gallery = (char *)(uintptr_t)other.gallery;
-		copy->subject_id = (char *)(uintptr_t)other.subject;
-		copy->case_id = (char *)(uintptr_t) "";
-		walk.error = referrals_begin(call->service, txn, *copy, case_ms(copy->since),
-					     case_ms(copy->until));
-	}
+	while (other.gallery && referrals_next(&walk))
+		walk.error = erasure_copy(&walk, other);
 	return walk.error;
 }
 
 int erasure_pass_on(struct service_call *call, struct db_txn *txn, struct gallery_target from,
 		    struct gallery_target to, bool is_merge)
 {
-	struct referrals_walk walk = referrals_of(call, txn, from.gallery, from.subject);
+	struct referrals_walk walk =
+		referrals_among(call, txn, from.gallery, from.subject, ERASURE_AT_GATES);
 
-	while (referrals_next(&walk) && !walk.linked) {
-		Biomatch__V1__StandingReferral *copy;
-
-		if (is_merge && !strcmp(walk.place.gallery, from.gallery))
-			continue;
-		copy = referrals_read(&walk);
-		if (!copy)
-			return walk.error ?: BM_ECORRUPT;
-		copy->gallery = (char *)(uintptr_t)to.gallery;
-		copy->subject_id = (char *)(uintptr_t)to.subject;
-		copy->case_id = (char *)(uintptr_t) "";
-		walk.error = referrals_begin(call->service, txn, *copy, case_ms(copy->since),
-					     case_ms(copy->until));
+	while (referrals_next(&walk)) {
+		if (!walk.linked && !(is_merge && !strcmp(walk.place.gallery, from.gallery)))
+			walk.error = erasure_copy(&walk, to);
 	}
 	return walk.error;
 }
@@ -148,9 +140,12 @@ static int erasure_pass_to_linked(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
-/* A suspicion delays no erasure. A damaged subject may have no other encounter. */
-static int erasure_keep_suspicions(struct service_call *call, struct db_txn *txn,
-				   const struct gallery_change *change)
+/*
+ * If the subject ceases to exist, a junior leaves its suspicions with the id, and a senior ends the
+ * bars on its second ids. A damaged subject may have no other encounter.
+ */
+static int erasure_prepare_last(struct service_call *call, struct db_txn *txn,
+				const struct gallery_change *change)
 {
 	struct gallery_faces faces = {0};
 	int error = 0;
@@ -160,6 +155,8 @@ static int erasure_keep_suspicions(struct service_call *call, struct db_txn *txn
 				      change->subject, &call->arena, &faces);
 	if (error ? error != BM_ECORRUPT : faces.n > 1)
 		return error;
+	if (!erasure_is_by_junior(call, change->gallery))
+		return bars_end(call, txn, change->gallery, change->subject, NULL);
 	return erasure_pass_to_linked(call, txn,
 				      (struct gallery_target){change->gallery, change->subject})
 		       ?: erasure_hand_over(call, txn, change->gallery, change->subject);
@@ -170,7 +167,7 @@ int erasure_apply(struct service_call *call, struct db_txn *txn,
 {
 	int error = erasure_check(call, txn, change->gallery, change->subject);
 
-	if (!error && erasure_is_by_junior(call, change->gallery))
-		error = erasure_keep_suspicions(call, txn, change);
+	if (!error && policy_erase_rank(call->policy->policy, change->gallery))
+		error = erasure_prepare_last(call, txn, change);
 	return error ?: gallery_apply(call->service->options.store, txn, change, out);
 }

@@ -1,7 +1,11 @@
 #include "history.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "service/core/feature.h"
 #include "service/core/ids.h"
+#include "service/core/items.h"
 
 enum case_matter case_matter(const Biomatch__V1__Case *message)
 {
@@ -48,11 +52,30 @@ bool case_is_contested(const Biomatch__V1__Case *message)
 	return false;
 }
 
+uint32_t case_highest_rank(const Biomatch__V1__Case *message)
+{
+	uint32_t rank = message->rank;
+
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		if (message->opinions[i]->rank > rank)
+			rank = message->opinions[i]->rank;
+	}
+	return rank;
+}
+
 int64_t case_ms(const Google__Protobuf__Timestamp *time)
 {
 	int64_t ms = 0;
 
 	return !time || wire_time_ms(time, &ms) ? 0 : ms;
+}
+
+int64_t case_id_ms(const char *id)
+{
+	char time[ITEM_TIME_LEN + 1];
+
+	snprintf(time, sizeof(time), "%.*s", ITEM_TIME_LEN, id);
+	return (int64_t)strtoull(time, NULL, 16);
 }
 
 int64_t case_latest_ms(const Biomatch__V1__Case *message)
@@ -100,23 +123,4 @@ int64_t history_time_ms(const Biomatch__V1__Case *message)
 	if (message->decided_at && message->n_opinions)
 		return case_ms(message->opinions[message->n_opinions - 1]->given_at);
 	return case_ms(message->decided_at ?: message->opened_at);
-}
-
-/* A verdict about a face clears the id, but it does not answer whether that is a duplicate. */
-static bool history_answers(const Biomatch__V1__Case *later, const Biomatch__V1__Case *earlier)
-{
-	if (case_matter(later) == CASE_OF_FACE)
-		return case_matter(earlier) != CASE_OF_DUPLICATE;
-	return case_matter(later) == case_matter(earlier) &&
-	       !strcmp(later->gallery, earlier->gallery);
-}
-
-bool history_holds(const struct history *all, const Biomatch__V1__Case *message)
-{
-	for (; all; all = all->next) {
-		if (case_allows(all->message) && history_answers(all->message, message) &&
-		    history_time_ms(all->message) >= history_time_ms(message))
-			return false;
-	}
-	return true;
 }

@@ -17,8 +17,11 @@ bool case_allows(const Biomatch__V1__Case *message);
 bool case_refuses(const Biomatch__V1__Case *message);
 /* Returns whether an officer has given an opinion against the person at a gate. */
 bool case_is_contested(const Biomatch__V1__Case *message);
+uint32_t case_highest_rank(const Biomatch__V1__Case *message);
 /* Returns 0 for a time that is not set. */
 int64_t case_ms(const Google__Protobuf__Timestamp *time);
+/* Returns the time with which an id begins. That is the end of its purpose's `keep`. */
+int64_t case_id_ms(const char *id);
 /* Returns the time of the case's latest capture. A verdict says nothing about what came later. */
 int64_t case_latest_ms(const Biomatch__V1__Case *message);
 /* Returns the time at which the case entered the officers' queue. */
@@ -54,11 +57,6 @@ struct history {
  */
 int history_read(struct service_call *call, struct db_txn *txn, const char *gallery,
 		 const char *subject, struct history **out) BM_MUST_CHECK;
-/*
- * Returns whether a case still blocks its id: neither its own verdict nor a later one has cleared
- * it.
- */
-bool history_holds(const struct history *all, const Biomatch__V1__Case *message);
 /* Returns when a case was decided, or else when it was opened. */
 int64_t history_time_ms(const Biomatch__V1__Case *message);
 

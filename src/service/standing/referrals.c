@@ -1,5 +1,7 @@
 #include "referrals.h"
 
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "links.h"
 #include "service/core/ids.h"
@@ -11,7 +13,7 @@ const char *const referrals_prefixes[] = {
 	REFERRALS_PREFIX, BARRED_PREFIX,           RESERVED_PREFIX,   BLOCKED_PREFIX,
 	REFUSED_PREFIX,   REFUSED_AT_GATES_PREFIX, BARRED_FOR_PREFIX, NULL};
 
-static const char *referrals_prefix(Biomatch__V1__ReferralStops stops)
+const char *referrals_prefix(Biomatch__V1__ReferralStops stops)
 {
 	return referrals_prefixes[stops - STOPS(MATCHES)];
 }
@@ -163,14 +165,24 @@ bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id
 bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 			 const char *case_id)
 {
+	static const char *const keeping[] = {REFERRALS_PREFIX, BLOCKED_PREFIX, REFUSED_PREFIX,
+					      REFUSED_AT_GATES_PREFIX, NULL};
 	struct referrals_walk walk = {0};
 
-	items_name_timed(REFERRALS_PREFIX, clock_earliest_ms(), "", walk.name);
-	while (gallery_next_item_of(txn, owner, REFERRALS_PREFIX, walk.name)) {
-		if (referrals_is_of_case(&walk, case_id))
-			return true;
+	for (const char *const *prefix = keeping; *prefix; prefix++) {
+		items_name_timed(*prefix, clock_earliest_ms(), "", walk.name);
+		while (gallery_next_item_of(txn, owner, *prefix, walk.name)) {
+			if (referrals_is_of_case(&walk, case_id))
+				return true;
+		}
 	}
 	return false;
+}
+
+void referrals_name_link(const struct referrals_walk *bar, char out[ITEM_NAME_LEN])
+{
+	snprintf(out, ITEM_NAME_LEN, BARRED_FOR_PREFIX "%.*s", ITEM_TIME_LEN + ITEM_RANDOM_LEN,
+		 bar->name + strlen(BARRED_PREFIX));
 }
 
 int referrals_find_elsewhere(struct service_call *call, struct db_txn *txn, const char *gallery,
@@ -188,15 +200,30 @@ int referrals_find_elsewhere(struct service_call *call, struct db_txn *txn, cons
 	return error;
 }
 
+/* The block of an undecided case begins and ends with that case, which recovery does not repeat. */
+static bool referrals_is_protection(struct referrals_walk *walk)
+{
+	const Biomatch__V1__StandingReferral *block =
+		walk->stops == STOPS(WRITES) ? referrals_read(walk) : NULL;
+
+	return !walk->error && protections_kind(walk->name) && (!block || block->finding);
+}
+
 void referrals_remove(struct referrals_walk *walk)
 {
 	const struct protection_people people = {walk->place.gallery, {walk->place.subject}};
+	const struct service *service = walk->call->service;
+	char link[ITEM_NAME_LEN];
 
-	if (!walk->error && protections_kind(walk->name))
-		walk->error = protections_leave_message(walk->call->service, walk->txn, walk->name,
-							people, NULL);
+	if (!walk->error && referrals_is_protection(walk))
+		walk->error =
+			protections_leave_message(service, walk->txn, walk->name, people, NULL);
 	if (!walk->error)
-		walk->error = items_remove(walk->call->service, walk->txn, walk->name);
+		walk->error = items_remove(service, walk->txn, walk->name);
+	if (walk->error || walk->stops != STOPS(ENROLMENT))
+		return;
+	referrals_name_link(walk, link);
+	walk->error = items_remove(service, walk->txn, link);
 }
 
 int referrals_end(struct referrals_walk walk, const char *case_id)
@@ -214,18 +241,32 @@ static int referrals_leave_entry(const struct service *service, struct db_txn *t
 	const struct protection_people people = {referral.gallery, {referral.subject_id}};
 
 	referral.subject_id = (char *)(uintptr_t) "";
+	referral.n_candidates = 0;
 	return protections_leave_message(service, txn, name, people, &referral.base);
 }
 
-int referrals_begin(const struct service *service, struct db_txn *txn,
-		    Biomatch__V1__StandingReferral referral, int64_t since_ms, int64_t until_ms)
+int referrals_find_owners(const struct service *service, struct db_txn *txn,
+			  const Biomatch__V1__StandingReferral *referral,
+			  struct referrals_owners *out)
+{
+	int error = referral->n_candidates < GALLERY_ITEM_OWNERS ? 0 : BM_ECORRUPT;
+
+	for (out->n = 0; !error && out->n <= referral->n_candidates; out->n++)
+		error = gallery_owner(service->options.store, txn, referral->gallery,
+				      out->n ? referral->candidates[out->n - 1]
+					     : referral->subject_id,
+				      out->keys + out->n * REQUESTS_OWNER_LEN);
+	return error;
+}
+
+static int referrals_put(const struct service *service, struct db_txn *txn,
+			 Biomatch__V1__StandingReferral referral, int64_t since_ms,
+			 int64_t until_ms, bool is_logged)
 {
 	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT, until = since;
-	const bool bars = referral.reason == BIOMATCH__V1__REASON__REASON_DUPLICATE;
 	char name[ITEM_NAME_LEN], random[ITEM_RANDOM_LEN + 1];
-	uint8_t owner[REQUESTS_OWNER_LEN];
-	int error = gallery_owner(service->options.store, txn, referral.gallery,
-				  referral.subject_id, owner);
+	struct referrals_owners owners;
+	int error = referrals_find_owners(service, txn, &referral, &owners);
 
 	if (!error)
 		error = items_name_random(random);
@@ -233,13 +274,28 @@ int referrals_begin(const struct service *service, struct db_txn *txn,
 		return error;
 	wire_set_time(&since, since_ms);
 	wire_set_time(&until, until_ms);
-	referral.stops = referral.stops ?: bars ? STOPS(ENROLMENT) : STOPS(MATCHES);
+	referral.stops = referral.stops ?: STOPS(MATCHES);
 	referral.since = &since;
 	referral.until = &until;
 	items_name_timed(referrals_prefix(referral.stops), until_ms,
 			 *referral.case_id ? referral.case_id + ITEM_TIME_LEN : random, name);
-	error = referrals_leave_entry(service, txn, name, referral);
-	return error ? error : items_put_message(service, txn, name, owner, 1, &referral.base);
+	error = is_logged ? referrals_leave_entry(service, txn, name, referral) : 0;
+	return error
+		       ?: items_put_message(service, txn, name, owners.keys, owners.n,
+					    &referral.base);
+}
+
+int referrals_begin(const struct service *service, struct db_txn *txn,
+		    Biomatch__V1__StandingReferral referral, int64_t since_ms, int64_t until_ms)
+{
+	return referrals_put(service, txn, referral, since_ms, until_ms, true);
+}
+
+int referrals_begin_unlogged(const struct service *service, struct db_txn *txn,
+			     Biomatch__V1__StandingReferral referral, int64_t since_ms,
+			     int64_t until_ms)
+{
+	return referrals_put(service, txn, referral, since_ms, until_ms, false);
 }
 
 /* This is no protection for recovery to repeat: a restore that loses it has lost the merge, too. */
@@ -247,11 +303,10 @@ int referrals_reserve(const struct service *service, struct db_txn *txn,
 		      Biomatch__V1__StandingReferral reservation, int64_t for_ms)
 {
 	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT, until = since;
-	const size_t n = reservation.n_candidates ? 2 : 1;
 	const int64_t now_ms = clock_wall_ms();
-	uint8_t owners[2 * REQUESTS_OWNER_LEN];
+	struct referrals_owners owners;
 	char name[ITEM_NAME_LEN];
-	int error = 0;
+	int error = referrals_find_owners(service, txn, &reservation, &owners);
 
 	wire_set_time(&since, now_ms);
 	wire_set_time(&until, now_ms + for_ms);
@@ -260,11 +315,9 @@ int referrals_reserve(const struct service *service, struct db_txn *txn,
 	reservation.stops = STOPS(OTHER_FACES);
 	reservation.reason = BIOMATCH__V1__REASON__REASON_FACES_DIFFER;
 	items_name_timed(RESERVED_PREFIX, now_ms + for_ms, "/" KIND_SUBJECT, name);
-	for (size_t i = 0; !error && i < n; i++)
-		error = gallery_owner(service->options.store, txn, reservation.gallery,
-				      i ? reservation.candidates[0] : reservation.subject_id,
-				      owners + i * REQUESTS_OWNER_LEN);
 	if (!error)
-		error = kind_name_owners(kind_of(bytes_of_text(name)), owners, n, name);
-	return error ?: items_put_message(service, txn, name, owners, n, &reservation.base);
+		error = kind_name_owners(kind_of(bytes_of_text(name)), owners.keys, owners.n, name);
+	return error
+		       ?: items_put_message(service, txn, name, owners.keys, owners.n,
+					    &reservation.base);
 }

@@ -31,6 +31,8 @@ extern const char *const referrals_prefixes[];
 #define SCOPE(name) (1u << STOPS(name))
 #define SCOPES_ALL  (2 * SCOPE(FACE_AT_GATES) - SCOPE(MATCHES))
 
+const char *referrals_prefix(Biomatch__V1__ReferralStops stops);
+
 /*
  * A walk through the referrals in force, scope by scope. In each scope and gallery, those that end
  * first come first. A walk through everybody's continues behind `name`, if the caller sets that.
@@ -74,10 +76,21 @@ bool referrals_have_case(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_
 			 const char *case_id);
 /* Returns whether the referral at hand belongs to a case. */
 bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id);
+/* Names the link of the bar at hand. */
+void referrals_name_link(const struct referrals_walk *bar, char out[ITEM_NAME_LEN]);
 /* Finds the id on file in another gallery of the standing. out->gallery is NULL if it is in none.
  */
 int referrals_find_elsewhere(struct service_call *call, struct db_txn *txn, const char *gallery,
 			     const char *subject, struct gallery_target *out) BM_MUST_CHECK;
+
+/* The pseudonyms of a referral's subject and candidates. */
+struct referrals_owners {
+	uint8_t keys[GALLERY_ITEM_OWNERS * REQUESTS_OWNER_LEN];
+	size_t n;
+};
+int referrals_find_owners(const struct service *service, struct db_txn *txn,
+			  const Biomatch__V1__StandingReferral *referral,
+			  struct referrals_owners *out) BM_MUST_CHECK;
 
 /* The writer's thread: removes the referral at hand. Without a subject, read it first. */
 void referrals_remove(struct referrals_walk *walk);
@@ -90,6 +103,10 @@ int referrals_end(struct referrals_walk walk, const char *case_id) BM_MUST_CHECK
 int referrals_begin(const struct service *service, struct db_txn *txn,
 		    Biomatch__V1__StandingReferral referral, int64_t since_ms,
 		    int64_t until_ms) BM_MUST_CHECK;
+/* The same without the audit entry from which recovery would repeat it. */
+int referrals_begin_unlogged(const struct service *service, struct db_txn *txn,
+			     Biomatch__V1__StandingReferral referral, int64_t since_ms,
+			     int64_t until_ms) BM_MUST_CHECK;
 /* The writer's thread: reserves an id from now on. The message has at most one candidate. */
 int referrals_reserve(const struct service *service, struct db_txn *txn,
 		      Biomatch__V1__StandingReferral reservation, int64_t for_ms) BM_MUST_CHECK;

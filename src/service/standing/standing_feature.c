@@ -1,8 +1,8 @@
 /*
- * Standing: the referrals, earlier cases and attempts of a subject.
+ * Standing: the referrals and attempts of a subject.
  *
  * Page: docs/guards.md
- * Tests: loopback/climb_test e2e/standing_test e2e/vacated_test
+ * Tests: loopback/climb_test e2e/standing_test e2e/vacated_test e2e/referrals_test
  */
 #include "attempt_counts.h"
 #include "attempts.h"

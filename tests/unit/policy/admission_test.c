@@ -119,6 +119,8 @@ static void test_mistakes_are_named(void **state)
 		{"a: {duplicate_check: true}", "new_subjects"},
 		{"a: {erase_rank: 100}", "from 1 to 99"},
 		{"a: {standing: x, reserve_ids: 0s}", "from 1s"},
+		{"a: {findings_about: face}", "needs a standing"},
+		{"a: {standing: x, findings_about: [face]}", "id or face"},
 		{"a: {reserve_ids: 1d}", "needs a standing"},
 		{"a: {new_documents: true}", "needs a standing"},
 		{"a: {standing: x, wrong_pictures: ask}", "true or false"},
@@ -155,6 +157,9 @@ static void test_an_approver_sees_every_change(void **state)
 {
 	(void)state;
 	check_change("a: {retention: 1d}", "a: {retention: 24h, faces_differ: store}", "");
+	check_change("a: {standing: x, findings_about: id}",
+		     "a: {standing: x, findings_about: face}",
+		     "gallery a: findings at gates are about the id -> face\n");
 	check_change("", "a: {standing: x}", "gallery a: standing none -> x\n");
 	check_change("a: {standing: x, erase_rank: 3, reserve_ids: 2d}", "a: {standing: x}",
 		     "gallery a: erasure under a finding from rank 3 -> 0\n"
