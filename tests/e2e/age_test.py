@@ -10,7 +10,7 @@ import grpc
 from harness import BUILD, ROOT, run, wait_for
 from facefirst import MATCH, NO_MATCH, REFER, Lanes
 from messages import common, matching
-from served import MATCHING, PEOPLE, POLICY, picture, read
+from served import MATCHING, PEOPLE, POLICY, picture, read, retaken
 
 RULES = "min_age: 7, max_reference_age: {0: 730d, 11: 5y, 18: 10y}"
 PURPOSE = ("  - {name: aged, legal_basis: test, classes: [lane, admin], operations: [verify, compare], galleries: [people], priority: lane,\n"
@@ -77,7 +77,7 @@ class AgeTest(Lanes):
                 self.assertEqual((answer.decision, answer.reason, answer.basis.compared), (REFER, reason, 1))
                 self.assertGreaterEqual(answer.band, common.SCORE_BAND_ABOVE)
             # An impostor learns a band, too, and so uses up attempts.
-            answers = [self.verify(subject, age, self.stranger) for _ in range(3)]
+            answers = [self.verify(subject, age, picture(retaken(self.strangers[0]))) for _ in range(3)]
             self.assertEqual([answer.reason for answer in answers], [reason, reason, common.REASON_ATTEMPTS_EXCEEDED])
             self.assertIn(answers[0].band, (common.SCORE_BAND_STRANGER, common.SCORE_BAND_BELOW))
 

@@ -64,11 +64,12 @@ class Writes(Served):
         self.assertIn("ENROL DROPPED", self.cli(0, "cases", "wait", case))
         self.cli(1, "cases", "wait", case, "--stored")
         self.assertIn("\tDUPLICATE\t" + case, self.desk("referrals", "people", "alias"))
-        # One command uses one of the two attempts.
+        # One command uses one of the two attempts, however often it runs.
         misuse = "enrol", "people", "ada", BEA, "--document=" + HER_DOCUMENT
         self.assertRegex(self.cli(3, *misuse), "comparison +NO_MATCH")
-        self.assertEqual(self.desk("referrals"), "")
         self.cli(3, *misuse, "--request-id=second")
+        self.assertEqual(self.desk("referrals"), "")
+        self.cli(3, *misuse[:-1], "--document=" + ADA)
         self.assertIn("\tATTEMPTS_EXCEEDED\t", self.desk("referrals"))
         self.assertIn("EARLIER_FINDING", self.cli(3, "encounter", "move", "people", "ada", encounter, "clean"))
         held = case_in(self.cli(3, "enrol", "people", "ada", HER_DOCUMENT))

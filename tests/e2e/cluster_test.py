@@ -282,7 +282,7 @@ class ClusterTest(Served):
         """Whoever has used up the attempts at one node has none at another, and a match there gives all of them back."""
         a, b = self.bring_up(2)
         exceeded = (common.DECISION_REFER, common.REASON_ATTEMPTS_EXCEEDED)
-        n, counted = iter(range(100)), "SELECT coalesce(sum(n), 0) FROM biomatch.attempt"
+        n, failed, counted = iter(range(100)), [], "SELECT coalesce(sum(n), 0) FROM biomatch.attempt"
 
         def attempt(node, probe):
             reply = node.lane.verify("ada", probe, purpose="strict")
@@ -290,10 +290,12 @@ class ClusterTest(Served):
 
         def fail(node, times):
             for _ in range(times):
-                self.assertEqual(attempt(node, self.others[0]), (common.DECISION_NO_MATCH, 0))
+                failed.append(common.Probe(template=node.lane.extract(self.strangers[0])))
+                self.assertEqual(attempt(node, failed[-1]), (common.DECISION_NO_MATCH, 0))
 
         def settle(node, other, number):
-            wait_for(lambda: self.postgres.ask(counted) == str(number), "the attempts to be in the log")
+            """The log also has a row for each request that has failed."""
+            wait_for(lambda: self.postgres.ask(counted) == str(number + len(failed)), "the attempts to be in the log")
             self.hand_over(node, other, "settled%d" % next(n))
 
         a.lane.enrol("ada", self.ada_templates[0])
@@ -303,6 +305,7 @@ class ClusterTest(Served):
         settle(b, a, 0)
         fail(a, 2)
         settle(a, b, 2)
+        self.assertEqual(attempt(b, failed[-1]), (common.DECISION_NO_MATCH, 0), "a repeat uses no attempt")
         fail(b, 1)
         self.assertEqual(attempt(b, self.others[0]), exceeded)
         settle(b, a, 3)

@@ -17,7 +17,7 @@ from country import Country
 from harness import BUILD, DATA, FETCHED, PACK, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
-from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
+from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused, retaken
 from shots import anew, before_plain_background, cut, moved, read_pixels, scaled, stamped, write_pixels
 
 PROFILE = os.path.join(ROOT, "config/hongkong.yaml")
@@ -197,7 +197,7 @@ class HongKongTest(Revocable, Place):
         gate.verifies("nobody", read(shown), gallery)
         other = self.endpoint(site, kind, 3, purpose)
         for reason in [common.REASON_CAPTURE_NOT_FRESH] * 5 + [common.REASON_ATTEMPTS_EXCEEDED]:
-            self.refers(other.verifies("june", read(shown), gallery), reason)
+            self.refers(other.verifies("june", retaken(read(shown)), gallery), reason)
         for kind in ("registration-kiosk", "passport-application-kiosk"):
             site, purpose, _ = EVERY_CLASS[kind]
             kiosk = self.endpoint(site, kind, 1, purpose)

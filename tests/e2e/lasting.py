@@ -9,7 +9,7 @@ from daemons import Site
 from harness import BUILD, Place, digests, run, wait_for
 from messages import cases, common
 from persons import STANDBY
-from served import PEOPLE, POLICY, picture, read
+from served import PEOPLE, POLICY, picture, read, retaken
 
 PURPOSE = """  - {name: %s, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, %s}
 """
@@ -29,7 +29,9 @@ def face(person: str, **more: Any) -> common.Probe:
 
 
 def verify(site: Site, subject: str, person: str = "", **more: Any) -> Any:
-    return site.desk.does("Matching.Verify", purpose="border", subject_id=subject, probe=face(person or subject, **more))
+    probe = face(person or subject, **more)
+    probe.image.data = retaken(probe.image.data)
+    return site.desk.does("Matching.Verify", purpose="border", subject_id=subject, probe=probe)
 
 
 def attack(site: Site, subject: str) -> Any:

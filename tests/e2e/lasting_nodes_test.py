@@ -80,7 +80,8 @@ class Nodes(Lasting):
         wait_for(lambda: gate(self.one, "fay") == "MATCH", "the holder to pass")
 
     def test_an_attempt_continues_at_another_node(self) -> None:
-        case, = {site.desk.does("Matching.Verify", purpose="border", subject_id="fay", probe=picture(png(64, 64))).case_id for site in (self.one, self.two)}
+        case, = {site.desk.does("Matching.Verify", purpose="border", subject_id="fay", probe=picture(png(width, 64))).case_id
+                 for site, width in ((self.one, 64), (self.two, 64), (self.two, 65))}
         self.two.desk.does("Case.AwaitCase", purpose="border", case_id=case, wait_ms=1)
         level(self.one, self.two)
         self.assertEqual(len(self.one.desk.does("Case.NextCase", officer="o", rank=1).claimed.captures), 2)

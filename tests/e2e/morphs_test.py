@@ -170,8 +170,8 @@ class MorphsTest(Kiosk):
 
     def test_a_morph_uses_up_attempts(self):
         self.register(bea=self.bea)
-        capture, morph = self.shot(self.ann), self.shot(self.ann + self.bea, 0.95)
-        self.assertEqual([self.compare(capture, morph, "limited").reason for _ in range(3)],
+        morph = self.shot(self.ann + self.bea, 0.95)
+        self.assertEqual([self.compare(self.shot(self.ann), morph, "limited").reason for _ in range(3)],
                          [common.REASON_UNCERTAIN, common.REASON_UNCERTAIN, common.REASON_ATTEMPTS_EXCEEDED])
 
     def apply(self, subject, capture, photograph, purpose="kiosk"):

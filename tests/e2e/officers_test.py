@@ -21,7 +21,7 @@ from applications import KIOSK, MORPHS, blend
 from casework import FAY, GWEN, NOBODY, SAME, SERVICE, Cases, Officer, awaited, opening
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
 from messages import admin, audit, cases, enrolment, matching, officers
-from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read
+from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read, retaken
 
 OFFICERS = "/biomatch.v1.OfficerService/"
 LOOKS = BUILD + "/officers"
@@ -242,7 +242,7 @@ class TeamTest(OfficersTest):
             refuse_duplicates=checked), enrolment.EnrolResponse).case_id
 
     def verify(self, subject, face, site="hall"):
-        case = self.gates[site].verify(subject, picture(FACES[face]), purpose="watched").case_id
+        case = self.gates[site].verify(subject, picture(retaken(FACES[face])), purpose="watched").case_id
         if case:
             awaited(self.gates[site], case, wait_ms=1).result()
         return case
@@ -318,7 +318,7 @@ galleries:
         return self.lane.verify(subject, picture(FACES[face]), purpose="watched").case_id
 
     def use_up_attempts(self, subject):
-        case = self.lane.verify(subject, picture(self.ada[0]), purpose="watched").case_id
+        case = self.lane.verify(subject, picture(retaken(self.ada[0])), purpose="watched").case_id
         self.assertEqual(awaited(self.lane, case).result().state, cases.CASE_STATE_EXPIRED)
 
     def test_writes(self):

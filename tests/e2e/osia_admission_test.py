@@ -7,6 +7,7 @@ import unittest
 
 from casework import DIFFERENT, FAY, GWEN, SAME, Officer
 from osia import Osia, Receiver
+from served import retaken
 
 BOTH = ["people", "others"]
 POLICY = Osia.policy.replace("target_fpir: 0.1\n    gallery_size: 100", "target_fpir: 0.002\n    gallery_size: 10")
@@ -96,7 +97,7 @@ class VerdictTest(Admission):
 
     def test_a_referred_person(self):
         self.create("fay", FAY)
-        self.assertEqual([bool(self.verify("fay", GWEN).headers["Biomatch-Case"]) for _ in range(2)], [False, True])
+        self.assertEqual([bool(self.verify("fay", face).headers["Biomatch-Case"]) for face in (GWEN, GWEN, retaken(GWEN))], [False, False, True])
         write = self.create("fay", FAY, at="2")
         self.assertEqual(told(write), (400, "EARLIER_FINDING", "WAITING"))
         search = self.ask("POST", "identify/people", {"filter": {}, "biometricData": self.face(FAY)})

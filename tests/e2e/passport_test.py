@@ -10,7 +10,7 @@ import grpc
 from country import Country
 from harness import BUILD, run, wait_for
 from messages import common, enrolment, matching
-from served import ENROLMENT, MATCHING, PEOPLE, POLICY, Served, dg2, picture, tlv
+from served import ENROLMENT, MATCHING, PEOPLE, POLICY, Served, dg2, picture, retaken, tlv
 
 CREATED = enrolment.ENROL_OUTCOME_CREATED
 
@@ -82,7 +82,7 @@ class PassportTest(Served):
         """A passport that others present is referred after a few of them, and the next passport is not."""
         chips = [dg2(self.ada[1]), dg2(self.ada[0])]
         sods = [self.country.sign(chip) for chip in chips]
-        answers = [self.ask(chips[0], sods[0], self.strangers[0], "counted") for _ in range(3)]
+        answers = [self.ask(chips[0], sods[0], retaken(self.strangers[0]), "counted") for _ in range(3)]
         self.assertEqual([answer.face.decision for answer in answers],
                          [common.DECISION_NO_MATCH, common.DECISION_NO_MATCH, common.DECISION_REFER])
         self.assertEqual(answers[2].face.reason, common.REASON_ATTEMPTS_EXCEEDED)

@@ -8,7 +8,7 @@ import grpc
 
 from facefirst import MATCH, NO_MATCH, REFER, Lanes
 from messages import analysis, common, enrolment, matching
-from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, picture
+from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, picture, retaken
 from shots import blurred, darkened
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, compare, identify, enrol, analyse, extract], priority: lane,\n"
@@ -106,7 +106,7 @@ class PoorPicturesTest(Lanes):
 
     def test_it_gets_past_no_other_guard(self):
         self.enrol("known", self.other)
-        self.assertEqual([self.lane.verify("known", picture(self.dim), purpose="limited").reason for _ in range(3)],
+        self.assertEqual([self.lane.verify("known", picture(retaken(self.dim)), purpose="limited").reason for _ in range(3)],
                          [LOW, LOW, common.REASON_ATTEMPTS_EXCEEDED])
         answer = self.compare(darkened(self.strangers[6], 0.45), self.strangers[6], "live")
         self.assertEqual((said(answer), answer.band, answer.probe.liveness.live), ((REFER, LOW), 0, False))

@@ -7,6 +7,7 @@ import sys
 import time
 import unittest
 
+from drawn import Seal
 from harness import ROOT, run, wait_for
 from messages import audit, cases, common, recovery
 from restored import Restored
@@ -28,14 +29,15 @@ class Protections(Restored):
 
     def setUp(self):
         super().setUp()
-        self.stranger = common.Probe(template=self.lane.extract(read(PEOPLE + "/hana/01.jpg")))
+        self.seal = Seal(self.path("store.key"))
+        self.stranger = self.seal.face(self.lane.extract(read(PEOPLE + "/hana/01.jpg")))
 
     def verify(self, subject, probe=None):
         return self.do("Verify", subject, purpose="guard", probe=probe or self.face)
 
     def suspect(self, subject):
         """A stranger uses up the attempts. Returns the case."""
-        return [self.verify(subject, self.stranger) for _ in range(3)][-1].case_id
+        return [self.verify(subject, self.seal.probe(self.stranger)) for _ in range(3)][-1].case_id
 
     def decide(self, case, finding):
         candidates = self.do("ClaimCase", case_id=case, officer="Chan", rank=1).claimed.candidates

@@ -6,10 +6,10 @@ import uuid
 import grpc
 import numpy as np
 
-from casework import Officer
+from casework import FAY, Officer
 from drawn import DIM, Seal, unit
-from messages import admin, analysis, cases, enrolment, matching
-from served import POLICY, Client, Served, told
+from messages import admin, analysis, cases, common, enrolment, matching
+from served import POLICY, Client, Served, retaken, told
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane, admin], galleries: ['*'], priority: lane, %s}\n"
 SEARCH = "target_fpir: 0.001, gallery_size: 10, max_candidates: 3, faces_differ: refer, "
@@ -32,6 +32,11 @@ GALLERIES = """galleries:
   apart: {standing: cards, faces_differ: refer}
 """
 SERVICES = {"Admin": admin, "Analysis": analysis, "Case": cases, "Enrolment": enrolment, "Matching": matching}
+
+
+def caught():
+    """Returns a new capture that its camera calls an attack."""
+    return common.Probe(image={"data": retaken(FAY), "camera_verdict": "CAMERA_VERDICT_ATTACK"})
 
 
 def word(answer):

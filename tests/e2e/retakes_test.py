@@ -11,7 +11,7 @@ from facefirst import tableau
 from harness import moved_clock, wait_for
 from messages import cases, common
 from refusals import PURPOSE, Refusals, word
-from served import Client, picture, png
+from served import Client, picture, png, retaken
 
 GATE = "operations: [verify, cases], target_fmr: 0.0001, cases: {keep: 1h, refer_for: 1d, %s}"
 KEEPS = "open: [refer], within: 10m, keep_image: true"
@@ -147,12 +147,12 @@ class Retakes(Refusals):
         self.assertEqual(self.asks(case), "EXPIRED", "the next traveller is in the gate")
 
     def test_the_bound_keeps_the_attack_and_the_latest_face(self) -> None:
-        case, = {self.tries(probe) for probe in (DARK, ATTACK, *[self.stranger, self.third] * 4, picture(GWEN), *[DARK] * 8)}
+        case, = {self.tries(probe) for probe in (DARK, ATTACK, *[self.stranger, self.third] * 4, picture(GWEN), *(picture(retaken(DARK.image.data)) for _ in range(8)))}
         self.assertEqual([one.number for one in self.chan.ask("NextCase").claimed.captures], [19, 11, 10, 9, 8, 7, 6, 2])
         self.assertTrue((self.shown(case), self.shown(case, 2)) == (GWEN, FAY))
         self.refused(UNKNOWN, "IMAGE_NOT_KEPT", "", self.shown, case, 18)
         self.expect("DONE", "PlaceLegalHold", "registrar", matter="court")
-        self.assertNotEqual(self.tries(DARK), case)
+        self.assertNotEqual(self.tries(picture(png(65, 64))), case)
         self.assertTrue(self.shown(case, 19))
         self.assertGreater(self.pictures(), 0)
 
@@ -166,7 +166,7 @@ class Retakes(Refusals):
 
     def test_a_retake_that_passes_leaves_no_picture(self) -> None:
         self.assertEqual((self.tries(self.holder), self.stored()), ("", set()))
-        self.assertEqual(self.tries(DARK), self.tries(DARK))
+        self.assertEqual(self.tries(DARK), self.tries(picture(png(65, 64))))
         self.verify("MATCH", self.holder)
         self.assertEqual(self.pictures(), 0)
 

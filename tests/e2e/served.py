@@ -85,6 +85,11 @@ def picture(data):
     return common.Probe(image=common.Image(data=data))
 
 
+def retaken(data):
+    """Returns another file with the same pixels, so that its request is no repeat."""
+    return data + os.urandom(8)
+
+
 def told(error):
     """The stable reason and the field of a failed call."""
     details = dict(error.trailing_metadata()).get("grpc-status-details-bin")

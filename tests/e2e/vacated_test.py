@@ -8,10 +8,9 @@ from typing import Any
 from casework import FAY
 from harness import wait_for
 from messages import common
-from refusals import Refusals, word
+from refusals import Refusals, caught, word
 from served import Client
 
-ATTACK = common.Probe(image={"data": FAY, "camera_verdict": "CAMERA_VERDICT_ATTACK"})
 TWO = ("Chan", "Wong")
 
 
@@ -35,7 +34,7 @@ class VacatedTest(Refusals):
 
     def test_only_a_senior_erases_under_a_finding(self) -> None:
         self.put(self.holder, gallery="others", encounter={"encounter_id": "1"})
-        case, junior = self.verify("PRESENTATION_ATTACK", ATTACK), self.registrar(2)
+        case, junior = self.verify("PRESENTATION_ATTACK", caught()), self.registrar(2)
         self.decide(case, "ATTACK")
         for at in junior, self.lane:
             self.does("DeleteSubject", "CASE_RANK", at=at)
@@ -80,7 +79,7 @@ class VacatedTest(Refusals):
     def test_a_suspicion_stays_until_the_last_record_is_erased(self) -> None:
         self.put(self.holder, gallery="others")
         self.put(self.holder, encounter={"encounter_id": "2"})
-        self.verify("PRESENTATION_ATTACK", ATTACK)
+        self.verify("PRESENTATION_ATTACK", caught())
         for encounter, gallery in ("1", "people"), ("2", "others"):
             self.does("DeleteEncounter", "ENCOUNTER_UNKNOWN", encounter_id="3")
             self.does("DeleteEncounter", encounter_id=encounter)
@@ -93,12 +92,12 @@ class VacatedTest(Refusals):
         self.put(self.holder, gallery="apart")
         self.does("MergeSubjects", gallery="apart", target_subject_id="new")
         self.put(self.stranger, gallery="apart")
-        self.decide(self.verify("PRESENTATION_ATTACK", ATTACK, gallery="apart"), "ATTACK")
+        self.decide(self.verify("PRESENTATION_ATTACK", caught(), gallery="apart"), "ATTACK")
         self.does("DeleteSubject", gallery="apart")
 
     def test_a_merge_leaves_the_finding_with_both_ids(self) -> None:
         self.put(self.holder, gallery="others")
-        self.decide(self.verify("PRESENTATION_ATTACK", ATTACK), "ATTACK")
+        self.decide(self.verify("PRESENTATION_ATTACK", caught()), "ATTACK")
         self.decide(self.does("MergeSubjects", "EARLIER_FINDING", target_subject_id="new").case_id, "SAME", TWO)
         self.verify("EARLIER_FINDING", self.holder, subject_id="new")
         self.verify("EARLIER_FINDING", self.holder, gallery="others")
@@ -123,7 +122,7 @@ class VacatedTest(Refusals):
         self.does("MergeSubjects", target_subject_id="second")
         self.does("MergeSubjects", subject_id="second", target_subject_id="third")
         self.assertEqual((self.held(), self.held("third")), ([("people", "FACES_DIFFER", "third")], []))
-        attack = self.verify("PRESENTATION_ATTACK", ATTACK, subject_id="third")
+        attack = self.verify("PRESENTATION_ATTACK", caught(), subject_id="third")
         self.enrol("EARLIER_FINDING", self.holder, "import", gallery="others")
         self.decide(attack, "SAME")
         self.put(self.holder, gallery="others")
@@ -137,7 +136,7 @@ class VacatedTest(Refusals):
 
     def test_retention_needs_no_senior(self) -> None:
         self.does("MergeSubjects", target_subject_id="new")
-        self.decide(self.verify("PRESENTATION_ATTACK", ATTACK, subject_id="new"), "ATTACK")
+        self.decide(self.verify("PRESENTATION_ATTACK", caught(), subject_id="new"), "ATTACK")
         senior = self.registrar(3)
         wait_for(lambda: word(self.call("UpdateEncounter", "registrar", at=senior, subject_id="new", encounter={
             "encounter_id": "1", "expires_at": {"seconds": int(time.time()) + 1}})) == "DONE", "an expiry that is still ahead")

@@ -12,7 +12,7 @@ from casework import CLAIMED, DECIDED, DIFFERENT, FAY, GATE, GWEN, NOBODY, OPEN,
 from harness import BUILD, run, wait_for
 from messages import admin, audit, cases, common, enrolment
 from replicas import Pair
-from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture
+from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, retaken
 
 DESK = """  - name: desk
     legal_basis: test
@@ -111,7 +111,7 @@ class Verdicts(Served):
 
     def test_captures_join_and_the_latest_face_is_shown(self):
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
-            case, = set(pool.map(self.refer, ["unsure"] * 3))
+            case, = set(pool.map(self.refer, ["unsure"] * 3, map(retaken, [NOBODY] * 3)))
         self.assertEqual({entry.case_id for entry in self.entries("Verify")}, {case})
         self.assertNotEqual(self.refer("unsure", lane=self.pier), case)
         self.chan.ask("ClaimCase", case)

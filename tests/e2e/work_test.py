@@ -7,7 +7,7 @@ import unittest
 
 from harness import BUILD, preloaded, wait_for
 from messages import admin, analysis, cases, common, enrolment
-from served import ADMIN, ANALYSIS, ENROLMENT, POLICY, Client, Served, picture
+from served import ADMIN, ANALYSIS, ENROLMENT, POLICY, Client, Served, picture, retaken
 from staging import Staged
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, compare, enrol, update, analyse], galleries: [people],\n"
@@ -55,7 +55,7 @@ class WorkTest(Counted):
 
     def test_portraits_of_cases(self):
         for reason in 0, common.REASON_ATTEMPTS_EXCEEDED:
-            answer = self.lane.verify("ada", picture(self.strangers[0]), purpose="once")
+            answer = self.lane.verify("ada", picture(retaken(self.strangers[0])), purpose="once")
             self.assertEqual((answer.reason, bool(answer.case_id), self.orders()), (reason, True, ["read"]))
         case = {"purpose": "desk", "case_id": answer.case_id}
         self.office.call(CASE_SERVICE + "ClaimCase", cases.ClaimCaseRequest(request_id="claim", officer="Chan", rank=3, **case), cases.ClaimCaseResponse)

@@ -4,6 +4,7 @@
 #include "captures.h"
 #include "offer.h"
 #include "policy/step/step.h"
+#include "repeated.h"
 #include "service/core/ids.h"
 #include "service/decide/hint.h"
 #include "service/decide/kept.h"
@@ -166,7 +167,7 @@ static int gate_case_join(struct service_call *call, struct db_txn *txn,
 			  const Biomatch__V1__Case *now, const struct gate_attempt *attempt)
 {
 	Biomatch__V1__Case *message = attempt->message;
-	int error = captures_adopt(call, message);
+	int error = captures_adopt(call, message) ?: repeated_join(call, message, now);
 
 	if (!error && now->n_candidates)
 		error = gate_case_add_rival(call, txn, message, now->candidates[0]);
@@ -289,9 +290,11 @@ int gate_case_add(struct service_call *call, struct db_txn *txn, const Biomatch_
 		  bool may_open, Biomatch__V1__Case **out)
 {
 	struct gate_attempt attempt = {0};
-	int error = gate_case_find(call, txn, &attempt);
+	int error = repeated_find(call, txn, now, out);
 
-	if (error)
+	if (!error && !*out)
+		error = gate_case_find(call, txn, &attempt);
+	if (error || *out)
 		return error;
 	if (attempt.message && !gate_case_is_full(txn, attempt.message))
 		error = gate_case_join(call, txn, now, &attempt);

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "gate_case.h"
+#include "repeated.h"
 #include "service/admission/pending.h"
 #include "service/core/times.h"
 #include "service/decide/kept.h"
@@ -157,7 +158,8 @@ static int opening_join(struct service_call *call, struct db_txn *txn, struct op
 {
 	snprintf(opening->id, sizeof(opening->id), "%s", earlier->case_id);
 	case_join(call, earlier, &opening->message);
-	return case_write(call->service, txn, &call->arena, earlier);
+	return repeated_join(call, earlier, &opening->message)
+		       ?: case_write(call->service, txn, &call->arena, earlier);
 }
 
 /* The writer looks for the attempt's case, so simultaneous captures cannot open two. */
@@ -169,6 +171,12 @@ static int opening_apply(struct service_call *call, struct db_txn *txn,
 	int error = message->is_application ? opening_check_found(call, txn, message) : 0;
 
 	memcpy(opening->id, opening->new_id, sizeof(opening->id));
+	if (!error)
+		error = repeated_find(call, txn, message, &earlier);
+	if (earlier) {
+		snprintf(opening->id, sizeof(opening->id), "%s", earlier->case_id);
+		return error;
+	}
 	if (!error)
 		error = opening_find_attempt(call, txn, opening, &earlier);
 	if (!error)
@@ -267,7 +275,7 @@ static int opening_describe(struct service_call *call, const struct referral *re
 	if (referral->photograph && referral->photograph->hash)
 		message->photograph_digest = (ProtobufCBinaryData){
 			AUDIT_HASH_LEN, (uint8_t *)(uintptr_t)referral->photograph->hash};
-	return opening_name_candidates(call, referral, message);
+	return opening_name_candidates(call, referral, message) ?: repeated_describe(call, message);
 }
 
 /* A standby or a full store opens none. The endpoint sees that, and calls an officer. */
@@ -321,7 +329,8 @@ int opening_refer(struct service_call *call, const struct referral *referral)
 	error = opening_set_terms(call, referral, opening);
 	if (!error)
 		error = opening_describe(call, referral, &opening->message);
-	if (!error && opening_keeps_write(call, &opening->message))
+	if (!error && !(referral->probe && referral->probe->finding) &&
+	    opening_keeps_write(call, &opening->message))
 		error = pending_keep(call, &opening->message, &opening->face.write);
 	if (error)
 		return error;

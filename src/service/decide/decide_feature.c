@@ -24,7 +24,7 @@ static void decide_hear(void *ctx, const uint8_t name[KEYS_PSEUDONYM_LEN], uint6
 	struct service *service = ctx;
 
 	if (!fresh_hear(service, name, ends_ms))
-		attempts_count_shared(service->attempts, name, n, ends_ms);
+		attempts_count_shared(service, name, n, ends_ms);
 }
 
 static int decide_open(struct service *service)

@@ -16,6 +16,7 @@ struct count {
 	unsigned taken;
 	unsigned inherited; /* of them, what the place held when it was taken over */
 	unsigned shared;    /* beside them: those that every daemon counts */
+	bool has_attempt;   /* of a request: its calls under way have taken one */
 };
 
 struct attempt_counts {
@@ -51,9 +52,9 @@ static struct count *attempt_counts_set(struct attempt_counts *attempts, const u
 
 static struct count *attempt_counts_find(struct attempt_counts *attempts, const uint8_t *name)
 {
-	struct count *set = attempt_counts_set(attempts, name);
+	struct count *set = name ? attempt_counts_set(attempts, name) : NULL;
 
-	for (int i = 0; i < WAYS; i++) {
+	for (int i = 0; set && i < WAYS; i++) {
 		if (!memcmp(set[i].name, name, KEYS_PSEUDONYM_LEN))
 			return &set[i];
 	}
@@ -84,6 +85,7 @@ static void attempt_counts_begin(struct count *count, const uint8_t *name, int64
 	}
 	count->inherited = count->taken += count->shared;
 	count->shared = 0;
+	count->has_attempt = false;
 	if (count->ends_ns < ends_ns)
 		count->ends_ns = ends_ns;
 	memcpy(count->name, name, KEYS_PSEUDONYM_LEN);
@@ -96,25 +98,56 @@ static uint32_t attempt_counts_left_ms(const struct count *count, int64_t now_ns
 	return ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
 }
 
-uint32_t attempt_counts_take(struct attempt_counts *attempts,
-			     const uint8_t name[KEYS_PSEUDONYM_LEN], unsigned limit,
-			     uint64_t window_ms, int64_t now_ns)
+/* Returns the count of a name. If it has none, one begins, and lasts until ends_ns. */
+static struct count *attempt_counts_place(struct attempt_counts *attempts, const uint8_t *name,
+					  int64_t ends_ns, int64_t now_ns)
 {
-	struct count *count;
+	struct count *count = attempt_counts_find(attempts, name);
+
+	if (count && count->ends_ns > now_ns)
+		return count;
+	if (!count)
+		count = attempt_counts_make_room(attempts, name, now_ns);
+	attempt_counts_begin(count, name, ends_ns, now_ns);
+	return count;
+}
+
+/* Ends one call under way. Returns false if there is none. */
+static bool attempt_counts_release(struct count *count)
+{
+	if (!count || count->taken <= count->inherited)
+		return false;
+	count->taken--;
+	return true;
+}
+
+static void attempt_counts_hold(struct count *calls)
+{
+	calls->taken++;
+	calls->has_attempt = true;
+}
+
+uint32_t attempt_counts_take(struct attempt_counts *attempts,
+			     const uint8_t name[KEYS_PSEUDONYM_LEN], const uint8_t *request,
+			     unsigned limit, uint64_t window_ms, int64_t now_ns)
+{
+	struct count *count, *calls;
 	uint32_t wait = 0;
 
 	pthread_mutex_lock(&attempts->lock);
-	count = attempt_counts_find(attempts, name);
-	if (!count || count->ends_ns <= now_ns) {
-		if (!count)
-			count = attempt_counts_make_room(attempts, name, now_ns);
-		attempt_counts_begin(count, name, now_ns + (int64_t)window_ms * CLOCK_NS_PER_MS,
+	count = attempt_counts_place(attempts, name, now_ns + (int64_t)window_ms * CLOCK_NS_PER_MS,
 				     now_ns);
-	}
-	if (count->taken + count->shared < limit)
+	calls = attempt_counts_find(attempts, request);
+	if (calls && calls->ends_ns > now_ns && (calls->has_attempt || calls->shared)) {
+		calls->taken++;
+	} else if (count->taken + count->shared < limit) {
 		count->taken++;
-	else
+		if (request)
+			attempt_counts_hold(
+				attempt_counts_place(attempts, request, count->ends_ns, now_ns));
+	} else {
 		wait = attempt_counts_left_ms(count, now_ns);
+	}
 	pthread_mutex_unlock(&attempts->lock);
 	return wait;
 }
@@ -131,29 +164,53 @@ unsigned attempt_counts_get(struct attempt_counts *attempts, const uint8_t name[
 	return n;
 }
 
-void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
+bool attempt_counts_is_kept(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			    int64_t now_ns)
 {
-	struct count *count;
+	const struct count *count;
+	bool is_kept;
 
 	pthread_mutex_lock(&attempts->lock);
 	count = attempt_counts_find(attempts, name);
-	if (count && count->taken > count->inherited)
-		count->taken--;
+	is_kept = count && count->ends_ns > now_ns && count->shared;
+	pthread_mutex_unlock(&attempts->lock);
+	return is_kept;
+}
+
+/* If the request has lost its place, another call may still need the attempt, so it stays. */
+void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			   const uint8_t *request)
+{
+	struct count *calls;
+
+	pthread_mutex_lock(&attempts->lock);
+	calls = attempt_counts_find(attempts, request);
+	if (!request || (attempt_counts_release(calls) && calls->has_attempt &&
+			 calls->taken == calls->inherited)) {
+		attempt_counts_release(attempt_counts_find(attempts, name));
+		if (calls)
+			calls->has_attempt = false;
+	}
 	pthread_mutex_unlock(&attempts->lock);
 }
 
-int64_t attempt_counts_keep(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
+/* Another node may have counted the request while this call was under way. */
+int64_t attempt_counts_keep(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			    const uint8_t *request)
 {
-	struct count *count;
+	struct count *count, *calls, alone = {.has_attempt = true};
 	int64_t ends_ns = 0;
 
 	pthread_mutex_lock(&attempts->lock);
 	count = attempt_counts_find(attempts, name);
-	if (count && count->taken > count->inherited) {
-		count->taken--;
+	calls = attempt_counts_find(attempts, request) ?: &alone;
+	attempt_counts_release(calls);
+	if (calls->has_attempt && attempt_counts_release(count) && !calls->shared) {
 		count->shared++;
 		ends_ns = count->ends_ns;
 	}
+	calls->has_attempt = false;
+	calls->shared = 1;
 	pthread_mutex_unlock(&attempts->lock);
 	return ends_ns;
 }
@@ -181,12 +238,8 @@ void attempt_counts_set_shared(struct attempt_counts *attempts,
 	struct count *count;
 
 	pthread_mutex_lock(&attempts->lock);
-	count = attempt_counts_find(attempts, name);
-	if ((!count || count->ends_ns <= now_ns) && n && ends_ns > now_ns) {
-		if (!count)
-			count = attempt_counts_make_room(attempts, name, now_ns);
-		attempt_counts_begin(count, name, ends_ns, now_ns);
-	}
+	count = n && ends_ns > now_ns ? attempt_counts_place(attempts, name, ends_ns, now_ns)
+				      : attempt_counts_find(attempts, name);
 	if (count)
 		count->shared = n;
 	pthread_mutex_unlock(&attempts->lock);

@@ -7,6 +7,9 @@
  * no room for another count, the smallest of those that compete for its place is
  * taken over and goes on from there: a count may be too high, never too low.
  *
+ * Calls with the same `request` share one attempt. A request has a place of its own, which counts
+ * its calls under way, and notes that one of them has failed. With NULL, a call shares nothing.
+ *
  * Thread: any.  Errors: BM_ENOMEM.
  */
 #ifndef SERVICE_STANDING_ATTEMPT_COUNTS_H
@@ -28,19 +31,24 @@ void attempt_counts_close(struct attempt_counts *attempts);
  * window ends, in which case none was taken. now_ns is monotonic.
  */
 uint32_t attempt_counts_take(struct attempt_counts *attempts,
-			     const uint8_t name[KEYS_PSEUDONYM_LEN], unsigned limit,
-			     uint64_t window_ms, int64_t now_ns);
+			     const uint8_t name[KEYS_PSEUDONYM_LEN], const uint8_t *request,
+			     unsigned limit, uint64_t window_ms, int64_t now_ns);
 /* Returns how many attempts have failed or are under way. */
 unsigned attempt_counts_get(struct attempt_counts *attempts,
 			    const uint8_t name[KEYS_PSEUDONYM_LEN]);
-/* Returns an attempt that revealed nothing about the subject. */
-void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN]);
+/* Returns whether an attempt under this name, or of this request, has failed in its window. */
+bool attempt_counts_is_kept(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			    int64_t now_ns);
+/* Returns an attempt that revealed nothing about the subject, once no call of its request needs it.
+ */
+void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			   const uint8_t *request);
 /*
  * The attempt has failed and stays, for every daemon to count. The end of its window, or 0 where
- * the name has lost its place meanwhile.
+ * the name has lost its place meanwhile, or the request is counted already.
  */
-int64_t attempt_counts_keep(struct attempt_counts *attempts,
-			    const uint8_t name[KEYS_PSEUDONYM_LEN]);
+int64_t attempt_counts_keep(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			    const uint8_t *request);
 /* Forgets them: it was the subject. True where other daemons count some of them, too. */
 bool attempt_counts_clear(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN]);
 /* What all daemons have kept together, and when their window ends. */

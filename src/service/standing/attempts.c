@@ -7,9 +7,14 @@
 #include "face_counts.h"
 #include "policy/galleries.h"
 #include "policy/step/step.h"
+#include "repeats.h"
+
+/* How long the shared log tells other nodes to forget the faces at an endpoint. */
+#define ATTEMPTS_FORGET_MS 10000
 
 struct attempt {
-	uint8_t name[KEYS_PSEUDONYM_LEN]; /* that it is counted under */
+	uint8_t name[KEYS_PSEUDONYM_LEN];    /* that it is counted under */
+	uint8_t request[KEYS_PSEUDONYM_LEN]; /* the name, mixed with the digest of the request */
 	enum attempt_end end;
 	bool is_of_standing; /* it is on a subject, and all endpoints count it together */
 };
@@ -71,12 +76,16 @@ static int attempt_take(struct service_call *call, struct attempt_key key)
 		return BM_EINVAL;
 	taken = &attempts->list[attempts->n];
 	taken->is_of_standing = !*key.purpose;
-	error = attempt_name(call, key, taken->name);
+	error = attempt_name(call, key, taken->name) ?: repeats_digest(call);
 	if (error)
 		return error;
-	attempts->wait_ms =
-		attempt_counts_take(call->service->attempts, taken->name, purpose->attempts.limit,
-				    purpose->attempts.window_ms, clock_monotonic_ns());
+	for (size_t i = 0; i < KEYS_PSEUDONYM_LEN; i++)
+		taken->request[i] = taken->name[i] ^ attempts->request[i];
+	attempts->is_counted |= attempt_counts_is_kept(call->service->attempts, taken->request,
+						       clock_monotonic_ns());
+	attempts->wait_ms = attempt_counts_take(call->service->attempts, taken->name,
+						taken->request, purpose->attempts.limit,
+						purpose->attempts.window_ms, clock_monotonic_ns());
 	attempts->n += !attempts->wait_ms;
 	return 0;
 }
@@ -86,23 +95,31 @@ int attempts_take_subject(struct service_call *call, const char *gallery, const 
 	return attempt_take(call, attempt_on_subject(call, gallery, subject));
 }
 
-int attempts_take_input(struct service_call *call, struct bytes data)
+static struct attempt_key attempt_on_input(const struct service_call *call, struct bytes data)
 {
 	const char *endpoint = call->purpose->has_standing ? "" : call->client.uri;
 
-	return attempt_take(call, (struct attempt_key){endpoint, call->purpose->name, "", data});
+	return (struct attempt_key){endpoint, call->purpose->name, "", data};
 }
 
-static int attempt_face_owner(const struct service_call *call, const char *endpoint,
-			      const char *purpose, uint64_t *out)
+int attempts_take_input(struct service_call *call, struct bytes data)
 {
-	uint8_t name[KEYS_PSEUDONYM_LEN];
-	const int error = attempt_name(
-		call, (struct attempt_key){endpoint, purpose, "", bytes_of_text("")}, name);
+	return attempt_take(call, attempt_on_input(call, data));
+}
 
-	if (!error)
-		memcpy(out, name, sizeof(*out));
-	return error;
+static int attempt_name_faces(const struct service_call *call, const char *endpoint,
+			      const char *purpose, uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	return attempt_name(call, (struct attempt_key){endpoint, purpose, "", bytes_of_text("")},
+			    out);
+}
+
+static uint64_t attempt_face_owner(const uint8_t name[KEYS_PSEUDONYM_LEN])
+{
+	uint64_t owner;
+
+	memcpy(&owner, name, sizeof(owner));
+	return owner;
 }
 
 /* A comparison has no subject to refer, so a clear attack uses up all its attempts instead. */
@@ -120,11 +137,19 @@ static bool attempt_is_last(const struct service_call *call)
 static int attempt_of_face(const struct service_call *call, const struct probe *capture,
 			   struct face_attempt *out)
 {
-	*out = (struct face_attempt){.face = probe_face(call->pack, capture),
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+	const int error = attempt_name_faces(call, call->client.uri, call->purpose->name, name);
+
+	if (error)
+		return error;
+	*out = (struct face_attempt){.owner = attempt_face_owner(name),
+				     .face = probe_face(call->pack, capture),
 				     .is_last = attempt_is_last(call),
 				     .limit = call->purpose->attempts.limit,
 				     .window_ms = call->purpose->attempts.window_ms};
-	return attempt_face_owner(call, call->client.uri, call->purpose->name, &out->owner);
+	if (call->attempts.request)
+		memcpy(&out->request, call->attempts.request, sizeof(out->request));
+	return 0;
 }
 
 bool attempts_remain_for_face(const struct service_call *call, const struct probe *capture)
@@ -145,9 +170,9 @@ int attempts_take_face(struct service_call *call, const struct probe *capture)
 	struct face_attempt attempt;
 	int error;
 
-	if (!compares && !tries_liveness)
-		return 0;
-	error = attempt_of_face(call, capture, &attempt);
+	if (attempts->is_counted || (!compares && !tries_liveness))
+		return capture->is_clear_attack ? repeats_digest(call) : 0;
+	error = repeats_digest(call) ?: attempt_of_face(call, capture, &attempt);
 	if (error || !attempt.face.embedding)
 		return error;
 	error = face_counts_take(call->service->face_counts, &attempt, clock_monotonic_ns(),
@@ -184,7 +209,7 @@ bool attempts_use_last(const struct service_call *call)
 {
 	const struct attempt *first = call->attempts.list;
 
-	return call->attempts.n && first->is_of_standing && first->end == ATTEMPT_STAYS &&
+	return attempts_stay(call) && first->is_of_standing &&
 	       attempt_counts_get(call->service->attempts, first->name) >=
 		       call->purpose->attempts.limit;
 }
@@ -209,23 +234,79 @@ unsigned attempts_left(const struct service_call *call)
 	return left;
 }
 
+static void attempt_forget(struct service *service, const uint8_t name[KEYS_PSEUDONYM_LEN])
+{
+	if (attempt_counts_clear(service->attempts, name))
+		writer_share_attempt(service->options.writer, name, 0, true);
+}
+
 void attempts_forget_subject(const struct service_call *call, const char *gallery,
 			     const char *subject)
 {
+	const char *standing = policy_standing(call->policy->policy, gallery);
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 
-	if (!attempt_name(call, attempt_on_subject(call, gallery, subject), name) &&
-	    attempt_counts_clear(call->service->attempts, name))
-		writer_share_attempt(call->service->options.writer, name, 0, true);
+	if (standing &&
+	    !attempt_name(call, (struct attempt_key){"", "", standing, bytes_of_text(subject)},
+			  name))
+		attempt_forget(call->service, name);
+}
+
+void attempts_forget_at(const struct service_call *call, const char *endpoint, const char *purpose,
+			const char *gallery, const char *subject)
+{
+	const struct attempt_key key = {endpoint, purpose, gallery, bytes_of_text(subject)};
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+
+	if (!attempt_name(call, key, name))
+		attempt_forget(call->service, name);
 }
 
 void attempts_forget_faces(const struct service_call *call, const char *endpoint,
 			   const char *purpose)
 {
-	uint64_t owner;
+	uint8_t name[KEYS_PSEUDONYM_LEN];
 
-	if (!attempt_face_owner(call, endpoint, purpose, &owner))
-		face_counts_clear(call->service->face_counts, owner);
+	if (attempt_name_faces(call, endpoint, purpose, name))
+		return;
+	face_counts_clear(call->service->face_counts, attempt_face_owner(name));
+	writer_share_attempt(call->service->options.writer, name,
+			     clock_wall_ms() + ATTEMPTS_FORGET_MS, false);
+}
+
+int attempts_name_inputs(struct service_call *call, ProtobufCBinaryData *out)
+{
+	const struct probe *given = call->request.probes, *pictures;
+	size_t n;
+	int error = 0;
+
+	while (given && given->role != PROBE_GIVEN)
+		given = given->next;
+	if (!given || !call->attempts.list)
+		return 0;
+	n = probe_pictures(given, &pictures);
+	out->len = n * KEYS_PSEUDONYM_LEN;
+	out->data = call_alloc(call, out->len);
+	for (size_t i = 0; out->data && !error && i < n; i++) {
+		const struct bytes data =
+			pictures[i].sealed.len ? pictures[i].sealed : pictures[i].picture;
+
+		if (data.len)
+			error = attempt_name(call, attempt_on_input(call, data),
+					     out->data + i * KEYS_PSEUDONYM_LEN);
+	}
+	return out->data ? error : BM_ENOMEM;
+}
+
+void attempts_forget_inputs(const struct service_call *call, ProtobufCBinaryData names)
+{
+	for (size_t at = 0; at + KEYS_PSEUDONYM_LEN <= names.len; at += KEYS_PSEUDONYM_LEN)
+		attempt_forget(call->service, names.data + at);
+}
+
+bool attempts_stay(const struct service_call *call)
+{
+	return call->attempts.n && call->attempts.list->end == ATTEMPT_STAYS;
 }
 
 void attempts_match(struct service_call *call, const char *gallery, const char *subject)
@@ -243,29 +324,29 @@ void attempts_match(struct service_call *call, const char *gallery, const char *
 	}
 }
 
+/* `request` may be NULL. */
+static void attempt_keep(struct service *service, const uint8_t *name, const uint8_t *request)
+{
+	const int64_t ends_ns = attempt_counts_keep(service->attempts, name, request);
+	const int64_t ends_ms =
+		clock_wall_ms() + (ends_ns - clock_monotonic_ns()) / CLOCK_NS_PER_MS;
+
+	if (!ends_ns)
+		return;
+	/* The request goes first, so a node that knows the count also knows a repeat. */
+	if (request)
+		writer_share_name(service->options.writer, request, ends_ms);
+	writer_share_attempt(service->options.writer, name, ends_ms, false);
+}
+
 static void attempt_settle(struct service *service, const struct attempt *attempt)
 {
-	struct attempt_counts *attempts = service->attempts;
-	struct writer *writer = service->options.writer;
-	int64_t ends_ns;
-
-	switch (attempt->end) {
-	case ATTEMPT_FORGOTTEN:
-		if (attempt_counts_clear(attempts, attempt->name))
-			writer_share_attempt(writer, attempt->name, 0, true);
-		break;
-	case ATTEMPT_RETURNED:
-		attempt_counts_return(attempts, attempt->name);
-		break;
-	case ATTEMPT_STAYS:
-		ends_ns = attempt_counts_keep(attempts, attempt->name);
-		if (ends_ns)
-			writer_share_attempt(writer, attempt->name,
-					     clock_wall_ms() + (ends_ns - clock_monotonic_ns()) /
-								       CLOCK_NS_PER_MS,
-					     false);
-		break;
-	}
+	if (attempt->end == ATTEMPT_STAYS)
+		attempt_keep(service, attempt->name, attempt->request);
+	else
+		attempt_counts_return(service->attempts, attempt->name, attempt->request);
+	if (attempt->end == ATTEMPT_FORGOTTEN)
+		attempt_forget(service, attempt->name);
 }
 
 static void attempt_use_up(const struct service_call *call, const struct attempt *attempt)
@@ -273,22 +354,23 @@ static void attempt_use_up(const struct service_call *call, const struct attempt
 	const struct policy_purpose *purpose = call->purpose;
 
 	for (unsigned i = 1; i < purpose->attempts.limit; i++) {
-		if (attempt_counts_take(call->service->attempts, attempt->name,
+		if (attempt_counts_take(call->service->attempts, attempt->name, NULL,
 					purpose->attempts.limit, purpose->attempts.window_ms,
 					clock_monotonic_ns()))
 			return;
-		attempt_settle(call->service, attempt);
+		attempt_keep(call->service, attempt->name, NULL);
 	}
 }
 
 void attempts_settle(struct service_call *call)
 {
-	/* A repeated request gets its first answer, and learns nothing. */
-	if (call->job.repeated)
+	/* The first call has used the attempt, perhaps at another daemon. */
+	if (call->job.repeated || call->attempts.is_in_case)
 		attempts_end(call, ATTEMPT_RETURNED);
 	for (size_t i = 0; i < call->attempts.n; i++)
 		attempt_settle(call->service, &call->attempts.list[i]);
-	if (call->attempts.n && attempt_is_last(call))
+	if (call->attempts.n && attempt_is_last(call) && !call->job.repeated &&
+	    !repeats_is_known(call))
 		attempt_use_up(call, call->attempts.list);
 	if (call->attempts.face && call->attempts.face_returns)
 		face_counts_return(call->service->face_counts, call->attempts.face);
@@ -297,17 +379,46 @@ void attempts_settle(struct service_call *call)
 void attempts_return(struct service_call *call)
 {
 	for (size_t i = 0; i < call->attempts.n; i++)
-		attempt_counts_return(call->service->attempts, call->attempts.list[i].name);
+		attempt_counts_return(call->service->attempts, call->attempts.list[i].name,
+				      call->attempts.list[i].request);
 	if (call->attempts.face)
 		face_counts_return(call->service->face_counts, call->attempts.face);
 	call->attempts = (struct attempts){0};
 }
 
-void attempts_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
-			   int64_t ends_ms)
+static bool attempt_is_unreadable(const struct probe *probe)
+{
+	const struct probe *pictures;
+	const size_t n = probe_pictures(probe, &pictures);
+	size_t damaged = 0;
+
+	for (size_t i = 0; i < n; i++)
+		damaged += pictures[i].damage != 0;
+	return damaged == n;
+}
+
+/* A torn reference must not buy a look at the liveness of a readable capture. */
+bool attempts_read_nothing(const struct service_call *call)
+{
+	bool has_unreadable = false;
+
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		if (probe->liveness.result == LIVENESS_ATTACK)
+			return false;
+		has_unreadable |= attempt_is_unreadable(probe);
+	}
+	return has_unreadable;
+}
+
+void attempts_count_shared(struct service *service, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			   uint64_t n, int64_t ends_ms)
 {
 	int64_t now = clock_monotonic_ns();
 
-	attempt_counts_set_shared(attempts, name, n < UINT16_MAX ? (unsigned)n : UINT16_MAX,
+	/* Only attempts_forget_faces shares a name that owns faces. */
+	if (n && ends_ms > clock_wall_ms())
+		face_counts_clear(service->face_counts, attempt_face_owner(name));
+	attempt_counts_set_shared(service->attempts, name,
+				  n < UINT16_MAX ? (unsigned)n : UINT16_MAX,
 				  now + (ends_ms - clock_wall_ms()) * CLOCK_NS_PER_MS, now);
 }

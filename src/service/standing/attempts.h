@@ -46,6 +46,8 @@ enum attempt_end {
 	ATTEMPT_FORGOTTEN /* a match, which resets the count */
 };
 void attempts_end(struct service_call *call, enum attempt_end end);
+/* After attempts_end: returns whether the call uses an attempt. */
+bool attempts_stay(const struct service_call *call);
 /*
  * After attempts_end: returns whether the call uses up the subject's last attempt at all endpoints.
  */
@@ -60,15 +62,23 @@ void attempts_forget_subject(const struct service_call *call, const char *galler
 			     const char *subject);
 void attempts_forget_faces(const struct service_call *call, const char *endpoint,
 			   const char *purpose);
+/* Resets the count that an endpoint has for itself, as in a gallery without a standing. */
+void attempts_forget_at(const struct service_call *call, const char *endpoint, const char *purpose,
+			const char *gallery, const char *subject);
+/* Lists the names of the counts on the call's reference, if it brings one. */
+int attempts_name_inputs(struct service_call *call, ProtobufCBinaryData *out) BM_MUST_CHECK;
+void attempts_forget_inputs(const struct service_call *call, ProtobufCBinaryData names);
 /* Notes a match of one among several subjects. Only that subject's count is reset. */
 void attempts_match(struct service_call *call, const char *gallery, const char *subject);
 /* Applies these results to the counts, after the commit. */
 void attempts_settle(struct service_call *call);
+/* Returns whether a failed call has revealed only that a capture or a reference is unreadable. */
+bool attempts_read_nothing(const struct service_call *call);
 /* Gives all attempts back. Use it only if the caller has learnt nothing from the call. */
 void attempts_return(struct service_call *call);
 
-/* Sets the count that all daemons have reached together. `attempts` is a struct attempt_counts. */
-void attempts_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
-			   int64_t ends_ms);
+/* Sets the count that all daemons have reached together. */
+void attempts_count_shared(struct service *service, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			   uint64_t n, int64_t ends_ms);
 
 #endif

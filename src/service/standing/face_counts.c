@@ -14,7 +14,8 @@
 
 struct face_count {
 	uint64_t owner;
-	uint64_t ticket; /* modulo FACES_SETS, the number of its set */
+	uint64_t ticket;  /* modulo FACES_SETS, the number of its set */
+	uint64_t request; /* that took the last attempt; 0 once an attempt is returned */
 	int64_t ends_ns;
 	unsigned taken;
 	const struct pack *pack;
@@ -127,15 +128,18 @@ int face_counts_take(struct face_counts *counts, const struct face_attempt *atte
 		     uint64_t *ticket, uint32_t *wait_ms)
 {
 	struct face_count *count;
+	bool is_new;
 
 	*ticket = *wait_ms = 0;
 	pthread_mutex_lock(&counts->lock);
 	count = face_counts_find(counts, attempt, now_ns)
 			?: face_counts_add(counts, attempt, now_ns);
-	if (count && count->taken < attempt->limit) {
+	is_new = count && (!attempt->request || attempt->request != count->request);
+	if (is_new && count->taken < attempt->limit) {
 		count->taken = attempt->is_last ? attempt->limit : count->taken + 1;
+		count->request = attempt->request;
 		*ticket = count->ticket;
-	} else if (count) {
+	} else if (is_new) {
 		*wait_ms = (uint32_t)((count->ends_ns - now_ns - 1) / CLOCK_NS_PER_MS + 1);
 	}
 	pthread_mutex_unlock(&counts->lock);
@@ -175,7 +179,10 @@ void face_counts_return(struct face_counts *counts, uint64_t ticket)
 
 	pthread_mutex_lock(&counts->lock);
 	for (size_t i = 0; i < FACES_WAYS; i++) {
-		if (set[i] && set[i]->ticket == ticket && !--set[i]->taken)
+		if (!set[i] || set[i]->ticket != ticket)
+			continue;
+		set[i]->request = 0;
+		if (!--set[i]->taken)
 			face_counts_drop(&set[i]);
 	}
 	pthread_mutex_unlock(&counts->lock);

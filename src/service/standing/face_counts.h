@@ -15,7 +15,8 @@
 struct face_counts;
 
 struct face_attempt {
-	uint64_t owner; /* a checksum of endpoint and purpose */
+	uint64_t owner;   /* a checksum of endpoint and purpose */
+	uint64_t request; /* from its digest; 0 if it is not known */
 	struct model_view face;
 	unsigned limit;
 	uint64_t window_ms;
@@ -27,7 +28,8 @@ void face_counts_close(struct face_counts *counts);
 
 /*
  * Takes one of a face's attempts, and sets a ticket for it that is never 0. If none is left, sets
- * *wait_ms to the rest of the window instead. now_ns is monotonic.
+ * *wait_ms to the rest of the window instead. A repeat of the face's last request sets neither.
+ * now_ns is monotonic.
  */
 int face_counts_take(struct face_counts *counts, const struct face_attempt *attempt, int64_t now_ns,
 		     uint64_t *ticket, uint32_t *wait_ms) BM_MUST_CHECK;

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "history.h"
 #include "policy/galleries.h"
+#include "repeats.h"
 #include "unshared.h"
 
 int standing_check(struct service_call *call, struct db_txn *txn, const char *gallery,
@@ -33,8 +34,9 @@ Biomatch__V1__Reason standing_suspicion(const struct service_call *call)
 		if (probe->is_clear_attack)
 			return BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK;
 	}
-	return attempts_use_last(call) ? BIOMATCH__V1__REASON__REASON_ATTEMPTS_EXCEEDED
-				       : BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
+	return attempts_use_last(call) && !call->purpose->attempts.only_wait
+		       ? BIOMATCH__V1__REASON__REASON_ATTEMPTS_EXCEEDED
+		       : BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
 }
 
 /* It replaces an earlier suspicion of the same case, so that repeated attacks do not pile up. */
@@ -46,7 +48,7 @@ int standing_suspect(struct service_call *call, struct db_txn *txn, const char *
 	int64_t until_ms;
 
 	referral.reason = standing_suspicion(call);
-	if (!referral.reason)
+	if (!referral.reason || repeats_is_known(call))
 		return 0;
 	referral.gallery = (char *)(uintptr_t)call->request.galleries[0];
 	referral.subject_id = (char *)(uintptr_t)attempts_sole_subject(call);
@@ -58,7 +60,7 @@ int standing_suspect(struct service_call *call, struct db_txn *txn, const char *
 		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
 
 		if (found && !found->finding && !strcmp(found->case_id, case_id) &&
-		    case_ms(found->until) <= until_ms)
+		    unshared_is_from(found, call->client.uri) && case_ms(found->until) <= until_ms)
 			referrals_remove(&walk);
 	}
 	return walk.error ?: referrals_begin(call->service, txn, referral, now_ms, until_ms);
@@ -83,6 +85,8 @@ static Biomatch__V1__Reason standing_reason_at_end(const struct service_call *ca
 {
 	const Biomatch__V1__Reason reason = standing_suspicion(call);
 
+	if (reason && repeats_is_known(call))
+		return BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
 	return !error || error == BM_EATTACK ||
 			       reason == BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK
 		       ? reason
@@ -94,16 +98,26 @@ static bool standing_describe(const struct service_call *call, struct db_txn *tx
 			      struct suspicion *out)
 {
 	snprintf(out->gallery, sizeof(out->gallery), "%s", call->request.galleries[0]);
+	unshared_sum_endpoint(call->client.uri, out->endpoint_sum);
 	out->since_ms = clock_wall_ms();
 	out->until_ms = out->since_ms + (int64_t)call->purpose->cases.refer_ms;
 	return !gallery_owner(call->service->options.store, txn, out->gallery,
 			      attempts_sole_subject(call), out->owner);
 }
 
+/* Another endpoint's suspicion does not count, since it may be undone with its camera. */
 static bool standing_is_referred(struct service_call *call, struct db_txn *txn)
 {
-	return standing_check(call, txn, call->request.galleries[0], attempts_sole_subject(call),
-			      0) == BM_EEARLIER;
+	struct referrals_walk walk =
+		referrals_of(call, txn, call->request.galleries[0], attempts_sole_subject(call));
+
+	while (referrals_next(&walk)) {
+		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+
+		if (found && (found->finding || unshared_is_from(found, call->client.uri)))
+			return true;
+	}
+	return false;
 }
 
 int standing_keep(struct service_call *call, struct db_txn *txn, int error)
@@ -127,8 +141,10 @@ void standing_keep_late(struct service_call *call, int error)
 	if (call->job.repeated || !suspicion.reason ||
 	    db_begin_read(call->service->options.db, &txn))
 		return;
-	is_new = !standing_is_referred(call, &txn) && standing_describe(call, &txn, &suspicion);
+	is_new = !standing_is_referred(call, &txn) && standing_describe(call, &txn, &suspicion) &&
+		 !unshared_has(&txn, &suspicion);
 	db_abort(&txn);
 	if (is_new)
 		unshared_submit(call, &suspicion);
+	repeats_note(call);
 }

@@ -50,7 +50,8 @@ static void standing_close(struct service *service)
 static void standing_end_call(struct service_call *call, int error)
 {
 	standing_keep_late(call, error);
-	if (call->admission && bm_error_grpc(error) == GRPC_UNAVAILABLE)
+	if ((call->admission && bm_error_grpc(error) == GRPC_UNAVAILABLE) ||
+	    (bm_error_grpc(error) == GRPC_INVALID_ARGUMENT && attempts_read_nothing(call)))
 		attempts_return(call);
 }
 

@@ -30,6 +30,35 @@ int unshared_check(struct service_call *call, struct db_txn *txn, const char *ga
 	return error ?: txn->error;
 }
 
+void unshared_sum_endpoint(const char *endpoint, uint8_t out[SUSPICION_SUM_LEN])
+{
+	uint8_t sum[sizeof(uint64_t)];
+
+	bytes_put_be64(sum, bytes_checksum(endpoint, strlen(endpoint)));
+	memcpy(out, sum, SUSPICION_SUM_LEN);
+}
+
+bool unshared_is_from(const Biomatch__V1__StandingReferral *referral, const char *endpoint)
+{
+	uint8_t sum[SUSPICION_SUM_LEN];
+
+	if (referral->endpoint_sum.len != sizeof(sum))
+		return !strcmp(referral->endpoint, endpoint);
+	unshared_sum_endpoint(endpoint, sum);
+	return !memcmp(referral->endpoint_sum.data, sum, sizeof(sum));
+}
+
+bool unshared_has(struct db_txn *txn, const struct suspicion *suspicion)
+{
+	static const uint8_t several[SUSPICION_SUM_LEN];
+	struct suspicion found;
+
+	return suspicions_get(txn, suspicion->owner, &found) &&
+	       found.until_ms > clock_earliest_ms() &&
+	       (!memcmp(found.endpoint_sum, suspicion->endpoint_sum, SUSPICION_SUM_LEN) ||
+		!memcmp(found.endpoint_sum, several, SUSPICION_SUM_LEN));
+}
+
 struct unshared_write {
 	struct writer_job job;
 	struct suspicion suspicion;
@@ -108,6 +137,8 @@ int unshared_refer(const struct service *service, struct db_txn *txn,
 	referral.gallery = (char *)(uintptr_t)suspicion->gallery;
 	referral.subject_id = person.id;
 	referral.reason = (Biomatch__V1__Reason)suspicion->reason;
+	referral.endpoint_sum = (ProtobufCBinaryData){
+		SUSPICION_SUM_LEN, (uint8_t *)(uintptr_t)suspicion->endpoint_sum};
 	/* A subject beyond correction passes no gate, and must not hold up the others. */
 	if (error == BM_ECORRUPT)
 		error = txn->error;

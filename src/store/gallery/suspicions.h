@@ -11,12 +11,16 @@
 
 #include "gallery.h"
 
+#define SUSPICION_SUM_LEN 7
+
 struct suspicion {
 	uint64_t sum;
 	int64_t since_ms, until_ms; /* both are 0 if the record is damaged */
 	uint32_t reason;
 	uint8_t owner[REQUESTS_OWNER_LEN];
-	char gallery[GALLERY_NAME_MAX + 8];
+	char gallery[GALLERY_NAME_MAX + 1];
+	uint8_t endpoint_sum[SUSPICION_SUM_LEN]; /* zeros for several endpoints, or an unknown one
+						  */
 };
 
 /* Of two suspicions about one person, the store keeps the one that ends later. */

@@ -40,12 +40,15 @@ bool suspicions_get(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 void suspicions_put(struct db_txn *txn, struct suspicion *suspicion)
 {
 	uint8_t room[SUSPICIONS_KEY_LEN];
-	struct suspicion former;
+	struct suspicion former, *kept = suspicion;
 
-	if (!suspicions_get(txn, suspicion->owner, &former) ||
-	    former.until_ms < suspicion->until_ms)
-		db_put_record(txn, DB_META, suspicions_key(suspicion->owner, room), suspicion,
-			      sizeof(*suspicion));
+	if (suspicions_get(txn, suspicion->owner, &former)) {
+		if (former.until_ms >= suspicion->until_ms)
+			kept = &former;
+		if (memcmp(former.endpoint_sum, suspicion->endpoint_sum, SUSPICION_SUM_LEN) != 0)
+			memset(kept->endpoint_sum, 0, SUSPICION_SUM_LEN);
+	}
+	db_put_record(txn, DB_META, suspicions_key(kept->owner, room), kept, sizeof(*kept));
 }
 
 void suspicions_remove(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN])

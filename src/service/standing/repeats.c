@@ -1,0 +1,90 @@
+#include "repeats.h"
+
+#include <openssl/evp.h>
+
+#include "attempt_counts.h"
+#include "base/clock.h"
+#include "base/crypto.h"
+
+/* How long a request that has raised a suspicion is remembered. */
+#define REPEATS_SUSPICION_MS (INT64_C(30) * 60 * 1000)
+
+struct repeats_hash {
+	ProtobufCBuffer buffer;
+	EVP_MD_CTX *context;
+	bool is_ok;
+};
+
+static void repeats_append(ProtobufCBuffer *buffer, size_t len, const uint8_t *data)
+{
+	struct repeats_hash *hash = (struct repeats_hash *)buffer;
+
+	hash->is_ok = hash->is_ok && EVP_DigestUpdate(hash->context, data, len);
+}
+
+static int repeats_hash_message(const ProtobufCMessage *message, uint8_t out[AUDIT_HASH_LEN])
+{
+	struct repeats_hash hash = {.buffer = {repeats_append}, .context = EVP_MD_CTX_new()};
+
+	hash.is_ok = hash.context && EVP_DigestInit_ex(hash.context, crypto_sha256(), NULL);
+	protobuf_c_message_pack_to_buffer(message, &hash.buffer);
+	hash.is_ok = hash.is_ok && EVP_DigestFinal_ex(hash.context, out, NULL);
+	EVP_MD_CTX_free(hash.context);
+	return hash.is_ok ? 0 : BM_ENOMEM;
+}
+
+static int repeats_hash_request(struct service_call *call, uint8_t out[AUDIT_HASH_LEN])
+{
+	const size_t size = call->request.message->descriptor->sizeof_message;
+	ProtobufCMessage *copy = call_alloc(call, size);
+	const char **id;
+
+	if (!copy)
+		return BM_ENOMEM;
+	id = call_field(memcpy(copy, call->request.message, size), "request_id");
+	if (id)
+		*id = "";
+	return repeats_hash_message(copy, out);
+}
+
+int repeats_digest(struct service_call *call)
+{
+	uint8_t hash[AUDIT_HASH_LEN] = {0}, *digest;
+	const struct bytes parts[] = {bytes_of_text(call->client.uri),
+				      bytes_of_text(call->rpc->path),
+				      {hash, sizeof(hash)}};
+	int error;
+
+	if (call->attempts.request)
+		return 0;
+	digest = call_alloc(call, KEYS_PSEUDONYM_LEN);
+	error = digest ? repeats_hash_request(call, hash) : BM_ENOMEM;
+	if (!error)
+		error = keys_pseudonym(call->service->options.keys, KEYS_REQUEST, parts, 3, digest);
+	if (!error)
+		call->attempts.request = digest;
+	return error;
+}
+
+bool repeats_is_known(const struct service_call *call)
+{
+	const struct attempts *attempts = &call->attempts;
+
+	return attempts->is_counted || attempts->is_in_case ||
+	       (attempts->request &&
+		attempt_counts_is_kept(call->service->attempts, attempts->request,
+				       clock_monotonic_ns()));
+}
+
+void repeats_note(const struct service_call *call)
+{
+	const uint8_t *request = call->attempts.request;
+	const int64_t now_ns = clock_monotonic_ns();
+
+	if (!request)
+		return;
+	attempt_counts_set_shared(call->service->attempts, request, 1,
+				  now_ns + REPEATS_SUSPICION_MS * CLOCK_NS_PER_MS, now_ns);
+	writer_share_attempt(call->service->options.writer, request,
+			     clock_wall_ms() + REPEATS_SUSPICION_MS, false);
+}
