@@ -26,7 +26,9 @@ purposes:
     fresh_captures: true
     poor_pictures: compare
     # A verification that is referred, or that fails again and again, becomes a case for the administrator.
-    attempts: {limit: 5, window: 10m, operations: [verify, identify]}
+    # Five tries with a wrong number stop only that number, for the window. Its holder is still found by face.
+    attempts: {limit: 5, window: 10m, operations: [verify, identify], used_up: wait}
+    renewals: true
     cases: {open: [refer], within: 10m, keep: 7d, keep_image: true, refer_for: 1d}
 
   # The administrator enrols, corrects and erases people, and runs the service.

@@ -49,6 +49,7 @@
 # edges of a print, and is erased after a day. After an adverse finding every gate refers that subject for a week, unless a senior
 # lifts that. A clear attack or used-up attempts do the same, until any officer finds the traveller to be the holder. A write that
 # is referred waits in its case, and the verdict stores or drops it. Two officers must agree on a duplicate.
+# An applicant whom another capture cannot help, such as a child with an old passport, gets a case, too (dead_end).
 # If a purpose looks for morphs, its cases keep the photograph unchanged.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
@@ -157,7 +158,7 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, refer_for: 7d}
+    cases: {open: [faces_differ, dead_end], keep: 30d, keep_image: portrait, refer_for: 7d}
     priority: lane
 
   # 1c. A visitor signs up for e-Channel: against the document, for the same face under another identity, then enrolled.
@@ -189,7 +190,8 @@ purposes:
     keep_image: portrait
     faces_differ: refer
     enrols: matched
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate], refer_for: 7d}
+    cases: {open: [uncertain, duplicate, faces_differ, dead_end], keep: 30d, keep_image: true, second_officer: [duplicate],
+            refer_for: 7d}
     priority: kiosk
 
   # 1d and 2. A driver in the car, at every supplier's kiosk: against the enrolled driver.
@@ -236,7 +238,8 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
+    cases: {open: [uncertain, duplicate, faces_differ, dead_end], keep: 30d, keep_image: portrait, second_officer: [duplicate],
+            refer_for: 7d}
     priority: lane
 
   # 4a. A resident who applies for the first time: against the whole register, then enrolled.
@@ -258,7 +261,7 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
+    cases: {open: [duplicate, faces_differ, dead_end], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
     priority: lane
 
   # 4b. A resident collects the card by self-service: against the applicant's record.
@@ -296,7 +299,7 @@ purposes:
     target_fmr: 0.0001
     refer_fmr: 0.001
     morphs: {gallery: residents, bpcer: 0.01, gallery_size: 5000}
-    cases: {open: [uncertain], keep: 30d, keep_image: true}
+    cases: {open: [uncertain, dead_end], keep: 30d, keep_image: true}
     attempts: {limit: 5, window: 10m}
     pad: refer
     pad_bpcer: 0.01

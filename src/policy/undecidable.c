@@ -126,7 +126,7 @@ static void undecidable_check_file(const struct caseload *load, const struct des
 static bool undecidable_needs_file(const struct policy_purpose *purpose)
 {
 	return purpose->operations & BIT(POLICY_VERIFY) ||
-	       purpose->cases.open & ~BIT(POLICY_CASE_UNCERTAIN);
+	       purpose->cases.open & ~(BIT(POLICY_CASE_UNCERTAIN) | BIT(POLICY_CASE_DEAD_END));
 }
 
 static void undecidable_check_gallery(struct caseload load, const char *gallery, bool needs_file)

@@ -194,6 +194,22 @@ class Example(Place):
                              document={"picture": picture(read(FAY))}) for _ in range(int(purpose["attempts"]["limit"]))]
         self.decide(purpose, answers[-1].case_id, DIFFERENT)
 
+    def play_dead_end(self, purpose: Purpose, gallery: str) -> None:
+        """A child has an old passport. If the purpose reads none, its camera reports an attack."""
+        attack = {"image": {"data": anew(read(BEA)), "camera_verdict": "CAMERA_VERDICT_ATTACK"}}
+        if "verify_document" in purpose["operations"]:
+            document = {"picture": picture(moved(read(BEA))), "captured_at": {"seconds": int(time.time()) - 3 * 365 * 86400}}
+            answer = self.call(purpose, "Enrolment.Enrol", gallery=gallery, subject_id="applicant-child", reference=picture(anew(read(BEA))),
+                               document=document, age={"years": 9})
+            self.assertEqual(answer.reason, common.REASON_REFERENCE_TOO_OLD)
+        elif "enrol" in purpose["operations"]:
+            answer = self.call(purpose, "Enrolment.Enrol", gallery=gallery, subject_id="ada", reference=attack)
+        else:
+            answer = self.call(purpose, "Matching.Compare", probe=attack, reference=picture(read(ADA[0])))
+        self.decide(purpose, answer.case_id, SAME)
+        write = self.call(purpose, "Case.AwaitCase", case_id=answer.case_id).write
+        self.assertEqual(write.state == cases.WRITE_STATE_APPLIED, "verify_document" in purpose["operations"])
+
     def play_application(self, purpose: Purpose, gallery: str) -> None:
         """The second person in the photograph is all that it has beyond the capture."""
         eyes = self.call(DRAWING, "Analysis.Analyse", image={"data": read(FAY)}).report.faces[0].landmarks[:2]

@@ -5,6 +5,7 @@
 #include "holder.h"
 #include "policy/galleries.h"
 #include "service/admission/matched.h"
+#include "service/decide/dead_ends.h"
 #include "service/standing/attempts.h"
 #include "service/standing/blocking.h"
 #include "service/standing/links.h"
@@ -138,7 +139,8 @@ static int effects_on_comparison(struct service_call *call, struct db_txn *txn,
 	Biomatch__Node__V1__RememberedFace *face = NULL;
 	int error = 0;
 
-	if (purpose && purpose->enrols_matched && decided->is_application && case_allows(decided))
+	if (purpose && purpose->enrols_matched && decided->is_application && case_allows(decided) &&
+	    !dead_ends_only_clears(decided))
 		error = remembered_read(call, txn, REMEMBERED_CASE_PREFIX, decided->case_id, &face);
 	return face ? matched_put(call, txn, decided->endpoint, decided->opened_for, face) : error;
 }

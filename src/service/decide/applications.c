@@ -1,11 +1,14 @@
 #include "applications.h"
 
+#include "dead_ends.h"
 #include "remembered.h"
 #include "service/core/feature.h"
 #include "service/standing/blocking.h"
 
 static bool applications_has_photograph(const void *hash, const Biomatch__V1__Case *message)
 {
+	if (dead_ends_only_clears(message) && !case_refuses(message))
+		return false;
 	return case_same_digest(message->photograph_digest,
 				(ProtobufCBinaryData){AUDIT_HASH_LEN, (uint8_t *)(uintptr_t)hash});
 }
@@ -96,5 +99,26 @@ int applications_recall(struct service_call *call, struct compare *compare,
 	} else if (decided || (call->purpose->has_standing && applications_are_in_doubt(all))) {
 		morph_doubt(&compare->morph, judged);
 	}
+	return error;
+}
+
+int applications_find_refusal(struct service_call *call, const struct compare *compare,
+			      char **case_id)
+{
+	Biomatch__V1__Case *decided = NULL;
+	struct history *all = NULL;
+	struct db_txn txn;
+	int error;
+
+	if (!compare->reference.hash)
+		return 0;
+	error = db_begin_read(call->service->options.db, &txn);
+	if (error)
+		return error;
+	error = applications_read(call, &txn, compare, &all)
+			?: applications_find_verdict(call, &txn, all, &compare->probe, &decided);
+	db_abort(&txn);
+	if (decided && case_refuses(decided))
+		call->outcome.case_id = *case_id = decided->case_id;
 	return error;
 }

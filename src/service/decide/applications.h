@@ -11,5 +11,8 @@
  */
 int applications_recall(struct service_call *call, struct compare *compare,
 			struct judgement *judged, char **case_id) BM_MUST_CHECK;
+/* Sets *case_id if an officer has refused this face with this photograph. */
+int applications_find_refusal(struct service_call *call, const struct compare *compare,
+			      char **case_id) BM_MUST_CHECK;
 
 #endif

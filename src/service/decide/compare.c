@@ -3,6 +3,7 @@
 #include "applications.h"
 #include "base/clock.h"
 #include "claim.h"
+#include "dead_ends.h"
 #include "face/pack/pack.h"
 #include "hint.h"
 #include "match.h"
@@ -218,7 +219,8 @@ static int compare_answer(struct service_call *call, struct outcome *outcome)
 	int error = compare_decide(call, compare, outcome, &out);
 
 	if (!error && out)
-		error = compare_return_templates(call, compare, out);
+		error = compare_return_templates(call, compare, out)
+				?: dead_ends_refer_comparison(call, compare, out);
 	if (error || !out)
 		return error;
 	outcome->response = &out->base;

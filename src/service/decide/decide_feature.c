@@ -5,6 +5,7 @@
  * Tests: loopback/service_test e2e/service_test e2e/naming_test e2e/fresh_test
  */
 #include "camera_faults.h"
+#include "dead_ends.h"
 #include "fresh.h"
 #include "recent.h"
 #include "service/core/feature.h"
@@ -72,5 +73,6 @@ const struct feature decide_feature = {
 	.open = decide_open,
 	.close = decide_close,
 	.call_settled = fresh_settle,
+	.case_decided = dead_ends_settle,
 	.call_ends = camera_faults_count,
 };

@@ -2,6 +2,7 @@
 #include "document.h"
 
 #include "base/clock.h"
+#include "dead_ends.h"
 #include "service/core/feature.h"
 #include "watch/metrics/metrics.h"
 
@@ -196,6 +197,8 @@ static int document_decide(struct service_call *call, struct outcome *outcome)
 
 	if (!error)
 		error = compare_decide(call, &document->compare, outcome, &out->face);
+	if (!error && document->verdict.result == PASSIVE_AUTHENTIC)
+		error = dead_ends_refer_comparison(call, &document->compare, out->face);
 	if (error)
 		return error;
 	outcome->response = &out->base;

@@ -10,6 +10,7 @@
 #include "service/admission/encounter_facts.h"
 #include "service/core/allow.h"
 #include "service/core/feature.h"
+#include "service/decide/dead_ends.h"
 #include "service/decide/document.h"
 #include "service/decide/hint.h"
 #include "service/decide/report.h"
@@ -23,7 +24,8 @@ struct enrol {
 	struct document document; /* one of its two probes is the face to be stored */
 	Biomatch__V1__CompareResponse *comparison; /* NULL without a second picture */
 	Biomatch__V1__DocumentVerdict *chip;
-	int finding; /* about the pictures */
+	int finding;   /* about the pictures */
+	char *case_id; /* of a suspected capture without a second picture; else NULL */
 };
 
 static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1__Encounter *from,
@@ -150,7 +152,9 @@ static int enrol_face(struct service_call *call, struct faceworker *worker)
 	const int error = enrol_compares(call) ? document_run(call, worker, &enrol->document)
 					       : probe_run(call, worker, enrol->write.probe);
 
-	if (error || call->stays_local || compare->probe.finding || compare->reference.finding)
+	/* A verdict may store the capture although the chip's picture is unusable. */
+	if (error || call->stays_local || compare->probe.finding ||
+	    (compare->reference.finding && !dead_ends_open_cases(call)))
 		return error;
 	return admission_face(call, worker);
 }
@@ -178,7 +182,9 @@ static int enrol_vet(struct service_call *call, struct outcome *outcome)
 
 	enrol->finding = enrol->write.probe->finding;
 	if (!enrol_compares(call))
-		return 0;
+		return call->stays_local
+			       ? 0
+			       : dead_ends_refer_subject(call, enrol->write.probe, &enrol->case_id);
 	error = compare_decide(call, &enrol->document.compare, outcome, &enrol->comparison);
 	if (!error && enrol->document.files.sod.len)
 		error = document_report(call, &enrol->document, &enrol->chip);
@@ -197,7 +203,9 @@ static int enrol_vet(struct service_call *call, struct outcome *outcome)
 	else if (!enrol->finding)
 		enrol->finding = outcome->reason;
 	if (!call->stays_local)
-		return enrol_refer_comparison(call, enrol);
+		return enrol_refer_comparison(call, enrol)
+			       ?: dead_ends_refer_comparison(call, &enrol->document.compare,
+							     enrol->comparison);
 	resend_forgo_case(outcome);
 	return 0;
 }
@@ -242,6 +250,8 @@ static int enrol_respond_referred(struct service_call *call, const struct enrol 
 		out->hint = hint_make(call, hint_choose(call, stored, finding));
 	if (compared)
 		out->case_id = compared->case_id;
+	else if (enrol->case_id && finding == enrol->finding)
+		out->case_id = enrol->case_id;
 	if (*out->case_id)
 		out->hint = hint_make(call, HINT(SEE_OFFICER));
 	return out->hint ? 0 : BM_ENOMEM;

@@ -15,6 +15,7 @@
 #include "service/core/feature.h"
 #include "service/core/items.h"
 #include "service/decide/claim.h"
+#include "service/standing/history.h"
 #include "store/db/db.h"
 #include "store/gallery/faces.h"
 #include "watch/metrics/metrics.h"
@@ -25,7 +26,7 @@
 
 struct renewal_note {
 	char gallery[GALLERY_NAME_MAX + 1];
-	struct gallery_candidate matched;
+	struct gallery_candidate matched; /* after a verdict, it has only the subject */
 	int64_t noted_ms;
 };
 
@@ -60,6 +61,55 @@ static void renewals_note(struct service_call *call, const struct claim *claim)
 	bytes_wipe(&note, sizeof(note));
 }
 
+/* Returns whether the face that the officer saw has failed in a good picture. */
+static bool renewal_face_has_changed(const Biomatch__V1__Case *decided)
+{
+	for (size_t i = 0; i < decided->n_captures; i++) {
+		const Biomatch__V1__CaseCapture *capture = decided->captures[i];
+
+		if (capture->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH ||
+		    capture->reason == BIOMATCH__V1__REASON__REASON_UNCERTAIN)
+			return true;
+		if (capture->face_differs ||
+		    capture->band >= BIOMATCH__V1__SCORE_BAND__SCORE_BAND_ABOVE)
+			break;
+	}
+	return false;
+}
+
+static void renewals_note_verdict(struct service_call *call, const Biomatch__V1__Case *decided)
+{
+	const struct policy_purpose *purpose =
+		policy_find(call->policy->policy, decided->opened_for);
+	struct renewal_note note = {.noted_ms = case_latest_ms(decided)};
+
+	if (!purpose || !purpose->renewals || decided->finding != FINDING(SAME) ||
+	    !renewal_face_has_changed(decided))
+		return;
+	snprintf(note.gallery, sizeof(note.gallery), "%s", decided->gallery);
+	snprintf(note.matched.subject, sizeof(note.matched.subject), "%s", decided->subject_id);
+	backlog_add(call->service->renewals, &note);
+	bytes_wipe(&note, sizeof(note));
+}
+
+/* No reference has matched, so the note is about the newest one that the gate could use. */
+static void renewal_choose_reference(const struct gallery_faces *has, struct renewal_note *note)
+{
+	const struct gallery_encounter *newest = NULL;
+
+	for (size_t i = 0; i < has->n; i++) {
+		const struct gallery_encounter *one = &has->encounters[i];
+
+		if (!one->inactive && one->enrolled_ms <= note->noted_ms &&
+		    (!newest || gallery_is_newer(one, newest)))
+			newest = one;
+	}
+	if (!newest)
+		return;
+	strcpy(note->matched.encounter, newest->id);
+	note->matched.captured_ms = newest->captured_ms;
+}
+
 static int renewal_put(struct service *service, struct db_txn *txn, const struct renewal_note *note,
 		       const uint8_t *owner, const char *name)
 {
@@ -91,9 +141,8 @@ static bool renewal_is_wanted(const struct renewal_note *note, const struct gall
 	return gallery_faces_find(has, note->matched.encounter);
 }
 
-static int renewal_write(struct service *service, struct db_txn *txn, const void *data)
+static int renewal_store(struct service *service, struct db_txn *txn, struct renewal_note *note)
 {
-	const struct renewal_note *note = data;
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	struct gallery_faces has;
 	char name[ITEM_NAME_LEN];
@@ -104,6 +153,8 @@ static int renewal_write(struct service *service, struct db_txn *txn, const void
 	arena_init(&arena, RENEWAL_MEMORY);
 	error = gallery_faces(service->options.store, txn, note->gallery, note->matched.subject,
 			      &arena, &has);
+	if (!error && !*note->matched.encounter)
+		renewal_choose_reference(&has, note);
 	is_wanted = !error && renewal_is_wanted(note, &has);
 	arena_deinit(&arena);
 	if (!is_wanted)
@@ -111,6 +162,15 @@ static int renewal_write(struct service *service, struct db_txn *txn, const void
 	error = renewal_name(service, txn, note->gallery, note->matched.subject, owner, name);
 	return error || items_have(txn, name) ? error
 					      : renewal_put(service, txn, note, owner, name);
+}
+
+static int renewal_write(struct service *service, struct db_txn *txn, const void *data)
+{
+	struct renewal_note note = *(const struct renewal_note *)data;
+	const int error = renewal_store(service, txn, &note);
+
+	bytes_wipe(&note, sizeof(note));
+	return error;
 }
 
 static int renewal_read(struct service_call *call, struct db_txn *txn, const char *name,
@@ -251,6 +311,7 @@ const struct feature renewals_feature = {
 	.jobs = FEATURE_JOBS(&renewals_job),
 	.open = renewals_open,
 	.close = renewals_close,
+	.case_decided = renewals_note_verdict,
 	.claim_settled = renewals_note,
 	.reference_stored = renewals_forget,
 };

@@ -205,13 +205,17 @@ void attempts_end(struct service_call *call, enum attempt_end end)
 	call->attempts.face_returns = end != ATTEMPT_STAYS;
 }
 
+bool attempts_have_failed(const struct service_call *call, unsigned times)
+{
+	return attempts_stay(call) &&
+	       attempt_counts_get(call->service->attempts, call->attempts.list->name) >=
+		       MIN(times, call->purpose->attempts.limit);
+}
+
 bool attempts_use_last(const struct service_call *call)
 {
-	const struct attempt *first = call->attempts.list;
-
-	return attempts_stay(call) && first->is_of_standing &&
-	       attempt_counts_get(call->service->attempts, first->name) >=
-		       call->purpose->attempts.limit;
+	return attempts_have_failed(call, POLICY_MAX_ATTEMPTS) &&
+	       call->attempts.list->is_of_standing;
 }
 
 unsigned attempts_left(const struct service_call *call)

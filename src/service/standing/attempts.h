@@ -48,6 +48,8 @@ enum attempt_end {
 void attempts_end(struct service_call *call, enum attempt_end end);
 /* After attempts_end: returns whether the call uses an attempt. */
 bool attempts_stay(const struct service_call *call);
+/* The same if its subject or reference has now failed this often, or has no attempt left. */
+bool attempts_have_failed(const struct service_call *call, unsigned times);
 /*
  * After attempts_end: returns whether the call uses up the subject's last attempt at all endpoints.
  */
