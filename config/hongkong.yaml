@@ -43,7 +43,8 @@
 #   biomatch liveness accept lo-wu --purpose=calibration
 #
 # Endpoints must send the camera's whole picture in colour, not a cut-out face or a template. Unattended ones and the arrival
-# counters refer a picture that the camera has not just taken.
+# counters refer a picture that the camera has not just taken. BiomatchCameraDiffers names an endpoint that refers far more
+# people than the others of its class (compare_cameras), and a senior undoes that with `biomatch cases undo-camera`.
 #
 # Cases. A gate's referral opens a case, also for an uncertain score or used-up attempts. It keeps the whole frame, which shows the
 # edges of a print, and is erased after a day. After an adverse finding every gate refers that subject for a week, unless a senior
@@ -108,6 +109,7 @@ purposes:
     pad_bpcer: 0.01
     pad_room: 1.3
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
@@ -132,6 +134,7 @@ purposes:
     pad_bpcer: 0.01
     pad_room: 1.3
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
@@ -153,6 +156,7 @@ purposes:
     retention: 180d
     supersede: true
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
@@ -184,6 +188,7 @@ purposes:
     pad_bpcer: 0.01
     pad_room: 1.3
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
@@ -210,6 +215,7 @@ purposes:
     pad_bpcer: 0.01
     pad_room: 1.3
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
@@ -281,6 +287,7 @@ purposes:
     pad_bpcer: 0.01
     pad_room: 1.3
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
@@ -305,6 +312,7 @@ purposes:
     pad_bpcer: 0.01
     pad_room: 1.3
     fresh_captures: true
+    compare_cameras: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare

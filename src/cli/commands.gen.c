@@ -576,6 +576,15 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_cases_lift, NULL, "cases lift residents A123", "", "Officers"},
+	{"cases undo-camera", "ENDPOINT", "End the suspicions and close the cases of a faulty camera, as a senior",
+	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"from", KEY_FROM, "TIME", 0, "When the fault began; required", 0},
+		{"before", KEY_BEFORE, "TIME", 0, "When it ended [now]", 0},
+		{"dry-run", KEY_DRY_RUN, NULL, 0, "Count what would be undone, and change nothing", 0},
+		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
+		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
+		{0}},
+	 run_cases_undo_camera, NULL, "cases undo-camera biomatch://example/hall/lane/7 --from=2026-12-31T08:00Z --dry-run", "", "Officers"},
 	{"cases look-alikes", "GALLERY SUBJECT OTHER", "Remember that two subjects who look alike are different people",
 	 3, 3, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},

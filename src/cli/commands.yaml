@@ -1206,6 +1206,22 @@ commands:
     options: [officer, rank, request-id]
     examples: cases lift residents A123
 
+  cases undo-camera:
+    usage: ENDPOINT
+    summary: End the suspicions and close the cases of a faulty camera, as a senior
+    run: run_cases_undo_camera
+    options:
+      - from: When the fault began; required
+      - before: When it ended [now]
+      - dry-run: Count what would be undone, and change nothing
+      - officer
+      - rank
+    examples: cases undo-camera biomatch://example/hall/lane/7 --from=2026-12-31T08:00Z --dry-run
+    manual: >-
+      Ends the suspicions that ENDPOINT has raised in the period, resets the attempts of those people, and closes its
+      undecided cases. Officers' findings and other endpoints' suspicions stay. A real attack in that period is undone,
+      too, so choose the period narrowly. If the command is interrupted, run it again.
+
   cases look-alikes:
     usage: GALLERY SUBJECT OTHER
     summary: Remember that two subjects who look alike are different people

@@ -152,7 +152,7 @@ cases:
   text: "what officers decide in place of the service: list, claim, decide"
   replay:
     nothing: [ListCases, GetCase, GetCasePicture, ListReferrals, ListRights, BeginSignIn, FinishSignIn, GetOfficer]
-    protections: [LiftReferral, UndoCamera, SetLookAlikes, SignOut]
+    protections: [LiftReferral, UndoCamera, lifting, SetLookAlikes, SignOut]
     listed:
       DecideCase ReviewCase: the cases lack these findings; tell the officers
       NextCase ClaimCase RenewClaim ReleaseCase closing: these cases may be in the queue again

@@ -108,6 +108,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "denials", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},
 	{.operation = "erasure", .how = POLICY_REPLAY_REPEATED, .under = POLICY_DELETE, .advice = NULL},
 	{.operation = "failures", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},
+	{.operation = "lifting", .how = POLICY_REPLAY_PROTECTIONS, .under = POLICY_CASES, .advice = NULL},
 	{.operation = "liveness", .how = POLICY_REPLAY_NOTHING, .under = POLICY_CALIBRATE, .advice = NULL},
 	{.operation = "load", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "mend", .how = POLICY_REPLAY_LISTED, .under = POLICY_ADMIN, .advice = "check the store with --fsck"},

@@ -17,16 +17,15 @@
 
 extern const struct rpc list_cases_rpc, get_case_rpc, get_case_picture_rpc, claim_case_rpc,
 	await_case_rpc, next_case_rpc, renew_claim_rpc, release_case_rpc, decide_case_rpc,
-	review_case_rpc, list_referrals_rpc, lift_referral_rpc, set_look_alikes_rpc;
+	review_case_rpc, list_referrals_rpc, lift_referral_rpc, undo_camera_rpc,
+	set_look_alikes_rpc;
 
 static const struct rpc *const rpcs[] = {
-	&list_cases_rpc,       &get_case_rpc,
-	&get_case_picture_rpc, &claim_case_rpc,
-	&await_case_rpc,       &next_case_rpc,
-	&renew_claim_rpc,      &release_case_rpc,
-	&decide_case_rpc,      &review_case_rpc,
-	&list_referrals_rpc,   &lift_referral_rpc,
-	&set_look_alikes_rpc,  NULL,
+	&list_cases_rpc,  &get_case_rpc,        &get_case_picture_rpc,
+	&claim_case_rpc,  &await_case_rpc,      &next_case_rpc,
+	&renew_claim_rpc, &release_case_rpc,    &decide_case_rpc,
+	&review_case_rpc, &list_referrals_rpc,  &lift_referral_rpc,
+	&undo_camera_rpc, &set_look_alikes_rpc, NULL,
 };
 
 extern const struct job old_cases_job, old_captures_job;

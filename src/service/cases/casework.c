@@ -244,7 +244,9 @@ int case_check_waiting(struct service_call *call, const Biomatch__V1__Case *mess
 {
 	if (message->closed_at)
 		return call_fail(call, BM_ECASEDECIDED, NULL,
-				 "the traveller has passed a gate, and needs no officer");
+				 message->passed_at
+					 ? "the traveller has passed a gate, and needs no officer"
+					 : "the case is closed, and needs no officer");
 	if (message->state == CASE_STATE(EXPIRED))
 		return BM_ECASELATE;
 	return case_waits(message->state) ? 0 : BM_ECASEDECIDED;

@@ -20,6 +20,7 @@ static const struct {
 	{"DecideCase", EVENT_KIND(VERDICT)},
 	{"ReviewCase", EVENT_KIND(VERDICT)},
 	{"LiftReferral", EVENT_KIND(REFERRAL_LIFTED)},
+	{"lifting", EVENT_KIND(REFERRAL_LIFTED)},
 	{"closing", EVENT_KIND(CASE_CLOSED)},
 	{"MergeSubjects", EVENT_KIND(MERGE)},
 };

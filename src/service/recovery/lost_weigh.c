@@ -122,7 +122,7 @@ static int weigh_logged_call(struct weighing *w, const Biomatch__V1__AuditEntry 
 		return 0;
 	if (weigh_is(entry, "DeleteSubject") || weigh_is(entry, "DeleteEncounter"))
 		protection->is_over |= !entry->replay || !entry->replay->subject_stays;
-	else if (weigh_is(entry, "LiftReferral"))
+	else if (weigh_is(entry, "LiftReferral") || weigh_is(entry, "lifting"))
 		protection->is_doubtful |= referral != NULL;
 	else if (weigh_is(entry, "DecideCase") || weigh_is(entry, "ReviewCase"))
 		protection->is_doubtful |= referral && (!referral->finding ||
@@ -182,7 +182,7 @@ static int weigh_person(struct weighing *w, const struct lost_event *event, size
 	w->take = weigh_logged_call;
 	error = weigh_search(w,
 			     OPERATIONS("DeleteSubject", "DeleteEncounter", "LiftReferral",
-					"DecideCase", "ReviewCase", "MergeSubjects",
+					"lifting", "DecideCase", "ReviewCase", "MergeSubjects",
 					"MoveEncounter", "UpdateEncounterGalleries"),
 			     w->person, weigh_take_entry);
 	if (!error && !w->protection->is_over)
