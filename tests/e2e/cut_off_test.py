@@ -145,6 +145,10 @@ class CutOff(Lasting):
         done = wait_for(lambda: (done := far.ask("outage", "passes")) and "REVOKED" in done.stdout and done, "the revocation list")
         self.assertEqual([line.split("\t")[2::3] for line in done.stdout.splitlines()], [["REFERRED", "ada"], ["ERASED", "-"], ["REVOKED", "fay"]])
         self.assertIn("3 of 5 passes", done.stderr)
+        undone = near.desk.does("Case.UndoCamera", endpoint="biomatch://example/test/admin/1", since={"seconds": 1}, officer="o", rank=1)
+        level(near, far)
+        self.assertEqual((undone.suspicions, len(far.desk.does("Case.ListReferrals").referrals)), (3, 0))
+        self.assertEqual(gate(far, "fay"), "MATCH")
         self.assertEqual(*digests(near, far)[1])
 
     def test_a_counter_sends_its_arrival_later(self) -> None:

@@ -7,10 +7,12 @@ import unittest
 
 import grpc
 
+from casework import SAME, Officer
 from country import Country
 from harness import BUILD, run, wait_for
 from messages import common, enrolment, matching
-from served import ENROLMENT, MATCHING, PEOPLE, POLICY, Served, dg2, picture, retaken, tlv
+from served import ENROLMENT, MATCHING, PEOPLE, POLICY, Served, dg2, picture, png, retaken, tlv
+from shots import decoded, encoded
 
 CREATED = enrolment.ENROL_OUTCOME_CREATED
 
@@ -33,6 +35,8 @@ class PassportTest(Served):
     target_fmr: 0.001
     attempts: {limit: 2, window: 1h}
     priority: lane
+  - {name: arrival, legal_basis: test, classes: [lane], operations: [verify_document, enrol, cases], galleries: [people], target_fmr: 0.001,
+     keep_image: true, cases: {open: [dead_end], keep: 1h}}
 """
 
     def configuration(self, more=""):
@@ -58,6 +62,15 @@ class PassportTest(Served):
         self.assertEqual(answer.document.finding, getattr(matching, "DOCUMENT_FINDING_" + finding))
         self.assertGreater(answer.receipt.sequence, 0)
         return answer
+
+    def test_an_officer_admits_the_holder_of_a_faceless_chip(self):
+        chip = dg2(encoded(decoded(png(200, 200))))
+        forged, genuine = (self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="arrival", subject_id="ada", reference=picture(self.ada[0]), document={"dg2": chip, "sod": self.country.sign(signed)}),
+            enrolment.EnrolResponse) for signed in (dg2(self.ada[1]), chip))
+        self.assertEqual((forged.case_id, genuine.reason), ("", common.REASON_NO_FACE))
+        Officer(self.lane, "Chan", 1, "arrival").settle(genuine.case_id, SAME)
+        self.assertEqual(self.lane.verify("ada", picture(self.ada[1])).decision, common.DECISION_MATCH)
 
     def test_two_verdicts(self):
         for block in (False, True):

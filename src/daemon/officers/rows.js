@@ -97,7 +97,7 @@ function stateText(found) {
     return t(opinions.length > 1 ? 'officers differ' : 'needs a second officer');
   if (state === OPEN)
     return t(found.state === EXPIRED ? 'expired, can still be decided' : 'waiting');
-  return t(state === EXPIRED ? 'expired' : 'closed: the person has passed');
+  return t(state === EXPIRED ? 'expired' : 'closed without a verdict');
 }
 
 /** @type {(found: Case) => Child} */

@@ -78,8 +78,8 @@ export const TEXTS = {
   'Your time with this case is over, and others can claim it.': ['你處理此個案的時限已過，其他人員可以接辦。', '您处理此个案的时限已过，其他人员可以接办。'],
 
   'Another officer has this case.': ['另一名人員已接辦此個案。', '另一名人员已接办此个案。'],
-  'This case is closed: it has been decided, or the person has passed since.':
-    ['此個案已結束：已有裁定，或當事人其後已通過核實。', '此个案已结束：已有裁定，或当事人此后已通过核验。'],
+  'This case is closed: it has been decided, or needs no finding any more.':
+    ['此個案已結束：已有裁定，或已無須裁定。', '此个案已结束：已有裁定，或已无须裁定。'],
   'The time to decide this case is over.': ['此個案的裁定時限已過。', '此个案的裁定时限已过。'],
   'This case has been erased.': ['此個案已被刪除。', '此个案已被删除。'],
   'This case needs an officer of a higher rank.': ['此個案須由較高職級的人員處理。', '此个案须由更高职级的人员处理。'],
@@ -114,7 +114,7 @@ export const TEXTS = {
   waiting: ['待處理', '待处理'],
   'officers differ': ['裁定不一致', '裁定不一致'],
   'needs a second officer': ['須由第二名人員裁定', '须由第二名人员裁定'],
-  'closed: the person has passed': ['已結束：當事人已通過核實', '已结束：当事人已通过核验'],
+  'closed without a verdict': ['已結束，未作裁定', '已结束，未作裁定'],
   'Take over': ['接手', '接手'],
   '{0} is working on this case, and will lose it.': ['{0} 正在處理此個案，接手後將改由你處理。', '{0} 正在处理此个案，接手后将改由您处理。'],
   'This case is no longer yours.': ['此個案已不再由你處理。', '此个案已不再由您处理。'],

@@ -7,7 +7,7 @@ import { element } from './view.js';
 const REFUSALS = {
   CASE_CLAIMED: 'Another officer has this case.',
   CASE_NOT_CLAIMED: 'This case is no longer yours.',
-  CASE_DECIDED: 'This case is closed: it has been decided, or the person has passed since.',
+  CASE_DECIDED: 'This case is closed: it has been decided, or needs no finding any more.',
   CASE_EXPIRED: 'The time to decide this case is over.',
   CASE_UNKNOWN: 'This case has been erased.',
   CASE_RANK: 'This case needs an officer of a higher rank.',

@@ -2,7 +2,7 @@
  * Decisions about faces: Verify, Compare, VerifyDocument and Identify.
  *
  * Page: docs/integrate.md
- * Tests: loopback/service_test e2e/service_test e2e/naming_test e2e/fresh_test
+ * Tests: loopback/service_test e2e/service_test e2e/naming_test e2e/fresh_test e2e/retries_test
  */
 #include "camera_faults.h"
 #include "dead_ends.h"
