@@ -147,7 +147,8 @@ class Retakes(Refusals):
         self.assertEqual(self.asks(case), "EXPIRED", "the next traveller is in the gate")
 
     def test_the_bound_keeps_the_attack_and_the_latest_face(self) -> None:
-        case, = {self.tries(probe) for probe in (DARK, ATTACK, *[self.stranger, self.third] * 4, picture(GWEN), *(picture(retaken(DARK.image.data)) for _ in range(8)))}
+        dark = [picture(retaken(DARK.image.data)) for _ in range(8)]
+        case, = {self.tries(probe) for probe in (DARK, ATTACK, *[self.stranger, self.third] * 4, picture(GWEN), *dark)}
         self.assertEqual([one.number for one in self.chan.ask("NextCase").claimed.captures], [19, 11, 10, 9, 8, 7, 6, 2])
         self.assertTrue((self.shown(case), self.shown(case, 2)) == (GWEN, FAY))
         self.refused(UNKNOWN, "IMAGE_NOT_KEPT", "", self.shown, case, 18)

@@ -5,9 +5,7 @@ import time
 import unittest
 from typing import Any
 
-from casework import FAY
 from harness import wait_for
-from messages import common
 from refusals import Refusals, caught, word
 from served import Client
 

@@ -7,6 +7,7 @@
 #include "offer.h"
 #include "service/core/ending.h"
 #include "service/core/timers.h"
+#include "service/decide/dead_ends.h"
 
 #define WAITS_TICK_MS    100
 #define WAITS_DEFAULT_MS 20000
@@ -104,6 +105,7 @@ static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *
 
 	wait->response.finding = message->finding;
 	wait->lets_pass = message->finding == FINDING(SAME) && !message->write_not_kept &&
+			  !dead_ends_only_clears(message) &&
 			  (case_is_of_gate(message) || message->is_application);
 	call->outcome.is_unlogged = false;
 	call->outcome.verdict = case_finding_name(message->finding);

@@ -76,7 +76,7 @@ bool repeats_is_known(const struct service_call *call)
 				       clock_monotonic_ns()));
 }
 
-void repeats_note(const struct service_call *call)
+void repeats_note_suspicion(const struct service_call *call)
 {
 	const uint8_t *request = call->attempts.request;
 	const int64_t now_ns = clock_monotonic_ns();

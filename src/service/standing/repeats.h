@@ -15,6 +15,6 @@ int repeats_digest(struct service_call *call) BM_MUST_CHECK;
 /* Returns whether the same request has been held against its subject before. */
 bool repeats_is_known(const struct service_call *call);
 /* Tells all nodes that this request has raised its suspicion. */
-void repeats_note(const struct service_call *call);
+void repeats_note_suspicion(const struct service_call *call);
 
 #endif

@@ -146,5 +146,5 @@ void standing_keep_late(struct service_call *call, int error)
 	db_abort(&txn);
 	if (is_new)
 		unshared_submit(call, &suspicion);
-	repeats_note(call);
+	repeats_note_suspicion(call);
 }
