@@ -8,7 +8,7 @@ import numpy as np
 
 from casework import FAY, Officer
 from drawn import DIM, Seal, unit
-from messages import admin, analysis, cases, common, enrolment, matching
+from messages import admin, analysis, cases, common, enrolment, matching, officers
 from served import POLICY, Client, Served, retaken, told
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane, admin], galleries: ['*'], priority: lane, %s}\n"
@@ -31,7 +31,7 @@ GALLERIES = """galleries:
   others: {standing: passports, faces_differ: refer, target_fmr: 0.0001, retention: 10d}
   apart: {standing: cards, faces_differ: refer}
 """
-SERVICES = {"Admin": admin, "Analysis": analysis, "Case": cases, "Enrolment": enrolment, "Matching": matching}
+SERVICES = {"Admin": admin, "Analysis": analysis, "Case": cases, "Enrolment": enrolment, "Matching": matching, "Officer": officers}
 
 
 def caught():

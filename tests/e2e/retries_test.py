@@ -50,9 +50,9 @@ class Retries(Refusals):
         self.verify("NO_MATCH", last)
         self.assertEqual([self.verify("ATTEMPTS_EXCEEDED", unseen) for _ in range(2)], [case] * 2)
         self.assertEqual(len(self.senior("ClaimCase", case).claimed.captures), 4)
-        self.assertEqual(self.verify("NO_MATCH", last), case)
+        self.assertEqual(self.verify("EARLIER_FINDING", last), case)
         self.restart()
-        self.assertEqual(self.verify("NO_MATCH", last), case)
+        self.assertEqual(self.verify("EARLIER_FINDING", last), case)
         self.senior("DecideCase", case, finding=SAME)
         # A request that was never compared has not paid for a comparison.
         for probe in last, unseen, self.stranger, self.stranger:

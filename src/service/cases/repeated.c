@@ -6,10 +6,12 @@
 
 #include "base/clock.h"
 #include "service/standing/attempts.h"
-#include "service/standing/repeats.h"
+#include "service/standing/same_request.h"
 
 #define REPEATED_TAG_LEN sizeof(uint64_t)
 #define REPEATED_TAGS    8
+/* A bit of a tag: the call has used an attempt. A call without it pays for no later one. */
+#define REPEATED_COUNTED UINT64_C(1)
 
 static uint64_t repeated_mix(uint64_t sum, uint64_t more)
 {
@@ -27,14 +29,16 @@ static uint64_t repeated_mix(uint64_t sum, uint64_t more)
  */
 static uint64_t repeated_tag(const struct service_call *call, const Biomatch__V1__Case *now)
 {
-	uint64_t sum = repeated_mix(bytes_get_be64(call->attempts.request), attempts_stay(call));
+	uint64_t sum = bytes_get_be64(call->attempts.request);
 
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next)
 		sum = repeated_mix(sum, (uint64_t)probe->finding);
 	for (size_t i = 0; i < now->n_candidates; i++)
 		sum = repeated_mix(sum,
 				   bytes_checksum(now->candidates[i], strlen(now->candidates[i])));
-	return call->rpc->operation == POLICY_VERIFY ? sum : repeated_mix(sum, now->reason);
+	if (call->rpc->operation != POLICY_VERIFY)
+		sum = repeated_mix(sum, now->reason);
+	return attempts_stay(call) ? sum | REPEATED_COUNTED : sum & ~REPEATED_COUNTED;
 }
 
 int repeated_describe(struct service_call *call, Biomatch__V1__Case *now)
@@ -44,7 +48,7 @@ int repeated_describe(struct service_call *call, Biomatch__V1__Case *now)
 	if (!call->request.probes)
 		return 0;
 	now->requests = (ProtobufCBinaryData){REPEATED_TAG_LEN, call_alloc(call, REPEATED_TAG_LEN)};
-	error = now->requests.data ? repeats_digest(call) : BM_ENOMEM;
+	error = now->requests.data ? same_request_digest(call) : BM_ENOMEM;
 	if (error)
 		return error;
 	bytes_put_be64(now->requests.data, repeated_tag(call, now));
@@ -73,7 +77,10 @@ static bool repeated_is_shown(const void *tag, const Biomatch__V1__Case *message
 {
 	for (size_t at = 0; at + REPEATED_TAG_LEN <= message->requests.len;
 	     at += REPEATED_TAG_LEN) {
-		if (!memcmp(message->requests.data + at, tag, REPEATED_TAG_LEN))
+		const uint64_t shown = bytes_get_be64(message->requests.data + at),
+			       own = bytes_get_be64(tag);
+
+		if (shown == own || shown == (own | REPEATED_COUNTED))
 			return true;
 	}
 	return false;

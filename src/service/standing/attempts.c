@@ -7,7 +7,7 @@
 #include "face_counts.h"
 #include "policy/galleries.h"
 #include "policy/step/step.h"
-#include "repeats.h"
+#include "same_request.h"
 
 /* How long the shared log tells other nodes to forget the faces at an endpoint. */
 #define ATTEMPTS_FORGET_MS 10000
@@ -76,7 +76,7 @@ static int attempt_take(struct service_call *call, struct attempt_key key)
 		return BM_EINVAL;
 	taken = &attempts->list[attempts->n];
 	taken->is_of_standing = !*key.purpose;
-	error = attempt_name(call, key, taken->name) ?: repeats_digest(call);
+	error = attempt_name(call, key, taken->name) ?: same_request_digest(call);
 	if (error)
 		return error;
 	for (size_t i = 0; i < KEYS_PSEUDONYM_LEN; i++)
@@ -171,8 +171,8 @@ int attempts_take_face(struct service_call *call, const struct probe *capture)
 	int error;
 
 	if (attempts->is_counted || (!compares && !tries_liveness))
-		return capture->is_clear_attack ? repeats_digest(call) : 0;
-	error = repeats_digest(call) ?: attempt_of_face(call, capture, &attempt);
+		return capture->is_clear_attack ? same_request_digest(call) : 0;
+	error = same_request_digest(call) ?: attempt_of_face(call, capture, &attempt);
 	if (error || !attempt.face.embedding)
 		return error;
 	error = face_counts_take(call->service->face_counts, &attempt, clock_monotonic_ns(),
@@ -374,7 +374,7 @@ void attempts_settle(struct service_call *call)
 	for (size_t i = 0; i < call->attempts.n; i++)
 		attempt_settle(call->service, &call->attempts.list[i]);
 	if (call->attempts.n && attempt_is_last(call) && !call->job.repeated &&
-	    !repeats_is_known(call))
+	    !same_request_is_known(call))
 		attempt_use_up(call, call->attempts.list);
 	if (call->attempts.face && call->attempts.face_returns)
 		face_counts_return(call->service->face_counts, call->attempts.face);

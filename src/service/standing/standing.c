@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "history.h"
 #include "policy/galleries.h"
-#include "repeats.h"
+#include "same_request.h"
 #include "unshared.h"
 
 int standing_check(struct service_call *call, struct db_txn *txn, const char *gallery,
@@ -48,7 +48,7 @@ int standing_suspect(struct service_call *call, struct db_txn *txn, const char *
 	int64_t until_ms;
 
 	referral.reason = standing_suspicion(call);
-	if (!referral.reason || repeats_is_known(call))
+	if (!referral.reason || same_request_is_known(call))
 		return 0;
 	referral.gallery = (char *)(uintptr_t)call->request.galleries[0];
 	referral.subject_id = (char *)(uintptr_t)attempts_sole_subject(call);
@@ -85,7 +85,7 @@ static Biomatch__V1__Reason standing_reason_at_end(const struct service_call *ca
 {
 	const Biomatch__V1__Reason reason = standing_suspicion(call);
 
-	if (reason && repeats_is_known(call))
+	if (reason && same_request_is_known(call))
 		return BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
 	return !error || error == BM_EATTACK ||
 			       reason == BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK
@@ -146,5 +146,5 @@ void standing_keep_late(struct service_call *call, int error)
 	db_abort(&txn);
 	if (is_new)
 		unshared_submit(call, &suspicion);
-	repeats_note_suspicion(call);
+	same_request_note(call);
 }

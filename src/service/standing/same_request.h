@@ -5,16 +5,16 @@
  * Two requests are the same if endpoint, method and every field but request_id are. So a repeat
  * can tell its sender nothing new.
  */
-#ifndef SERVICE_STANDING_REPEATS_H
-#define SERVICE_STANDING_REPEATS_H
+#ifndef SERVICE_STANDING_SAME_REQUEST_H
+#define SERVICE_STANDING_SAME_REQUEST_H
 
 #include "service/core/call.h"
 
 /* Sets call->attempts.request, if that is NULL. The digest has KEYS_PSEUDONYM_LEN bytes. */
-int repeats_digest(struct service_call *call) BM_MUST_CHECK;
+int same_request_digest(struct service_call *call) BM_MUST_CHECK;
 /* Returns whether the same request has been held against its subject before. */
-bool repeats_is_known(const struct service_call *call);
+bool same_request_is_known(const struct service_call *call);
 /* Tells all nodes that this request has raised its suspicion. */
-void repeats_note_suspicion(const struct service_call *call);
+void same_request_note(const struct service_call *call);
 
 #endif

@@ -1,4 +1,4 @@
-#include "repeats.h"
+#include "same_request.h"
 
 #include <openssl/evp.h>
 
@@ -7,24 +7,25 @@
 #include "base/crypto.h"
 
 /* How long a request that has raised a suspicion is remembered. */
-#define REPEATS_SUSPICION_MS (INT64_C(30) * 60 * 1000)
+#define SAME_REQUEST_SUSPICION_MS (INT64_C(30) * 60 * 1000)
 
-struct repeats_hash {
+struct same_request_hash {
 	ProtobufCBuffer buffer;
 	EVP_MD_CTX *context;
 	bool is_ok;
 };
 
-static void repeats_append(ProtobufCBuffer *buffer, size_t len, const uint8_t *data)
+static void same_request_append(ProtobufCBuffer *buffer, size_t len, const uint8_t *data)
 {
-	struct repeats_hash *hash = (struct repeats_hash *)buffer;
+	struct same_request_hash *hash = (struct same_request_hash *)buffer;
 
 	hash->is_ok = hash->is_ok && EVP_DigestUpdate(hash->context, data, len);
 }
 
-static int repeats_hash_message(const ProtobufCMessage *message, uint8_t out[AUDIT_HASH_LEN])
+static int same_request_hash_message(const ProtobufCMessage *message, uint8_t out[AUDIT_HASH_LEN])
 {
-	struct repeats_hash hash = {.buffer = {repeats_append}, .context = EVP_MD_CTX_new()};
+	struct same_request_hash hash = {.buffer = {same_request_append},
+					 .context = EVP_MD_CTX_new()};
 
 	hash.is_ok = hash.context && EVP_DigestInit_ex(hash.context, crypto_sha256(), NULL);
 	protobuf_c_message_pack_to_buffer(message, &hash.buffer);
@@ -33,7 +34,7 @@ static int repeats_hash_message(const ProtobufCMessage *message, uint8_t out[AUD
 	return hash.is_ok ? 0 : BM_ENOMEM;
 }
 
-static int repeats_hash_request(struct service_call *call, uint8_t out[AUDIT_HASH_LEN])
+static int same_request_hash_fields(struct service_call *call, uint8_t out[AUDIT_HASH_LEN])
 {
 	const size_t size = call->request.message->descriptor->sizeof_message;
 	ProtobufCMessage *copy = call_alloc(call, size);
@@ -44,10 +45,10 @@ static int repeats_hash_request(struct service_call *call, uint8_t out[AUDIT_HAS
 	id = call_field(memcpy(copy, call->request.message, size), "request_id");
 	if (id)
 		*id = "";
-	return repeats_hash_message(copy, out);
+	return same_request_hash_message(copy, out);
 }
 
-int repeats_digest(struct service_call *call)
+int same_request_digest(struct service_call *call)
 {
 	uint8_t hash[AUDIT_HASH_LEN] = {0}, *digest;
 	const struct bytes parts[] = {bytes_of_text(call->client.uri),
@@ -58,7 +59,7 @@ int repeats_digest(struct service_call *call)
 	if (call->attempts.request)
 		return 0;
 	digest = call_alloc(call, KEYS_PSEUDONYM_LEN);
-	error = digest ? repeats_hash_request(call, hash) : BM_ENOMEM;
+	error = digest ? same_request_hash_fields(call, hash) : BM_ENOMEM;
 	if (!error)
 		error = keys_pseudonym(call->service->options.keys, KEYS_REQUEST, parts, 3, digest);
 	if (!error)
@@ -66,7 +67,7 @@ int repeats_digest(struct service_call *call)
 	return error;
 }
 
-bool repeats_is_known(const struct service_call *call)
+bool same_request_is_known(const struct service_call *call)
 {
 	const struct attempts *attempts = &call->attempts;
 
@@ -76,7 +77,7 @@ bool repeats_is_known(const struct service_call *call)
 				       clock_monotonic_ns()));
 }
 
-void repeats_note_suspicion(const struct service_call *call)
+void same_request_note(const struct service_call *call)
 {
 	const uint8_t *request = call->attempts.request;
 	const int64_t now_ns = clock_monotonic_ns();
@@ -84,7 +85,7 @@ void repeats_note_suspicion(const struct service_call *call)
 	if (!request)
 		return;
 	attempt_counts_set_shared(call->service->attempts, request, 1,
-				  now_ns + REPEATS_SUSPICION_MS * CLOCK_NS_PER_MS, now_ns);
+				  now_ns + SAME_REQUEST_SUSPICION_MS * CLOCK_NS_PER_MS, now_ns);
 	writer_share_attempt(call->service->options.writer, request,
-			     clock_wall_ms() + REPEATS_SUSPICION_MS, false);
+			     clock_wall_ms() + SAME_REQUEST_SUSPICION_MS, false);
 }
