@@ -1190,6 +1190,8 @@ export type GetSubjectResponse = Answer<{
   get legal_hold(): boolean; set legal_hold(value: any);
   /** True if the references in use show different people. */
   get faces_differ(): boolean; set faces_differ(value: any);
+  /** The person's other ids, which officers have linked with the finding NEW_DOCUMENT. */
+  get linked_ids(): List<string>; set linked_ids(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;

@@ -3559,6 +3559,8 @@ export interface GetSubjectResponse {
   legal_hold: boolean;
   /** True if the references in use show different people. */
   faces_differ: boolean;
+  /** The person's other ids, which officers have linked with the finding NEW_DOCUMENT. */
+  linked_ids: string[];
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

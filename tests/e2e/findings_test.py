@@ -72,7 +72,7 @@ class FindingsTest(Refusals):
         self.verify("MATCH", self.holder)
         self.assertEqual(self.review(case, "NEW_DOCUMENT", "Lam"), "DONE")
         self.verify("MATCH", self.holder, subject_id="new")
-        self.assertEqual(self.senior("GetCase", case).found.linked_ids, ["id"])
+        self.assertEqual(self.call("GetSubject", "registrar", subject_id="new").linked_ids, ["id"])
         self.call("UpdateEncounter", "brief", encounter={"encounter_id": self.encounters()[0]}, reference=self.shot(self.holder))
         wait_for(lambda: not self.encounters(), "the old document's record to expire")
         self.assertEqual(self.senior("GetCase", case).found.linked_ids, ["id"])

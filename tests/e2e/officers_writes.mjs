@@ -125,6 +125,9 @@ async function swappedPassport() {
   await fits(ho, 'swapped');
   await decide('s', 'same person');
   assert.equal(await want('cross', 'renewed', 'gwen'), '');
+  await seek('people', 'renewed', '#person-id');
+  await says(ho, 'records', 'The holder passes.');
+  await says(ho, 'records', 'Other document: gwen');
 }
 
 // Ho first presses the wrong key, and withdraws that finding.
@@ -135,9 +138,8 @@ async function wrongPicture() {
   await says(ho, 'brought', 'In the document');
   await fits(ho, 'wrong-picture');
   await decide('d', 'The request is dropped');
-  await ho.click('#tab-referrals');
+  await seek('referrals', 'typo');
   await says(ho, 'cases', 'the face that Ho has refused cannot be stored');
-  await says(ho, 'cases', 'The holder passes.');
   await fits(ho, 'scopes');
   await openCase(first, '“Undecided” withdraws it.', 3);
   await press(ho, 'u');

@@ -29,6 +29,11 @@ static void subject_print(const ProtobufCMessage *reply)
 	}
 	table_print(table);
 	table_free(table);
+	for (size_t i = 0; i < r->n_linked_ids; i++) {
+		char id[TEXT_ID_LEN];
+
+		print_fact("linked id", "%s", text_id(r->linked_ids[i], id));
+	}
 	if (r->legal_hold)
 		print_fact("legal hold", "stands: nothing of the subject is erased");
 	if (r->faces_differ)

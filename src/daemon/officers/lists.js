@@ -60,14 +60,14 @@ async function historyPage(pageToken) {
 /** @type {(pageToken: string) => Promise<Page>} */
 async function referralPage(pageToken) {
   const { referrals = [], nextPageToken } = sought ? { referrals: await seekEverywhere(referralsOf), nextPageToken: '' }
-    : await ask(desk.casework, 'ListReferrals', { pageToken, allScopes: true });
+    : await ask(desk.casework, 'ListReferrals', { pageToken });
   return { table: referrals[0] && referralTable(referrals), next: nextPageToken };
 }
 
 const LISTS = /** @type {const} */ ({
   queue: { fetchPage: queuePage, title: 'Open cases', none: 'No case waits for an officer.' },
   history: { fetchPage: historyPage, title: 'Decided cases', none: 'No case was found.' },
-  referrals: { fetchPage: referralPage, title: 'Referrals', none: 'No referral was found.' },
+  referrals: { fetchPage: referralPage, title: 'Referred at every gate', none: 'No referral was found.' },
 });
 
 /** @type {(page: Page) => void} The focus stays with its case. */
@@ -159,6 +159,7 @@ export function openList(name, isReturn, id = '') {
   offerFilter('sites', [desk.site]);
   offerFilter('openedFor', []);
   $('next').hidden = $('list-keys').hidden = name !== 'queue';
+  $('barred').hidden = name !== 'referrals';
   $('seek').hidden = name === 'queue';
   $('pager').hidden = true;
   input('sought').value = sought = isReturn ? sought : id;

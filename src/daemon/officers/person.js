@@ -79,6 +79,7 @@ async function record(asked) {
     return undefined;
   return element('article', 'card', recordHead(subject, Boolean(found)), ...found?.legalHold ? await holdLines(subject) : [],
     ...referrals.map((one) => warning(referralText(one), liftButton(one))),
+    ...(found?.linkedIds ?? []).map((id) => element('p', 'stage', t('{0}: {1}', t('Other document'), id))),
     found?.facesDiffer ? warning(t('The pictures of this record show different people.')) : '',
     element('h3', '', t('Encounters ({0})', encounters.length)),
     element('ul', 'encounters', ...encounters.map((one) => encounterCard(subject, one, encounters.length === 1))),

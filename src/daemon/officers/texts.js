@@ -150,6 +150,9 @@ export const TEXTS = {
   'A review needs a note that says why.': ['覆核須在備註中說明理由。', '复核须在备注中说明理由。'],
   '{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.':
     ['{0} 在原有裁定後已獲登記。請登記主任合併或刪除：{1}。', '{0} 在原有裁定后已登记。请登记员合并或删除：{1}。'],
+  'Referred at every gate': ['在所有通道均須轉交人員處理', '在所有通道均须转交人工处理'],
+  'To see whether an id is barred, reserved or stopped in another way, search for it.':
+    ['如要查看某編號是否被禁用、保留或受其他限制，請搜尋該編號。', '如需查看某编号是否被禁用、保留或受其他限制，请搜索该编号。'],
   'Referred at every gate until {0}. Finding of {1}: {2}.':
     ['在所有通道均須轉交人員處理，直至 {0}。{1} 的裁定：{2}。', '在所有通道均须转交人工处理，直至 {0}。{1} 的裁定：{2}。'],
   'No referral was found.': ['找不到轉交紀錄。', '未找到转交记录。'],

@@ -112,31 +112,10 @@ static int case_show_referral(struct service_call *call, struct db_txn *txn,
 		message);
 }
 
-static int case_show_links(struct service_call *call, struct db_txn *txn,
-			   Biomatch__V1__Case *message)
-{
-	struct linked_id *all;
-	size_t n = 0;
-	const int error = links_read(call, txn, message->gallery, message->subject_id, &all);
-
-	if (error || !all)
-		return error;
-	for (const struct linked_id *one = all; one; one = one->next)
-		n++;
-	message->n_linked_ids = 0;
-	message->linked_ids = call_alloc(call, n * sizeof(*message->linked_ids));
-	for (; message->linked_ids && all; all = all->next) {
-		if (policy_has_gallery(call->purpose, all->id.gallery))
-			message->linked_ids[message->n_linked_ids++] =
-				(char *)(uintptr_t)all->id.subject;
-	}
-	return message->linked_ids ? 0 : BM_ENOMEM;
-}
-
 int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
 {
 	struct case_question *question = call_alloc(call, sizeof(*question));
-	const int error = question ? case_examine(call->service, txn, message) : BM_ENOMEM;
+	int error = question ? case_examine(call->service, txn, message) : BM_ENOMEM;
 
 	if (error)
 		return error;
@@ -154,7 +133,10 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	for (size_t i = 0; !call->purpose->raw_scores && i < message->n_captures; i++)
 		message->captures[i]->raw = NULL;
 	message->state = case_state(message, clock_wall_ms());
-	return case_show_links(call, txn, message) ?: holder_present(call, txn, message) ?: case_show_referral(call, txn, message);
+	error = links_list(call, txn, message->gallery, message->subject_id, &message->linked_ids,
+			   &message->n_linked_ids)
+			?: holder_present(call, txn, message);
+	return error ?: case_show_referral(call, txn, message);
 }
 
 /* The answer that is kept for the request id is erased with each person whom it names. */
@@ -162,8 +144,8 @@ static int case_own_reply(struct service_call *call, struct db_txn *txn,
 			  const Biomatch__V1__Case *message)
 {
 	const struct gallery_store *store = call->service->options.store;
-	struct requests_owner *owners =
-		call_alloc(call, (1 + message->n_candidates) * sizeof(*owners));
+	struct requests_owner *owners = call_alloc(
+		call, (1 + message->n_candidates + message->n_linked_ids) * sizeof(*owners));
 	size_t n = 1;
 	int error = owners ? gallery_owner(store, txn, message->gallery, message->subject_id,
 					   owners->key)
@@ -173,6 +155,11 @@ static int case_own_reply(struct service_call *call, struct db_txn *txn,
 		/* After a merge the subject may be a candidate, too. An owner is listed once. */
 		if (strcmp(message->candidates[i], message->subject_id) != 0)
 			error = gallery_owner(store, txn, message->gallery, message->candidates[i],
+					      owners[n++].key);
+	}
+	for (size_t i = 0; !error && i < message->n_linked_ids && n < REQUESTS_MAX_OWNERS; i++) {
+		if (!case_lists(message->candidates, message->n_candidates, message->linked_ids[i]))
+			error = gallery_owner(store, txn, message->gallery, message->linked_ids[i],
 					      owners[n++].key);
 	}
 	call->job.owners = owners;
@@ -187,8 +174,8 @@ int case_store(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case
 	message->state = case_state(message, clock_wall_ms());
 	error = case_write(call->service, txn, &call->arena, message);
 	if (!error)
-		error = case_own_reply(call, txn, message);
-	return error ? error : case_present(call, txn, message);
+		error = case_present(call, txn, message);
+	return error ? error : case_own_reply(call, txn, message);
 }
 
 Biomatch__V1__CaseOpinion *case_new_opinion(struct service_call *call)

@@ -6,6 +6,7 @@
 #include "service/core/times.h"
 #include "service/decide/match.h"
 #include "service/standing/erasure.h"
+#include "service/standing/links.h"
 
 int subject_check(struct service_call *call, const char *purpose, const char *gallery,
 		  const char *subject)
@@ -120,6 +121,19 @@ static int subject_faces_differ(struct service_call *call, protobuf_c_boolean *o
 	return error;
 }
 
+static int subject_list_links(struct service_call *call, Biomatch__V1__GetSubjectResponse *out)
+{
+	struct db_txn txn;
+	int error = db_begin_read(call->service->options.db, &txn);
+
+	if (error)
+		return error;
+	error = links_list(call, &txn, call->request.galleries[0], call->request.subject,
+			   &out->linked_ids, &out->n_linked_ids);
+	db_abort(&txn);
+	return error;
+}
+
 static int get_subject(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__GetSubjectRequest *request = (const void *)call->request.message;
@@ -134,6 +148,8 @@ static int get_subject(struct service_call *call, struct outcome *outcome)
 	error = subject_load(call, request->gallery, request->subject_id, &gallery, &subject);
 	if (!error && subject.n > 1)
 		error = subject_faces_differ(call, &out->faces_differ);
+	if (!error)
+		error = subject_list_links(call, out);
 	if (error)
 		return error;
 	out->subject_id = request->subject_id;

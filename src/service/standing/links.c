@@ -92,6 +92,26 @@ int links_read(struct service_call *call, struct db_txn *txn, const char *galler
 	return error;
 }
 
+int links_list(struct service_call *call, struct db_txn *txn, const char *gallery,
+	       const char *subject, char ***out, size_t *n)
+{
+	struct linked_id *all;
+	size_t room = 0;
+	const int error = links_read(call, txn, gallery, subject, &all);
+
+	*n = 0;
+	if (error || !all)
+		return error;
+	for (const struct linked_id *one = all; one; one = one->next)
+		room++;
+	*out = call_alloc(call, room * sizeof(**out));
+	for (; *out && all; all = all->next) {
+		if (policy_has_gallery(call->purpose, all->id.gallery))
+			(*out)[(*n)++] = (char *)(uintptr_t)all->id.subject;
+	}
+	return *out ? 0 : BM_ENOMEM;
+}
+
 bool links_next_sharing(struct service_call *call, struct db_txn *txn, struct gallery_target own,
 			struct linked_id **linked, size_t *at, struct gallery_target *out,
 			int *error)

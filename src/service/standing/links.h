@@ -21,6 +21,9 @@ struct linked_id {
 /* Reads the person's other ids. Nothing is decrypted if there are none. */
 int links_read(struct service_call *call, struct db_txn *txn, const char *gallery,
 	       const char *subject, struct linked_id **out) BM_MUST_CHECK;
+/* The same for an answer. It leaves out the links in galleries that the purpose may not use. */
+int links_list(struct service_call *call, struct db_txn *txn, const char *gallery,
+	       const char *subject, char ***out, size_t *n) BM_MUST_CHECK;
 bool links_have(const struct linked_id *list, const char *subject);
 /* As ids_next_sharing, but continues with the linked ids. *linked begins as NULL. */
 bool links_next_sharing(struct service_call *call, struct db_txn *txn, struct gallery_target own,

@@ -452,6 +452,7 @@ class GetSubjectResponse(_protobuf.Message, _checks.Base):
     ENCOUNTERS_FIELD_NUMBER: _t.ClassVar[int]
     LEGAL_HOLD_FIELD_NUMBER: _t.ClassVar[int]
     FACES_DIFFER_FIELD_NUMBER: _t.ClassVar[int]
+    LINKED_IDS_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     subject_id: str
     """The subject."""
@@ -463,6 +464,9 @@ class GetSubjectResponse(_protobuf.Message, _checks.Base):
     faces_differ: bool
     """True if the references in use show different people."""
     @property
+    def linked_ids(self) -> _protobuf.Scalars[str]:
+        """The person's other ids, which officers have linked with the finding NEW_DOCUMENT."""
+    @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
     def __init__(
@@ -472,10 +476,11 @@ class GetSubjectResponse(_protobuf.Message, _checks.Base):
         encounters: _checks.Lenient[_t.Iterable[Encounter | _types.EncounterDict] | None] = ...,
         legal_hold: _checks.Lenient[bool | None] = ...,
         faces_differ: _checks.Lenient[bool | None] = ...,
+        linked_ids: _checks.Lenient[_t.Iterable[str] | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "encounters", "legal_hold", "faces_differ", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "encounters", "legal_hold", "faces_differ", "linked_ids", "receipt"]]) -> None: ...
 
 class GetImageRequest(_protobuf.Message, _checks.Base):
     """Asks for the stored picture of an encounter."""

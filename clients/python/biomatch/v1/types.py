@@ -1356,6 +1356,7 @@ GetSubjectResponseDict = _t.TypedDict("GetSubjectResponseDict", {
     "encounters": "_checks.Lenient[_t.Iterable[_enrolment_service.Encounter | EncounterDict] | None]",
     "legal_hold": "_checks.Lenient[bool | None]",
     "faces_differ": "_checks.Lenient[bool | None]",
+    "linked_ids": "_checks.Lenient[_t.Iterable[str] | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
