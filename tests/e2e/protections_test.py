@@ -72,12 +72,12 @@ class Protections(Restored):
         self.suspect("pardoned")
         self.backup()
 
+        self.decide(self.do("Enrol", "late", purpose="guard", reference=self.face, refuse_duplicates=True).case_id, "UNDECIDED")
         self.enrol("newcomer/1 unknown/1 " + " ".join("s%d/1" % n for n in range(10)))
         self.suspect("suspect")
         for subject in ("impostor", "newcomer", "lifted", "erased", "leaves"):
             self.decide(self.suspect(subject), "DIFFERENT")
         self.decide(duplicates[0], "SAME")
-        self.decide(self.do("Enrol", "late", purpose="guard", reference=self.face, refuse_duplicates=True).case_id, "UNDECIDED")
         self.do("MergeSubjects", "merged", target_subject_id="target")
         self.suspect("target")
         for subject in ("lifted", "pardoned"):
@@ -107,7 +107,7 @@ class Protections(Restored):
         self.assertEqual([self.verify(subject).reason for subject in ("impostor", "off", "updated", "back", "wanted")],
                          [common.REASON_EARLIER_FINDING, common.REASON_NO_REFERENCE, common.REASON_NO_REFERENCE, 0, 0])
 
-        self.assertEqual(self.do("Enrol", "late", purpose="guard", reference=self.stranger).reason, common.REASON_EARLIER_FINDING)
+        self.assertEqual(self.do("Enrol", "late", purpose="guard", reference=self.seal.probe(self.stranger)).reason, common.REASON_EARLIER_FINDING)
 
         self.lift("impostor")
         self.set_status("off", "ACTIVE")

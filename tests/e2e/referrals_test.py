@@ -4,6 +4,7 @@
 import unittest
 
 from casework import FAY, GWEN, Officer
+from harness import moved_clock
 from messages import common
 from refusals import GATE, PURPOSE, Refusals, word
 from served import picture
@@ -14,7 +15,8 @@ TWO = ("Chan", "Wong")
 
 class ReferralsTest(Refusals):
     policy = (Refusals.policy.replace("standing: passports", "standing: passports, findings_about: face")
-              + PURPOSE % ("seen", GATE % "refer_for: 1h, keep_image: true") + PURPOSE % ("strict", GATE % "refer_for: 1h, second_officer: [refer]"))
+              + PURPOSE % ("seen", GATE % "refer_for: 1h, keep_image: true") + PURPOSE % ("strict", GATE % "refer_for: 1h, second_officer: [refer]")
+              + PURPOSE % ("brief", GATE.replace("keep: 1h", "keep: 3m") % "refer_for: 1h"))
 
     def setUp(self) -> None:
         super().setUp()
@@ -82,14 +84,17 @@ class ReferralsTest(Refusals):
     def test_same_frees_nobody_else(self) -> None:
         """The look-alike matches the picture on file, but does not resemble the holder of today."""
         alike, holder = self.holder + self.stranger, self.holder - self.stranger
-        self.verify("PRESENTATION_ATTACK", ATTACK)
-        self.decide(self.verify("EARLIER_FINDING", alike), "DIFFERENT")
+        self.verify("PRESENTATION_ATTACK", ATTACK, at=self.office)
+        self.decide(self.verify("EARLIER_FINDING", alike, "brief"), "DIFFERENT")
+        # The referral outlasts the case's `keep`.
+        self.restart(environment=moved_clock("+4m"))
+        self.daemon.wait_until_idle("old_faces", "old_cases", "old_captures")
         for face in alike, self.third:
             self.decide(self.verify("EARLIER_FINDING", face), "SAME")
-            self.assertEqual(self.stops(), ["MATCHES", "FACE"])
+            self.assertEqual(self.stops(), ["MATCHES"])
         self.decide(self.verify("EARLIER_FINDING", holder), "SAME")
         self.decide(self.verify("EARLIER_FINDING", alike), "SAME")
-        self.enrol("FACES_DIFFER", alike)
+        self.enrol("EARLIER_FINDING", alike)
         for face, answer in (holder, "MATCH"), (alike, "EARLIER_FINDING"):
             self.verify(answer, face)
             self.assertEqual(bool(self.call("Identify", "counter", galleries=["people"], probe=self.shot(face)).reason), answer != "MATCH")

@@ -102,7 +102,7 @@ class Refusals(Served):
     def senior(self, method, case="", **more):
         return Officer(self.office, "Ho", 3).ask(method, case, **more)
 
-    def restart(self):
+    def restart(self, **options):
         self.daemon.stop()
-        self.daemon = self.start()
+        self.daemon = self.start(**options)
         self.lane, self.office = (Client(self, self.daemon.port, name) for name in ("lane", "admin"))

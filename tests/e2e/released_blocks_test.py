@@ -43,7 +43,7 @@ galleries:
     def test_a_store_and_a_dump(self) -> None:
         site = self.begin(Site(self, "site", build=FORMER))
         refused = settle(site, site.desk.enrol("fay", face("iris")).case_id, DIFFERENT)
-        settle(site, verify(site, "bea", "iris").attempt_case_id, DIFFERENT)
+        swapped = settle(site, verify(site, "bea", "iris").attempt_case_id, DIFFERENT)
         settle(site, site.desk.enrol("alias", face("hana")).case_id)
         site.desk.enrol("hana", face("june"))
         settle(site, site.desk.enrol("hana", face("hana")).case_id)
@@ -54,7 +54,7 @@ galleries:
             self.assertEqual([stops(site, one) for one in ("fay", "bea", "alias", "hana")], [[WRITES, FACE], [MATCHES, FACE], [ENROLMENT, WRITES], []])
             self.assertEqual({(one.case_id, one.endpoint, one.until.seconds) for one in referrals(site, "fay")},
                              {(refused.case_id, refused.endpoint, refused.opened_at.seconds + 86400)})
-            self.assertEqual(*[one.until for one in referrals(site, "bea")])
+            self.assertEqual(referrals(site, "bea")[1].until.seconds, swapped.opened_at.seconds + 3600)
             self.assertEqual((site.desk.enrol("fay", face("iris")).case_id, gate(site, "fay")), (refused.case_id, "MATCH"))
         site.serve(BUILD)
         check()
@@ -83,6 +83,7 @@ galleries:
         settle(old, old.desk.enrol("fay", face("fay")).case_id)
         old.desk.does("Enrolment.MergeSubjects", subject_id="fay", target_subject_id="faye")
         self.assertEqual((new.desk.enrol("faye", face("iris")).case_id, stops(new, "faye"), stops(new, "fay")), (waiting, [FACE], []))
+        self.assertEqual(referrals(new, "faye")[0].subject_id, "faye")
 
         old.serve(BUILD)
         old.daemon.wait_until_idle("case_conversion")

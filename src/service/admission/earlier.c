@@ -191,13 +191,16 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 	*out = NULL;
 	for (const struct block *b = target->blocks; !error && !*out && b; b = b->next) {
 		Biomatch__V1__Case *c = b->cause;
+		const bool is_at_gates = b->stops == STOPS(FACE_AT_GATES);
 		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
 
 		if (b->stops == STOPS(WRITES) || !c)
 			continue;
-		if ((any_picture || b->stops == STOPS(FACE_AT_GATES)) && !c->is_application)
-			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, c->case_id,
-						   write->probe, &likeness);
+		if ((any_picture || is_at_gates) && !c->is_application)
+			error = remembered_compare(call, txn,
+						   is_at_gates ? REFUSED_TEMPLATE_PREFIX
+							       : REMEMBERED_CASE_PREFIX,
+						   c->case_id, write->probe, &likeness);
 		if (likeness == REMEMBERED_SAME || case_same_digest(c->face, write->face))
 			*out = c;
 	}

@@ -393,9 +393,10 @@ int case_erase_images(const struct service *service, struct db_txn *txn, const c
 
 int case_erase(const struct service *service, struct db_txn *txn, const Biomatch__V1__Case *message)
 {
-	static const char *const prefixes[] = {
-		(PHOTO_PREFIX),       CASE_IMAGE_PREFIX, REMEMBERED_CASE_PREFIX,
-		BLOCKING_NOTE_PREFIX, CASE_PREFIX,       DECIDED_PREFIX};
+	static const char *const prefixes[] = {(PHOTO_PREFIX),          CASE_IMAGE_PREFIX,
+					       REMEMBERED_CASE_PREFIX,  BLOCKING_NOTE_PREFIX,
+					       REFUSED_TEMPLATE_PREFIX, CASE_PREFIX,
+					       DECIDED_PREFIX};
 	int error = case_leave_entry(service, txn, message, "retention");
 
 	for (size_t i = 0; !error && i < sizeof(prefixes) / sizeof(*prefixes); i++)

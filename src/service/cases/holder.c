@@ -1,8 +1,10 @@
 #include "holder.h"
 
+#include <stdio.h>
+
 #include "policy/galleries.h"
 #include "service/decide/naming.h"
-#include "service/standing/referrals.h"
+#include "service/standing/blocking.h"
 
 /* An officer cannot be asked to look at more refused faces. Further ones wait for the next SAME. */
 #define HOLDER_EARLIER_MAX 8
@@ -12,6 +14,26 @@ struct holder_refusals {
 	Biomatch__V1__Case *cases[HOLDER_EARLIER_MAX];
 	bool stop_holder;
 };
+
+int holder_keep_refused(struct service_call *call, struct db_txn *txn,
+			const Biomatch__V1__Case *decided)
+{
+	const Biomatch__V1__StandingReferral people = blocking_describe(decided, STOPS(FACE));
+	Biomatch__Node__V1__RememberedFace *face = NULL;
+	struct referrals_owners owners;
+	char name[ITEM_NAME_LEN];
+	int error = 0;
+
+	if (decided->finding == FINDING(DIFFERENT) &&
+	    policy_findings_about_face(call->policy->policy, decided->gallery))
+		error = remembered_read(call, txn, REMEMBERED_CASE_PREFIX, decided->case_id, &face);
+	if (error || !face)
+		return error;
+	snprintf(name, sizeof(name), REFUSED_TEMPLATE_PREFIX "%s", decided->case_id);
+	return referrals_find_owners(call->service, txn, &people, &owners)
+		       ?: items_put_message(call->service, txn, name, owners.keys, owners.n,
+					    &face->base);
+}
 
 /* A review may have turned the finding into ATTACK. */
 static bool holder_is_about_face(const void *ctx, const Biomatch__V1__Case *earlier)
@@ -52,12 +74,11 @@ static int holder_find_refusals(struct service_call *call, struct db_txn *txn,
 }
 
 /* The view has no embedding if the case has no template by the model in use. */
-static int holder_read_face(struct service_call *call, struct db_txn *txn,
+static int holder_read_face(struct service_call *call, struct db_txn *txn, const char *prefix,
 			    const Biomatch__V1__Case *message, struct model_view *out)
 {
 	Biomatch__Node__V1__RememberedFace *face;
-	const int error =
-		remembered_read(call, txn, REMEMBERED_CASE_PREFIX, message->case_id, &face);
+	const int error = remembered_read(call, txn, prefix, message->case_id, &face);
 
 	*out = (struct model_view){0};
 	return error || !face ? error
@@ -116,7 +137,9 @@ static int holder_judge(struct service_call *call, struct db_txn *txn,
 	const struct terms terms = {call->service, &rules, message->endpoint,
 				    case_gallery_on_file(message), 1};
 	struct model_view face = {0}, refused;
-	int error = refusals->stop_holder ? holder_read_face(call, txn, message, &face) : 0;
+	int error = refusals->stop_holder
+			    ? holder_read_face(call, txn, REMEMBERED_CASE_PREFIX, message, &face)
+			    : 0;
 
 	*out = false;
 	if (error || !purpose || !face.embedding)
@@ -127,7 +150,8 @@ static int holder_judge(struct service_call *call, struct db_txn *txn,
 	rules.refer_fmr = 0;
 	error = holder_matches_file(call, txn, &terms, message->subject_id, &face, out);
 	for (size_t i = 0; *out && i < refusals->n; i++) {
-		error = holder_read_face(call, txn, refusals->cases[i], &refused);
+		error = holder_read_face(call, txn, REFUSED_TEMPLATE_PREFIX, refusals->cases[i],
+					 &refused);
 		*out = !error && holder_differs(&terms, &face, &refused) &&
 		       holder_is_as_strict(message, refusals->cases[i]);
 	}

@@ -7,6 +7,10 @@
 
 #include "cases.h"
 
+/* The writer's thread: after such a DIFFERENT, keeps the template for as long as the case refers.
+ */
+int holder_keep_refused(struct service_call *call, struct db_txn *txn,
+			const Biomatch__V1__Case *decided) BM_MUST_CHECK;
 /* Sets `earlier_case_ids` and `same_frees_holder` of a case that is not decided yet. */
 int holder_present(struct service_call *call, struct db_txn *txn,
 		   Biomatch__V1__Case *message) BM_MUST_CHECK;

@@ -101,10 +101,12 @@ const struct job old_cases_job = {
 	.step = old_cases_step,
 };
 
-/* A node of an earlier version erases a case with its first picture only, and leaves its note. */
+/* A node of an earlier version erases a case with its first picture only, and leaves newer parts.
+ */
 static bool old_cases_next_stray(struct db_txn *txn, char name[ITEM_NAME_LEN])
 {
-	static const char *const prefixes[] = {CASE_IMAGE_PREFIX, BLOCKING_NOTE_PREFIX, NULL};
+	static const char *const prefixes[] = {CASE_IMAGE_PREFIX, BLOCKING_NOTE_PREFIX,
+					       REFUSED_TEMPLATE_PREFIX, NULL};
 	uint8_t owner[REQUESTS_OWNER_LEN];
 
 	for (const char *const *prefix = prefixes; *prefix; prefix++) {

@@ -10,8 +10,8 @@ _Static_assert(2 * PROTECTIONS_CONTENT_MAX + 8192 < AUDIT_ENTRY_MAX, "its digits
 static const struct protection_kind protections_kinds[] = {
 	{"referral/", "referral", 1, false},
 	{"barred/", "barred id", 1, false},
-	{"blocked/", "blocked id", 1, false},
-	{"refused/", "refused face", 1, false},
+	{"case-face/blocked/", "blocked id", 1, false},
+	{"case-face/refused/", "refused face", 1, false},
 	{"refused-at-gates/", "refused face", 1, false},
 	{"look-alikes/", "look-alikes", 2, false},
 	{"liveness/", "liveness threshold", 0, false},

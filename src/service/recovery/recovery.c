@@ -2,6 +2,7 @@
 
 #include "service/core/allow.h"
 #include "service/standing/history.h"
+#include "store/gallery/kinds.h"
 
 #define RECOVERY_CASES "case"
 
@@ -37,14 +38,9 @@ int recovery_log_has(struct db_txn *txn, const Biomatch__V1__Receipt *receipt, b
 bool recovery_next_item(struct db_txn *txn, const uint8_t *owner, char name[ITEM_NAME_LEN])
 {
 	/* In the order of their names. */
-	static const char *const prefixes[] = {BARRED_PREFIX,
-					       BLOCKED_PREFIX,
-					       RECOVERY_CASES "-decided/",
-					       RECOVERY_CASES "/",
-					       REFERRALS_PREFIX,
-					       REFUSED_AT_GATES_PREFIX,
-					       RESERVED_PREFIX,
-					       NULL};
+	static const char *const prefixes[] = {
+		BARRED_PREFIX,    RECOVERY_CASES "-decided/", BLOCKED_PREFIX,  RECOVERY_CASES "/",
+		REFERRALS_PREFIX, REFUSED_AT_GATES_PREFIX,    RESERVED_PREFIX, NULL};
 
 	for (const char *const *prefix = prefixes; *prefix; prefix++) {
 		const int order = strncmp(name, *prefix, strlen(*prefix));
@@ -61,7 +57,8 @@ bool recovery_next_item(struct db_txn *txn, const uint8_t *owner, char name[ITEM
 int recovery_read_item(const struct service_call *call, struct db_txn *txn, const char *name,
 		       struct arena *arena, struct recovery_item *out)
 {
-	const bool is_case = !strncmp(name, RECOVERY_CASES, strlen(RECOVERY_CASES));
+	const struct kind *kind = kind_of(bytes_of_text(name));
+	const bool is_case = kind && kind->message == &biomatch__v1__case__descriptor;
 	ProtobufCMessage *message;
 	const int error = items_get(call->service, txn, name,
 				    is_case ? &biomatch__v1__case__descriptor

@@ -1,7 +1,6 @@
 #include "blocking.h"
 
 #include <stdio.h>
-#include <sys/param.h>
 
 #include "bars.h"
 #include "base/clock.h"
@@ -41,7 +40,6 @@ static enum blocking_state blocking_state_of(const struct service_call *call,
 struct blocking_note {
 	char name[ITEM_NAME_LEN];
 	enum blocking_state state;
-	uint8_t owner[REQUESTS_OWNER_LEN]; /* set unless the state is BLOCKING_NONE */
 };
 
 /* A damaged note counts as missing, so its blocks are written again. */
@@ -49,7 +47,6 @@ static int blocking_read_note(struct service_call *call, struct db_txn *txn, con
 			      struct blocking_note *out)
 {
 	struct bytes content;
-	size_t n;
 	int error;
 
 	*out = (struct blocking_note){0};
@@ -58,7 +55,7 @@ static int blocking_read_note(struct service_call *call, struct db_txn *txn, con
 	if (error || !content.len)
 		return error == BM_ECORRUPT ? txn->error : error;
 	out->state = (enum blocking_state)content.data[0];
-	return gallery_item_owners(txn, out->name, &out->owner, 1, &n);
+	return 0;
 }
 
 static int blocking_write_note(struct service_call *call, struct db_txn *txn,
@@ -98,38 +95,22 @@ Biomatch__V1__StandingReferral blocking_describe(const Biomatch__V1__Case *cause
 	return referral;
 }
 
-static struct referrals_walk blocking_walk_beside(struct service_call *call, struct db_txn *txn,
-						  const Biomatch__V1__Case *cause, unsigned scopes)
-{
-	return referrals_unshared(
-		referrals_among(call, txn, cause->gallery, cause->subject_id, scopes));
-}
-
 /*
- * A block lasts for its case's `keep`, or for as long as the case stops matches. A conversion is no
- * new finding, so it leaves nothing for recovery to repeat. Nor does a refused face, which cannot
- * be recognised without its case.
+ * A block lasts for its case's `keep`. A conversion is no new finding, so it leaves nothing for
+ * recovery to repeat. Nor does a refused face, which cannot be recognised without its case.
  */
 static int blocking_begin(struct service_call *call, struct db_txn *txn,
 			  const Biomatch__V1__Case *cause, Biomatch__V1__ReferralStops stops,
 			  bool is_new)
 {
-	struct referrals_walk walk = blocking_walk_beside(call, txn, cause, SCOPE(MATCHES));
-	const bool is_logged = is_new && cause->finding && stops == STOPS(WRITES);
-	int64_t until_ms = case_id_ms(cause->case_id);
+	const Biomatch__V1__StandingReferral block = blocking_describe(cause, stops);
+	const int64_t since_ms = history_time_ms(cause), until_ms = case_id_ms(cause->case_id);
 
-	while (referrals_next(&walk)) {
-		const Biomatch__V1__StandingReferral *found =
-			referrals_is_of_case(&walk, cause->case_id) ? referrals_read(&walk) : NULL;
-
-		if (found)
-			until_ms = MAX(until_ms, case_ms(found->until));
-	}
-	if (walk.error || until_ms <= clock_earliest_ms())
-		return walk.error;
-	return (is_logged ? referrals_begin : referrals_begin_unlogged)(
-		call->service, txn, blocking_describe(cause, stops), history_time_ms(cause),
-		until_ms);
+	if (until_ms <= clock_earliest_ms())
+		return 0;
+	if (is_new && cause->finding && stops == STOPS(WRITES))
+		return referrals_begin(call->service, txn, block, since_ms, until_ms);
+	return referrals_begin_unlogged(call->service, txn, block, since_ms, until_ms);
 }
 
 static int blocking_replace(struct service_call *call, struct db_txn *txn,
@@ -137,7 +118,9 @@ static int blocking_replace(struct service_call *call, struct db_txn *txn,
 {
 	const unsigned ended =
 		state == BLOCKING_REFUSES ? SCOPE(WRITES) | SCOPE(FACE) : BLOCKING_SCOPES;
-	int error = referrals_end(blocking_walk_beside(call, txn, cause, ended), cause->case_id);
+	int error =
+		referrals_end(referrals_among(call, txn, cause->gallery, cause->subject_id, ended),
+			      cause->case_id);
 
 	if (error || state == BLOCKING_NONE || state == BLOCKING_ALLOWS)
 		return error;
@@ -150,53 +133,20 @@ static int blocking_replace(struct service_call *call, struct db_txn *txn,
 		       : blocking_begin(call, txn, cause, STOPS(FACE), is_new);
 }
 
-/* A merge by an earlier version moves the case, but leaves its blocks with the former id. */
-static int blocking_follow(struct service_call *call, struct db_txn *txn,
-			   const Biomatch__V1__Case *cause,
-			   const uint8_t former[REQUESTS_OWNER_LEN])
-{
-	struct referrals_walk walk = {call, txn, .stops = STOPS(WRITES)};
-
-	for (; walk.stops <= STOPS(FACE); walk.stops++) {
-		const char *prefix = referrals_prefix(walk.stops);
-
-		strcpy(walk.name, prefix);
-		while (!walk.error && gallery_next_item_of(txn, former, prefix, walk.name)) {
-			const Biomatch__V1__StandingReferral *found =
-				referrals_is_of_case(&walk, cause->case_id) ? referrals_read(&walk)
-									    : NULL;
-
-			if (found)
-				walk.error = referrals_begin_unlogged(
-					call->service, txn, blocking_describe(cause, walk.stops),
-					case_ms(found->since), case_ms(found->until));
-		}
-	}
-	return walk.error ?: txn->error;
-}
-
 /* Brings one case's blocks up to date. Sets *has_changed if they were not. */
 static int blocking_update(struct service_call *call, struct db_txn *txn,
 			   const Biomatch__V1__Case *cause, bool is_new, bool *has_changed)
 {
 	const enum blocking_state state = blocking_state_of(call, cause);
-	uint8_t owner[REQUESTS_OWNER_LEN];
 	struct blocking_note note;
-	int error = blocking_read_note(call, txn, cause->case_id, &note)
-			    ?: gallery_owner(call->service->options.store, txn, cause->gallery,
-					     cause->subject_id, owner);
-	const bool has_moved =
-		!error && note.state && memcmp(owner, note.owner, sizeof(owner)) != 0;
+	const int error = blocking_read_note(call, txn, cause->case_id, &note);
 
-	if (error || (note.state == state && !has_moved))
+	if (error || note.state == state)
 		return error;
 	*has_changed = true;
-	if (has_moved)
-		error = blocking_follow(call, txn, cause, note.owner);
-	if (!error && note.state != state)
-		error = blocking_replace(call, txn, cause, state, is_new);
 	note.state = state;
-	return error ?: blocking_write_note(call, txn, cause, &note);
+	return blocking_replace(call, txn, cause, state, is_new)
+		       ?: blocking_write_note(call, txn, cause, &note);
 }
 
 /* Reads the referral at hand. A damaged one still stops, and a verdict can still end it. */
@@ -305,9 +255,12 @@ int blocking_read(struct service_call *call, struct db_txn *txn, const char *gal
 bool blocking_is_lifted(struct service_call *call, struct db_txn *txn,
 			const Biomatch__V1__Case *cause)
 {
+	uint8_t owner[REQUESTS_OWNER_LEN];
 	struct blocking_note note;
 
 	return case_refuses(cause) && !blocking_read_note(call, txn, cause->case_id, &note) &&
 	       note.state == BLOCKING_REFUSES &&
-	       !referrals_have_case(txn, note.owner, cause->case_id) && !txn->error;
+	       !gallery_owner(call->service->options.store, txn, cause->gallery, cause->subject_id,
+			      owner) &&
+	       !referrals_have_case(txn, owner, cause->case_id) && !txn->error;
 }

@@ -1,9 +1,10 @@
 /*
  * Blocks: the referrals by which a case stops writes to its id, or the face that it has refused.
  *
- * An item "case-noted/ID" has the state of the case for which they were written. They are written
- * again only if that state changes, so a lifted block does not come back. Earlier versions neither
- * write nor change that item, so the same rule converts their cases, also during an upgrade.
+ * An item "case-face/noted/ID" has the state of the case for which they were written. They are
+ * written again only if that state changes, so a lifted block does not come back. Earlier versions
+ * neither write nor change that item, so the same rule converts their cases, also during an
+ * upgrade.
  *
  * Thread: the writer, except for blocking_is_lifted.  Errors: those of the store.
  */
@@ -13,7 +14,7 @@
 #include "history.h"
 #include "referrals.h"
 
-#define BLOCKING_NOTE_PREFIX "case-noted/"
+#define BLOCKING_NOTE_PREFIX "case-face/noted/"
 
 /* A list in the call's memory. */
 struct block {

@@ -13,7 +13,7 @@ const char *const referrals_prefixes[] = {
 	REFERRALS_PREFIX, BARRED_PREFIX,           RESERVED_PREFIX,   BLOCKED_PREFIX,
 	REFUSED_PREFIX,   REFUSED_AT_GATES_PREFIX, BARRED_FOR_PREFIX, NULL};
 
-const char *referrals_prefix(Biomatch__V1__ReferralStops stops)
+static const char *referrals_prefix(Biomatch__V1__ReferralStops stops)
 {
 	return referrals_prefixes[stops - STOPS(MATCHES)];
 }
@@ -150,8 +150,7 @@ Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk)
 	referral->stops = walk->stops;
 	if (!walk->subject)
 		walk->place = (struct gallery_target){referral->gallery, referral->subject_id};
-	/* Recovery repeats a referral without its id if the store has lost that. */
-	if (!*referral->subject_id)
+	else /* Recovery may have lost the id, and a merge by 1.3.0 leaves the former one. */
 		referral->subject_id = (char *)(uintptr_t)walk->place.subject;
 	return referral;
 }

@@ -3,7 +3,10 @@
  *
  * Each is an item "PREFIX/END-RANDOM" of its subject. The prefix says what it stops, and the name
  * has the end. So a gate's decision decrypts nothing, and the first in order is the first to be
- * erased. Nodes of earlier versions ignore the prefixes that they do not know.
+ * erased.
+ *
+ * A node of 1.3.0 can neither merge nor expire a subject who has an item of an unknown kind. So the
+ * kinds that need no new option are named below "case-face/", which that node carries unread.
  *
  * A merged id is reserved by an item "reserved/END/SUBJECT". That also belongs to the subject who
  * has the face now, so it follows their further merges, and is erased with them.
@@ -18,20 +21,20 @@
 #define REFERRALS_PREFIX        "referral/"
 #define BARRED_PREFIX           "barred/"
 #define RESERVED_PREFIX         "reserved/"
-#define BLOCKED_PREFIX          "blocked/"
-#define REFUSED_PREFIX          "refused/"
+#define BLOCKED_PREFIX          "case-face/blocked/"
+#define REFUSED_PREFIX          "case-face/refused/"
 #define REFUSED_AT_GATES_PREFIX "refused-at-gates/"
 /* No referral: it links a bar to the id that the person has already, and is erased with either. */
-#define BARRED_FOR_PREFIX "barred-for/"
+#define BARRED_FOR_PREFIX "case-face/barred-for/"
 /* All of these, and NULL. */
 extern const char *const referrals_prefixes[];
+/* The id of a case follows. This copy of its template lasts as long as the case, beyond `keep`. */
+#define REFUSED_TEMPLATE_PREFIX "case-face/of-refusal/"
 
 #define STOPS(name) BIOMATCH__V1__REFERRAL_STOPS__REFERRAL_STOPS_##name
 /* A set of scopes has a bit for each value of `stops`. */
 #define SCOPE(name) (1u << STOPS(name))
 #define SCOPES_ALL  (2 * SCOPE(FACE_AT_GATES) - SCOPE(MATCHES))
-
-const char *referrals_prefix(Biomatch__V1__ReferralStops stops);
 
 /*
  * A walk through the referrals in force, scope by scope. In each scope and gallery, those that end

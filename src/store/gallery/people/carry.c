@@ -49,10 +49,11 @@ static int carry_find_id_in(const struct carry *carry, const uint8_t *owner, con
 /* The index of owners may be lost. A case and its parts have names with the same end. */
 static int carry_find_id_nearby(const struct carry *carry, const uint8_t *owner, char **out)
 {
-	const char *end = strchr(carry->item.name, '/');
+	const char *end = strrchr(carry->item.name, '/');
 	char name[2 * GALLERY_ITEM_MAX + 1];
 	const struct kind *kind = NULL;
-	int error = 0;
+	int error =
+		carry->kind->message ? carry_find_id_in(carry, owner, carry->item.name, out) : 0;
 
 	while (end && !error && !*out && (kind = kind_next(kind))) {
 		kind_prefix(kind, name);
