@@ -9,7 +9,7 @@ import grpc
 
 from harness import BUILD, ROOT, needs, run
 from messages import admin, cases
-from served import ADMIN, PEOPLE, POLICY, Served, picture, png, read
+from served import ADMIN, PEOPLE, POLICY, Served, picture, png, read, retaken
 
 GATE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
 FAY, GWEN = (read(os.path.join(PEOPLE, name, "01.jpg")) for name in ("fay", "gwen"))
@@ -93,10 +93,10 @@ class ReportTest(Served):
         self.assertEqual((view["as_decided"]["fnmr"]["errors"], view["as_decided"]["fnmr"]["trials"]), (missed, missed))
 
     def test_corrected_by_officers(self):
-        """A finding counts for each capture of its case, and a review takes it back."""
+        """A finding counts for each capture of its case, and a review takes it back. A repeated request is no further capture."""
         self.lane.enrol("fay", picture(FAY))
         for finding, captures in ((cases.CASE_FINDING_SAME, [GWEN]), (cases.CASE_FINDING_UNDECIDED, [GWEN]),
-                                  (cases.CASE_FINDING_DIFFERENT, [GWEN, png(300, 300), GWEN])):
+                                  (cases.CASE_FINDING_DIFFERENT, [GWEN, png(300, 300), retaken(GWEN), GWEN])):
             (case,) = {self.lane.verify("fay", picture(data), purpose="unsure").case_id for data in captures}
             self.decide(case, finding)
         self.check_corrected(same=1, different=3, missed=2)

@@ -126,5 +126,8 @@ int repeated_find(struct service_call *call, struct db_txn *txn, const Biomatch_
 		if (repeated_is_answered(call, found))
 			*out = found;
 	}
+	/* The verdict corrects the error rates once, so they must not count the repeat. */
+	if (*out)
+		call->sample = NULL;
 	return error ?: txn->error;
 }

@@ -175,7 +175,7 @@ void staging_offer_claim(struct service_call *call, struct gallery_snapshot *sna
 				      .trial = call->sample};
 
 	/* Where the second model has decided, it has the template. */
-	if (!call->service->staging || !snapshot || !claim->compared ||
+	if (!call->service->staging || !snapshot || !call->sample || !claim->compared ||
 	    claim->view.pack != call->pack)
 		return;
 	if (staging_is_certain(call, claim) && !offer.probe->shortfall)

@@ -64,6 +64,8 @@ static void rates_meet_strangers(struct service_call *call, struct gallery_snaps
 static void rates_claim_answered(struct service_call *call, struct gallery_snapshot *snapshot,
 				 const struct claim *claim)
 {
+	if (!call->sample)
+		return;
 	if (snapshot)
 		rates_meet_strangers(call, snapshot, claim);
 	live_count(call, claim);

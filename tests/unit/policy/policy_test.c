@@ -392,6 +392,7 @@ static const struct {
 	{5, "attempts needs a limit and a window", GATE_WITH("    attempts: 5\n")},
 	{5, "attempts needs a limit and a window", GATE_WITH("    attempts: {limit: 5}\n")},
 	{5, "attempts needs a limit and a window", GATE_WITH("    attempts: {window: 5m}\n")},
+	{5, "used_up is suspect or wait", GATE_WITH("    attempts: {used_up: never}\n")},
 	{5, "attempts has limit and window", GATE_WITH("    attempts: {limit: 5, per: 1h}\n")},
 	{5, "attempts has limit and window", GATE_WITH("    attempts: [5, 1h]\n")},
 	{5, "attempts can be limited for verify, compare",

@@ -56,7 +56,8 @@ static uint32_t take(struct face_counts *counts, uint64_t owner, size_t person, 
 		     uint64_t *ticket)
 {
 	_Alignas(64) float embedding[DIM] = {0};
-	const struct face_attempt attempt = {owner, {&pack, embedding, 1}, 2, 60000, false};
+	const struct face_attempt attempt = {
+		.owner = owner, .face = {&pack, embedding, 1}, .limit = 2, .window_ms = 60000};
 	uint32_t wait_ms;
 
 	embedding[person] = 1;
