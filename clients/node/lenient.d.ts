@@ -651,7 +651,7 @@ export type AwaitCaseResponse = Answer<{
   receipt: any;
   /**
    * What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a further
-   * case. It is never CAPTURE_AGAIN.
+   * case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
    */
   get next(): NextStep; set next(value: any);
 }>;

@@ -2976,7 +2976,7 @@ export interface AwaitCaseResponse {
   receipt: Receipt | null;
   /**
    * What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a further
-   * case. It is never CAPTURE_AGAIN.
+   * case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
    */
   next: NextStep | null;
 }

@@ -111,10 +111,12 @@ class NextStepTest(Refusals):
             self.waits(GO_ON, further, "counter")
         with self.subTest("SAME about a photograph, with and without an enrolment that it cannot store"):
             face = self.unused.pop()
-            for step, method, more in (GO_ON, "Compare", {"probe": self.shot(face)}), (OFFICER, "Enrol", {"capture": self.shot(face), "gallery": "apart"}):
-                answer = self.gets(WAIT, method, "kiosk", reference=self.shot(face, 0.35), **more)
+            for step, method, field, more in (GO_ON, "Compare", "probe", {}), (AGAIN, "Enrol", "capture", {"gallery": "apart"}):
+                fields = {field: lambda: self.shot(face), "reference": self.shot(face, 0.35), **more}
+                [answer] = self.tries([WAIT], method, "kiosk", **fields)
                 self.decide(answer.next.case_id, "SAME")
                 self.waits(step, answer, "kiosk")
+                self.tries([GO_ON], method, "kiosk", **fields)
 
     def test_a_cameras_doubt_and_rehearsals(self):
         self.put(picture(FAY))

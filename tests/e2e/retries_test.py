@@ -89,7 +89,7 @@ class Retries(Refusals):
 
     def is_cleared(self, case: str, finding: str) -> None:
         self.assertFalse(self.decide(case, finding).HasField("write"))
-        self.assertEqual(self.call("AwaitCase", "booth", case_id=case).next.step, common.STEP_CALL_OFFICER)
+        self.assertEqual(self.call("AwaitCase", "booth", case_id=case).next.step, common.STEP_CAPTURE_AGAIN)
 
     def test_dead_ends(self) -> None:
         child, changed, newcomer, forger = (self.unused.pop() for _ in range(4))

@@ -6,6 +6,8 @@
 
 static unsigned step_count_retakes(const struct step_facts *facts)
 {
+	if (facts->is_cleared)
+		return STEP_TRIES;
 	if (!step_may_retake(facts->reason) || facts->hint == STEP_HINT(SEE_OFFICER) ||
 	    facts->tries >= STEP_TRIES)
 		return 0;

@@ -23,6 +23,7 @@
 struct step_facts {
 	bool has_passed;             /* a match, a stored face, or a verdict that allows */
 	bool is_document_untrusted;  /* no face and no verdict makes up for that */
+	bool is_cleared;             /* a verdict lets the person begin again */
 	bool has_case;               /* the endpoint can wait for its verdict */
 	Biomatch__V1__Reason reason; /* NOT_MATCHED for a NO_MATCH */
 	/* The answer's hint, if it has one. SEE_OFFICER rules out another capture. */

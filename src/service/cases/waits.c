@@ -20,7 +20,8 @@ struct case_wait {
 	struct service_call *call;
 	Biomatch__V1__AwaitCaseResponse response;
 	int64_t until_ns;
-	bool goes_on, must_offer, lets_pass;
+	struct step_facts verdict;
+	bool goes_on, must_offer;
 	int error;
 };
 
@@ -97,6 +98,16 @@ static Biomatch__V1__CaseState waits_state(const struct service_call *call,
 	return case_state(message, clock_wall_ms());
 }
 
+/* A verdict cannot complete a call that has compared nothing, or whose write was not kept. */
+static struct step_facts waits_weigh(const Biomatch__V1__Case *message)
+{
+	if (message->write_not_kept || dead_ends_only_clears(message))
+		return (struct step_facts){.is_cleared = case_allows(message)};
+	return (struct step_facts){.has_passed =
+					   message->finding == FINDING(SAME) &&
+					   (case_is_of_gate(message) || message->is_application)};
+}
+
 /* An answer with a finding leaves an entry, which names the subject. */
 static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
@@ -104,9 +115,7 @@ static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *
 	struct call_request *request = &call->request;
 
 	wait->response.finding = message->finding;
-	wait->lets_pass = message->finding == FINDING(SAME) && !message->write_not_kept &&
-			  !dead_ends_only_clears(message) &&
-			  (case_is_of_gate(message) || message->is_application);
+	wait->verdict = waits_weigh(message);
 	call->outcome.is_unlogged = false;
 	call->outcome.verdict = case_finding_name(message->finding);
 	request->galleries[0] =
@@ -298,9 +307,9 @@ static int waits_defer(struct service_call *call)
 	return has_room ? 0 : BM_EBUSY;
 }
 
-bool waits_lets_pass(const struct service_call *call)
+struct step_facts waits_verdict(const struct service_call *call)
 {
-	return ((const struct case_wait *)call->state)->lets_pass;
+	return ((const struct case_wait *)call->state)->verdict;
 }
 
 struct case_waits *waits_new(struct service *service)

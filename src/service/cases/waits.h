@@ -5,6 +5,7 @@
 #ifndef SERVICE_CASES_WAITS_H
 #define SERVICE_CASES_WAITS_H
 
+#include "policy/step/step.h"
 #include "service/core/state.h"
 
 /* Returns NULL if memory is out. */
@@ -13,7 +14,7 @@ struct case_waits *waits_new(struct service *service);
 void waits_drain(struct service *service);
 /* No call may be left. */
 void waits_free(struct case_waits *waits);
-/* For an answered AwaitCase without a write: returns whether the verdict lets the person pass. */
-bool waits_lets_pass(const struct service_call *call);
+/* For an answered AwaitCase without a write: returns what the verdict, if any, allows. */
+struct step_facts waits_verdict(const struct service_call *call);
 
 #endif

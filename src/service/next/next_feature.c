@@ -46,7 +46,7 @@ static int next_make(struct service_call *call, const struct step_facts *facts, 
 static int next_after_wait(struct service_call *call, Biomatch__V1__AwaitCaseResponse *response)
 {
 	const Biomatch__V1__CaseWrite *write = response->write;
-	struct step_facts facts = {.has_case = case_waits(response->state)};
+	struct step_facts facts = {0};
 
 	if (write) {
 		facts.has_passed = write->state == BIOMATCH__V1__WRITE_STATE__WRITE_STATE_APPLIED;
@@ -54,8 +54,11 @@ static int next_after_wait(struct service_call *call, Biomatch__V1__AwaitCaseRes
 				 *write->next_case_id;
 		return next_make(call, &facts, write->next_case_id, &response->next);
 	}
-	facts.has_passed =
-		response->rehearsed ? response->finding == FINDING(SAME) : waits_lets_pass(call);
+	if (response->rehearsed)
+		facts.has_passed = response->finding == FINDING(SAME);
+	else
+		facts = waits_verdict(call);
+	facts.has_case = case_waits(response->state);
 	return next_make(call, &facts, (char *)(uintptr_t)call->request.case_id, &response->next);
 }
 

@@ -1820,7 +1820,7 @@ type AwaitCaseResponse struct {
 	// The entry that this call left in the audit log. Only an answer with a finding leaves one.
 	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a
-	// further case. It is never CAPTURE_AGAIN.
+	// further case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
 	Next *NextStep `protobuf:"bytes,20,opt,name=next,proto3" json:"next,omitempty"`
 }
 

@@ -752,7 +752,7 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
     @property
     def next(self) -> _common.NextStep:
         """What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a
-        further case. It is never CAPTURE_AGAIN."""
+        further case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call."""
     def __init__(
         self,
         *,
