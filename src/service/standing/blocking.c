@@ -164,8 +164,12 @@ static struct block blocking_at(struct referrals_walk *walk, const struct histor
 	return block;
 }
 
-/* A verdict about a face clears the id, but it does not answer whether that is a duplicate. */
-static bool blocking_is_ended_by(const struct block *block, const Biomatch__V1__Case *verdict)
+/*
+ * A verdict about a face clears the id, but it does not answer whether that is a duplicate. An
+ * applicant who fails against the document also raises a suspicion, and one SAME has to end both.
+ */
+static bool blocking_is_ended_by(const struct service_call *call, const struct block *block,
+				 const Biomatch__V1__Case *verdict)
 {
 	const enum case_matter matter = block->cause ? case_matter(block->cause) : CASE_OF_FACE;
 
@@ -173,6 +177,9 @@ static bool blocking_is_ended_by(const struct block *block, const Biomatch__V1__
 		return false;
 	if (case_matter(verdict) == CASE_OF_FACE)
 		return matter != CASE_OF_DUPLICATE;
+	if (case_matter(verdict) == CASE_OF_GATE && matter == CASE_OF_APPLICATION)
+		return verdict->finding == FINDING(SAME) &&
+		       policy_findings_about_face(call->policy->policy, block->cause->gallery);
 	return block->cause && case_matter(verdict) == matter &&
 	       !strcmp(verdict->gallery, block->cause->gallery);
 }
@@ -193,7 +200,7 @@ static int blocking_update_all(struct service_call *call, struct db_txn *txn,
 		const struct block block = blocking_at(&walk, cases);
 		const struct history *h = cases;
 
-		while (h && !blocking_is_ended_by(&block, h->message))
+		while (h && !blocking_is_ended_by(call, &block, h->message))
 			h = h->next;
 		if (h)
 			referrals_remove(&walk);
