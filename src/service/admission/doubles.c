@@ -279,16 +279,34 @@ static int doubles_add(struct service_call *call, struct db_txn *txn,
 	return 0;
 }
 
-/* The search may miss with another picture, so the candidates of the id's blocks stay. */
+/* A gallery without a standing has no blocks. There, only a verdict clears a duplicate. */
+static bool doubles_is_unanswered(const struct admission_target *target,
+				  const Biomatch__V1__Case *message)
+{
+	for (const struct block *b = target->blocks; b; b = b->next) {
+		if (b->cause == message)
+			return blocking_is_of_duplicate(b, target->gallery);
+	}
+	if (target->rules.has_standing || case_matter(message) != CASE_OF_DUPLICATE)
+		return false;
+	for (const struct history *h = target->history; h; h = h->next) {
+		if (case_matter(h->message) == CASE_OF_DUPLICATE && case_allows(h->message) &&
+		    history_time_ms(h->message) >= history_time_ms(message))
+			return false;
+	}
+	return true;
+}
+
+/* The search may miss with another picture, so the id's earlier candidates stay. */
 static int doubles_recall(struct service_call *call, struct db_txn *txn,
 			  const struct admission_target *target)
 {
 	int error = 0;
 
-	for (const struct block *b = target->blocks; !error && b; b = b->next) {
-		const Biomatch__V1__Case *c = b->cause;
+	for (const struct history *h = target->history; !error && h; h = h->next) {
+		const Biomatch__V1__Case *c = h->message;
 
-		if (!blocking_is_of_duplicate(b, target->gallery))
+		if (!doubles_is_unanswered(target, c))
 			continue;
 		for (size_t i = 0; !error && i < c->n_candidates; i++)
 			error = doubles_add(call, txn, target, c->candidates[i]);
