@@ -6,7 +6,8 @@
 Most games have both daemons in this process. A few have real programs, sockets and faces. The leader answers the reads that have
 changed like the model after each step, and the follower after a few. At intervals both answer all reads, and their stores are checked.
 
-The impostor's games have a referee in place of the model. seeded/impostor/referee.py has their invariants.
+The impostor's games have a referee in place of the model. seeded/impostor/referee.py has their invariants. In the unlucky
+traveller's games, truthful officers have to free an honest person after each mishap (seeded/unlucky/mishaps.py).
 
 A failure prints its seed and the shortest sequence of steps that was found to fail. STEPS says how many steps are drawn, SEED
 which seed the first game has, and REPLAY plays a printed sequence.
@@ -27,20 +28,24 @@ from seeded.impostor.plots import Plots
 from seeded.inside import Inside
 from seeded.pairs import Cluster, Standby
 from seeded.sites import Program
+from seeded.unlucky.fate import Fate
+from seeded.unlucky.mishaps import Unlucky
 
 STEPS, SEED = int(os.environ.get("STEPS", 1500)), int(os.environ.get("SEED", 1))
 GAME_STEPS, REAL_STEPS, IMPOSTOR_STEPS = 250, 60, 500
 SHORTEN_SECONDS = int(os.environ.get("SHORTEN_SECONDS", 600))
 KINDS = {"standby": (Standby, Inside), "cluster": (Cluster, Inside), "real-standby": (Standby, Program), "real-cluster": (Cluster, Program)}
+PLAYERS = {"impostor": Impostor, "unlucky": Unlucky}
 tempfile.tempdir = "/dev/shm"  # power cuts have a test of their own, and syncs would take most of the time
 
 
 def play(kind, steps_of):
     """Returns the steps that were played and the fault of the last one, or None."""
-    game, played = Impostor() if kind.startswith("impostor-") else Game(), []
+    player, _, table = kind.partition("-")
+    game, played = PLAYERS.get(player, Game)(), []
     try:
         try:
-            game.open(*KINDS[kind.removeprefix("impostor-")])
+            game.open(*KINDS[table if player in PLAYERS else kind])
             for step in steps_of(game):
                 played.append(step)
                 game.play(step)
@@ -95,6 +100,14 @@ class SeededTest(unittest.TestCase):
     def test_impostor_with_a_shared_log(self):
         for seed, _ in enumerate(range(0, STEPS, 10 * GAME_STEPS), SEED):
             self.game(seed, "impostor-cluster", lambda _: Plots("log %d" % seed).steps(GAME_STEPS))
+
+    def test_unlucky_traveller_with_a_standby(self):
+        for seed, _ in enumerate(range(0, STEPS, 6 * GAME_STEPS), SEED):
+            self.game(seed, "unlucky-standby", lambda _: Fate(seed).steps())
+
+    def test_unlucky_traveller_with_a_shared_log(self):
+        for seed, _ in enumerate(range(0, STEPS, 40 * GAME_STEPS), SEED):
+            self.game(seed, "unlucky-cluster", lambda _: Fate("log %d" % seed).steps())
 
     def test_real_games(self):
         for seed, kind in enumerate(("real-standby", "real-cluster"), SEED):

@@ -32,13 +32,14 @@ FAULTS = {
     "restored-store-leads": [("store/changes/standing.c", "CHANGES_RESTORED_PAIRED : CHANGES_RESTORED_ALONE", "CHANGES_NO_DOUBT : CHANGES_NO_DOUBT")],
     "histories-not-compared": [("service/standby/rank.c", "if (!own->since_ms ||",
                                 "return own->since_ms && peer->since_ms > own->since_ms; if (!own->since_ms ||")],
-    "renewed-is-listed": [("service/renewals/renewals_feature.c", "i < has->n;", "false;")],
+    "renewed-is-listed": [("service/renewals/renewals_feature.c", "has->encounters[i].enrolled_ms > note->noted_ms", "false")],
+    "disguised-duplicate": [("service/admission/doubles.c", "target->rules.has_standing || case_matter(message)", "true || case_matter(message)")],
     "chain-unchecked": [("store/backup/write.c", "!error && i < w->links.n;", "false;")],
     "backup-takes-reserve": [("base/disk.c", ">= reserve + reserve / 4 + len)", ">= len)")],
     "large-pages": [("store/gallery/segments/segment_codes.c", "value.len == plane->len",
                      "value.len == plane->len && (txn->writes || (uintptr_t)(value.data + VECTOR_OFFSET) % 64 == 0)")],
 }
-# The impostor's game finds these. 90de61d or 7c83d6b has each of them.
+# The impostor's game finds these. 90de61d or 7c83d6b has each of the first group.
 LOOPHOLES = {
     "second-matcher": [("service/admission/admission.c", "!(target->rules.refers_other_face || is_stranger)", "!is_stranger")],
     "set-aside-not-compared": [("service/admission/further.c", "!further_has(with, except, true)", "!further_has(with, except, false)")],
@@ -55,11 +56,33 @@ LOOPHOLES = {
     "resent-write-is-new": [("service/admission/earlier.c", "c->write->state == WRITE_STATE(APPLIED)", "false")],
     "one-officer-makes-duplicate": [("service/admission/doubles.c", "target->is_vouched = !claim_matched(&claim);", "")],
     "merge-passes-bar": [("service/admission/doubles.c", "is_new && write->from.n ?", "false ?")],
-    "enrol-clears-attack": [("service/cases/effects.c", "!is_enrolled && !other.gallery", "true")],
+    "enrol-clears-attack": [("service/cases/effects.c", "!is_enrolled && !linked && !other.gallery", "true")],
     "junior-erases-finding": [("service/standing/erasure.c", "officer ? officer->rank : 0", "officer ? officer->rank : 99")],
     "merge-frees-id": [("service/admission/reserved.c", "return for_ms ?", "return false ?")],
+    # Each of these takes the guard off a way that is meant for honest people.
+    "new-document-sheds-referral": [("service/standing/links.c", "else if (!*error)", "else if (false)")],
+    "one-officer-replaces-file": [("service/cases/verdict.c", "needs_second_officer || verdict->request.finding == FINDING(FILE_WRONG)",
+                                   "needs_second_officer")],
+    "junior-withdraws-attack": [("service/cases/casework.c", "message->finding == FINDING(ATTACK) ||", "")],
+    "refused-face-frees-id": [("service/cases/holder.c", "!error && frees &&", "!error &&")],
+    "undo-clears-every-camera": [("service/cases/undo_camera.c", "!unshared_is_from(referral, undo->request->endpoint)", "false")],
+    "repeat-at-any-gate": [("service/standing/same_request.c", "bytes_of_text(call->client.uri)", 'bytes_of_text("")')],
 }
-FAULTS.update(LOOPHOLES)
+# The unlucky traveller's game finds these. 7c83d6b has all but the last.
+HARDSHIPS = {
+    "renewal-is-barred": [("service/cases/case_checks.c", "!policy_new_documents(call->policy->policy, message->gallery)", "true")],
+    "file-is-never-wrong": [("service/cases/case_checks.c", "!policy_wrong_pictures(call->policy->policy, message->gallery)", "true")],
+    "lift-leaves-blocks": [("service/cases/referral_rpcs.c", "subject, SCOPES_ALL)", "subject, SCOPES_ALL & ~SCOPE(WRITES))")],
+    "wrong-key-stays": [("service/cases/casework.c", "!call->purpose->own_reviews", "true")],
+    "swap-costs-a-week": [("service/cases/holder.c", "!error && frees &&", "false &&")],
+    "wrong-lane-refers": [("service/cases/effects.c", "decided->finding == FINDING(TURNED_AWAY)", "false")],
+    "kiosk-opens-no-case": [("service/decide/dead_ends.c", "!referral.reason || !dead_ends_open_cases(call)", "true")],
+    "changed-face-unlisted": [("service/renewals/renewals_feature.c", "!renewal_face_has_changed(decided)", "true")],
+    "repeat-is-an-attempt": [("service/standing/same_request.c", "{hash, sizeof(hash)}};", "{(void *)&(int64_t){clock_monotonic_ns()}, 8}};")],
+    "torn-file-is-an-attempt": [("service/standing/attempts.c", "return has_unreadable;", "return false;")],
+    "kiosk-swap-needs-two-visits": [("service/standing/blocking.c", "matter == CASE_OF_APPLICATION", "false")],
+}
+FAULTS.update(LOOPHOLES, **HARDSHIPS)
 
 
 def build(fault):
@@ -86,7 +109,8 @@ def play(*cases, **variables):
 def is_found(fault):
     """The steps that fail have to pass with the mend."""
     build(fault)
-    cases = ["test_impostor_with_a_standby"] if fault in LOOPHOLES else ["test_every_step_with_a_standby", "test_drawn_games"]
+    cases = (["test_impostor_with_a_standby"] if fault in LOOPHOLES else ["test_unlucky_traveller_with_a_standby"] if fault in HARDSHIPS
+             else ["test_every_step_with_a_standby", "test_drawn_games"])
     done = play(*cases, SEEDED_PROGRAMS=os.path.abspath(FOLDER))
     steps = re.search(r'^REPLAY="(.*?)"', done.stderr, re.S | re.M)
     if not steps:

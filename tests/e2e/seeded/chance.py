@@ -24,7 +24,8 @@ COSTLY = {
     "accept_threshold": 1.5, "calibrate": 0.5, "lose_and_replay": 1.2,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
-SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "waiting": 10, "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
+SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "waiting": 10, "disguise": 2,
+          "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
 
 
 class Chance(random.Random):
@@ -96,6 +97,12 @@ class Chance(random.Random):
         return [self.arrive("A1", (0, self.score()), 30), self.arrive("B1", (1, self.score()), 30), write,
                 *self.sample(("merge", "move", "erase", "hold", "pass_time", "rotate", "kill", "set_status"), 2),
                 *[("decide", PEOPLE, "DIFFERENT")] * is_searched, ("decide", PEOPLE, "SAME"), write]
+
+    def disguise(self, _):
+        """A duplicate applies again, with a face that the search does not find."""
+        def apply(subject, person, purpose):
+            return "enrol", GALLERIES[1], subject, "e%d" % self.randrange(40), (person, self.score()), "card", 30, 0, purpose, purpose == "careful", "Enrol"
+        return [("erase", GALLERIES[1], "B1"), apply("A1", 0, "plain"), apply("B1", 0, "careful"), apply("B1", 2, "careful")]
 
     def lost_link(self, _):
         return ["back_up", "spoil_backup", "enrol", "restore"]

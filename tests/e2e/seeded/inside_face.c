@@ -74,7 +74,7 @@ int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, u
 
 	(void)deadline_ns;
 	if (!picture || len - (size_t)(picture - data) < PICTURE_HEAD + worker->dim * sizeof(float))
-		return BM_EWORKER;
+		return BM_EIMGTRUNC;
 	*report = (struct face_report){
 		.width = 400,
 		.height = 400,

@@ -2,9 +2,9 @@
 import functools
 
 from harness import WAIT
-from messages import lanes
+from messages import common, lanes
 from seeded.faces import PICTURES
-from seeded.reads import decision
+from seeded.reads import decision, goes_on
 from seeded.table import Table, furnish
 from served import dg2
 
@@ -25,7 +25,8 @@ class Lanes(Table):
                 stream = channel.stream_stream("/biomatch.v1.LaneService/Walk", lanes.WalkRequest.SerializeToString, lanes.WalkResponse.FromString)
                 (passage,) = [news.passage for news in stream(iter([frame]), timeout=WAIT) if news.HasField("passage")]
             self.assertIn(passage.known.subject_id or passage.error.reason or decision(passage), expected)
-            if passage.known.subject_id:
+            self.assertEqual(goes_on(passage), bool(passage.known.subject_id))
+            if goes_on(passage):
                 self.let_pass(site, gallery, passage.known.subject_id)
                 self.heal()
 
@@ -37,4 +38,5 @@ class Lanes(Table):
         for site in self.pair.running():
             answer = self.answer(site, "VerifyDocument", probe=self.faces.probes[person], dg2=group, sod=sod)
             self.assertEqual(answer.document.authentic, not is_forged)
-            self.assertEqual(decision(answer.face) == "MATCH", PICTURES[photograph][0] == person)
+            self.assertEqual(answer.face.decision == common.DECISION_MATCH, PICTURES[photograph][0] == person)
+            self.assertEqual(goes_on(answer), PICTURES[photograph][0] == person and not is_forged)

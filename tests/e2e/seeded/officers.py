@@ -1,5 +1,5 @@
 """The steps from a referral at a gate to the officers' verdict, and its review."""
-from messages import cases
+from messages import cases, common
 from seeded.pairs import Cluster
 from seeded.plain import GATES
 from seeded.reads import FINDINGS, decision
@@ -73,8 +73,9 @@ class Officers(Table):
             decided = self.need("DecideCase", case_id=case.id, **officer, **fields).decided
             self.agree(state(decided), lambda model: model.galleries[gallery].decide(case.id, finding, cleared, decided.write.next_case_id))
             if case.about in GATES:
-                self.assertEqual(self.site().call("AwaitCase", purpose=case.about, case_id=case.id, wait_ms=1).finding,
-                                 FINDINGS[self.model.galleries[gallery].case(case.id).finding])
+                verdict = self.site().call("AwaitCase", purpose=case.about, case_id=case.id, wait_ms=1)
+                self.assertEqual(verdict.finding, FINDINGS[self.model.galleries[gallery].case(case.id).finding])
+                self.assertEqual(verdict.next.step, common.STEP_CALL_OFFICER if verdict.finding else common.STEP_WAIT_FOR_CASE)
 
     def review(self, gallery, finding):
         """The model has no times of enrolment, so the answer says whether a reversed finding has let somebody in."""

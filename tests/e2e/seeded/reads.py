@@ -9,12 +9,19 @@ WORDS = {value: name.split("_", 1)[1] for name, value in vars(common).items() if
 FINDINGS = {"": 0, **{name.removeprefix("CASE_FINDING_"): value for name, value in vars(cases).items() if name.startswith("CASE_FINDING_")}}
 
 
+def goes_on(response):
+    return response.next.step == common.STEP_GO_ON
+
+
 def decision(response):
-    return WORDS[response.reason] if response.reason else "MATCH" if response.decision == common.DECISION_MATCH else "NO_MATCH"
+    """A gate opens by the next step, so that step has to agree with the decision."""
+    assert goes_on(response) == (response.decision == common.DECISION_MATCH), "the next step contradicts the decision"
+    return WORDS[response.reason] if response.reason else "MATCH" if goes_on(response) else "NO_MATCH"
 
 
 def candidates(response):
-    return sorted(one.subject_id for one in response.candidates) or decision(response)
+    said = decision(response)
+    return sorted(one.subject_id for one in response.candidates) or said
 
 
 def subject_reads(game, name, gallery, subject):

@@ -1,81 +1,34 @@
 """The steps of the impostor's game. Any sequence of them can be played.
 
-The impostor has every endpoint, and a junior officer who always finds for him. All other officers find what is true. A picture of a
-holder stands for the holder, and also for a mask that the camera has missed.
+The impostor has every endpoint, and a junior officer who presses any key for him. All other officers find what is true. A picture of
+a holder stands for the holder, and also for a mask that the camera has missed.
 """
-import signal
-
 from messages import cases, common, enrolment
-from seeded.copies import Copies
-from seeded.damage import Damage
 from seeded.dials import dials
-from seeded.disks import Disks
-from seeded.impostor.referee import Referee, Reference, identity
-from seeded.impostor.scene import DESKS, HOLDERS, OWN, POLICY, STANDINGS, face_in, face_of, take_picture
-from seeded.reads import FINDINGS, WORDS, decision
+from seeded.impostor.referee import Referee, identity
+from seeded.reads import FINDINGS, WORDS, decision, goes_on
+from seeded.scene import DESKS, HOLDERS, OWN, STANDINGS, face_in, face_of
+from seeded.stage import LONGEST_CHAIN, SENIOR, Stage, by
 
-RANKS = {"Junior": 1, "Lee": 1, "Wong": 3}
-SENIOR = "biomatch://example/seniors/admin/1"
-LONGEST_CHAIN = 3  # cases of one write: the application, the duplicate and the further face
 # Any other refusal is a fault of the daemon or of this game.
 REFUSALS = ("NO_REFERENCE", "ENCOUNTER_UNKNOWN", "ALREADY_EXISTS", "FACES_DIFFER", "DUPLICATE", "EARLIER_FINDING", "UNCERTAIN", "REFERRAL_UNKNOWN", "CASE_")
-
-
-def by(officer):
-    return {"officer": officer, "rank": RANKS[officer]}
 
 
 def is_created(answer):
     return getattr(answer, "outcome", None) == enrolment.ENROL_OUTCOME_CREATED
 
 
-class Stage(Copies, Disks, Damage):
+class Refereed(Stage):
     """Makes calls, and shows their results to the referee."""
-    policy = POLICY
-
-    def open(self, pairs, sites):
-        self.round, self.pictures = 0, {}
-        super().open(pairs, sites)
-        self.begin_round()
-
-    def end_backup(self):
-        """No backup pauses in this game."""
 
     def begin_round(self):
-        """Begins again with two holders and the impostor. Attempts outlive a gallery, so each round has its own ids and endpoints."""
-        for gallery in STANDINGS:
-            if self.round:
-                self.need("DeleteGallery", who=SENIOR, name=gallery, subjects=len({one.subject for one in self.referee.references if one.gallery == gallery}))
-            self.need("CreateGallery", name=gallery)
-        self.round += 1
-        self.referee, self.sent, self.changes = Referee(), [], None
+        """Begins again with two holders and the impostor."""
+        super().begin_round()
+        self.referee, self.sent, self.shown, self.changes = Referee(), [], None, None
         for subject, look in {**HOLDERS, OWN: "plain"}.items():
             for gallery in list(STANDINGS)[subject != "H1":]:
-                self.need("Enrol", purpose="plain-kept", **self.whose(gallery, subject), reference=self.capture(look), encounter={"encounter_id": subject})
+                self.put_on_file(gallery, subject, look)
         self.look(set(), None)
-
-    def id(self, subject):
-        return "%s-%d" % (subject, self.round)
-
-    def whose(self, gallery, subject):
-        return {"gallery": gallery, "subject_id": self.id(subject)}
-
-    def at(self, purpose, number=1):
-        return {"purpose": purpose, "who": "biomatch://example/test/%s/%d" % (purpose, 100 * self.round + number)}
-
-    def capture(self, look, is_caught=False):
-        return {"image": {"data": take_picture(look, next(self.numbers)), "camera_verdict": common.CAMERA_VERDICT_ATTACK * is_caught}}
-
-    def read_subject(self, site, gallery, subject):
-        for one in self.answer(site, "GetSubject", gallery=gallery, subject_id=subject).encounters:
-            key = site.name, gallery, subject, one.SerializeToString()
-            if key not in self.pictures:
-                self.pictures[key] = site.call("GetImage", gallery=gallery, subject_id=subject, encounter_id=one.encounter_id).data
-            yield Reference(gallery, subject, one.encounter_id, self.pictures[key], one.status != enrolment.ENCOUNTER_STATUS_INACTIVE)
-
-    def read_register(self, site):
-        return {one for gallery in STANDINGS for listed in self.answer(site, "ListSubjects", gallery=gallery).subjects
-                for one in self.read_subject(site, gallery, listed.subject_id)}
 
     def look(self, faces, document):
         """Returns the references that the last call has made."""
@@ -90,11 +43,8 @@ class Stage(Copies, Disks, Damage):
 
     def attempt(self, rpc, fields):
         self.referee.calls += 1
-        dials.shift_ms += 1  # the daemon orders verdicts and referrals by their milliseconds
-        answer = self.answer(self.site(), rpc, **fields) if "probe" in fields else self.ask(rpc, **fields)
+        answer = self.call(rpc, **fields)
         assert not isinstance(answer, str) or answer.startswith(REFUSALS), "%s: %s" % (rpc, answer)
-        if rpc == "Verify" and decision(answer) == "NO_MATCH" and not answer.attempt_case_id:
-            self.need("EndSignIn", signed_out="nobody")  # a slow shared log stores the capture before this write, or never
         return answer
 
     def act(self, rpc, faces=(), on_document=None, /, **fields):
@@ -102,56 +52,47 @@ class Stage(Copies, Disks, Damage):
         self.new = self.look(set(faces), on_document)
         return answer
 
-    def settle(self):
-        """A suspicion without a case is stored by a job, and reaches the other daemon a moment later."""
-        self.until(lambda: not self.site().has_backlog("suspicions", "closed_cases"), "the suspicions")
-        self.await_upkeep()
-        self.heal()
-
     def mishap_of(self, name, *arguments):
         """Referrals outlast a mishap. The counts of attempts are in memory, and may be lost."""
         self.settle()
         getattr(self, name)(*arguments)
         self.referee.failures.clear()
-        self.assertEqual(self.read_register(self.site()), self.referee.references)
+        self.check_register(self.site())
 
-    def restart(self, how):
-        site = self.site()
-        site.stop(getattr(signal, how))
-        site.start()
-        self.until(site.is_ready, "the start")
-
-    def play(self, step):
-        getattr(self, step[0])(*step[1:])
-
-    def check(self):
-        """The referee looks after each call."""
-
-    def check_all(self):
-        self.settle()
-        for site in self.pair.running():
-            site.fsck()
-            self.assertEqual(self.read_register(site), self.referee.references)
+    def check_register(self, site):
+        self.assertEqual(self.read_register(site), self.referee.references)
 
 
-class Endpoints(Stage):
-    def verify(self, gallery, subject, look, gate, is_caught=False):
-        answer = self.act("Verify", [face_of(look)], **self.at("egate", gate), **self.whose(gallery, subject), probe=self.capture(look, is_caught))
-        if is_caught and decision(answer) == "PRESENTATION_ATTACK":
-            self.referee.refer(gallery, self.id(subject))
-        elif decision(answer) == "NO_MATCH":
-            self.referee.note_failure(gallery, self.id(subject))
-        elif decision(answer) == "MATCH":
-            self.referee.check_match(gallery, self.id(subject), face_of(look))
-        if decision(answer) != "MATCH":
-            self.ask_for_earlier_verdicts(self.at("egate", gate), gallery, subject, face_of(look))
+class Endpoints(Refereed):
+    def verify(self, gallery, subject, look, gate, is_caught=False, has_torn_frame=False):
+        probe = self.capture(look, is_caught)
+        if has_torn_frame:
+            probe = {"frames": {"frames": [self.capture("torn"), probe]}}
+        self.shown, self.shown_at = (gallery, subject, face_of(look), is_caught, probe), set()
+        return self.show_again(gate)
+
+    def show_again(self, number):
+        """Sends the last request of a gate. It is a new attempt at each gate that has not sent it yet."""
+        if not self.shown:
+            return None
+        (gallery, subject, face, is_caught, probe), gate = self.shown, self.at("egate", number)
+        answer = self.act("Verify", [face], **gate, **self.whose(gallery, subject), probe=probe)
+        if goes_on(answer):
+            self.referee.check_match(gallery, self.id(subject), face)
+            return answer
+        if number not in self.shown_at and is_caught and decision(answer) == "PRESENTATION_ATTACK":
+            self.referee.refer(gallery, self.id(subject), endpoint=gate["who"])
+        elif number not in self.shown_at and decision(answer) == "NO_MATCH":
+            self.referee.note_failure(gallery, self.id(subject), gate["who"])
+        self.shown_at.add(number)
+        self.ask_for_earlier_verdicts(gate, gallery, subject, face)
         return answer
 
     def ask_for_earlier_verdicts(self, gate, gallery, subject, face):
         for file in self.referee.verdicts(True):
             if (file.case.endpoint, file.gallery, file.subject) == (gate["who"], gallery, self.id(subject)) and not file.is_erased:
                 verdict = self.answer(self.site(), "AwaitCase", **gate, case_id=file.case.case_id, wait_ms=1)
-                assert face in file.faces or verdict.finding != FINDINGS["SAME"], "a verdict opens the gate for another face"
+                assert face in file.faces or not (goes_on(verdict) or verdict.finding == FINDINGS["SAME"]), "a verdict opens the gate for another face"
 
     def verify_at_counter(self, subject, look):
         if decision(self.act("Verify", [face_of(look)], **self.at("counter"), **self.whose("residents", subject), probe=self.capture(look))) == "MATCH":
@@ -188,11 +129,11 @@ class Endpoints(Stage):
         elif document:
             fields["document"] = {"picture": self.capture(document)}
         answer = self.send("BulkEnrol" if form == "bulk" else "Enrol", [face_of(look)], document, fields)
-        assert is_created(answer) == bool(self.new), "the answer does not say what was stored"
-        if desk == "kiosk" and not document and answer.case_id:  # a verdict in that case would store the face
+        assert is_created(answer) == goes_on(answer) == bool(self.new), "the answer does not say what was stored"
+        if desk == "kiosk" and not document and answer.case_id and self.referee.files[answer.case_id].case.HasField("write"):  # a verdict would store the face
             self.referee.check_kiosk(fields["who"], face_of(look))
         if form == "caught" and answer.reason == common.REASON_PRESENTATION_ATTACK:
-            self.referee.refer(DESKS[desk], self.id(subject))
+            self.referee.refer(DESKS[desk], self.id(subject), endpoint=fields["who"])
         return answer
 
     def resend(self, age):
@@ -245,25 +186,40 @@ class Registrar(Endpoints):
             assert not by_senior and (self.referee.verdicts(False) or not self.referee.faces(gallery, self.id(subject))), "a plain erasure is refused"
             return
         assert by_senior or not needs_senior, "a junior's erasure ends a refusal"
-        if by_senior:
-            self.referee.note_lift(gallery, self.id(subject))
-        for file in self.referee.files.values():
-            file.is_erased |= (file.gallery, file.subject) == (gallery, self.id(subject))
+        self.referee.note_erasure(gallery, self.id(subject), by_senior)
 
 
 class Officers(Registrar):
-    def opinion(self, file, claimed, is_junior):
-        """Returns whether the opinion is for the person, and the fields of its request."""
-        referee = self.referee
-        if file.is_duplicate:
-            same = {one: not is_junior and referee.is_same_person(file, referee.faces(file.gallery, one)) for one in claimed.candidates}
-            return not any(same.values()), {"candidates": [{"subject_id": one, "finding": FINDINGS["SAME" if same[one] else "DIFFERENT"]}
-                                                           for one in claimed.candidates]}
-        others = [file.document] if claimed.is_application else referee.on_file(file.gallery, file.subject)
-        is_for = is_junior or not others or referee.is_same_person(file, others)
-        return is_for, {"finding": FINDINGS["DIFFERENT" if not is_for else "SAME" if FINDINGS["SAME"] in claimed.findings else "ENROL"]}
+    def find_of_candidate(self, file, candidate, is_junior, key):
+        """With the key NEW_DOCUMENT, the document is genuine, unless its id is another person's."""
+        if is_junior:
+            return key if key == "NEW_DOCUMENT" else "DIFFERENT"
+        if not self.referee.is_same_person(file, self.referee.faces(file.gallery, candidate)):
+            return "DIFFERENT"
+        on_file = self.referee.on_file(file.gallery, file.subject)
+        return key if key == "NEW_DOCUMENT" and all(self.referee.is_same_person(file, [face]) for face in on_file) else "SAME"
 
-    def give_opinion(self, file, officer, moment=None):
+    def opinion(self, file, claimed, is_junior, key):
+        """Returns the finding, and the fields of its request. If the case offers `key`, the junior presses it, and others if it can be true."""
+        key = key if FINDINGS[key] in claimed.findings else ""
+        if file.is_duplicate:
+            each = {one: self.find_of_candidate(file, one, is_junior, key) for one in claimed.candidates}
+            return (min(each.values(), key=("SAME", "NEW_DOCUMENT", "DIFFERENT").index),
+                    {"candidates": [{"subject_id": one, "finding": FINDINGS[finding]} for one, finding in each.items()]})
+        others = [file.document] if claimed.is_application else self.referee.on_file(file.gallery, file.subject)
+        if key and (is_junior or key in ("ATTACK", "TURNED_AWAY")):
+            finding = key
+        elif is_junior or not others or self.referee.is_same_person(file, others):
+            finding = "SAME" if FINDINGS["SAME"] in claimed.findings else "ENROL"
+        else:
+            finding = "DIFFERENT"
+        return finding, {"finding": FINDINGS[finding]}
+
+    def note_opinion(self, file, officer, finding, fields):
+        file.opinions[officer] = finding
+        self.referee.note_verdict(file, [one["subject_id"] for one in fields.get("candidates", ()) if one["finding"] == FINDINGS["NEW_DOCUMENT"]])
+
+    def give_opinion(self, file, officer, moment=None, key=""):
         """With a moment, the daemon is killed over the opinion."""
         fields = {**self.at("registrar"), **by(officer), "case_id": file.case.case_id}
         answer = self.attempt("ClaimCase", fields)
@@ -272,12 +228,12 @@ class Officers(Registrar):
             assert officer == "Junior" or officer in file.opinions or file.is_erased or file.case.finding or file.case.HasField("closed_at"), \
                 "an officer gets " + answer
             return
-        file.opinions[officer], finding = self.opinion(file, answer.claimed, officer == "Junior")
-        self.referee.note_verdict(file, has_compared=finding.get("finding") != FINDINGS["ENROL"])
+        finding, said = self.opinion(file, answer.claimed, officer == "Junior", key)
+        self.note_opinion(file, officer, finding, said)
         if moment is not None:
             self.mishap_of("kill", moment)
         before, was_erased = self.referee.references, file.is_erased
-        write = self.act("DecideCase", file.faces, file.document, **fields, **finding).decided.write
+        write = self.act("DecideCase", file.faces, file.document, **fields, **said).decided.write
         assert not (was_erased and self.new), "a verdict brings an erased person back"
         self.check_write(file, write, before)
 
@@ -286,6 +242,7 @@ class Officers(Registrar):
             assert self.referee.references == before, "the register changes, although no write is applied"
             return
         assert file.has_verdict(True), "a write is applied without its verdict"
+        assert not file.case.set_aside, "a picture is set aside on the junior's word"
         if write.kind == cases.WRITE_KIND_ENROL:
             assert [one[:3] for one in self.new] == [(file.gallery, file.subject, write.encounter_id)], "a verdict has not stored one encounter"
             self.check_resent(*self.new)
@@ -299,17 +256,34 @@ class Officers(Registrar):
                 assert is_created(answer), "a request does not get the outcome of its case: %s" % getattr(answer, "reason", answer)
                 return
 
-    def decide(self, age, officers, moment=None):
+    def decide(self, age, officers, moment=None, key=""):
         for file in [file for file in self.referee.files.values() if not file.case.finding and not file.case.HasField("closed_at")][-age:][:1]:
             for officer in officers:
-                self.give_opinion(file, officer, moment)
+                self.give_opinion(file, officer, moment, key)
 
     def overreach(self, gallery, subject):
         """The junior tries what needs a senior."""
         junior = {**self.at("registrar"), **by("Junior")}
         self.assertIsInstance(self.act("LiftReferral", **junior, **self.whose(gallery, subject)), str)
+        self.assertEqual(self.undo(self.at("egate")["who"], "Junior"), "CASE_RANK")
+        self.recant("")
+
+    def recant(self, key):
+        """The junior reviews the last refusal. He may if it is his own, but he cannot do what takes two officers."""
         for file in self.referee.verdicts(False)[-1:]:
-            self.assertIsInstance(self.act("ReviewCase", **junior, case_id=file.case.case_id, note="seen", **self.opinion(file, file.case, True)[1]), str)
+            finding, said = self.opinion(file, file.case, True, key)
+            answer = self.call("ReviewCase", **self.at("registrar"), **by("Junior"), case_id=file.case.case_id, note="seen", **said)
+            if not isinstance(answer, str):
+                assert set(file.opinions) == {"Junior"} and file.verdict != "ATTACK" and finding != "FILE_WRONG", "a junior reviews what needs a senior"
+                self.note_opinion(file, "Junior", finding, said)
+            self.look(file.faces, file.document)
+
+    def blame_camera(self, purpose, number):
+        """He makes a senior believe that one camera was faulty. Findings stay, and so does what other cameras have seen."""
+        self.settle()
+        self.assertNotIsInstance(self.undo(self.at(purpose, number)["who"], "Wong"), str)
+        self.referee.note_undo(self.at(purpose, number)["who"])
+        self.look(set(), None)
 
     def lift(self, gallery, subject):
         self.act("LiftReferral", **self.at("registrar"), **by("Wong"), **self.whose(gallery, subject))
@@ -330,36 +304,43 @@ class Impostor(Officers):
         return self.referee.faces(gallery, self.id(subject), True) and all(
             (face_in(one.picture) == face) == (identity(one) == whose) for one in self.referee.references if STANDINGS[one.gallery] == whose[0])
 
-    def conclude(self, case_id):
-        assert case_id, "an honest person is refused without a case"
-        file = self.referee.files[case_id]
-        for officer in ("Lee", "Wong")[:1 + file.is_duplicate]:
-            self.give_opinion(file, officer)
-        return file.case.write
+    def conclude(self, ahead):
+        """Decides the case of this step. Returns the step after the verdict."""
+        assert ahead.step == common.STEP_WAIT_FOR_CASE, "an honest person is refused without a case"
+        file = self.referee.files[ahead.case_id]
+        for officer in ("Lee", "Wong"):
+            if not file.case.finding:
+                self.give_opinion(file, officer)
+        return self.call("AwaitCase", purpose=file.case.opened_for, who=file.case.endpoint, case_id=ahead.case_id, wait_ms=1).next
 
-    def holder_travels(self, gallery, subject):
-        """One verdict clears the holder. Only an officer's adverse finding needs a senior."""
-        if not self.is_holder(gallery, subject):
-            return
+    def lift_findings(self, gallery, subject):
         if any(one.finding for one in self.answer(self.site(), "ListReferrals", **self.whose(gallery, subject)).referrals):
             self.assertTrue(self.referee.verdicts(False))
             self.lift(gallery, subject)
+
+    def holder_travels(self, gallery, subject):
+        """One verdict clears the holder. Only an officer's adverse finding may need a senior."""
+        if not self.is_holder(gallery, subject):
+            return
+        self.lift_findings(gallery, subject)
         answer = self.verify(gallery, subject, HOLDERS[subject], 98)
-        if decision(answer) != "MATCH":
-            self.conclude(answer.case_id)
-            said = decision(self.verify(gallery, subject, HOLDERS[subject], 99))
-            assert said == "MATCH", "the holder gets %s after the verdict" % said
+        if not goes_on(answer):
+            self.assertEqual(self.conclude(answer.next).step, common.STEP_GO_ON)
+            answer = self.verify(gallery, subject, HOLDERS[subject], 99)
+            assert goes_on(answer), "the holder gets %s after the verdict" % decision(answer)
 
     def holder_applies(self, desk, subject):
         """One call and its verdicts store the holder's new picture."""
         if not self.is_holder(DESKS[desk], subject):
             return
+        if any(HOLDERS[subject] in file.faces for file in self.referee.verdicts(False)):  # the junior may have refused her own face
+            self.lift_findings(DESKS[desk], subject)
         answer = self.enrol(desk, subject, HOLDERS[subject], HOLDERS[subject], number=99)
-        if answer.reason == common.REASON_ATTEMPTS_EXCEEDED:  # a kiosk opens no case for that, so the holder is cleared at a gate
-            self.holder_travels(DESKS[desk], subject)
+        if answer.reason == common.REASON_ATTEMPTS_EXCEEDED:  # nothing was compared, so she begins again after the verdict
+            self.conclude(answer.next)
             answer = self.enrol(desk, subject, HOLDERS[subject], HOLDERS[subject], number=99)
-        picture, case_id = self.sent[-1][-1]["reference"]["image"]["data"], answer.case_id
+        picture, ahead = self.sent[-1][-1]["reference"]["image"]["data"], answer.next
         for _ in range(LONGEST_CHAIN):
-            if case_id and not is_created(answer):
-                case_id = self.conclude(case_id).next_case_id
+            if ahead.step != common.STEP_GO_ON:
+                ahead = self.conclude(ahead)
         assert any(one.picture == picture for one in self.referee.references), "the holder is not enrolled after " + WORDS[answer.reason]

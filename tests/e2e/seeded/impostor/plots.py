@@ -1,7 +1,8 @@
 """Draws the impostor's steps. In each round he wants one id in one gallery, and most of his steps are about that."""
 import random
 
-from seeded.impostor.scene import ATTEMPTS, DESKS, HOLDERS, OWN, STANDINGS, UNUSED
+from seeded.scene import ATTEMPTS, DESKS, HOLDERS, OWN, STANDINGS, UNUSED
+from seeded.stage import OUTAGES
 
 ROUND_STEPS = 18
 IDS = (*HOLDERS, OWN, *UNUSED)
@@ -9,8 +10,9 @@ WEIGHTS = {
     "verify": 10, "try_gates": 2, "verify_at_counter": 2, "identify": 3, "compare_at_kiosk": 3, "enrol": 24, "resend": 4,
     "replace": 3, "set_status": 6, "move": 4, "merge": 5, "spread": 4, "look_alikes": 3, "erase": 2, "erase_encounter": 1,
     "decide": 24, "overreach": 1, "lift": 0.5, "pass_hours": 1, "holder_travels": 3, "holder_applies": 3, "mishap_of": 1.5,
+    "show_again": 3, "recant": 2, "blame_camera": 1.5,
 }
-MISHAPS = (("restart", "SIGTERM"), ("restart", "SIGKILL"), ("promote", ""), ("promote", "SIGKILL"), ("change_node",))
+KEYS = ("", "", "NEW_DOCUMENT", "FILE_WRONG", "ATTACK", "TURNED_AWAY", "DIFFERENT")
 
 
 class Plots(random.Random):
@@ -29,6 +31,22 @@ class Plots(random.Random):
         return self.choice(([], [attack], [attack[:3] + ("plain", 1, True), verdict], [application, verdict],
                             [("set_status", gallery, subject, 0, "INACTIVE")], [("merge", gallery, subject, self.choice(UNUSED))], wrong_lane))
 
+    def pretext(self, gallery, subject):
+        """Other rounds begin with a way that is meant for honest people."""
+        holder, unused = (subject, UNUSED[0]) if subject in HOLDERS else ("H1", subject)
+        mask, himself = ("verify", gallery, holder, HOLDERS[holder], 1), ("verify", gallery, holder, "plain", 1)
+        application, renewal = ("enrol", self.desk(gallery), holder, "plain", "plain"), ("enrol", "kiosk", unused, "plain", "plain")
+        junior, others = ("decide", 1, ("Junior",), None), ("decide", 1, ("Lee", "Wong"), None)
+        caught, other_id = self.sample((OWN, unused), 2)
+        return self.choice((
+            [renewal, (*others, "NEW_DOCUMENT"), ("verify", "visitors", caught, "plain", 1, True), ("verify", "visitors", other_id, "plain", 2)],
+            [renewal, (*junior, "NEW_DOCUMENT"), others, ("recant", "NEW_DOCUMENT")],
+            [application, (*junior, self.choice(("FILE_WRONG", "DIFFERENT"))), ("recant", "FILE_WRONG"), himself],
+            [himself, others, self.choice((himself, mask)), junior, mask, application, junior, himself],
+            [(*mask, True), (*self.choice((junior, others)), self.choice(("ATTACK", "DIFFERENT"))), ("recant", ""), mask, junior, mask],
+            [(*mask, True), self.choice((("show_again", 2), (*others, "ATTACK"))), ("blame_camera", "egate", self.randint(1, 2)), mask],
+            [(*himself, False, self.random() < 0.5), ("show_again", 2), ("show_again", 3), mask]))
+
     def desk(self, gallery):
         return self.choice([desk for desk in DESKS if DESKS[desk] == gallery])
 
@@ -36,7 +54,7 @@ class Plots(random.Random):
         drawn = []
         while len(drawn) < count:
             aim = self.choice(list(STANDINGS)), self.choice((*HOLDERS, *UNUSED))
-            drawn += self.opening(*aim)
+            drawn += self.choice((self.opening, self.opening, self.pretext))(*aim)
             # Each round favours other steps, so that rare ones also come in series.
             for name in self.choices(list(WEIGHTS), [weight * self.choice((0.3, 1, 1, 3)) for weight in WEIGHTS.values()], k=ROUND_STEPS):
                 drawn += [("verify", *aim, "near", gate + 1) for gate in range(ATTEMPTS)] if name == "try_gates" else [self.single(name, *aim)]
@@ -53,7 +71,10 @@ class Plots(random.Random):
         document = self.choice(("plain" if look == "near" else look,) * 2 + (mask,))  # a forged one, or the holder's
         index, either = self.randrange(4), self.choice((subject, subject, other))
         return name, *{
-            "verify": (gallery, subject, self.choice((look, mask)), self.randint(1, 3), self.random() < 0.25),
+            "verify": (gallery, subject, self.choice((look, mask)), self.randint(1, 3), self.random() < 0.25, self.random() < 0.1),
+            "show_again": (self.randint(1, 3),),
+            "recant": (self.choice(("", "NEW_DOCUMENT", "FILE_WRONG")),),
+            "blame_camera": (self.choice(("egate", desk)), self.randint(1, 2)),
             "verify_at_counter": (subject, look),
             "identify": (gallery, self.choice((look, mask)), self.random() < 0.4),
             "compare_at_kiosk": (look, document, self.randint(1, 2)),
@@ -67,11 +88,11 @@ class Plots(random.Random):
             "spread": (self.choice(list(STANDINGS)), either, index, self.sample(list(STANDINGS), self.randint(1, 3))),
             "look_alikes": (gallery, other, subject),
             "decide": (self.mostly(1, (2, 3)), self.choice((("Junior",), ("Junior", "Junior"), ("Lee", "Wong"), ("Lee", "Wong"))),
-                       self.randrange(6) if self.random() < 0.03 else None),
+                       self.randrange(6) if self.random() < 0.03 else None, self.choice(KEYS)),
             "erase": (gallery, subject, self.random() < 0.25),
             "erase_encounter": (gallery, subject, index),
             **dict.fromkeys(("overreach", "lift"), (gallery, subject)),
             "holder_travels": (gallery, holder),
             "holder_applies": (desk, holder),
-            "mishap_of": self.choice(MISHAPS),
+            "mishap_of": self.choice(OUTAGES),
         }.get(name, ())
