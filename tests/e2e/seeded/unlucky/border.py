@@ -56,7 +56,8 @@ class Border(Stage):
                 if self.await_case(call, ahead.case_id) == ahead:  # a refused face gets its decided case again
                     self.decide(ahead.case_id, key)
                 ahead = self.await_case(call, ahead.case_id)
-        self.assertIn(ahead.step, (common.STEP_GO_ON, common.STEP_CALL_OFFICER))
+        begins_again = [common.STEP_CAPTURE_AGAIN] * (call.rpc == "Enrol")  # if the verdict has only cleared the applicant
+        self.assertIn(ahead.step, [common.STEP_GO_ON, common.STEP_CALL_OFFICER, *begins_again])
         return ahead.step == common.STEP_GO_ON
 
     def describe(self, call):
