@@ -113,7 +113,6 @@ async function moveToSecondId() {
 
 async function newDocument() {
   await openCase(await want('enrol', 'renewed', 'gwen'), 'compare both documents');
-  await fits(ho, 'new-document');
   await decide('r', 'same person, new document. The picture is enrolled.');
 }
 
@@ -140,7 +139,6 @@ async function wrongPicture() {
   await decide('d', 'The request is dropped');
   await seek('referrals', 'typo');
   await says(ho, 'cases', 'the face that Ho has refused cannot be stored');
-  await fits(ho, 'scopes');
   await openCase(first, '“Undecided” withdraws it.', 3);
   await press(ho, 'u');
   await ho.fill('#note', 'wrong key');

@@ -67,7 +67,7 @@ async function referralPage(pageToken) {
 const LISTS = /** @type {const} */ ({
   queue: { fetchPage: queuePage, title: 'Open cases', none: 'No case waits for an officer.' },
   history: { fetchPage: historyPage, title: 'Decided cases', none: 'No case was found.' },
-  referrals: { fetchPage: referralPage, title: 'Referred at every gate', none: 'No referral was found.' },
+  referrals: { fetchPage: referralPage, title: 'Referrals', none: 'No referral was found.' },
 });
 
 /** @type {(page: Page) => void} The focus stays with its case. */

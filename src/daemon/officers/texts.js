@@ -150,7 +150,6 @@ export const TEXTS = {
   'A review needs a note that says why.': ['覆核須在備註中說明理由。', '复核须在备注中说明理由。'],
   '{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.':
     ['{0} 在原有裁定後已獲登記。請登記主任合併或刪除：{1}。', '{0} 在原有裁定后已登记。请登记员合并或删除：{1}。'],
-  'Referred at every gate': ['在所有通道均須轉交人員處理', '在所有通道均须转交人工处理'],
   'To see whether an id is barred, reserved or stopped in another way, search for it.':
     ['如要查看某編號是否被禁用、保留或受其他限制，請搜尋該編號。', '如需查看某编号是否被禁用、保留或受其他限制，请搜索该编号。'],
   'Referred at every gate until {0}. Finding of {1}: {2}.':
@@ -240,8 +239,8 @@ export const TEXTS = {
     ['裁定「{0}」亦然，其後兩個編號的轉交互相適用。', '裁定“{0}”也是如此，此后两个编号的转交互相适用。'],
   'So does “{0}”, which also sets that picture aside.': ['裁定「{0}」亦然，並會停用該檔案相片。', '裁定“{0}”也是如此，并会停用该档案照片。'],
   'Every candidate needs one of these findings.': ['每名相似人士均須獲其中一項裁定。', '每名相似人员均须得到其中一项裁定。'],
-  'The service knows no names. If the face is the same, compare both documents: a new document has the same name and date of birth.':
-    ['系統沒有姓名資料。如人臉相同，請核對兩份證件：新證件的姓名及出生日期應與原有證件相同。', '系统没有姓名信息。如果人脸相同，请核对两份证件：新证件的姓名和出生日期应与原证件相同。'],
+  'The service knows no names. If the face is the same, compare both documents: name and date of birth must agree, or a change be proven.':
+    ['系統沒有姓名資料。如人臉相同，請核對兩份證件：姓名及出生日期須相同，如有更改須有證明。', '系统没有姓名信息。如果人脸相同，请核对两份证件：姓名和出生日期须相同，如有更改须有证明。'],
   'If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.':
     ['如人臉不符，請核對證件。如證件真確、屬於此人，而且編號完全相同，即檔案相片有誤。', '如果人脸不符，请核对证件。如果证件真实、属于此人，且编号完全相同，则档案照片有误。'],
   'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.':

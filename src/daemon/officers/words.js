@@ -137,7 +137,7 @@ export function writePlan(found) {
 /** @type {(found: Case) => string} What the officer has to check beyond the two faces; '' for nothing. */
 export function adviceText({ findings, earlierCaseIds, sameFreesHolder }) {
   if (findings.includes(NEW_DOCUMENT))
-    return t('The service knows no names. If the face is the same, compare both documents: a new document has the same name and date of birth.');
+    return t('The service knows no names. If the face is the same, compare both documents: name and date of birth must agree, or a change be proven.');
   if (findings.includes(FILE_WRONG))
     return t('If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.');
   if (!earlierCaseIds.length)
