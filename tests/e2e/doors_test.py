@@ -85,6 +85,7 @@ class Doors(Folder, unittest.TestCase):
         self.assertEqual(json.loads(self.page("/status"))["alerts"], [])
 
         self.assertRegex(self.shell(*refused.splitlines())[-1], "(?i)same")
+        self.shell("biomatch cases review $(biomatch cases list | grep DECIDED | head -1 | cut -f1) undecided --note=mistake")
         self.shell(*sorted(re.findall(r"\| `(biomatch [^`]*)` \|", text), key=lambda command: "delete" in command))
 
 
