@@ -8,6 +8,7 @@
 #include "base/text/csv.h"
 #include "base/text/date.h"
 #include "base/text/spelling.h"
+#include "headings.h"
 #include "subject_cell.h"
 
 /* Numbers up to here may count rows, even if some rows were taken out. */
@@ -98,38 +99,11 @@ static bool roster_requires(const struct roster *roster, size_t column)
 	       column == (roster->of_pairs ? ROSTER_REFERENCE : ROSTER_SUBJECT);
 }
 
-/* --column=subject=HKID */
-static bool roster_choose_column(struct roster *roster, const char *choice)
-{
-	for (size_t c = 0; c < roster->format.n; c++) {
-		const char *name = roster_name(roster, c);
-		const size_t len = name ? strlen(name) : 0;
-
-		if (!name || strncasecmp(choice, name, len) != 0 || choice[len] != '=')
-			continue;
-		roster->chosen[c][0] = choice[len + 1] ? choice + len + 1 : NULL;
-		roster->format.columns[c] =
-			(struct csv_column){roster->chosen[c], roster->chosen[c][0] != NULL};
-		return roster->chosen[c][0] || !roster_requires(roster, c);
-	}
-	return false;
-}
-
-static bool roster_repeats_column(const struct list *columns, size_t at)
-{
-	const char *choice = columns->items[at];
-
-	for (size_t i = 0; i < at; i++) {
-		if (!strncasecmp(columns->items[i], choice, strcspn(choice, "=") + 1))
-			return true;
-	}
-	return false;
-}
-
 /* Returns what is wrong with the options, or NULL. */
 static const char *roster_read_options(struct roster *roster, enum roster_kind kind)
 {
 	const struct options *o = roster->options;
+	const char *wrong;
 
 	roster->of_pairs = kind == ROSTER_OF_PAIRS;
 	roster->headings = roster->of_pairs ? roster_pair_headings : roster_headings;
@@ -140,12 +114,10 @@ static const char *roster_read_options(struct roster *roster, enum roster_kind k
 	for (size_t c = 0; c < roster->format.n; c++)
 		roster->format.columns[c] =
 			(struct csv_column){roster->headings[c], roster_requires(roster, c)};
-	for (size_t i = 0; i < o->columns.n; i++) {
-		if (roster_repeats_column(&o->columns, i))
-			return "--column gives one NAME two headings; give it once";
-		if (!roster_choose_column(roster, o->columns.items[i]))
-			return roster_kinds[kind].usage;
-	}
+	wrong = headings_choose(&o->columns, roster_kinds[kind].usage, &roster->format,
+				roster->chosen);
+	if (wrong)
+		return wrong;
 	if (o->dates && !strcasecmp(o->dates, "dmy"))
 		roster->order = DATE_DAY_FIRST;
 	else if (o->dates && !strcasecmp(o->dates, "mdy"))

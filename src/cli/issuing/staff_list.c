@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/text/csv.h"
 #include "base/text/spelling.h"
+#include "cli/core/headings.h"
 #include "cli/core/subject_cell.h"
 #include "policy/posts.h"
 #include "staff.h"
@@ -219,23 +220,6 @@ static int staff_add_row(void *ctx, const struct csv_row *cells)
 	return 0;
 }
 
-/* Reads --column=NAME=HEADING. chosen has the headings, to which the format then points. */
-static bool staff_choose_column(const char *choice, const char *chosen[STAFF_COLUMNS][2],
-				struct csv_format *format)
-{
-	for (int c = 0; c < STAFF_COLUMNS; c++) {
-		const size_t len = strlen(staff_headings[c][0]);
-
-		if (strncasecmp(choice, staff_headings[c][0], len) != 0 || choice[len] != '=' ||
-		    format->columns[c].names == chosen[c])
-			continue;
-		chosen[c][0] = choice[len + 1] ? choice + len + 1 : NULL;
-		format->columns[c] = (struct csv_column){chosen[c], chosen[c][0] != NULL};
-		return chosen[c][0] || c != STAFF_NAME;
-	}
-	return false;
-}
-
 /* An unknown heading would otherwise cost the seniors their rank in silence. */
 static void staff_print_unused(const struct csv *csv)
 {
@@ -253,21 +237,19 @@ int staff_read_list(struct staff *staff)
 	const struct cli *cli = staff->run.cli;
 	const struct options *o = &cli->options;
 	struct csv_format format = {.n = STAFF_COLUMNS, .encoding = o->encoding};
-	const char *chosen[STAFF_COLUMNS][2] = {{0}};
+	const char *chosen[STAFF_COLUMNS][2], *wrong;
 	char message[CSV_MESSAGE_LEN] = "out of memory";
 	struct csv *csv = NULL;
 	int error;
 
 	for (int c = 0; c < STAFF_COLUMNS; c++)
 		format.columns[c] = (struct csv_column){staff_headings[c], c == STAFF_NAME};
-	for (size_t i = 0; i < o->columns.n; i++) {
-		if (!staff_choose_column(o->columns.items[i], chosen, &format))
-			return cli_fail(
-				cli, EXIT_USAGE,
-				&(struct failure){
-					.message = "--column is NAME=HEADING, once for each of "
-						   "name, staff-id, rank, senior and site"});
-	}
+	wrong = headings_choose(
+		&o->columns,
+		"--column is NAME=HEADING, where NAME is name, staff-id, rank, senior or site",
+		&format, chosen);
+	if (wrong)
+		return cli_fail(cli, EXIT_USAGE, &(struct failure){.message = wrong});
 	error = csv_open(o->args[0], &format, &csv, message);
 	if (!error)
 		error = csv_each(csv, staff_add_row, staff);
