@@ -95,12 +95,16 @@ static int unfinished_own(const char *path)
 
 int unfinished_open(const char *path, int *fd)
 {
-	char part[PATH_MAX];
 	struct stat st;
 
 	errno = EEXIST;
-	if (!lstat(path, &st))
-		return BM_EIO;
+	return lstat(path, &st) ? unfinished_open_over(path, fd) : BM_EIO;
+}
+
+int unfinished_open_over(const char *path, int *fd)
+{
+	char part[PATH_MAX];
+
 	errno = ENAMETOOLONG;
 	if (snprintf(part, sizeof(part), "%s.part", path) >= PATH_MAX)
 		return BM_EIO;
@@ -119,10 +123,20 @@ static int unfinished_move(const char *from, const char *to)
 	return errno == EINVAL && access(to, F_OK) ? rename(from, to) : -1;
 }
 
-int unfinished_keep(const char *path, int fd)
+static int unfinished_place(const char *path, int fd, int (*move)(const char *from, const char *to))
 {
-	if (fsync(fd) || unfinished_move(unfinished.paths[unfinished.n - 1], path))
+	if (fsync(fd) || move(unfinished.paths[unfinished.n - 1], path))
 		return BM_EIO;
 	unfinished.n--;
 	return file_sync_directory(path);
+}
+
+int unfinished_keep(const char *path, int fd)
+{
+	return unfinished_place(path, fd, unfinished_move);
+}
+
+int unfinished_keep_over(const char *path, int fd)
+{
+	return unfinished_place(path, fd, rename);
 }

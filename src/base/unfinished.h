@@ -23,5 +23,8 @@ void unfinished_end_on_signals(void);
 int unfinished_open(const char *path, int *fd) BM_MUST_CHECK;
 /* Puts it in its place, on disk. The caller closes it in any case. */
 int unfinished_keep(const char *path, int fd) BM_MUST_CHECK;
+/* The same two for a file that may exist. The earlier file stays until it is replaced. */
+int unfinished_open_over(const char *path, int *fd) BM_MUST_CHECK;
+int unfinished_keep_over(const char *path, int fd) BM_MUST_CHECK;
 
 #endif

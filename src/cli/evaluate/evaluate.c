@@ -1,11 +1,11 @@
 /* evaluate: its options, its steps and its two files. */
 #include <errno.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/unfinished.h"
 #include "cli/core/folder.h"
 #include "cli/launch/launch.h"
 #include "evaluation.h"
@@ -102,31 +102,26 @@ static int evaluate_read(struct evaluation *e)
  */
 static int evaluate_save(struct evaluation *e, const char *path, const json_t *notes)
 {
-	char part[PATH_MAX + 16];
-	int fd, error = 0;
-	FILE *out;
+	int fd = -1, error = unfinished_open_over(path, &fd);
+	FILE *out = error ? NULL : fdopen(fd, "w");
 
-	snprintf(part, sizeof(part), "%s.XXXXXX", path);
-	fd = mkostemp(part, O_CLOEXEC);
-	out = fd < 0 ? NULL : fdopen(fd, "w");
 	if (out && notes)
 		sheet_write(e, notes, out);
 	else if (out)
 		error = rows_write(e, out);
-	else if (fd >= 0)
-		close(fd);
-	if (!out || fflush(out) || ferror(out) || fsync(fd))
-		error = BM_EIO;
-	if (out && fclose(out))
+	if (!out || fflush(out) || ferror(out))
 		error = BM_EIO;
 	if (!error && folder_interrupted())
 		error = BM_ECANCELLED;
-	if (!error && e->played && rename(part, path))
-		error = BM_EIO;
+	if (!error && e->played)
+		error = unfinished_keep_over(path, fd);
 	if (error)
 		cli_fail_file(e->cli, "write the results", error);
-	if (fd >= 0 && (error || !e->played))
-		unlink(part);
+	unfinished_remove();
+	if (out)
+		fclose(out);
+	else if (fd >= 0)
+		close(fd);
 	return error ? EXIT_LOCAL : EXIT_DONE;
 }
 
