@@ -82,5 +82,8 @@ struct rates_figure {
 /* The false non-match rate at a point, and the false match rate against strangers. */
 void rates_fnmr(const struct rates_cell *cell, size_t point, struct rates_figure *out);
 void rates_fmr(const struct rates_cell *cell, size_t point, struct rates_figure *out);
+/* The same if a person meets the same strangers at each visit, `visits` times on average. */
+void rates_fmr_repeated(const struct rates_cell *cell, size_t point, double visits,
+			struct rates_figure *out);
 
 #endif

@@ -12,8 +12,6 @@
 
 /* The point of 1e-4. */
 #define POINT 9
-/* Square of 1.95996 / 1.99834, the deviates of a normal and of Student's distribution. */
-#define FREEDOM 0.96195
 
 static void test_targets(void **state)
 {
@@ -42,9 +40,8 @@ static void test_people_who_come_once(void **state)
 	assert_float_equal(f.trials, 6400, 0);
 	assert_float_equal(f.errors, 32, 0);
 	assert_float_equal(f.rate.rate, 0.005, 1e-12);
-	/* Groups have none or one: their scatter is 64 * 0.5^2, and 32 trials would scatter so. */
-	assert_float_equal(f.rate.low, accuracy_share(32 * FREEDOM, 6400 * FREEDOM).low, 1e-6);
-	assert_float_equal(f.rate.high, accuracy_share(32 * FREEDOM, 6400 * FREEDOM).high, 1e-6);
+	assert_float_equal(f.rate.low, accuracy_share(32, 6400).low, 1e-6);
+	assert_float_equal(f.rate.high, accuracy_share(32, 6400).high, 1e-6);
 	rates_fnmr(&cell, RATES_AS_DECIDED, &f);
 	assert_float_equal(f.errors, 32, 0);
 	/* The next laxer target is reached by all. */
@@ -54,13 +51,18 @@ static void test_people_who_come_once(void **state)
 	assert_float_equal(f.rate.high, accuracy_share(0, 6400).high, 1e-9);
 }
 
+/* Twice the log of the binomial likelihood ratio against a rate, for k of n. */
+static double deviance(double k, double n, double rate)
+{
+	return 2 * (k * log(k / n / rate) + (n - k) * log((1 - k / n) / (1 - rate)));
+}
+
 /* The same number of verifications, by 64 people: the two who are never matched are two. */
 static void test_people_who_come_often(void **state)
 {
 	static struct rates_cell cell;
-	const double rate = 2.0 / 64, variance = 64.0 / 63 * 2 * (1 - rate) / (64 * 64);
+	const double rate = 2.0 / 64, student = 1.99834;
 	struct rates_figure f;
-	double n;
 
 	(void)state;
 	memset(&cell, 0, sizeof(cell));
@@ -70,11 +72,10 @@ static void test_people_who_come_often(void **state)
 		rates_count(&cell, RATES_GENUINE, i % 64, missed ? 0 : RATES_POINTS, !missed, 1);
 	}
 	rates_fnmr(&cell, POINT, &f);
-	n = rate * (1 - rate) / variance * FREEDOM;
 	assert_float_equal(f.rate.rate, rate, 1e-12);
-	assert_true(n > 59 && n < 64);
-	assert_float_equal(f.rate.low, accuracy_share(rate * n, n).low, 1e-5);
-	assert_float_equal(f.rate.high, accuracy_share(rate * n, n).high, 1e-5);
+	assert_true(f.rate.low < rate);
+	assert_float_equal(deviance(2, 64, f.rate.low), (student * student), 1e-3);
+	assert_float_equal(deviance(2, 64, f.rate.high), (student * student), 1e-3);
 	assert_true(f.rate.high > 4 * accuracy_share(200, 6400).high - 3 * rate);
 }
 
@@ -203,6 +204,125 @@ static void test_intervals_hold_the_truth(void **state)
 	}
 }
 
+static void count_pair(struct rates_cell *cell, uint64_t a, uint64_t b, bool matches, int32_t n)
+{
+	rates_count(cell, RATES_STRANGERS, a, 0, matches, n);
+	rates_count(cell, RATES_REFERENCES, b, 0, matches, n);
+}
+
+static void assert_no_better(struct rates_figure *before, const struct rates_figure *after)
+{
+	assert_true(after->rate.low >= before->rate.low - 1e-10);
+	assert_true(after->rate.high >= before->rate.high - 1e-10);
+	*before = *after;
+}
+
+/* Trials become errors one by one: first those of many people, and then those of one person. */
+static void test_an_error_lowers_neither_end(void **state)
+{
+	static struct rates_cell cell;
+	uint64_t seed = 2, who[200];
+
+	(void)state;
+	for (unsigned people = 2; people < 200; people += 1 + people / 4) {
+		const unsigned scattered = (unsigned)(uniform(&seed) * fmin(people, 20));
+		struct rates_figure fmr = {0}, fnmr = {0}, f;
+
+		memset(&cell, 0, sizeof(cell));
+		for (unsigned a = 0; a < people; a++)
+			who[a] = (uint64_t)(uniform(&seed) * 1e15);
+		for (unsigned a = 0; a < people; a++) {
+			const int32_t visits = uniform(&seed) < 0.1 ? 400 : 40;
+
+			rates_count(&cell, RATES_GENUINE, who[a], 0, true, visits);
+			for (unsigned b = 0; b < people; b++)
+				count_pair(&cell, who[a], who[b], false, a == b ? 0 : visits);
+		}
+		for (unsigned i = 0; i < 40; i++) {
+			const unsigned a = i < scattered ? i : 0;
+			const unsigned b =
+				(a + 1 + (unsigned)(uniform(&seed) * (people - 1))) % people;
+
+			rates_fmr(&cell, RATES_AS_DECIDED, &f);
+			assert_no_better(&fmr, &f);
+			rates_fnmr(&cell, RATES_AS_DECIDED, &f);
+			assert_no_better(&fnmr, &f);
+			count_pair(&cell, who[a], who[b], false, -1);
+			count_pair(&cell, who[a], who[b], true, 1);
+			cell.groups[RATES_GENUINE][who[a] % RATES_GROUPS].accepted--;
+		}
+	}
+}
+
+/* Each person meets the next `others`. Two people match in all their comparisons, or in none. */
+struct crowd {
+	unsigned people, others;
+	int32_t visits;
+	bool both_ways;
+	double rate;
+	double wolf; /* one person in 20 matches this many times as often as the others */
+};
+
+static struct rates_figure cross_crowd(const struct crowd *c, uint64_t *seed)
+{
+	static struct rates_cell cell;
+	struct rates_figure f;
+	uint64_t who[1000];
+	double lure[1000];
+
+	memset(&cell, 0, sizeof(cell));
+	for (unsigned a = 0; a < c->people; a++) {
+		who[a] = (uint64_t)(uniform(seed) * 1e15);
+		lure[a] = (uniform(seed) < 0.05 ? c->wolf : 1) / (0.95 + 0.05 * c->wolf);
+	}
+	for (unsigned a = 0; a < c->people; a++) {
+		for (unsigned step = 1; step <= c->others; step++) {
+			const unsigned b = (a + step) % c->people;
+			const bool matches = uniform(seed) < c->rate * lure[a] * lure[b];
+
+			count_pair(&cell, who[a], who[b], matches, c->visits);
+			if (c->both_ways)
+				count_pair(&cell, who[b], who[a], matches, c->visits);
+		}
+	}
+	/* If everybody meets everybody, the counts alone show the repeats, as in a month. */
+	if (c->both_ways)
+		rates_fmr(&cell, RATES_AS_DECIDED, &f);
+	else
+		rates_fmr_repeated(&cell, RATES_AS_DECIDED, c->visits, &f);
+	return f;
+}
+
+static void test_intervals_of_correlated_pairs_hold_the_truth(void **state)
+{
+	static const struct crowd crowds[] = {
+		{11, 5, 50, true, 0.02, 1},     {101, 50, 1, true, 0.0005, 1},
+		{101, 50, 3, true, 0.001, 10},  {101, 50, 1, true, 0.01, 10},
+		{1000, 8, 1, false, 0.005, 20}, {400, 20, 5, false, 0.0003, 10},
+	};
+	const unsigned lists = 200;
+	uint64_t seed = 3;
+
+	(void)state;
+	for (const struct crowd *c = crowds; c < crowds + sizeof(crowds) / sizeof(*c); c++) {
+		unsigned held = 0, naive = 0, narrow = 0;
+
+		for (unsigned i = 0; i < lists; i++) {
+			const struct rates_figure f = cross_crowd(c, &seed);
+			const struct accuracy_rate plain = accuracy_share(f.errors, f.trials);
+
+			held += f.rate.low <= c->rate && c->rate <= f.rate.high;
+			naive += plain.low <= c->rate && c->rate <= plain.high;
+			narrow += f.rate.high < 10 * c->rate;
+		}
+		print_message("%u people at %g: of %u intervals %u hold the truth, of plain ones "
+			      "%u; %u end below ten times the truth\n",
+			      c->people, c->rate, lists, held, naive, narrow);
+		assert_true(held >= lists * 92 / 100);
+		assert_true(narrow >= lists * 3 / 4);
+	}
+}
+
 static void test_sums_and_corrections(void **state)
 {
 	static struct rates_cell here, there, sum;
@@ -249,6 +369,8 @@ int main(void)
 		cmocka_unit_test(test_a_reference_that_matches_all),
 		cmocka_unit_test(test_intervals_of_neighbours_agree),
 		cmocka_unit_test(test_intervals_hold_the_truth),
+		cmocka_unit_test(test_an_error_lowers_neither_end),
+		cmocka_unit_test(test_intervals_of_correlated_pairs_hold_the_truth),
 		cmocka_unit_test(test_sums_and_corrections),
 	};
 
