@@ -148,7 +148,8 @@ DEPS_dump := base audit changes db gallery wire
 DEPS_policy    := base conf text pack batch quality
 HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h
 
-DEPS_step := base wire
+DEPS_step    := wire
+HEADERS_step := step.h attack.h
 
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h

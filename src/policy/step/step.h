@@ -16,6 +16,8 @@
 
 /* A traveller gets this many captures before an officer takes over. */
 #define STEP_TRIES 3
+/* A client repeats a request whose answer was lost. A frozen camera would do so for ever. */
+#define STEP_FREE_REPEATS 3
 /* The attempts that are left under a purpose without a limit. */
 #define STEP_NO_LIMIT UINT_MAX
 

@@ -6,18 +6,10 @@
 #include "base/log.h"
 #include "camera_faults.h"
 #include "face/pack/pack.h"
+#include "policy/step/attack.h"
 #include "service/core/feature.h"
 #include "service/standing/attempts.h"
 #include "watch/metrics/metrics.h"
-
-/* A score is taken to be at least so far from 0 and 1, so that its log odds are finite. */
-#define LIVENESS_SUREST 1e-6
-/*
- * A face is clearly live this far above the threshold, in log odds, and a clear attack this far
- * below. An honest frame of a video
- * is within about half of that of its capture's mean.
- */
-#define LIVENESS_CLEARANCE 2.0
 
 _Static_assert(FACE_VERDICT_LIVE == (int)BIOMATCH__V1__CAMERA_VERDICT__CAMERA_VERDICT_LIVE &&
 		       FACE_VERDICT_ATTACK ==
@@ -143,13 +135,6 @@ void liveness_look(const struct service_call *call, struct probe *probe)
 			liveness->result == LIVENESS_ATTACK ? liveness_excuse(probe) : BM_ENOROOM;
 }
 
-static double liveness_log_odds(float share)
-{
-	const double score = fmin(fmax((double)share, LIVENESS_SUREST), 1 - LIVENESS_SUREST);
-
-	return log(score / (1 - score));
-}
-
 /* However lenient the threshold is, the networks must find a live face more likely than not. */
 bool liveness_is_clear(const struct service_call *call, const struct probe *frame)
 {
@@ -205,9 +190,7 @@ int liveness_decide(struct service_call *call, struct probe *probe)
 		probe_refer(probe, BM_EATTACK);
 	probe->is_clear_attack =
 		probe->finding == BM_EATTACK &&
-		(liveness->by_camera ||
-		 liveness_log_odds(liveness->score) <
-			 liveness_log_odds(liveness->threshold) - LIVENESS_CLEARANCE);
+		(liveness->by_camera || attack_is_clear(liveness->score, liveness->threshold));
 	return probe->finding == BM_EATTACK && liveness_rejects(call)
 		       ? call_fail(call, BM_EATTACK, probe->field, NULL)
 		       : 0;

@@ -3,6 +3,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "policy/step/step.h"
+
 #define RETAKES_SETS 2048
 #define RETAKES_WAYS 8
 
@@ -57,7 +59,7 @@ static struct retake_count retakes_with(struct retakes *all, const struct retake
 				   .ends_ns = try->now_ns + try->pause_ns,
 				   .tries = 1};
 	const bool is_repeat = try->capture && try->capture == before->capture &&
-			       before->repeats < RETAKES_FREE_REPEATS;
+			       before->repeats < STEP_FREE_REPEATS;
 
 	if (before->traveller == try->former && before->ends_ns > try->now_ns &&
 	    (is_repeat || !before->is_over)) {

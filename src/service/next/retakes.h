@@ -15,9 +15,6 @@
 
 #include "biomatch/error.h"
 
-/* A client repeats a request whose answer was lost. A frozen camera would do so for ever. */
-#define RETAKES_FREE_REPEATS 3
-
 struct retakes;
 
 struct retake {
