@@ -8,14 +8,17 @@ import shutil
 import signal
 import subprocess
 import unittest
+from collections import Counter
 from pathlib import Path
 
 import grpc
 import yaml
+from PIL import Image, ImageOps
 
+from guarded import send
 from harness import BUILD, DATA, PACK, ROOT, WAIT, Place, needs, run, wait_for
 from messages import common, matching
-from served import MATCHING, POLICY, Client, Served, dg2, picture, png, read
+from served import MATCHING, POLICY, Client, Served, dg2, picture, png, read, told
 
 ADA, ADA_2, BEA, ELSA = ("people/%s.jpg" % name for name in ("ada/01", "ada/02", "bea/01", "elsa/01"))
 EXAMPLE = "--policy=" + ROOT + "/config/policy.yaml"
@@ -28,6 +31,10 @@ def purpose(name, **options):
 
 def policy(*purposes, **more):
     return json.dumps({"version": "test", "deployment": "example", "purposes": purposes, **more})
+
+
+def named(message, field):
+    return message.DESCRIPTOR.fields_by_name[field].enum_type.values_by_number[getattr(message, field)].name.split("_", 1)[1]
 
 
 class Evaluated(Place):
@@ -87,14 +94,14 @@ class ListTest(Evaluated):
             [ADA, "policy.yaml"], [BEA, "policy.yaml"], ["policy.yaml", ADA], [ADA_2, ADA, "", "200"], [ADA_2, ADA, "", "", "perhaps"],
         ], "utf-16", delimiter=";")
         result = self.evaluate("--by=<b>hall", "--stopped=e17", "--pictures")
-        self.assertEqual(self.answers(), ["MATCH", "NO_MATCH", "MATCH", "MATCH", "FILE_MISSING", "FILE_MISSING", "FILE_EMPTY",
+        self.assertEqual(self.answers(), ["MATCH", "NO_MATCH", "MATCH", "MATCH", "FILE_MISSING", "FILE_MISSING", "FIELD_MISSING",
                                           *["IMAGE_FORMAT"] * 3, "AGE_INVALID", "LABEL_INVALID"])
         self.assertEqual([row["row"] for row in result["former_differs"]["rows"]], [2, 3, 4])
-        self.assertEqual([row["row"] for row in result["skipped"]["rows"]], list(range(6, 14)))
+        self.assertEqual([row["row"] for row in result["skipped"]["rows"]], [6, 7, 9, 10, 12, 13])
         self.assertIn('"-1"', result["notes"][0])
         self.assertEqual(self.rows()[0]["by_<b>Hall"], "'" + markup)
         self.assertNotRegex(self.page(), "<script|<b>Hall")
-        self.assertEqual(self.page().count("data:image/bmp"), 6)
+        self.assertEqual(self.page().count("data:image/bmp"), 8)
 
     def test_a_long_list_has_bands_and_the_commonest_values(self):
         Path(self.path("grey.png")).write_bytes(png(64, 64))
@@ -114,6 +121,34 @@ class ListTest(Evaluated):
         for options, trials, left_out in (([], 3, 0), (["--column=subject="], 4, 2)):
             result = self.evaluate(*options)["runs"][0]
             self.assertEqual((result["all"]["strangers"]["errors"], result["all"]["strangers"]["trials"], result["crossed_left_out"]), (0, trials, left_out))
+
+    def test_the_verdict_names_a_group_and_wrong_labels_count_both_ways(self):
+        rows = [[file.parent.name, file, file, "west"] for file in Path(self.dir).glob("people/*/01.jpg") if file.parent.name != "ada"][:4]
+        for i in range(4):
+            Path(self.path("ada%d.jpg" % i)).write_bytes(read(self.path(ADA)) + bytes(i + 1))
+            rows.append(["ada%d" % i, "ada%d.jpg" % i, "ada%d.jpg" % i, "<east>"])
+        self.save("subject,capture,reference,site,impostor", rows + [["ada0", ADA, "ada0.jpg", "<east>", "yes"]])
+        self.write("policy.yaml", policy(purpose("gate", target_fmr=0.0005)))
+        result = self.evaluate()
+        first, = result["runs"]
+        self.assertEqual({group["name"]: group["target"] for group in first["groups"]}, {"<east>": "missed", "west": "open"})
+        self.assertEqual(first["verdict"]["target"], "missed")
+        self.assertEqual(re.findall('site "(.*?)"', first["verdict"]["text"]), ["<east>"])
+        self.assertRegex(self.page(), 'banner bad">[^<]*&#60;east')
+        self.assertEqual([row["row"] for row in result["probably_mislabelled"]["rows"]], [6, 7, 8, 9, 10])
+        self.assertEqual([(each["strangers"]["errors"], each["strangers"]["trials"], each["travellers"], each["impostors_through"])
+                          for each in (first["all"], first["without_mislabelled"])], [(12, 56, 8, 1), (0, 44, 4, 0)])
+
+    def test_impostors_and_the_former_system_count_by_transaction(self):
+        self.save("transaction,capture,former,impostor,reference", [[*row, ADA] for row in (
+            (1, BEA, "fail", "yes"), (1, ADA_2, "fail", "yes"),
+            (2, BEA, "fail", "yes"), (2, ELSA, "fail", "yes"), (2, BEA, "fail", "yes"), (2, ADA_2, "pass", "yes"),
+            (3, ADA_2, "fail", ""), (3, BEA, "pass", ""), (4, BEA, "fail", ""), (4, ELSA, "pass", ""))])
+        result = self.evaluate()
+        self.assertEqual([result["runs"][0]["all"][key] for key in ("impostors", "impostors_through", "impostors_matched_later", "out_of_tries")], [2, 1, 1, 1])
+        self.assertEqual([(row["row"], row["traveller"]) for row in result["former_differs"]["rows"]], [(3, "MATCH"), (7, "NO_MATCH"), (11, "NO_MATCH")])
+        self.assertEqual(result["former_through"], {"travellers": {"both": 1, "only_formerly": 1, "only_now": 0, "neither": 0},
+                                                    "impostors": {"both": 0, "only_formerly": 1, "only_now": 1, "neither": 0}})
 
     def test_guards_judge_each_row_alone_at_its_site_and_on_its_day(self):
         guards = {"fresh_captures": True, "attempts": {"limit": 1, "window": "1h"}, "max_frames": 2, "min_age": 7, "max_reference_age": {0: "2y"}}
@@ -136,7 +171,7 @@ class ListTest(Evaluated):
         self.write("next.yaml", policy(purpose("gate", min_age=18, cases={"open": ["refer"], "keep": "1d"})))
         self.save("capture,reference,age", [[ADA_2, ADA, 30], [ADA_2, ADA, 12]])
         result = self.evaluate("--second-policy=next.yaml")
-        self.assertEqual(result["second_differs"]["rows"], [{"row": 3, "capture": ADA_2, "result": "MATCH", "second": "UNDER_AGE"}])
+        self.assertEqual(result["second_differs"]["rows"], [{"row": 3, "capture": ADA_2, "result": "MATCH", "traveller": "MATCH", "second": "UNDER_AGE"}])
         self.assertEqual([each["all"]["cases"] for each in result["runs"]], [0, 1])
 
     def test_mistakes_are_explained(self):
@@ -145,6 +180,8 @@ class ListTest(Evaluated):
         self.assertIn('no column "site"', self.printed("--by=site", status=2))
         self.assertIn("--out", self.printed("--out=pairs.csv", status=6))
         self.assertIn("gone.jpg", self.printed(status=6))
+        self.save("capture,reference", [["policy.yaml", ADA]])
+        self.assertIn("no row could be played", self.printed(status=6))
         self.assertEqual(list(Path(self.dir).glob("pairs-*")), [])
 
     def test_no_signal_leaves_a_face(self):
@@ -209,6 +246,93 @@ class RealServiceTest(Evaluated, Served):
         self.assertEqual([(row["decision"], row["second_decision"]) for row in self.rows()[len(rows):]], real)
         self.save("subject,capture,reference,impostor", reversed(rows + impostors))
         self.assertEqual(self.evaluate("--purpose=gate", "--jobs=3")["runs"], first["runs"][:1])
+
+
+class GatesTest(Evaluated, Served):
+    """A word is a traveller, and a letter is a try.
+
+    g: good, s: a stranger, e: an empty scene, n: a narrow miss of liveness, a: a clear attack, c: a child,
+    t: torn, f: torn, empty and good frames, =: the request before once more.
+    """
+
+    workers = 1
+    first = [purpose("gate", operations=["verify", "enrol"], pad="record", pad_room=1, raw_scores=True), yaml.safe_load(POLICY)["purposes"][1]]
+    policy = policy(*first)
+
+    def setUp(self):
+        super().setUp()
+        with Image.open(self.path(ADA_2)) as face:
+            ImageOps.expand(ImageOps.crop(face, 25), 25).save(self.path("narrow.jpg"), quality=92)
+            ImageOps.expand(ImageOps.expand(face, 20), 100, "grey").rotate(4).save(self.path("clear.jpg"), quality=92)
+        good, stranger, narrow, clear = (read(self.path(name)) for name in (ADA, BEA, "narrow.jpg", "clear.jpg"))
+        self.frames = {"g": [good], "c": [good], "s": [stranger], "e": [png(64, 64)], "n": [narrow], "a": [clear],
+                       "t": [good[:3000]], "f": [good[:3000], b"", good]}
+        # The threshold has twice the odds of this score, whichever networks the pack has.
+        score = self.lane.verify("nobody", picture(narrow)).probe.liveness.raw.score
+        usual = {"pad": "refer", "pad_room": 1, "pad_threshold": round(2 * score / (1 + score), 6), "max_frames": 3, "min_age": 7,
+                 "attempts": {"limit": 5, "window": "1h"}, "cases": {"open": ["refer"], "keep": "1d", "refer_for": "1d"}}
+        special = {"departure": {}, "two-attempts": {"attempts": {"limit": 2, "window": "1h"}}, "rejecting": {"pad": "reject"},
+                   "kiosk": {"operations": ["compare", "enrol"], "cases": {"open": ["dead_end"], "keep": "1d"}}}
+        self.daemon.stop()
+        self.write("policy.yaml", policy(*self.first, *(purpose(name, **usual | more) for name, more in special.items()),
+                                         galleries={"people": {"standing": "people"}}))
+        self.daemon = self.start()
+        self.serial = 0
+
+    def file(self, data):
+        """Bytes behind the picture make each file another request."""
+        self.serial += 1
+        Path(self.path(str(self.serial))).write_bytes(data and data + bytes(self.serial))
+        return str(self.serial)
+
+    def log(self, word):
+        reference, rows = self.file(self.ada[1]), []
+        for letter in word:
+            rows.append(rows[-1] if letter == "=" else [word, word, reference, ";".join(map(self.file, self.frames[letter])), 5 if letter == "c" else 30])
+        return rows
+
+    def cross(self, gate, name, rows):
+        """Follows the service's steps. Returns each with the answer's name."""
+        subject, reference, steps = name + rows[0][2], picture(read(self.path(rows[0][2]))), []
+        if name != "kiosk":
+            gate.enrol(subject, reference)
+        for *_, files, age in rows:
+            images = [{"data": read(self.path(file))} for file in files.split(";")]
+            probe = {"frames": {"frames": [{"image": image} for image in images]}} if images[1:] else {"image": images[0]}
+            try:
+                answer = send(gate, "Enrol" if name == "kiosk" else "Verify", purpose=name, gallery="people", subject_id=subject, age={"years": age},
+                              probe=probe, reference=probe, document={"picture": reference})
+            except grpc.RpcError as error:
+                return steps + [("CALL_OFFICER", told(error)[0])]
+            face = answer.comparison if name == "kiosk" else answer
+            steps.append((named(answer.next, "step"), named(face, "reason" if face.reason else "decision")))
+            if answer.next.step != common.STEP_CAPTURE_AGAIN:
+                break
+        return steps
+
+    def compare(self, words, *names):
+        """Returns who gets through under each of two purposes."""
+        logs, real = {word: self.log(word) for word in words.split()}, {name: {} for name in names}
+        self.save("subject,transaction,reference,capture,age", sum(logs.values(), []))
+        runs = self.evaluate("--purpose=" + names[0], "--second-purpose=" + names[1])["runs"]
+        for word, rows in logs.items():
+            # All travellers have one face, and an endpoint counts its attempts. So each gets an endpoint.
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + rows[0][2]), "biomatch://example/hall/lane/" + rows[0][2])
+            gate = Client(self, self.daemon.port, rows[0][2])
+            for name, side in zip(names, ("", "second_")):
+                steps = self.cross(gate, name, rows)
+                played = [(row[side + "step"], answer) for row, answer in zip(self.rows(), self.answers(side)) if row["subject"] == word and row[side + "step"]]
+                self.assertEqual(played, steps, (name, word))
+                real[name][word] = steps[-1]
+        for figures, ends in zip(runs, real.values()):
+            self.assertEqual(figures["all"]["stopped"], Counter(result for step, result in ends.values() if step != "GO_ON"))
+            self.assertEqual(figures["all"]["cases"], sum(step == "WAIT_FOR_CASE" for step, _ in ends.values()))
+        return [" ".join(word for word, (step, _) in ends.items() if step == "GO_ON") for ends in real.values()]
+
+    def test_each_traveller_takes_the_steps_of_a_real_gate(self):
+        self.assertEqual(self.compare("ag nsg esg eeeg s=g e===eg e====eg tg f cg", "departure", "two-attempts"),
+                         ["nsg esg s=g e===eg f", "esg s=g e===eg f"])
+        self.assertEqual(self.compare("ag ng sss eee c", "rejecting", "kiosk"), ["", "ng"])
 
 
 if __name__ == "__main__":

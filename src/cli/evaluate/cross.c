@@ -47,33 +47,35 @@ static size_t cross_choose(const struct lot *lot, const struct turn *turn,
 	return n;
 }
 
-/* Without ids, a score beyond the pack's strictest threshold is more likely one person than two. */
-static bool cross_is_suspect(const struct pack *pack, const struct pair *a, const struct pair *b,
-			     float score)
+static void cross_note(const struct lot *lot, const struct turn *turn, const struct turn *other,
+		       enum crossing kind)
 {
-	return (!*a->cells[ROSTER_SUBJECT] || !*b->cells[ROSTER_SUBJECT]) &&
-	       score >= pack->calibration[pack->calibration_len - 1].score;
+	uint64_t *row = &lot_result(lot, turn)->crossed_rows[kind];
+
+	if (*row)
+		return;
+	*row = other->pair->row;
+	if (!lot->side)
+		turn->pair->cells[PAIR_CROSSED + kind] = other->pair->cells[ROSTER_REFERENCE];
 }
 
 static void cross_count(const struct lot *lot, const struct turn *turn, const struct turn *other,
 			bool matches, float score)
 {
-	const bool is_suspect =
-		matches && cross_is_suspect(lot_side(lot)->pack, turn->pair, other->pair, score);
-	struct result *result = lot_result(lot, turn);
-	uint64_t *row = is_suspect ? &result->suspect_row : &result->stranger_row;
+	const bool is_one = matches && side_sees_one_person(lot_side(lot), score);
 
-	if (matches && !*row) {
-		*row = other->pair->row;
-		if (!lot->side)
-			turn->pair->cells[is_suspect ? PAIR_SUSPECT : PAIR_STRANGER] =
-				other->pair->cells[ROSTER_REFERENCE];
-	}
-	lot->e->suspects[lot->side] += is_suspect;
-	if (is_suspect)
+	if (is_one &&
+	    (!*turn->pair->cells[ROSTER_SUBJECT] || !*other->pair->cells[ROSTER_SUBJECT])) {
+		cross_note(lot, turn, other, CROSSING_SUSPECT);
+		lot->e->suspects[lot->side]++;
 		return;
-	result->strangers += matches;
-	tally_crossed(lot, turn, other, matches);
+	}
+	if (matches)
+		cross_note(lot, turn, other, CROSSING_STRANGER);
+	if (is_one)
+		cross_note(lot, turn, other, CROSSING_MISLABELLED);
+	lot_result(lot, turn)->strangers += matches;
+	tally_crossed(lot, turn, other, matches, is_one);
 }
 
 void cross_turn(struct folder_worker *worker, const struct turn *turn)

@@ -113,7 +113,7 @@ static int evaluate_save(struct evaluation *e, const char *path, const json_t *n
 		error = BM_EIO;
 	if (!error && folder_interrupted())
 		error = BM_ECANCELLED;
-	if (!error && e->played)
+	if (!error && e->answered)
 		error = unfinished_keep_over(path, fd);
 	if (error)
 		cli_fail_file(e->cli, "write the results", error);
@@ -127,7 +127,8 @@ static int evaluate_save(struct evaluation *e, const char *path, const json_t *n
 
 static int evaluate_fail_empty(const struct evaluation *e)
 {
-	const struct pair *first = e->listings[LISTING_SKIPPED].rows[0];
+	const struct pair *first =
+		e->listings[LISTING_SKIPPED].rows[0] ?: e->listings[LISTING_STOPPED].rows[0];
 
 	if (!e->cli->options.json)
 		outcome_print_listing(e, LISTING_SKIPPED);
@@ -142,7 +143,7 @@ static int evaluate_report(struct evaluation *e)
 	int result = evaluate_save(e, e->table, NULL);
 	json_t *notes;
 
-	if (result || !e->played)
+	if (result || !e->answered)
 		return result ? result : evaluate_fail_empty(e);
 	notes = findings_notes(e);
 	result = notes ? evaluate_save(e, e->page, notes)
@@ -160,6 +161,7 @@ static void evaluate_free(struct evaluation *e)
 	for (size_t side = 0; side < SIDES; side++) {
 		side_close(&e->sides[side]);
 		free(e->all[side].funnel.stops);
+		free(e->sound[side].funnel.stops);
 	}
 	sorter_close(e->waiting);
 	sorter_close(e->done);

@@ -1,7 +1,8 @@
 /*
  * `biomatch evaluate` (docs/evaluate.md). The rows of a list are sorted by person (pairs.c) and cut
- * into lots (lot.c). A new private daemon plays each lot (play.c). The results are counted
- * (tally.c), and sorted back into the list's order (rows.c). So memory does not grow with the list.
+ * into lots (lot.c). A new private daemon plays each lot (play.c). Each traveller's results
+ * are followed as by a gate (tries.c), counted (tally.c), and sorted back into the list's order
+ * (rows.c). So memory does not grow with the list.
  *
  * Thread: the main one, unless a function says otherwise.
  * Errors: a function that returns an exit code has printed why. Others return BM_E*.
@@ -26,10 +27,14 @@
 /* What one side has done with all rows, or with those of a group. */
 struct counts {
 	struct funnel funnel;
-	struct rates_cell rates; /* a genuine trial is a traveller, and an error is a stop */
+	struct rates_cell rates;  /* a genuine trial is a traveller, and an error is a stop */
+	uint64_t crossed, visits; /* crossed pairs, and the sum of their persons' rows */
 	uint64_t cases, impostors, impostors_through;
-	uint64_t captures;
-	double busy_ms; /* the daemon's processor time for these; only for all rows */
+	uint64_t impostors_later; /* stopped, but a further try in the list matches */
+	uint64_t out_of_tries; /* stopped, because the list lacks the try that the gate asks for */
+	uint64_t tries;        /* that the gate asks for */
+	uint64_t captures;     /* that were sent */
+	double busy_ms;        /* the daemon's processor time for these; only for all rows */
 };
 
 struct group {
@@ -54,6 +59,7 @@ enum listing_kind {
 	LISTING_SECOND,
 	LISTING_IMPOSTORS,
 	LISTING_STRANGERS,
+	LISTING_MISLABELLED,
 	LISTING_SUSPECTS,
 	LISTING_STOPPED,
 	LISTING_SKIPPED,
@@ -66,10 +72,10 @@ struct listing {
 	uint64_t all;
 };
 
-/* Rows, by whether the other system or side lets them through, and then whether the first side
+/* People, by whether the other system or side lets them through, and then whether the first side
  * does. */
 struct agreement {
-	uint64_t rows[2][2];
+	uint64_t travellers[2][2], impostors[2][2];
 };
 
 struct evaluation {
@@ -82,9 +88,12 @@ struct evaluation {
 	size_t n_columns;
 	struct sorter *waiting, *done; /* by person, and by row */
 	uint64_t n_waiting, played;
+	uint64_t answered; /* the played rows without an error */
 
 	struct counts all[SIDES];
-	uint64_t suspects[SIDES]; /* crossed pairs that are taken for one person */
+	struct counts sound[SIDES];  /* the same without what is probably mislabelled */
+	uint64_t mislabelled[SIDES]; /* rows */
+	uint64_t suspects[SIDES];    /* crossed pairs that are taken for one person */
 	uint64_t margins[MARGIN_STEPS];
 	uint64_t unnamed, undated, ageless, unsent_frames, unplaced, unknown_former; /* rows */
 	char unknown_word[64];
@@ -109,17 +118,17 @@ void columns_free(struct evaluation *e);
 /* play.c: plays all rows that wait. Returns an exit code. */
 int play_list(struct evaluation *e) BM_MUST_CHECK;
 
-/* rows.c: writes the CSV file, and fills the listings and agreements. */
+/* rows.c: writes the CSV file, and fills the listings. */
 int rows_write(struct evaluation *e, FILE *out) BM_MUST_CHECK;
 
 /* findings.c: what the terminal, the JSON and the page have in common. */
 extern const struct listing_words {
 	const char *key, *title, *text;
 } listing_words[LISTINGS];
+/* Returns the other row that a listed row has matched, or 0. Sets the cell of the reference. */
+uint64_t listing_other_row(enum listing_kind kind, const struct pair *pair, size_t *cell);
 struct rates_figure counts_stopped(const struct counts *counts);
 struct rates_figure counts_strangers(const struct counts *counts);
-/* Returns a sentence on whether the strangers' rate meets the target. */
-const char *counts_verdict(const struct counts *counts, double target);
 /* Returns the mean time of a capture, and the cores that per_hour captures keep half busy. */
 double counts_capture_ms(const struct counts *counts);
 unsigned counts_cores(const struct counts *counts, unsigned per_hour);

@@ -9,17 +9,22 @@
 #define FINDINGS_LEAST_SAMPLE 60
 
 const struct listing_words listing_words[LISTINGS] = {
-	[LISTING_FORMER] =
-		{"former_differs", "Rows on which the former system differs",
-		 "One system let the person through, and the other did not. Either may be right."},
+	[LISTING_FORMER] = {"former_differs", "Travellers on whom the former system differs",
+			    "One system let the person through, and the other did not. Either may "
+			    "be right. The row is the try that got through."},
 	[LISTING_SECOND] = {"second_differs", "Rows that the second run treats differently",
-			    "The two runs have different decisions: match, no match or referral."},
+			    "The two runs have different decisions: match, no match or referral. "
+			    "Or only one run lets the traveller through."},
 	[LISTING_IMPOSTORS] =
-		{"impostors_through", "Known impostors who got through",
+		{"impostors_through", "Tries of known impostors that matched",
 		 "The list marks these captures as another person's, and they matched."},
 	[LISTING_STRANGERS] = {"strangers_matched", "Captures that matched a stranger",
 			       "Each matched the reference of another row. If both show one "
 			       "person, give them one subject."},
+	[LISTING_MISLABELLED] = {"probably_mislabelled", "Rows that are probably mislabelled",
+				 "The list says that capture and reference show two people, but "
+				 "they match like one person. Twins and good masks do that, too, "
+				 "so look at each pair before you correct the list."},
 	[LISTING_SUSPECTS] = {"probably_one_person", "Rows that probably show one person",
 			      "Each matched another row's reference so well that it does not count "
 			      "as a stranger's match."},
@@ -28,6 +33,20 @@ const struct listing_words listing_words[LISTINGS] = {
 	[LISTING_SKIPPED] = {"skipped", "Rows that were skipped",
 			     "These rows could not be played, and are in no figure."},
 };
+
+uint64_t listing_other_row(enum listing_kind kind, const struct pair *pair, size_t *cell)
+{
+	static const enum listing_kind kinds[CROSSINGS] = {LISTING_STRANGERS, LISTING_MISLABELLED,
+							   LISTING_SUSPECTS};
+
+	for (size_t i = 0; i < CROSSINGS; i++) {
+		*cell = PAIR_CROSSED + i;
+		if (kinds[i] == kind && pair->results->crossed_rows[i])
+			return pair->results->crossed_rows[i];
+	}
+	*cell = ROSTER_REFERENCE;
+	return 0;
+}
 
 struct rates_figure counts_stopped(const struct counts *counts)
 {
@@ -41,21 +60,10 @@ struct rates_figure counts_strangers(const struct counts *counts)
 {
 	struct rates_figure figure;
 
-	rates_fmr(&counts->rates, RATES_AS_DECIDED, &figure);
+	rates_fmr_repeated(&counts->rates, RATES_AS_DECIDED,
+			   counts->crossed ? (double)counts->visits / (double)counts->crossed : 1,
+			   &figure);
 	return figure;
-}
-
-const char *counts_verdict(const struct counts *counts, double target)
-{
-	const struct rates_figure f = counts_strangers(counts);
-
-	if (f.trials <= 0)
-		return "The list has no two people whose pictures could be crossed.";
-	if (f.rate.low > target)
-		return "Strangers match more often than the target allows.";
-	return f.rate.high <= target
-		       ? "The target holds on these people."
-		       : "More people are needed to show whether strangers stay within the target.";
 }
 
 double counts_capture_ms(const struct counts *counts)
@@ -92,6 +100,15 @@ static void findings_note_list(const struct evaluation *e, json_t **notes)
 		     "Rows with an unknown former decision, such as \"%s\": %" PRIu64
 		     ". Explain such words with --passed or --stopped.",
 		     e->unknown_word, e->unknown_former);
+	findings_add(notes, e->all->out_of_tries,
+		     "Travellers whom a gate would ask for a try that the list lacks: %" PRIu64
+		     ". They count as stopped.",
+		     e->all->out_of_tries);
+	findings_add(
+		notes, e->played > e->answered,
+		"Rows without a readable frame: %" PRIu64
+		". A gate then calls an officer. If only your copy is damaged, export it again.",
+		e->played - e->answered);
 	findings_add(notes, e->unnamed,
 		     "Rows without a subject: %" PRIu64
 		     ". Crossed pairs that were left out as probably one person: %" PRIu64

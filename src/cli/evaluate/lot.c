@@ -34,7 +34,8 @@ static uint64_t lot_checksum(const struct lot *lot, struct pair *pair, size_t ce
 
 	if (*pair->fault || !pair_read_file(pair, lot->e->folder, cell, &file))
 		return 0;
-	sum = bytes_checksum(file.data, file.len);
+	/* Empty frames do not link two rows. */
+	sum = file.len ? bytes_checksum(file.data, file.len) : pair->row;
 	probe_free(&file);
 	return sum;
 }

@@ -102,10 +102,17 @@ void questions_screen(struct folder_worker *worker, const struct turn *turn,
 /* cross.c: compares a row's capture with the references of strangers. Any thread. */
 void cross_turn(struct folder_worker *worker, const struct turn *turn);
 
+/* tries.c */
+/* Notes the facts of an answer from which the next step follows. Any thread. */
+void tries_note(const struct side *side, const Biomatch__V1__CompareResponse *reply,
+		struct result *out);
+/* Sets the steps of one traveller's n rows. Returns how many of them the gate asks for. */
+size_t tries_follow(const struct side *side, size_t at, const struct turn *tries, size_t n);
+
 /* tally.c */
 /* Counts a crossed pair. The caller holds the lock. */
 void tally_crossed(const struct lot *lot, const struct turn *turn, const struct turn *stranger,
-		   bool matches);
+		   bool matches, bool is_mislabelled);
 /* Counts the travellers after the last side, and hands the rows on. */
 int tally_lot(struct lot *lot) BM_MUST_CHECK;
 void tally_finish(struct evaluation *e);

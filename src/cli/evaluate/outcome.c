@@ -2,12 +2,13 @@
 #include <inttypes.h>
 
 #include "cli/report/chart.h"
-#include "evaluation.h"
+#include "verdict.h"
 
 #define OUTCOME_ROWS     20
 #define OUTCOME_PER_HOUR 100000
 
-static void outcome_print_rates(const struct side *side, const struct counts *all)
+static void outcome_print_rates(const struct side *side, const struct counts *all,
+				const char *verdict)
 {
 	const struct rates_figure stopped = counts_stopped(all), strangers = counts_strangers(all);
 	char value[32], interval[CHART_INTERVAL], target[32];
@@ -16,7 +17,7 @@ static void outcome_print_rates(const struct side *side, const struct counts *al
 	if (stopped.trials > 0)
 		print_fact("stopped", "%.0f of %.0f travellers: %s (%s)", stopped.errors,
 			   stopped.trials, value, interval);
-	for (size_t i = 0; i < all->funnel.n_stops; i++)
+	for (size_t i = 0; verdict && i < all->funnel.n_stops; i++)
 		print_fact("", "%" PRIu64 " %s", all->funnel.stops[i].travellers,
 			   all->funnel.stops[i].reason);
 	chart_rate(&strangers, value, interval);
@@ -25,27 +26,69 @@ static void outcome_print_rates(const struct side *side, const struct counts *al
 		print_fact("strangers",
 			   "%.0f of %.0f crossed pairs match: %s (%s); the target is %s",
 			   strangers.errors, strangers.trials, value, interval, target);
-	print_fact(strangers.trials > 0 ? "" : "strangers", "%s",
-		   counts_verdict(all, side->purpose->target_fmr));
+	if (verdict)
+		print_fact(strangers.trials > 0 ? "" : "strangers", "%s", verdict);
+	if (all->impostors)
+		print_fact("impostors", "%" PRIu64 " of %" PRIu64 " got through",
+			   all->impostors_through, all->impostors);
+	if (all->impostors_later)
+		print_fact("", "%" PRIu64 " more matched after the gate had stopped them",
+			   all->impostors_later);
 }
 
 static void outcome_print_side(const struct evaluation *e, size_t at)
 {
 	const struct side *side = &e->sides[at];
 	const struct counts *all = &e->all[at];
+	const struct verdict verdict = verdict_of_side(e, at);
 
 	putchar('\n');
 	print_fact(at ? "second run" : "purpose", "%s of %s, with %s", side->purpose->name,
 		   side->path, side->pack->model);
-	outcome_print_rates(side, all);
-	if (all->impostors)
-		print_fact("impostors", "%" PRIu64 " of %" PRIu64 " got through",
-			   all->impostors_through, all->impostors);
+	outcome_print_rates(side, all, verdict.text);
 	print_fact("cases", "%" PRIu64 " for officers", all->cases);
 	if (all->captures)
 		print_fact("cores", "%u for %d captures an hour, at %.0f ms each",
 			   counts_cores(all, OUTCOME_PER_HOUR), OUTCOME_PER_HOUR,
 			   counts_capture_ms(all));
+	if (e->mislabelled[at]) {
+		puts("\nWithout what is probably mislabelled:");
+		outcome_print_rates(side, &e->sound[at], NULL);
+	}
+}
+
+static void outcome_print_former(const char *who, const uint64_t n[2][2])
+{
+	const uint64_t all = n[0][0] + n[0][1] + n[1][0] + n[1][1];
+
+	if (all)
+		print_fact("formerly", "%" PRIu64 " of %" PRIu64 " %s got through; now %" PRIu64,
+			   n[1][0] + n[1][1], all, who, n[0][1] + n[1][1]);
+}
+
+static void outcome_print_row(const struct pair *pair, enum listing_kind kind)
+{
+	const struct result *first = pair->results, *second = first + 1;
+	const char *file = pair->cells[ROSTER_FILE];
+	char row[32];
+
+	snprintf(row, sizeof(row), "row %" PRIu64, pair->row);
+	if (kind == LISTING_SKIPPED)
+		print_fact(row, "%s: %s", pair->fault, pair->message);
+	else if (kind == LISTING_FORMER)
+		print_fact(row, "%s: %s, formerly %s", file, first->traveller,
+			   pair->former ? pair->cells[ROSTER_FORMER] : "stopped");
+	else if (kind == LISTING_MISLABELLED && pair->is_impostor)
+		print_fact(row, "%s: marked as an impostor, but looks like the holder", file);
+	else if (kind == LISTING_MISLABELLED)
+		print_fact(row, "%s: %s, and looks like the reference of row %" PRIu64, file,
+			   result_name(first), first->crossed_rows[CROSSING_MISLABELLED]);
+	else if (first->decision == second->decision)
+		print_fact(row, "%s: %s, in the second run %s", file, first->traveller,
+			   second->traveller);
+	else
+		print_fact(row, "%s: %s, in the second run %s", file, result_name(first),
+			   result_name(second));
 }
 
 static void outcome_print_funnels(const struct evaluation *e)
@@ -70,22 +113,9 @@ void outcome_print_listing(const struct evaluation *e, enum listing_kind kind)
 	const struct listing *listing = &e->listings[kind];
 
 	printf("\n%s: %" PRIu64 "\n", listing_words[kind].title, listing->all);
-	for (size_t i = 0; i < listing->n && i < OUTCOME_ROWS; i++) {
-		const struct pair *pair = listing->rows[i];
-		const char *file = pair->cells[ROSTER_FILE], *result = result_name(pair->results);
-		char row[32];
-
-		snprintf(row, sizeof(row), "row %" PRIu64, pair->row);
-		if (kind == LISTING_SKIPPED)
-			print_fact(row, "%s: %s", pair->fault, pair->message);
-		else if (kind == LISTING_FORMER)
-			print_fact(row, "%s: %s, formerly %s", file, result,
-				   pair->cells[ROSTER_FORMER]);
-		else
-			print_fact(row, "%s: %s, in the second run %s", file, result,
-				   result_name(&pair->results[1]));
-	}
-	if (listing->all > OUTCOME_ROWS && e->played)
+	for (size_t i = 0; i < listing->n && i < OUTCOME_ROWS; i++)
+		outcome_print_row(listing->rows[i], kind);
+	if (listing->all > OUTCOME_ROWS && e->answered)
 		print_fact("", "The file of results has all of them.");
 }
 
@@ -97,8 +127,13 @@ void outcome_print(const struct evaluation *e, const json_t *notes)
 		outcome_print_funnels(e);
 	for (size_t side = 0; side < e->n_sides; side++)
 		outcome_print_side(e, side);
-	if (roster_heading(e->roster, ROSTER_FORMER))
+	if (e->listings[LISTING_MISLABELLED].n)
+		outcome_print_listing(e, LISTING_MISLABELLED);
+	if (roster_heading(e->roster, ROSTER_FORMER)) {
 		outcome_print_listing(e, LISTING_FORMER);
+		outcome_print_former("travellers", e->former.travellers);
+		outcome_print_former("impostors", e->former.impostors);
+	}
 	if (e->n_sides > 1)
 		outcome_print_listing(e, LISTING_SECOND);
 	if (e->listings[LISTING_SKIPPED].n)

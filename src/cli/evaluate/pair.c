@@ -59,7 +59,8 @@ bool pair_read_file(struct pair *pair, const char *folder, size_t cell, struct p
 			  error == BM_EIO ? strerror(errno) : bm_error_text(error));
 		return false;
 	}
-	if (out->image.data.len)
+	/* An empty frame is a camera's fault, which the daemon judges. */
+	if (out->image.data.len || (!out->len && cell != ROSTER_REFERENCE))
 		return true;
 	pair_skip(pair, out->len ? "FILE_UNREADABLE" : "FILE_EMPTY", "\"%s\" %s", file,
 		  out->len ? "is a template; name the picture" : "is empty; copy it again");

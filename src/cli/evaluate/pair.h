@@ -9,20 +9,37 @@
 #include "side.h"
 #include "words.h"
 
-/* Two cells behind those of the list: the references of a matched stranger and of a suspect. */
-#define PAIR_STRANGER CSV_MAX_WANTED
-#define PAIR_SUSPECT  (CSV_MAX_WANTED + 1)
-#define PAIR_CELLS    (CSV_MAX_WANTED + 2)
-#define PAIR_REASON   48
+/* How a match with another row's reference is taken. */
+enum crossing {
+	CROSSING_STRANGER,
+	CROSSING_MISLABELLED, /* so close that a subject is probably wrong; it is a stranger's, too
+			       */
+	CROSSING_SUSPECT,     /* as close, and a row has no subject; it is left out */
+	CROSSINGS
+};
+
+/* Behind the cells of the list is the matched reference of each kind of crossing. */
+#define PAIR_CROSSED CSV_MAX_WANTED
+#define PAIR_CELLS   (CSV_MAX_WANTED + CROSSINGS)
+#define PAIR_REASON  48
 
 struct result {
-	Biomatch__V1__Decision decision;
-	Biomatch__V1__ScoreBand band; /* 0 if nothing was compared */
-	char stop[PAIR_REASON];       /* "" for a match */
+	Biomatch__V1__Decision decision; /* 0 after an error */
+	Biomatch__V1__ScoreBand band;    /* 0 if nothing was compared */
+	char stop[PAIR_REASON];          /* "" for a match */
 	float score, threshold;
-	bool was_sent;                      /* the capture, which needs a usable reference */
-	uint32_t strangers;                 /* whom the capture matched */
-	uint64_t stranger_row, suspect_row; /* the first of each, or 0 */
+	unsigned sent;                    /* times that the daemon has read the capture */
+	uint32_t strangers;               /* whom the capture matched */
+	uint64_t crossed_rows[CROSSINGS]; /* the first of each kind, or 0 */
+	bool is_mislabelled;              /* probably */
+
+	/* The facts for the next step. */
+	Biomatch__V1__Reason reason;
+	Biomatch__V1__HintKind hint;
+	bool is_error, uses_attempt, is_clear_attack, has_bad_chip, has_case;
+
+	Biomatch__V1__Step step;     /* 0 if the gate does not ask for this try */
+	char traveller[PAIR_REASON]; /* result_name of the traveller's last try at the gate */
 };
 
 struct pair {
@@ -32,7 +49,8 @@ struct pair {
 	unsigned n_frames;
 	enum word former;
 	bool is_impostor;
-	char fault[PAIR_REASON], message[256]; /* why the row is skipped; "" if it is played */
+	bool former_differs; /* with this row, only one of the systems lets the traveller through */
+	char fault[PAIR_REASON], message[256]; /* why the row is skipped; fault is "" if not */
 	struct result results[SIDES];
 	const char *cells[PAIR_CELLS]; /* by enum roster_column; must be the last field */
 };
@@ -47,10 +65,15 @@ static inline bool result_passes(const struct result *result)
 	return result->decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 }
 
-/* Returns "MATCH", "NO_MATCH", or the reason of a referral. */
+/* Returns "MATCH", "NO_MATCH", or the reason of a referral or an error. */
 static inline const char *result_name(const struct result *result)
 {
 	return *result->stop ? result->stop : "MATCH";
+}
+
+static inline bool result_ends_through(const struct result *result)
+{
+	return !strcmp(result->traveller, "MATCH");
 }
 
 /* Only the first fault of a row is kept. */

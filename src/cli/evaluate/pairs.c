@@ -128,7 +128,7 @@ static int pairs_visit(void *ctx, const struct roster_row *row)
 	pairs_name_month(&pair, ROSTER_BORN, row->born_s, texts.months[2]);
 	pair.former = words_passed(pair.cells[ROSTER_FORMER], &e->cli->options);
 	pair.person = pairs_name_person(e->sides, &pair);
-	if (*pair.cells[ROSTER_TRANSACTION] && !pair.is_impostor)
+	if (*pair.cells[ROSTER_TRANSACTION])
 		pair.transaction = words_checksum(pair.cells[ROSTER_TRANSACTION]);
 	e->n_waiting++;
 	return columns_survey(e, &pair) ?: pair_sort_by_person(e->waiting, &pair);

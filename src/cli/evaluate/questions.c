@@ -1,5 +1,6 @@
 /* The calls to the private daemon. */
 #include "lot.h"
+#include "policy/step/step.h"
 
 #define QUESTIONS_DAY_S INT64_C(86400)
 
@@ -13,14 +14,25 @@ static const struct method questions_identify = {"/biomatch.v1.MatchingService/I
 static const struct method questions_enrolment = {"/biomatch.v1.EnrolmentService/Enrol",
 						  &biomatch__v1__enrol_response__descriptor, false};
 
-static void questions_skip(struct pair *pair, const struct biomatch_status *status)
+/* A capture that cannot be read is a failed try, as at a gate. Other errors skip the row. */
+static void questions_fail(const struct lot *lot, struct pair *pair,
+			   const struct biomatch_status *status)
 {
 	const size_t cell = strncmp(status->field, "reference", strlen("reference"))
 				    ? ROSTER_FILE
 				    : ROSTER_REFERENCE;
+	const char *reason = *status->reason ? status->reason : grpc_status_name((int)status->code);
+	struct result *result = &pair->results[lot->side];
 
-	pair_skip(pair, *status->reason ? status->reason : grpc_status_name((int)status->code),
-		  "\"%s\": %s", pair->cells[cell], status->message);
+	if (status->code != GRPC_INVALID_ARGUMENT ||
+	    strncmp(status->field, "probe", strlen("probe")) != 0) {
+		pair_skip(pair, reason, "\"%s\": %s", pair->cells[cell], status->message);
+		return;
+	}
+	*result = (struct result){.is_error = true};
+	text_clean(reason, result->stop, sizeof(result->stop));
+	if (!*pair->fault)
+		text_clean(status->message, pair->message, sizeof(pair->message));
 }
 
 /* Returns the reply, or NULL. pair is NULL if the call has no picture that could be at fault. */
@@ -32,7 +44,7 @@ static const void *questions_ask(struct folder_worker *worker, const struct meth
 	if (folder_hopeless(worker, &answer))
 		return NULL;
 	if (!answer.reply && pair)
-		questions_skip(pair, &answer.status);
+		questions_fail(lot_of(worker), pair, &answer.status);
 	else if (!answer.reply)
 		folder_stop(worker->folder, EXIT_SERVICE,
 			    &(struct failure){.reason = answer.status.reason,
@@ -82,6 +94,7 @@ static void questions_refer(struct result *result, Biomatch__V1__Reason reason, 
 	const char *name = enum_text(&biomatch__v1__reason__descriptor, (int)reason, "REASON_");
 
 	result->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
+	result->reason = reason;
 	snprintf(result->stop, sizeof(result->stop), "%s%s",
 		 is_reference && !strstr(name, "REFERENCE") ? "REFERENCE_" : "", name);
 }
@@ -111,8 +124,10 @@ void questions_enrol(struct folder_worker *worker, struct turn *turn)
 	reply = questions_ask(worker, &questions_enrolment, &request.base, turn->pair);
 	probe_free(&reference);
 	turn->on.is_enrolled = reply && !reply->reason;
-	if (reply && reply->reason && lot_side(lot)->verifies)
-		questions_refer(lot_result(lot, turn), reply->reason, true);
+	if (!reply || !reply->reason || !lot_side(lot)->verifies)
+		return;
+	questions_refer(lot_result(lot, turn), reply->reason, true);
+	lot_result(lot, turn)->reason = BIOMATCH__V1__REASON__REASON_NO_REFERENCE;
 }
 
 void questions_store(struct folder_worker *worker, struct turn *turn)
@@ -157,7 +172,7 @@ static bool questions_ask_verify(struct folder_worker *worker,
 						       .raw = reply->raw,
 						       .probe = reply->probe,
 						       .basis = reply->basis,
-
+						       .hint = reply->hint,
 						       .probe_template = reply->probe_template};
 	return reply;
 }
@@ -219,11 +234,12 @@ static void questions_note(struct lot *lot, struct turn *turn, enum rules_use us
 				  .band = reply->band,
 				  .score = reply->raw ? reply->raw->score : 0,
 				  .threshold = reply->raw ? reply->raw->threshold : 0,
-				  .was_sent = true};
+				  .sent = 1};
 	if (reply->reason)
 		questions_refer(result, reply->reason, reply->reason_is_reference);
 	else if (!result_passes(result))
 		strcpy(result->stop, "NO_MATCH");
+	tries_note(lot_side(lot), reply, result);
 	turn->on.frames = reply->basis->attempts;
 	questions_keep(lot, reply->probe_template, &turn->on.capture);
 	questions_keep(lot, reply->reference_template, &turn->on.reference);
@@ -254,6 +270,28 @@ static Biomatch__V1__Region questions_region(const struct camera *camera)
 	return region;
 }
 
+/*
+ * The daemon takes a subject's rows for one traveller, so every third failure gets the hint
+ * SEE_OFFICER. Bulk work has the picture's own hint, but starts a further worker if it is frequent.
+ */
+static void questions_check_hint(struct folder_worker *worker, const struct turn *turn,
+				 const struct camera *camera, Biomatch__V1__CompareRequest request)
+{
+	struct result *result = lot_result(lot_of(worker), turn);
+	Biomatch__V1__CompareResponse reply;
+	char purpose[RULES_NAME];
+
+	if (result->hint != BIOMATCH__V1__HINT_KIND__HINT_KIND_SEE_OFFICER ||
+	    !step_may_retake(result->reason) ||
+	    result->reason == BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK ||
+	    result->has_bad_chip)
+		return;
+	request.purpose = rules_name_play(RULES_HINT, camera->kind, turn->on.slot, purpose);
+	result->sent++;
+	if (questions_decide(worker, &request, turn, turn->pair, &reply) && reply.hint)
+		result->hint = reply.hint->kind;
+}
+
 void questions_play(struct folder_worker *worker, struct turn *turn, enum rules_use use)
 {
 	struct lot *lot = lot_of(worker);
@@ -279,8 +317,10 @@ void questions_play(struct folder_worker *worker, struct turn *turn, enum rules_
 	if (questions_read_capture(lot, pair, &region, &capture) &&
 	    (side->verifies ||
 	     pair_read_file(pair, lot->e->folder, ROSTER_REFERENCE, &reference)) &&
-	    questions_decide(worker, &request, turn, pair, &reply))
+	    questions_decide(worker, &request, turn, pair, &reply)) {
 		questions_note(lot, turn, use, &reply);
+		questions_check_hint(worker, turn, camera, request);
+	}
 	capture_free(&capture);
 	probe_free(&reference);
 }

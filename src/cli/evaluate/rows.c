@@ -3,6 +3,14 @@
 
 #include "base/text/spelling.h"
 #include "evaluation.h"
+#include "policy/step/step.h"
+
+static bool rows_sides_differ(const struct result *a, const struct result *b)
+{
+	return a->decision != b->decision ||
+	       (result_ends_through(a) != result_ends_through(b) &&
+		(a->step == NEXT_STEP(GO_ON) || b->step == NEXT_STEP(GO_ON)));
+}
 
 static bool rows_is_listed(const struct evaluation *e, const struct pair *pair,
 			   enum listing_kind kind)
@@ -13,15 +21,17 @@ static bool rows_is_listed(const struct evaluation *e, const struct pair *pair,
 		return kind == LISTING_SKIPPED;
 	switch (kind) {
 	case LISTING_FORMER:
-		return pair->former == (passes ? WORD_NO : WORD_YES);
+		return pair->former_differs;
 	case LISTING_SECOND:
-		return e->n_sides > 1 && pair->results[0].decision != pair->results[1].decision;
+		return e->n_sides > 1 && rows_sides_differ(&pair->results[0], &pair->results[1]);
 	case LISTING_IMPOSTORS:
 		return pair->is_impostor && passes;
 	case LISTING_STRANGERS:
-		return pair->results->stranger_row;
+		return pair->results->crossed_rows[CROSSING_STRANGER];
+	case LISTING_MISLABELLED:
+		return pair->results->is_mislabelled;
 	case LISTING_SUSPECTS:
-		return pair->results->suspect_row;
+		return pair->results->crossed_rows[CROSSING_SUSPECT];
 	case LISTING_STOPPED:
 		return !pair->is_impostor && !passes;
 	default:
@@ -43,18 +53,6 @@ static int rows_list(struct evaluation *e, const struct pair *pair, struct bytes
 	return 0;
 }
 
-static void rows_compare(struct evaluation *e, const struct pair *pair)
-{
-	const bool passes = result_passes(pair->results);
-
-	if (pair->former == WORD_UNKNOWN && !e->unknown_former++)
-		text_clean(pair->cells[ROSTER_FORMER], e->unknown_word, sizeof(e->unknown_word));
-	if (pair->former >= WORD_NO)
-		e->former.rows[pair->former == WORD_YES][passes]++;
-	if (e->n_sides > 1)
-		e->second.rows[result_passes(&pair->results[1])][passes]++;
-}
-
 static void rows_write_header(const struct evaluation *e, FILE *out)
 {
 	fputs(CSV_BYTE_ORDER_MARK
@@ -72,7 +70,8 @@ static void rows_write_header(const struct evaluation *e, FILE *out)
 		snprintf(heading, sizeof(heading), "by_%s", e->columns[i].heading);
 		csv_write_text(out, heading, ',');
 	}
-	fputs("message\r\n", out);
+	fprintf(out, "message,step,traveller,%sprobably_mislabelled\r\n",
+		e->n_sides > 1 ? "second_step,second_traveller," : "");
 }
 
 static void rows_write_result(const struct pair *pair, const struct result *result, FILE *out)
@@ -82,8 +81,10 @@ static void rows_write_result(const struct pair *pair, const struct result *resu
 		return;
 	}
 	fprintf(out, "%s,%s,",
-		enum_text(&biomatch__v1__decision__descriptor, (int)result->decision, "DECISION_"),
-		result->decision == BIOMATCH__V1__DECISION__DECISION_REFER ? result->stop : "");
+		!result->decision ? "ERROR"
+				  : enum_text(&biomatch__v1__decision__descriptor,
+					      (int)result->decision, "DECISION_"),
+		result->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH ? "" : result->stop);
 	if (result->band)
 		fprintf(out, "%.4f", (double)result->score);
 	fprintf(out, ",%" PRIu32 ",", result->strangers);
@@ -104,8 +105,13 @@ static void rows_write_pair(const struct evaluation *e, const struct pair *pair,
 	fputs(rows_is_listed(e, pair, LISTING_FORMER) ? "yes," : ",", out);
 	for (size_t i = 0; i < e->n_columns; i++)
 		csv_write_text(out, pair->cells[e->columns[i].cell], ',');
-	csv_write_text(out, pair->message, '\r');
-	fputc('\n', out);
+	csv_write_text(out, pair->message, ',');
+	for (const struct result *r = pair->results; r < pair->results + e->n_sides; r++)
+		fprintf(out, "%s,%s,",
+			r->step ? enum_text(&biomatch__v1__step__descriptor, (int)r->step, "STEP_")
+				: "",
+			r->traveller);
+	fputs(pair->results->is_mislabelled ? "yes\r\n" : "\r\n", out);
 }
 
 int rows_write(struct evaluation *e, FILE *out)
@@ -119,8 +125,9 @@ int rows_write(struct evaluation *e, FILE *out)
 	while (!(error = sorter_next(e->done, &key, &packed)) && key) {
 		pair_unpack(packed, &pair);
 		rows_write_pair(e, &pair, out);
-		if (!*pair.fault)
-			rows_compare(e, &pair);
+		if (!*pair.fault && pair.former == WORD_UNKNOWN && !e->unknown_former++)
+			text_clean(pair.cells[ROSTER_FORMER], e->unknown_word,
+				   sizeof(e->unknown_word));
 		error = rows_list(e, &pair, packed);
 		if (error)
 			break;

@@ -8,7 +8,7 @@
 struct rules {
 	FILE *out;
 	const struct side *side;
-	bool is_full;
+	bool is_full, is_bulk;
 };
 
 char *rules_name_slot(unsigned slot, char out[RULES_NAME])
@@ -46,9 +46,9 @@ static void rules_begin(const struct rules *r, const char *name, const char *ope
 			const char *galleries)
 {
 	fprintf(r->out,
-		"- name: %s\n  legal_basis: evaluation\n  classes: [trial]\n  priority: lane\n  "
+		"- name: %s\n  legal_basis: evaluation\n  classes: [trial]\n  priority: %s\n  "
 		"operations: [%s]\n  galleries: [%s]\n",
-		name, operations, galleries);
+		name, r->is_bulk ? "bulk" : "lane", operations, galleries);
 }
 
 /* `read` lets a purpose that only compares name the gallery whose sample corrects its scores. */
@@ -90,7 +90,8 @@ static void rules_write_play(const struct rules *r, enum rules_use use, size_t k
 					     "compare_cameras"};
 	char name[RULES_NAME];
 
-	rules_begin_decision(r, rules_name_play(use, kind, slot, name), slot, use == RULES_FINAL);
+	rules_begin_decision(&(struct rules){r->out, r->side, r->is_full, use == RULES_HINT},
+			     rules_name_play(use, kind, slot, name), slot, use >= RULES_FINAL);
 	fprintf(r->out, "  target_fmr: %.15g\n", r->side->purpose->target_fmr);
 	for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++)
 		rules_copy(r, copied[i]);
@@ -147,7 +148,7 @@ int rules_write(const struct side *side, unsigned slots, bool is_full)
 {
 	char *text = NULL;
 	size_t len;
-	const struct rules r = {memstream_open(&text, &len), side, is_full};
+	const struct rules r = {memstream_open(&text, &len), side, is_full, false};
 	int error;
 
 	if (!r.out)

@@ -1,6 +1,7 @@
 /*
  * The private daemon's policy. Its purposes have the office's options about pictures, ages and
  * scores. They lack those by which one call changes the answer to another, such as attempts.
+ * tries.c applies that limit to each traveller afterwards.
  */
 #ifndef CLI_EVALUATE_RULES_H
 #define CLI_EVALUATE_RULES_H
@@ -21,6 +22,7 @@ enum rules_use {
 	RULES_COPY,   /* it only finds copies of the reference: it refers the age 0, so uses up
 			 nothing */
 	RULES_FINAL,  /* the purpose with these thresholds, for a capture that was sent before */
+	RULES_HINT,   /* the same as bulk work, whose hints do not depend on the calls before */
 	RULES_USES
 };
 

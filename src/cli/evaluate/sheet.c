@@ -2,7 +2,7 @@
 #include <math.h>
 
 #include "cli/report/chart.h"
-#include "evaluation.h"
+#include "verdict.h"
 
 #define SHEET_WIDTH 560
 #define SHEET_LEFT  60
@@ -83,20 +83,22 @@ static void sheet_margins(const struct evaluation *e, FILE *out)
 	fputs("</section>\n", out);
 }
 
-static void sheet_strangers(const struct evaluation *e, FILE *out)
+static void sheet_verdict(const struct evaluation *e, size_t side, FILE *out)
 {
-	const struct rates_figure f = counts_strangers(e->all);
-	const double target = e->sides->purpose->target_fmr;
-	char value[32], count[32], more[CHART_INTERVAL];
+	static const char *const classes[] = {"good", "warn", "bad"};
+	const struct verdict verdict = verdict_of_side(e, side);
 
-	fprintf(out,
-		"<section><h2>How often strangers match</h2>\n<p>Each usable capture was also "
-		"compared with the references of other people in the list.</p>\n<p class=\"banner "
-		"%s\">%s</p>\n<dl class=figures>\n",
-		f.rate.low > target    ? "bad"
-		: f.rate.high > target ? "warn"
-				       : "good",
-		counts_verdict(e->all, target));
+	fprintf(out, "<p class=\"banner %s\">", classes[verdict.level]);
+	plot_escape(out, verdict.text);
+	fputs("</p>\n", out);
+}
+
+static void sheet_stranger_figures(const struct counts *all, double target, FILE *out)
+{
+	const struct rates_figure f = counts_strangers(all);
+	char value[32], count[32], later[32], more[128];
+
+	fputs("<dl class=figures>\n", out);
 	chart_count((uint64_t)f.trials, value);
 	chart_count((uint64_t)f.errors, count);
 	snprintf(more, sizeof(more), "%s matched", count);
@@ -105,12 +107,36 @@ static void sheet_strangers(const struct evaluation *e, FILE *out)
 	chart_figure(out, "False match rate", value, more);
 	chart_percent(target, value);
 	chart_figure(out, "Target", value, "of the purpose");
-	chart_count(e->all->impostors, value);
-	chart_count(e->all->impostors_through, count);
-	snprintf(more, sizeof(more), "%s got through", count);
-	chart_figure(out, "Known impostors", value,
-		     e->all->impostors ? more : "the list marks none");
-	fputs("</dl></section>\n", out);
+	chart_count(all->impostors, value);
+	chart_count(all->impostors_through, count);
+	chart_count(all->impostors_later, later);
+	if (all->impostors_later)
+		snprintf(more, sizeof(more),
+			 "%s got through; %s more matched after the gate had stopped them", count,
+			 later);
+	else
+		snprintf(more, sizeof(more), "%s got through", count);
+	chart_figure(out, "Known impostors", value, all->impostors ? more : "");
+	fputs("</dl>\n", out);
+}
+
+static void sheet_strangers(const struct evaluation *e, FILE *out)
+{
+	const double target = e->sides->purpose->target_fmr;
+
+	fputs("<section><h2>How often strangers match</h2>\n<p>Each usable capture was also "
+	      "compared with the references of other people in the list.</p>\n",
+	      out);
+	sheet_verdict(e, 0, out);
+	sheet_stranger_figures(e->all, target, out);
+	if (e->mislabelled[0]) {
+		sheet_count(out, "<p>Rows that are probably mislabelled: ", e->mislabelled[0]);
+		fputs(". They are listed below, and count until you correct the list. Without "
+		      "their doubtful matches, the figures are:</p>\n",
+		      out);
+		sheet_stranger_figures(e->sound, target, out);
+	}
+	fputs("</section>\n", out);
 }
 
 static const struct scale sheet_stop_scale = {-3, 0}, sheet_stranger_scale = {-6, 0};
@@ -162,6 +188,8 @@ static void sheet_intervals(const struct evaluation *e, FILE *out)
 	      out);
 	sheet_rates_head(out);
 	sheet_rates(e, "All", e->all, out);
+	if (e->mislabelled[0] || e->mislabelled[1])
+		sheet_rates(e, "Without the probably mislabelled", e->sound, out);
 	fputs("</tbody></table></section>\n", out);
 }
 
@@ -188,7 +216,7 @@ static void sheet_needs_row(FILE *out, const struct counts *all, unsigned per_ho
 			    const char *remark)
 {
 	const double travellers = (double)all->funnel.travellers;
-	const double tries = fmax((double)all->captures / (travellers + (double)all->impostors), 1);
+	const double tries = (double)all->tries / (travellers + (double)all->impostors);
 
 	sheet_count(out, *remark ? "<tr class=part><td>" : "<tr><td>", per_hour);
 	fputs(remark, out);
@@ -202,7 +230,7 @@ static void sheet_needs(const struct evaluation *e, FILE *out)
 {
 	fprintf(out,
 		"<section id=cores><h2>Officers and cores</h2>\n<p>A stopped traveller needs "
-		"another try or an officer. Some would pass at a try that the list does not have. "
+		"an officer. Some would pass at a try that the list does not have. "
 		"A capture took %.0f ms of processor time on this machine; the cores below are "
 		"then half "
 		"busy.</p>\n<table><thead><tr><th>Travellers an hour<th class=n>Stopped<th "
@@ -220,13 +248,19 @@ static void sheet_agreement(FILE *out, const struct agreement *a, const char *on
 {
 	const char *const names[2][2] = {{"Stopped by both", only_first},
 					 {only_other, "Through in both"}};
-	char count[32];
+	char count[32], impostors[32], more[64];
 
 	fputs("<dl class=figures>\n", out);
 	for (int i = 3; i >= 0; i--) {
-		chart_count(a->rows[i / 2][i % 2], count);
-		chart_figure(out, names[i / 2][i % 2], count,
-			     a->rows[i / 2][i % 2] == 1 ? "row" : "rows");
+		const uint64_t honest = a->travellers[i / 2][i % 2],
+			       others = a->impostors[i / 2][i % 2];
+		const char *unit = honest == 1 ? "traveller" : "travellers";
+
+		chart_count(honest, count);
+		chart_count(others, impostors);
+		snprintf(more, sizeof(more), "%s, and %s impostor%s", unit, impostors,
+			 others == 1 ? "" : "s");
+		chart_figure(out, names[i / 2][i % 2], count, others ? more : unit);
 	}
 	fputs("</dl>\n", out);
 }
@@ -235,7 +269,8 @@ static void sheet_second(const struct evaluation *e, FILE *out)
 {
 	fputs("<section><h2>Beside the second run</h2>\n<p>The second run has ", out);
 	sheet_name_side(out, &e->sides[1]);
-	fprintf(out, ". %s</p>\n", counts_verdict(&e->all[1], e->sides[1].purpose->target_fmr));
+	fputs(".</p>\n", out);
+	sheet_verdict(e, 1, out);
 	sheet_agreement(out, &e->second, "Only in the first run", "Only in the second run");
 	if (e->all->funnel.travellers) {
 		funnel_page_head(out);
@@ -248,8 +283,9 @@ static void sheet_second(const struct evaluation *e, FILE *out)
 
 static void sheet_notes(const json_t *notes, FILE *out)
 {
-	fputs("<section><h2>What this does not show</h2>\n<ul><li>Each row was judged alone. "
-	      "Limits on attempts, earlier findings and expiry did not apply.\n<li>Crossed "
+	fputs("<section><h2>What this does not show</h2>\n<ul><li>Each traveller began with all "
+	      "attempts. "
+	      "Earlier crossings, findings and expiry did not apply.\n<li>Crossed "
 	      "strangers are chosen at random. People who look alike match more often.\n",
 	      out);
 	for (size_t i = 0; i < json_array_size(notes); i++) {

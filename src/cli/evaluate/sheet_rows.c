@@ -45,33 +45,40 @@ static void sheet_picture(const struct evaluation *e, const struct pair *pair, s
 	probe_free(&file);
 }
 
+static void sheet_name_result(const struct result *result, FILE *out)
+{
+	funnel_page_reason(out, result_name(result));
+	if (result->step)
+		return;
+	fputs(", but the gate ended earlier: ", out);
+	funnel_page_reason(out, result->traveller);
+}
+
 static void sheet_result(const struct pair *pair, enum listing_kind kind, FILE *out)
 {
-	if (kind == LISTING_STRANGERS || kind == LISTING_SUSPECTS) {
-		fprintf(out, "Matches row %" PRIu64,
-			kind == LISTING_STRANGERS ? pair->results->stranger_row
-						  : pair->results->suspect_row);
-		return;
-	}
-	funnel_page_reason(out, *pair->fault ? pair->fault : result_name(pair->results));
+	if (*pair->fault)
+		funnel_page_reason(out, pair->fault);
+	else
+		sheet_name_result(pair->results, out);
 	fputs(pair->is_impostor ? " (impostor)<br><small>" : "<br><small>", out);
 	if (kind == LISTING_FORMER) {
 		fputs("Formerly: ", out);
 		plot_escape(out, pair->cells[ROSTER_FORMER]);
 	} else if (kind == LISTING_SECOND) {
 		fputs("Second run: ", out);
-		funnel_page_reason(out, result_name(&pair->results[1]));
+		sheet_name_result(&pair->results[1], out);
 	}
+	if (*pair->message && (kind == LISTING_FORMER || kind == LISTING_SECOND))
+		fputs("<br>", out);
 	plot_escape(out, pair->message);
 	fputs("</small>", out);
 }
 
 static void sheet_row(const struct evaluation *e, enum listing_kind kind, size_t at, FILE *out)
 {
-	const size_t cells[] = {ROSTER_FILE, kind == LISTING_STRANGERS  ? PAIR_STRANGER
-					     : kind == LISTING_SUSPECTS ? PAIR_SUSPECT
-									: ROSTER_REFERENCE};
 	const struct pair *pair = e->listings[kind].rows[at];
+	size_t cells[2] = {ROSTER_FILE};
+	const uint64_t other = listing_other_row(kind, pair, &cells[1]);
 
 	fprintf(out, "<tr><td>%" PRIu64, pair->row);
 	for (size_t i = 0; i < 2; i++) {
@@ -81,7 +88,10 @@ static void sheet_row(const struct evaluation *e, enum listing_kind kind, size_t
 		plot_escape(out, pair->cells[cells[i]]);
 	}
 	fputs("<td>", out);
-	sheet_result(pair, kind, out);
+	if (other)
+		fprintf(out, "Matches row %" PRIu64, other);
+	else
+		sheet_result(pair, kind, out);
 	fputc('\n', out);
 }
 

@@ -59,6 +59,10 @@ static int side_choose_purpose(struct side *side, const struct cli *cli, const c
 					   : "no purpose of this policy has verify, compare or "
 					     "verify_document");
 	side->verifies = policy_has_operation(side->purpose, POLICY_VERIFY);
+	side->operation = side->verifies ? POLICY_VERIFY
+			  : policy_has_operation(side->purpose, POLICY_VERIFY_DOCUMENT)
+				  ? POLICY_VERIFY_DOCUMENT
+				  : POLICY_COMPARE;
 	side->stores = !side->verifies && policy_has_operation(side->purpose, POLICY_ENROL);
 	return EXIT_DONE;
 }
@@ -219,12 +223,7 @@ const struct camera *side_find_camera(const struct side *side, const char *site)
 	return NULL;
 }
 
-bool side_opens_case(const struct side *side, const char *stop)
+bool side_sees_one_person(const struct side *side, float score)
 {
-	const uint32_t open = side->purpose->cases.open;
-
-	if (side->verifies && open & 1u << POLICY_CASE_REFER)
-		return true;
-	return (side->verifies || side->purpose->morphs.gallery) &&
-	       open & 1u << POLICY_CASE_UNCERTAIN && !strcmp(stop, "UNCERTAIN");
+	return score >= side->pack->calibration[side->pack->calibration_len - 1].score;
 }

@@ -26,6 +26,7 @@ struct side {
 	struct yaml_tree *tree;
 	const struct policy_purpose *purpose;
 	const struct yaml_value *options; /* the purpose as it is written */
+	enum policy_operation operation;  /* that a real endpoint's call counts as */
 	bool verifies; /* against a gallery; otherwise it compares two pictures */
 	bool stores;   /* the capture, after it has matched the document */
 	struct id_rule ids;
@@ -45,7 +46,7 @@ int side_load_pack(struct side *side, const char *downloads) BM_MUST_CHECK;
 void side_close(struct side *side);
 /* Returns NULL if the estate has no such site for the purpose. */
 const struct camera *side_find_camera(const struct side *side, const char *site);
-/* Returns whether the purpose opens a case for a traveller who is stopped for this reason. */
-bool side_opens_case(const struct side *side, const char *stop);
+/* A score beyond the pack's strictest threshold is more likely that of one person than of two. */
+bool side_sees_one_person(const struct side *side, float score);
 
 #endif

@@ -1,0 +1,84 @@
+#include "verdict.h"
+
+/* The names of groups leave this much of the text for the sentence's end. */
+#define VERDICT_END 48
+
+enum verdict_level verdict_judge(const struct rates_figure *strangers, double target)
+{
+	if (strangers->rate.low > target)
+		return VERDICT_MISSED;
+	return strangers->rate.high <= target ? VERDICT_HOLDS : VERDICT_OPEN;
+}
+
+const char *verdict_name(enum verdict_level level)
+{
+	static const char *const names[] = {"holds", "open", "missed"};
+
+	return names[level];
+}
+
+/*
+ * Writes a sentence that names the groups of a level whose rate is above the target. Returns false,
+ * and leaves the verdict alone, if there is no such group.
+ */
+static bool verdict_name_groups(const struct evaluation *e, size_t side, enum verdict_level level,
+				const char *lead, struct verdict *out)
+{
+	const double target = e->sides[side].purpose->target_fmr;
+	size_t len = 0, unnamed = 0;
+
+	for (const struct column *c = e->columns; c < e->columns + e->n_columns; c++) {
+		for (const struct group *g = c->groups; g < c->groups + c->n; g++) {
+			const struct rates_figure f = counts_strangers(&g->of[side]);
+			char heading[64], name[sizeof(out->text) - VERDICT_END];
+
+			if (f.rate.rate <= target || verdict_judge(&f, target) != level)
+				continue;
+			text_clean(c->heading, heading, sizeof(heading));
+			snprintf(name, sizeof(name), "%s %s \"%s\" (%.1f times the target)",
+				 len ? "," : lead, heading, g->of->funnel.name,
+				 f.rate.rate / target);
+			if (len + strlen(name) < sizeof(name))
+				len = (size_t)(stpcpy(out->text + len, name) - out->text);
+			else
+				unnamed++;
+		}
+	}
+	if (unnamed)
+		snprintf(out->text + len, VERDICT_END, ", and %zu more.", unnamed);
+	else if (len)
+		strcpy(out->text + len, ".");
+	return len;
+}
+
+struct verdict verdict_of_side(const struct evaluation *e, size_t side)
+{
+	static const char *const texts[] = {
+		"The target holds on these people.",
+		"More people are needed to show whether strangers stay within the target.",
+		"Strangers match more often than the target allows."};
+	const struct rates_figure all = counts_strangers(&e->all[side]);
+	struct verdict out = {.level = verdict_judge(&all, e->sides[side].purpose->target_fmr)};
+
+	snprintf(out.text, sizeof(out.text), "%s",
+		 all.trials > 0 ? texts[out.level]
+				: "The list has no two people whose pictures could be crossed.");
+	if (verdict_name_groups(
+		    e, side, VERDICT_MISSED,
+		    out.level == VERDICT_MISSED
+			    ? "Strangers match more often than the target allows, overall and "
+			      "within"
+			    : "Strangers match more often than the target allows within",
+		    &out))
+		out.level = VERDICT_MISSED;
+	else if (out.level != VERDICT_MISSED &&
+		 verdict_name_groups(
+			 e, side, VERDICT_OPEN,
+			 out.level == VERDICT_HOLDS
+				 ? "The overall rate is within the target, but more people are "
+				   "needed to judge"
+				 : "More people are needed to judge the overall rate, and",
+			 &out))
+		out.level = VERDICT_OPEN;
+	return out;
+}

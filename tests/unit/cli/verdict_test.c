@@ -1,0 +1,97 @@
+/* The verdict of `evaluate`, on planted counts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "cli/evaluate/verdict.h"
+
+/* The first people of a list are its one group. */
+#define MEMBERS 60
+
+static const struct policy_purpose purpose = {.target_fmr = 0.0005};
+static struct group groups[COLUMN_GROUPS];
+static struct evaluation e;
+
+static void count(unsigned a, unsigned b, bool matches, int32_t n)
+{
+	struct rates_cell *cells[] = {&e.all->rates, &groups->of->rates};
+
+	for (int i = 0; i < (a < MEMBERS && b < MEMBERS ? 2 : 1); i++) {
+		rates_count(cells[i], RATES_STRANGERS, bytes_checksum(&a, sizeof(a)), 0, matches,
+			    n);
+		rates_count(cells[i], RATES_REFERENCES, bytes_checksum(&b, sizeof(b)), 0, matches,
+			    n);
+	}
+}
+
+static void cross(unsigned people)
+{
+	memset(&e, 0, sizeof(e));
+	memset(groups, 0, sizeof(groups));
+	strcpy(groups->of->funnel.name, "7 to 10");
+	e.sides->purpose = &purpose;
+	e.columns[e.n_columns++] = (struct column){.heading = "age", .groups = groups, .n = 1};
+	for (unsigned a = 0; a < people; a++) {
+		for (unsigned b = 0; b < people; b++)
+			count(a, b, false, a != b);
+	}
+}
+
+/* Each added row meets everybody, and matches one stranger. */
+static void test_a_false_match_never_improves_it(void **state)
+{
+	unsigned seen = 0;
+
+	(void)state;
+	for (unsigned people = 12; people < 260; people += 20) {
+		enum verdict_level before = VERDICT_HOLDS;
+
+		cross(people);
+		for (unsigned i = 0; i < 30; i++) {
+			const enum verdict_level level = verdict_of_side(&e, 0).level;
+			const unsigned a = people - 1 - (i < 15 ? i * 7 % people : 0);
+
+			assert_true(level >= before);
+			before = level;
+			seen |= 1u << level;
+			for (unsigned b = 0; b < people; b++)
+				count(a, b, b == (a + 1 + i % (people - 1)) % people, a != b);
+		}
+	}
+	assert_int_equal(seen, 7);
+}
+
+static void test_it_names_groups_although_all_rows_hold(void **state)
+{
+	struct verdict verdict;
+
+	(void)state;
+	cross(400);
+	for (unsigned i = 0; i < 20; i++) {
+		count(i, i + 20, true, 1);
+		verdict = verdict_of_side(&e, 0);
+		assert_int_equal(verdict.level == VERDICT_HOLDS, i == 0);
+		assert_int_equal(!strstr(verdict.text, "7 to 10"), i == 0);
+	}
+	assert_true(counts_strangers(e.all).rate.high < purpose.target_fmr);
+	assert_int_equal(verdict.level, VERDICT_MISSED);
+	assert_string_equal(verdict.text, "Strangers match more often than the target allows "
+					  "within age \"7 to 10\" (11.2 times the target).");
+	while (e.columns->n < COLUMN_GROUPS)
+		groups[e.columns->n++] = groups[0];
+	verdict = verdict_of_side(&e, 0);
+	assert_non_null(strstr(verdict.text, "target), and 30 more."));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_a_false_match_never_improves_it),
+		cmocka_unit_test(test_it_names_groups_although_all_rows_hold),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
