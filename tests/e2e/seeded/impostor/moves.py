@@ -337,7 +337,7 @@ class Impostor(Officers):
             self.lift_findings(DESKS[desk], subject)
         answer = self.enrol(desk, subject, HOLDERS[subject], HOLDERS[subject], number=99)
         if answer.reason == common.REASON_ATTEMPTS_EXCEEDED:  # nothing was compared, so she begins again after the verdict
-            self.conclude(answer.next)
+            self.assertEqual(self.conclude(answer.next).step, common.STEP_CAPTURE_AGAIN)
             answer = self.enrol(desk, subject, HOLDERS[subject], HOLDERS[subject], number=99)
         picture, ahead = self.sent[-1][-1]["reference"]["image"]["data"], answer.next
         for _ in range(LONGEST_CHAIN):

@@ -9,7 +9,7 @@ from seeded.stage import LONGEST_CHAIN, Stage, by
 TRIES = 3  # captures that the service may ask for
 # The purpose and the gallery of each place where a traveller shows a document.
 PLACES = {"arrival": ("arrival", "arrivals"), "departure": ("egate", "arrivals"), "kiosk": ("kiosk", "visitors"), "lane": ("egate", "visitors")}
-Call = collections.namedtuple("Call", "rpc fields answer")
+Call = collections.namedtuple("Call", "rpc fields answer arguments")
 
 
 class Border(Stage):
@@ -40,7 +40,7 @@ class Border(Stage):
             answer = self.call(rpc, **fields)
             self.assertNotIsInstance(answer, str, rpc)
             if answer.next.step != common.STEP_CAPTURE_AGAIN:
-                return Call(rpc, fields, answer)
+                return Call(rpc, fields, answer, arguments)
         raise AssertionError("the service asks for a fourth capture")
 
     def await_case(self, call, case_id):
@@ -56,8 +56,10 @@ class Border(Stage):
                 if self.await_case(call, ahead.case_id) == ahead:  # a refused face gets its decided case again
                     self.decide(ahead.case_id, key)
                 ahead = self.await_case(call, ahead.case_id)
-        begins_again = [common.STEP_CAPTURE_AGAIN] * (call.rpc == "Enrol")  # if the verdict has only cleared the applicant
-        self.assertIn(ahead.step, [common.STEP_GO_ON, common.STEP_CALL_OFFICER, *begins_again])
+        if ahead.step == common.STEP_CAPTURE_AGAIN:  # the verdict has only ended a suspicion; the camera works this time
+            ahead = self.present(*call.arguments).answer.next
+            assert ahead.step == common.STEP_GO_ON, "an applicant whom a verdict has cleared is stopped again"
+        self.assertIn(ahead.step, (common.STEP_GO_ON, common.STEP_CALL_OFFICER))
         return ahead.step == common.STEP_GO_ON
 
     def describe(self, call):

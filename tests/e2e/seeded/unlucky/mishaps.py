@@ -33,10 +33,7 @@ class Journeys(Border):
             if not goes_on(call.answer):
                 stops.append(self.describe(call))
                 assert len(stops) <= visits, "%s needs officers too often: %s" % (person, ", then ".join(stops))
-                is_free = self.passes(call)
-                if call.rpc == "Enrol" and call.answer.reason == common.REASON_ATTEMPTS_EXCEEDED:  # nothing was compared, so she begins again
-                    is_free = goes_on(self.present(place, subject, person, 2).answer)
-                assert is_free, "truthful officers cannot help %s after %s" % (person, stops[-1])
+                assert self.passes(call), "truthful officers cannot help %s after %s" % (person, stops[-1])
 
     def suffer(self, mishap, route, outage=None):
         """An endpoint counts a face's failures, so each mishap is in another hall. A daemon's outage comes before the visit."""
@@ -144,8 +141,7 @@ class Machines(Journeys):
         """It reports attacks. They wait for an officer, or leave; or a senior undoes the camera's work."""
         calls = [self.present(place, subject, look, 4, is_caught=True) for subject, look in ((self.ada, "ada"), (self.hana, "hana"))]
         for call in calls if remedy == "wait" else ():
-            self.case_of(call)
-            self.assertEqual(self.passes(call), call.rpc == "Verify")  # a suspected capture is never stored, so an applicant begins again
+            assert self.case_of(call) and self.passes(call), "truthful officers cannot help after " + self.describe(call)
         if remedy == "undo":
             self.settle()
             preview, done, left = (self.undo(calls[0].fields["who"], "Wong", dry_run=dry_run) for dry_run in (True, False, True))
