@@ -20,6 +20,11 @@ def by(officer):
     return {"officer": officer, "rank": RANKS[officer]}
 
 
+def lacks_case(answer):
+    """A NO_MATCH does not wait for a slow shared log. Its capture is then stored before the next write, or never."""
+    return getattr(answer, "decision", None) == common.DECISION_NO_MATCH and not answer.attempt_case_id
+
+
 class Stage(Copies, Disks, Damage):
     policy = POLICY
 
@@ -54,11 +59,15 @@ class Stage(Copies, Disks, Damage):
     def put_on_file(self, gallery, subject, look):
         self.need("Enrol", purpose="plain-kept", **self.whose(gallery, subject), reference=self.capture(look), encounter={"encounter_id": subject})
 
+    def await_log(self):
+        """A write to a shared log comes after the captures and counts for which no answer has waited."""
+        self.need("EndSignIn", signed_out="nobody")
+
     def call(self, rpc, **fields):
         dials.shift_ms += 1  # the daemon orders verdicts and referrals by their milliseconds
         answer = self.answer(self.site(), rpc, **fields) if "probe" in fields or rpc == "AwaitCase" else self.ask(rpc, **fields)
-        if rpc == "Verify" and getattr(answer, "decision", None) == common.DECISION_NO_MATCH and not answer.attempt_case_id:
-            self.need("EndSignIn", signed_out="nobody")  # a slow shared log stores the capture before this write, or never
+        if rpc == "Verify" and lacks_case(answer):
+            self.await_log()
         return answer
 
     def undo(self, camera, officer, **more):

@@ -4,7 +4,7 @@ import collections
 from messages import cases, common
 from seeded.reads import FINDINGS, WORDS
 from seeded.scene import DESKS, face_in, person_of
-from seeded.stage import LONGEST_CHAIN, Stage, by
+from seeded.stage import LONGEST_CHAIN, Stage, by, lacks_case
 
 TRIES = 3  # captures that the service may ask for
 # The purpose and the gallery of each place where a traveller shows a document.
@@ -39,6 +39,9 @@ class Border(Stage):
             rpc, fields = self.request(*arguments, **options)
             answer = self.call(rpc, **fields)
             self.assertNotIsInstance(answer, str, rpc)
+            if answer.next.step == common.STEP_CALL_OFFICER and lacks_case(answer) and self.pair.kind == "log":
+                self.settle()
+                return self.present(*arguments, **options)  # the officer needs a case; the attempts are used up, so this call waits for it
             if answer.next.step != common.STEP_CAPTURE_AGAIN:
                 return Call(rpc, fields, answer, arguments)
         raise AssertionError("the service asks for a fourth capture")

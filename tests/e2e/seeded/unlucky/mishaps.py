@@ -40,8 +40,10 @@ class Journeys(Border):
         self.hall += 1
         promises = getattr(self, mishap[0])(*mishap[1:])
         if outage:
+            self.await_log()
             self.settle()
             self.play(outage)
+            self.await_log()
         for subject, visits, places in promises:
             self.travel(subject, visits, (places or route) * (1 + visits))
         self.check_register(self.site())
