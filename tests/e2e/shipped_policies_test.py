@@ -160,15 +160,18 @@ class Example(Place):
         self.assertEqual((verdict.state, verdict.finding), (cases.CASE_STATE_DECIDED, finding))
 
     def play_refer(self, purpose: Purpose, gallery: str) -> None:
-        """A stranger uses up the attempts. Then another gate refers the subject, until a senior lifts that."""
+        """A stranger uses up the attempts. Then every gate refers the subject, until one SAME frees the holder."""
         answers = [self.verify(purpose, gallery, "ada", BEA) for _ in range(int(purpose["attempts"]["limit"]) + 1)]
         self.assertEqual(answers[-1].reason, common.REASON_ATTEMPTS_EXCEEDED)
         self.decide(purpose, answers[-1].case_id, DIFFERENT)
-        self.assertEqual(self.verify(purpose, gallery, "ada", ADA[0], 2).reason, common.REASON_ATTEMPTS_EXCEEDED)
+        holder = self.verify(purpose, gallery, "ada", ADA[0], 2)
+        self.assertEqual(holder.reason, common.REASON_ATTEMPTS_EXCEEDED)
         referrals = self.call(self.purposes["casework"], "Case.ListReferrals", 3).referrals
         self.assertIn(("ada", DIFFERENT), [(one.subject_id, one.finding) for one in referrals])
-        self.call(self.purposes["casework"], "Case.LiftReferral", 3, gallery=gallery, subject_id="ada")
+        self.call(self.purposes["casework"], "Case.ClaimCase", case_id=holder.case_id)
+        self.call(self.purposes["casework"], "Case.DecideCase", case_id=holder.case_id, finding=SAME)
         self.assertEqual(self.verify(purpose, gallery, "ada", ADA[0], 2).decision, common.DECISION_MATCH)
+        self.call(self.purposes["casework"], "Case.LiftReferral", 3, gallery=gallery, subject_id="ada")
 
     def play_uncertain(self, purpose: Purpose, gallery: str) -> None:
         if "morphs" in purpose:
