@@ -120,7 +120,7 @@ static void test_mistakes_are_named(void **state)
 		{"a: {erase_rank: 100}", "from 1 to 99"},
 		{"a: {standing: x, reserve_ids: 0s}", "from 1s"},
 		{"a: {findings_about: face}", "needs a standing"},
-		{"a: {standing: x, findings_about: [face]}", "id or face"},
+		{"a: {standing: x, findings_about: faces}", "id or face"},
 		{"a: {reserve_ids: 1d}", "needs a standing"},
 		{"a: {new_documents: true}", "needs a standing"},
 		{"a: {standing: x, wrong_pictures: ask}", "true or false"},
