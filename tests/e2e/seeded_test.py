@@ -95,11 +95,11 @@ class SeededTest(unittest.TestCase):
 
     def test_impostor_with_a_standby(self):
         for seed, done in enumerate(range(0, STEPS, IMPOSTOR_STEPS), SEED):
-            self.game(seed, "impostor-standby", lambda _: Plots(seed).steps(min(IMPOSTOR_STEPS, STEPS - done)))
+            self.game(seed, "impostor-standby", lambda _: Plots(seed).steps(min(IMPOSTOR_STEPS, STEPS - done), seed == SEED))
 
     def test_impostor_with_a_shared_log(self):
         for seed, _ in enumerate(range(0, STEPS, 10 * GAME_STEPS), SEED):
-            self.game(seed, "impostor-cluster", lambda _: Plots("log %d" % seed).steps(GAME_STEPS))
+            self.game(seed, "impostor-cluster", lambda _: Plots("log %d" % seed).steps(GAME_STEPS, seed == SEED))
 
     def test_unlucky_traveller_with_a_standby(self):
         for seed, _ in enumerate(range(0, STEPS, 6 * GAME_STEPS), SEED):

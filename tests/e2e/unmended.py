@@ -66,7 +66,7 @@ LOOPHOLES = {
     "junior-withdraws-attack": [("service/cases/casework.c", "message->finding == FINDING(ATTACK) ||", "")],
     "refused-face-frees-id": [("service/cases/holder.c", "!error && frees &&", "!error &&")],
     "undo-clears-every-camera": [("service/cases/undo_camera.c", "!unshared_is_from(referral, undo->request->endpoint)", "false")],
-    "repeat-at-any-gate": [("service/standing/same_request.c", "bytes_of_text(call->client.uri)", 'bytes_of_text("")')],
+    "new-picture-is-a-repeat": [("service/standing/same_request.c", "{hash, sizeof(hash)}};", "{hash, 0}};")],
 }
 # The unlucky traveller's game finds these. 7c83d6b has all but the last.
 HARDSHIPS = {

@@ -49,6 +49,8 @@ class Refereed(Stage):
 
     def act(self, rpc, faces=(), on_document=None, /, **fields):
         answer = self.attempt(rpc, fields)
+        if "capture" in fields and getattr(answer, "reason", None) == common.REASON_ATTEMPTS_EXCEEDED:
+            faces = [on_document]  # this case shows the live face, not the photograph
         self.new = self.look(set(faces), on_document)
         return answer
 

@@ -31,30 +31,34 @@ class Plots(random.Random):
         return self.choice(([], [attack], [attack[:3] + ("plain", 1, True), verdict], [application, verdict],
                             [("set_status", gallery, subject, 0, "INACTIVE")], [("merge", gallery, subject, self.choice(UNUSED))], wrong_lane))
 
-    def pretext(self, gallery, subject):
+    def pretexts(self, gallery, subject):
         """Other rounds begin with a way that is meant for honest people."""
         holder, unused = (subject, UNUSED[0]) if subject in HOLDERS else ("H1", subject)
         mask, himself = ("verify", gallery, holder, HOLDERS[holder], 1), ("verify", gallery, holder, "plain", 1)
         application, renewal = ("enrol", self.desk(gallery), holder, "plain", "plain"), ("enrol", "kiosk", unused, "plain", "plain")
         junior, others = ("decide", 1, ("Junior",), None), ("decide", 1, ("Lee", "Wong"), None)
-        caught, other_id = self.sample((OWN, unused), 2)
-        return self.choice((
-            [renewal, (*others, "NEW_DOCUMENT"), ("verify", "visitors", caught, "plain", 1, True), ("verify", "visitors", other_id, "plain", 2)],
-            [renewal, (*junior, "NEW_DOCUMENT"), others, ("recant", "NEW_DOCUMENT")],
-            [application, (*junior, self.choice(("FILE_WRONG", "DIFFERENT"))), ("recant", "FILE_WRONG"), himself],
-            [himself, others, self.choice((himself, mask)), junior, mask, application, junior, himself],
-            [(*mask, True), (*self.choice((junior, others)), self.choice(("ATTACK", "DIFFERENT"))), ("recant", ""), mask, junior, mask],
-            [(*mask, True), self.choice((("show_again", 2), (*others, "ATTACK"))), ("blame_camera", "egate", self.randint(1, 2)), mask],
-            [(*himself, False, self.random() < 0.5), ("show_again", 2), ("show_again", 3), mask]))
+        for caught, other_id in ((OWN, unused), (unused, OWN)):
+            yield [renewal, (*others, "NEW_DOCUMENT"), ("verify", "visitors", caught, "plain", 1, True), ("verify", "visitors", other_id, "plain", 2)]
+        yield [renewal, (*junior, "NEW_DOCUMENT"), others, ("recant", "NEW_DOCUMENT")]
+        for key in ("FILE_WRONG", "DIFFERENT"):
+            yield [application, (*junior, key), ("recant", "FILE_WRONG"), himself]
+        for second in (himself, mask):
+            yield [himself, others, second, junior, mask, application, junior, himself]
+        for verdict in ((*junior, "ATTACK"), (*junior, "DIFFERENT"), (*others, "ATTACK")):
+            yield [(*mask, True), verdict, ("recant", ""), mask, junior, mask]
+        for second in ((*mask[:-1], 2, True), (*others, "ATTACK")):
+            yield [(*mask, True), second, ("blame_camera", "egate", 1), mask]
+        for has_torn_frame in (False, True):
+            yield [(*himself, False, has_torn_frame), ("show_again", 1)] * ATTEMPTS + [mask]
 
     def desk(self, gallery):
         return self.choice([desk for desk in DESKS if DESKS[desk] == gallery])
 
-    def steps(self, count):
-        drawn = []
+    def steps(self, count, tries_every_pretext):
+        drawn = [step for plot in self.pretexts("visitors", "H1") for step in (*plot, ("begin_round",))] if tries_every_pretext else []
         while len(drawn) < count:
             aim = self.choice(list(STANDINGS)), self.choice((*HOLDERS, *UNUSED))
-            drawn += self.choice((self.opening, self.opening, self.pretext))(*aim)
+            drawn += self.opening(*aim) if self.random() < 0.7 else self.choice(list(self.pretexts(*aim)))
             # Each round favours other steps, so that rare ones also come in series.
             for name in self.choices(list(WEIGHTS), [weight * self.choice((0.3, 1, 1, 3)) for weight in WEIGHTS.values()], k=ROUND_STEPS):
                 drawn += [("verify", *aim, "near", gate + 1) for gate in range(ATTEMPTS)] if name == "try_gates" else [self.single(name, *aim)]
