@@ -43,7 +43,7 @@ class Plots(random.Random):
         for key in ("FILE_WRONG", "DIFFERENT"):
             yield [application, (*junior, key), ("recant", "FILE_WRONG"), himself]
         for second in (himself, mask):
-            yield [himself, others, second, junior, mask, application, junior, himself]
+            yield [*[himself] * ATTEMPTS, others, second, junior, mask, application, junior, himself]  # the last try calls an officer
         for verdict in ((*junior, "ATTACK"), (*junior, "DIFFERENT"), (*others, "ATTACK")):
             yield [(*mask, True), verdict, ("recant", ""), mask, junior, mask]
         for second in ((*mask[:-1], 2, True), (*others, "ATTACK")):
