@@ -96,7 +96,7 @@ export class Client {
   close(): void;
   /**
    * Waits until a case of this endpoint has ended, also through restarts and fail-overs. The purpose is that of the call
-   * that returned the id. A gate opens only for CASE_FINDING_SAME. Rejects with DEADLINE_EXCEEDED after timeout milliseconds.
+   * that returned the id. Follow the answer's `next`. Rejects with DEADLINE_EXCEEDED after timeout milliseconds.
    * A write is followed through further cases. It is stored only if write.state is WRITE_STATE_APPLIED.
    */
   awaitVerdict(purpose: string, caseId: string, timeout: number, options?: CallOptions): Promise<AwaitCaseResponse>;

@@ -169,7 +169,8 @@ class Client {
       throw new TypeError('timeout must be a number of milliseconds above 0');
     const end = performance.now() + timeout, verdict = await this.#awaitCase(purpose, caseId, end, signal);
     while (verdict.write?.state === 'WRITE_STATE_REFERRED') {
-      const { write } = await this.#awaitCase(purpose, verdict.write.next_case_id, end, signal);
+      const { write, next } = await this.#awaitCase(purpose, verdict.write.next_case_id, end, signal);
+      verdict.next = next;
       if (!write)
         break;
       verdict.write = write;

@@ -3,7 +3,7 @@ import time
 from typing import Any
 
 from biomatch.v1 import case_service_pb2 as cases
-from biomatch.v1.common_pb2 import DECISION_MATCH
+from biomatch.v1.common_pb2 import DECISION_MATCH, STEP_CALL_OFFICER, STEP_GO_ON
 from biomatch.v1.enrolment_service_pb2 import EnrolResponse
 from biomatch.v1.matching_service_pb2 import VerifyResponse
 
@@ -53,6 +53,8 @@ def write_is_followed_to_its_end(scene: Scene) -> None:
         wait(scene, enrolled.case_id)
         answer = parsed(cases.AwaitCaseResponse, payload(scene.driver.read(), "ok"))
         same(f"state, finding and write after {verdict}", (answer.state, answer.finding, answer.write.state), (*SAME, wanted))
+        same(f"the step and the rehearsed step after {verdict}", (answer.next.step, answer.next.rehearsed_step),
+             (STEP_CALL_OFFICER, STEP_GO_ON if wanted == cases.WRITE_STATE_APPLIED else STEP_CALL_OFFICER))
 
 
 def passed_to(case_id: str) -> Plan:

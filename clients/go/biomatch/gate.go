@@ -20,10 +20,10 @@ const (
 type Gate struct {
 	// Camera names the camera at the gate.
 	Camera string
-	// Open is called once for a passage with a MATCH, and only if that person is clearly the nearest in the last frame
+	// Open is called once for a passage that may go on, and only if that person is clearly the nearest in the last frame
 	// of Camera.
 	Open func(*v1.Passage)
-	// Shut is called for a passage with any other answer. Its Hint or Error says what to show.
+	// Shut is called for a passage with any other answer. Its Next says what to do and to show.
 	Shut func(*v1.Passage)
 	// Unused is called for a frame that the service could not use. Its Error says why.
 	Unused func(*v1.WalkFrame)
@@ -92,11 +92,18 @@ func (g *gatekeeper) onPassage(passage *v1.Passage) {
 			delete(g.known, number)
 		}
 	}
-	if passage.Decision == v1.Decision_DECISION_MATCH {
+	if mayGoOn(passage) {
 		g.known[passage.Passage] = passage
 	} else if g.Shut != nil {
 		g.Shut(passage)
 	}
+}
+
+func mayGoOn(passage *v1.Passage) bool {
+	if passage.Next == nil { // A service of release 1.3.0 or older names no step.
+		return passage.Decision == v1.Decision_DECISION_MATCH && !passage.Rehearsed
+	}
+	return passage.Next.Step == v1.Step_STEP_GO_ON
 }
 
 // nearestPassage returns the passage of the face that is clearly the nearest, or 0 if there is any doubt.

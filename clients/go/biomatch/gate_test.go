@@ -23,6 +23,9 @@ func TestGateOpensOnlyForThePersonAtIt(t *testing.T) {
 			return g.handle(&v1.WalkResponse{News: &v1.WalkResponse_Passage{Passage: passage}})
 		}
 	}
+	told := func(next v1.Step) step {
+		return answer(&v1.Passage{Passage: 1, Decision: v1.Decision_DECISION_MATCH, Next: &v1.NextStep{Step: next}})
+	}
 	known, near := answer(&v1.Passage{Passage: 1, Decision: v1.Decision_DECISION_MATCH}), frame(face(2, 70), face(1, 100))
 	for name, test := range map[string]struct {
 		steps []step
@@ -36,6 +39,10 @@ func TestGateOpensOnlyForThePersonAtIt(t *testing.T) {
 		"by place":          {[]step{known, frame(&v1.Sighting{Passage: 1, Box: &v1.Box{Width: 100}, ByPlace: true})}, nil},
 		"gone before known": {[]step{near, frame(), known}, nil},
 		"no decision":       {[]step{near, answer(&v1.Passage{Passage: 1})}, nil},
+		"go on":             {[]step{near, told(v1.Step_STEP_GO_ON)}, []uint64{1}},
+		"officer":           {[]step{near, told(v1.Step_STEP_CALL_OFFICER)}, nil},
+		"unknown step":      {[]step{near, told(99)}, nil},
+		"rehearsed":         {[]step{near, answer(&v1.Passage{Passage: 1, Decision: v1.Decision_DECISION_MATCH, Rehearsed: true})}, nil},
 		"replaced":          {[]step{known, answer(&v1.Passage{Passage: 3, Replaces: 1}), near}, nil},
 		"forgotten":         {[]step{known, answer(&v1.Passage{Passage: rememberedPassages + 2}), near}, nil},
 	} {

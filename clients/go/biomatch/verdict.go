@@ -10,7 +10,7 @@ import (
 )
 
 // AwaitVerdict waits until a case of this endpoint has ended, also through restarts and fail-overs. The purpose is that
-// of the call that returned caseID. A gate opens only for the finding SAME.
+// of the call that returned caseID. Follow the answer's Next.
 //
 // A write is followed through further cases. It is stored only if the state of Write is APPLIED.
 //
@@ -22,6 +22,7 @@ func (c *Client) AwaitVerdict(ctx context.Context, purpose, caseID string) (*v1.
 		if err != nil {
 			return nil, err
 		}
+		verdict.Next = further.Next
 		if further.Write == nil {
 			break
 		}

@@ -71,6 +71,10 @@ class Router(abc.ABC):
         verdict = await self._await_case(purpose, case_id, end)
         while verdict.write.state == WRITE_STATE_REFERRED:
             further = await self._await_case(purpose, verdict.write.next_case_id, end)
+            if further.HasField("next"):
+                verdict.next.CopyFrom(further.next)
+            else:
+                verdict.ClearField("next")
             if not further.HasField("write"):
                 break
             verdict.write.CopyFrom(further.write)

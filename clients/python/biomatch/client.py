@@ -57,8 +57,8 @@ class Client(Calls):
     def await_verdict(self, purpose: str, case_id: str, timeout: float) -> AwaitCaseResponse:
         """Waits until a case of this endpoint has ended, also through restarts and fail-overs.
 
-        purpose is that of the call that returned case_id. Returns the AwaitCaseResponse; a gate opens only for the
-        finding SAME. After timeout seconds, raises biomatch.Unavailable with the code DEADLINE_EXCEEDED.
+        purpose is that of the call that returned case_id. Returns the AwaitCaseResponse; follow its next
+        step. After timeout seconds, raises biomatch.Unavailable with the code DEADLINE_EXCEEDED.
 
         A write is followed through further cases. It is stored only if write.state is WRITE_STATE_APPLIED.
         """

@@ -320,11 +320,14 @@ biomatch_service_await_verdict(struct biomatch_service *service, const char *pur
 	while (verdict && failover_write_goes_on(verdict->write)) {
 		reply = failover_await_case(service, purpose, verdict->write->next_case_id, end_ns,
 					    status);
-		if (!reply || !reply->write)
-			return reply ? verdict : NULL;
-		verdict->write = failover_copy(&reply->write->base, &service->verdict, status);
-		if (!verdict->write)
+		if (reply)
+			reply = failover_copy(&reply->base, &service->verdict, status);
+		if (!reply)
 			return NULL;
+		verdict->next = reply->next;
+		if (!reply->write)
+			break;
+		verdict->write = reply->write;
 	}
 	return verdict;
 }

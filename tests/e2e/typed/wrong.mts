@@ -21,6 +21,7 @@ console.log(client.Verify({}).decision); // wrong
 console.log(answer.caseId); // wrong if exact
 console.log(answer.hint?.texts[0]?.txt); // wrong if exact
 console.log(answer.decision !== 'NO_MATCH'); // wrong
+console.log(answer.next?.step === 'GO_ON'); // wrong
 console.log(answer.decision !== 2); // wrong
 console.log(answer.reason === 'NO_FACE'); // wrong
 console.log(error.reason === 'GALERY_UNKNOWN'); // wrong

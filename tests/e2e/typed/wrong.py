@@ -30,6 +30,7 @@ def blocking(error: biomatch.Error) -> None:
     print(common.Decision.Name(answer.decision) != "NO_MATCH")  # wrong
     print(error.reason == "GALERY_UNKNOWN")  # wrong if exact
     print(EnrolRequest().encounter.captured_at.secs)  # wrong
+    print(client.Verify().next.step == "STEP_GO_ON")  # wrong
     EnrolRequest().reference = biomatch.picture("live.jpg")  # wrong
 
 

@@ -49,8 +49,8 @@ public final class Client extends Calls implements AutoCloseable {
   }
 
   /**
-   * Waits until a case of this endpoint has ended, also through restarts and fail-overs. A gate
-   * opens only for the finding SAME. A write is followed through further cases, and is stored only
+   * Waits until a case of this endpoint has ended, also through restarts and fail-overs. Follow
+   * the answer's next step. A write is followed through further cases, and is stored only
    * if its state is APPLIED.
    *
    * @param purpose that of the call that returned the id

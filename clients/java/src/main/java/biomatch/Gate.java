@@ -1,13 +1,14 @@
 package biomatch;
 
 import biomatch.v1.Common.Decision;
+import biomatch.v1.Common.Step;
 import biomatch.v1.LaneServiceOuterClass.Passage;
 import biomatch.v1.LaneServiceOuterClass.WalkFrame;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Decides when the gate of a walk-through lane opens: once for a passage that has matched, and only
+ * Decides when the gate of a walk-through lane opens: once for a passage that may go on, and only
  * while that person is clearly the nearest. Make one for each Walk, and use it on one thread.
  */
 public final class Gate {
@@ -42,13 +43,19 @@ public final class Gate {
   /** Notes the answer about a passage. */
   public void hear(Passage passage) {
     matched.remove(passage.getReplaces());
-    if (passage.getDecision() == Decision.DECISION_MATCH) {
+    if (mayGoOn(passage)) {
       matched.put(passage.getPassage(), passage);
     }
     if (matched.size() > MOST_MATCHED) {
       matched.pollFirstEntry();
     }
     openIfMatched();
+  }
+
+  /** A service of release 1.3.0 or older names no step. */
+  private static boolean mayGoOn(Passage passage) {
+    return passage.hasNext() ? passage.getNext().getStep() == Step.STEP_GO_ON
+        : passage.getDecision() == Decision.DECISION_MATCH && !passage.getRehearsed();
   }
 
   private void openIfMatched() {

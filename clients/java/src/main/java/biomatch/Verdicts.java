@@ -29,7 +29,7 @@ final class Verdicts extends Loop<AwaitCaseResponse> {
     this.ask = ask;
   }
 
-  /** Returns the verdict of the first case, with the write as the last case has left it. */
+  /** Returns the verdict of the first case, with the write and the next step of the last case. */
   CompletableFuture<AwaitCaseResponse> follow() {
     return run().thenApply(answer -> verdict);
   }
@@ -37,8 +37,12 @@ final class Verdicts extends Loop<AwaitCaseResponse> {
   private OptionalLong pauseAfterEnd(AwaitCaseResponse answer) {
     if (verdict == null) {
       verdict = answer;
-    } else if (answer.hasWrite()) {
-      verdict = verdict.toBuilder().setWrite(answer.getWrite()).build();
+    } else {
+      var merged = verdict.toBuilder().clearNext();
+      if (answer.hasNext()) {
+        merged.setNext(answer.getNext());
+      }
+      verdict = (answer.hasWrite() ? merged.setWrite(answer.getWrite()) : merged).build();
     }
     caseId = answer.getWrite().getNextCaseId();
     boolean goesOn = answer.getWrite().getState() == WriteState.WRITE_STATE_REFERRED;

@@ -5,6 +5,8 @@ import static biomatch.Constants.DECISION_REFER;
 import static org.junit.Assert.assertEquals;
 
 import biomatch.v1.Common.Box;
+import biomatch.v1.Common.NextStep;
+import biomatch.v1.Common.Step;
 import biomatch.v1.LaneServiceOuterClass.Passage;
 import biomatch.v1.LaneServiceOuterClass.Sighting;
 import biomatch.v1.LaneServiceOuterClass.WalkFrame;
@@ -52,6 +54,19 @@ public class GateTest {
     see(1, face(1, 100));
     see(2, face(2, 100));
     assertEquals(List.of(), opened);
+  }
+
+  @Test
+  public void followsTheStep() {
+    for (int step = 1; step < 9; step++) {
+      gate.hear(Passage.newBuilder().setPassage(step).setDecision(DECISION_MATCH)
+          .setNext(NextStep.newBuilder().setStepValue(step)).build());
+      see(step, face(step, 100));
+    }
+    gate.hear(
+        Passage.newBuilder().setPassage(9).setDecision(DECISION_MATCH).setRehearsed(true).build());
+    see(9, face(9, 100));
+    assertEquals(List.of((long) Step.STEP_GO_ON_VALUE), opened);
   }
 
   private void match(long passage) {
