@@ -4,11 +4,11 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import unittest
 
 from casework import DESK, DIFFERENT, SAME, Officer
-from harness import BUILD, ROOT, WAIT, run
+from examples import start_gate
+from harness import BUILD, WAIT, run
 from messages import enrolment
 from served import ENROLMENT, PEOPLE, POLICY, Served
 
@@ -86,19 +86,14 @@ class Writes(Served):
         self.assertRegex(self.cli(0, *command), "done before +1")
 
     def kiosk(self, subject: str, *captures: str) -> subprocess.Popen:
-        process = self.enterContext(subprocess.Popen(
-            [sys.executable, "-B", ROOT + "/docs/examples/python/kiosk.py", f"localhost:{self.daemon.port}", self.path("pki/ca.pem"),
-             self.path("pki/lane"), "kiosk", "people", subject, HER_DOCUMENT, *captures],
-            stdout=subprocess.PIPE, text=True, env={**os.environ, "PYTHONPATH": ROOT + "/clients/python"}))
-        self.addCleanup(process.kill)
-        return process
+        return start_gate(self, [self.daemon.port], "kiosk", subject, HER_DOCUMENT, *captures)
 
     def test_the_example_of_a_kiosk(self) -> None:
         self.assertEqual(self.kiosk("ada", BEA, ADA).wait(WAIT), 0)
         officer = Officer(self.office, "Ho", 1)
-        for subject, finding, status in ("alias", SAME, 2), ("twin", DIFFERENT, 0):
+        for subject, finding, status in ("alias", SAME, 3), ("twin", DIFFERENT, 0):
             kiosk = self.kiosk(subject, ADA)
-            self.assertIn("an officer decides", kiosk.stdout.readline())
+            self.assertIn("wait for the officer\n", kiosk.stdout)
             officer.settle(officer.next(), finding)
             self.assertEqual(kiosk.wait(WAIT), status)
         self.assertEqual((self.stored("ada"), self.stored("twin")), (1, 1))

@@ -12,7 +12,8 @@ import unittest
 
 from facefirst import opened, scene
 from golang import go
-from harness import ROOT, WAIT, run
+from harness import ROOT, WAIT, Place, run
+from scenes import Scenes
 from served import PEOPLE, read
 from shipped import Shipped, pages
 
@@ -25,11 +26,11 @@ def write_patient_policy(service):
     service.write("patient.yaml", before + trial + "    decide_within: 10m\n" + after)
 
 
-class GoLibrary(unittest.TestCase):
+class GoLibrary(Scenes, Place):
     @classmethod
     def setUpClass(cls):
         cls.service = Shipped(cls.addClassCleanup, more="  file: patient.yaml\n", prepare=write_patient_policy)
-        cls.service.clone()
+        cls.service.clone("clients/go", "docs/examples", "scripts", "LICENSE", "VERSION")  # Go packs and unpacks all that is there.
         cls.service.admit()
         cls.service.enrol("K1234567")
         cls.home, cls.address = pathlib.Path(cls.service.home), "localhost:%d" % cls.service.daemon.port
@@ -44,7 +45,8 @@ class GoLibrary(unittest.TestCase):
         """Runs commands in the supplier's module. Go and git can reach nothing but files."""
         root, cache, modules = go("env", "GOROOT", "GOCACHE", "GOMODCACHE").splitlines()
         return pages.run(commands, self.service.dir, str(self.module), {
-            "PATH": root + "/bin:" + os.environ["PATH"], "HOME": str(self.module.parent), "GOCACHE": cache, "GOFLAGS": "-modcacherw",
+            "PATH": root + "/bin:" + os.environ["PATH"], "HOME": str(self.module.parent), "GOCACHE": cache, "GOMODCACHE": self.service.path("modules"),
+            "GOFLAGS": "-modcacherw -ldflags=-w -gcflags=git.example.org/...=-l", "GOGC": "800",  # Building then takes less time.
             "GOPROXY": "file://%s/cache/download" % modules, "GOSUMDB": "off"}, 10 * WAIT,
             before="git config --global protocol.allow never\ngit config --global protocol.file.allow always\n")
 
@@ -65,8 +67,8 @@ class GoLibrary(unittest.TestCase):
         text = pages.read(page)
         for name, program in pages.files(text).items():
             (self.module / name).write_text(self.here(program))
-        block, = pages.blocks(text)
-        self.assertEqual(self.shell(block.group(1)), [block.group(2)])
+        blocks = pages.blocks(text)
+        self.assertEqual(pages.differences(blocks, self.shell(*(self.here(block[1]) for block in blocks))), [])
 
     def commit(self):
         return run("git", "-C", self.home / "biomatchd", "rev-parse", "HEAD").stdout
@@ -75,12 +77,16 @@ class GoLibrary(unittest.TestCase):
         self.assertRegex(self.install(0), r"^v0\.0\.0-\d{14}-" + self.commit()[:12])
         self.follow(README + "#a-first-call")
 
-    def test_from_a_package_with_the_lane(self):
+    def programs(self):
+        return {"Go": [str(self.module / "gate")]}
+
+    def test_scenes(self):
+        """The examples are built on the library from a package."""
         self.assertRegex(self.install(1), r"^v[\d.]+-git\d{8}-\d{6}-" + self.commit()[:7])
-        self.follow(README + "#a-first-call")
         self.follow("docs/examples/go/README.md")
         self.check_lane()
         self.check_released_programs()
+        super().test_scenes()
 
     def check_released_programs(self):
         shutil.copytree(ROOT + "/tests/e2e/typed", self.module / "typed", copy_function=shutil.copyfile)
@@ -106,7 +112,7 @@ class GoLibrary(unittest.TestCase):
             subprocess.run(["openssl", *command.split()], cwd=self.home, check=True)
         both = (self.home / "lane.key").read_text() + (self.home / "lane.pem").read_text()
         (self.home / "notepad.pem").write_text(both, "utf-8-sig", newline="\r\n")
-        printed = go("test", "-v", "-count=1", "-vet=off", "./biomatch", TEST_FOLDER=str(self.home), TEST_ADDRESS=self.address)
+        printed = go("test", "-v", "-count=1", "-vet=off", "-ldflags=-w", "./biomatch", TEST_FOLDER=str(self.home), TEST_ADDRESS=self.address)
         self.assertNotIn("SKIP", printed)
 
 

@@ -29,7 +29,7 @@ def setUpModule() -> None:
     unittest.addModuleCleanup(shutil.rmtree, HOME)
     made(ROOT + "/scripts/clients", str(HOME))
     shutil.copytree(ROOT + "/tests/e2e/typed", HOME, dirs_exist_ok=True, copy_function=shutil.copyfile)
-    for name in "lane.py", "kiosk.py":
+    for name in "lane.py", "gate.py":
         shutil.copy(f"{ROOT}/docs/examples/python/{name}", HOME)
     for number, page in enumerate(PAGES):
         for name, text in pages.files(pages.read(page)).items():

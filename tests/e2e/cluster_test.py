@@ -18,7 +18,7 @@ import grpc
 
 from casework import DECIDED, SAME, UNDECIDED, Officer, awaited, verdict
 from daemons import Site
-from examples import ADA, python_program
+from examples import ADA, start_gate
 from harness import BUILD, ROOT, WAIT, digests, needs, own_port, require, run, wait_for
 from messages import admin, audit, cases, common, enrolment, lanes, liveness, matching, policy
 from messages import node as node_messages
@@ -686,20 +686,15 @@ class ClusterTest(Served):
 
     def test_an_endpoint_finds_who_serves(self):
         """The program of docs/examples continues at another node without its being restarted."""
-        os.mkdir(self.path("stubs"))
-        program = python_program(self.path("stubs"))
         a, b = self.bring_up(2)
 
         def travel(subject):
-            return run(*program, "localhost:%d,localhost:%d" % (a.daemon.port, b.daemon.port), self.path("pki/ca.pem"),
-                       self.path("pki/lane"), "gate", "people", subject, *ADA,
-                       env={**os.environ, "PYTHONPATH": self.path("stubs")})
-        done = travel("one")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            for pictures in ADA, ("-", ADA[0]):
+                self.assertEqual(start_gate(self, [a.daemon.port, b.daemon.port], "gate", subject, *pictures).wait(WAIT), 0)
+        travel("one")
         self.in_step()
         a.daemon.stop(signal.SIGKILL)
-        done = travel("two")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        travel("two")
         for subject in ("one", "two"):
             self.assertEqual(b.lane.verify(subject, self.ada_templates[0]).decision, common.DECISION_MATCH)
 

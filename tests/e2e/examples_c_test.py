@@ -8,17 +8,13 @@ import subprocess
 import unittest
 
 from examples import Built, made
-from harness import ROOT, run
-from served import Served, read
-from shipped import Shipped
+from harness import ROOT, Place, run
+from scenes import Scenes
+from served import read
 
 
-class C(Built, Served):
+class C(Built, Scenes, Place):
     page = "docs/examples/c/README.md"
-
-    @classmethod
-    def program(cls, folder):
-        return [folder + "/traveller"]
 
     @classmethod
     def build(cls, source, *options):
@@ -28,7 +24,7 @@ class C(Built, Served):
         made("cc", "-std=gnu11", "-Wall", "-Wextra", "-Werror", source, *options, *flags)
 
     def test_warnings(self):
-        for name in ("traveller", "lane"):
+        for name in ("gate", "lane"):
             self.build(ROOT + "/docs/examples/c/%s.c" % name, "-fsyntax-only")
 
     def test_objects_of_another_version(self):
@@ -38,17 +34,16 @@ class C(Built, Served):
         with open(headers + "/biomatch/abi.h", "w", encoding="utf-8") as file:
             file.write("#define BIOMATCH_ABI biomatch_abi_other\n")
         with self.assertRaisesRegex(AssertionError, "undefined reference to `biomatch_abi_other'"):
-            self.build(ROOT + "/docs/examples/c/traveller.c", "-I" + headers, "-o", self.path("traveller"))
+            self.build(ROOT + "/docs/examples/c/gate.c", "-I" + headers, "-o", self.path("gate"))
 
-    def test_first_call_of_the_header(self):
-        """The call at the top of client.h, in a program that has nothing else."""
+    def test_page(self):
+        """After the page's commands comes the call at the top of client.h, in a program that has nothing else."""
+        super().test_page()
         comment = read(ROOT + "/include/biomatch/client.h").decode().split("*/")[0]
         code = "".join(re.findall(r"^ \*\t(.*\n)", comment, re.M))
-        service = Shipped(self.addCleanup, home=self.dir)
-        service.admit()
-        self.write("first.c", service.here(code))
+        self.write("first.c", self.service.here(code))
         self.build(self.path("first.c"), "-o", self.path("first"))
-        done = run(self.path("first"), cwd=self.dir)
+        done = run(self.path("first"), cwd=self.folder)
         self.assertEqual((done.returncode, done.stdout), (0, "the service answers\n"), done.stderr)
 
 

@@ -5,15 +5,12 @@
 import unittest
 
 from examples import Built
-from served import Served
+from harness import Place
+from scenes import Scenes
 
 
-class Cpp(Built, Served):
+class Cpp(Built, Scenes, Place):
     page = "docs/examples/cpp/README.md"
-
-    @classmethod
-    def program(cls, folder):
-        return [folder + "/traveller"]
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ from harness import needs
 from served import read
 
 FOLDER = os.path.join(EXAMPLES, "csharp")
-SOURCE = os.path.join(FOLDER, "Traveller.cs")
+SOURCES = glob.glob(FOLDER + "/*.cs")
 
 
 def members(generated):
@@ -37,11 +37,11 @@ class CSharp(unittest.TestCase):
         made("protoc", "-I", PROTO, "-I", "/usr/include", "--csharp_out=" + folder,
              *protos("biomatch/v1", "google/rpc", "grpc/health/v1"))
         cls.known = members("".join(read(path).decode() for path in glob.glob(folder + "/*.cs")))
-        cls.text = re.sub(r"//.*|\"[^\"\n]*\"", "", read(SOURCE).decode())
+        cls.text = re.sub(r"//.*|\"[^\"\n]*\"", "", "".join(read(path).decode() for path in SOURCES))
 
     @needs("mono")
     def test_syntax(self):
-        made("mcs", "--parse", SOURCE)
+        made("mcs", "--parse", *SOURCES)
 
     def test_fields_that_are_set_exist(self):
         text, checked = self.text, set()
@@ -51,19 +51,17 @@ class CSharp(unittest.TestCase):
                 checked.add(name)
                 self.assertLessEqual(set(re.findall(r"(\w+) = ", body)), self.known[name], name)
             text = text.replace(part.group(0), "made")
-        self.assertLessEqual({"EnrolRequest", "VerifyRequest", "Encounter", "Probe", "Image", "HealthCheckRequest"}, checked)
+        self.assertLessEqual({"EnrolRequest", "VerifyRequest", "AwaitCaseRequest", "Document", "Age", "Probe", "Image", "HealthCheckRequest"}, checked)
 
     def test_fields_and_values_that_are_read_exist(self):
         read_of_answers = set(re.findall(r"\banswer\.(\w+)", self.text))
-        self.assertLessEqual(read_of_answers, self.known["EnrolResponse"] | self.known["VerifyResponse"])
+        self.assertLessEqual(read_of_answers, self.known["EnrolResponse"] & self.known["VerifyResponse"] & self.known["AwaitCaseResponse"])
         self.assertLessEqual(set(re.findall(r"\breceipt\.(\w+)", self.text)), self.known["Receipt"])
-        for enum in ("Reason", "Decision"):
-            used = set(re.findall(r"(?<![\w.])%s\.([A-Z]\w+)" % enum, self.text))
-            self.assertTrue(used)
-            self.assertLessEqual(used, self.known[enum], enum)
+        self.assertLessEqual(set(re.findall(r"\bnext\.(\w+)", self.text)), self.known["NextStep"])
+        self.assertEqual(set(re.findall(r"== Step\.(\w+)", self.text.replace("!=", "=="))), self.known["Step"] - {"Unspecified", "CallOfficer"})
 
     def test_project_finds_the_protos(self):
-        item = xml.etree.ElementTree.parse(FOLDER + "/traveller.csproj").find(".//Protobuf")
+        item = xml.etree.ElementTree.parse(FOLDER + "/gate.csproj").find(".//Protobuf")
         named = {os.path.relpath(path, PROTO) for pattern in item.get("Include").split(";")
                  for path in glob.glob(os.path.join(FOLDER, pattern.replace("\\", "/")))}
         self.assertEqual(named, set(protos("biomatch/v1", "google/rpc", "grpc/health/v1")))

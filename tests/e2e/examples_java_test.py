@@ -11,28 +11,33 @@ import unittest
 from pathlib import Path
 
 from conforming import conforms
-from examples import Language, made
+from examples import made
 from facefirst import opened, scene
-from harness import FETCHED, ROOT, SFACE, WAIT, run
+from harness import FETCHED, ROOT, SFACE, WAIT, Place, run
 from messages import enrolment
+from scenes import Scenes
 from served import ENROLMENT, POLICY, Served, picture
 from shipped import Shipped, pages
 
 PARTS = ("clients/java", "docs/examples/java", "proto", "scripts/client-java", "scripts/version", "LICENSE", "VERSION")
-QUICK = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
+# These runs are short. They cost less without the optimising compiler, and with a heap that need not grow.
+QUICK = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms900m", "-Xmn500m", "-XX:+UseTransparentHugePages",
+         "-Xlog:disable", "-XX:-PrintWarnings"]
 README = pages.read("clients/java/README.md")
 INSTALL, SAMPLE, PACKAGE, INSTALL_PACKAGE = pages.blocks(README)
-BUILD_EXAMPLES, TRAVELLER = pages.blocks(pages.read("docs/examples/java/README.md"))
+BUILD_EXAMPLES, GATE = pages.blocks(pages.read("docs/examples/java/README.md"))
 HOME = Path(tempfile.mkdtemp(prefix="biomatch-java-"))
 BUILT = HOME / "biomatchd/docs/examples/java/target"
-JAVA = ["java", *QUICK, "-cp", f"{BUILT}/classes:{BUILT}/dependency/*:{HOME}/biomatchd/clients/java/target/test-classes"]
+SHARING = HOME / "sharing"  # has the option for an archive of loaded classes, with which a JVM starts sooner
+JAVA = ["java", *QUICK, f"@{SHARING}", "-cp", f"{HOME}/classes.zip:{HOME}/test-classes.zip:{BUILT}/dependency/*"]
 
 
 def follow(*blocks, port=8443):
     """Runs blocks of a page for a user whose Maven is offline, and compares what they print."""
     commands = [block[1].replace("https://git.example.org", f"file://{HOME}/origin").replace(":8443", f":{port}") for block in blocks]
     options = " ".join(QUICK)
-    printed = pages.run(commands, str(HOME), str(HOME), {**os.environ, "MAVEN_OPTS": f"{options} -Duser.home={HOME}"}, 8 * WAIT,
+    maven = f"{options} -Xverify:none -Duser.home={HOME}"  # Maven's own classes need no check.
+    printed = pages.run(commands, str(HOME), str(HOME), {**os.environ, "MAVEN_OPTS": maven}, 8 * WAIT,
                         before=f'java() {{ command java {options} "$@"; }}\n')
     differences = pages.differences(blocks, [text.replace("\x1b[0m", "") for text in printed])  # Debian's Maven always resets the colours.
     assert not differences, "".join(differences)
@@ -40,8 +45,8 @@ def follow(*blocks, port=8443):
 
 def patient(program):
     """Lets a program wait longer, since other tests run beside it; but not for the address at which nothing ever listens."""
-    time = f'java.time.Duration.ofSeconds(java.util.List.of(args).contains("localhost:1") ? 15 : {WAIT})'
-    return program.replace(".build()", f".oneTry({time}).allTries({time}).build()")
+    time = f'java.time.Duration.ofSeconds(java.util.List.of(args).contains("Java/no-service") ? 15 : {WAIT})'
+    return program.replace(")).build()", f")).oneTry({time}).allTries({time}).build()")
 
 
 def setUpModule():
@@ -57,6 +62,9 @@ def setUpModule():
     for example in BUILT.parent.glob("*.java"):
         example.write_text(patient(example.read_text()))
     follow(BUILD_EXAMPLES)
+    for classes in BUILT / "classes", HOME / "biomatchd/clients/java/target/test-classes":
+        shutil.make_archive(str(HOME / classes.name), "zip", classes)  # A JVM shares no classes from folders.
+    SHARING.touch()
 
 
 class Pages(unittest.TestCase):
@@ -67,12 +75,11 @@ class Pages(unittest.TestCase):
         for name, text in pages.files(README).items():
             (HOME / name).parent.mkdir(parents=True, exist_ok=True)
             (HOME / name).write_text(patient(text).replace(":8443", f":{service.daemon.port}"))
-        follow(SAMPLE, TRAVELLER, port=service.daemon.port)
+        follow(GATE, port=service.daemon.port)
 
         (HOME / "biomatchd/build").mkdir()
         (HOME / "biomatchd/build/maven").symlink_to(HOME / ".m2/repository")
         shutil.rmtree(HOME / ".m2/repository/biomatch")
-        shutil.rmtree(HOME / "target")
         follow(PACKAGE, INSTALL_PACKAGE)
         version, pom = run(f"{HOME}/biomatchd/scripts/version").stdout.strip(), HOME / "pom.xml"
         pom.write_text(re.sub(r"<version>\d+\.[\d.]+<", f"<version>{version}<", pom.read_text()))
@@ -95,13 +102,21 @@ class Conformance(unittest.TestCase):
         self.assertNotIn("n/a", conforms(self, [*JAVA, "Driver", "futures"], only=["tasks.", "error_has_reason", "every_end_arrives"]))
 
 
-class Traveller(Language, Served):
-    @classmethod
-    def make(cls, _folder):
-        return [*JAVA, "Traveller"]
+class Gate(Scenes, Place):
+    def programs(self):
+        return {"Java": [*JAVA, "Gate"]}
+
+    def play(self, subject):
+        is_first = subject == "Java/arrival"
+        if is_first:
+            self.commands[subject] = [*JAVA, f"-XX:ArchiveClassesAtExit={HOME}/classes.jsa", "Gate"]
+        super().play(subject)
+        if is_first:
+            SHARING.write_text(f"-XX:SharedArchiveFile={HOME}/classes.jsa")
 
 
 class Lane(Served):
+    workers = 1
     policy = POLICY + ("  - {name: walk, legal_basis: test, classes: [lane], operations: [walk], galleries: [people], priority: lane,\n"
                        "     target_fpir: 0.001, gallery_size: 20, max_candidates: 2, max_frames: 3, decide_within: 10m}\n")
 
@@ -120,10 +135,11 @@ class Lane(Served):
         for frames, opens in (("hall=before.jpg gate=behind.jpg", 0), ("gate=behind.jpg gate=before.jpg gate=before.jpg", 1)):
             done = run(*JAVA, "Lane", f"localhost:{self.daemon.port}", "pki/ca.pem", "pki/lane", "walk", "people", "-", *frames.split(), cwd=self.dir)
             self.assertEqual((done.returncode, re.findall("open for (.*)", done.stdout)), (0, ["ada"] * opens), done.stdout + done.stderr)
-            self.assertLessEqual({"DECISION_MATCH", "DECISION_NO_MATCH"}, set(done.stdout.split()))
+            self.assertLess({"STEP_GO_ON"}, set(re.findall(r"STEP_\w+", done.stdout)))
 
 
 class Keys(Served):
+    workers = 1
     MAKE = r"""
         for kind in rsa ed25519; do
             openssl genpkey -algorithm $kind -out $kind.key

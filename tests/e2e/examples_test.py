@@ -9,9 +9,9 @@ import shutil
 import sys
 import unittest
 
-from examples import ADA, EXAMPLES, PROTO, Language, packages, python_program
-from harness import ROOT, run
-from messages import common
+from examples import ADA, EXAMPLES, PROTO, packages
+from harness import ROOT, Place, run
+from scenes import Scenes
 from served import POLICY, Served, picture, read
 
 WALK = """import biomatch from 'biomatch';
@@ -29,40 +29,39 @@ client.close();
 """
 
 
-class Python(Language, Served):
-    @classmethod
-    def make(cls, folder):
-        cls.environment = {"PYTHONPATH": folder}
-        return python_program(folder)
+def python(program):
+    return ["env", "PYTHONPATH=" + packages(), sys.executable, os.path.join(EXAMPLES, "python", program)]
 
-    def receipts(self, found):
-        super().receipts(found)
-        program = os.path.join(EXAMPLES, "python/receipt.py")
-        for receipt, status in ((found[0], 0), (found[0][:-4] + "beef", 1), ("9" + found[0].strip(), 1)):
-            done = run(sys.executable, program, self.path("audit.log"), receipt.strip(), env={**os.environ, **self.environment})
+
+class Gates(Scenes, Place):
+    def programs(self):
+        return {"Python": python("gate.py"), "JavaScript": ["node", shutil.copy(EXAMPLES + "/javascript/gate.mjs", packages())]}
+
+    def prove(self, receipts):
+        super().prove(receipts)
+        for receipt, status in ((receipts[0], 0), (receipts[0][:-8] + "deadbeef", 1), ("9999" + receipts[0], 1)):
+            done = run(*python("receipt.py"), self.path("audit.log"), receipt)
             self.assertEqual(done.returncode, status, done.stdout + done.stderr)
 
 
-class JavaScript(Language, Served):
+class JavaScript(Served):
     policy = POLICY.replace("analyse, extract]", "analyse, extract, walk]")
-
-    @classmethod
-    def make(cls, folder):
-        packages(folder)
-        return ["node", shutil.copy(os.path.join(EXAMPLES, "javascript/traveller.mjs"), folder)]
+    workers = 1
 
     def test_walk(self):
         self.lane.enrol("ada", picture(self.ada[0]))
-        done = run("node", "--input-type=module", "-e", WALK % (self.daemon.port, self.path("pki"), ADA[1]), cwd=self.folder)
+        done = run("node", "--input-type=module", "-e", WALK % (self.daemon.port, self.path("pki"), ADA[1]), cwd=packages())
         self.assertEqual(done.stdout.split(), ["frame", "DECISION_MATCH", "ada", "PURPOSE_UNKNOWN"], done.stderr)
 
 
 class Guide(unittest.TestCase):
-    def test_every_reason_has_its_row(self):
-        text = read(os.path.join(ROOT, "docs/integrate.md")).decode()
-        reasons = {name[7:] for name in vars(common) if name.startswith("REASON_")} - {"UNSPECIFIED"}
-        self.assertLess(10, len(reasons))
-        self.assertEqual([name for name in sorted(reasons) if name not in text], [])
+    def test_it_begins_with_the_loop_of_the_example(self):
+        loop = re.search(r"```\w*\n(.*?)```", read(ROOT + "/docs/integrate.md").decode(), re.S)[1]
+        self.assertIn(loop, read(EXAMPLES + "/python/gate.py").decode())
+
+    def test_no_example_has_rules_of_its_own(self):
+        found = run("git", "grep", "-E", r"REASON_|DECISION_|FINDING_|(Reason|Decision|Finding)\.[A-Z]", "docs/examples", cwd=ROOT)
+        self.assertEqual((found.returncode, found.stdout), (1, ""), found.stderr)
 
     def test_the_node_client_declares_every_call(self):
         protos = "".join(read(path).decode() for path in glob.glob(PROTO + "/biomatch/v1/*_service.proto"))

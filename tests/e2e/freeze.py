@@ -34,7 +34,7 @@ from surface import Surface
 RELEASE = sys.argv.pop(1)
 ROOT = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else HERE)
 FILES = ("biomatchd.yaml", "policy.yaml", "hongkong.yaml", "osia.yaml", "mosip.yaml")
-PROGRAMS = ("c/traveller.c", "python/traveller.py", "python/receipt.py", "javascript/traveller.mjs", "c/lane.c", "python/lane.py")
+PROGRAMS = ("c/gate.c", "python/gate.py", "python/receipt.py", "javascript/gate.mjs", "c/lane.c", "python/lane.py")
 
 
 def keep(name: str, found: list[str]) -> None:

@@ -187,11 +187,11 @@ class GateTest(Lanes):
             both.save(self.path(name + ".jpg"), quality=90)
             return self.path(name + ".jpg")
         behind, before = frame("behind", self.stranger, self.ada[1]), frame("before", self.ada[1], self.stranger)
-        for program in ([compiled(EXAMPLES + "/c/lane.c", self.dir)], [sys.executable, "-B", EXAMPLES + "/python/lane.py"]):
+        for program in ([compiled(EXAMPLES + "/c/lane.c")], [sys.executable, "-B", EXAMPLES + "/python/lane.py"]):
             for frames, opens in ((["gate=" + behind], 0), (["hall=" + before, "gate=" + behind], 0), (["gate=" + behind] + ["gate=" + before] * 2, 1)):
                 done = run(*program, "localhost:%d" % self.daemon.port, self.path("pki/ca.pem"), self.path("pki/lane"), "walk", "people", "-", *frames,
                            env={**os.environ, "PYTHONPATH": ROOT + "/clients/python"})
-                self.assertEqual((done.returncode, done.stdout.count("open for ada"), done.stdout.count("not registered") > 0), (0, opens, True),
+                self.assertEqual((done.returncode, done.stdout.count("open for ada"), done.stdout.count("shut: ") > 0), (0, opens, True),
                                  done.stdout + done.stderr)
 
 

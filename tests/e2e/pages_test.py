@@ -11,7 +11,7 @@ from served import read
 from shipped import Shipped, pages
 
 # In an order in which somebody could read them: each goes on in the directory that the ones before have left.
-PAGES = ("docs/integrate.md", "clients/python/README.md", "clients/node/README.md",
+PAGES = ("docs/integrate.md", "docs/answers.md", "clients/python/README.md", "clients/node/README.md",
          "docs/examples/python/README.md", "docs/examples/javascript/README.md")
 
 

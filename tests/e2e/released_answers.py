@@ -5,7 +5,6 @@ import os
 import re
 import shutil
 import sys
-import tempfile
 
 import grpc
 
@@ -35,7 +34,7 @@ class Answers(Served):
         return metrics(self.daemon.page("/metrics")[1])
 
     def answers(self, methods: list[str]) -> list[str]:
-        folder = packages(tempfile.mkdtemp(dir=self.dir))
+        folder = packages()
         found = set()
         for program in (sys.executable, "every_call.py"), ("node", "every_call.mjs"):
             path = shutil.copy(os.path.join(ROOT, "tests/e2e", program[1]), folder)

@@ -81,18 +81,18 @@ class Shipped(Folder):
             os.chmod(self.path("bin/" + name), 0o755)
         cleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
 
-    def clone(self) -> None:
-        """What a clone would have if everything here were committed."""
+    def clone(self, *parts: str) -> None:
+        """What a clone would have if everything here were committed. Parts limit it to these paths."""
         to = self.home + "/biomatchd"
         os.mkdir(to)
-        subprocess.run("git ls-files -z --cached --others --exclude-standard | xargs -0 ls -d 2>/dev/null | tar -c -T - | tar -x -C " + to,
-                       shell=True, cwd=ROOT, check=True)
-        for name in ("python/traveller.py", "javascript/traveller.mjs"):
+        subprocess.run("git ls-files -z --cached --others --exclude-standard %s | xargs -0 ls -d 2>/dev/null | tar -c -T - | tar -x -C %s"
+                       % (" ".join(parts), to), shell=True, cwd=ROOT, check=True)
+        for name in ("python/gate.py", "javascript/gate.mjs"):
             with open(os.path.join(to, "docs/examples", name), "r+", encoding="utf-8") as file:
                 text = self.here(file.read())
                 file.seek(0)
                 file.write(text)
-        git = ["git", "-C", to, "-c", "user.name=test", "-c", "user.email=test@example.org"]
+        git = ["git", "-C", to, "-c", "core.compression=0", "-c", "user.name=test", "-c", "user.email=test@example.org"]
         for command in (["init", "-q"], ["add", "-A"], ["commit", "-q", "-m", "all"]):
             subprocess.run([*git, *command], check=True)
 

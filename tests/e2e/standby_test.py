@@ -14,11 +14,12 @@ import unittest
 import grpc
 
 from daemons import Site, follow
-from examples import ADA, python_program
+from examples import ADA, start_gate
 from harness import BUILD, FACEPLUGIN, ROOT, WAIT, needs, own_port, run, wait_for
 from messages import admin, cases, common, health
 from replicas import FOLLOW_POLICY, MAX_AGE, Pair
 from served import ADMIN, GROUP, Client, Served, picture, png, read, refused, told
+from shots import anew
 
 # Builds of earlier versions whose leaders are followed, too: "CHECKOUT/build/release:...".
 FORMER = sorted(glob.glob(ROOT + "/build/former/*/build/release"))
@@ -26,13 +27,12 @@ FORMER = sorted(glob.glob(ROOT + "/build/former/*/build/release"))
 
 class VerdictTest(Pair):
     def test_a_gate_learns_its_verdict_from_the_next_leader(self):
-        os.mkdir(self.path("stubs"))
-        gate = subprocess.Popen(
-            [*python_program(self.path("stubs")), "localhost:%d,localhost:%d" % (self.a.port, self.b.port), self.path("pki/ca.pem"),
-             self.path("pki/lane"), "watched", "people", "ada", ADA[0], GROUP],
-            text=True, stdout=subprocess.PIPE, env={**os.environ, "PYTHONPATH": self.path("stubs")})
-        self.addCleanup(gate.kill)
-        self.assertIn("an officer decides\n", gate.stdout)
+        self.a.lane.enrol("ada", self.templates[0])
+        for number in range(3):
+            with open(self.path("crowd%d" % number), "wb") as file:
+                file.write(anew(read(GROUP)))
+        gate = start_gate(self, [self.a.port, self.b.port], "watched", "ada", "-", *glob.glob(self.path("crowd?")))
+        self.assertIn("wait for the officer\n", gate.stdout)
         self.enrol(self.a, "later")
         wait_for(lambda: self.holds(self.b, "later"), "the standby to have the case")
         self.a.kill()
@@ -43,7 +43,7 @@ class VerdictTest(Pair):
         case = self.b.office.call(service + "NextCase", cases.NextCaseRequest(request_id="next", **officer), cases.NextCaseResponse).claimed
         self.b.office.call(service + "DecideCase", cases.DecideCaseRequest(
             request_id="decide", case_id=case.case_id, finding=cases.CASE_FINDING_SAME, **officer), cases.DecideCaseResponse)
-        self.assertIn("verdict SAME", gate.communicate(timeout=WAIT)[0])
+        self.assertEqual(gate.wait(WAIT), 0)
 
 
 class StandbyTest(Pair):
@@ -225,30 +225,21 @@ class StandbyTest(Pair):
 
     def test_an_endpoint_finds_who_serves(self):
         """The program of docs/examples: its enrolments go to the leader, and to the next one without its being restarted."""
-        os.mkdir(self.path("stubs"))
-        program = python_program(self.path("stubs"))
-
-        def travel(first, second, subject):
-            return subprocess.Popen(
-                [*program, "localhost:%d,localhost:%d" % (first.port, second.port), self.path("pki/ca.pem"), self.path("pki/lane"),
-                 "gate", "people", subject, *ADA], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                env={**os.environ, "PYTHONPATH": self.path("stubs")})
+        def travel(subject, *pictures):
+            return start_gate(self, [self.a.port, self.b.port], "gate", subject, *pictures)
 
         def checks():
             return self.b.daemon.metrics().get('biomatch_rpcs_total{method="Check",status="OK",class="lane"}', 0)
 
-        def ends_well(process):
-            out = process.communicate(timeout=WAIT)[0]
-            self.assertEqual(process.returncode, 0, out)
-            self.assertIn("verified MATCH", out)
-        ends_well(travel(self.a, self.b, "one"))
+        self.assertEqual(travel("one", *ADA).wait(WAIT), 0)
         self.in_step()
         self.a.kill()
         before = checks()
-        process = travel(self.a, self.b, "two")
+        process = travel("two", *ADA)
         wait_for(lambda: checks() > before or process.poll() is not None, "the endpoint to ask the standby")
         self.promote(self.b)
-        ends_well(process)
+        self.assertEqual(process.wait(WAIT), 0)
+        self.assertEqual(travel("two", "-", ADA[0]).wait(WAIT), 0)
         self.assertEqual(self.b.lane.verify("one", self.templates[0]).decision, common.DECISION_MATCH)
         self.assertEqual(self.b.lane.verify("two", self.templates[0]).decision, common.DECISION_MATCH)
 

@@ -109,20 +109,19 @@ static void gate_see(struct gate *gate, const Biomatch__V1__WalkFrame *frame)
 static void gate_hear(struct gate *gate, const Biomatch__V1__Passage *passage)
 {
 	struct known *known = &gate->known[passage->passage % PASSAGES];
+	const Biomatch__V1__NextStep *next = passage->next;
 
-	if (passage->decision == BIOMATCH__V1__DECISION__DECISION_MATCH && passage->known) {
+	if (next && next->step == BIOMATCH__V1__STEP__STEP_GO_ON && passage->known) {
 		known->passage = passage->passage;
 		snprintf(known->name, sizeof(known->name), "%s", passage->known->subject_id);
 		gate_open(gate);
 		return;
 	}
-	printf("passage %" PRIu64 ": ", passage->passage);
-	if (passage->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH)
-		puts("shut: not registered");
-	else if (passage->hint && passage->hint->n_texts)
-		printf("shut: %s\n", passage->hint->texts[0]->text);
+	printf("passage %" PRIu64 ": shut: ", passage->passage);
+	if (next && next->step == BIOMATCH__V1__STEP__STEP_CAPTURE_AGAIN)
+		puts(next->text);
 	else
-		printf("shut: %s\n", passage->error ? passage->error->reason : "");
+		puts("call an officer");
 }
 
 static int take(void *ctx, const ProtobufCMessage *message)

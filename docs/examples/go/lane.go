@@ -31,7 +31,7 @@ func main() {
 	gate := biomatch.Gate{
 		Camera: "gate",
 		Open:   func(p *v1.Passage) { fmt.Printf("passage %d: open for %s\n", p.Passage, p.Known.GetSubjectId()) },
-		Shut:   func(p *v1.Passage) { fmt.Println("shut for passage", p.Passage, p.Decision, p.Error.GetReason()) },
+		Shut:   func(p *v1.Passage) { fmt.Println("shut for passage", p.Passage, p.Next.GetStep(), p.Next.GetText()) },
 		Unused: func(f *v1.WalkFrame) { log.Printf("frame %d: %s", f.Number, f.Error.Message) },
 	}
 	if err := client.RunGate(context.Background(), biomatch.FromSlice(frames...), gate); err != nil {

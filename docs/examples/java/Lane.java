@@ -29,7 +29,7 @@ final class Lane {
           System.err.println("frame " + frame.getNumber() + ": " + frame.getError().getMessage());
         }
         if (news.hasPassage()) {
-          System.out.println(news.getPassage().getDecision());
+          System.out.println(news.getPassage().getNext().getStep());
           gate.hear(news.getPassage());
         } else if (frames.get((int) frame.getNumber() - 1)[0].equals(gateCamera)) {
           gate.see(frame);

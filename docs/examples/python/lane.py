@@ -16,7 +16,7 @@ import threading
 from collections.abc import Iterator
 
 import biomatch
-from biomatch.v1.common_pb2 import DECISION_MATCH, DECISION_NO_MATCH
+from biomatch.v1.common_pb2 import STEP_CAPTURE_AGAIN, STEP_GO_ON
 from biomatch.v1.lane_service_pb2 import Passage, WalkFrame
 
 
@@ -37,13 +37,11 @@ class Gate:
         self.open()
 
     def hear(self, passage: Passage) -> None:
-        if passage.decision == DECISION_MATCH:
+        if passage.next.step == STEP_GO_ON:
             self.names[passage.passage] = passage.known.subject_id
             self.open()
-        elif passage.decision == DECISION_NO_MATCH:
-            print("passage %d: shut: not registered" % passage.passage)
         else:
-            print("passage %d: shut: %s" % (passage.passage, passage.hint.texts[0].text if passage.hint.texts else passage.error.reason))
+            print("passage %d: shut: %s" % (passage.passage, passage.next.text if passage.next.step == STEP_CAPTURE_AGAIN else "call an officer"))
 
     def open(self) -> None:
         if self.waiting in self.names:
