@@ -35,7 +35,7 @@ class CamerasTest(Lanes):
                 pictures = (small * 40)[:40] if gate < 4 else [png(64, 64)] * 119
                 list(pool.map(lambda data: client.verify("ada", picture(data), purpose="watched"), pictures))  # pylint: disable=W0640
         self.assertEqual(self.differing(), set())
-        client.verify("ada", picture(png(64, 64)), purpose="watched")
+        client.verify("ada", common.Probe(image={"data": small[0], "camera_verdict": "CAMERA_VERDICT_ATTACK"}), purpose="watched")  # counts, too
         self.assertEqual(wait_for(self.differing, "the finding"), {("hall/lane/4", "referrals")})
         month = time.strftime("%Y-%m", time.gmtime())
         report = ("report", "--month=" + month, "--purpose=monthly")

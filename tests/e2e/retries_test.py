@@ -21,6 +21,7 @@ MORE = {
     "prompt": WATCHED + ", fresh_captures: true, retry_within: 1s",
     "door": WATCHED.replace("[verify]", "[verify, identify]").replace("window: 1h", "window: 1h, used_up: wait") + SEARCH + ", renewals: true",
     "booth": PURPOSES["kiosk"].replace("open: [", "open: [dead_end, ").replace("limit: 3", "limit: 4") + ", min_age: 7",
+    "arrival": PURPOSES["counter"].replace("open: [", "open: [dead_end, "),
     "lists": "operations: [list, history]",
 }
 BLIND = common.Probe(image={"data": png(64, 64), "camera_verdict": "CAMERA_VERDICT_ATTACK"})
@@ -100,6 +101,17 @@ class Retries(Refusals):
         self.assertEqual(opened[:2], ["", ""])
         self.decide(opened[2], "SAME")
         self.verify("MATCH", changed, subject_id="changed")
+
+        # A counter without a limit of attempts opens that case, too. A third capture that matches needs no case.
+        for subject, last in ("aged", "PHOTOGRAPH_DIFFERS"), ("late", "CREATED"):
+            face, printed = self.unused.pop(), self.unused.pop()
+            asked = {"subject_id": subject, "document": {"picture": self.shot(printed)}}
+            self.assertEqual([self.enrol("PHOTOGRAPH_DIFFERS", face, "arrival", **asked).case_id for _ in range(2)], ["", ""])
+            step = self.enrol(last, printed if last == "CREATED" else face, "arrival", **asked).next
+            self.assertEqual(step.step, common.STEP_GO_ON if last == "CREATED" else common.STEP_WAIT_FOR_CASE)
+            if step.case_id:
+                self.decide(step.case_id, "SAME")
+                self.verify("MATCH", face, subject_id=subject)
 
         # A suspected capture is never stored, and its verdict replaces no comparison.
         self.is_cleared(self.apply("PRESENTATION_ATTACK", BLIND, newcomer, "new"), "ENROL")

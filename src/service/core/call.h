@@ -76,9 +76,9 @@ struct attempts {
 	uint64_t face;     /* the ticket of the attempt by the live face; 0 for none */
 	bool face_returns; /* that attempt does not count */
 	enum policy_operation counted_as; /* of an Enrol that compares; else 0 */
-	const uint8_t *request; /* its digest (standing/repeats.h); NULL until that is needed */
-	bool is_counted;        /* the same request has used an attempt before */
-	bool is_in_case;        /* a case shows the same request already */
+	const uint8_t *request;           /* its digest (standing/same_request.h), or NULL */
+	bool is_counted;                  /* the same request has used an attempt before */
+	bool is_in_case;                  /* a case shows the same request already */
 };
 
 struct call_times {

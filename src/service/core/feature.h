@@ -50,13 +50,14 @@ struct feature {
 	void (*call_undone)(struct service_call *call);
 	/* Any call: its entry is about to be appended. error is 0 for a response. */
 	int (*call_enters)(struct service_call *call, struct db_txn *txn, int error);
-	/* Any call: its response is about to be packed. A write may still fail, or be tried again.
-	 */
+	/* Any call: its response is about to be packed. A write may still fail, or run again. */
 	int (*call_responds)(struct service_call *call);
 	/* Any call: its entry is on disk. */
 	void (*call_settled)(struct service_call *call);
 	/* Any call, on any thread: its answer is about to be sent. error is 0 for a response. */
 	void (*call_ends)(struct service_call *call, int error);
+	/* Finds which of its traveller's tries a call is, from 1. */
+	int (*call_number_try)(const struct service_call *call, unsigned *out);
 	/* It refers somebody. The case keeps the call's admission, if it has one. */
 	int (*call_refers)(struct service_call *call, const struct referral *referral);
 	/* Adds the wanted cases that name a subject to a list. */

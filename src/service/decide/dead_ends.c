@@ -20,7 +20,7 @@ static int dead_ends_judge_capture(const struct service_call *call, const struct
 
 /* The same for a usable capture. A photograph can be replaced, but a chip's picture cannot. */
 static int dead_ends_judge_comparison(const struct service_call *call,
-				      const Biomatch__V1__CompareResponse *answer)
+				      const Biomatch__V1__CompareResponse *answer, unsigned tries)
 {
 	const bool has_chip =
 		(call->attempts.counted_as ?: call->rpc->operation) == POLICY_VERIFY_DOCUMENT;
@@ -28,11 +28,13 @@ static int dead_ends_judge_comparison(const struct service_call *call,
 
 	if (answer->reason_is_reference && has_chip)
 		return finding;
-	if (!answer->band)
+	if (!answer->band || answer->decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
 		return 0;
 	if (finding == BM_EUNDERAGE || finding == BM_ETOOOLD)
 		return finding;
-	return attempts_have_failed(call, STEP_TRIES) ? finding ?: BM_EDIFFERS : 0;
+	return tries >= STEP_TRIES || attempts_have_failed(call, STEP_TRIES)
+		       ? finding ?: BM_EDIFFERS
+		       : 0;
 }
 
 /* The officer compares with the id's face, also if only another gallery of the standing has it. */
@@ -124,12 +126,16 @@ int dead_ends_refer_comparison(struct service_call *call, struct compare *compar
 			       Biomatch__V1__CompareResponse *answer)
 {
 	const struct probe *capture = &compare->probe;
-	const int reason = capture->finding ? dead_ends_judge_capture(call, capture)
-					    : dead_ends_judge_comparison(call, answer);
-	int error;
+	unsigned tries = 0;
+	int reason, error;
 
-	if (!reason || *answer->case_id || !dead_ends_open_cases(call))
+	if (*answer->case_id || !dead_ends_open_cases(call))
 		return 0;
+	error = FEATURES_ASK(call->service, call_number_try, call, &tries);
+	reason = capture->finding ? dead_ends_judge_capture(call, capture)
+				  : dead_ends_judge_comparison(call, answer, tries);
+	if (error || !reason)
+		return error;
 	error = capture->finding && call->request.subject
 			? dead_ends_refer_subject(call, capture, &answer->case_id)
 			: dead_ends_refer_application(call, compare, reason, &answer->case_id);

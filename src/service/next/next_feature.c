@@ -62,6 +62,16 @@ static int next_after_wait(struct service_call *call, Biomatch__V1__AwaitCaseRes
 	return next_make(call, &facts, (char *)(uintptr_t)call->request.case_id, &response->next);
 }
 
+static int next_number_try(const struct service_call *call, unsigned *out)
+{
+	struct retake own, any;
+	const int error = who_tries(call, &own, &any);
+
+	if (!error)
+		*out = retakes_number(call->service->retakes, &own);
+	return error;
+}
+
 /* A gate's case has the captures that other daemons have answered, too. */
 static int next_add_counts(const struct service_call *call, struct step_facts *facts)
 {
@@ -165,6 +175,7 @@ const struct feature next_feature = {
 	.rpcs = (const struct rpc *const[]){NULL},
 	.open = next_open,
 	.close = next_close,
+	.call_number_try = next_number_try,
 	.call_responds = next_respond,
 	.call_ends = next_count,
 };
