@@ -33,7 +33,8 @@ int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
 int further_matches(struct service_call *call, struct db_txn *txn,
 		    const struct admission_target *target, const struct gallery_target *place,
 		    bool *out) BM_MUST_CHECK;
-/* Finds another gallery of the standing with an active face of the id. Else out->gallery is NULL.
+/*
+ * Finds another gallery of the standing with an active face of the id. Else out->gallery is NULL.
  */
 int further_find_elsewhere(struct service_call *call, struct db_txn *txn,
 			   const struct admission_target *target,

@@ -75,7 +75,8 @@ static int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
-/* The officers saw one gallery's picture. In another gallery, a record stays if the holder matches.
+/*
+ * The officers saw one gallery's picture. In another gallery, a record stays if the holder matches.
  */
 int wrong_file_correct(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *decided)
 {

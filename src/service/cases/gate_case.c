@@ -102,7 +102,8 @@ static bool gate_case_may_retry(const struct service_call *call, Biomatch__V1__R
 {
 	if (standing_suspicion(call))
 		return false;
-	/* A gate that knows no steps calls an officer for UNCERTAIN, and may not ask for the case.
+	/*
+	 * A gate that knows no steps calls an officer for UNCERTAIN, and may not ask for the case.
 	 */
 	return step_may_retake(reason) && reason != CASE_REASON(UNCERTAIN) &&
 	       hint_choose(call, call->request.probes, call->outcome.reason) != HINT(SEE_OFFICER);

@@ -7,7 +7,8 @@
 
 #include "cases.h"
 
-/* The writer's thread: after such a DIFFERENT, keeps the template for as long as the case refers.
+/*
+ * The writer's thread: after such a DIFFERENT, keeps the template for as long as the case refers.
  */
 int holder_keep_refused(struct service_call *call, struct db_txn *txn,
 			const Biomatch__V1__Case *decided) BM_MUST_CHECK;

@@ -101,7 +101,8 @@ const struct job old_cases_job = {
 	.step = old_cases_step,
 };
 
-/* A node of an earlier version erases a case with its first picture only, and leaves newer parts.
+/*
+ * A node of an earlier version erases a case with its first picture only, and leaves newer parts.
  */
 static bool old_cases_next_stray(struct db_txn *txn, char name[ITEM_NAME_LEN])
 {

@@ -85,7 +85,8 @@ static int dead_ends_check_gallery(const struct service_call *call)
 	return error;
 }
 
-/* The officer sees a suspected morph, but the answer keeps its reason, and so does not reveal it.
+/*
+ * The officer sees a suspected morph, but the answer keeps its reason, and so does not reveal it.
  */
 static int dead_ends_refer_morph(struct service_call *call, const struct compare *compare,
 				 char **case_id)

@@ -7,8 +7,10 @@
 struct answer {
 	struct step_facts facts; /* without tries and attempts */
 	char *case_id;           /* NULL or "" for none */
-	/* The fields of the response. The second hint is that of an enrolment's comparison, or
-	 * NULL. */
+	/*
+	 * The fields of the response. The second hint is that of an enrolment's comparison, or
+	 * NULL.
+	 */
 	Biomatch__V1__NextStep **next;
 	Biomatch__V1__Hint **hints[2];
 };

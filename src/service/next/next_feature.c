@@ -41,8 +41,10 @@ static int next_make(struct service_call *call, const struct step_facts *facts, 
 	return 0;
 }
 
-/* If the case has a write, only the write counts: SAME clears an applicant, but confirms a
- * duplicate. */
+/*
+ * If the case has a write, only the write counts: SAME clears an applicant, but confirms a
+ * duplicate.
+ */
 static int next_after_wait(struct service_call *call, Biomatch__V1__AwaitCaseResponse *response)
 {
 	const Biomatch__V1__CaseWrite *write = response->write;

@@ -85,7 +85,8 @@ int who_tries(const struct service_call *call, struct retake *own, struct retake
 	*any = (struct retake){.now_ns = clock_monotonic_ns(),
 			       .pause_ns = is_search ? WHO_SEARCH_PAUSE_NS : WHO_PAUSE_NS};
 	error = who_name(call, subject ?: "", &any->traveller);
-	/* Each rehearsed answer has its own count, so that one scene does not cut the next short.
+	/*
+	 * Each rehearsed answer has its own count, so that one scene does not cut the next short.
 	 */
 	if (script)
 		any->traveller = who_mix(any->traveller, who_mix(script->reason, script->hint));

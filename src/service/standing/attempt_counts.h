@@ -39,7 +39,8 @@ unsigned attempt_counts_get(struct attempt_counts *attempts,
 /* Returns whether an attempt under this name, or of this request, has failed in its window. */
 bool attempt_counts_is_kept(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
 			    int64_t now_ns);
-/* Returns an attempt that revealed nothing about the subject, once no call of its request needs it.
+/*
+ * Returns an attempt that revealed nothing about the subject, once no call of its request needs it.
  */
 void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
 			   const uint8_t *request);

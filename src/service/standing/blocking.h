@@ -33,7 +33,8 @@ static inline bool blocking_is_of_duplicate(const struct block *block, const cha
 /* Returns a referral that names a case, its subject and its verdict. It has no times yet. */
 Biomatch__V1__StandingReferral blocking_describe(const Biomatch__V1__Case *cause,
 						 Biomatch__V1__ReferralStops stops);
-/* Writes and ends blocks after a case was opened or got another verdict. It need not be stored yet.
+/*
+ * Writes and ends blocks after a case was opened or got another verdict. It need not be stored yet.
  */
 int blocking_record(struct service_call *call, struct db_txn *txn,
 		    Biomatch__V1__Case *changed) BM_MUST_CHECK;
