@@ -3,8 +3,6 @@
  * judged each row alone, so this file supplies what a real one would know of attempts and cases.
  * GatesTest in tests/e2e/evaluate_test.py compares the two.
  */
-#include <sys/param.h>
-
 #include "lot.h"
 #include "policy/step/attack.h"
 #include "policy/step/step.h"
@@ -46,7 +44,7 @@ void tries_note(const struct side *side, const Biomatch__V1__CompareResponse *re
 
 /* Returns a bit for each kind of case that fits a result (docs/guards.md). */
 static uint32_t tries_fit_cases(const struct side *side, const struct result *result,
-				unsigned failed, unsigned limit)
+				unsigned tries, unsigned failed, unsigned limit)
 {
 	const bool uses_last = side->stores && side->purpose->has_standing && failed >= limit;
 	const uint32_t uncertain =
@@ -59,8 +57,8 @@ static uint32_t tries_fit_cases(const struct side *side, const struct result *re
 		return 0;
 	if (result->band)
 		dead_end = result->reason == TRIES_REASON(UNDER_AGE) ||
-			   result->reason == TRIES_REASON(REFERENCE_TOO_OLD) ||
-			   failed >= MIN(STEP_TRIES, limit);
+			   result->reason == TRIES_REASON(REFERENCE_TOO_OLD) || failed >= limit ||
+			   (tries >= STEP_TRIES && !result_passes(result));
 	else
 		dead_end = result->is_clear_attack || result->has_bad_chip || uses_last;
 	return uncertain << POLICY_CASE_UNCERTAIN | dead_end << POLICY_CASE_DEAD_END;
@@ -89,7 +87,8 @@ size_t tries_follow(const struct side *side, size_t at, const struct turn *tries
 		facts.has_passed = result_passes(result);
 		facts.reason = result->reason;
 		facts.attempts_left = limit - failed;
-		if (side->purpose->cases.open & tries_fit_cases(side, result, failed, limit))
+		if (side->purpose->cases.open &
+		    tries_fit_cases(side, result, facts.tries, failed, limit))
 			facts.has_case = true;
 		/* Only a gate's case takes further captures. */
 		facts.hint =
