@@ -1,4 +1,6 @@
 /* Judges a further face of a subject with the matcher of Verify, so that two people stay two. */
+#include "further.h"
+
 #include "base/clock.h"
 #include "checks.h"
 #include "policy/galleries.h"
@@ -58,6 +60,24 @@ static int further_decide(struct claim *claim, struct gallery_snapshot *snapshot
 	}
 	claim->terms.purpose = stated;
 	return error;
+}
+
+int further_is_on_file(struct service_call *call, struct db_txn *txn, const struct terms *terms,
+		       const char *subject, const struct model_view *face, bool *out)
+{
+	struct gallery_snapshot *snapshot =
+		gallery_snapshot_of(call->service->options.store, txn, &call->arena);
+	struct claim claim = {.terms = *terms, .subject = subject};
+	struct gallery_info gallery;
+	int error = snapshot ? gallery_find(snapshot, terms->gallery, &gallery) : BM_ENOMEM;
+
+	if (!error)
+		error = further_decide(&claim, snapshot, &gallery, face);
+	*out = !error && claim_matched(&claim);
+	bytes_wipe(&claim, sizeof(claim));
+	return claim_is_undecided(error) || error == BM_ECORRUPT || error == BM_ENOGALLERY
+		       ? txn->error
+		       : error;
 }
 
 static int further_decide_new(const struct service_call *call, struct gallery_snapshot *snapshot,

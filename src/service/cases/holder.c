@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "policy/galleries.h"
-#include "service/decide/naming.h"
+#include "service/admission/further.h"
 #include "service/standing/blocking.h"
 
 /* An officer cannot be asked to look at more refused faces. Further ones wait for the next SAME. */
@@ -85,26 +85,6 @@ static int holder_read_face(struct service_call *call, struct db_txn *txn, const
 			      : remembered_view(call, face->views, face->n_views, call->pack, out);
 }
 
-/* The gate may have compared nothing, as after used-up attempts. So the face is compared now. */
-static int holder_matches_file(struct service_call *call, struct db_txn *txn,
-			       const struct terms *terms, const char *subject,
-			       const struct model_view *face, bool *out)
-{
-	struct gallery_snapshot *snapshot =
-		gallery_snapshot_of(call->service->options.store, txn, &call->arena);
-	struct claim claim = {.terms = *terms, .subject = subject};
-	struct gallery_info gallery;
-	int error = snapshot ? gallery_find(snapshot, terms->gallery, &gallery) : BM_ENOMEM;
-
-	if (!error)
-		error = naming_judge(&claim, snapshot, &gallery, face);
-	*out = !error && claim_matched(&claim);
-	bytes_wipe(&claim, sizeof(claim));
-	return claim_is_undecided(error) || error == BM_ECORRUPT || error == BM_ENOGALLERY
-		       ? txn->error
-		       : error;
-}
-
 /* Faces that cannot be compared may be the same. */
 static bool holder_differs(const struct terms *terms, const struct model_view *face,
 			   const struct model_view *refused)
@@ -148,7 +128,8 @@ static int holder_judge(struct service_call *call, struct db_txn *txn,
 			? *purpose
 			: policy_admission(call->policy->policy, purpose, terms.gallery);
 	rules.refer_fmr = 0;
-	error = holder_matches_file(call, txn, &terms, message->subject_id, &face, out);
+	/* The gate may have compared nothing, as after used-up attempts. */
+	error = further_is_on_file(call, txn, &terms, message->subject_id, &face, out);
 	for (size_t i = 0; *out && i < refusals->n; i++) {
 		error = holder_read_face(call, txn, REFUSED_TEMPLATE_PREFIX, refusals->cases[i],
 					 &refused);
