@@ -83,6 +83,7 @@ class GoLibrary(Scenes, Place):
     def test_scenes(self):
         """The examples are built on the library from a package."""
         self.assertRegex(self.install(1), r"^v[\d.]+-git\d{8}-\d{6}-" + self.commit()[:7])
+        self.follow(README + "#a-first-call")
         self.follow("docs/examples/go/README.md")
         self.check_lane()
         self.check_released_programs()

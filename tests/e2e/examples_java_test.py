@@ -75,11 +75,12 @@ class Pages(unittest.TestCase):
         for name, text in pages.files(README).items():
             (HOME / name).parent.mkdir(parents=True, exist_ok=True)
             (HOME / name).write_text(patient(text).replace(":8443", f":{service.daemon.port}"))
-        follow(GATE, port=service.daemon.port)
+        follow(SAMPLE, GATE, port=service.daemon.port)
 
         (HOME / "biomatchd/build").mkdir()
         (HOME / "biomatchd/build/maven").symlink_to(HOME / ".m2/repository")
         shutil.rmtree(HOME / ".m2/repository/biomatch")
+        shutil.rmtree(HOME / "target")
         follow(PACKAGE, INSTALL_PACKAGE)
         version, pom = run(f"{HOME}/biomatchd/scripts/version").stdout.strip(), HOME / "pom.xml"
         pom.write_text(re.sub(r"<version>\d+\.[\d.]+<", f"<version>{version}<", pom.read_text()))

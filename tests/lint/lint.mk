@@ -46,6 +46,14 @@ $B/analyse/%.paths.ok: % .clang-tidy | $(GEN)/stamp
 	$(Q)clang-tidy --quiet --checks='-bugprone-*,-cert-*,-concurrency-*' $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; }
 	@touch $@
 
+# The example in C++ includes the messages in that language.
+$(GEN)/cpp/stamp: $(addprefix proto/,$(PROTOS))
+	@mkdir -p $(@D)
+	$(Q)$(PROTOC) -Iproto --cpp_out=$(@D) $(PROTOS) && touch $@
+CPP_EXAMPLE := $(addprefix $B/analyse/docs/examples/cpp/gate.cc,.ok .paths.ok)
+$(CPP_EXAMPLE): $(GEN)/cpp/stamp
+$(CPP_EXAMPLE): private CPPFLAGS += -isystem $(GEN)/cpp
+
 analyse-patterns: $(ANALYSED:%=$B/analyse/%.ok)
 analyse-paths: $(patsubst %,$B/analyse/%.paths.ok,$(filter-out $(OLDER),$(ANALYSED)))
 analyse: analyse-patterns analyse-paths
