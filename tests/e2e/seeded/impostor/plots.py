@@ -48,8 +48,8 @@ class Plots(random.Random):
             yield [(*mask, True), verdict, ("recant", ""), mask, junior, mask]
         for second in ((*mask[:-1], 2, True), (*others, "ATTACK")):
             yield [(*mask, True), second, ("blame_camera", "egate", 1), mask]
-        for has_torn_frame in (False, True):
-            yield [(*himself, False, has_torn_frame), ("show_again", 1)] * ATTEMPTS + [mask]
+        yield [step for gate in range(1, ATTEMPTS + 1) for step in ((*himself[:-1], gate), ("show_again", gate))] + [mask]
+        yield [(*himself, False, True), ("show_again", 1)] * ATTEMPTS + [mask]
 
     def desk(self, gallery):
         return self.choice([desk for desk in DESKS if DESKS[desk] == gallery])
