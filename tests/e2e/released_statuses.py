@@ -172,7 +172,8 @@ class Statuses(ReleasedPlace):
                 continue
             patience = ["--timeout=3m"] if self.knows(line, "timeout") and "--timeout" not in line else []
             words = line.replace("HEAD", head).replace("SOON", soon).split()
-            done = run(BUILD + "/biomatch", *words, *patience, cwd=self.dir, env=environment)
+            done = run(BUILD + "/biomatch", *words, *patience, cwd=self.dir,
+                       env={**environment, **self.environment})  # the daemon's clock, by which `report` finds the last month
             head = (re.findall(r"\d+:[0-9a-f]{64}", done.stdout) or [head])[-1]
             yield "%d %s %s: %s" % (done.returncode, who, purpose, line)
 
