@@ -65,8 +65,9 @@ class JourneysTest(Border):
                 self.assertEqual(officer.ask("GetCasePicture", case, picture=which, subject_id=subject, for_display=True).data[:2], b"\xff\xd8")
             officer.ask("DecideCase", case, finding=finding)
             self.assertEqual(verdict(waiting), (DECIDED, finding))
-        # The second verdict has given the attempts back, but only a senior ends the first finding.
-        self.assertEqual(word(gate.verifies("departure", "arrivals", "visitor", frame(visitor.gate))), "EARLIER_FINDING")
+        # The second verdict has freed the visitor, but not the stranger.
+        self.assertEqual(word(gate.verifies("departure", "arrivals", "visitor", frame(visitor.gate))), THROUGH)
+        self.assertEqual(word(gate.verifies("departure", "arrivals", "visitor", frame(stranger.gate))), "EARLIER_FINDING")
 
 
 if __name__ == "__main__":

@@ -98,6 +98,8 @@ class MemoryTest(Served):
 
 
 class StartTest(MemoryTest):
+    workers = 1
+
     def try_start(self, mode, after=0):
         """True when the daemon served; otherwise it must have ended by itself and have said why."""
         with self.failing(mode, after):

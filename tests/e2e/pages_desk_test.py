@@ -3,13 +3,13 @@
 # Build: release
 """Pages for which a reader has more than two photographs, followed as they are printed, with the shipped policy."""
 import os
-import shutil
+import pathlib
 import unittest
 from typing import Any
 
 from country import Country
 from harness import BUILD, run
-from served import GROUP, dg2, read
+from served import GROUP, dg2, read, retaken
 from shipped import Shipped
 
 ZONE = (b"\x61\x5b\x5f\x1f\x58P<D<<ERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<"
@@ -24,7 +24,8 @@ class Desk(unittest.TestCase):
 
     def test_cases(self) -> None:
         service = self.service()
-        shutil.copy(GROUP, service.home + "/crowd.jpg")
+        for n in 1, 2, 3:
+            pathlib.Path(service.home, "crowd%d.jpg" % n).write_bytes(retaken(read(GROUP)))
         service.enrol("K1234567")
         self.assertEqual(service.follow("docs/cases.md"), "")
 
