@@ -159,7 +159,7 @@ class PageTest(OfficersTest):
         self.assertEqual(found["list"]["rows"][0][1:3], ["twin\nEnrolled under another name?", "hall, lane 1\nwatched"])
         self.assertEqual(found["taken"]["notice"], "Another officer has this case.")
         self.assertEqual(found["taken"]["offers"], 2)
-        self.assertEqual(found["typed"]["asked"], "Same person?")
+        self.assertEqual(found["typed"]["asked"], "Same person, second identity?")
         self.assertEqual(found["list"]["faces"], 0, "no row shows the face of somebody whom it does not name")
         self.assertTrue(all(scale > 1.2 for scale in found["zoomed"]["scales"]) and len(found["zoomed"]["scales"]) == 2)
         self.assertEqual((found["decided"]["done"], found["decided"]["pictures"]), ("Recorded: different people. The picture is enrolled.", 0))
