@@ -61,8 +61,15 @@ static double dead_gain(const struct layer *layer, size_t channel)
 
 	for (size_t tap = 0; tap < layer_taps(layer); tap++) {
 		const uint8_t *stored = layer_stored(layer, channel, tap);
+		const size_t fours = layer_is_in_order(layer) ? layer->inputs / 4 : 0;
 
-		for (size_t i = 0; i < layer->inputs; i++)
+		for (size_t i = 0; i < fours; i++) {
+			const layer_four w = ((const layer_four *)(const void *)stored)[i];
+
+			sum += fabs((double)w[0]) + fabs((double)w[1]) + fabs((double)w[2]) +
+			       fabs((double)w[3]);
+		}
+		for (size_t i = 4 * fours; i < layer->inputs; i++)
 			sum += fabs((double)layer_weight(layer, stored, i));
 	}
 	return sum * fabs((double)layer->factor[channel]) * dead_steepness(layer, channel);

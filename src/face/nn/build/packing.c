@@ -8,16 +8,14 @@
 #include "face/nn/run/layer.h"
 #include "weights.h"
 
-/* Most rows are stored in order, and are read four weights at a time. */
 static void packing_read_row(const struct layer *layer, const uint8_t *stored, float factor,
 			     size_t i, size_t end, float *restrict to)
 {
-	typedef float four __attribute__((vector_size(4 * sizeof(float)), aligned(1), may_alias));
-	const bool is_in_order = !layer->kept_inputs && layer->stride[1] == 1;
+	const bool is_in_order = layer_is_in_order(layer);
 
 	for (; is_in_order && i + 4 <= end; i += 4)
-		*(four *)(to + i) =
-			*(const four *)(const void *)(stored + i * sizeof(float)) * factor;
+		*(layer_four *)(to + i) =
+			*(const layer_four *)(const void *)(stored + i * sizeof(float)) * factor;
 	for (; i < end; i++)
 		to[i] = layer_weight(layer, stored, i) * factor;
 }

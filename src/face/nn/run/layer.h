@@ -91,6 +91,14 @@ static inline float layer_weight(const struct layer *layer, const uint8_t *store
 	return weight;
 }
 
+typedef float layer_four __attribute__((vector_size(4 * sizeof(float)), aligned(1), may_alias));
+
+/* Most weights are stored in order, and can be read four at a time. */
+static inline bool layer_is_in_order(const struct layer *layer)
+{
+	return !layer->kept_inputs && layer->stride[1] == 1;
+}
+
 /* Returns the floats from one pixel of an NHWC tensor to the next. */
 static inline size_t layer_pitch(const struct nn_tensor *tensor)
 {
