@@ -64,6 +64,9 @@ def bring_people(samples: str, directory: str) -> None:
     os.mkdir(directory + "/photos")
     for name, person in (("arrival", "ada/01"), ("gate", "ada/02"), ("stranger", "bea/01"), ("photos/resident", "ada/02")):
         shutil.copy("%s/%s.jpg" % (samples, person), "%s/%s.jpg" % (directory, name))
+    for n in 1, 2, 3:
+        with open(shutil.copy(directory + "/stranger.jpg", "%s/stranger%d.jpg" % (directory, n)), "ab") as retake:
+            retake.write(bytes(n))
     with open(directory + "/people.csv", "w", encoding="utf-8") as file:
         file.write("subject,file\na123456 (3),resident.jpg\n")
 
