@@ -23,9 +23,9 @@ from harness import BUILD, ROOT, WAIT, digests, needs, own_port, require, run, w
 from messages import admin, audit, cases, common, enrolment, lanes, liveness, matching, policy
 from messages import node as node_messages
 from postgres import Postgres
-from replicas import NODES, OFFICERS, peers, repeat
+from replicas import NODES, OFFICERS, Replicated, peers, repeat
 from screens import Terminal, look_at
-from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture, png, read, refused, told
+from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, picture, png, read, refused, told
 
 STRICT = """  - name: strict
     legal_basis: test
@@ -52,8 +52,7 @@ SERVICE, CASES, LANES = "/biomatch.v1.PolicyService/", "/biomatch.v1.CaseService
 CREATED, DUPLICATE = enrolment.ENROL_OUTCOME_CREATED, enrolment.ENROL_OUTCOME_DUPLICATE
 
 
-class ClusterTest(Served):
-    workers = 1
+class ClusterTest(Replicated):
     policy = POLICY.replace("analyse, extract]", "analyse, extract, expect]") + STRICT + KEEPER + NODES
     more = ""  # of the configuration
 
@@ -63,9 +62,6 @@ class ClusterTest(Served):
     def setUp(self):
         self.postgres = Postgres(self)
         super().setUp()
-        self.ada_templates = [common.Probe(template=self.lane.extract(data)) for data in self.ada]
-        self.others = [common.Probe(template=self.lane.extract(data)) for data in self.strangers[:4]]
-        self.daemon.stop()
         self.nodes = []
         for name in ("pki/server.pem", "pki/server.key"):
             os.unlink(self.path(name))

@@ -4,7 +4,7 @@ import grpc
 from daemons import Site, follow
 from harness import wait_for
 from messages import admin, common, enrolment
-from served import ADMIN, ENROLMENT, POLICY, Served
+from served import ADMIN, ENROLMENT, POLICY, Served, read
 
 MAX_AGE = 2
 FOLLOW_POLICY = POLICY + """  - name: standby
@@ -55,10 +55,25 @@ def peers(nodes):
     return ", ".join("127.0.0.1:%d" % node.port for node in nodes)
 
 
-class Pair(Served):
-    """A leader, a, and its standby, b."""
+class Replicated(Served):
+    """A case that starts daemons in sites. The place's own daemon only makes templates, once for all cases of a class."""
 
     workers = 1
+    extracted = {}
+
+    def open_service(self):
+        key = type(self), self.pack, read(self.path("store.key"))
+        if key not in self.extracted:
+            super().open_service()
+            self.extracted[key] = [self.lane.extract(data) for data in (*self.ada, *self.strangers[:4])]
+            self.daemon.stop()
+        probes = [common.Probe(template=template) for template in self.extracted[key]]
+        self.ada_templates, self.others = probes[:2], probes[2:]
+
+
+class Pair(Replicated):
+    """A leader, a, and its standby, b."""
+
     policy = CASES_POLICY
 
     def configuration(self, more=""):
@@ -66,9 +81,7 @@ class Pair(Served):
 
     def setUp(self):
         super().setUp()
-        templates = [common.Probe(template=self.lane.extract(data)) for data in (self.ada[0], *self.strangers[:2])]
-        self.templates = templates
-        self.daemon.stop()
+        self.templates = [self.ada_templates[0], *self.others[:2]]
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
         self.a = Site(self, "a", self.more()).start()
         self.create(self.a, "people")

@@ -173,12 +173,15 @@ class Served(Place):
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/lane"), "biomatch://example/hall/lane/1")
+        self.ada = [read(os.path.join(PEOPLE, "ada", name)) for name in ("01.jpg", "02.jpg")]
+        self.strangers = [read(path) for path in sorted(glob.glob(PEOPLE + "/*/01.jpg")) if "/ada/" not in path]
+        self.open_service()
+
+    def open_service(self):
         self.daemon = self.start()
         self.lane = Client(self, self.daemon.port, "lane")
         self.office = Client(self, self.daemon.port, "admin")
         self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(
             purpose="office", request_id="people", name="people"), admin.CreateGalleryResponse)
-        self.ada = [read(os.path.join(PEOPLE, "ada", name)) for name in ("01.jpg", "02.jpg")]
-        self.strangers = [read(path) for path in sorted(glob.glob(PEOPLE + "/*/01.jpg")) if "/ada/" not in path]
 
     refused = refused
