@@ -67,7 +67,7 @@ struct int8_group {
  * halves. */
 static void int8_read_words(struct int8_group *g, size_t j, size_t i)
 {
-#define INT8_ROW(c) (*(const int8_stored *)(g->weights[c] + j))
+#define INT8_ROW(c) (*(const int8_stored *)(const void *)(g->weights[c] + j))
 	int8_bits v0 = INT8_ROW(0), v1 = INT8_ROW(1), v2 = INT8_ROW(2), v3 = INT8_ROW(3),
 		  v4 = INT8_ROW(4), v5 = INT8_ROW(5), v6 = INT8_ROW(6), v7 = INT8_ROW(7);
 	int8_floats *first = g->halves[0] + i, *second = g->halves[1] + i;
