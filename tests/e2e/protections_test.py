@@ -9,7 +9,7 @@ import unittest
 
 from drawn import Seal
 from harness import ROOT, run, wait_for
-from messages import audit, cases, common, recovery
+from messages import audit, common, recovery
 from restored import Restored
 from served import PEOPLE, picture, read
 
@@ -52,10 +52,6 @@ class Protections(Restored):
     def referrals(self, subject):
         return list(self.do("ListReferrals", subject).referrals)
 
-    def repeatable(self, subject):
-        """Leaves out the referrals that are lost with their case, or with its verdict."""
-        return [one for one in self.referrals(subject) if one.stops in (cases.REFERRAL_STOPS_MATCHES, cases.REFERRAL_STOPS_ENROLMENT)]
-
     def set_status(self, subject, status):
         self.do("UpdateEncounterStatus", subject, encounter_id="1", status="ENCOUNTER_STATUS_" + status)
 
@@ -88,7 +84,7 @@ class Protections(Restored):
             self.set_status(subject, "INACTIVE")
         self.set_status("back", "ACTIVE")
         self.do("UpdateEncounter", "updated", encounter={"encounter_id": "1", "status": "ENCOUNTER_STATUS_INACTIVE"})
-        before = [self.repeatable(subject) for subject in kept]
+        before = [self.referrals(subject) for subject in kept]
         self.assertTrue(all(before))
         self.export("lost")
         self.feed()
@@ -103,7 +99,7 @@ class Protections(Restored):
         self.assertEqual((result["protections"], result["tasks"], result["warnings"]),
                          (tried["protections"], ["PROTECTION_LOST ", "PROTECTION_LOST merged"], []))
         self.assertLessEqual({"Enrol": 12, "MergeSubjects": 1, "UpdateEncounter": 1, "UpdateEncounterStatus": 1}.items(), listed(result).items())
-        self.assertEqual([*map(self.repeatable, kept), *map(self.referrals, gone)], before + [[]] * len(gone))
+        self.assertEqual([self.referrals(subject) for subject in kept + gone], before + [[]] * len(gone))
         self.assertEqual([self.verify(subject).reason for subject in ("impostor", "off", "updated", "back", "wanted")],
                          [common.REASON_EARLIER_FINDING, common.REASON_NO_REFERENCE, common.REASON_NO_REFERENCE, 0, 0])
 
@@ -120,7 +116,7 @@ class Protections(Restored):
         self.feed()
         self.restore()
         self.replay("lines")
-        self.assertEqual([*map(self.repeatable, kept), *map(self.referrals, gone)], [[]] + before[1:] + [[]] * len(gone))
+        self.assertEqual([self.referrals(subject) for subject in kept + gone], [[]] + before[1:] + [[]] * len(gone))
         self.assertEqual(self.verify("off").decision, common.DECISION_MATCH)
 
     def settings(self):

@@ -53,7 +53,7 @@ class ReferralsTest(Refusals):
 
         self.put(self.third, subject_id="old")
         self.decide(self.enrol("DUPLICATE", self.third, subject_id="new").case_id, "SAME", TWO)
-        self.assertEqual((self.stops("new"), self.stops("old")), (["ENROLMENT", "WRITES"], []))
+        self.assertEqual((self.stops("new"), self.stops("old")), (["ENROLMENT"], []))
         self.enrol("EARLIER_FINDING", self.third, "import", gallery="others", subject_id="new")
         self.lift("new")
         self.expect("DONE", "MergeSubjects", "registrar", subject_id="old", target_subject_id="new")

@@ -13,7 +13,7 @@ from postgres import Postgres
 from served import POLICY
 
 FORMER = ROOT + "/build/former/7c83d6b/build/release"
-MATCHES, ENROLMENT = cases.REFERRAL_STOPS_MATCHES, cases.REFERRAL_STOPS_ENROLMENT
+ENROLMENT = cases.REFERRAL_STOPS_ENROLMENT
 WRITES, FACE = cases.REFERRAL_STOPS_WRITES, cases.REFERRAL_STOPS_FACE
 
 
@@ -35,7 +35,7 @@ class Conversion(Lasting):
   - {name: desk, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, target_fpir: 0.1, gallery_size: 100,
      max_candidates: 2, operations: [verify, enrol, update, cases], faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: 1d}}
   - {name: border, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, operations: [verify],
-     cases: {open: [refer], keep: 1h, refer_for: 7d}}
+     cases: {open: [refer], keep: 1h}}
 galleries:
   people: {standing: all, faces_differ: refer, target_fmr: 0.001, duplicate_check: new_subjects}
 """
@@ -51,10 +51,10 @@ galleries:
 
         def check() -> None:
             site.daemon.wait_until_idle("case_conversion")
-            self.assertEqual([stops(site, one) for one in ("fay", "bea", "alias", "hana")], [[WRITES, FACE], [MATCHES, FACE], [ENROLMENT, WRITES], []])
+            self.assertEqual([stops(site, one) for one in ("fay", "bea", "alias", "hana")], [[WRITES, FACE], [FACE], [ENROLMENT], []])
             self.assertEqual({(one.case_id, one.endpoint, one.until.seconds) for one in referrals(site, "fay")},
                              {(refused.case_id, refused.endpoint, refused.opened_at.seconds + 86400)})
-            self.assertEqual(referrals(site, "bea")[1].until.seconds, swapped.opened_at.seconds + 3600)
+            self.assertEqual(referrals(site, "bea")[0].until.seconds, swapped.opened_at.seconds + 3600)
             self.assertEqual((site.desk.enrol("fay", face("iris")).case_id, gate(site, "fay")), (refused.case_id, "MATCH"))
         site.serve(BUILD)
         check()

@@ -14,6 +14,19 @@ static int list_referrals_prepare(struct service_call *call)
 	return case_prepare_list(call, CASE_ID_LEN);
 }
 
+/* Programs expect one entry for a bar or a gate's finding. It covers its case's blocks, too. */
+static bool list_referrals_cover(const Biomatch__V1__ListReferralsResponse *listed,
+				 const Biomatch__V1__StandingReferral *referral)
+{
+	for (size_t i = 0; referral->stops >= STOPS(WRITES) && i < listed->n_referrals; i++) {
+		const Biomatch__V1__StandingReferral *wider = listed->referrals[i];
+
+		if (wider->stops <= STOPS(ENROLMENT) && !strcmp(wider->case_id, referral->case_id))
+			return true;
+	}
+	return false;
+}
+
 /* Returns whether the page is full. */
 static bool list_referrals_fill(struct referrals_walk *walk,
 				Biomatch__V1__ListReferralsResponse *out)
@@ -27,7 +40,8 @@ static bool list_referrals_fill(struct referrals_walk *walk,
 			return false;
 		referral = referrals_read(walk);
 		if (referral && policy_has_gallery(walk->call->purpose, referral->gallery) &&
-		    (!gallery || !strcmp(gallery, referral->gallery)))
+		    (!gallery || !strcmp(gallery, referral->gallery)) &&
+		    !list_referrals_cover(out, referral))
 			out->referrals[out->n_referrals++] = referral;
 	}
 	return true;
