@@ -46,6 +46,9 @@ async function look(browser, { name, ...options }) {
   // The folds have to stay open while the page is drawn again.
   await page.$$eval('summary', (all) => all.forEach((summary) => summary.click()));
   await page.waitForFunction(() => spans.length && readings.length > 1);
+  // An endpoint's state comes from its calls since the first reading, and on a busy machine the next call may take long.
+  if (await page.$('#verdict a[href$="#biomatchdenied"]'))
+    await page.waitForSelector('#estate .badge:text-is("refusing")');
   const found = {
     name, elsewhere, first,
     violations: await page.evaluate(() => window.violations),

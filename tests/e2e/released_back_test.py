@@ -158,13 +158,14 @@ class BeforeWaitingWrites(Lasting):
     def test_a_dump_keeps_cases_and_suspicions(self) -> None:
         site = self.begin(Site(self, "site"))
         self.leave_all(site)
-        # A record has room for only one of these pictures, so some waiting writes need records of their own.
-        large = [site.desk.enrol("large-%d" % i, picture(FAY.ljust(1700000, b"\0"))).case_id for i in range(3)]
+        # A record has room for only one of these pictures. The gallery and its four subjects have five records, so in any
+        # order of the items, a waiting write needs a record of its own.
+        large = [site.desk.enrol("large-%d" % i, picture(FAY.ljust(1700000, b"\0"))).case_id for i in range(6)]
         self.save(site, "--dump")
         dumped = records(unseal(read(self.path("saved")), read(self.path("backup.key"))))
         self.assertTrue([at for at, record in dumped if record.optional_items and not record.WhichOneof("kind")])
         self.bring_back(self.install_former(site), "--load")
-        self.assertEqual([site.desk.case(case)[1] for case in large], ["fay"] * 3)
+        self.assertEqual([site.desk.case(case)[1] for case in large], ["fay"] * len(large))
         self.assertEqual((gate(site, "fay"), gate(site, "bea")), ("MATCH", "EARLIER_FINDING"))
         site.offline("--fsck")
         # The waiting write is lost, and a verdict after the next update says so.
