@@ -89,7 +89,8 @@ struct options {
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
 	struct list zones;
-	const char *camera_ca;
+	const char *camera_ca, *area;
+	uint32_t max_age_ms, open_timeout_ms;
 	unsigned fps;
 	bool sightings;
 	bool fails_over; /* the command accepts several addresses, and uses cli.service */
@@ -322,6 +323,7 @@ int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);
 int run_walk(struct cli *cli);
+int run_door(struct cli *cli);
 int run_standby_prepare(struct cli *cli);
 int run_standby_promote(struct cli *cli);
 int run_outage_extend(struct cli *cli);
