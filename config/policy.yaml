@@ -24,7 +24,7 @@
 #                    compare          do two pictures show the same person? (nobody is enrolled)
 #                    identify         who is this? (1:N)
 #                    enrol            store a face
-#                    read             which encounters does a subject have?
+#                    read             which encounters does a subject have? With enrol, also whether it was erased
 #                    delete           delete encounters and subjects
 #                    analyse          what is in this picture?
 #                    extract          make a sealed template
@@ -136,6 +136,9 @@
 #                    the answer says if it is clearly another. refer: it waits for an officer (FACES_DIFFER). The
 #                    gallery's rule applies if it is stricter. See docs/integrate.md#one-subject-one-person. One of
 #                    store, refer. Default: store. For enrol and update.
+#   import_erased    What `biomatch enrol` does with the people and pictures of a folder that were erased earlier. It
+#                    always names them. enrol: it enrols them again. leave_out: it does so only with --enrol-erased. See
+#                    docs/import.md#erased-people. One of enrol, leave_out. Default: enrol. For read.
 #   keep_image       true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB.
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
 #                    returns it. See docs/pictures.md#stored-portraits. Default: false. For enrol and update.

@@ -67,7 +67,7 @@ struct options {
 	struct list opened_for;
 	bool queue, take_over, review, stored;
 	bool force;
-	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
+	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw, enrol_erased, wide;
 	const char *config; /* of the service on this machine */
 	const char *use_key;
 	const char *policy, *requests;

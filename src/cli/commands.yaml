@@ -108,6 +108,10 @@ options:
   after:
     value: SUBJECT
     help: Go on after this subject
+  wide:
+    help: Add two columns, what the referral stops and the endpoint of the capture
+  enrol-erased:
+    help: Enrol erased people and pictures again, although the policy leaves them out (folder only)
   refuse-duplicates:
     help: Store the face only if no other subject has it
   capture:
@@ -433,6 +437,7 @@ commands:
       - dates
       - encoding
       - dry-run: Name the rows and files that need attention, and store nothing (folder only)
+      - enrol-erased
       - report
       - jobs
     examples:
@@ -461,9 +466,11 @@ commands:
         The time of capture comes from the list, else from `--captured`, else from the picture's EXIF data. Pictures
         without one count as captured today, and the summary says how many.
 
-        Each run asks the service what it has, and sends the rest. So the same command continues an interrupted run, and
-        enrols again whoever was deleted since. If the purpose lacks the operation `read`, every file is sent, and the
-        service recognises those that it has. Ctrl-C lets the running calls finish. A terminal shows a progress bar.
+        Each run asks the service what it has, and sends the rest. So the same command continues an interrupted run. It
+        names the people and pictures whose erasure is still in the audit log. They are enrolled again, unless the
+        purpose has `import_erased: leave_out`. If the purpose lacks the operation `read`, no erasure is named, every
+        file is sent, and the service recognises those that it has. Ctrl-C lets the running calls finish. A terminal
+        shows a progress bar.
 
   verify:
     usage: GALLERY SUBJECT FILE
@@ -1191,10 +1198,11 @@ commands:
     usage: ["[GALLERY]", GALLERY SUBJECT]
     summary: List the subjects whom a finding or a suspicion refers everywhere
     run: run_cases_referrals
+    options: [wide]
     examples: cases referrals residents
     manual: >-
-      Prints a line with tabs for each standing referral: gallery, subject, end, finding, case, what it stops, and the
-      endpoint of the capture. With `--json`, each is a JSON object. In place of the finding, a suspicion has
+      Prints a line with tabs for each standing referral: gallery, subject, end, finding and case. With `--json`, each
+      is a JSON object, which also has the facts of `--wide`. In place of the finding, a suspicion has
       PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED, a barred id DUPLICATE, a merged id RESERVED, and an undecided write
       WAITING. A referral stops MATCHES and writes, only WRITES, writes of one FACE, that FACE_AT_GATES, the ENROLMENT of
       a barred id, or OTHER_FACES than a reserved id's holder. Without SUBJECT, only those that stop MATCHES are listed.

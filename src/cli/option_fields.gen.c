@@ -29,6 +29,8 @@ const struct option_field option_fields[] = {
 	{"case", OPTION_KIND_OF(letter_case), offsetof(struct options, letter_case), ~0u},
 	{"ignore", OPTION_KIND_OF(ignore), offsetof(struct options, ignore), ~0u},
 	{"after", OPTION_KIND_OF(after), offsetof(struct options, after), ~0u},
+	{"wide", OPTION_KIND_OF(wide), offsetof(struct options, wide), ~0u},
+	{"enrol-erased", OPTION_KIND_OF(enrol_erased), offsetof(struct options, enrol_erased), ~0u},
 	{"refuse-duplicates", OPTION_KIND_OF(refuse_duplicates), offsetof(struct options, refuse_duplicates), ~0u},
 	{"capture", OPTION_KIND_OF(capture), offsetof(struct options, capture), ~0u},
 	{"encounter", OPTION_KIND_OF(encounter), offsetof(struct options, encounter), ~0u},

@@ -43,9 +43,9 @@ enrol:
       Enrol BulkEnrol: have the register send these enrolments again
 read:
   traits: [gallery]
-  text: which encounters does a subject have?
+  text: which encounters does a subject have? With enrol, also whether it was erased
   replay:
-    nothing: [GetSubject]
+    nothing: [GetSubject, FindErasures]
 delete:
   traits: [gallery, desk]
   text: delete encounters and subjects

@@ -170,6 +170,7 @@ struct policy_purpose {
 	bool supersede;              /* what it enrols replaces the subject's others of its type */
 	enum policy_keep keep_image; /* the picture is kept with what it enrols */
 	bool refers_other_face;      /* a further face that does not match is not stored */
+	bool leaves_erased_out;      /* an import does not bring back erased people unasked */
 	bool enrols_matched;         /* only a face that has matched a document */
 	bool has_standing;           /* one of its galleries has (galleries.h) */
 	enum policy_duplicate_check duplicate_check;

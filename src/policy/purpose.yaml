@@ -232,6 +232,16 @@ faces_differ:
   text: >-
     What happens to a further face of a subject that Verify would not match. store: it is stored, and the answer says if
     it is clearly another. refer: it waits for an officer (FACES_DIFFER). The gallery's rule applies if it is stricter. See docs/integrate.md#one-subject-one-person.
+import_erased:
+  words: erased people in an import
+  quiet: true
+  kind: choice
+  choices: [enrol, leave_out]
+  field: leaves_erased_out
+  for: read
+  text: >-
+    What `biomatch enrol` does with the people and pictures of a folder that were erased earlier. It always names them.
+    enrol: it enrols them again. leave_out: it does so only with --enrol-erased. See docs/import.md#erased-people.
 keep_image:
   words: stores pictures
   kind: keep

@@ -20,6 +20,9 @@ struct audit_filter {
 	char *const *outcomes;
 	size_t n_pseudonyms, n_operations, n_outcomes;
 	const char *endpoint; /* compared without regard to case */
+	/* A further list of pseudonyms, of any length, sorted by memcmp. */
+	const uint8_t (*sorted)[KEYS_PSEUDONYM_LEN];
+	size_t n_sorted;
 };
 
 /* take returns this if it has no room for the entry. The search ends before that entry. */
