@@ -6,7 +6,7 @@ version: doors-1
 deployment: doors
 
 galleries:
-  # A refusal holds at every door, and a face that does not match its id waits for the administrator.
+  # A new picture that does not match its id waits for the administrator.
   people: {standing: people, findings_about: face, faces_differ: refer, wrong_pictures: true}
 
 purposes:
@@ -14,7 +14,7 @@ purposes:
   - name: door
     legal_basis: access control, with the consent of those who are enrolled
     classes: [door]
-    operations: [identify, verify]
+    operations: [walk, identify, verify]
     galleries: [people]
     # One stranger in 100 may be taken for somebody, and one in 10,000 for the holder of a badge.
     target_fpir: 0.01
@@ -25,11 +25,16 @@ purposes:
     pad_room: 1.3
     fresh_captures: true
     poor_pictures: compare
+    # Each search is another chance for a stranger. After ten without a match, this face needs a badge at this door.
+    searches: {limit: 10, window: 10m}
+    # A colleague's refusal is in their history, also if the door was told no name.
+    record_refused: true
     # A verification that is referred, or that fails again and again, becomes a case for the administrator.
-    # Five tries with a wrong number stop only that number, for the window. Its holder is still found by face.
-    attempts: {limit: 5, window: 10m, operations: [verify, identify], used_up: wait}
+    # Five tries with a wrong number stop only that number, at that door. Its holder is still found by face.
+    # The cases have no refer_for, because anybody could then get a colleague's id stopped at every door.
+    attempts: {limit: 5, window: 10m, operations: [verify, identify], at: each_endpoint}
     renewals: true
-    cases: {open: [refer], within: 10m, keep: 7d, keep_image: true, refer_for: 1d}
+    cases: {open: [refer], within: 10m, keep: 7d, keep_image: true}
 
   # The administrator enrols, corrects and erases people, and runs the service.
   - name: registrar

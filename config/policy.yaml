@@ -115,9 +115,16 @@
 #                    one subject or reference without a match within the window. Further calls are referred
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it verify or, where the purpose
 #                    lacks that, all. If the gallery has a standing, all endpoints count together, and the last attempt
-#                    raises a suspicion for refer_for. With used_up: wait it raises none, so the subject only waits for
-#                    the window's end. See docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify
-#                    and verify_document.
+#                    raises a suspicion for refer_for. With at: each_endpoint, each counts for itself, and the last
+#                    attempt raises none. See docs/accuracy.md#attempts. Default: no limit. For verify, compare,
+#                    identify and verify_document.
+#   searches         {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a
+#                    match within the window, in all its calls and streams. Further searches are referred
+#                    (ATTEMPTS_EXCEEDED). See docs/guards.md#searches-for-one-face. Default: no limit. For identify and
+#                    walk.
+#   record_refused   true: a face that is referred before its search, as for liveness, is searched all the same. The
+#                    refusal is then in that subject's history. The endpoint is not told who it was. See
+#                    docs/guards.md#who-was-refused. Default: false. For identify and walk.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
 #                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
 #                    ever. For enrol and update.

@@ -134,7 +134,8 @@ static void gaps_review_endpoint(const struct policy_purpose *p, const struct po
 		policy_advise(to, "if no officer attends its endpoints, add `enrols: matched`",
 			      "purpose %s can enrol a face that has not matched the document",
 			      p->name);
-	if (!p->cases.refer_ms &&
+	/* A purpose that counts at each endpoint has chosen not to stop an id everywhere. */
+	if (!p->cases.refer_ms && !p->attempts.by_endpoint &&
 	    (verifies || (enrols && (p->attempts.limit || gaps_judges_liveness(p)))))
 		policy_advise(to,
 			      p->cases.open ? "add to its cases: `refer_for: 7d`"

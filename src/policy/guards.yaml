@@ -83,6 +83,11 @@ guards:
     lapses: [Walk, Enrol]
     answers: [ATTEMPTS_EXCEEDED]
     note: Identify counts only subjects that the request names.
+  searches:
+    words: searches for one face
+    option: searches
+    holds: [Identify, Walk]
+    answers: [ATTEMPTS_EXCEEDED]
   suspicion:
     words: suspicion
     holds: &standing [Verify, Identify, Walk, Enrol, Document, Replace, Reuse, Move, Merge, Copy]

@@ -59,7 +59,7 @@ extern const struct policy_kind policy_kind_name, policy_kind_text, policy_kind_
 /* special.c, cases.c, pad_thresholds.c and reference_ages.c: for one option each. */
 extern const struct policy_kind policy_kind_operations, policy_kind_types, policy_kind_attempts,
 	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages,
-	policy_kind_pad_thresholds, policy_kind_reference_ages;
+	policy_kind_pad_thresholds, policy_kind_reference_ages, policy_kind_searches;
 
 /* Returns NULL if a purpose has no such option. */
 const struct policy_option *policy_find_option(const char *key);

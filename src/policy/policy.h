@@ -164,8 +164,14 @@ struct policy_purpose {
 		unsigned limit;
 		uint64_t window_ms;
 		uint32_t operations; /* see policy_limits_attempts */
-		bool only_wait;      /* used-up attempts raise no suspicion */
+		bool by_endpoint;    /* each counts for itself, also under a standing */
 	} attempts;
+	/* Searches for one face at one endpoint without a match; a limit of 0 is none. */
+	struct {
+		unsigned limit;
+		uint64_t window_ms;
+	} searches;
+	bool records_refused;        /* a refused face is searched for its audit entry */
 	uint64_t retention_ms;       /* what it enrols expires so long after capture; 0 for never */
 	bool supersede;              /* what it enrols replaces the subject's others of its type */
 	enum policy_keep keep_image; /* the picture is kept with what it enrols */

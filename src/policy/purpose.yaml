@@ -181,8 +181,27 @@ attempts:
     {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one subject or
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
     is limited; without it verify or, where the purpose lacks that, all. If the gallery has a standing, all endpoints
-    count together, and the last attempt raises a suspicion for refer_for. With used_up: wait it raises none, so the
-    subject only waits for the window's end. See docs/accuracy.md#attempts.
+    count together, and the last attempt raises a suspicion for refer_for. With at: each_endpoint, each counts for
+    itself, and the last attempt raises none. See docs/accuracy.md#attempts.
+searches:
+  words: searches for one face
+  quiet: true
+  kind: searches
+  unset: no limit
+  for: [identify, walk]
+  text: >-
+    {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a match within the
+    window, in all its calls and streams. Further searches are referred (ATTEMPTS_EXCEEDED). See
+    docs/guards.md#searches-for-one-face.
+record_refused:
+  words: records who was refused
+  quiet: true
+  kind: flag
+  field: records_refused
+  for: [identify, walk]
+  text: >-
+    true: a face that is referred before its search, as for liveness, is searched all the same. The refusal is then in
+    that subject's history. The endpoint is not told who it was. See docs/guards.md#who-was-refused.
 retention:
   words: retention
   kind: time

@@ -97,15 +97,15 @@ static int load_attempts_operations(struct policy_loader *l, const struct policy
 		       : POLICY_FAIL(l, list, "operations needs a list, as in [verify, compare]");
 }
 
-static int load_attempts_used_up(struct policy_loader *l, const struct yaml_value *v,
-				 struct policy_purpose *p)
+static int load_attempts_at(struct policy_loader *l, const struct yaml_value *v,
+			    struct policy_purpose *p)
 {
 	const char *text = v->kind == YAML_SCALAR ? v->text : "";
 
-	p->attempts.only_wait = !strcmp(text, "wait");
-	if (p->attempts.only_wait || !strcmp(text, "suspect"))
+	p->attempts.by_endpoint = !strcmp(text, "each_endpoint");
+	if (p->attempts.by_endpoint || !strcmp(text, "all_endpoints"))
 		return 0;
-	return POLICY_FAIL(l, v, "used_up is suspect or wait, not \"%s\"", text);
+	return POLICY_FAIL(l, v, "at is all_endpoints or each_endpoint, not \"%s\"", text);
 }
 
 static int load_attempts(struct policy_loader *l, const struct policy_option *o,
@@ -119,12 +119,12 @@ static int load_attempts(struct policy_loader *l, const struct policy_option *o,
 			error = policy_read_count(l, v, 1, POLICY_MAX_ATTEMPTS, &limit);
 		else if (map->kind == YAML_MAP && !strcmp(v->key, "operations"))
 			error = load_attempts_operations(l, o, v, p);
-		else if (map->kind == YAML_MAP && !strcmp(v->key, "used_up"))
-			error = load_attempts_used_up(l, v, p);
+		else if (map->kind == YAML_MAP && !strcmp(v->key, "at"))
+			error = load_attempts_at(l, v, p);
 		else if (map->kind != YAML_MAP || strcmp(v->key, "window") != 0)
 			error = POLICY_FAIL(l, v,
 					    "attempts has limit and window, and may have "
-					    "operations and used_up");
+					    "operations and at");
 		else
 			error = policy_read_time(l, v, 1000, POLICY_MAX_WINDOW_MS,
 						 &p->attempts.window_ms);
@@ -148,8 +148,43 @@ static bool special_put_attempts(const struct policy_option *o, const struct pol
 	if (p->attempts.operations)
 		fputs(" by ", out);
 	policy_put_set(p->attempts.operations, policy_operation_names, out);
-	if (p->attempts.only_wait)
-		fputs(", without a suspicion", out);
+	if (p->attempts.by_endpoint)
+		fputs(", at each endpoint", out);
+	return true;
+}
+
+static int load_searches(struct policy_loader *l, const struct policy_option *o,
+			 const struct yaml_value *map, struct policy_purpose *p)
+{
+	uint64_t limit = 0;
+	int error = 0;
+
+	(void)o;
+	for (const struct yaml_value *v = map->first; !error && v; v = v->next) {
+		if (map->kind == YAML_MAP && !strcmp(v->key, "limit"))
+			error = policy_read_count(l, v, 1, POLICY_MAX_ATTEMPTS, &limit);
+		else if (map->kind == YAML_MAP && !strcmp(v->key, "window"))
+			error = policy_read_time(l, v, 1000, POLICY_MAX_WINDOW_MS,
+						 &p->searches.window_ms);
+		else
+			error = POLICY_FAIL(l, v, "searches has only limit and window");
+	}
+	p->searches.limit = (unsigned)limit;
+	if (!error && (!limit || !p->searches.window_ms))
+		error = POLICY_FAIL(l, map,
+				    "searches needs a limit and a window, as in "
+				    "{limit: 10, window: 10m}");
+	return error;
+}
+
+static bool special_put_searches(const struct policy_option *o, const struct policy_purpose *p,
+				 FILE *out)
+{
+	(void)o;
+	if (!p->searches.limit)
+		return false;
+	fprintf(out, "%u in ", p->searches.limit);
+	policy_put_ms(p->searches.window_ms, out);
 	return true;
 }
 
@@ -225,5 +260,6 @@ const struct policy_kind policy_kind_operations = {load_operations, special_put_
 const struct policy_kind policy_kind_types = {load_reference_types, policy_put_names};
 const struct policy_kind policy_kind_languages = {load_languages, policy_put_names};
 const struct policy_kind policy_kind_attempts = {load_attempts, special_put_attempts};
+const struct policy_kind policy_kind_searches = {load_searches, special_put_searches};
 const struct policy_kind policy_kind_pad = {load_pad, policy_put_choice};
 const struct policy_kind policy_kind_quality = {load_min_quality, special_put_quality};

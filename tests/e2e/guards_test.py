@@ -34,6 +34,7 @@ OPTIONS = {
     "age": {"min_age": 7},
     "reference_age": {"max_reference_age": {0: "2y", 18: "10y"}},
     "attempts": {"attempts": {"limit": 1, "window": "1h", "operations": ["verify", "compare", "verify_document", "identify"]}},
+    "searches": {"searches": {"limit": 1, "window": "1h"}},
     "expected": {"expected_only": True},
     "matched": {"enrols": "matched"},
     "hold": {"supersede": True},
@@ -107,6 +108,13 @@ class Obstacles:
         if scene.column == "Identify":
             scene.more = {"filter": {"subject_ids": [scene.subject]}}
         return scene.call()
+
+    def searches(self, scene):
+        scene.client = self.site.other if scene.column == "Walk" else self.site.lane
+        if scene.column in ("Identify", "Walk"):
+            self.site.assertEqual(scene.call(), "NO_MATCH")
+            scene.probe = self.site.seal.probe(self.site.face)
+        return scene.enrol().call()
 
     def suspicion(self, scene):
         self.stranger_tries(scene.enrol(), "Verify", "watched")

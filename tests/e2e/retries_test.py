@@ -19,7 +19,7 @@ SEARCH = ", target_fpir: 0.001, gallery_size: 10, max_candidates: 3"
 MORE = {
     "camera": WATCHED + ", max_frames: 2, fresh_captures: true, retry_within: 10m",
     "prompt": WATCHED + ", fresh_captures: true, retry_within: 1s",
-    "door": WATCHED.replace("[verify]", "[verify, identify]").replace("window: 1h", "window: 1h, used_up: wait") + SEARCH + ", renewals: true",
+    "door": WATCHED.replace("[verify]", "[verify, identify]").replace("window: 1h", "window: 1h, at: each_endpoint") + SEARCH + ", renewals: true",
     "booth": PURPOSES["kiosk"].replace("open: [", "open: [dead_end, ").replace("limit: 3", "limit: 4") + ", min_age: 7",
     "arrival": PURPOSES["counter"].replace("open: [", "open: [dead_end, "),
     "lists": "operations: [list, history]",

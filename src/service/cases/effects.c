@@ -224,6 +224,9 @@ void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided
 		return;
 	if (clears || (decided->write && decided->write->state == WRITE_STATE(APPLIED)))
 		attempts_forget_subject(call, decided->gallery, decided->subject_id);
-	if (clears && case_is_of_gate(decided))
-		attempts_forget_faces(call, decided->endpoint, decided->opened_for);
+	if (!clears || !case_is_of_gate(decided))
+		return;
+	attempts_forget_faces(call, decided->endpoint, decided->opened_for);
+	attempts_forget_at(call, decided->endpoint, decided->opened_for, decided->gallery,
+			   decided->subject_id);
 }

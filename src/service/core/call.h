@@ -74,6 +74,7 @@ struct attempts {
 	size_t n;
 	uint32_t wait_ms;  /* until there is another attempt; 0 where there was one */
 	uint64_t face;     /* the ticket of the attempt by the live face; 0 for none */
+	uint64_t search;   /* the same for the search by that face */
 	bool face_returns; /* that attempt does not count */
 	enum policy_operation counted_as; /* of an Enrol that compares; else 0 */
 	const uint8_t *request;           /* its digest (standing/same_request.h), or NULL */

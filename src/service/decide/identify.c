@@ -186,19 +186,29 @@ static int identify_take_attempts(struct service_call *call, const struct search
 	return error;
 }
 
+/* A search is as strict as if all earlier ones for this face were its frames. */
+static int identify_plan_search(struct service_call *call, struct identify *identify)
+{
+	struct probe *probe = &identify->probe;
+	const struct model_view face = probe_face(call->pack, probe);
+	unsigned number = 0;
+	const int error = probe->embedding ? attempts_take_search(call, probe, &number) : 0;
+
+	if (call->attempts.wait_ms)
+		probe_refer(probe, BM_EATTEMPTS);
+	identify->search.probe = probe;
+	identify->search.attempts = number * probe_attempts(call);
+	return error || !probe->finding ? error : search_for_entry(call, &identify->search, face);
+}
+
 static int identify_face(struct service_call *call, struct faceworker *worker)
 {
 	struct identify *identify = call->state;
 	int error = identify_take_attempts(call, &identify->search);
 
-	if (!error && call->attempts.wait_ms)
-		identify->probe.finding = BM_EATTEMPTS;
-	else if (!error)
+	if (!error && !call->attempts.wait_ms)
 		error = probe_run(call, worker, &identify->probe);
-	identify->search.probe = &identify->probe;
-	if (identify->probe.finding)
-		call->search = NULL;
-	return error;
+	return error ?: identify_plan_search(call, identify);
 }
 
 /* Of those named, who was found is forgotten; an attempt on the others stays. */
@@ -236,6 +246,7 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 	struct search *search = &identify->search;
 	Biomatch__V1__IdentifyResponse *out =
 		call_message(call, &biomatch__v1__identify_response__descriptor);
+	Biomatch__V1__Candidate **unanswered;
 	int finding, error = out ? 0 : BM_ENOMEM;
 
 	for (size_t i = 0; !error && i < search->n_found; i++)
@@ -246,6 +257,9 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 		search->how.rate = call->purpose->target_fpir;
 	else if (!error)
 		error = identify_name(call, search, outcome, out, &finding);
+	/* A copy of the reference is refused only after the search. */
+	if (!error && identify->probe.finding && call->search && call->purpose->records_refused)
+		error = search_candidates(call, search, outcome, &unanswered);
 	if (error)
 		return error;
 	if (finding) {

@@ -283,11 +283,49 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	}
 }
 
+int search_for_entry(struct service_call *call, const struct search *asked, struct model_view face)
+{
+	struct probe *probe;
+
+	call->search = NULL;
+	if (!call->purpose->records_refused || !face.embedding)
+		return 0;
+	probe = call_alloc(call, sizeof(*probe));
+	call->search = call_alloc(call, sizeof(*call->search));
+	if (!probe || !call->search)
+		return BM_ENOMEM;
+	probe->embedding = face.embedding;
+	probe->recognisability = face.recognisability;
+	*call->search = (struct search){.names = asked->names,
+					.n_names = asked->n_names,
+					.field = asked->field,
+					.filter = asked->filter,
+					.is_named = asked->is_named,
+					.probe = probe,
+					.max_candidates = 1,
+					.is_for_entry = true};
+	return 0;
+}
+
+/* The answer shows nothing of this search: neither its time, nor its failure. */
+static int search_end_for_entry(struct service_call *call, int error)
+{
+	Biomatch__V1__Candidate **unanswered;
+
+	error = error ? 0 : search_candidates(call, call->search, &call->outcome, &unanswered);
+	call->error = (struct wire_error){0};
+	call->decider = NULL;
+	call->search = NULL;
+	return error;
+}
+
 /* Counts the time of a search, and says what ended it: it stops at a deadline, too. */
 static int search_end(struct service_call *call, int64_t began_ns, int error)
 {
 	int64_t now_ns = clock_monotonic_ns();
 
+	if (call->search && call->search->is_for_entry)
+		return search_end_for_entry(call, error);
 	call->times.match_ns += now_ns - began_ns;
 	return error == BM_ECANCELLED && now_ns >= call->client.deadline_ns ? BM_EDEADLINE : error;
 }

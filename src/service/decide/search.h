@@ -34,6 +34,7 @@ struct search {
 	bool is_named;        /* among the call's subjects, or those of its expected_list */
 	bool is_for_rivals;   /* of other_than; they count by the pack's score */
 	bool gives_name;      /* its first candidate goes to naming_decide_found */
+	bool is_for_entry;    /* see search_for_entry */
 	/* Searches something else afterwards, or NULL. With it there may be no names. */
 	int (*further)(struct service_call *call, struct gallery_snapshot *snapshot, void *ctx);
 	void *further_ctx;
@@ -53,6 +54,13 @@ struct search {
 /* The search of a whole gallery for the one who fits a probe best, beside a subject. */
 struct search search_for_rivals(char **gallery, const char *field, const struct probe *probe,
 				const char *subject);
+/*
+ * Replaces the search of a call whose face is refused already. Under record_refused, the scan stage
+ * then finds the subject for the audit entry alone. In any case, call->search is NULL when the call
+ * is decided. The face may have no embedding.
+ */
+int search_for_entry(struct service_call *call, const struct search *asked,
+		     struct model_view face) BM_MUST_CHECK;
 /* A `further` step of a search for two: the second must not be another id of the first. */
 int search_past_links(struct service_call *call, struct gallery_snapshot *snapshot, void *unused);
 /* What the score of the first candidate means. */

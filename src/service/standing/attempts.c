@@ -52,7 +52,7 @@ static struct attempt_key attempt_on_subject(const struct service_call *call, co
 {
 	const char *standing = policy_standing(call->policy->policy, gallery);
 
-	if (standing && attempts_sole_subject(call))
+	if (standing && attempts_sole_subject(call) && !call->purpose->attempts.by_endpoint)
 		return (struct attempt_key){"", "", standing, bytes_of_text(subject)};
 	return (struct attempt_key){call->client.uri, call->purpose->name, gallery,
 				    bytes_of_text(subject)};
@@ -97,7 +97,8 @@ int attempts_take_subject(struct service_call *call, const char *gallery, const 
 
 static struct attempt_key attempt_on_input(const struct service_call *call, struct bytes data)
 {
-	const char *endpoint = call->purpose->has_standing ? "" : call->client.uri;
+	const bool is_shared = call->purpose->has_standing && !call->purpose->attempts.by_endpoint;
+	const char *endpoint = is_shared ? "" : call->client.uri;
 
 	return (struct attempt_key){endpoint, call->purpose->name, "", data};
 }
@@ -122,7 +123,22 @@ static uint64_t attempt_face_owner(const uint8_t name[KEYS_PSEUDONYM_LEN])
 	return owner;
 }
 
-/* A comparison has no subject to refer, so a clear attack uses up all its attempts instead. */
+/* Searches have counts of their own, so a person who has used them up can still be verified. */
+static uint64_t attempt_search_owner(uint64_t face_owner)
+{
+	return ~face_owner;
+}
+
+static void attempt_clear_faces(struct service *service, const uint8_t name[KEYS_PSEUDONYM_LEN])
+{
+	face_counts_clear(service->face_counts, attempt_face_owner(name));
+	face_counts_clear(service->face_counts, attempt_search_owner(attempt_face_owner(name)));
+}
+
+/*
+ * A comparison has no subject to refer, so a clear attack uses up all its attempts instead. So does
+ * an attack on an id that only this endpoint may stop.
+ */
 static bool attempt_is_last(const struct service_call *call)
 {
 	const enum policy_operation operation = call->rpc->operation;
@@ -131,7 +147,8 @@ static bool attempt_is_last(const struct service_call *call)
 	while (probe && !probe->is_clear_attack)
 		probe = probe->next;
 	return probe && attempts_guard_liveness(call) &&
-	       (operation == POLICY_COMPARE || operation == POLICY_VERIFY_DOCUMENT);
+	       (operation == POLICY_COMPARE || operation == POLICY_VERIFY_DOCUMENT ||
+		(call->purpose->attempts.by_endpoint && attempts_sole_subject(call)));
 }
 
 static int attempt_of_face(const struct service_call *call, const struct probe *capture,
@@ -157,8 +174,8 @@ bool attempts_remain_for_face(const struct service_call *call, const struct prob
 	struct face_attempt attempt;
 
 	return !attempt_of_face(call, capture, &attempt) &&
-	       (!call->attempts.n ||
-		face_counts_remain(call->service->face_counts, &attempt, clock_monotonic_ns()));
+	       (!call->attempts.n || face_counts_of(call->service->face_counts, &attempt,
+						    clock_monotonic_ns()) < attempt.limit);
 }
 
 int attempts_take_face(struct service_call *call, const struct probe *capture)
@@ -182,6 +199,38 @@ int attempts_take_face(struct service_call *call, const struct probe *capture)
 		attempts->face = 0;
 	}
 	return error;
+}
+
+int attempts_take_search(struct service_call *call, const struct probe *capture, unsigned *number)
+{
+	struct face_counts *counts = call->service->face_counts;
+	const int64_t now_ns = clock_monotonic_ns();
+	struct face_attempt attempt;
+	int error;
+
+	*number = 0;
+	if (!call->purpose->searches.limit)
+		return 0;
+	/* The request of a passage's search has no picture, so all would look like repeats. */
+	error = call->stream ? 0 : same_request_digest(call);
+	if (!error)
+		error = attempt_of_face(call, capture, &attempt);
+	if (error)
+		return error;
+	attempt.owner = attempt_search_owner(attempt.owner);
+	attempt.limit = call->purpose->searches.limit;
+	attempt.window_ms = call->purpose->searches.window_ms;
+	error = face_counts_take(counts, &attempt, now_ns, &call->attempts.search,
+				 &call->attempts.wait_ms);
+	*number = face_counts_of(counts, &attempt, now_ns);
+	return error;
+}
+
+void attempts_return_search(struct service_call *call)
+{
+	if (call->attempts.search)
+		face_counts_return(call->service->face_counts, call->attempts.search);
+	call->attempts.search = 0;
 }
 
 /*
@@ -228,6 +277,9 @@ unsigned attempts_left(const struct service_call *call)
 	    (attempts->face && !attempts->face_returns &&
 	     face_counts_get(call->service->face_counts, attempts->face) >= limit))
 		return 0;
+	if (attempts->search && face_counts_get(call->service->face_counts, attempts->search) >=
+					call->purpose->searches.limit)
+		return 0;
 	for (size_t i = 0; i < attempts->n; i++) {
 		const unsigned used =
 			attempt_counts_get(call->service->attempts, attempts->list[i].name);
@@ -273,7 +325,7 @@ void attempts_forget_faces(const struct service_call *call, const char *endpoint
 
 	if (attempt_name_faces(call, endpoint, purpose, name))
 		return;
-	face_counts_clear(call->service->face_counts, attempt_face_owner(name));
+	attempt_clear_faces(call->service, name);
 	writer_share_attempt(call->service->options.writer, name,
 			     clock_wall_ms() + ATTEMPTS_FORGET_MS, false);
 }
@@ -366,6 +418,40 @@ static void attempt_use_up(const struct service_call *call, const struct attempt
 	}
 }
 
+static bool attempt_has_named(const struct service_call *call)
+{
+	const uint32_t naming = 1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY | 1u << POLICY_WALK;
+
+	return naming >> call->rpc->operation & 1 && call->outcome.verdict &&
+	       !strcmp(call->outcome.verdict, "MATCH") && !call->outcome.is_rehearsed;
+}
+
+/*
+ * A match with a subject forgives the searches that missed this face, or did not find it live. Its
+ * attempts on ids stay, or an enrolled person could try everybody's number.
+ */
+static void attempt_settle_search(struct service_call *call)
+{
+	struct face_counts *counts = call->service->face_counts;
+	struct attempts *attempts = &call->attempts;
+	struct face_attempt attempt;
+
+	/* A referred subject must pass as soon as the referral is lifted. */
+	if (call->outcome.reason == BM_EEARLIER)
+		attempts_return_search(call);
+	if (attempts->search)
+		face_counts_note_miss(counts, attempts->search);
+	attempts->search = 0;
+	if (attempts->face && !attempts->face_returns && !attempts->n &&
+	    call->rpc->operation == POLICY_IDENTIFY)
+		face_counts_note_miss(counts, attempts->face);
+	if (!attempt_has_named(call) || attempt_of_face(call, call->request.probes, &attempt))
+		return;
+	face_counts_forgive(counts, &attempt);
+	attempt.owner = attempt_search_owner(attempt.owner);
+	face_counts_forgive(counts, &attempt);
+}
+
 void attempts_settle(struct service_call *call)
 {
 	/* The first call has used the attempt, perhaps at another daemon. */
@@ -378,6 +464,8 @@ void attempts_settle(struct service_call *call)
 		attempt_use_up(call, call->attempts.list);
 	if (call->attempts.face && call->attempts.face_returns)
 		face_counts_return(call->service->face_counts, call->attempts.face);
+	if (call->purpose && call->purpose->searches.limit)
+		attempt_settle_search(call);
 }
 
 void attempts_return(struct service_call *call)
@@ -387,6 +475,7 @@ void attempts_return(struct service_call *call)
 				      call->attempts.list[i].request);
 	if (call->attempts.face)
 		face_counts_return(call->service->face_counts, call->attempts.face);
+	attempts_return_search(call);
 	call->attempts = (struct attempts){0};
 }
 
@@ -421,7 +510,7 @@ void attempts_count_shared(struct service *service, const uint8_t name[KEYS_PSEU
 
 	/* Only attempts_forget_faces shares a name that owns faces. */
 	if (n && ends_ms > clock_wall_ms())
-		face_counts_clear(service->face_counts, attempt_face_owner(name));
+		attempt_clear_faces(service, name);
 	attempt_counts_set_shared(service->attempts, name,
 				  n < UINT16_MAX ? (unsigned)n : UINT16_MAX,
 				  now + (ends_ms - clock_wall_ms()) * CLOCK_NS_PER_MS, now);

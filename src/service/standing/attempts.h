@@ -26,6 +26,15 @@ int attempts_take_input(struct service_call *call, struct bytes data);
 int attempts_take_face(struct service_call *call, const struct probe *capture) BM_MUST_CHECK;
 /* Returns whether the face has an attempt left. The capture must have a template. */
 bool attempts_remain_for_face(const struct service_call *call, const struct probe *capture);
+/*
+ * Takes one of the searches that the purpose allows a face, and sets *number to how many the face
+ * has had with it; 0 without a limit. If none is left, call->attempts.wait_ms is set. The capture
+ * must have a template.
+ */
+int attempts_take_search(struct service_call *call, const struct probe *capture,
+			 unsigned *number) BM_MUST_CHECK;
+/* Gives that search back, unless the call is settled. */
+void attempts_return_search(struct service_call *call);
 
 /* Returns whether each answer that reveals a failed liveness check must use up an attempt. */
 static inline bool attempts_guard_liveness(const struct service_call *call)

@@ -18,6 +18,7 @@ struct face_count {
 	uint64_t request; /* that took the last attempt; 0 once an attempt is returned */
 	int64_t ends_ns;
 	unsigned taken;
+	unsigned misses; /* those of them that a match gives back */
 	const struct pack *pack;
 	size_t size; /* of the whole struct */
 	float recognisability;
@@ -68,6 +69,13 @@ static bool face_counts_same_face(const struct face_count *count, const struct m
 	return pack_score(pack, face->embedding, count->embedding, margin) >= least + margin;
 }
 
+/* count may be NULL. */
+static bool face_counts_is_of(const struct face_count *count, const struct face_attempt *attempt)
+{
+	return count && count->owner == attempt->owner && count->pack == attempt->face.pack &&
+	       face_counts_same_face(count, &attempt->face);
+}
+
 /* Under the lock. NULL for a face that has no count. */
 static struct face_count *face_counts_find(struct face_counts *counts,
 					   const struct face_attempt *attempt, int64_t now_ns)
@@ -75,9 +83,7 @@ static struct face_count *face_counts_find(struct face_counts *counts,
 	struct face_count **set = counts->sets[attempt->owner % FACES_SETS];
 
 	for (size_t i = 0; i < FACES_WAYS; i++) {
-		if (set[i] && set[i]->owner == attempt->owner && set[i]->ends_ns > now_ns &&
-		    set[i]->pack == attempt->face.pack &&
-		    face_counts_same_face(set[i], &attempt->face))
+		if (face_counts_is_of(set[i], attempt) && set[i]->ends_ns > now_ns)
 			return set[i];
 	}
 	return NULL;
@@ -146,17 +152,17 @@ int face_counts_take(struct face_counts *counts, const struct face_attempt *atte
 	return count ? 0 : BM_ENOMEM;
 }
 
-bool face_counts_remain(struct face_counts *counts, const struct face_attempt *attempt,
+unsigned face_counts_of(struct face_counts *counts, const struct face_attempt *attempt,
 			int64_t now_ns)
 {
 	const struct face_count *count;
-	bool remain;
+	unsigned taken;
 
 	pthread_mutex_lock(&counts->lock);
 	count = face_counts_find(counts, attempt, now_ns);
-	remain = !count || count->taken < attempt->limit;
+	taken = count ? count->taken : 0;
 	pthread_mutex_unlock(&counts->lock);
-	return remain;
+	return taken;
 }
 
 unsigned face_counts_get(struct face_counts *counts, uint64_t ticket)
@@ -183,6 +189,35 @@ void face_counts_return(struct face_counts *counts, uint64_t ticket)
 			continue;
 		set[i]->request = 0;
 		if (!--set[i]->taken)
+			face_counts_drop(&set[i]);
+	}
+	pthread_mutex_unlock(&counts->lock);
+}
+
+void face_counts_note_miss(struct face_counts *counts, uint64_t ticket)
+{
+	struct face_count **set = counts->sets[ticket % FACES_SETS];
+
+	pthread_mutex_lock(&counts->lock);
+	for (size_t i = 0; i < FACES_WAYS; i++) {
+		if (set[i] && set[i]->ticket == ticket)
+			set[i]->misses++;
+	}
+	pthread_mutex_unlock(&counts->lock);
+}
+
+/* Poor pictures of one face may have begun several counts. */
+void face_counts_forgive(struct face_counts *counts, const struct face_attempt *attempt)
+{
+	struct face_count **set = counts->sets[attempt->owner % FACES_SETS];
+
+	pthread_mutex_lock(&counts->lock);
+	for (size_t i = 0; i < FACES_WAYS; i++) {
+		if (!face_counts_is_of(set[i], attempt))
+			continue;
+		set[i]->taken -= set[i]->misses;
+		set[i]->misses = 0;
+		if (!set[i]->taken)
 			face_counts_drop(&set[i]);
 	}
 	pthread_mutex_unlock(&counts->lock);

@@ -33,13 +33,17 @@ void face_counts_close(struct face_counts *counts);
  */
 int face_counts_take(struct face_counts *counts, const struct face_attempt *attempt, int64_t now_ns,
 		     uint64_t *ticket, uint32_t *wait_ms) BM_MUST_CHECK;
-/* Whether face_counts_take would find an attempt left. */
-bool face_counts_remain(struct face_counts *counts, const struct face_attempt *attempt,
+/* Returns how many attempts this face has taken. */
+unsigned face_counts_of(struct face_counts *counts, const struct face_attempt *attempt,
 			int64_t now_ns);
 /* Returns how many attempts the face of a ticket has taken. */
 unsigned face_counts_get(struct face_counts *counts, uint64_t ticket);
 /* The attempt does not count. Those before it stay. */
 void face_counts_return(struct face_counts *counts, uint64_t ticket);
+/* The attempt stays, but only until face_counts_forgive. */
+void face_counts_note_miss(struct face_counts *counts, uint64_t ticket);
+/* Gives back the misses of this face. Its other attempts stay. */
+void face_counts_forgive(struct face_counts *counts, const struct face_attempt *attempt);
 void face_counts_clear(struct face_counts *counts, uint64_t owner);
 /* Wipes the faces whose windows have ended. */
 void face_counts_expire(struct face_counts *counts, int64_t now_ns);

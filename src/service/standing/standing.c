@@ -34,9 +34,8 @@ Biomatch__V1__Reason standing_suspicion(const struct service_call *call)
 		if (probe->is_clear_attack)
 			return BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK;
 	}
-	return attempts_use_last(call) && !call->purpose->attempts.only_wait
-		       ? BIOMATCH__V1__REASON__REASON_ATTEMPTS_EXCEEDED
-		       : BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
+	return attempts_use_last(call) ? BIOMATCH__V1__REASON__REASON_ATTEMPTS_EXCEEDED
+				       : BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
 }
 
 /* It replaces an earlier suspicion of the same case, so that repeated attacks do not pile up. */

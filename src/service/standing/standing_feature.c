@@ -50,6 +50,7 @@ static void standing_close(struct service *service)
 static void standing_end_call(struct service_call *call, int error)
 {
 	standing_keep_late(call, error);
+	attempts_return_search(call);
 	if ((call->admission && bm_error_grpc(error) == GRPC_UNAVAILABLE) ||
 	    (bm_error_grpc(error) == GRPC_INVALID_ARGUMENT && attempts_read_nothing(call)))
 		attempts_return(call);

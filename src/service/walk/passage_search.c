@@ -1,9 +1,10 @@
 /*
  * One search of a passage, by the template of all its faces so far. The threshold is corrected for
  * all searches that the passage may have, so the purpose's rate holds for the passage. If the face
- * has had more searches than that, in the passages before, it is corrected for these.
+ * has had more searches than that, in the passages or streams before, it is corrected for these.
  */
 #include <math.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "biomatch/v1/lane_service.pb-c.h"
@@ -12,6 +13,7 @@
 #include "service/decide/hint.h"
 #include "service/decide/naming.h"
 #include "service/decide/report.h"
+#include "service/standing/attempts.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
 
@@ -35,6 +37,22 @@ static void passage_search_fill_probe(const struct errand *errand, struct passag
 			evidence->hashes[(evidence->faces - 1 - i) % POLICY_MAX_FRAMES];
 }
 
+static int passage_search_plan(struct service_call *call, const struct evidence *evidence)
+{
+	struct passage_search *state = call->state;
+	unsigned number = 0;
+	const int error = evidence->bar ? 0 : attempts_take_search(call, &state->probe, &number);
+
+	if (error)
+		return error;
+	if (evidence->bar || call->attempts.wait_ms)
+		return search_for_entry(call, &state->search,
+					probe_face(call->pack, &state->probe));
+	state->search.attempts = MAX(evidence->searches, number);
+	call->search = &state->search;
+	return 0;
+}
+
 static int passage_search_prepare(struct service_call *call)
 {
 	const struct errand *errand = errand_of(call);
@@ -54,10 +72,7 @@ static int passage_search_prepare(struct service_call *call)
 	state->search.max_candidates = 2;
 	state->search.further = search_past_links;
 	state->search.gives_name = true;
-	state->search.attempts = errand->evidence->searches;
-	if (errand->evidence->faces && !errand->evidence->bar)
-		call->search = &state->search;
-	return 0;
+	return errand->evidence->faces ? passage_search_plan(call, errand->evidence) : 0;
 }
 
 /* A copy of the reference bars the passage, or further frames could hide it in the template. */
@@ -111,6 +126,8 @@ static int passage_search_judge(struct service_call *call, struct outcome *outco
 
 	if (evidence->bar)
 		return evidence->bar;
+	if (call->attempts.wait_ms)
+		return BM_EATTEMPTS;
 	if (!call->search)
 		return evidence->finding;
 	if (call->search->n_found)
@@ -164,7 +181,7 @@ static int passage_search_decide(struct service_call *call, struct outcome *outc
 	if (!finding && found && search->n_found) {
 		out->decision = DECISION(MATCH);
 		out->known = found[0];
-	} else if (errand_of(call)->is_last) {
+	} else if (errand_of(call)->is_last || finding == BM_EATTEMPTS) {
 		out->decision = DECISION(NO_MATCH);
 		outcome->reason = finding;
 		error = finding ? passage_search_refer(call, finding, out) : 0;
