@@ -234,7 +234,8 @@
 #                    anyone, endpoint, supplier. Default: anyone. For expect.
 #   not_enrolled     Whether Expect says which of the subjects are not enrolled. A caller can read the register by that.
 #                    One of reported, hidden. Default: reported. For expect.
-#   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. See
+#   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. If it
+#                    begins with unusable faces, the time starts again at the first usable one. See
 #                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
 #   look_alikes      Whether an officer's finding that two subjects are different people is stored with both. See
 #                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.

@@ -467,8 +467,8 @@ decide_within:
   field: decide_within_ms
   for: walk
   text: >-
-    A passage that is not certain this long after its first frame is decided by what was seen. See
-    docs/lanes.md#walk-through.
+    A passage that is not certain this long after its first frame is decided by what was seen. If it begins with
+    unusable faces, the time starts again at the first usable one. See docs/lanes.md#walk-through.
 look_alikes:
   words: look-alikes
   quiet: true
