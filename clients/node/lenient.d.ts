@@ -41,6 +41,7 @@ type AnyRequest = { [Name in
   | keyof exact.CheckSubjectsRequest
   | keyof exact.ReadTemplateRequest
   | keyof exact.ListRenewalsRequest
+  | keyof exact.FindErasuresRequest
   | keyof exact.ExpectRequest
   | keyof exact.ListExpectedRequest
   | keyof exact.WalkRequest
@@ -1348,6 +1349,37 @@ export type ListRenewalsResponse = Answer<{
   receipt: any;
 }>;
 
+export type ErasedRow = Answer<{
+  /** The row's position in the request, from 0. */
+  get row(): number; set row(value: any);
+  /** How it has left the gallery. */
+  get cause(): exact.ErasureCause; set cause(value: any);
+  /** When that was. */
+  erased_at: any;
+  /** True if the subject is enrolled, and only the encounter is gone. */
+  get subject_stays(): boolean; set subject_stays(value: any);
+}>;
+
+export type FindErasuresResponse = Answer<{
+  /** Newest first. A continued search may name a row again, with an older erasure. */
+  get erased(): List<ErasedRow>; set erased(value: any);
+  /** If this is not 0, the search has paused after a second. Repeat the request with this value. */
+  resume_at: any;
+  /**
+   * True if the purpose has `import_erased: leave_out`. The caller should then send these rows only if its user
+   * asks for that. Enrol itself does not refuse them.
+   */
+  get leave_out(): boolean; set leave_out(value: any);
+  /** True if older entries were pruned. */
+  get pruned(): boolean; set pruned(value: any);
+  /** True if there are or were other nodes, whose erasures this log lacks. */
+  get other_nodes(): boolean; set other_nodes(value: any);
+  /** True if entries are damaged, or were lost in a restore. */
+  get entries_lost(): boolean; set entries_lost(value: any);
+  /** The entry that this call left in the audit log. It names no subject. */
+  receipt: any;
+}>;
+
 export type ExpectedList = Answer<{
   /** Its gallery. */
   get gallery(): string; set gallery(value: any);
@@ -1455,7 +1487,11 @@ export type Passage = Answer<{
   basis: any;
   /** Why nothing was decided. The gate stays shut. */
   get error(): WalkError; set error(value: any);
-  /** The earlier passage of the same face, whose answer this one replaces; 0 for none. */
+  /**
+   * The earlier passage of the same face, whose answer this one replaces; 0 for none. A MATCH replaces the last
+   * MATCH of the same subject in the same crossing. A gate opens once for both: if the earlier passage counts as
+   * opened, so does this one. Otherwise it opens only for this one.
+   */
   replaces: any;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   get rehearsed(): boolean; set rehearsed(value: any);
@@ -2523,6 +2559,7 @@ export interface Answers {
   CheckSubjects: ByLevel<never, CheckSubjectsResponse, any>;
   ReadTemplate: ByLevel<never, ReadTemplateResponse, any>;
   ListRenewals: ByLevel<never, ListRenewalsResponse, any>;
+  FindErasures: ByLevel<never, FindErasuresResponse, any>;
   Expect: ByLevel<never, ExpectResponse, any>;
   ListExpected: ByLevel<never, ListExpectedResponse, any>;
   Walk: ByLevel<never, WalkResponse, any>;
@@ -2799,6 +2836,13 @@ export interface Methods {
   ListRenewals<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListRenewalsRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListRenewals'] & Own>;
   ListRenewals<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ListRenewals<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListRenewalsRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /**
+   * Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read` and
+   * `enrol`. The answer comes from this node's audit log, so pruned erasures are not found.
+   */
+  FindErasures<Own = unknown, Extra extends never[] = any>(request: Fields<exact.FindErasuresRequest, Extra>, options?: exact.CallOptions): Promise<Answers['FindErasures'] & Own>;
+  FindErasures<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  FindErasures<Own = unknown, Extra extends never[] = any>(request: Fields<exact.FindErasuresRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Puts subjects on a list of expected travellers, if the purpose allows `expect`. Identify and Walk can then
    * search this list instead of the whole gallery. It is a write, like those of EnrolmentService.

@@ -398,6 +398,13 @@ export type EnrolOutcome =
   | 'ENROL_OUTCOME_DUPLICATE'
   | 'ENROL_OUTCOME_REFER';
 
+/** How a subject or an encounter has left a gallery. */
+export type ErasureCause =
+  | 'ERASURE_CAUSE_UNSPECIFIED'
+  | 'ERASURE_CAUSE_DELETED'
+  | 'ERASURE_CAUSE_MOVED'
+  | 'ERASURE_CAUSE_EXPIRED';
+
 /** The letter case of the normal form of subject ids. */
 export type LetterCase =
   | 'LETTER_CASE_UNSPECIFIED'
@@ -1545,6 +1552,34 @@ export interface ListRenewalsRequest {
   /** From the previous response, for the next page. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+}
+
+/** A row that an import is about to send. */
+export interface ImportRowInput {
+  /** The subject, in any spelling that the gallery's rule accepts. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /**
+   * Empty to ask only about the subject. Otherwise the erasure of this encounter is found even if the subject is
+   * enrolled, and erasures of other encounters are ignored.
+   */
+  encounter_id?: string | null | undefined;
+  encounterId?: string | null | undefined;
+}
+
+/** Asks which rows were erased from a gallery, and are not stored now. */
+export interface FindErasuresRequest {
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The gallery. */
+  gallery?: string | null | undefined;
+  /** At most 2,200 rows. */
+  rows?: readonly ImportRowInput[] | null | undefined;
+  /** From the previous response, to continue with older entries; 0 to begin. */
+  resume_at?: Int64Input | null | undefined;
+  resumeAt?: Int64Input | null | undefined;
+  /** From FinishSignIn, if the officer has signed in with the provider. */
+  session?: string | null | undefined;
 }
 
 /** Names who is expected. */
@@ -3732,6 +3767,39 @@ export interface ListRenewalsResponse {
   receipt: Receipt | null;
 }
 
+/** The latest erasure of a row. */
+export interface ErasedRow {
+  /** The row's position in the request, from 0. */
+  row: number;
+  /** How it has left the gallery. */
+  cause: ErasureCause;
+  /** When that was. */
+  erased_at: Timestamp | null;
+  /** True if the subject is enrolled, and only the encounter is gone. */
+  subject_stays: boolean;
+}
+
+/** The erasures that this node's audit log has. */
+export interface FindErasuresResponse {
+  /** Newest first. A continued search may name a row again, with an older erasure. */
+  erased: ErasedRow[];
+  /** If this is not 0, the search has paused after a second. Repeat the request with this value. */
+  resume_at: string;
+  /**
+   * True if the purpose has `import_erased: leave_out`. The caller should then send these rows only if its user
+   * asks for that. Enrol itself does not refuse them.
+   */
+  leave_out: boolean;
+  /** True if older entries were pruned. */
+  pruned: boolean;
+  /** True if there are or were other nodes, whose erasures this log lacks. */
+  other_nodes: boolean;
+  /** True if entries are damaged, or were lost in a restore. */
+  entries_lost: boolean;
+  /** The entry that this call left in the audit log. It names no subject. */
+  receipt: Receipt | null;
+}
+
 /** A list of expected travellers. */
 export interface ExpectedList {
   /** Its gallery. */
@@ -3817,7 +3885,7 @@ export interface WalkFrame {
   times: StageTimes | null;
 }
 
-/** The one answer about a passage. A person who got no name can have another passage later. */
+/** The one answer about a passage. A person can have another passage later; see `replaces`. */
 export interface Passage {
   /** Its number in this stream, from 1. */
   passage: string;
@@ -3846,7 +3914,11 @@ export interface Passage {
   basis: MatchBasis | null;
   /** Why nothing was decided. The gate stays shut. */
   error: WalkError | null;
-  /** The earlier passage of the same face, whose answer this one replaces; 0 for none. */
+  /**
+   * The earlier passage of the same face, whose answer this one replaces; 0 for none. A MATCH replaces the last
+   * MATCH of the same subject in the same crossing. A gate opens once for both: if the earlier passage counts as
+   * opened, so does this one. Otherwise it opens only for this one.
+   */
   replaces: string;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
@@ -5119,6 +5191,11 @@ export interface Calls {
    * to this list; a new reference removes its subject.
    */
   ListRenewals(request: ListRenewalsRequest, options?: CallOptions): Promise<ListRenewalsResponse>;
+  /**
+   * Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read` and
+   * `enrol`. The answer comes from this node's audit log, so pruned erasures are not found.
+   */
+  FindErasures(request: FindErasuresRequest, options?: CallOptions): Promise<FindErasuresResponse>;
   /**
    * Puts subjects on a list of expected travellers, if the purpose allows `expect`. Identify and Walk can then
    * search this list instead of the whole gallery. It is a write, like those of EnrolmentService.

@@ -364,6 +364,13 @@ func (c *Client) ListRenewals(ctx context.Context, request *v1.ListRenewalsReque
 	return unary[v1.ListRenewalsResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "ListRenewals"}, request)
 }
 
+// FindErasures is a call of EnrolmentService. Finds the rows of an import that would bring back an erased subject
+// or picture. The purpose needs `read` and `enrol`. The answer comes from this node's audit log, so pruned erasures
+// are not found.
+func (c *Client) FindErasures(ctx context.Context, request *v1.FindErasuresRequest) (*v1.FindErasuresResponse, error) {
+	return unary[v1.FindErasuresResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "FindErasures"}, request)
+}
+
 // Expect is a call of LaneService. Puts subjects on a list of expected travellers, if the purpose allows `expect`.
 // Identify and Walk can then search this list instead of the whole gallery. It is a write, like those of
 // EnrolmentService.

@@ -577,6 +577,19 @@ class Calls:
         """Lists the subjects who should get a new reference, if the purpose allows `list`. Purposes with `renewals`
         add to this list; a new reference removes its subject."""
 
+    def FindErasures(
+        self,
+        request: _checks.Lenient[_enrolment_service.FindErasuresRequest | _types.FindErasuresRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        rows: _checks.Lenient[_t.Iterable[_enrolment_service.ImportRow | _types.ImportRowDict] | None] = ...,
+        resume_at: _checks.Lenient[int | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> _enrolment_service.FindErasuresResponse:
+        """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read`
+        and `enrol`. The answer comes from this node's audit log, so pruned erasures are not found."""
+
     def Expect(
         self,
         request: _checks.Lenient[_lane_service.ExpectRequest | _types.ExpectRequestDict] | None = ...,
@@ -1707,6 +1720,19 @@ class AsyncCalls:
     ) -> _enrolment_service.ListRenewalsResponse:
         """Lists the subjects who should get a new reference, if the purpose allows `list`. Purposes with `renewals`
         add to this list; a new reference removes its subject."""
+
+    async def FindErasures(
+        self,
+        request: _checks.Lenient[_enrolment_service.FindErasuresRequest | _types.FindErasuresRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        rows: _checks.Lenient[_t.Iterable[_enrolment_service.ImportRow | _types.ImportRowDict] | None] = ...,
+        resume_at: _checks.Lenient[int | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> _enrolment_service.FindErasuresResponse:
+        """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read`
+        and `enrol`. The answer comes from this node's audit log, so pruned erasures are not found."""
 
     async def Expect(
         self,

@@ -851,7 +851,7 @@ func (x *WalkFrame) GetTimes() *StageTimes {
 	return nil
 }
 
-// The one answer about a passage. A person who got no name can have another passage later.
+// The one answer about a passage. A person can have another passage later; see `replaces`.
 type Passage struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -882,7 +882,9 @@ type Passage struct {
 	Basis *MatchBasis `protobuf:"bytes,11,opt,name=basis,proto3" json:"basis,omitempty"`
 	// Why nothing was decided. The gate stays shut.
 	Error *WalkError `protobuf:"bytes,12,opt,name=error,proto3" json:"error,omitempty"`
-	// The earlier passage of the same face, whose answer this one replaces; 0 for none.
+	// The earlier passage of the same face, whose answer this one replaces; 0 for none. A MATCH
+	// replaces the last MATCH of the same subject in the same crossing. A gate opens once for both: if
+	// the earlier passage counts as opened, so does this one. Otherwise it opens only for this one.
 	Replaces uint64 `protobuf:"varint,13,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	// True if this answer was asked for in a rehearsal, and is about nobody.
 	Rehearsed bool `protobuf:"varint,14,opt,name=rehearsed,proto3" json:"rehearsed,omitempty"`

@@ -36,6 +36,21 @@ ENROL_OUTCOME_REFER: EnrolOutcome
 """Nothing is stored: the picture is not usable as a reference, shows another person, or is older than the
 one that it would replace."""
 
+class ErasureCause(_protobuf.Enum[_types.ErasureCauseName]):
+    """How a subject or an encounter has left a gallery."""
+    ERASURE_CAUSE_UNSPECIFIED: _t.ClassVar[ErasureCause]
+    ERASURE_CAUSE_DELETED: _t.ClassVar[ErasureCause]
+    ERASURE_CAUSE_MOVED: _t.ClassVar[ErasureCause]
+    ERASURE_CAUSE_EXPIRED: _t.ClassVar[ErasureCause]
+
+ERASURE_CAUSE_UNSPECIFIED: ErasureCause
+ERASURE_CAUSE_DELETED: ErasureCause
+"""It was deleted, or its erasure was repeated after a restore."""
+ERASURE_CAUSE_MOVED: ErasureCause
+"""It was merged or moved into another subject, or taken out of this gallery."""
+ERASURE_CAUSE_EXPIRED: ErasureCause
+"""It has expired."""
+
 class Encounter(_protobuf.Message, _checks.Base):
     """The facts of one encounter."""
     ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -1227,3 +1242,117 @@ class ListRenewalsResponse(_protobuf.Message, _checks.Base):
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["renewals", "next_page_token", "receipt"]]) -> None: ...
+
+class ImportRow(_protobuf.Message, _checks.Base):
+    """A row that an import is about to send."""
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    subject_id: str
+    """The subject, in any spelling that the gallery's rule accepts."""
+    encounter_id: str
+    """Empty to ask only about the subject. Otherwise the erasure of this encounter is found even if the subject
+    is enrolled, and erasures of other encounters are ignored."""
+    def __init__(
+        self,
+        *,
+        subject_id: _checks.Lenient[str | None] = ...,
+        encounter_id: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "encounter_id"]]) -> None: ...
+
+class FindErasuresRequest(_protobuf.Message, _checks.Base):
+    """Asks which rows were erased from a gallery, and are not stored now."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    ROWS_FIELD_NUMBER: _t.ClassVar[int]
+    RESUME_AT_FIELD_NUMBER: _t.ClassVar[int]
+    SESSION_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
+    gallery: str
+    """The gallery."""
+    @property
+    def rows(self) -> _protobuf.Messages[ImportRow]:
+        """At most 2,200 rows."""
+    resume_at: int
+    """From the previous response, to continue with older entries; 0 to begin."""
+    session: str
+    """From FinishSignIn, if the officer has signed in with the provider."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        rows: _checks.Lenient[_t.Iterable[ImportRow | _types.ImportRowDict] | None] = ...,
+        resume_at: _checks.Lenient[int | None] = ...,
+        session: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "rows", "resume_at", "session"]]) -> None: ...
+
+class ErasedRow(_protobuf.Message, _checks.Base):
+    """The latest erasure of a row."""
+    ROW_FIELD_NUMBER: _t.ClassVar[int]
+    CAUSE_FIELD_NUMBER: _t.ClassVar[int]
+    ERASED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_STAYS_FIELD_NUMBER: _t.ClassVar[int]
+    row: int
+    """The row's position in the request, from 0."""
+    cause: ErasureCause
+    """How it has left the gallery."""
+    @property
+    def erased_at(self) -> _protobuf.Timestamp:
+        """When that was."""
+    subject_stays: bool
+    """True if the subject is enrolled, and only the encounter is gone."""
+    def __init__(
+        self,
+        *,
+        row: _checks.Lenient[int | None] = ...,
+        cause: _checks.Lenient[ErasureCause | _types.ErasureCauseName | None] = ...,
+        erased_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        subject_stays: _checks.Lenient[bool | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["erased_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["row", "cause", "erased_at", "subject_stays"]]) -> None: ...
+
+class FindErasuresResponse(_protobuf.Message, _checks.Base):
+    """The erasures that this node's audit log has."""
+    ERASED_FIELD_NUMBER: _t.ClassVar[int]
+    RESUME_AT_FIELD_NUMBER: _t.ClassVar[int]
+    LEAVE_OUT_FIELD_NUMBER: _t.ClassVar[int]
+    PRUNED_FIELD_NUMBER: _t.ClassVar[int]
+    OTHER_NODES_FIELD_NUMBER: _t.ClassVar[int]
+    ENTRIES_LOST_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def erased(self) -> _protobuf.Messages[ErasedRow]:
+        """Newest first. A continued search may name a row again, with an older erasure."""
+    resume_at: int
+    """If this is not 0, the search has paused after a second. Repeat the request with this value."""
+    leave_out: bool
+    """True if the purpose has `import_erased: leave_out`. The caller should then send these rows only if its
+    user asks for that. Enrol itself does not refuse them."""
+    pruned: bool
+    """True if older entries were pruned."""
+    other_nodes: bool
+    """True if there are or were other nodes, whose erasures this log lacks."""
+    entries_lost: bool
+    """True if entries are damaged, or were lost in a restore."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log. It names no subject."""
+    def __init__(
+        self,
+        *,
+        erased: _checks.Lenient[_t.Iterable[ErasedRow | _types.ErasedRowDict] | None] = ...,
+        resume_at: _checks.Lenient[int | None] = ...,
+        leave_out: _checks.Lenient[bool | None] = ...,
+        pruned: _checks.Lenient[bool | None] = ...,
+        other_nodes: _checks.Lenient[bool | None] = ...,
+        entries_lost: _checks.Lenient[bool | None] = ...,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["erased", "resume_at", "leave_out", "pruned", "other_nodes", "entries_lost", "receipt"]]) -> None: ...

@@ -312,7 +312,7 @@ class WalkFrame(_protobuf.Message, _checks.Base):
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["number", "faces", "error", "times"]]) -> None: ...
 
 class Passage(_protobuf.Message, _checks.Base):
-    """The one answer about a passage. A person who got no name can have another passage later."""
+    """The one answer about a passage. A person can have another passage later; see `replaces`."""
     PASSAGE_FIELD_NUMBER: _t.ClassVar[int]
     DECISION_FIELD_NUMBER: _t.ClassVar[int]
     REASON_FIELD_NUMBER: _t.ClassVar[int]
@@ -360,7 +360,9 @@ class Passage(_protobuf.Message, _checks.Base):
     def error(self) -> WalkError:
         """Why nothing was decided. The gate stays shut."""
     replaces: int
-    """The earlier passage of the same face, whose answer this one replaces; 0 for none."""
+    """The earlier passage of the same face, whose answer this one replaces; 0 for none. A MATCH replaces the
+    last MATCH of the same subject in the same crossing. A gate opens once for both: if the earlier passage
+    counts as opened, so does this one. Otherwise it opens only for this one."""
     rehearsed: bool
     """True if this answer was asked for in a rehearsal, and is about nobody."""
     @property

@@ -398,6 +398,13 @@ EnrolOutcomeName = _t.Literal[
     "ENROL_OUTCOME_REFER",
 ]
 
+ErasureCauseName = _t.Literal[
+    "ERASURE_CAUSE_UNSPECIFIED",
+    "ERASURE_CAUSE_DELETED",
+    "ERASURE_CAUSE_MOVED",
+    "ERASURE_CAUSE_EXPIRED",
+]
+
 LetterCaseName = _t.Literal[
     "LETTER_CASE_UNSPECIFIED",
     "LETTER_CASE_UPPER",
@@ -1556,6 +1563,36 @@ RenewalDict = _t.TypedDict("RenewalDict", {
 ListRenewalsResponseDict = _t.TypedDict("ListRenewalsResponseDict", {
     "renewals": "_checks.Lenient[_t.Iterable[_enrolment_service.Renewal | RenewalDict] | None]",
     "next_page_token": "_checks.Lenient[str | None]",
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+ImportRowDict = _t.TypedDict("ImportRowDict", {
+    "subject_id": "_checks.Lenient[str | None]",
+    "encounter_id": "_checks.Lenient[str | None]",
+}, total=False)
+
+FindErasuresRequestDict = _t.TypedDict("FindErasuresRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "rows": "_checks.Lenient[_t.Iterable[_enrolment_service.ImportRow | ImportRowDict] | None]",
+    "resume_at": "_checks.Lenient[int | None]",
+    "session": "_checks.Lenient[str | None]",
+}, total=False)
+
+ErasedRowDict = _t.TypedDict("ErasedRowDict", {
+    "row": "_checks.Lenient[int | None]",
+    "cause": "_checks.Lenient[_enrolment_service.ErasureCause | ErasureCauseName | None]",
+    "erased_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "subject_stays": "_checks.Lenient[bool | None]",
+}, total=False)
+
+FindErasuresResponseDict = _t.TypedDict("FindErasuresResponseDict", {
+    "erased": "_checks.Lenient[_t.Iterable[_enrolment_service.ErasedRow | ErasedRowDict] | None]",
+    "resume_at": "_checks.Lenient[int | None]",
+    "leave_out": "_checks.Lenient[bool | None]",
+    "pruned": "_checks.Lenient[bool | None]",
+    "other_nodes": "_checks.Lenient[bool | None]",
+    "entries_lost": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

@@ -104,6 +104,8 @@ import biomatch.v1.EnrolmentServiceOuterClass.DeleteSubjectRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.DeleteSubjectResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.EnrolRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.EnrolResponse;
+import biomatch.v1.EnrolmentServiceOuterClass.FindErasuresRequest;
+import biomatch.v1.EnrolmentServiceOuterClass.FindErasuresResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.GetImageRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.GetImageResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.GetSubjectRequest;
@@ -1155,6 +1157,34 @@ public abstract sealed class Calls permits Client {
     var request = ListRenewalsRequest.newBuilder();
     fields.accept(request);
     return listRenewalsAsync(request.build());
+  }
+
+  /**
+   * Finds the rows of an import that would bring back an erased subject or picture. The purpose
+   * needs <code>read</code> and <code>enrol</code>. The answer comes from this node's audit
+   * log, so pruned erasures are not found.
+   */
+  public FindErasuresResponse findErasures(FindErasuresRequest request) {
+    return Tasks.await(findErasuresAsync(request));
+  }
+
+  /** Calls {@link #findErasures(FindErasuresRequest)} with the fields that a lambda sets. */
+  public FindErasuresResponse findErasures(Consumer<FindErasuresRequest.Builder> fields) {
+    var request = FindErasuresRequest.newBuilder();
+    fields.accept(request);
+    return findErasures(request.build());
+  }
+
+  /** Begins {@link #findErasures(FindErasuresRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<FindErasuresResponse> findErasuresAsync(FindErasuresRequest request) {
+    return call("biomatch.v1.EnrolmentService/FindErasures", request, FindErasuresResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #findErasuresAsync(FindErasuresRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<FindErasuresResponse> findErasuresAsync(Consumer<FindErasuresRequest.Builder> fields) {
+    var request = FindErasuresRequest.newBuilder();
+    fields.accept(request);
+    return findErasuresAsync(request.build());
   }
 
   /**

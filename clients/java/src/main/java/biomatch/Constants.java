@@ -677,6 +677,19 @@ public final class Constants {
    */
   public static final biomatch.v1.EnrolmentServiceOuterClass.EnrolOutcome ENROL_OUTCOME_REFER =
       biomatch.v1.EnrolmentServiceOuterClass.EnrolOutcome.ENROL_OUTCOME_REFER;
+  /**
+   */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.ErasureCause ERASURE_CAUSE_UNSPECIFIED =
+      biomatch.v1.EnrolmentServiceOuterClass.ErasureCause.ERASURE_CAUSE_UNSPECIFIED;
+  /** It was deleted, or its erasure was repeated after a restore. */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.ErasureCause ERASURE_CAUSE_DELETED =
+      biomatch.v1.EnrolmentServiceOuterClass.ErasureCause.ERASURE_CAUSE_DELETED;
+  /** It was merged or moved into another subject, or taken out of this gallery. */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.ErasureCause ERASURE_CAUSE_MOVED =
+      biomatch.v1.EnrolmentServiceOuterClass.ErasureCause.ERASURE_CAUSE_MOVED;
+  /** It has expired. */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.ErasureCause ERASURE_CAUSE_EXPIRED =
+      biomatch.v1.EnrolmentServiceOuterClass.ErasureCause.ERASURE_CAUSE_EXPIRED;
   /** Letters stay as they are written. */
   public static final biomatch.v1.AdminServiceOuterClass.LetterCase LETTER_CASE_UNSPECIFIED =
       biomatch.v1.AdminServiceOuterClass.LetterCase.LETTER_CASE_UNSPECIFIED;
