@@ -4,7 +4,7 @@ FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 FAIRFACE ?= $(dir $(FACES))fairface
 
 # Measurements are of the default pack, unless TEST_PACK names the other.
-MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs people journeys liveness lanes)
+MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs people journeys liveness lanes doors)
 MEASURED := $(if $(filter faceplugin,$(TEST_PACK)),build/packs/faceplugin-0.0.1,build/test-packs/sface-1.0.0)
 $(MEASUREMENTS): export TEST_PACK := $(or $(TEST_PACK),sface)
 $(MEASUREMENTS): $(MEASURED)/manifest.yaml
@@ -72,6 +72,9 @@ accuracy-liveness: all $(BEFORE)/build/release/biomatchd
 
 accuracy-lanes: all $B/bench/serve $B/bench/siblings
 	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)
+
+accuracy-doors: all
+	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"
 
 accuracy-commissioning: all
 	$(if $(NUAA),,$(error name the folder, as in "make $@ NUAA=DIR"; see tests/accuracy/commissioning.py))

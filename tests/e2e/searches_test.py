@@ -1,0 +1,126 @@
+#!/usr/bin/python3 -B
+"""Under config/doors.yaml: bounded searches for one face, refusals in the history, and tries with a colleague's number."""
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import grpc
+
+from doorway import Doorway, doors_policy, identify, walk
+from drawn import Crowd, Seal
+from guarded import send
+from messages import common
+from refusals import word
+from served import PEOPLE, Client, picture, read, refused
+from shots import anew
+
+ADA, PORTRAIT, FAY = (read("%s/%s.jpg" % (PEOPLE, name)) for name in ("ada/01", "ada/02", "fay/01"))
+STOPPED, ATTACK = "ATTEMPTS_EXCEEDED", "PRESENTATION_ATTACK"
+
+
+def live(data: bytes) -> Any:
+    return picture(anew(data))
+
+
+def printed(data: bytes) -> Any:
+    return common.Probe(image={"data": anew(data), "camera_verdict": common.CAMERA_VERDICT_ATTACK})
+
+
+def verify(door: Client, probe: Any, subject: str = "ada") -> Any:
+    return send(door, "Verify", purpose="door", gallery="people", subject_id=subject, probe=probe)
+
+
+def passage(door: Client) -> Any:
+    only, = walk(door, map(anew, [ADA] * 3))
+    return only
+
+
+class Searches(Doorway):
+    policy = (doors_policy(pad_threshold=0.001, pad_room=1, decide_within="10m")
+              .replace('"limit": 10', '"limit": 2').replace('"limit": 5', '"limit": 2').replace('"window": "10m"', '"window": "1d"'))
+
+    def expect(self, expected: str, *answers: Any) -> None:
+        self.assertEqual(list(map(word, answers)), [expected] * len(answers))
+
+    def latest_events(self, n: int) -> list[tuple[str, str]]:
+        events = send(self.office, "ListHistory", purpose="registrar", gallery="people", subject_id="ada").events
+        return [(one.method, one.reason) for one in events[:n]][::-1]
+
+    def decide(self, case: str, finding: str) -> None:
+        for rpc in "ClaimCase", "DecideCase":
+            send(self.office, rpc, purpose="casework", case_id=case, finding="CASE_FINDING_" + finding)
+
+    def check_what_counts(self) -> None:
+        door, seal, crowd = self.new_door(), Seal(self.path("store.key")), Crowd(0)
+        colleague, stranger = crowd.people(2)
+        self.prepare("Enrol", subject_id="drawn", reference=seal.probe(colleague))
+        first = seal.probe(stranger)
+        for _ in range(3):
+            refused(self, grpc.StatusCode.NOT_FOUND, "LIST_UNKNOWN", "", send, door, "Identify", purpose="templates",
+                    probe=seal.probe(stranger), filter={"expected_list": "none"})
+        self.assertEqual([identify(door, first).basis.attempts for _ in range(3)], [1] * 3)
+        with ThreadPoolExecutor(4) as pool:
+            *others, last = sorted(pool.map(lambda _: identify(door, seal.probe(stranger)), range(4)), key=word)
+        self.expect(STOPPED, *others)
+        self.assertTrue(others[0].retry_after_ms)
+        self.assertEqual((word(last), last.basis.attempts, last.next.step), ("NO_MATCH", 2, common.STEP_CALL_OFFICER))
+        # The colleague's misses do not add up, and their matches do not free the stranger.
+        missed = crowd.like(colleague, 0.1)
+        for _ in range(3):
+            self.expect("NO_MATCH", identify(door, seal.probe(missed)))
+            self.expect("MATCH", identify(door, seal.probe(missed + colleague)))
+        self.expect(STOPPED, identify(door, seal.probe(stranger)))
+
+    def check_the_bound_outlasts_streams(self) -> None:
+        door = self.new_door()
+        self.assertEqual([(word(one), one.basis.attempts) for one in (passage(door), passage(door))], [("NO_MATCH", 1), ("NO_MATCH", 2)])
+        self.prepare("Enrol", subject_id="ada", reference=picture(PORTRAIT))
+        stopped = passage(door)
+        self.expect(STOPPED, stopped, identify(door, live(ADA)))
+        self.assertFalse(stopped.HasField("known") or stopped.HasField("basis"))
+        self.assertEqual(self.latest_events(2), [("Walk", STOPPED), ("Identify", STOPPED)])
+        self.expect("MATCH", identify(self.new_door(), live(ADA)), verify(door, live(ADA)), passage(door))
+
+    def check_refusals_are_in_the_history(self) -> None:
+        door = self.new_door()
+        known, unknown = identify(door, printed(ADA)), identify(door, printed(FAY))
+        for answer in known, unknown:
+            self.assertEqual((word(answer), len(answer.candidates), answer.basis.compared, answer.times.match_us), (ATTACK, 0, 0, 0))
+        self.expect(ATTACK, send(door, "Identify", purpose="door", probe=printed(FAY), filter={"expected_list": "none"}))
+        walk(door, [anew(ADA)], verdict=common.CAMERA_VERDICT_ATTACK)
+        walk(door, [anew(ADA)])
+        identify(door, live(PORTRAIT))
+        self.assertEqual(self.latest_events(4),
+                         [("Identify", ATTACK), ("Walk", ATTACK), ("Walk", "LIVENESS_NOT_JUDGED"), ("Identify", "CAPTURE_NOT_FRESH")])
+        # A match forgives the miss of liveness, but not a try with another number.
+        self.expect("MATCH", identify(door, live(ADA)))
+        self.expect("NO_MATCH", verify(door, live(ADA), "drawn"))
+        self.expect("MATCH", identify(door, live(ADA)))
+        self.expect(ATTACK, identify(door, printed(ADA)))
+        self.expect(STOPPED, identify(door, live(ADA)))
+        self.assertEqual(self.latest_events(1), [("Identify", STOPPED)])
+
+    def check_a_wrong_number_stops_one_door(self) -> None:
+        tried, attacked, other = (self.new_door() for _ in range(3))
+        self.expect("NO_MATCH", verify(tried, live(FAY)), verify(tried, live(FAY)))
+        self.decide(verify(tried, live(FAY)).case_id, "DIFFERENT")
+        self.decide(verify(attacked, printed(FAY)).case_id, "ATTACK")
+        self.expect("MATCH", verify(other, live(ADA)))
+        for door in tried, attacked:
+            self.expect("MATCH", identify(door, live(ADA)))
+            stopped = verify(door, live(ADA))
+            self.expect(STOPPED, stopped)
+            self.decide(stopped.case_id, "SAME")
+            self.expect("MATCH", verify(door, live(ADA)))
+
+    def test_doors(self) -> None:
+        """The steps share one daemon, and the second enrols Ada."""
+        self.check_what_counts()
+        self.check_the_bound_outlasts_streams()
+        self.check_refusals_are_in_the_history()
+        self.check_a_wrong_number_stops_one_door()
+        self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
