@@ -90,6 +90,19 @@ options:
     value: FILE
     field: camera_ca
     help: The CA of the cameras' HTTPS certificates, PEM [the system's CAs]
+  area:
+    value: AREA
+    help: Look only at X,Y,WIDTH,HEIGHT, in pixels; a fifth number is the least width of a face
+  max-age:
+    value: TIME
+    field: max_age_ms
+    kind: timeout
+    help: Never open on a frame that is older [1s]
+  open-timeout:
+    value: TIME
+    field: open_timeout_ms
+    kind: timeout
+    help: Kill the command after this time [3s]
   sightings:
     help: Also print a line for each frame, with its faces and their passages
     manual: A gate needs these lines to open only for the nearest face. They have the key `faces`.
@@ -376,7 +389,7 @@ shared:
 # listed comes under the last heading.
 topics:
   Start here: [try, evaluate, init, doctor, enrol, verify, identify, compare]
-  Pictures, passports and lanes: [analyse, extract, verify-document, walk, expect, expected]
+  Pictures, passports and lanes: [analyse, extract, verify-document, walk, door, expect, expected]
   People and their records: [subject, encounter, duplicates, renewals, retention]
   Galleries: [gallery]
   Officers: [cases, sign-in, sign-out, end-sign-in]
@@ -596,6 +609,39 @@ commands:
       each camera's frames on standard error. The exit status does not depend on decisions. It is 4 if the service
       refused all frames of a camera, or if the sources have ended and a passage had an error. It is 5 if a camera
       refuses the first connection's URL or password, and 6 if a source cannot be read or is not MJPEG.
+
+  door:
+    usage: "[CAMERA [COMMAND]]"
+    summary: Open a door for the people whom its camera recognises
+    run: run_door
+    arguments: [0, 2]
+    options:
+      - gallery: The gallery to search [the purpose's only one]
+      - expected
+      - area
+      - fps: Look at about this many frames a second [10]
+      - max-age
+      - open-timeout
+      - sightings
+      - camera-ca
+    examples:
+      - door rtsp://camera.example/main 'curl -f http://relay.example/open'
+      - door /dev/video0 ./unlock --area=0,0,640,480,90
+    manual: >-
+      Runs COMMAND with `/bin/sh` once for each passage that may go on, when its face is the nearest one in a fresh
+      frame. The purpose needs the operation `walk`. CAMERA is an RTSP address or a device, which ffmpeg 5 or later
+      reads, or MJPEG over HTTP or HTTPS. The certificate of an `rtsps` camera is not checked. Without arguments, the
+      variables `BIOMATCH_CAMERA` and `BIOMATCH_OPEN` are used. Prefer them for passwords, because other users can see
+      arguments for a moment. The unit `biomatch-door@NAME` reads them from `/etc/biomatch/doors/NAME.conf`.
+
+      COMMAND finds the person's id in the variable `BIOMATCH_SUBJECT`. Its output is discarded, and it is not repeated
+      if it fails. Only one runs at a time, and its child processes end with it. Standard error gets a line for each
+      opening and refusal, without ids. With `--json`, standard output gets the passages as from `walk`, with ids.
+
+      While the picture is still and shows no face, one frame is sent every five seconds. The door connects again to
+      the camera or the service if the connection breaks or is silent for `--timeout`. `--target` may list several
+      addresses with commas. The door ends at SIGTERM or Ctrl-C, or if the service refuses its certificate or options at
+      the start.
 
   renewals:
     usage: GALLERY

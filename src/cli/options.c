@@ -362,7 +362,7 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 	free(doc);
 	o->list = o->lists.items[0];
 	o->signer = o->signers.items[0];
-	o->fails_over = command->run == run_walk;
+	o->fails_over = command->run == run_walk || command->run == run_door;
 	if (o->n_args < command->min_args)
 		options_fail_arguments(command, name, "an argument is missing");
 	if (o->n_args > command->max_args)

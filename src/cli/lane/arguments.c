@@ -99,6 +99,28 @@ static bool cameras_read_zone(const char *text, uint64_t numbers[ZONE_NUMBERS])
 	return !rest && numbers[2] && numbers[3];
 }
 
+static void cameras_apply_zone(struct camera *c, const uint64_t numbers[ZONE_NUMBERS])
+{
+	biomatch__v1__box__init(&c->box);
+	c->box.x = (float)numbers[0];
+	c->box.y = (float)numbers[1];
+	c->box.width = (float)numbers[2];
+	c->box.height = (float)numbers[3];
+	biomatch__v1__zone__init(&c->zone);
+	c->zone.box = &c->box;
+	c->zone.min_face_width = (float)numbers[4];
+}
+
+bool cameras_set_zone(struct camera *c, const char *text)
+{
+	uint64_t numbers[ZONE_NUMBERS] = {0};
+
+	if (!cameras_read_zone(text, numbers))
+		return false;
+	cameras_apply_zone(c, numbers);
+	return true;
+}
+
 static int cameras_add_zone(struct camera *cameras, size_t n, const char *text)
 {
 	char name[CAMERA_NAME_MAX + 1];
@@ -114,14 +136,7 @@ static int cameras_add_zone(struct camera *cameras, size_t n, const char *text)
 		return cameras_refuse("--zone names a camera that has no source; check its name");
 	if (c->zone.box)
 		return cameras_refuse("a camera has one zone; give --zone once for it");
-	biomatch__v1__box__init(&c->box);
-	c->box.x = (float)numbers[0];
-	c->box.y = (float)numbers[1];
-	c->box.width = (float)numbers[2];
-	c->box.height = (float)numbers[3];
-	biomatch__v1__zone__init(&c->zone);
-	c->zone.box = &c->box;
-	c->zone.min_face_width = (float)numbers[4];
+	cameras_apply_zone(c, numbers);
 	return EXIT_DONE;
 }
 

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -23,6 +24,19 @@ int64_t camera_reconnect_ns(unsigned earlier_failures)
 	return clock_monotonic_ns() +
 	       backoff_ms(RECONNECT_FIRST_MS, RECONNECT_LONGEST_MS, earlier_failures) *
 		       CLOCK_NS_PER_MS;
+}
+
+/*
+ * Cameras lock an account after about five failed logins, often for half an hour. A camera that
+ * restarts may refuse a good password, so the first refusal gets the usual short pause.
+ */
+unsigned camera_count_refusal(unsigned *refusals)
+{
+	static const unsigned minutes[] = {0, 3, 15, 30};
+	const unsigned pause = minutes[*refusals];
+
+	*refusals += *refusals + 1 < sizeof(minutes) / sizeof(minutes[0]);
+	return pause;
 }
 
 void camera_warn(const struct camera *c, const char *format, ...)
@@ -58,7 +72,11 @@ void camera_advise_ffmpeg(struct camera *c, enum exit_code code, const char *inp
 
 static void camera_fail_format(struct camera *c)
 {
-	camera_advise_ffmpeg(c, EXIT_LOCAL, c->is_recording ? "-re -i FILE" : "-i SOURCE");
+	if (c->doorway)
+		camera_fail(c, EXIT_LOCAL,
+			    "the stream is not MJPEG; give the camera's RTSP address");
+	else
+		camera_advise_ffmpeg(c, EXIT_LOCAL, c->is_recording ? "-re -i FILE" : "-i SOURCE");
 }
 
 bool camera_wait(const struct camera *c, int fd, int64_t deadline_ns)
@@ -106,7 +124,7 @@ static void camera_publish(struct camera *c, int64_t at_ns)
 	pthread_mutex_lock(&c->lock);
 	spare = c->newest.data;
 	c->newest = (struct camera_frame){c->splitter.frame, c->splitter.len,
-					  MAX(at_ms, c->newest.captured_ms + 1)};
+					  MAX(at_ms, c->newest.captured_ms + 1), at_ns};
 	pthread_mutex_unlock(&c->lock);
 	c->splitter.frame = spare;
 	c->frames++;
@@ -142,6 +160,22 @@ static bool camera_is_other_format(const struct camera *c, struct bytes input)
 	return c->received > CAMERA_FRAME_MAX && c->splitter.state == MJPEG_OUTSIDE;
 }
 
+static bool camera_is_wanted(struct camera *c)
+{
+	const int64_t start_ns = clock_monotonic_ns();
+	bool is_wanted;
+
+	if (!c->doorway)
+		return true;
+	if (c->begun_ns < c->look_ns)
+		return false;
+	is_wanted = doorway_wants_jpeg(
+		c->doorway, (struct bytes){c->splitter.frame, c->splitter.len}, c->begun_ns);
+	/* A slow machine keeps half of its time for reading, so that no backlog grows. */
+	c->look_ns = c->begun_ns + MAX(c->spacing_ns, 2 * (clock_monotonic_ns() - start_ns));
+	return is_wanted;
+}
+
 /* Returns false if the source has to stop. */
 static bool camera_on_event(struct camera *c, enum mjpeg_event event)
 {
@@ -153,8 +187,22 @@ static bool camera_on_event(struct camera *c, enum mjpeg_event event)
 	if (c->is_recording)
 		return camera_play(c);
 	/* A frame without an end marker is complete only when the next one comes. */
-	camera_publish(c, c->begun_ns);
+	if (camera_is_wanted(c))
+		camera_publish(c, c->begun_ns);
+	else
+		c->frames++;
 	return true;
+}
+
+void camera_put(struct camera *c, struct bytes jpeg, int64_t captured_ns)
+{
+	if (!jpeg.len) {
+		(void)camera_on_event(c, MJPEG_TOO_LARGE);
+		return;
+	}
+	memcpy(c->splitter.frame, jpeg.data, jpeg.len);
+	c->splitter.len = jpeg.len;
+	camera_publish(c, captured_ns);
 }
 
 bool camera_feed(struct camera *c, struct bytes input)

@@ -12,6 +12,7 @@
 
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "cli/cli.h"
+#include "doorway.h"
 #include "mjpeg.h"
 
 /* The limits of Walk. */
@@ -23,6 +24,7 @@ struct camera_frame {
 	uint8_t *data; /* CAMERA_FRAME_MAX bytes */
 	size_t len;    /* 0 if there is no frame */
 	int64_t captured_ms;
+	int64_t captured_ns; /* the same by the monotonic clock */
 };
 
 struct camera {
@@ -34,9 +36,11 @@ struct camera {
 	const struct options *options;
 	void (*read)(struct camera *camera);
 	bool is_recording;
-	int ready_fd; /* the lane's eventfd: a frame has come, or a source has ended */
-	int stop_fd;  /* the lane's eventfd that ends all cameras */
-	int taken_fd; /* an eventfd on which a recording waits */
+	struct doorway *doorway; /* chooses a door's frames; NULL in a lane */
+	int64_t spacing_ns;      /* the least time between two frames that a door looks at */
+	int ready_fd;            /* the lane's eventfd: a frame has come, or a source has ended */
+	int stop_fd;             /* the lane's eventfd that ends all cameras */
+	int taken_fd;            /* an eventfd on which a recording waits */
 	pthread_t thread;
 
 	/* These belong to the thread until it has ended. */
@@ -45,6 +49,7 @@ struct camera {
 	uint64_t frames, damaged, too_large;
 	int64_t first_ns, first_wall_ms;
 	int64_t begun_ns; /* when the splitter's frame began to arrive */
+	int64_t look_ns;  /* when a door looks at the next frame of MJPEG */
 	enum exit_code result;
 	char failure[512];
 
@@ -55,6 +60,8 @@ struct camera {
 
 /* arguments.c: sets up one zeroed camera for each argument. Returns an exit code. */
 int cameras_parse(const struct options *o, struct camera *cameras) BM_MUST_CHECK;
+/* Returns false unless the text is X,Y,WIDTH,HEIGHT[,FACE]. */
+bool cameras_set_zone(struct camera *c, const char *text);
 
 /* For the lane. camera_start fails with BM_ENOMEM; camera_stop stops the other cameras, too. */
 int camera_start(struct camera *c, int ready_fd, int stop_fd) BM_MUST_CHECK;
@@ -65,13 +72,18 @@ bool camera_take(struct camera *c, size_t room, struct camera_frame *out);
 
 /* Returns when to try a camera again: after a growing pause with jitter. */
 int64_t camera_reconnect_ns(unsigned earlier_failures);
+/* Counts a refused login, and returns the minutes to wait before the next one. */
+unsigned camera_count_refusal(unsigned *refusals);
 
-/* The sources: file.c and http.c. Each returns when it has ended, failed or was stopped. */
+/* The sources, each in its file. Each returns when it has ended, failed or was stopped. */
+void camera_read_ffmpeg(struct camera *c);
 void camera_read_file(struct camera *c);
 void camera_read_http(struct camera *c);
 
 /* For the sources. camera_feed and camera_wait return false if the source has to stop. */
 bool camera_feed(struct camera *c, struct bytes input);
+/* For a source of whole frames, of CAMERA_FRAME_MAX at most. An empty one counts as too large. */
+void camera_put(struct camera *c, struct bytes jpeg, int64_t captured_ns);
 /* Waits until fd (-1 for none) can be read, or until the deadline. */
 bool camera_wait(const struct camera *c, int fd, int64_t deadline_ns);
 /*

@@ -1,4 +1,6 @@
 /* `biomatch walk`: feeds the cameras' frames to Walk, and prints its passages. */
+#include "feed.h"
+
 #include <curl/curl.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -11,7 +13,6 @@
 
 #include "base/backoff.h"
 #include "base/clock.h"
-#include "camera.h"
 #include "net/wire/wire.h"
 
 /* The service drops frames beyond 4 MB that are unanswered. The rest is for the other fields. */
@@ -27,13 +28,15 @@ static const struct method walk_method = {"/biomatch.v1.LaneService/Walk",
 struct flight {
 	uint64_t number; /* of that frame in the stream; 0 for none */
 	size_t len;
+	int64_t captured_ns;
 	uint64_t used, refused;
 	char reported[64]; /* the reason of the last refusal in the log */
 };
 
 struct feed {
 	struct cli *cli;
-	struct camera cameras[CAMERAS_MAX];
+	const struct feed_listener *listener;
+	struct camera *cameras;
 	struct flight flights[CAMERAS_MAX];
 	size_t n, turn;
 	int ready_fd;
@@ -105,6 +108,7 @@ static const ProtobufCMessage *feed_next_request(struct feed *f)
 			break;
 		flight->number = ++f->sent;
 		flight->len = f->frame.len;
+		flight->captured_ns = f->frame.captured_ns;
 		f->turn++;
 		feed_make_request(f, c);
 		return &f->request.base;
@@ -172,6 +176,8 @@ static int feed_take_frame(struct feed *f, const Biomatch__V1__WalkFrame *frame)
 		if (f->flights[i].number != frame->number)
 			continue;
 		f->flights[i].number = 0;
+		if (f->listener)
+			f->listener->on_frame(f->listener->ctx, frame, f->flights[i].captured_ns);
 		if (f->cli->options.sightings && feed_print(f, &frame->base, f->cameras[i].name))
 			return EXIT_LOCAL;
 		if (frame->error)
@@ -194,7 +200,7 @@ static void feed_note_undecided(struct feed *f, const Biomatch__V1__WalkError *e
 
 static void feed_note_first_answer(struct feed *f)
 {
-	if (f->failures)
+	if (f->failures || f->listener)
 		fputs("biomatch: connected to the service\n", stderr);
 	f->answered = true;
 	f->streams++;
@@ -215,6 +221,10 @@ static int feed_take(void *feed, const ProtobufCMessage *message)
 		return EXIT_DONE;
 	if (news->passage->error)
 		feed_note_undecided(f, news->passage->error);
+	if (f->listener)
+		f->listener->on_passage(f->listener->ctx, news->passage);
+	if (f->listener && !f->cli->options.json)
+		return EXIT_DONE;
 	return feed_print(f, &news->passage->base, news->passage->camera);
 }
 
@@ -300,12 +310,14 @@ static int feed_run_streams(struct feed *f)
 			return result;
 		if (!feed_may_reconnect(f, &status))
 			break;
+		if (f->listener)
+			f->listener->on_break(f->listener->ctx);
 		feed_pause(f, &status);
 	}
 	return stop_signal ? EXIT_DONE : feed_fail_stream(f, &status);
 }
 
-static int feed_start(struct feed *f)
+static int feed_start(struct feed *f, size_t n)
 {
 	/* The first signal lets the service answer the open passages. The second one kills. */
 	const struct sigaction action = {.sa_handler = feed_on_signal,
@@ -317,7 +329,7 @@ static int feed_start(struct feed *f)
 	if (stop_fd < 0 || f->ready_fd < 0 || !f->frame.data || sigaction(SIGINT, &action, NULL) ||
 	    sigaction(SIGTERM, &action, NULL))
 		return cli_fail_file(f->cli, "start the lane", BM_EIO);
-	for (; f->n < f->cli->options.n_args; f->n++) {
+	for (; f->n < n; f->n++) {
 		if (camera_start(&f->cameras[f->n], f->ready_fd, stop_fd))
 			return cli_fail_file(f->cli, "start a camera", BM_ENOMEM);
 	}
@@ -342,16 +354,15 @@ static int feed_stop_camera(struct feed *f, size_t i)
 	return flight->refused && !flight->used ? EXIT_SERVICE : EXIT_DONE;
 }
 
-int run_walk(struct cli *cli)
+int feed_run(struct cli *cli, struct camera *cameras, size_t n,
+	     const struct feed_listener *listener)
 {
-	struct feed f = {.cli = cli};
-	int result = cameras_parse(&cli->options, f.cameras);
+	struct feed f = {.cli = cli, .cameras = cameras, .listener = listener};
+	int result;
 
-	if (result)
-		return result;
 	if (curl_global_init(CURL_GLOBAL_DEFAULT))
 		return cli_fail_file(cli, "set up libcurl", BM_ENOMEM);
-	result = feed_start(&f) ?: feed_run_streams(&f);
+	result = feed_start(&f, n) ?: feed_run_streams(&f);
 	for (size_t i = 0; i < f.n; i++) {
 		const int stopped = feed_stop_camera(&f, i);
 
@@ -364,4 +375,12 @@ int run_walk(struct cli *cli)
 	if (stop_signal)
 		return stop_signal == SIGINT ? EXIT_INTERRUPTED : result;
 	return !result && f.undecided ? EXIT_SERVICE : result;
+}
+
+int run_walk(struct cli *cli)
+{
+	struct camera cameras[CAMERAS_MAX] = {0};
+
+	return cameras_parse(&cli->options, cameras)
+		       ?: feed_run(cli, cameras, cli->options.n_args, NULL);
 }

@@ -13,6 +13,8 @@ struct transfer {
 	unsigned failures;  /* since the last frame */
 	unsigned refusals;  /* those of them that refused the password */
 	char reported[256]; /* the last failure in the log, until frames come again */
+	bool has_frame;     /* this connection */
+	bool has_stalled;
 };
 
 /* A page, a snapshot or a recording would be played again with every connection. */
@@ -36,8 +38,12 @@ static size_t camera_http_on_body(char *data, size_t size, size_t n, void *trans
 	struct transfer *t = transfer;
 	struct camera *c = t->camera;
 	const uint64_t before = c->frames + c->too_large;
+	const int64_t now_ns = clock_monotonic_ns();
 
-	if (camera_http_is_document(t) ||
+	/* MJPEG has no timestamps. The frames behind a pause may be as old as that pause. */
+	t->has_stalled = c->doorway && t->has_frame &&
+			 now_ns - t->frame_ns > c->options->max_age_ms * CLOCK_NS_PER_MS;
+	if (t->has_stalled || camera_http_is_document(t) ||
 	    !camera_feed(c, (struct bytes){(const uint8_t *)data, size * n}))
 		return 0;
 	if (c->frames + c->too_large > before) {
@@ -45,7 +51,8 @@ static size_t camera_http_on_body(char *data, size_t size, size_t n, void *trans
 			camera_warn(c, "connected");
 		*t->reported = '\0';
 		t->failures = t->refusals = 0;
-		t->frame_ns = clock_monotonic_ns();
+		t->has_frame = true;
+		t->frame_ns = now_ns;
 	}
 	return size * n;
 }
@@ -89,19 +96,6 @@ static bool camera_http_refuses_login(long status)
 	return status == 401 || status == 403;
 }
 
-/*
- * Cameras lock an account after about five failed logins, often for half an hour. A camera that
- * restarts may refuse a good password, so the first refusal gets the usual short pause.
- */
-static unsigned camera_http_count_refusal(struct transfer *t)
-{
-	static const unsigned minutes[] = {0, 3, 15, 30};
-	const unsigned pause = minutes[t->refusals];
-
-	t->refusals += t->refusals + 1 < sizeof(minutes) / sizeof(minutes[0]);
-	return pause;
-}
-
 /* Returns the next step if the command line is the likely cause, otherwise NULL. */
 static const char *camera_http_advice(CURLcode code, long status)
 {
@@ -133,27 +127,31 @@ static const char *camera_http_cause(CURLcode code)
 }
 
 /*
- * A camera that has worked is never given up: it may answer anything while it restarts. Returns
- * when to connect again.
+ * A camera that has worked is never given up: it may answer anything while it restarts. Nor is a
+ * door's camera, which starts with the door after a power cut. Returns when to connect again.
  */
 static int64_t camera_http_report(struct transfer *t, CURLcode code)
 {
 	/* After a lost connection, the status may still be that of the request for a password. */
 	const long status = code == CURLE_HTTP_RETURNED_ERROR ? outbound_status(t->curl) : 0;
-	const char *advice = camera_http_advice(code, status);
+	const char *advice = t->has_stalled ? NULL : camera_http_advice(code, status);
 	const unsigned minutes =
-		camera_http_refuses_login(status) ? camera_http_count_refusal(t) : 0;
+		camera_http_refuses_login(status) ? camera_count_refusal(&t->refusals) : 0;
 	char cause[sizeof(t->reported)] = "";
 
 	if (status)
 		snprintf(cause, sizeof(cause), "HTTP status %ld", status);
+	else if (t->has_stalled)
+		snprintf(cause, sizeof(cause), "the frames paused for longer than --max-age");
 	else
 		snprintf(cause, sizeof(cause), "%s", camera_http_cause(code));
-	if (advice && !t->camera->frames)
+	if (advice && !t->camera->frames && !t->camera->doorway)
 		camera_fail(t->camera, EXIT_CONNECTION, "%s; %s", cause, advice);
 	else if (minutes)
 		camera_warn(t->camera, "%s; %s. The next login is in %u minutes", cause, advice,
 			    minutes);
+	else if (advice && !t->camera->frames && strcmp(cause, t->reported))
+		camera_warn(t->camera, "%s; %s; connecting again", cause, advice);
 	else if (strcmp(cause, t->reported))
 		camera_warn(t->camera, "%s; connecting again", cause);
 	memcpy(t->reported, cause, sizeof(cause));
@@ -171,6 +169,7 @@ void camera_read_http(struct camera *c)
 		CURLcode code;
 
 		t.frame_ns = clock_monotonic_ns();
+		t.has_frame = t.has_stalled = false;
 		code = curl_easy_perform(t.curl);
 		if (c->result || !camera_wait(c, -1, 0) || !camera_end_input(c, true))
 			break;
