@@ -69,6 +69,8 @@ NEEDS = {
     "release": (is_release, "use the build without sanitizers"),
     "root": (lambda _: os.geteuid() == 0, "run it with sudo"),
     "rsyslog": (programs("rsyslogd"), SETUP),
+    "rtsp": (files("/usr/lib/python3/dist-packages/gi", "/usr/lib/*/girepository-1.0/GstRtspServer-1.0.typelib",
+                   "/usr/lib/*/gstreamer-1.0/libgstrtp.so", "/usr/bin/ffmpeg", "/usr/bin/curl"), SETUP),
     "sface": (files("build/test-packs/sface-1.0.0/manifest.yaml"), "run: scripts/setup sface"),
     "shells": (programs("fish", "zsh"), SETUP),
     "softhsm": (programs("softhsm2-util", "p11-kit"), SETUP),

@@ -170,6 +170,7 @@ void camera_read_http(struct camera *c)
 
 		t.frame_ns = clock_monotonic_ns();
 		t.has_frame = t.has_stalled = false;
+		c->look_ns = 0;
 		code = curl_easy_perform(t.curl);
 		if (c->result || !camera_wait(c, -1, 0) || !camera_end_input(c, true))
 			break;

@@ -1,0 +1,48 @@
+"""The devices around a door, on loopback: cameras and a relay. Each ends with its test."""
+import contextlib
+import http.server
+import os
+import subprocess
+import sys
+import threading
+import unittest
+import urllib.parse
+from collections.abc import Callable, Iterable
+from typing import Any
+
+PASSWORD = "open@sesame"
+LOGIN = "door:" + urllib.parse.quote(PASSWORD)
+
+
+def spawn(case: unittest.TestCase, *command: str, **options: Any) -> "subprocess.Popen[bytes]":
+    process = case.enterContext(subprocess.Popen(command, **options))
+    case.addCleanup(process.kill)
+    return process
+
+
+def film(path: str, frames: Iterable[bytes], quality: str = "-crf 12") -> str:
+    """Encodes JPEG frames as a camera does."""
+    options = "-loglevel error -r 10 -f mjpeg -i - -pix_fmt yuv420p -c:v libx264 -threads 1 -preset ultrafast -aud 1 -f h264 -y "
+    subprocess.run(["ffmpeg", *(options + quality).split(), path], input=b"".join(frames), check=True)
+    return path
+
+
+def rtsp_camera(case: unittest.TestCase, port: int, path: str, password: str = PASSWORD) -> "subprocess.Popen[bytes]":
+    server = spawn(case, sys.executable, "-B", os.path.join(os.path.dirname(__file__), "rtsp_server.py"), str(port), password, path,
+                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    assert server.stdout and server.stdout.readline() == b"ready\n"
+    return server
+
+
+def http_device(case: unittest.TestCase, answer: Callable[[str], Iterable[bytes]]) -> str:
+    """Answers each request with the parts that `answer` returns for its path. Returns HOST:PORT."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            with contextlib.suppress(OSError):
+                self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
+                for part in answer(self.path):
+                    self.wfile.write(part)
+    server = case.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+    threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+    case.addCleanup(server.shutdown)
+    return "127.0.0.1:%d" % server.server_port
