@@ -629,7 +629,7 @@ commands:
       - door /dev/video0 ./unlock --area=0,0,640,480,90
     manual: >-
       Runs COMMAND with `/bin/sh` once for each passage that may go on, when its face is the nearest one in a fresh
-      frame. The purpose needs the operation `walk`. CAMERA is an RTSP address or a device, which ffmpeg 5 or later
+      frame. The purpose needs the operation `walk`. CAMERA is an RTSP address or a device, which ffmpeg 5.1 or later
       reads, or MJPEG over HTTP or HTTPS. The certificate of an `rtsps` camera is not checked. Without arguments, the
       variables `BIOMATCH_CAMERA` and `BIOMATCH_OPEN` are used. Prefer them for passwords, because other users can see
       arguments for a moment. The unit `biomatch-door@NAME` reads them from `/etc/biomatch/doors/NAME.conf`.

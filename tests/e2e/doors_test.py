@@ -4,15 +4,19 @@
 import json
 import os
 import re
+import shlex
 import shutil
+import subprocess
 import tempfile
 import unittest
 import urllib.request
 
 import numpy
 
+from doorstep import LOGIN, film, http_device, rtsp_camera, spawn
 from drawn import DIM, Seal
-from harness import BUILD, PACK, ROOT, WAIT, Folder, own_port, run
+from facefirst import opened, saved
+from harness import BUILD, PACK, ROOT, WAIT, Folder, needs, own_port, run, wait_for
 from messages import enrolment
 from served import ENROLMENT, PEOPLE, Client, read
 from shipped import CONFIGURATION, DAEMON, SYSTEMCTL, pages
@@ -68,7 +72,7 @@ class Doors(Folder, unittest.TestCase):
 
     def test_page(self) -> None:
         text = pages.read("docs/doors.md")
-        five, refused = (block[1] for block in pages.blocks(text))
+        five, refused, _ = (block[1] for block in pages.blocks(text))
         _, certified, _, _, found = self.shell(*five.splitlines())
         self.assertIn("5 issued", certified)
         self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
@@ -87,6 +91,45 @@ class Doors(Folder, unittest.TestCase):
         self.assertRegex(self.shell(*refused.splitlines())[-1], "(?i)same")
         self.shell("biomatch cases review $(biomatch cases list | grep DECIDED | head -1 | cut -f1) undecided --note=mistake")
         self.shell(*sorted(re.findall(r"\| `(biomatch [^`]*)` \|", text), key=lambda command: "delete" in command))
+
+    def start_unit(self, name: str) -> "subprocess.Popen[bytes]":
+        """Does with the shipped unit what systemd does, but for the sandbox."""
+        template, instance = name.split("@")
+        unit = read("%s/systemd/%s@.service" % (ROOT, template)).decode()
+        for old, new in (("%i", instance), ("%d", self.path("credentials")), ("/etc/biomatch", self.dir), ("/usr/local/bin", BUILD)):
+            unit = unit.replace(old, new)
+        os.mkdir(self.path("credentials"))
+        for credential, source in re.findall(r"(?m)^LoadCredential=(.*):(.*)", unit):
+            shutil.copy(source, self.path("credentials/" + credential))
+        settings = dict(re.findall(r"(?m)^(\w+)=(.*)", unit))
+        variables = dict(line.split("=", 1) for line in shlex.split(read(settings["EnvironmentFile"]).decode()))
+        with open(self.path("journal"), "wb") as journal:
+            return spawn(self, *settings["ExecStart"].replace("$OPTIONS", variables["OPTIONS"]).split(), stdout=journal, stderr=journal,
+                         env={"PATH": os.environ["PATH"], "CREDENTIALS_DIRECTORY": self.path("credentials"), **variables})
+
+    @needs("rtsp")
+    def test_a_camera_opens_the_door(self) -> None:
+        text, port, switched = pages.read("docs/doors.md"), own_port(self), []
+        (init, *others, _), _, (install, enable) = (block[1].splitlines() for block in pages.blocks(text))
+        # The long times here and below are for slow machines.
+        self.shell(init, r"sed -i 's/^    pad: refer/&\n    decide_within: 10m/' policy.yaml", *others)
+        live = opened(read(self.path("live.jpg")))
+        rtsp_camera(self, port, film(self.path("film"), (saved(live.rotate(i / 2).crop((0, 0, 390, 410))) for i in range(-5, 6))))
+        conf = pages.files(text)["1.conf"] + "OPTIONS='--timeout=1h --max-age=1h --open-timeout=1h --server-name=doors.example.org'\n"
+        for old, new in (("doors.example.org:8443", "127.0.0.1:%d" % self.port), ("door:PASSWORD", LOGIN),
+                         ("camera.example", "127.0.0.1:%d" % port),
+                         ("relay.example", http_device(self, lambda path: switched.append(path) or []))):
+            self.assertIn(old, conf)
+            conf = conf.replace(old, new)
+        self.write("1.conf", conf)
+        self.shell(re.sub("/etc/biomatchd?", self.dir, install))
+        door = self.start_unit(enable.removeprefix("systemctl enable --now "))
+        wait_for(lambda: b"passage" in read(self.path("journal")) or door.poll() is not None, "an answer")
+        door.terminate()
+        status, journal = door.wait(WAIT), read(self.path("journal")).decode()
+        self.assertEqual((status, switched), (0, ["/relay/0?turn=on&timer=3"]), journal)
+        self.assertIn(text.splitlines()[-2], journal)
+        self.assertNotRegex(journal, "sesame|E1001")
 
 
 if __name__ == "__main__":

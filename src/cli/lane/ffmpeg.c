@@ -36,7 +36,9 @@
 #define FFMPEG_FIRST                                                                               \
 	"ffmpeg", "-nostdin", "-loglevel", "error", "-copyts", "-filter_threads", "1", "-threads", \
 		"1", "-probesize", "32"
-#define FFMPEG_LAST "-an", "-vsync", "passthrough", "-f", "yuv4mpegpipe", "pipe:1", NULL
+#define FFMPEG_LAST                                                                                \
+	"-an", "-fps_mode", "passthrough", "-flush_packets", "1", "-f", "yuv4mpegpipe", "pipe:1",  \
+		NULL
 
 /* The descriptors of ffmpeg. */
 enum { FFMPEG_PLAYLIST, FFMPEG_FRAMES, FFMPEG_MESSAGES, FFMPEG_STAMPS };
@@ -60,7 +62,7 @@ static const struct {
 	{"Permission denied", "access is denied; a device needs the group video"},
 	{"resource busy", "another program uses the device"},
 	{"Inappropriate ioctl", "the device is not a camera"},
-	{"unknown keyword", "ffmpeg is too old; install version 5 or later"},
+	{"Unrecognized option", "ffmpeg is too old; install version 5.1 or later"},
 };
 
 /* One run of ffmpeg. */
