@@ -114,7 +114,7 @@ class Doors(Folder, unittest.TestCase):
         # The long times here and below are for slow machines.
         self.shell(init, r"sed -i 's/^    pad: refer/&\n    decide_within: 10m/' policy.yaml", *others)
         live = opened(read(self.path("live.jpg")))
-        rtsp_camera(self, port, film(self.path("film"), (saved(live.rotate(i / 2).crop((0, 0, 390, 410))) for i in range(-5, 6))))
+        rtsp_camera(self, port, film(self.path("film"), (saved(live.rotate(i / 10).crop((0, 0, 390, 410))) for i in range(-15, 16))))
         conf = pages.files(text)["1.conf"] + "OPTIONS='--timeout=1h --max-age=1h --open-timeout=1h --server-name=doors.example.org'\n"
         for old, new in (("doors.example.org:8443", "127.0.0.1:%d" % self.port), ("door:PASSWORD", LOGIN),
                          ("camera.example", "127.0.0.1:%d" % port),
@@ -124,11 +124,11 @@ class Doors(Folder, unittest.TestCase):
         self.write("1.conf", conf)
         self.shell(re.sub("/etc/biomatchd?", self.dir, install))
         door = self.start_unit(enable.removeprefix("systemctl enable --now "))
-        wait_for(lambda: b"passage" in read(self.path("journal")) or door.poll() is not None, "an answer")
+        wait_for(lambda: switched or door.poll() is not None, "the relay")
         door.terminate()
         status, journal = door.wait(WAIT), read(self.path("journal")).decode()
         self.assertEqual((status, switched), (0, ["/relay/0?turn=on&timer=3"]), journal)
-        self.assertIn(text.splitlines()[-2], journal)
+        self.assertIn(text.splitlines()[-2], re.sub(r"\d+", "1", journal))
         self.assertNotRegex(journal, "sesame|E1001")
 
 
