@@ -48,6 +48,8 @@ purposes:
     poor_pictures: compare
     faces_differ: refer
     cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
+    # A repeated import does not bring back a colleague who was deleted.
+    import_erased: leave_out
 
   # The administrator decides what a door or an enrolment has referred.
   - name: casework

@@ -63,7 +63,9 @@ class Writes(Served):
         self.assertRegex(self.decide(case, "same"), "ENROL DROPPED\nbarred until")
         self.assertIn("ENROL DROPPED", self.cli(0, "cases", "wait", case))
         self.cli(1, "cases", "wait", case, "--stored")
-        self.assertIn("\tDUPLICATE\t" + case, self.desk("referrals", "people", "alias"))
+        released = r"^people\talias\t\S+\tDUPLICATE\t" + case
+        self.assertRegex(self.desk("referrals", "people", "alias"), released + "\n$")
+        self.assertRegex(self.desk("referrals", "people", "alias", "--wide"), released + "\tENROLMENT\tbiomatch://example/hall/lane/1\n$")
         # One command uses one of the two attempts, however often it runs.
         misuse = "enrol", "people", "ada", BEA, "--document=" + HER_DOCUMENT
         self.assertRegex(self.cli(3, *misuse), "comparison +NO_MATCH")

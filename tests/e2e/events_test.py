@@ -10,6 +10,7 @@ import uuid
 import grpc
 
 from casework import DENIED, DIFFERENT, FAY, NOBODY, SAME, UNKNOWN, Officer, opening
+from guarded import send
 from harness import BUILD, WAIT, own_port, run, wait_for
 from messages import admin, audit, common, enrolment, matching, officers
 from replicas import FOLLOW_POLICY, Pair
@@ -189,6 +190,9 @@ class PairTest(Pair):
         self.delete(self.a, "first", "gone")
         self.in_step()
         self.assertEqual(story(self.b.office, "first"), ["GAP_OTHER_NODES", "GAP_ERASED", "GAP_RESTORED"])
+        for site, erased, is_restored in (self.a, 1, False), (self.b, 0, True):
+            found = send(site.lane, "FindErasures", purpose="gate", gallery="people", rows=[{"subject_id": "first"}])
+            self.assertEqual((len(found.erased), found.other_nodes, found.entries_lost), (erased, True, is_restored))
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ import csv
 import hashlib
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -12,14 +13,21 @@ import time
 import unittest
 from typing import Any
 
+import grpc
 from PIL import Image
 
-from harness import BUILD, ROOT, WAIT, run
+from guarded import send
+from harness import BUILD, ROOT, WAIT, needs, run, wait_for
 from messages import common, enrolment
 from served import ENROLMENT, PEOPLE, POLICY, Served, read
 
 ADA = PEOPLE + "/ada/01.jpg"
+FORMER = ROOT + "/build/former/7c83d6b/build/release"
 BLIND = "  - {name: blind, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], priority: bulk%s}\n"
+OTHERS = """  - {name: careful, legal_basis: test, classes: [lane], operations: [enrol, read, update, delete], galleries: [people, others],
+     import_erased: leave_out}
+  - {name: reader, legal_basis: test, classes: [lane], operations: [read], galleries: [people]}
+"""
 
 
 def day(text: str) -> int:
@@ -27,7 +35,8 @@ def day(text: str) -> int:
 
 
 class ImportTest(Served):
-    policy = POLICY + BLIND % ""
+    policy = POLICY + BLIND % "" + OTHERS
+    workers = 1
 
     def setUp(self) -> None:
         super().setUp()
@@ -167,6 +176,94 @@ class ImportTest(Served):
         self.lane.enrol("old", probe, encounter_id=name)
         self.write("photos.enrol.jsonl", json.dumps({"file": "old/1", "request_id": name, "outcome": "CREATED"}))
         self.assertEqual(self.counts("--site=s", purpose="blind"), (0, 0, 1))
+
+    def left_out(self, *options: str) -> dict[str, str]:
+        """Returns why a dry run under `leave_out` omits each file."""
+        said = self.enrol("--dry-run", *options, purpose="careful", status=3)
+        return dict(re.findall(r"^(.*): (.*) at 2\S+, and is left out$", said, re.M))
+
+    def change(self, rpc: str, subject: str, **fields: Any) -> Any:
+        return send(self.lane, rpc, purpose="careful", gallery="people", subject_id=subject, **fields)
+
+    def test_a_deleted_colleague(self) -> None:
+        self.put("A/1", "A/2", "B/1")
+        self.write("people.csv", "file,subject\nA/1,A\nA/2,A\nB/1,B\n")
+        self.assertNotRegex(self.enrol(), "erased|not checked")
+        self.change("DeleteSubject", "A")
+        # Without the option, the outcomes and the exit status are those of a first import.
+        self.assertRegex(self.enrol("--dry-run"), r"A/1: A was deleted at \S+, and would be enrolled again")
+        self.assertRegex(self.enrol("--list=people.csv"), r"(?s)row 3, A/2: A was deleted at \S+, and is enrolled again.*brought back +2")
+        self.assertEqual([(row["outcome"], row["reason"]) for row in self.report()], [("CREATED", "ERASED_BEFORE")] * 2 + [("EXISTS", "")])
+
+        self.change("DeleteSubject", "A")
+        for source in [], ["--list=people.csv"], ["--list=people.report.csv"]:
+            summary = json.loads(self.enrol("--json", *source, purpose="careful", status=3))
+            self.assertEqual((summary["created"], summary["erased"], summary["left"]), (0, 2, 0))
+        self.assertEqual([row["outcome"] for row in self.report()], ["ERASED", "ERASED", "EXISTS"])
+        self.refused(grpc.StatusCode.NOT_FOUND, "NO_REFERENCE", None, self.stored, "A")
+        summary = json.loads(self.enrol("--json", "--enrol-erased", purpose="careful"))
+        self.assertEqual((summary["created"], summary["brought_back"], summary["warnings"]), (2, 2, 0))
+        self.assertEqual(self.counts(purpose="careful"), (0, 3, 0))
+        self.change("DeleteSubject", "A")
+        self.cli("enrol", "people", "A", "photos/A/1", purpose="careful")
+        self.assertNotIn("deleted", self.enrol(purpose="careful"))
+
+        deleted = self.change("DeleteSubject", "B").receipt.sequence
+        asked: dict[str, Any] = {"gallery": "people", "rows": [{"subject_id": name} for name in ("A", "B", "never")]}
+        for resume_at, rows in (0, [1]), (deleted, [1]), (deleted - 1, []):
+            self.assertEqual([one.row for one in send(self.lane, "FindErasures", purpose="gate", resume_at=resume_at, **asked).erased], rows)
+        for purpose in "blind", "reader":
+            self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "purpose", send, self.lane, "FindErasures", purpose=purpose, **asked)
+            self.assertRegex(self.enrol("--dry-run", purpose=purpose), "not checked +who was erased before: the purpose may not")
+        self.assertFalse(send(self.office, "QueryAudit", purpose="office", gallery="people", subject_id="B", operations=["FindErasures"]).entries)
+
+        self.daemon.stop()
+        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
+        self.daemon = self.start()
+        self.assertEqual(self.ask(self.daemon, "key", "rotate", "people"), 0)
+        wait_for(lambda: self.daemon.events("gallery_reencoded"), "the end of the rotation")
+        self.assertEqual(self.left_out(), {"B/1": "B was deleted"})
+        head = json.loads(self.ask_for(self.daemon, "audit", "export", self.path("export"), "--json").stdout)["head"]
+        self.assertEqual(self.ask(self.daemon, "audit", "prune", head), 0)
+        self.assertRegex(self.enrol(purpose="careful"), "(?s)created +1.*not checked +erasures whose audit entries were pruned")
+
+    def test_other_ways_to_leave(self) -> None:
+        self.assertEqual(self.ask(self.daemon, "gallery", "create", "others"), 0)
+        names = "MERGED", "MOVED", "PLACED", "EMPTIED", "STAYS", "VISITOR", "HEIR", "k-1"
+        self.put(*(name + "/1" for name in names))
+        self.enrol()
+        first = {name: self.stored(name).encounter_id for name in names}
+        self.assertEqual(self.ask(self.daemon, "gallery", "ids", "people", "--case=upper", "--ignore=-"), 0)
+        self.put("STAYS/2", "n-2/1")
+        self.enrol()
+        self.change("MergeSubjects", "MERGED", target_subject_id="HEIR")
+        self.change("MoveEncounter", "MOVED", encounter_id=first["MOVED"], target_subject_id="HEIR")
+        self.change("UpdateEncounterGalleries", "PLACED", encounter_id=first["PLACED"], galleries=["others"])
+        for name in "EMPTIED", "STAYS":
+            self.change("DeleteEncounter", name, encounter_id=first[name])
+        for name in "K1", "N2":
+            self.change("DeleteSubject", name)
+        # The service refuses an expiry that has passed while the command started.
+        expire = self.command("encounter", "update", "people", "VISITOR", first["VISITOR"], "--expires=+2s", purpose="careful")
+        wait_for(lambda: run(*expire).returncode == 0, "the new expiry")
+        wait_for(lambda: self.daemon.events("retention"), "the expiry")
+        self.put("K1/2", "STAYS/3", "VISITOR/2", "HEIR/2")
+        self.assertEqual(self.left_out(), {
+            **{name + "/1": name + " was merged or moved away" for name in ("MERGED", "MOVED", "PLACED")},
+            "EMPTIED/1": "EMPTIED was deleted", "STAYS/1": "this picture of STAYS was deleted", "VISITOR/1": "this picture of VISITOR expired",
+            "k-1/1": "k-1 was deleted", "K1/2": "K1 was deleted", "n-2/1": "n-2 was deleted"})
+        self.assertNotIn("erased", self.cli("enrol", "others", "photos", "--dry-run", purpose="careful"))
+
+    @needs("former")
+    def test_a_service_that_finds_no_erasures(self) -> None:
+        self.daemon.stop()
+        self.empty_store()
+        self.write("policy.yaml", POLICY)
+        self.write("biomatchd.yaml", self.configuration().replace(BUILD + "/biomatch-face", FORMER + "/biomatch-face"))
+        self.daemon = self.start(build=FORMER)
+        self.assertEqual(self.ask(self.daemon, "gallery", "create", "people", "--purpose=office"), 0)
+        self.put("A/1")
+        self.assertRegex(self.enrol(), "(?s)created +1.*not checked +who was erased before: the service is older")
 
     def test_obstacles_that_are_gone(self) -> None:
         os.makedirs(self.path("photos/A"))

@@ -312,7 +312,8 @@ galleries:
         Officer(self.office, "Chan", 1).settle(case, finding)
 
     def arrive(self, subject):
-        return self.change("Enrol", subject, purpose="arrival", reference=picture(self.ada[0]), document={"picture": picture(self.ada[1])}).case_id
+        return self.change("Enrol", subject, purpose="arrival", reference=picture(retaken(self.ada[0])),
+                           document={"picture": picture(self.ada[1])}).case_id
 
     def cross(self, subject, face):
         return self.lane.verify(subject, picture(FACES[face]), purpose="watched").case_id

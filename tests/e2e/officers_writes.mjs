@@ -150,6 +150,15 @@ async function wrongPicture() {
   await decide('w', 'the picture on file is wrong. The picture is enrolled.');
 }
 
+// The case of the holder's enrolment offers FILE_WRONG, too.
+async function holderAtCounter() {
+  await want('allow', await want('cross', 'typo', 'lena'), 'CASE_FINDING_DIFFERENT');
+  await openCase(await want('arrive', 'typo'), 'ends the referral for the holder', 4);
+  await says(ho, 'earlier', 'check the document');
+  await fits(ho, 'holder-at-counter');
+  await decide('s', 'same person');
+}
+
 async function otherGallery() {
   await openCase(await want('enrol', 'fay', 'lena', 'others'), '“Same person” enrols the picture for fay in others.');
   assert.deepEqual(await widths(), [LENA, FAY]);
@@ -163,4 +172,5 @@ async function otherGallery() {
   await decide('s', '相片已登記。');
 }
 
-await play(suspicion, copyOfDuplicate, furtherFaces, mergeOfSuspect, moveToSecondId, newDocument, swappedPassport, wrongPicture, otherGallery);
+await play(suspicion, copyOfDuplicate, furtherFaces, mergeOfSuspect, moveToSecondId, newDocument, swappedPassport, wrongPicture, holderAtCounter,
+  otherGallery);

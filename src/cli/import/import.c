@@ -1,11 +1,12 @@
 /*
  * enrol of a folder, with or without a list. Items pass in batches, so memory does not grow with
- * their number: source -> lookup -> upload -> report and summary. Only the service knows what is
- * stored. So every run asks it, and a run that was interrupted needs no state to continue.
+ * their number: source -> lookup -> erased -> upload -> report and summary. Only the service knows
+ * what is stored. So every run asks it, and an interrupted run needs no state to continue.
  */
 #include <stdlib.h>
 #include <time.h>
 
+#include "erased.h"
 #include "lookup.h"
 #include "report.h"
 #include "source.h"
@@ -22,6 +23,7 @@ struct import {
 	struct folder_worker *worker;
 	struct source source;
 	struct lookup lookup;
+	struct erased erased;
 	struct report report;
 	struct summary summary;
 	struct arena texts; /* of the items */
@@ -45,10 +47,11 @@ static void import_report(struct import *import, bool all)
 
 	pthread_mutex_lock(&import->folder.lock);
 	for (; import->reported < import->n; import->reported++) {
-		const struct item *item = &import->items[import->reported];
+		struct item *item = &import->items[import->reported];
 
 		if (!all && item->outcome == OUTCOME_NOT_DONE)
 			break;
+		erased_explain(item);
 		import_count(import, item);
 		if (!error)
 			error = report_add(&import->report, item);
@@ -127,6 +130,9 @@ static void import_run_batch(struct import *import)
 
 	lookup_items(&import->lookup, import->items, import->n);
 	import_refuse_expired(import);
+	if (atomic_load(&import->lookup.denied))
+		import->erased.unchecked = "the purpose may not read this gallery";
+	erased_check(&import->erased, import->worker, import->items, import->n);
 	/* Without the right to read, the service recognises a file only by its encounter's name. */
 	job.former_names = import->report.is_former && atomic_load(&import->lookup.denied);
 	if (import->folder.cli->options.dry_run)
@@ -218,6 +224,7 @@ static void import_print(struct import *import)
 	if (atomic_load(&import->lookup.denied) && import->folder.cli->options.dry_run)
 		print_fact("not checked",
 			   "what is stored already: the purpose may not read this gallery");
+	erased_print_gaps(&import->erased);
 }
 
 static int import_run(struct import *import)

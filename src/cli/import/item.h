@@ -8,6 +8,8 @@
 #define ITEM_ZONE_S ROSTER_ZONE_S
 /* The reason for refusing a picture that may no longer be kept. */
 #define ITEM_EXPIRED "EXPIRED"
+/* The reason of an item that was erased earlier, unless it has another. It is no warning. */
+#define ITEM_ERASED "ERASED_BEFORE"
 
 enum outcome {
 	OUTCOME_NOT_DONE,
@@ -20,11 +22,18 @@ enum outcome {
 	OUTCOME_REFUSED,  /* the file or the row has to be corrected */
 	OUTCOME_ERROR,    /* another run may succeed */
 	OUTCOME_LEFT_OUT, /* it has no subject */
+	OUTCOME_ERASED,   /* it was erased earlier, and the policy leaves it out */
 	OUTCOMES
 };
 
 /* The source of the time of capture. */
 enum dated { DATED_NOT_YET, DATED_LIST, DATED_OPTION, DATED_EXIF, DATED_TODAY, DATED_SOURCES };
+
+struct item_erasure {
+	Biomatch__V1__ErasureCause cause; /* 0 if none is known */
+	bool subject_stays;
+	int64_t at_s;
+};
 
 struct item {
 	size_t row; /* of the list; 0 for none */
@@ -41,8 +50,9 @@ struct item {
 	bool waits; /* for the answer about a newer picture of its subject */
 	bool sent;
 	unsigned superseded;
+	struct item_erasure erasure;
 	/* Why it was not stored; with CREATED, EXISTS and READY, a warning. "" for none. */
-	char reason[48], message[256];
+	char reason[48], message[512];
 	char encounter[REQUEST_ID_LEN + 1], request_id[REQUEST_ID_LEN + 1];
 };
 

@@ -5,17 +5,24 @@
 /* Items that get a line on the screen, where a report has all. */
 #define SUMMARY_MAX_NAMED 20
 
-static bool summary_names_all(const struct summary *summary)
+/* Erased items have a limit of their own, so that other lines cannot hide them. */
+static bool summary_has_room(const struct summary *summary, const struct item *item)
 {
 	const struct options *o = &summary->folder->cli->options;
 
-	return summary->named <= SUMMARY_MAX_NAMED || (o->dry_run && !o->report);
+	return (item->erasure.cause ? summary->erased : summary->named) <= SUMMARY_MAX_NAMED ||
+	       (o->dry_run && !o->report);
 }
 
-static void summary_print_item(const struct summary *summary, const struct item *item)
+static void summary_print_item(struct summary *summary, const struct item *item)
 {
 	char file[512];
 
+	if (!summary_has_room(summary, item)) {
+		summary->unprinted++;
+		return;
+	}
+	summary->printed++;
 	text_clean(item->file, file, sizeof(file));
 	folder_clear_progress(summary->folder);
 	if (item->row)
@@ -36,19 +43,23 @@ void summary_add(struct summary *summary, const struct item *item)
 	summary->expired += !strcmp(item->reason, ITEM_EXPIRED);
 	if (!*item->message || item->outcome == OUTCOME_NOT_DONE)
 		return;
-	summary->warnings += is_good;
-	summary->named++;
-	folder_tally_add(&summary->tally, is_good ? "warning" : outcome_name(item->outcome),
-			 item->reason);
-	if (!summary->folder->cli->options.json && summary_names_all(summary))
+	summary->erased += item->erasure.cause != 0;
+	summary->returned += item->erasure.cause && is_new;
+	if (strcmp(item->reason, ITEM_ERASED) != 0) {
+		summary->warnings += is_good;
+		summary->named++;
+		folder_tally_add(&summary->tally, is_good ? "warning" : outcome_name(item->outcome),
+				 item->reason);
+	}
+	if (!summary->folder->cli->options.json)
 		summary_print_item(summary, item);
 }
 
 void summary_end_items(const struct summary *summary)
 {
-	if (!summary_names_all(summary))
-		printf("and %zu more in the report\n", summary->named - SUMMARY_MAX_NAMED);
-	if (summary->named)
+	if (summary->unprinted)
+		printf("and %zu more in the report\n", summary->unprinted);
+	if (summary->printed)
 		putchar('\n');
 }
 
@@ -80,6 +91,8 @@ int summary_print_json(const struct summary *summary, const char *report)
 		{"warnings", summary->warnings},
 		{"undated", summary->dated[DATED_TODAY]},
 		{"superseded", summary->superseded},
+		{"erased", counts[OUTCOME_ERASED]},
+		{"brought_back", summary->returned},
 	};
 	json_t *root = json_pack("{s:o, s:f, s:o}", "reasons", folder_tally_json(&summary->tally),
 				 "seconds", summary_seconds(summary), "report", text_json(report));
@@ -130,6 +143,25 @@ static void summary_print_new(const struct summary *summary)
 			   summary->superseded);
 }
 
+static void summary_print_erased(const struct summary *summary)
+{
+	if (summary->counts[OUTCOME_ERASED])
+		print_fact("erased",
+			   "%zu are left out: remove their files, or enrol them again with "
+			   "--enrol-erased",
+			   summary->counts[OUTCOME_ERASED]);
+	if (summary->returned && summary->folder->cli->options.dry_run)
+		print_fact("erased",
+			   "%zu of those to be sent were erased before; remove them unless they "
+			   "should return",
+			   summary->returned);
+	else if (summary->returned)
+		print_fact("brought back",
+			   "%zu of the created were erased before; delete them unless they should "
+			   "return",
+			   summary->returned);
+}
+
 void summary_print(const struct summary *summary, const char *report)
 {
 	const struct folder *folder = summary->folder;
@@ -138,6 +170,7 @@ void summary_print(const struct summary *summary, const char *report)
 	print_fact(o->list ? "rows" : "files", "%zu in %.1f s", folder->n,
 		   summary_seconds(summary));
 	summary_print_new(summary);
+	summary_print_erased(summary);
 	if (!o->dry_run) {
 		summary_print_outcome(summary, "duplicate", OUTCOME_DUPLICATE,
 				      "another subject has the face; a person decides");
@@ -175,5 +208,5 @@ int summary_exit(const struct summary *summary)
 		return EXIT_INTERRUPTED;
 	if (counts[OUTCOME_ERROR] || counts[OUTCOME_REFUSED] || counts[OUTCOME_NOT_DONE])
 		return EXIT_SERVICE;
-	return summary->named ? EXIT_REFER : EXIT_DONE;
+	return summary->named || counts[OUTCOME_ERASED] ? EXIT_REFER : EXIT_DONE;
 }

@@ -7,8 +7,10 @@
 struct summary {
 	const struct folder *folder;
 	size_t counts[OUTCOMES], dated[DATED_SOURCES];
-	size_t skipped; /* those that exist and were not sent */
-	size_t named;   /* items with a reason */
+	size_t skipped;            /* those that exist and were not sent */
+	size_t named;              /* items with a reason, other than ITEM_ERASED */
+	size_t erased, returned;   /* items that were erased earlier; those of them that are new */
+	size_t printed, unprinted; /* lines about items */
 	size_t warnings, superseded, expired;
 	struct folder_tally tally;
 };

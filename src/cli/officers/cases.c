@@ -694,9 +694,11 @@ static int cases_print_referral(const struct cli *cli,
 	if (cli->options.json)
 		return cases_print_json(cli, &referral->base);
 	time_format(referral->until, until);
-	printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", referral->gallery,
-	       text_id(referral->subject_id, subject), until, cases_referral_cause(referral),
-	       referral->case_id, cases_referral_scope(referral), referral->endpoint);
+	printf("%s\t%s\t%s\t%s\t%s", referral->gallery, text_id(referral->subject_id, subject),
+	       until, cases_referral_cause(referral), referral->case_id);
+	if (cli->options.wide)
+		printf("\t%s\t%s", cases_referral_scope(referral), referral->endpoint);
+	putchar('\n');
 	return EXIT_DONE;
 }
 

@@ -136,14 +136,15 @@ export function writePlan(found) {
 
 /** @type {(found: Case) => string} What the officer has to check beyond the two faces; '' for nothing. */
 export function adviceText({ findings, earlierCaseIds, sameFreesHolder }) {
+  const advice = [];
+  if (earlierCaseIds.length)
+    advice.push(t(sameFreesHolder ? 'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.'
+      : 'A face was refused under this id. Check that it is not this person. “{0}” counts only once, and does not end that referral.', findingText(SAME)));
   if (findings.includes(NEW_DOCUMENT))
-    return t('The service knows no names. If the face is the same, compare both documents: name and date of birth must agree, or a change be proven.');
+    advice.push(t('The service knows no names. If the face is the same, compare both documents: name and date of birth must agree, or a change be proven.'));
   if (findings.includes(FILE_WRONG))
-    return t('If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.');
-  if (!earlierCaseIds.length)
-    return '';
-  return t(sameFreesHolder ? 'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.'
-    : 'A face was refused under this id. Check that it is not this person. “{0}” counts only once, and does not end that referral.', findingText(SAME));
+    advice.push(t('If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.'));
+  return advice.join(' ');
 }
 
 /** @type {(found: Case) => string} What became of the write; '' if there is none, or if it waits. */

@@ -1,9 +1,9 @@
 /*
  * ListHistory: the decisions, failed calls and verdicts about one person. They are read from the
- * audit log through its index, so this feature stores nothing.
+ * audit log through its index, so this feature stores nothing. FindErasures reads it for imports.
  *
  * Page: docs/audit.md
- * Tests: e2e/events_test
+ * Tests: e2e/events_test e2e/import_test
  */
 #include "base/clock.h"
 #include "event.h"
@@ -158,6 +158,8 @@ static const struct rpc list_history_rpc = {
 	.read = events_read,
 };
 
-static const struct rpc *const rpcs[] = {&list_history_rpc, NULL};
+extern const struct rpc find_erasures_rpc;
+
+static const struct rpc *const rpcs[] = {&list_history_rpc, &find_erasures_rpc, NULL};
 
 const struct feature events_feature = {.rpcs = rpcs};

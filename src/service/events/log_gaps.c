@@ -79,7 +79,21 @@ static int log_gaps_add_nodes(const struct service *service, struct db_txn *txn,
 	return error;
 }
 
-static int log_gaps_add_beginning(struct service_call *call, struct db_txn *txn, uint32_t *gaps,
+int log_gaps_add(const struct service *service, struct db_txn *txn, uint32_t *gaps)
+{
+	struct log_gaps_search restore = {0};
+	uint64_t first = 0;
+	const int error =
+		log_gaps_find(txn, AUDIT_RESTORE, 0, &restore) ?: audit_first(txn, &first);
+
+	if (restore.is_found)
+		*gaps |= TRAIL_GAP(RESTORED);
+	if (first > 1)
+		*gaps |= TRAIL_GAP(ARCHIVED);
+	return error ?: log_gaps_add_nodes(service, txn, gaps);
+}
+
+static int log_gaps_add_beginning(struct service_call *call, struct db_txn *txn,
 				  Biomatch__V1__ListHistoryResponse *out)
 {
 	struct audit_facts facts;
@@ -89,8 +103,6 @@ static int log_gaps_add_beginning(struct service_call *call, struct db_txn *txn,
 
 	if (error)
 		return error;
-	if (first > 1)
-		*gaps |= TRAIL_GAP(ARCHIVED);
 	if (!audit_get(txn, first, &packed) || audit_read_facts(packed, &facts))
 		return txn->error;
 	out->log_begins_at = time_to_wire(call, facts.time_ms);
@@ -100,16 +112,10 @@ static int log_gaps_add_beginning(struct service_call *call, struct db_txn *txn,
 int log_gaps_report(struct service_call *call, struct db_txn *txn, const struct trail *trail,
 		    Biomatch__V1__ListHistoryResponse *out)
 {
-	struct log_gaps_search restore = {0};
 	uint32_t gaps = trail->gaps;
-	int error = log_gaps_find(txn, AUDIT_RESTORE, 0, &restore);
+	const int error =
+		log_gaps_add(call->service, txn, &gaps) ?: log_gaps_add_beginning(call, txn, out);
 
-	if (restore.is_found)
-		gaps |= TRAIL_GAP(RESTORED);
-	if (!error)
-		error = log_gaps_add_nodes(call->service, txn, &gaps);
-	if (!error)
-		error = log_gaps_add_beginning(call, txn, &gaps, out);
 	out->gaps = call_alloc(call, LOG_GAPS_MAX * sizeof(*out->gaps));
 	if (!out->gaps)
 		return BM_ENOMEM;

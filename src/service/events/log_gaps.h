@@ -4,6 +4,8 @@
 
 #include "trail.h"
 
+/* Adds the log's own gaps to a set of TRAIL_GAP. */
+int log_gaps_add(const struct service *service, struct db_txn *txn, uint32_t *gaps) BM_MUST_CHECK;
 /* Adds the log's own gaps to those of the trail, and reports all in the response. */
 int log_gaps_report(struct service_call *call, struct db_txn *txn, const struct trail *trail,
 		    Biomatch__V1__ListHistoryResponse *out) BM_MUST_CHECK;

@@ -1,5 +1,6 @@
 #include "search.h"
 
+#include <stdlib.h>
 #include <strings.h>
 #include <sys/param.h>
 
@@ -13,6 +14,8 @@
 #define SEARCH_MAX_TERMS 32
 /* After this many entries in a row the search is in a part of the log that has no index yet. */
 #define SEARCH_LONG_RUN (4 * AUDIT_INDEX_STRETCH)
+/* Looking up one term takes about as long as reading this many postings in order. */
+#define SEARCH_SEEK_POSTINGS 256
 
 struct search_terms {
 	uint64_t at[SEARCH_MAX_TERMS];
@@ -24,6 +27,7 @@ struct searcher {
 	struct audit_search *search;
 	struct audit_index_shape shape;
 	struct search_terms terms[TERM_KINDS];
+	struct postings sorted;  /* the terms of filter->sorted, in their own order */
 	uint64_t oldest, newest; /* the log's range of entries */
 	uint64_t began;          /* the first value of search->next */
 	uint64_t run;            /* entries that were read since the index was last used */
@@ -66,6 +70,19 @@ static void search_make_terms(struct searcher *s, const struct audit_filter *fil
 		search_add_term(s, TERM_ENDPOINT, bytes_of_text(filter->endpoint));
 }
 
+static int search_make_sorted_terms(struct searcher *s, const struct audit_filter *filter)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < filter->n_sorted; i++) {
+		const struct bytes pseudonym = {filter->sorted[i], KEYS_PSEUDONYM_LEN};
+
+		error = postings_add(&s->sorted, stretch_term(TERM_PSEUDONYM, pseudonym));
+	}
+	postings_sort(&s->sorted);
+	return error;
+}
+
 static bool search_is_text(struct bytes value, const char *text)
 {
 	return strlen(text) == value.len && !memcmp(text, value.data, value.len);
@@ -90,6 +107,25 @@ static bool search_names_subject(const struct audit_filter *filter, struct bytes
 			return true;
 	}
 	return !filter->n_pseudonyms;
+}
+
+static int search_compare_pseudonyms(const void *a, const void *b)
+{
+	return memcmp(a, b, KEYS_PSEUDONYM_LEN);
+}
+
+static int search_is_in_sorted(void *ctx, const uint8_t *pseudonym)
+{
+	const struct audit_filter *filter = ((const struct searcher *)ctx)->search->filter;
+
+	return bsearch(pseudonym, filter->sorted, filter->n_sorted, KEYS_PSEUDONYM_LEN,
+		       search_compare_pseudonyms) != NULL;
+}
+
+/* Also returns true for an entry that cannot be read. */
+static bool search_names_sorted(struct searcher *s, struct bytes packed)
+{
+	return !s->sorted.n || entry_each_pseudonym(packed, search_is_in_sorted, s) != 0;
 }
 
 static bool search_facts_match(const struct audit_filter *filter, const struct audit_facts *facts)
@@ -147,7 +183,8 @@ static int search_entry(struct searcher *s)
 	if (++s->run >= SEARCH_LONG_RUN && s->run % AUDIT_READ_AHEAD == 0 && !search->newest_first)
 		audit_read_ahead(packed);
 	if (search_names_subject(search->filter, packed) &&
-	    (audit_read_facts(packed, &facts) || search_facts_match(search->filter, &facts)))
+	    (audit_read_facts(packed, &facts) || search_facts_match(search->filter, &facts)) &&
+	    search_names_sorted(s, packed))
 		return search_take_entry(s, packed);
 	/* The index may lead to an entry whose matching field was damaged since. */
 	return s->run < SEARCH_LONG_RUN && entry_fails_checksum(packed)
@@ -191,19 +228,50 @@ static int search_take_posting(void *ctx, uint64_t posting)
 }
 
 /* Drops the parts that have none of the terms. A damaged record drops none. */
-static int search_narrow(struct searcher *s, struct stretch stretch,
-			 const struct search_terms *terms, struct search_parts *parts)
+static int search_narrow(struct searcher *s, struct stretch stretch, const uint64_t *terms,
+			 size_t n, struct search_parts *parts)
 {
 	struct search_parts found = {0};
 	int error = 0;
 
-	for (size_t i = 0; !error && i < terms->n; i++)
-		error = stretch_each_posting(s->txn, stretch, terms->at[i],
-					     terms->at[i] | POSTING_PART, search_take_posting,
-					     &found);
-	s->search->looks += terms->n;
+	for (size_t i = 0; !error && i < n; i++)
+		error = stretch_each_posting(s->txn, stretch, terms[i], terms[i] | POSTING_PART,
+					     search_take_posting, &found);
+	s->search->looks += n;
 	for (size_t i = 0; !error && i < STRETCH_PARTS; i++)
 		parts->has[i] = parts->has[i] && found.has[i];
+	return s->txn->error;
+}
+
+struct search_merge {
+	const uint64_t *term, *last;
+	struct search_parts found;
+};
+
+static int search_merge_posting(void *ctx, uint64_t posting)
+{
+	struct search_merge *merge = ctx;
+	const uint64_t term = posting & ~POSTING_PART;
+
+	while (merge->term < merge->last && *merge->term < term)
+		merge->term++;
+	return *merge->term == term ? search_take_posting(&merge->found, posting) : 0;
+}
+
+/* The same for the long list. If the stretch has few postings, one pass over them is faster. */
+static int search_narrow_sorted(struct searcher *s, struct stretch stretch, uint64_t postings,
+				struct search_parts *parts)
+{
+	struct search_merge merge = {.term = s->sorted.at, .last = &s->sorted.at[s->sorted.n - 1]};
+	int error;
+
+	if (postings / SEARCH_SEEK_POSTINGS > s->sorted.n)
+		return search_narrow(s, stretch, s->sorted.at, s->sorted.n, parts);
+	error = stretch_each_posting(s->txn, stretch, *merge.term, *merge.last | POSTING_PART,
+				     search_merge_posting, &merge);
+	s->search->looks += postings / SEARCH_SEEK_POSTINGS + 1;
+	for (size_t i = 0; !error && i < STRETCH_PARTS; i++)
+		parts->has[i] = parts->has[i] && merge.found.has[i];
 	return s->txn->error;
 }
 
@@ -228,8 +296,11 @@ static int search_find_parts(struct searcher *s, struct stretch stretch, struct 
 		memset(parts, false, sizeof(*parts));
 	for (size_t kind = 0; !error && kind < TERM_KINDS && search_has_parts(parts); kind++) {
 		if (s->terms[kind].n && s->terms[kind].n <= SEARCH_MAX_TERMS)
-			error = search_narrow(s, stretch, &s->terms[kind], parts);
+			error = search_narrow(s, stretch, s->terms[kind].at, s->terms[kind].n,
+					      parts);
 	}
+	if (!error && s->sorted.n && search_has_parts(parts))
+		error = search_narrow_sorted(s, stretch, summary.postings, parts);
 	return error;
 }
 
@@ -269,6 +340,7 @@ int audit_search(struct db_txn *txn, struct audit_search *search)
 		return error;
 	s.shape = progress.shape;
 	search_make_terms(&s, search->filter);
+	error = search_make_sorted_terms(&s, search->filter);
 	if (!search->newest_first)
 		search->next = MAX(search->next, s.oldest);
 	else if (!search->next || search->next > s.newest)
@@ -280,5 +352,6 @@ int audit_search(struct db_txn *txn, struct audit_search *search)
 		error = search_stretch(&s, AUDIT_INDEX_LEVELS - 1);
 	if (!error)
 		search->next = 0;
+	free(s.sorted.at);
 	return error == AUDIT_PAGE_FULL ? 0 : error;
 }

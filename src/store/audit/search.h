@@ -2,7 +2,7 @@
  * Finds entries of the audit log through its index, a bounded amount of work at a time.
  *
  * Thread: any.
- * Errors: those of take, of damage.h and those of db.
+ * Errors: BM_ENOMEM, those of take, of damage.h and those of db.
  * Owns: take borrows the entry from the transaction.
  */
 #ifndef STORE_AUDIT_SEARCH_H

@@ -119,16 +119,20 @@ static void ask_drawn(struct db_txn *txn, unsigned *seed)
 {
 	static struct found found;
 	const char *methods[] = {"Verify", operations[1], operations[2]};
-	const unsigned asks = draw(seed, 32), person = draw(seed, PEOPLE + 1);
+	const unsigned asks = draw(seed, 64), person = draw(seed, PEOPLE + 1);
 	const unsigned operation = draw(seed, 3), outcome = draw(seed, 3);
 	const int64_t from_s = draw(seed, 4) ? 1000000 + draw(seed, MAX_LOG) : 4990;
 	const struct audit_filter all = {.from_ms = INT64_MIN, .before_ms = INT64_MAX};
 	struct audit_filter filter = all;
-	uint8_t hash[AUDIT_HASH_LEN];
+	uint8_t hash[AUDIT_HASH_LEN], fifths[PEOPLE][KEYS_PSEUDONYM_LEN];
 	struct bytes packed;
 	uint64_t first, last;
 	size_t n = 0;
 
+	for (unsigned i = 0; i < PEOPLE; i++)
+		pseudonym_of(5 * i + person % 5, fifths[i]);
+	filter.sorted = (const void *)fifths;
+	filter.n_sorted = asks & 32 ? PEOPLE : 0;
 	pseudonym_of(person, filter.pseudonyms[0]);
 	filter.n_pseudonyms = asks & 1;
 	filter.operations = (char *const *)(uintptr_t)&methods[operation];
@@ -148,6 +152,7 @@ static void ask_drawn(struct db_txn *txn, unsigned *seed)
 		const struct said *said = &model[at];
 
 		if ((asks & 1 && said->person != person) ||
+		    (asks & 32 && (said->person >= PEOPLE || said->person % 5 != person % 5)) ||
 		    (asks & 2 && said->operation != operation) ||
 		    (asks & 4 && said->outcome - outcome > 1) || (asks & 8 && !said->endpoint) ||
 		    (asks & 16 && (said->time_s < from_s || said->time_s >= from_s + 90)))
@@ -275,7 +280,7 @@ static void test_check_finds_every_fault(void **state)
 }
 
 struct costs {
-	uint64_t person, denied, minute; /* looks of a search */
+	uint64_t person, several, denied, minute; /* looks of a search */
 	uint64_t index_bytes;
 };
 
@@ -284,7 +289,8 @@ static struct costs grow_to(struct test_log *t, uint64_t from, uint64_t entries)
 {
 	static struct found found;
 	const struct audit_filter all = {.from_ms = INT64_MIN, .before_ms = INT64_MAX};
-	struct audit_filter person = all, denied = all;
+	struct audit_filter person = all, several = all, denied = all;
+	uint8_t ours_and_unknown[8][KEYS_PSEUDONYM_LEN];
 	const struct audit_filter minute = {.from_ms = 3000000, .before_ms = 3060000};
 	struct costs costs = {0};
 	struct db_each each;
@@ -307,6 +313,11 @@ static struct costs grow_to(struct test_log *t, uint64_t from, uint64_t entries)
 	found.newest_first = true;
 	assert_int_equal(search_all(&txn, &person, UINT64_MAX, 100, &found), costs.person);
 	found.newest_first = false;
+	for (unsigned i = 0; i < 8; i++)
+		pseudonym_of(i << 24, ours_and_unknown[several.n_sorted++]);
+	several.sorted = (const void *)ours_and_unknown;
+	costs.several = search_all(&txn, &several, UINT64_MAX, 100, &found);
+	assert_int_equal(found.n, 5);
 	costs.denied = search_all(&txn, &denied, UINT64_MAX, 100, &found);
 	assert_int_equal(found.n, 5);
 	costs.minute = search_all(&txn, &minute, UINT64_MAX, 100, &found);
@@ -329,6 +340,7 @@ static void test_cost_does_not_grow_with_the_log(void **state)
 
 	assert_in_range(small.person, 1, 100);
 	assert_in_range(large.person, 1, 100);
+	assert_in_range(large.several, 1, 400);
 	assert_in_range(large.denied, 1, 100);
 	assert_in_range(large.minute, 1, 2 * AUDIT_INDEX_STRETCH);
 	assert_in_range(small.index_bytes / entries, 1, 24);

@@ -1,0 +1,203 @@
+#include "erased.h"
+
+#include <stdlib.h>
+
+#define ERASED_CAUSE(name) BIOMATCH__V1__ERASURE_CAUSE__ERASURE_CAUSE_##name
+
+static const struct method erased_method = {"/biomatch.v1.EnrolmentService/FindErasures",
+					    &biomatch__v1__find_erasures_response__descriptor,
+					    true};
+
+struct erased_row {
+	Biomatch__V1__ImportRow message;
+	struct item *item;
+};
+
+struct erased_question {
+	struct erased *erased;
+	struct folder_worker *worker;
+	Biomatch__V1__FindErasuresRequest request;
+	struct erased_row *rows;
+	bool leave_out;
+};
+
+static void erased_add_row(struct erased_question *q, struct item *item, const char *subject)
+{
+	struct erased_row *row = &q->rows[q->request.n_rows];
+
+	*row = (struct erased_row){BIOMATCH__V1__IMPORT_ROW__INIT, item};
+	row->message.subject_id = (char *)subject;
+	row->message.encounter_id = item->encounter;
+	q->request.rows[q->request.n_rows++] = &row->message;
+}
+
+/* The lookup has named the item's encounter only if its subject is enrolled. */
+static void erased_add_item(struct erased_question *q, struct item *item)
+{
+	erased_add_row(q, item, item->subject);
+	if (!*item->encounter && strcmp(item->subject, item->written_subject) != 0)
+		erased_add_row(q, item, item->written_subject);
+}
+
+static void erased_read_answer(struct erased_question *q,
+			       const Biomatch__V1__FindErasuresResponse *r)
+{
+	for (size_t i = 0; i < r->n_erased; i++) {
+		const Biomatch__V1__ErasedRow *found = r->erased[i];
+		struct item *item =
+			found->row < q->request.n_rows ? q->rows[found->row].item : NULL;
+
+		if (item && found->erased_at && !item->erasure.cause)
+			item->erasure = (struct item_erasure){found->cause, found->subject_stays,
+							      found->erased_at->seconds};
+	}
+	q->request.resume_at = r->resume_at;
+	q->leave_out = r->leave_out;
+	q->erased->pruned |= r->pruned;
+	q->erased->other_nodes |= r->other_nodes;
+	q->erased->entries_lost |= r->entries_lost;
+}
+
+/* If the service could answer but has failed, no row is sent: the policy may leave it out. */
+static void erased_fail(struct erased_question *q, const struct folder_answer *a)
+{
+	if (!a->error && a->status.code == GRPC_UNIMPLEMENTED) {
+		q->erased->unchecked = "the service is older than this command";
+	} else if (folder_answer_is(a, BM_EDENIED)) {
+		q->erased->unchecked = "the purpose may not enrol into this gallery";
+	} else if (!folder_interrupted() && !folder_hopeless(q->worker, a)) {
+		for (size_t i = 0; i < q->request.n_rows; i++)
+			item_end_status(q->rows[i].item, &a->status);
+	}
+}
+
+/* Asks about the rows that were added, and removes them. */
+static void erased_ask(struct erased_question *q)
+{
+	bool more = q->request.n_rows;
+
+	q->request.resume_at = 0;
+	while (more && folder_goes_on(q->worker->folder)) {
+		const struct folder_answer a =
+			folder_ask(q->worker, &erased_method, &q->request.base);
+
+		if (a.error || a.status.code != GRPC_OK) {
+			erased_fail(q, &a);
+			break;
+		}
+		erased_read_answer(q, (const void *)a.reply);
+		more = q->request.resume_at;
+	}
+	q->request.n_rows = 0;
+}
+
+/* An expiry is about one picture: a visitor may return with another. So the file is read now. */
+static void erased_add_expired(struct erased_question *q, struct item *item)
+{
+	struct probe probe;
+
+	if (item->erasure.cause != ERASED_CAUSE(EXPIRED) || *item->encounter)
+		return;
+	item->erasure = (struct item_erasure){0};
+	if (!item_load(item, q->worker->folder, &probe))
+		return;
+	probe_free(&probe);
+	erased_add_item(q, item);
+}
+
+static void erased_check_items(struct erased_question *q, struct item *items, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (items[i].outcome == OUTCOME_NOT_DONE)
+			erased_add_item(q, &items[i]);
+	}
+	erased_ask(q);
+	for (size_t i = 0; i < n; i++)
+		erased_add_expired(q, &items[i]);
+	erased_ask(q);
+	if (!q->leave_out || q->worker->folder->cli->options.enrol_erased)
+		return;
+	for (size_t i = 0; i < n; i++) {
+		if (items[i].erasure.cause)
+			item_end(&items[i], OUTCOME_ERASED, "", "%s", "");
+	}
+}
+
+void erased_check(struct erased *erased, struct folder_worker *worker, struct item *items, size_t n)
+{
+	const struct options *o = &worker->folder->cli->options;
+	struct erased_question q = {.erased = erased,
+				    .worker = worker,
+				    .request = BIOMATCH__V1__FIND_ERASURES_REQUEST__INIT};
+
+	if (erased->unchecked || !n)
+		return;
+	q.request.purpose = (char *)o->purpose;
+	q.request.gallery = o->args[0];
+	q.request.rows = calloc(2 * n, sizeof(*q.request.rows));
+	q.rows = calloc(2 * n, sizeof(*q.rows));
+	if (q.request.rows && q.rows)
+		erased_check_items(&q, items, n);
+	else
+		folder_stop_file(worker->folder, "make a request", BM_ENOMEM);
+	free(q.request.rows);
+	free(q.rows);
+}
+
+/* Returns NULL if the outcome brings nothing back, now or by a verdict. */
+static const char *erased_consequence(enum outcome outcome)
+{
+	switch (outcome) {
+	case OUTCOME_ERASED:
+		return ", and is left out";
+	case OUTCOME_READY:
+		return ", and would be enrolled again";
+	case OUTCOME_CREATED:
+		return ", and is enrolled again";
+	case OUTCOME_DUPLICATE:
+	case OUTCOME_REFER:
+		return "";
+	default:
+		return NULL;
+	}
+}
+
+static const char *erased_verb(Biomatch__V1__ErasureCause cause)
+{
+	if (cause == ERASED_CAUSE(EXPIRED))
+		return "expired";
+	return cause == ERASED_CAUSE(MOVED) ? "was merged or moved away" : "was deleted";
+}
+
+void erased_explain(struct item *item)
+{
+	const struct item_erasure *erasure = &item->erasure;
+	const bool is_picture = erasure->subject_stays || erasure->cause == ERASED_CAUSE(EXPIRED);
+	const char *consequence = erased_consequence(item->outcome);
+	char text[2 * sizeof(item->message)], time[32];
+
+	if (!consequence)
+		item->erasure = (struct item_erasure){0};
+	if (!consequence || !erasure->cause)
+		return;
+	time_format(&(Google__Protobuf__Timestamp){.seconds = erasure->at_s}, time);
+	snprintf(text, sizeof(text), "%s%s%s%s %s at %s%s", item->message,
+		 *item->message ? "; " : "", is_picture ? "this picture of " : "", item->subject,
+		 erased_verb(erasure->cause), time, consequence);
+	if (!*item->message)
+		strcpy(item->reason, ITEM_ERASED);
+	text_clean(text, item->message, sizeof(item->message));
+}
+
+void erased_print_gaps(const struct erased *erased)
+{
+	if (erased->unchecked)
+		print_fact("not checked", "who was erased before: %s", erased->unchecked);
+	if (erased->pruned)
+		print_fact("not checked", "erasures whose audit entries were pruned");
+	if (erased->other_nodes)
+		print_fact("not checked", "erasures at other nodes; a --dry-run there names them");
+	if (erased->entries_lost)
+		print_fact("not checked",
+			   "erasures whose audit entries are damaged, or were lost in a restore");
+}
