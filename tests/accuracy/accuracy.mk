@@ -70,8 +70,16 @@ CLONES ?= build/accuracy/clones
 accuracy-liveness: all $(BEFORE)/build/release/biomatchd
 	TMPDIR=/dev/shm tests/accuracy/liveness.py $B "$(BEFORE)" "$(CLONES)" $(PARTS)
 
+# Real video comes first. DAEMON_DIR names the programs of another release for it.
+VIDEO_PARTS := doorway alike wall webcams held
+
 accuracy-lanes: all $B/bench/serve $B/bench/siblings
-	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)
+ifneq ($(filter $(VIDEO_PARTS),$(or $(PARTS),$(VIDEO_PARTS))),)
+	TMPDIR=/dev/shm tests/accuracy/real_lanes.py $B "$(or $(DAEMON_DIR),$B)" "$(CLONES)" $(filter $(VIDEO_PARTS),$(or $(PARTS),$(VIDEO_PARTS)))
+endif
+ifneq ($(filter-out $(VIDEO_PARTS),$(or $(PARTS),all)),)
+	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(filter-out $(VIDEO_PARTS),$(PARTS))
+endif
 
 accuracy-doors: all
 	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"

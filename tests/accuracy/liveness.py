@@ -6,10 +6,11 @@ Usage: liveness.py BUILD_DIR FORMER CLONES [PART...]
 FORMER  is a built checkout of the release to compare with
 CLONES  gets a clone of each repository of webcams.csv. Their videos need ffmpeg
 
-The parts are Transactions, Padding and Packs. Every answer is a daemon's, under config/hongkong.yaml.
+The parts are Transactions, Excuses, Padding and Packs. Every answer is a daemon's, under config/hongkong.yaml.
 """
 import collections
 import itertools
+import math
 import os
 import statistics
 import sys
@@ -18,13 +19,14 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 import webcams
+import yaml
 
 if len(sys.argv) < 4:
     sys.exit(__doc__)
 FORMER, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
 
-from border import THROUGH, Border, may_try_again, prepared, reissued, word  # noqa: E402
+from border import PROFILE, THROUGH, Border, may_try_again, prepared, reissued, word  # noqa: E402
 from harness import BUILD, DATA, FETCHED, new_pack  # noqa: E402
 from served import picture, png, read  # noqa: E402
 from shots import decoded, encoded, mirrored, padded  # noqa: E402
@@ -36,6 +38,7 @@ KINDS = ("honest", "attack")
 BARS = ((0, 0.17, 0, 0.17), (0.22, 0, 0.22, 0), (0, 0, 0, 0.33), (0, 0.1, 0, 0), (0.3, 0, 0, 0), (0, 0, 0.3, 0), (0.1, 0.1, 0.1, 0.1))
 COLOURS = ((0, 0, 0), (16, 16, 16), (128, 128, 128), (0, 135, 0), (255, 255, 255))
 QUALITIES = (95, 75)
+CLEARANCE = 2  # A clear attack is this far below the threshold, in log odds.
 
 
 def print_row(*cells: object) -> None:
@@ -148,12 +151,36 @@ class Judge(Border):
         return count([one.live for one in self.look(pictures)])
 
 
-def start_judge(case: unittest.TestCase, pack: str, build: str = BUILD) -> Judge:
+def start_judge(case: unittest.TestCase, pack: str, build: str = BUILD, policy: str = Judge.policy) -> Judge:
     judge = Judge()
-    judge.pack, judge.installed = pack, build
+    judge.pack, judge.installed, judge.policy = pack, build, policy
     case.addCleanup(judge.doCleanups)
     judge.setUp()
     return judge
+
+
+def name_miss(answer: Any) -> str:
+    raw = answer.probe.liveness.raw
+    if word(answer) != "PRESENTATION_ATTACK":
+        return "excused"
+    return "clear" if raw.score * (1 - raw.threshold) * math.exp(CLEARANCE) < raw.threshold * (1 - raw.score) else "narrow"
+
+
+class Excuses(unittest.TestCase):
+    def test_excuses(self) -> None:
+        """First frames that do not look live, under each purpose's rules for pictures. No attempts are counted."""
+        policy, names = yaml.safe_load(Judge.policy), ("departure", "passport-photo")
+        policy["purposes"] += [{**policy["purposes"][0], "name": "as-" + one["name"], "operations": ["compare"],
+                                **{key: one[key] for key in ("target_fmr", "pad", "min_quality", "poor_pictures")}}
+                               for one in yaml.safe_load(PROFILE)["purposes"] if one["name"] in names]
+        before, now = (start_judge(self, new_pack(), build, yaml.safe_dump(policy)) for build in (FORMER + "/build/release", BUILD))
+        print_row("frames", "excused as poor", "narrow misses", "clear attacks")
+        for kind in KINDS:
+            frames = [one.frames[0] for one in tutorials(kind)]
+            missed = [data for data, seen in zip(frames, now.look(frames)) if seen.HasField("raw") and not seen.live]
+            for title, judge, name in ("gate", now, names[0]), ("kiosk, before", before, names[1]), ("kiosk, now", now, names[1]):
+                misses = [name_miss(judge.office.compares("as-" + name, data, png(64, 64))) for data in missed]
+                print_row("%s, of %d: %s" % (kind, len(frames), title), *map(misses.count, ("excused", "narrow", "clear")))
 
 
 class Padding(unittest.TestCase):

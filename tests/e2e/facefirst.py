@@ -2,17 +2,26 @@
 import io
 import json
 import queue
+import re
 
+import yaml
 from PIL import Image
 
-from harness import BUILD, WAIT, run
+from harness import BUILD, ROOT, WAIT, run
 from messages import admin, audit, common, lanes
-from served import ADMIN, Served, picture
+from served import ADMIN, Served, picture, read
 
 LANES = "/biomatch.v1.LaneService/"
 LOOSE = "  - {name: %s, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], priority: lane, target_fmr: 0.1, %s}\n"
 MONTHLY = "  - {name: monthly, legal_basis: test, classes: [admin], operations: [report], priority: bulk}\n"
 MATCH, NO_MATCH, REFER = common.DECISION_MATCH, common.DECISION_NO_MATCH, common.DECISION_REFER
+
+
+def manual_lane(name, decide_within):
+    """The shipped purpose walk-through with the lines that docs/lanes.md adds, for the tests' endpoint and their whole gallery."""
+    (shipped,) = (one for one in yaml.safe_load(read(ROOT + "/config/policy.yaml"))["purposes"] if one["name"] == "walk-through")
+    added = yaml.safe_load(re.search(r"## Set up a lane\n.*?```yaml\n(.*?)```", read(ROOT + "/docs/lanes.md").decode(), re.S)[1])
+    return {**shipped, **added, "name": name, "decide_within": decide_within, "classes": ["lane"], "galleries": ["people"], "expected_only": False}
 
 
 def opened(data):
@@ -56,10 +65,10 @@ def tableau(*people, size=(1280, 720)):
 class Walk:
     """One stream. A frame is sent once the one before is answered, so nothing depends on the machine's speed."""
 
-    def __init__(self, client, **fields):
+    def __init__(self, client, timeout=WAIT, **fields):
         self.fields, self.requests, self.passages, self.ms = fields, queue.Queue(), {}, 1_800_000_000_000
         self.news = client.channel.stream_stream(LANES + "Walk", request_serializer=lambda m: m.SerializeToString(),
-                                                 response_deserializer=lanes.WalkResponse.FromString)(iter(self.requests.get, None), timeout=WAIT)
+                                                 response_deserializer=lanes.WalkResponse.FromString)(iter(self.requests.get, None), timeout=timeout)
 
     def send(self, data, camera="front", after_ms=100, verdict=0, **more):
         self.ms += after_ms

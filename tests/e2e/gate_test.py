@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """A gate of Walk opens only for the person who stands before it, and for everybody who is known there."""
+import json
 import os
 import sys
 import time
@@ -8,7 +9,7 @@ import unittest
 from PIL import Image, ImageFilter, ImageOps
 
 from examples import EXAMPLES, compiled
-from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, outcome, saved, scene
+from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, manual_lane, opened, outcome, saved, scene
 from harness import FETCHED, ROOT, SFACE, needs, run, wait_for
 from messages import analysis, common, lanes
 from served import ANALYSIS, POLICY, picture
@@ -24,6 +25,7 @@ class GateTest(Lanes):
     policy = POLICY + "".join(PURPOSE % pair for pair in (
         ("walk", "10m"), ("hurry", "1s"), ("fresh", "10m, fresh_captures: true"), ("live", "10m, pad: refer, pad_threshold: 0.001"),
         ("record", "10m, pad: record, pad_threshold: 0.999"), ("strict", "10m, pad: refer, pad_threshold: 0.999")))
+    policy += "  - %s\n" % json.dumps(manual_lane("manual", "10m"))
 
     def setUp(self):
         super().setUp()
@@ -53,12 +55,13 @@ class GateTest(Lanes):
     def test_a_covered_face_gets_no_name_from_before_or_behind(self):
         covered = scene((saved(opened(self.stranger).filter(ImageFilter.GaussianBlur(6))), 300, 100))
         walk = self.walk("live")
-        self.assertEqual([walk.show(data).faces[0].passage for data in (covered, self.ada_at(300))], [1, 2])
+        faces = [walk.show(data).faces[0] for data in (covered, self.ada_at(300))]
+        self.assertEqual([(face.passage, face.by_place) for face in faces], [(1, True), (1, False)])
         walk.show(self.ada_at(302)), walk.show(self.ada_at(304))
         face = walk.show(covered).faces[0]
         self.assertEqual((face.by_place, face.reason), (True, common.REASON_FACE_NOT_RECOGNISABLE))
-        self.assertEqual(list(map(outcome, walk.end())), [(REFER, common.REASON_FACE_NOT_RECOGNISABLE, ""), ADA])
-        self.assertEqual(walk.answer(2).frame, 4)
+        self.assertEqual(list(map(outcome, walk.end())), [ADA])
+        self.assertEqual((walk.answer(1).frame, walk.answer(1).faces_used), (4, 3))
 
     def test_liveness_takes_three_frames(self):
         for purpose, frames, answer in (("live", 2, (REFER, common.REASON_LIVENESS_NOT_JUDGED, "")), ("live", 3, ADA), ("record", 1, ADA)):
@@ -66,6 +69,9 @@ class GateTest(Lanes):
             for step in range(frames):
                 walk.show(self.ada_at(300 + step))
             self.assertEqual(list(map(outcome, walk.end())), [answer])
+        walk = self.walk("manual")
+        self.assertTrue(walk.show(self.ada_at(310)).times.liveness_us)
+        self.assertEqual([one.decision for one in walk.end()], [REFER])
 
     def test_the_bar_follows_a_print(self):
         # Every frame looks live under one purpose, and not under the other.
@@ -151,7 +157,9 @@ class GateTest(Lanes):
         walk = self.walk()
         walk.answer(walk.show(self.ada_at(300)).faces[0].passage)
         self.assertEqual(walk.show(self.ada_at(310), after_ms=2000).faces[0].passage, 1)
-        walk.end()
+        # Elsewhere she is searched anew, and the gate learns that it is the same crossing.
+        walk.show(self.ada_at(600), after_ms=2000)
+        self.assertEqual([(outcome(one), one.replaces) for one in walk.end()], [(ADA, 0), (ADA, 1)])
 
     def test_a_frozen_camera_and_the_enrolled_picture(self):
         for camera, frames in (("bytes", [self.ada_at(300)] * 5), ("clock", [clocked(self.ada_at(500), second) for second in range(5)])):

@@ -25,6 +25,7 @@ class PoorPicturesTest(Lanes):
     policy = POLICY + "".join(PURPOSE % pair for pair in (
         ("poor", "poor_pictures: compare, min_quality: {under_exposure: 90}"), ("strict", "min_quality: {under_exposure: 90}"),
         ("limited", "poor_pictures: compare, min_quality: {under_exposure: 90}, attempts: {limit: 2, window: 1h}"),
+        ("kiosk", "poor_pictures: compare, min_quality: {illumination_uniformity: 100}, pad: refer, pad_threshold: 0.999, pad_room: 1"),
         ("live", "poor_pictures: compare, min_quality: {under_exposure: 90}, pad: refer, pad_threshold: 0.999, pad_room: 1")))
 
     def setUp(self):
@@ -110,6 +111,10 @@ class PoorPicturesTest(Lanes):
                          [LOW, LOW, common.REASON_ATTEMPTS_EXCEEDED])
         answer = self.compare(darkened(self.strangers[6], 0.45), self.strangers[6], "live")
         self.assertEqual((said(answer), answer.band, answer.probe.liveness.live), ((REFER, LOW), 0, False))
+        # A picture that a gate would accept has no excuse, however much the purpose asks.
+        answer = self.compare(self.strangers[6], self.strangers[6], "kiosk")
+        self.assertEqual(said(answer), (REFER, common.REASON_PRESENTATION_ATTACK))
+        self.assertLess(answer.probe.checks[0].value, answer.probe.checks[0].minimum)
         self.refused(grpc.StatusCode.FAILED_PRECONDITION, "LOW_QUALITY", "image", self.lane.call, ANALYSIS + "Extract",
                      analysis.ExtractRequest(purpose="poor", image={"data": self.dim}), analysis.ExtractResponse)
 

@@ -21,7 +21,7 @@ type Gate struct {
 	// Camera names the camera at the gate.
 	Camera string
 	// Open is called once for a passage that may go on, and only if that person is clearly the nearest in the last frame
-	// of Camera.
+	// of Camera. It is not called again for a passage that replaces such a one.
 	Open func(*v1.Passage)
 	// Shut is called for a passage with any other answer. Its Next says what to do and to show.
 	Shut func(*v1.Passage)
@@ -44,11 +44,12 @@ type gatekeeper struct {
 	Gate
 	gateFrames sync.Map               // The numbers of the unanswered frames of the gate's camera.
 	known      map[uint64]*v1.Passage // The passages with a MATCH that have not gone through yet.
+	opened     map[uint64]bool        // The passages that have gone through, and those that replace them.
 	atGate     uint64                 // The passage at the gate; 0 for nobody, or in doubt.
 }
 
 func newGatekeeper(gate Gate) *gatekeeper {
-	return &gatekeeper{Gate: gate, known: map[uint64]*v1.Passage{}}
+	return &gatekeeper{Gate: gate, known: map[uint64]*v1.Passage{}, opened: map[uint64]bool{}}
 }
 
 // watch notes which frames come from the gate's camera, because a response has only the frame's number.
@@ -72,6 +73,7 @@ func (g *gatekeeper) handle(response *v1.WalkResponse) error {
 	}
 	if passage, ok := g.known[g.atGate]; ok {
 		delete(g.known, g.atGate)
+		g.opened[g.atGate] = true
 		g.Open(passage)
 	}
 	return nil
@@ -92,7 +94,14 @@ func (g *gatekeeper) onPassage(passage *v1.Passage) {
 			delete(g.known, number)
 		}
 	}
-	if mayGoOn(passage) {
+	for number := range g.opened {
+		if number+rememberedPassages < passage.Passage {
+			delete(g.opened, number)
+		}
+	}
+	if g.opened[passage.Replaces] {
+		g.opened[passage.Passage] = true
+	} else if mayGoOn(passage) {
 		g.known[passage.Passage] = passage
 	} else if g.Shut != nil {
 		g.Shut(passage)

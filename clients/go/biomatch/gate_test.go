@@ -26,6 +26,9 @@ func TestGateOpensOnlyForThePersonAtIt(t *testing.T) {
 	told := func(next v1.Step) step {
 		return answer(&v1.Passage{Passage: 1, Decision: v1.Decision_DECISION_MATCH, Next: &v1.NextStep{Step: next}})
 	}
+	again := func(number uint64) step {
+		return answer(&v1.Passage{Passage: number, Replaces: number - 1, Decision: v1.Decision_DECISION_MATCH})
+	}
 	known, near := answer(&v1.Passage{Passage: 1, Decision: v1.Decision_DECISION_MATCH}), frame(face(2, 70), face(1, 100))
 	for name, test := range map[string]struct {
 		steps []step
@@ -34,6 +37,8 @@ func TestGateOpensOnlyForThePersonAtIt(t *testing.T) {
 		"known, then near":  {[]step{known, near}, []uint64{1}},
 		"near, then known":  {[]step{near, known}, []uint64{1}},
 		"only once":         {[]step{known, near, near}, []uint64{1}},
+		"named again":       {[]step{known, near, again(2), frame(face(2, 100)), again(3), frame(face(3, 100))}, []uint64{1}},
+		"again, then near":  {[]step{known, again(2), near, frame(face(2, 100))}, []uint64{2}},
 		"behind a stranger": {[]step{known, frame(face(1, 70), face(2, 100))}, nil},
 		"side by side":      {[]step{known, frame(face(1, 100), face(2, 90))}, nil},
 		"by place":          {[]step{known, frame(&v1.Sighting{Passage: 1, Box: &v1.Box{Width: 100}, ByPlace: true})}, nil},

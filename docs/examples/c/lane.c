@@ -30,12 +30,13 @@
 
 enum exit_status { ALL_ANSWERED = 0, BROKEN = 4, USAGE = 64 };
 
-/* It opens once for a passage that has a name, and only while that person stands before it. */
+/* It opens once for a person who has a name, and only while that person stands before it. */
 struct gate {
 	const char *camera; /* as CAMERA=FRAME */
 	uint64_t waiting;   /* the passage at the gate; 0 for nobody, or for a doubt */
 	struct known {
-		uint64_t passage; /* 0 once it has gone through */
+		uint64_t passage;
+		bool has_opened;
 		char name[128 + 1];
 	} known[PASSAGES];
 };
@@ -82,10 +83,10 @@ static void gate_open(struct gate *gate)
 {
 	struct known *known = &gate->known[gate->waiting % PASSAGES];
 
-	if (!gate->waiting || known->passage != gate->waiting)
+	if (!gate->waiting || known->passage != gate->waiting || known->has_opened)
 		return;
 	printf("passage %" PRIu64 ": open for %s\n", known->passage, known->name);
-	known->passage = 0;
+	known->has_opened = true;
 }
 
 /* A frame of the gate's camera. One with an error has no faces. */
@@ -110,9 +111,17 @@ static void gate_hear(struct gate *gate, const Biomatch__V1__Passage *passage)
 {
 	struct known *known = &gate->known[passage->passage % PASSAGES];
 	const Biomatch__V1__NextStep *next = passage->next;
+	struct known *former = &gate->known[passage->replaces % PASSAGES];
 
+	if (passage->replaces && former->passage == passage->replaces) {
+		if (former->has_opened) {
+			*known = (struct known){.passage = passage->passage, .has_opened = true};
+			return;
+		}
+		former->passage = 0;
+	}
 	if (next && next->step == BIOMATCH__V1__STEP__STEP_GO_ON && passage->known) {
-		known->passage = passage->passage;
+		*known = (struct known){.passage = passage->passage};
 		snprintf(known->name, sizeof(known->name), "%s", passage->known->subject_id);
 		gate_open(gate);
 		return;

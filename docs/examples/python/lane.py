@@ -13,6 +13,7 @@ Exits with 0 once every passage is answered, and with 4 where the stream broke.
 """
 import sys
 import threading
+from collections import deque
 from collections.abc import Iterator
 
 import biomatch
@@ -21,12 +22,13 @@ from biomatch.v1.lane_service_pb2 import Passage, WalkFrame
 
 
 class Gate:
-    """It opens once for a passage that has a name, and only while that person stands before it."""
+    """It opens once for a person who has a name, and only while that person stands before it."""
 
     NEAREST = 0.8  # every other face has at most this share of the nearest one's width
 
     def __init__(self) -> None:
         self.names: dict[int, str] = {}  # of the passages that have not gone through yet
+        self.opened: deque[int] = deque(maxlen=1000)  # the latest passages that have gone through
         self.waiting = 0  # the passage at the gate; 0 for nobody, or for a doubt
 
     def see(self, frame: WalkFrame) -> None:
@@ -37,7 +39,10 @@ class Gate:
         self.open()
 
     def hear(self, passage: Passage) -> None:
-        if passage.next.step == STEP_GO_ON:
+        self.names.pop(passage.replaces, None)
+        if passage.replaces in self.opened:
+            self.opened.append(passage.passage)
+        elif passage.next.step == STEP_GO_ON:
             self.names[passage.passage] = passage.known.subject_id
             self.open()
         else:
@@ -45,6 +50,7 @@ class Gate:
 
     def open(self) -> None:
         if self.waiting in self.names:
+            self.opened.append(self.waiting)
             print("passage %d: open for %s" % (self.waiting, self.names.pop(self.waiting)))
 
 

@@ -79,17 +79,23 @@ static enum liveness_result liveness_compare(const struct liveness *liveness)
 	return liveness->score >= liveness->threshold ? LIVENESS_LIVE : LIVENESS_ATTACK;
 }
 
-/* The networks take spoilt faces for attacks. Returns the finding of such a face, else 0. */
+/*
+ * The networks take spoilt faces for attacks. Returns the finding of such a face, else 0. Most
+ * prints miss a kiosk's min_quality, so that is an excuse only below the minima of a gate.
+ */
 static int liveness_excuse(const struct probe *probe)
 {
-	const uint8_t *value = probe->report->quality.value;
+	static const struct quality gate = {.value = {[QUALITY_INTER_EYE_DISTANCE] = 30,
+						      [QUALITY_OVER_EXPOSURE] = 20,
+						      [QUALITY_POSE_YAW] = 30}};
+	const struct quality *has = &probe->report->quality;
 
-	if (probe->shortfall)
-		return probe->shortfall;
-	return value[QUALITY_UNDER_EXPOSURE] < QUALITY_DARK ||
-			       value[QUALITY_SHARPNESS] < QUALITY_BLURRED ||
-			       value[QUALITY_MOUTH_VISIBLE] < QUALITY_COVERED
-		       ? BM_EUNRECOGNISABLE
+	if (has->value[QUALITY_UNDER_EXPOSURE] < QUALITY_DARK ||
+	    has->value[QUALITY_SHARPNESS] < QUALITY_BLURRED ||
+	    has->value[QUALITY_MOUTH_VISIBLE] < QUALITY_COVERED)
+		return probe->shortfall ?: BM_EUNRECOGNISABLE;
+	return probe->shortfall != BM_ELOWQUALITY || quality_falls_short(has, &gate)
+		       ? probe->shortfall
 		       : 0;
 }
 

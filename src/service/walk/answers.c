@@ -20,15 +20,14 @@ bool evidence_is_good(const struct evidence *evidence, const struct pack *pack)
 bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing, bool *is_last)
 {
 	const struct evidence *evidence = &passage->evidence;
-	const bool is_over =
-		closing || evidence->bar || now_ns - passage->first_ns >= passage->terms.within_ns;
+	const bool is_over = closing || evidence->bar || now_ns >= passage->due_ns;
 	const float wanted =
 		powf(ANSWERS_GROWTH, (float)passage->searches) - 1 + ANSWERS_SOME_WEIGHT;
 
 	*is_last = is_over || passage->searches + 1 >= passage->terms.searches;
 	if (passage->state != PASSAGE_OPEN || is_over)
 		return passage->state == PASSAGE_OPEN;
-	if (evidence->judged_faces < passage->terms.live_faces ||
+	if (passage_missing_faces(passage) || passage_looks_presented(passage) ||
 	    evidence->faces == passage->searched_faces)
 		return false;
 	/* The last search is kept for a good picture, as long as there is time. */
@@ -49,7 +48,7 @@ void passage_begin_search(struct passage *passage, struct evidence *out)
 	passage->searches++;
 	passage->searched_faces = evidence->faces;
 	passage->has_better_look = false;
-	passage->was_unjudged = has_template && evidence->judged_faces < passage->terms.live_faces;
+	passage->was_unjudged = has_template && passage_missing_faces(passage);
 	*out = *evidence;
 	out->searches++;
 	if (!passage->was_unjudged) {
@@ -73,38 +72,91 @@ void passage_end_search(struct passage *passage, bool is_answered, int error, in
 		passage->evidence.searches--;
 }
 
-/* Why another passage keeps this one from a name; 0 if it does not. */
-static int answers_object(const struct passage *other, const struct passage *passage,
-			  const char *name, int64_t now_ns)
+static bool answers_is_same_face(const struct passage *other, const struct passage *passage)
 {
-	const bool is_same_face =
-		passage_fit(other, passage->terms.pack, &passage->evidence.likeness) >= 0;
+	return passage_fit(other, passage->terms.pack, &passage->evidence.likeness) >= 0;
+}
 
-	if (is_same_face && other->evidence.bar == BM_EATTACK)
-		return BM_EATTACK;
-	if (strcmp(other->name, name) != 0 ||
-	    strcmp(other->terms.gallery, passage->terms.gallery) != 0)
-		return 0;
-	/* Only the same face may come back under a name, and only if nobody else had that face. */
-	return is_same_face && !other->had_double && !passage_is_in_view(other, now_ns)
+static bool answers_is_attack(const struct passage *passage)
+{
+	return passage->evidence.bar == BM_EATTACK || passage_looks_presented(passage);
+}
+
+/* Returns whether the lane remembers this face as an attack. */
+static bool answers_recall_attack(const struct passages *passages, const struct passage *passage)
+{
+	for (const struct passage *other = passages->first; other; other = other->next) {
+		if (other != passage && answers_is_attack(other) &&
+		    answers_is_same_face(other, passage))
+			return true;
+	}
+	return false;
+}
+
+static bool answers_has_name(const struct passage *passage, const char *gallery, const char *name)
+{
+	return !strcmp(passage->name, name) && !strcmp(passage->terms.gallery, gallery);
+}
+
+/* Returns the passage that was given this name last, or NULL. */
+static struct passage *answers_find_holder(const struct passages *passages, const char *gallery,
+					   const char *name)
+{
+	struct passage *holder = NULL;
+
+	for (struct passage *other = passages->first; other; other = other->next) {
+		if (answers_has_name(other, gallery, name) &&
+		    (!holder || other->naming > holder->naming))
+			holder = other;
+	}
+	return holder;
+}
+
+/*
+ * Returns why the holder of a name keeps it from a passage, or 0. The same face may come back. A
+ * near face often misses the template of its distant ones, so the holder's successor at its place
+ * may have the name, too. Neither may if somebody else has had the holder's face.
+ */
+static int answers_object(const struct passage *holder, const struct passage *passage,
+			  int64_t now_ns)
+{
+	if (holder->had_double)
+		return BM_EOTHERFITS;
+	if (passage->predecessor == holder->number)
+		return answers_is_attack(holder) ? BM_EATTACK : 0;
+	return answers_is_same_face(holder, passage) && !passage_is_in_view(holder, now_ns)
 		       ? 0
 		       : BM_EOTHERFITS;
+}
+
+/* The holder gets no more faces, so that only one passage in view has the name. */
+static void answers_hand_over(struct passage *holder, struct passage *passage)
+{
+	holder->has_left = true;
+	if (passage->predecessor == holder->number ||
+	    passage->first_ns - holder->last_ns < holder->terms.within_ns)
+		passage->evidence.replaces = holder->number;
 }
 
 int passages_name(struct passages *passages, struct passage *passage, const char *name,
 		  int64_t now_ns)
 {
+	struct passage *holder = answers_find_holder(passages, passage->terms.gallery, name);
 	int finding = passage->evidence.bar;
 
 	/* A camera that hangs must not open the gate again. */
-	if (!finding && !passage->has_new_frame && passages->has_named)
+	if (!finding && !passage->has_new_frame && passages->namings)
 		finding = BM_ENOTFRESH;
-	for (const struct passage *other = passages->first; !finding && other; other = other->next)
-		finding = answers_object(other, passage, name, now_ns);
+	if (!finding && answers_recall_attack(passages, passage))
+		finding = BM_EATTACK;
+	if (!finding && holder)
+		finding = answers_object(holder, passage, now_ns);
 	if (finding)
 		return finding;
+	if (holder)
+		answers_hand_over(holder, passage);
 	strcpy(passage->name, name);
-	passages->has_named = true;
+	passage->naming = ++passages->namings;
 	return 0;
 }
 
@@ -114,7 +166,7 @@ static int64_t passage_next_ns(const struct passage *passage)
 	if (passage->state == PASSAGE_SEARCHED)
 		return CLOCK_FOREVER;
 	if (passage->state == PASSAGE_OPEN)
-		return passage->first_ns + passage->terms.within_ns;
+		return passage->due_ns;
 	if (passage->is_replaced)
 		return passage->last_ns;
 	return passage->last_ns + passage->terms.within_ns +

@@ -288,6 +288,13 @@ static void frame_sift_whole(const struct service_call *call, struct frame *fram
 		fresh_remember_file(call, &whole);
 }
 
+/* Returns whether a face is called unrecognisable only because it does not look live. */
+static bool frame_is_excused(const struct service_call *call, const struct probe *face)
+{
+	return face->finding == BM_EUNRECOGNISABLE && liveness_refuses(call, face) &&
+	       face->recognisability >= call->pack->recognisability.probe;
+}
+
 static int frame_judge_face(struct service_call *call, struct face_report *report,
 			    struct probe *face, struct sighting *out)
 {
@@ -303,6 +310,7 @@ static int frame_judge_face(struct service_call *call, struct face_report *repor
 	error = liveness_decide(call, face);
 	out->finding = face->finding;
 	out->liveness = face->liveness;
+	out->is_excused = frame_is_excused(call, face);
 	out->hint = hint_choose(call, face, face->finding);
 	return error;
 }

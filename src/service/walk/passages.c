@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "match/score/score.h"
+#include "policy/step/attack.h"
 #include "service/decide/liveness.h"
 
 /* Boxes of one camera that overlap so much, so soon after each other, are around one person. */
@@ -54,6 +55,21 @@ bool passage_is_in_view(const struct passage *passage, int64_t now_ns)
 		now_ns - passage->last_ns < passage->terms.within_ns);
 }
 
+bool passage_looks_presented(const struct passage *passage)
+{
+	const unsigned needed = passage->terms.live_faces;
+
+	return needed && passage->evidence.judged_faces >= needed &&
+	       passage->evidence.liveness.result == LIVENESS_ATTACK;
+}
+
+unsigned passage_missing_faces(const struct passage *passage)
+{
+	const unsigned needed = passage->terms.live_faces, judged = passage->evidence.judged_faces;
+
+	return judged + passage->owed_faces < needed ? needed - judged : passage->owed_faces;
+}
+
 static float passage_fit_face(const struct passage *passage, const struct sightings *frame,
 			      const struct sighting *face)
 {
@@ -82,16 +98,22 @@ struct passage *passages_find(const struct passages *passages, uint64_t number)
 	return passage;
 }
 
+/* An attack gets a template, too, so that its bar can follow the face. */
+static bool sighting_makes_template(const struct sighting *face)
+{
+	return !face->finding || face->finding == BM_EATTACK;
+}
+
 /*
- * Whether a face may continue a passage that it has not matched. One that can be used may not: it
- * would give its name to whoever stood there before. An attack needs a passage that keeps its
- * template, and must not bar anybody else.
+ * Whether a face may continue a passage that it has not matched. A face that makes a template may
+ * only if the passage has none. Otherwise it would take somebody else's name, or bar them.
  */
 static bool sighting_goes_by_place(const struct sighting *face, const struct passage *passage)
 {
 	if (face->finding == BM_ENOTFRESH)
 		return passage->evidence.bar == BM_ENOTFRESH;
-	return face->finding && face->finding != BM_EATTACK;
+	return !passage->is_replaced && (!sighting_makes_template(face) ||
+					 (!passage->evidence.faces && !passage->evidence.bar));
 }
 
 static float sighting_overlap(const struct sighting *face, struct face_box place)
@@ -102,15 +124,21 @@ static float sighting_overlap(const struct sighting *face, struct face_box place
 }
 
 /* Returns by how much a face exceeds the overlap at which it is at the passage's place. */
-static float passage_fit_place(const struct passage *passage, const struct sightings *frame,
-			       const struct sighting *face)
+static float passage_fit_track(const struct passage *passage, const struct sighting *face)
 {
 	const struct track *track = &passage->tracks[face->at.camera];
 
-	if (!track->latest_frame || llabs(track->place_ms - face->at.captured_ms) > PLACE_MS ||
-	    passage->terms.pack != frame->terms->pack || !sighting_goes_by_place(face, passage))
+	if (!track->latest_frame || llabs(track->place_ms - face->at.captured_ms) > PLACE_MS)
 		return -INFINITY;
 	return sighting_overlap(face, track->place) - PLACE_OVERLAP;
+}
+
+static float passage_fit_place(const struct passage *passage, const struct sightings *frame,
+			       const struct sighting *face)
+{
+	return passage->terms.pack == frame->terms->pack && sighting_goes_by_place(face, passage)
+		       ? passage_fit_track(passage, face)
+		       : -INFINITY;
 }
 
 /* Whether a face that fits a passage by the pack still does with the score corrected. */
@@ -178,6 +206,24 @@ static bool passages_join_best(struct passages *passages, const struct sightings
 	return true;
 }
 
+/* Returns the number of the passage whose place a face has taken, or 0. */
+static uint64_t passages_find_predecessor(const struct passages *passages,
+					  const struct sighting *face)
+{
+	uint64_t number = 0, latest = 0;
+
+	for (const struct passage *passage = passages->first; passage; passage = passage->next) {
+		const uint64_t seen = passage->tracks[face->at.camera].latest_frame;
+
+		if (passage->evidence.faces && seen > latest &&
+		    passage_fit_track(passage, face) >= 0) {
+			number = passage->number;
+			latest = seen;
+		}
+	}
+	return number;
+}
+
 static int passages_begin(struct passages *passages, const struct sightings *frame,
 			  struct sighting *face)
 {
@@ -192,6 +238,8 @@ static int passages_begin(struct passages *passages, const struct sightings *fra
 	passage->number = ++passages->numbered;
 	passage->terms = *frame->terms;
 	passage->first_ns = frame->arrived_ns;
+	passage->due_ns = frame->arrived_ns + passage->terms.within_ns;
+	passage->predecessor = passages_find_predecessor(passages, face);
 	passage->evidence.bar = face->finding == BM_ENOTFRESH ? BM_ENOTFRESH : 0;
 	passage->next = passages->first;
 	passages->first = passage;
@@ -213,6 +261,9 @@ static int passages_renew(struct passages *passages, const struct sightings *fra
 	passage->evidence.searches = before->evidence.searches;
 	passage->evidence.judged_faces = before->evidence.judged_faces;
 	passage->evidence.liveness = before->evidence.liveness;
+	passage->predecessor = before->predecessor;
+	passage->doubted_faces = before->doubted_faces;
+	passage->owed_faces = before->owed_faces;
 	passage->best_recognisability = before->best_recognisability;
 	passage->best_eye_distance = before->best_eye_distance;
 	passage->has_new_frame = before->has_new_frame;
@@ -263,9 +314,20 @@ bool passage_is_outdated(const struct passage *passage, const struct sightings *
 	if (evidence->bar)
 		return evidence->bar == BM_EOTHERFITS && passage->alone >= WALK_ALONE_FRAMES;
 	if (passage->was_unjudged)
-		return evidence->judged_faces + 1 >= passage->terms.live_faces;
+		return passage_missing_faces(passage) <= 1;
 	return passage->has_better_look || passage_terms_differ(&passage->terms, frame->terms) ||
 	       (passage->failed_ns && frame->arrived_ns - passage->failed_ns >= RETRY_NS);
+}
+
+/* The face is the first in its passage's template. The poor faces before it cost no time. */
+static int passages_adopt(struct passages *passages, const struct sightings *frame,
+			  struct sighting *face)
+{
+	face->by_place = false;
+	if (face->passage->state != PASSAGE_OPEN)
+		return passages_renew(passages, frame, face);
+	face->passage->due_ns = frame->arrived_ns + face->passage->terms.within_ns;
+	return 0;
 }
 
 /* Gives a passage to a face that has none, or whose passage has an answer that is out of date. */
@@ -274,6 +336,8 @@ static int passages_provide(struct passages *passages, const struct sightings *f
 {
 	int error = face->passage ? 0 : passages_begin(passages, frame, face);
 
+	if (face->by_place && sighting_makes_template(face))
+		error = passages_adopt(passages, frame, face);
 	if (error || face->finding)
 		return error;
 	passage_weigh_look(face->passage, face);
@@ -315,11 +379,13 @@ static bool sighting_has_attack_verdict(const struct sighting *face)
 	return face->liveness.by_camera && face->liveness.result == LIVENESS_ATTACK;
 }
 
-/* One "attack" of a camera bars the passage. The networks judge all its faces together. */
+/*
+ * One "attack" of a camera bars the passage. The networks judge all its faces together. After a
+ * narrow miss, further faces may lift the mean, but only until the passage's time is over.
+ */
 static void passage_judge(struct passage *passage, const struct sighting *face)
 {
 	struct evidence *evidence = &passage->evidence;
-	const unsigned needed = passage->terms.live_faces;
 
 	if (evidence->bar == BM_EATTACK)
 		return;
@@ -330,9 +396,23 @@ static void passage_judge(struct passage *passage, const struct sighting *face)
 	}
 	liveness_add(&evidence->liveness, &face->liveness);
 	evidence->judged_faces += face->liveness.result >= LIVENESS_LIVE;
-	if (needed && evidence->judged_faces >= needed &&
-	    evidence->liveness.result == LIVENESS_ATTACK)
+	if (!passage_looks_presented(passage))
+		return;
+	if (++passage->doubted_faces > WALK_DOUBTED_FACES || passage->last_ns >= passage->due_ns ||
+	    attack_is_clear(evidence->liveness.score, evidence->liveness.threshold))
 		evidence->bar = BM_EATTACK;
+}
+
+/*
+ * A dark or blurred face is used if it looks live, and excused if it does not. So a poor print
+ * could wait for three lucky frames, unless each excuse has to be made up for by a live face.
+ */
+static void passage_count_excuse(struct passage *passage, const struct sighting *face)
+{
+	if (!face->finding && passage->owed_faces)
+		passage->owed_faces--;
+	if (face->is_excused && passage->owed_faces < WALK_OWED_FACES)
+		passage->owed_faces++;
 }
 
 /* Faces that looked presented keep a passage together, but nobody is searched by them. */
@@ -370,8 +450,7 @@ static void passage_take(struct passage *passage, const struct sightings *frame,
 			 const struct sighting *face)
 {
 	struct evidence *evidence = &passage->evidence;
-	/* The bar for an attack follows the face by its template. */
-	const bool counts = !face->finding || (face->finding == BM_EATTACK && !face->by_place);
+	const bool counts = sighting_makes_template(face);
 
 	if (face->at.frame > evidence->last.frame && (counts || !evidence->faces))
 		evidence->last = face->at;
@@ -380,6 +459,7 @@ static void passage_take(struct passage *passage, const struct sightings *frame,
 		return;
 	if (counts || face->finding == BM_ENOROOM)
 		passage_judge(passage, face);
+	passage_count_excuse(passage, face);
 	if (!face->finding && !passage->has_usable_face)
 		passage_forget_presented(passage);
 	if (face->finding) {
@@ -422,7 +502,19 @@ static int passage_doubt(struct passage *passage, const struct sighting *face)
 	if (*passage->name && passage->evidence.bar == BM_EOTHERFITS &&
 	    passage->alone >= WALK_ALONE_FRAMES)
 		passage->evidence.bar = 0;
-	return face->finding ? face->finding : passage->evidence.bar;
+	if (face->finding || passage->evidence.bar)
+		return face->finding ?: passage->evidence.bar;
+	return passage_looks_presented(passage) ? BM_EATTACK : 0;
+}
+
+/* Two passages in one frame are two people, so neither can take over the other's name. */
+static void passage_note_company(struct passage *passage, const struct sightings *frame)
+{
+	for (size_t i = 0; i < frame->n; i++) {
+		if (frame->faces[i].passage &&
+		    frame->faces[i].passage->number == passage->predecessor)
+			passage->predecessor = 0;
+	}
 }
 
 /* A face that looks presented is read until it is barred or looks live. */
@@ -532,8 +624,10 @@ int passages_see(struct passages *passages, const struct sightings *frame)
 	passages_find_doubles(frame);
 	for (struct sighting *face = frame->faces; face < end; face++) {
 		face->doubt = face->passage ? passage_doubt(face->passage, face) : face->finding;
-		if (face->passage)
+		if (face->passage) {
 			passage_note_reading(face, frame);
+			passage_note_company(face->passage, frame);
+		}
 		if (face->has_template)
 			passages_note_successor(passages, frame, face);
 	}

@@ -7,6 +7,9 @@
  *
  *   Every sighting of a passage with a name has matched its template, or has a doubt.
  *
+ * A person usually comes into view with faces that cannot be used. Their passage has no template,
+ * and so no name to inherit. The first usable face at its place gives it the template.
+ *
  * A face that was left unread (questions.h) always has a doubt. It keeps its passage in view, and
  * adds nothing to the evidence.
  *
@@ -28,6 +31,10 @@
 #define WALK_MAX_PASSAGES 256
 /* A double has gone once the face was seen alone in so many frames in a row. */
 #define WALK_ALONE_FRAMES 3
+/* However long decide_within is, a passage may look presented for at most this many faces. */
+#define WALK_DOUBTED_FACES 60
+/* The most live faces that a passage can owe for poor faces that did not look live. */
+#define WALK_OWED_FACES 10
 
 /* What a passage is searched under: from the request of its first frame. */
 struct passage_terms {
@@ -92,6 +99,10 @@ struct passage {
 	enum passage_state state;
 	unsigned searches;         /* that it has had */
 	int64_t first_ns, last_ns; /* when frames of it arrived */
+	int64_t due_ns;            /* when it is answered at the latest */
+	uint64_t predecessor; /* the passage before it at its place, never seen beside it; or 0 */
+	uint64_t naming;      /* 1 if it got the lane's first name, and so on */
+	unsigned doubted_faces, owed_faces; /* see WALK_DOUBTED_FACES and WALK_OWED_FACES */
 	struct evidence evidence;
 	float weight;                  /* of all its faces */
 	float mass, sum[PACK_MAX_DIM]; /* of its template, in which poorer looks fade */
@@ -114,7 +125,7 @@ struct passages {
 	struct passage *first;
 	size_t n;
 	uint64_t numbered;
-	bool has_named;
+	uint64_t namings;
 	uint64_t last_frames[WALK_MAX_CAMERAS]; /* the latest number of each camera */
 };
 
@@ -129,6 +140,7 @@ struct sighting {
 	int finding; /* why it cannot be used; 0 for a face that can */
 	Biomatch__V1__HintKind hint;
 	struct liveness liveness;
+	bool is_excused; /* it is poor, but would have been used if it had looked live */
 
 	/* What came of it. The passage is valid as long as the caller keeps others away. */
 	struct passage *passage; /* NULL for a face that is too small, or outside */
@@ -156,6 +168,10 @@ void likeness_init(struct likeness *likeness, const struct pack *pack, const flo
 float passage_fit(const struct passage *passage, const struct pack *pack,
 		  const struct likeness *other);
 bool passage_is_in_view(const struct passage *passage, int64_t now_ns);
+/* Returns whether enough faces were judged, and their mean liveness is below the threshold. */
+bool passage_looks_presented(const struct passage *passage);
+/* Returns how many more faces have to be judged for liveness before a search. */
+unsigned passage_missing_faces(const struct passage *passage);
 /* Returns whether any face of the frame but this one matches the passage. */
 bool passage_fits_another(const struct passage *passage, const struct sightings *frame,
 			  const struct sighting *face);
@@ -174,7 +190,10 @@ void passage_begin_search(struct passage *passage, struct evidence *out);
 void passage_end_search(struct passage *passage, bool is_answered, int error, int64_t now_ns);
 /* Whether a search that finds nobody means that the person is not there to be found. */
 bool evidence_is_good(const struct evidence *evidence, const struct pack *pack);
-/* Gives a passage a name. Returns 0, or why it cannot have it. */
+/*
+ * Gives a passage a name. Returns 0, or why it cannot have it. If another passage has had the name
+ * in the same crossing, this one replaces it.
+ */
 int passages_name(struct passages *passages, struct passage *passage, const char *name,
 		  int64_t now_ns);
 /*

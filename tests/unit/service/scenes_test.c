@@ -36,8 +36,8 @@ struct scene {
 	struct walker people[PEOPLE];
 	/* By a passage's number. Sets of people have a bit for each. */
 	struct {
-		unsigned first, unmarked;
-		int name; /* plus 1 */
+		unsigned first, unmarked; /* the former: who began its template */
+		int name;                 /* plus 1 */
 		struct evidence searched;
 		bool is_last, was_barred; /* the latter: an unmarked face had looked like a print
 					     before */
@@ -177,7 +177,7 @@ static void show(struct scene *scene)
 
 		scene->unread += faces[i].continues != 0;
 		assert_true(faces[i].doubt || !faces[i].continues);
-		if (!scene->log[number].first)
+		if (!scene->log[number].first && faces[i].passage->evidence.faces)
 			scene->log[number].first = 1u << who[i];
 		scene->log[number].unmarked |= faces[i].doubt ? 0 : 1u << who[i];
 		scene->log[number].was_barred |= !faces[i].doubt && scene->people[who[i]].is_barred;

@@ -5,21 +5,23 @@ import biomatch.v1.Common.Step;
 import biomatch.v1.LaneServiceOuterClass.Passage;
 import biomatch.v1.LaneServiceOuterClass.WalkFrame;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Decides when the gate of a walk-through lane opens: once for a passage that may go on, and only
+ * Decides when the gate of a walk-through lane opens: once for a person who may go on, and only
  * while that person is clearly the nearest. Make one for each Walk, and use it on one thread.
  */
 public final class Gate {
   /** Every other face may have at most this share of the nearest one's width. */
   private static final double NEAREST = 0.8;
-  /** People who matched and never came to the gate are forgotten beyond this number. */
+  /** People who matched are forgotten beyond this number. */
   private static final int MOST_MATCHED = 1000;
   private static final long NOBODY = 0;
 
   private final Consumer<Passage> open;
   private final TreeMap<Long, Passage> matched = new TreeMap<>();
+  private final TreeSet<Long> opened = new TreeSet<>();
   private long atGate = NOBODY;
   private long newestFrame;
 
@@ -43,7 +45,9 @@ public final class Gate {
   /** Notes the answer about a passage. */
   public void hear(Passage passage) {
     matched.remove(passage.getReplaces());
-    if (mayGoOn(passage)) {
+    if (opened.contains(passage.getReplaces())) {
+      noteOpened(passage.getPassage());
+    } else if (mayGoOn(passage)) {
       matched.put(passage.getPassage(), passage);
     }
     if (matched.size() > MOST_MATCHED) {
@@ -60,7 +64,15 @@ public final class Gate {
 
   private void openIfMatched() {
     if (matched.containsKey(atGate)) {
+      noteOpened(atGate);
       open.accept(matched.remove(atGate));
+    }
+  }
+
+  private void noteOpened(long passage) {
+    opened.add(passage);
+    if (opened.size() > MOST_MATCHED) {
+      opened.pollFirst();
     }
   }
 }

@@ -57,6 +57,17 @@ public class GateTest {
   }
 
   @Test
+  public void opensOnceIfSomebodyIsNamedAgain() {
+    match(1);
+    for (int again = 2; again < 5; again++) {
+      gate.hear(Passage.newBuilder().setPassage(again).setReplaces(again - 1)
+          .setDecision(DECISION_MATCH).build());
+      see(again, face(again, 100));
+    }
+    assertEquals(List.of(2L), opened);
+  }
+
+  @Test
   public void followsTheStep() {
     for (int step = 1; step < 9; step++) {
       gate.hear(Passage.newBuilder().setPassage(step).setDecision(DECISION_MATCH)
