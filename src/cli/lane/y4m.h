@@ -2,6 +2,8 @@
 #ifndef CLI_LANE_Y4M_H
 #define CLI_LANE_Y4M_H
 
+#include <stdbool.h>
+
 #include "base/bytes.h"
 #include "biomatch/error.h"
 
