@@ -38,6 +38,7 @@ def doctor(place: Place, configuration: str) -> str:
 
 
 class HabitsTest(Served):
+    workers = 1
     policy = POLICY + "".join(PURPOSE % each for each in PURPOSES.items())
 
     def setUp(self) -> None:

@@ -67,6 +67,8 @@ class Captures(Lanes):
 
 
 class NewestTest(Captures):
+    workers = 1
+
     def test_any_order_leaves_the_same(self):
         captures = [(self.old, "a", 1), (self.young, "b", 1), (self.young, "c", 1), (self.old, "d", 2)]
         winners = set()
@@ -228,6 +230,8 @@ class FurtherFaceTest(Captures):
 
 
 class IdsTest(Captures):
+    workers = 1
+
     def audited(self, subject):
         return len(self.rpc("QueryAudit", "office", subject_id=subject, operations=["Enrol"]).entries)
 

@@ -76,6 +76,8 @@ class Contract(Served):
 class References(Contract):
     """What becomes of what is kept."""
 
+    workers = 1
+
     def setUp(self):
         super().setUp()
         self.one, self.two = (sealed(self.lane.extract(data)) for data in self.ada)

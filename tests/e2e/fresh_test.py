@@ -61,6 +61,7 @@ class Kiosk(Client):
 
 
 class FreshTest(Served):
+    workers = 1
     policy = (POLICY + purpose("fresh", "fresh_captures: true", "max_frames: 3", "references: fused", "retry_within: 10m")
               + purpose("no-retry", "fresh_captures: true", "retry_within: 1s")
               + purpose("short-lived", "fresh_captures: true", "capture_lifetime: 1s")

@@ -20,6 +20,7 @@ ENHANCE_YOUR_CALM = 11  # RFC 9113, section 7
 class Floods(Hostile):
     """Frames that are cheap to send and do no work for anybody; who sends them is not merely idle."""
 
+    workers = 1
     limits = TIMES.replace("idle: 4s", "idle: 1h")
 
     def flood(self, attack, *arguments):
@@ -54,6 +55,7 @@ class Floods(Hostile):
 class Framing(Hostile):
     """Frames and messages that are not what they should be."""
 
+    workers = 1
     limits = "  idle: 30s\n"
 
     def test_frames(self):
@@ -158,6 +160,7 @@ class Framing(Hostile):
 class Slow(Hostile):
     """Peers that take their time."""
 
+    workers = 1
     limits = TIMES + "  max_message: 1MiB\n  max_connection_bytes: 2MiB\n"
 
     def test_handshake(self):

@@ -34,6 +34,7 @@ LARGEST = 2 << 20
 
 
 class ImageTest(Served):
+    workers = 1
     policy = POLICY + PURPOSES
 
     def setUp(self):

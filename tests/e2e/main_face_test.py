@@ -21,6 +21,7 @@ REQUESTS = itertools.count()
 
 
 class MainFaceTest(Lanes):
+    workers = 1
     policy = POLICY + PURPOSE % ("kept", "keep_image: true") + PURPOSE % ("alone", "one_face: true") + WALK + ESTATE % "{right: 0.5}"
 
     def setUp(self):

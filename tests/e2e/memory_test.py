@@ -418,6 +418,8 @@ class LaneCallsTest(CallsTest):
 class PagesTest(MemoryTest):
     """The operators' port. The daemon reads its own metrics in the same way every 15 seconds, whatever else it does."""
 
+    workers = 1
+
     def names(self):
         """Of the metrics; None where the page was refused."""
         try:

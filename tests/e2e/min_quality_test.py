@@ -14,6 +14,7 @@ PURPOSE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")
 class MinQualityTest(Served):
     """ada's first picture is tilted by 45 degrees (POSE_ROLL 51), her second by 13 (95)."""
 
+    workers = 1
     policy = POLICY + PURPOSE.replace("name: gate", "name: strict").replace(
         "raw_scores: true", "max_frames: 2\n    min_quality: {pose_roll: 90, sharpness: 30, inter_eye_distance: 92}")
 

@@ -236,6 +236,7 @@ class Processor:
 class Gateway(Served):
     """A case that brings its own share, broker and processor."""
 
+    workers = 1
     policy = POLICY + PURPOSE
     options = ""
 

@@ -24,6 +24,8 @@ def failed(reason):
 
 
 class MosipTest(Mosip):
+    workers = 2
+
     def test_main_job(self):
         self.assertEqual(self.ask("ping"), GOOD)
         self.assertEqual(self.insert("ada", self.ada[0]), GOOD)

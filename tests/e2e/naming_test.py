@@ -19,6 +19,7 @@ OTHER_FITS = (REFER, common.REASON_OTHER_FITS_BETTER, "")
 
 
 class Naming(Lanes):
+    workers = 1
     policy = (POLICY + DESK + PURPOSE % ("open", SEARCH) + PURPOSE % ("floor", SEARCH + ", target_fmr: 0.001")
               + PURPOSE % ("fit", SEARCH + ", target_fmr: 0.001, better_fit: true")
               + PURPOSE % ("watched", "operations: [verify], target_fmr: 0.001, cases: {open: [refer], keep: 1h, refer_for: 1h}")

@@ -123,6 +123,7 @@ class Receiver:
 class Osia(Served):
     """A case with a running gateway."""
 
+    workers = 1
     policy = POLICY + PURPOSE
     options = "data:\n  galleries: people, others\n"
 

@@ -21,6 +21,8 @@ from served import GROUP, read
 
 
 class OsiaTest(Osia):
+    workers = 2
+
     def test_main_job(self):
         made = self.ask("POST", "persons/ada/encounters/first", self.encounter(self.ada[0]))
         self.assertEqual((made.status, made.json), (200, {"personId": "ada", "encounterId": "first"}))

@@ -24,6 +24,7 @@ def purpose(name, pad, threshold, raw="true"):
 class PadTest(Served):
     """The model takes ada's first picture for live (0.97), and june's for presented (0.05)."""
 
+    workers = 1
     pack = FETCHED  # three networks take no sample for presented; ensemble_test.py has their cases
     policy = (POLICY + purpose("refers", "refer", 0.5) + purpose("rejects", "reject", 0.5, "false")
               + purpose("lenient", "refer", 0.01) + purpose("records", "record", 0.5) + "    max_frames: 2\n"
@@ -169,6 +170,7 @@ class PadTest(Served):
 class ThresholdsTest(Served):
     """Thresholds for classes and suppliers."""
 
+    workers = 1
     pack = FETCHED
     policy = POLICY + purpose("refers", "refer", 0.5).replace("[lane]", "[lane, kiosk]") + """\
     pad_thresholds:
@@ -210,6 +212,8 @@ estate:
 
 class PackWithoutLivenessTest(Served):
     """A purpose that asks what the pack cannot tell is refused when the policy is read."""
+
+    workers = 1
 
     def configuration(self, more=""):
         pack = self.path("pack")

@@ -27,6 +27,7 @@ def zone(age):
 
 
 class PassportTest(Served):
+    workers = 1
     policy = POLICY.replace("operations: [verify, compare,", "operations: [verify, compare, verify_document,") + """
   - name: counted
     legal_basis: test
@@ -227,6 +228,7 @@ class EnrolTest(Served):
 
 
 class NoTrustTest(Served):
+    workers = 1
     policy = PassportTest.policy
 
     def test_nothing_configured(self):

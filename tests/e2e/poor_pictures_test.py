@@ -22,6 +22,7 @@ def said(answer):
 
 
 class PoorPicturesTest(Lanes):
+    workers = 1
     policy = POLICY + "".join(PURPOSE % pair for pair in (
         ("poor", "poor_pictures: compare, min_quality: {under_exposure: 90}"), ("strict", "min_quality: {under_exposure: 90}"),
         ("limited", "poor_pictures: compare, min_quality: {under_exposure: 90}, attempts: {limit: 2, window: 1h}"),

@@ -29,6 +29,7 @@ def encoded(image, kind, **options):
 
 
 class Portraits(Lanes):
+    workers = 1
     policy = (POLICY + DESK + PURPOSE % ("head", "keep_image: portrait, " + CASES % "portrait") + LOOSE % ("fit", FIT)
               + PURPOSE % ("whole", "keep_image: true, " + CASES % "true") + LOOSE % ("loose", "max_frames: 1")
               + PURPOSE % ("once", "attempts: {limit: 1, window: 1h}, " + CASES % "portrait"))

@@ -14,6 +14,7 @@ LAST, ONCE = "is given twice; the last value is used", "is given twice"
 
 
 class RepeatsTest(Lanes):
+    workers = 1
     policy = POLICY + PURPOSE
 
     def test_settings_are_replaced_with_a_warning(self):

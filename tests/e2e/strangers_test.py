@@ -26,6 +26,7 @@ LOGGED = 10  # lines a second of failed handshakes
 class Crowds(Hostile):
     """Many at once."""
 
+    workers = 1
     limits = TIMES.replace("handshake: 1s", "handshake: 2s") + "  max_connections: 40\n"
 
     def test_strangers_do_not_lock_out(self):
@@ -137,6 +138,8 @@ class Descriptors(Hostile):
 
 class Strangers(Hostile):
     """TLS peers that are not who they should be."""
+
+    workers = 1
 
     def make(self, name, extensions, ca="pki/ca", days="1", start=None):
         self.write(name + ".ext", extensions)

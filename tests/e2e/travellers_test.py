@@ -63,6 +63,7 @@ class Endpoint(Client):
 
 
 class TravellersTest(Lanes):
+    workers = 1
     policy = POLICY + DESK + MONTHLY + "".join(PURPOSE % row for row in (
         ("channel", "channel", "lane", "verify", PEOPLE + COMPARES),
         ("counter", "counter", "lane", "verify, verify_document, enrol", PEOPLE + COMPARES),
