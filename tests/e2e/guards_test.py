@@ -112,7 +112,8 @@ class Obstacles:
     def searches(self, scene):
         scene.client = self.site.other if scene.column == "Walk" else self.site.lane
         if scene.column in ("Identify", "Walk"):
-            self.site.assertEqual(scene.call(), "NO_MATCH")
+            # If Walk finds nobody for an uncertain face, it asks for a better one.
+            self.site.assertIn(scene.call(), ("NO_MATCH", "FACE_NOT_RECOGNISABLE"))
             scene.probe = self.site.seal.probe(self.site.face)
         return scene.enrol().call()
 

@@ -200,7 +200,7 @@ class ImportTest(Served):
             summary = json.loads(self.enrol("--json", *source, purpose="careful", status=3))
             self.assertEqual((summary["created"], summary["erased"], summary["left"]), (0, 2, 0))
         self.assertEqual([row["outcome"] for row in self.report()], ["ERASED", "ERASED", "EXISTS"])
-        self.refused(grpc.StatusCode.NOT_FOUND, "NO_REFERENCE", None, self.stored, "A")
+        self.refused(grpc.StatusCode.NOT_FOUND, "NO_REFERENCE", "", self.stored, "A")
         summary = json.loads(self.enrol("--json", "--enrol-erased", purpose="careful"))
         self.assertEqual((summary["created"], summary["brought_back"], summary["warnings"]), (2, 2, 0))
         self.assertEqual(self.counts(purpose="careful"), (0, 3, 0))

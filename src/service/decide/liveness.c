@@ -81,13 +81,16 @@ static enum liveness_result liveness_compare(const struct liveness *liveness)
 
 /*
  * The networks take spoilt faces for attacks. Returns the finding of such a face, else 0. Most
- * prints miss a kiosk's min_quality, so that is an excuse only below the minima of a gate.
+ * prints miss a kiosk's min_quality, so that is an excuse only below the minima of a gate, or for
+ * lack of light.
  */
-static int liveness_excuse(const struct probe *probe)
+static int liveness_excuse(const struct service_call *call, const struct probe *probe)
 {
-	static const struct quality gate = {.value = {[QUALITY_INTER_EYE_DISTANCE] = 30,
-						      [QUALITY_OVER_EXPOSURE] = 20,
-						      [QUALITY_POSE_YAW] = 30}};
+	const uint8_t light = call->purpose->min_quality.value[QUALITY_UNDER_EXPOSURE];
+	const struct quality gate = {.value = {[QUALITY_INTER_EYE_DISTANCE] = 30,
+					       [QUALITY_UNDER_EXPOSURE] = light,
+					       [QUALITY_OVER_EXPOSURE] = 20,
+					       [QUALITY_POSE_YAW] = 30}};
 	const struct quality *has = &probe->report->quality;
 
 	if (has->value[QUALITY_UNDER_EXPOSURE] < QUALITY_DARK ||
@@ -137,8 +140,8 @@ void liveness_look(const struct service_call *call, struct probe *probe)
 		probe->finding = BM_EATTACK;
 	else if (!probe->finding && liveness->result != LIVENESS_LIVE &&
 		 liveness_is_required(call, probe))
-		probe->finding =
-			liveness->result == LIVENESS_ATTACK ? liveness_excuse(probe) : BM_ENOROOM;
+		probe->finding = liveness->result == LIVENESS_ATTACK ? liveness_excuse(call, probe)
+								     : BM_ENOROOM;
 }
 
 /* However lenient the threshold is, the networks must find a live face more likely than not. */
