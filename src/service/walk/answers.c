@@ -124,6 +124,9 @@ static int answers_object(const struct passage *holder, const struct passage *pa
 		return BM_EOTHERFITS;
 	if (passage->predecessor == holder->number)
 		return answers_is_attack(holder) ? BM_EATTACK : 0;
+	/* The distant faces were searched after the near ones. That is no case for an officer. */
+	if (holder->predecessor == passage->number)
+		return BM_EUNRECOGNISABLE;
 	return answers_is_same_face(holder, passage) && !passage_is_in_view(holder, now_ns)
 		       ? 0
 		       : BM_EOTHERFITS;

@@ -11,6 +11,11 @@
 /* Boxes of one camera that overlap so much, so soon after each other, are around one person. */
 #define PLACE_OVERLAP 0.3f
 #define PLACE_MS      1000
+/*
+ * A walker's boxes may not overlap at a slow camera. So a face that can inherit no name may have
+ * moved or grown by this many times its height.
+ */
+#define PLACE_REACH 1.25f
 /* A camera whose clock advances by more than this has had it set. */
 #define CLOCK_SET_MS (3600 * 1000)
 /* A face that can just be read counts as so much of one that is certain. */
@@ -123,22 +128,21 @@ static float sighting_overlap(const struct sighting *face, struct face_box place
 	return face_box_overlap(&place, &box);
 }
 
-/* Returns by how much a face exceeds the overlap at which it is at the passage's place. */
-static float passage_fit_track(const struct passage *passage, const struct sighting *face)
-{
-	const struct track *track = &passage->tracks[face->at.camera];
-
-	if (!track->latest_frame || llabs(track->place_ms - face->at.captured_ms) > PLACE_MS)
-		return -INFINITY;
-	return sighting_overlap(face, track->place) - PLACE_OVERLAP;
-}
-
+/* Returns by how much a face is within reach of the passage's place. */
 static float passage_fit_place(const struct passage *passage, const struct sightings *frame,
 			       const struct sighting *face)
 {
-	return passage->terms.pack == frame->terms->pack && sighting_goes_by_place(face, passage)
-		       ? passage_fit_track(passage, face)
-		       : -INFINITY;
+	const struct track *track = &passage->tracks[face->at.camera];
+	const struct face_box from = track->place, to = face_box_of(&face->at.face);
+	const float way = hypotf(to.x - from.x + (to.width - from.width) / 2,
+				 to.y - from.y + (to.height - from.height) / 2);
+
+	if (passage->terms.pack != frame->terms->pack || !track->latest_frame ||
+	    llabs(track->place_ms - face->at.captured_ms) > PLACE_MS ||
+	    !sighting_goes_by_place(face, passage))
+		return -INFINITY;
+	return PLACE_REACH -
+	       (way + fabsf(to.height - from.height)) / fmaxf(fminf(to.height, from.height), 1);
 }
 
 /* Whether a face that fits a passage by the pack still does with the score corrected. */
@@ -213,12 +217,13 @@ static uint64_t passages_find_predecessor(const struct passages *passages,
 	uint64_t number = 0, latest = 0;
 
 	for (const struct passage *passage = passages->first; passage; passage = passage->next) {
-		const uint64_t seen = passage->tracks[face->at.camera].latest_frame;
+		const struct track *track = &passage->tracks[face->at.camera];
 
-		if (passage->evidence.faces && seen > latest &&
-		    passage_fit_track(passage, face) >= 0) {
+		if (passage->evidence.faces && track->latest_frame > latest &&
+		    llabs(track->latest_ms - face->at.captured_ms) <= PLACE_MS &&
+		    sighting_overlap(face, track->place) >= PLACE_OVERLAP) {
 			number = passage->number;
-			latest = seen;
+			latest = track->latest_frame;
 		}
 	}
 	return number;
@@ -436,6 +441,7 @@ static void passage_move(struct passage *passage, const struct sightings *frame,
 	if (face->at.frame < track->latest_frame)
 		return;
 	track->latest_frame = face->at.frame;
+	track->latest_ms = face->at.captured_ms;
 	track->place = face_box_of(&face->at.face);
 	if (face->continues) {
 		track->unread_frame = face->at.frame;

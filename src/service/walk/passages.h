@@ -68,6 +68,7 @@ struct track {
 	struct face_box place;
 	int64_t place_ms;      /* the time of the last face that vouches for the place */
 	uint64_t latest_frame; /* that showed the person; 0 for none */
+	int64_t latest_ms;     /* the time of that frame */
 	int64_t read_ms;       /* when the face was last read */
 	unsigned unread;       /* frames since then */
 	bool is_certain;       /* that reading left no question that the next frame could answer */

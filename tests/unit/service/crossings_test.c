@@ -147,6 +147,27 @@ static void poor_faces_cost_no_answer_and_no_time(void **state)
 	end_with(1, 0, 1);
 }
 
+static void a_walker_whose_boxes_do_not_overlap_gets_one_answer(void **state)
+{
+	(void)state;
+	show(1, (struct shown){.look = POOR, .x = 200});
+	show(1, (struct shown){.look = POOR, .x = 100});
+	show(3, far);
+	assert_int_equal(show(1, (struct shown){.look = POOR, .x = 100}), BM_EUNRECOGNISABLE);
+	end_with(1, 0, 1);
+}
+
+static void a_far_face_that_is_searched_late_calls_no_officer(void **state)
+{
+	(void)state;
+	show(1, far);
+	show(3, near);
+	assert_int_equal(
+		passages_name(&lane.passages, passages_find(&lane.passages, 1), "ann", lane.now_ns),
+		BM_EUNRECOGNISABLE);
+	end_with(1, 1, 1);
+}
+
 static void a_late_usable_face_replaces_the_referral(void **state)
 {
 	(void)state;
@@ -164,6 +185,15 @@ static void a_near_face_is_no_rival_of_its_far_one(void **state)
 	show(2 * rate, nobody);
 	show(rate, near);
 	end_with(3, 0, 1);
+}
+
+static void a_walker_who_looks_down_is_no_rival_either(void **state)
+{
+	(void)state;
+	show(rate, far);
+	show(2 * rate, poor);
+	show(rate, near);
+	end_with(2, 0, 1);
 }
 
 static void a_later_crossing_opens_again(void **state)
@@ -262,8 +292,11 @@ int main(void)
 	static const int rates[] = {5, 10, 30};
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(poor_faces_cost_no_answer_and_no_time, setup),
+		cmocka_unit_test_setup(a_walker_whose_boxes_do_not_overlap_gets_one_answer, setup),
+		cmocka_unit_test_setup(a_far_face_that_is_searched_late_calls_no_officer, setup),
 		cmocka_unit_test_setup(a_late_usable_face_replaces_the_referral, setup),
 		cmocka_unit_test_setup(a_near_face_is_no_rival_of_its_far_one, setup),
+		cmocka_unit_test_setup(a_walker_who_looks_down_is_no_rival_either, setup),
 		cmocka_unit_test_setup(a_later_crossing_opens_again, setup),
 		cmocka_unit_test_setup(look_alikes_who_change_places_get_one_name, setup),
 		cmocka_unit_test_setup(a_look_alike_from_elsewhere_is_no_successor, setup),
