@@ -44,6 +44,6 @@ def doorway(clones: str, frame: int) -> bytes:
 
 
 def wall(clones: str) -> Iterator[dict[int, bytes]]:
-    """Yields the frames of each clip by their numbers."""
+    """Yields the frames of each clip by their numbers, uncompressed. The JPEG of ffmpeg would make these faces look more live."""
     for clip in WALL_CLIPS:
-        yield webcams.video_frames(webcams.blob(clones, "intel-iot-devkit/sample-videos", "5797889:asl_gestures/%s.mkv" % clip), list(WALL_FRAMES))
+        yield webcams.video_frames(webcams.blob(clones, "intel-iot-devkit/sample-videos", "5797889:asl_gestures/%s.mkv" % clip), list(WALL_FRAMES), ".bmp")

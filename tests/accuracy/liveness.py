@@ -10,6 +10,7 @@ The parts are Transactions, Excuses, Padding and Packs. Every answer is a daemon
 """
 import collections
 import itertools
+import json
 import math
 import os
 import statistics
@@ -170,10 +171,11 @@ class Excuses(unittest.TestCase):
     def test_excuses(self) -> None:
         """First frames that do not look live, under each purpose's rules for pictures. No attempts are counted."""
         policy, names = yaml.safe_load(Judge.policy), ("departure", "passport-photo")
-        policy["purposes"] += [{**policy["purposes"][0], "name": "as-" + one["name"], "operations": ["compare"],
+        usual = {key: value for key, value in policy["purposes"][0].items() if key != "galleries"}
+        policy["purposes"] += [{**usual, "name": "as-" + one["name"], "operations": ["compare"],
                                 **{key: one[key] for key in ("target_fmr", "pad", "min_quality", "poor_pictures")}}
                                for one in yaml.safe_load(PROFILE)["purposes"] if one["name"] in names]
-        before, now = (start_judge(self, new_pack(), build, yaml.safe_dump(policy)) for build in (FORMER + "/build/release", BUILD))
+        before, now = (start_judge(self, new_pack(), build, json.dumps(policy, indent=1)) for build in (FORMER + "/build/release", BUILD))
         print_row("frames", "excused as poor", "narrow misses", "clear attacks")
         for kind in KINDS:
             frames = [one.frames[0] for one in tutorials(kind)]

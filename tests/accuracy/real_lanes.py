@@ -156,7 +156,8 @@ class Measure(Served):
         return [bool(found)]
 
     def test_wall(self) -> None:
-        clips = [(encoded(decoded(clip[4]).crop((160, 0, 480, 240))), list(clip.values())) for clip in footage.wall(CLONES)]
+        clips = [(encoded(decoded(clip[4]).crop((160, 0, 480, 240))), [encoded(decoded(data)) for data in clip.values()])
+                 for clip in footage.wall(CLONES)]
         print_row("frames a second", "honest passages that open before a pale wall")
         for rate in RATES:
             self.renew()

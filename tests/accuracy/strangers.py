@@ -11,6 +11,7 @@ Every answer is a daemon's, under config/doors.yaml with and without `searches`.
 import collections
 import csv
 import os
+import re
 import statistics
 import sys
 import unittest
@@ -84,7 +85,7 @@ def nuaa_sittings() -> dict[str, list[list[str]]]:
     """Returns the frames of each odd-numbered person's sittings, in the order of time."""
     sittings: dict[str, dict[str, list[str]]] = collections.defaultdict(lambda: collections.defaultdict(list))
     lists = (webcams.blob(CLONES, webcams.NUAA, NUAA + "client_%s_raw.txt" % part).decode() for part in ("train", "test"))
-    for path in sorted(" ".join(lists).replace("\\", "/").split(), key=lambda path: int(path[:-4].split("_")[4])):
+    for path in sorted(re.findall(r"\d{4}/\d{4}(?:_\d+){4}\.jpg", " ".join(lists)), key=lambda path: int(path[:-4].split("_")[4])):
         if int(path[:4]) % 2:
             sittings[path[:4]][path.split("_")[3]].append(NUAA + "ClientRaw/" + path)
     return {person: [own[number] for number in sorted(own)] for person, own in sorted(sittings.items())}

@@ -28,13 +28,13 @@ def blob(clones: str, repository: str, name: str) -> bytes:
     return subprocess.check_output(["git", "-C", clone, "cat-file", "blob", name])
 
 
-def video_frames(video: bytes, numbers: list[int]) -> dict[int, bytes]:
-    """Returns a JPEG for each of the ascending numbers."""
+def video_frames(video: bytes, numbers: list[int], suffix: str = ".jpg") -> dict[int, bytes]:
+    """Returns a picture for each of the ascending numbers."""
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "video").write_bytes(video)
         subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", "video", "-vf", "select=" + "+".join(r"eq(n\,%d)" % n for n in numbers),
-                        "-fps_mode", "passthrough", "-q:v", "2", "%04d.jpg"], cwd=folder, check=True)
-        return dict(zip(numbers, (path.read_bytes() for path in sorted(Path(folder).glob("*.jpg"))), strict=True))
+                        "-fps_mode", "passthrough", "-q:v", "2", "%04d" + suffix], cwd=folder, check=True)
+        return dict(zip(numbers, (path.read_bytes() for path in sorted(Path(folder).glob("*" + suffix))), strict=True))
 
 
 @functools.cache
