@@ -26,9 +26,9 @@ static void see(struct latch *latch, uint64_t near, bool by_place, uint64_t far)
 		{.passage = far, .box = &boxes[0]},
 		{.passage = near, .box = &boxes[1], .by_place = by_place}};
 	Biomatch__V1__Sighting *list[] = {&faces[0], &faces[1]};
+	const Biomatch__V1__WalkFrame frame = {.n_faces = 2, .faces = list};
 
-	latch_see(latch, &(Biomatch__V1__WalkFrame){.n_faces = 2, .faces = list},
-		  latch->captured_ns + MS);
+	latch_see(latch, &frame, latch->captured_ns + MS);
 }
 
 static void hear(struct latch *latch, uint64_t passage, uint64_t replaces, bool goes_on)
