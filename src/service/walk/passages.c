@@ -211,7 +211,7 @@ static bool passages_join_best(struct passages *passages, const struct sightings
 }
 
 /* Returns the number of the passage whose place a face has taken, or 0. */
-static uint64_t passages_find_predecessor(const struct passages *passages,
+static uint64_t passages_find_predecessor(const struct passages *passages, const struct pack *pack,
 					  const struct sighting *face)
 {
 	uint64_t number = 0, latest = 0;
@@ -219,7 +219,8 @@ static uint64_t passages_find_predecessor(const struct passages *passages,
 	for (const struct passage *passage = passages->first; passage; passage = passage->next) {
 		const struct track *track = &passage->tracks[face->at.camera];
 
-		if (passage->evidence.faces && track->latest_frame > latest &&
+		if (passage->evidence.faces && passage->terms.pack == pack &&
+		    track->latest_frame > latest &&
 		    llabs(track->latest_ms - face->at.captured_ms) <= PLACE_MS &&
 		    sighting_overlap(face, track->place) >= PLACE_OVERLAP) {
 			number = passage->number;
@@ -244,7 +245,7 @@ static int passages_begin(struct passages *passages, const struct sightings *fra
 	passage->terms = *frame->terms;
 	passage->first_ns = frame->arrived_ns;
 	passage->due_ns = frame->arrived_ns + passage->terms.within_ns;
-	passage->predecessor = passages_find_predecessor(passages, face);
+	passage->predecessor = passages_find_predecessor(passages, passage->terms.pack, face);
 	passage->evidence.bar = face->finding == BM_ENOTFRESH ? BM_ENOTFRESH : 0;
 	passage->next = passages->first;
 	passages->first = passage;
