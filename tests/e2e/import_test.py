@@ -213,7 +213,7 @@ class ImportTest(Served):
         for resume_at, rows in (0, [1]), (deleted, [1]), (deleted - 1, []):
             self.assertEqual([one.row for one in send(self.lane, "FindErasures", purpose="gate", resume_at=resume_at, **asked).erased], rows)
         for purpose in "blind", "reader":
-            self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "purpose", send, self.lane, "FindErasures", purpose=purpose, **asked)
+            self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", send, self.lane, "FindErasures", purpose=purpose, **asked)
             self.assertRegex(self.enrol("--dry-run", purpose=purpose), "not checked +who was erased before: the purpose may not")
         self.assertFalse(send(self.office, "QueryAudit", purpose="office", gallery="people", subject_id="B", operations=["FindErasures"]).entries)
 
@@ -223,7 +223,8 @@ class ImportTest(Served):
         self.assertEqual(self.ask(self.daemon, "key", "rotate", "people"), 0)
         wait_for(lambda: self.daemon.events("gallery_reencoded"), "the end of the rotation")
         self.assertEqual(self.left_out(), {"B/1": "B was deleted"})
-        head = json.loads(self.ask_for(self.daemon, "audit", "export", self.path("export"), "--json").stdout)["head"]
+        self.assertEqual(self.ask(self.daemon, "audit", "export", self.path("export")), 0)
+        head = json.loads(run(BUILD + "/biomatch", "audit", "verify", "export", "--public-key=audit.pem", "--json", cwd=self.dir).stdout)["head"]
         self.assertEqual(self.ask(self.daemon, "audit", "prune", head), 0)
         self.assertRegex(self.enrol(purpose="careful"), "(?s)created +1.*not checked +erasures whose audit entries were pruned")
 

@@ -26,7 +26,7 @@ class PoorPicturesTest(Lanes):
     policy = POLICY + "".join(PURPOSE % pair for pair in (
         ("poor", "poor_pictures: compare, min_quality: {under_exposure: 90}"), ("strict", "min_quality: {under_exposure: 90}"),
         ("limited", "poor_pictures: compare, min_quality: {under_exposure: 90}, attempts: {limit: 2, window: 1h}"),
-        ("kiosk", "poor_pictures: compare, min_quality: {illumination_uniformity: 100}, pad: refer, pad_threshold: 0.999, pad_room: 1"),
+        ("kiosk", "poor_pictures: compare, min_quality: {inter_eye_distance: 100}, pad: refer, pad_threshold: 0.999, pad_room: 1"),
         ("live", "poor_pictures: compare, min_quality: {under_exposure: 90}, pad: refer, pad_threshold: 0.999, pad_room: 1")))
 
     def setUp(self):
