@@ -29,7 +29,7 @@ FACES, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
 
 from doorway import Doorway, doors_policy, identify, walk  # noqa: E402
-from harness import wait_for  # noqa: E402
+from harness import new_pack, wait_for  # noqa: E402
 from messages import common  # noqa: E402
 from refusals import word  # noqa: E402
 from served import Client, read  # noqa: E402
@@ -98,6 +98,8 @@ def print_visits(title: str, visits: list[tuple[Person, Result]]) -> None:
 
 
 class Strangers(Doorway):
+    pack = new_pack()
+
     def template(self, data: bytes) -> Any:
         """Returns None if the picture is unusable."""
         try:

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "passages.h"
+#include "policy/step/attack.h"
 
 /* How long after its last frame a passage keeps its name from others, or bars its face. */
 #define ANSWERS_MEMORY_NS (60 * CLOCK_NS_PER_SEC)
@@ -40,8 +41,10 @@ void passage_begin_search(struct passage *passage, struct evidence *out)
 	struct evidence *evidence = &passage->evidence;
 	bool has_template;
 
-	/* If its time is over, a passage is judged by the faces that it has had. */
-	if (passage->terms.live_faces && evidence->liveness.result == LIVENESS_ATTACK)
+	/* Its time is over. Too few faces for a match can bar it only as a clear attack. */
+	if (passage->terms.live_faces && evidence->liveness.result == LIVENESS_ATTACK &&
+	    (passage_looks_presented(passage) ||
+	     attack_is_clear(evidence->liveness.score, evidence->liveness.threshold)))
 		evidence->bar = BM_EATTACK;
 	has_template = evidence->faces && !evidence->bar;
 	passage->state = PASSAGE_SEARCHED;

@@ -234,6 +234,16 @@ static void a_narrow_miss_waits_for_further_faces(void **state)
 	end_with(1, 0, 1);
 }
 
+static void one_narrow_miss_at_a_glance_bars_nobody(void **state)
+{
+	(void)state;
+	show(1, narrow);
+	show(4 * rate, nobody);
+	assert_int_equal(lane.reason, BM_ENOROOM);
+	show(3, far);
+	end_with(1, 1, 1);
+}
+
 static void a_named_face_is_doubted_while_its_mean_is_low(void **state)
 {
 	const struct shown barely = {.look = FAR, .odds = 0.1f};
@@ -301,6 +311,7 @@ int main(void)
 		cmocka_unit_test_setup(look_alikes_who_change_places_get_one_name, setup),
 		cmocka_unit_test_setup(a_look_alike_from_elsewhere_is_no_successor, setup),
 		cmocka_unit_test_setup(a_narrow_miss_waits_for_further_faces, setup),
+		cmocka_unit_test_setup(one_narrow_miss_at_a_glance_bars_nobody, setup),
 		cmocka_unit_test_setup(a_named_face_is_doubted_while_its_mean_is_low, setup),
 		cmocka_unit_test_setup(a_clear_attack_gets_no_further_try, setup),
 		cmocka_unit_test_setup(a_held_print_is_barred_when_its_time_is_over, setup),
