@@ -141,7 +141,13 @@ class Client:
                                         response_deserializer=reply.FromString)
 
     def call(self, path, request, reply, timeout=WAIT):
-        return self.method(path, reply)(request, timeout=timeout, wait_for_ready=self.patient)
+        try:
+            return self.method(path, reply)(request, timeout=timeout, wait_for_ready=self.patient)
+        except grpc.RpcError as error:
+            # On a busy machine, grpcio 1.51 can fail its own connect() with EINVAL. The daemon has seen no call then.
+            if not (error.details().startswith("failed to connect") and error.details().endswith(": Invalid argument")):
+                raise
+        return self.method(path, reply)(request, timeout=timeout, wait_for_ready=True)
 
     def verify(self, subject, probe, timeout=WAIT, gallery="people", purpose="gate"):
         return self.call(MATCHING + "Verify", matching.VerifyRequest(
