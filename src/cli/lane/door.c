@@ -108,8 +108,8 @@ static char *door_take_secret(struct options *o, size_t argument, const char *va
 	char *original = argument < o->n_args ? o->args[argument] : getenv(variable);
 	char *copy = strdup(original ?: "");
 
-	if (argument < o->n_args)
-		memset(o->args[argument], 0, strlen(o->args[argument]));
+	if (original && argument < o->n_args)
+		memset(original, 0, strlen(original));
 	(void)unsetenv(variable);
 	return copy;
 }

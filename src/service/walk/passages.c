@@ -342,7 +342,7 @@ static int passages_provide(struct passages *passages, const struct sightings *f
 {
 	int error = face->passage ? 0 : passages_begin(passages, frame, face);
 
-	if (face->by_place && sighting_makes_template(face))
+	if (!error && face->by_place && sighting_makes_template(face))
 		error = passages_adopt(passages, frame, face);
 	if (error || face->finding)
 		return error;
