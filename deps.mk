@@ -155,7 +155,7 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours backup fsck outbound step
+                metrics quality client neighbours backup fsck outbound step sharedlog
 HEADERS_service := service.h peer_state.h roll.h feeds.h
 LIBS_service := -ljansson
 

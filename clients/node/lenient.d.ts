@@ -68,6 +68,7 @@ type AnyRequest = { [Name in
   | keyof exact.QueryAuditRequest
   | keyof exact.FollowAuditRequest
   | keyof exact.PruneAuditRequest
+  | keyof exact.RetireNodeRequest
   | keyof exact.GetErrorRatesRequest
   | keyof exact.BackupRequest
   | keyof exact.ReloadRequest
@@ -187,6 +188,21 @@ export type Receipt = Answer<{
   sequence: any;
   /** The entry's hash, SHA-256. */
   get hash(): exact.Bytes; set hash(value: any);
+}>;
+
+export type Coverage = Answer<{
+  /** True if calls may be missing, beyond those after `complete_until_ms`. */
+  get incomplete(): boolean; set incomplete(value: any);
+  /** The nodes of a cluster whose latest calls may be missing, because they are silent or not copied yet. */
+  get missing_nodes(): List<string>; set missing_nodes(value: any);
+  /** True if a daemon without a known name may have answered calls, such as the other one of a pair. */
+  get unknown_daemons(): boolean; set unknown_daemons(value: any);
+  /** True if records were lost with a disk, or are damaged. */
+  get records_lost(): boolean; set records_lost(value: any);
+  /** If this is not 0, other nodes' decisions after this time may be missing. Milliseconds since 1970. */
+  complete_until_ms: any;
+  /** The same in English. Show it to the reader. */
+  get text(): string; set text(value: any);
 }>;
 
 export type RawLiveness = Answer<{
@@ -1372,7 +1388,7 @@ export type FindErasuresResponse = Answer<{
   get leave_out(): boolean; set leave_out(value: any);
   /** True if older entries were pruned. */
   get pruned(): boolean; set pruned(value: any);
-  /** True if there are or were other nodes, whose erasures this log lacks. */
+  /** True if the erasures of another daemon may be missing. */
   get other_nodes(): boolean; set other_nodes(value: any);
   /** True if entries are damaged, or were lost in a restore. */
   get entries_lost(): boolean; set entries_lost(value: any);
@@ -1745,6 +1761,10 @@ export type DropModelResponse = Answer<{
 export type CreateAuditCheckpointResponse = Answer<{
   /** The packed AuditEntry, signed. The entry of this call comes after it. */
   get checkpoint(): exact.Bytes; set checkpoint(value: any);
+  /** In a cluster: all nodes, including retired ones. The first is the one that answers. */
+  get nodes(): List<string>; set nodes(value: any);
+  /** True if the named node has not signed in time. The checkpoint is then its latest, or empty if it has none. */
+  get is_earlier(): boolean; set is_earlier(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -1888,6 +1908,8 @@ export type DoubtfulPass = Answer<{
   get subject_id(): string; set subject_id(value: any);
   /** Why it is listed. */
   get doubt(): exact.PassDoubt; set doubt(value: any);
+  /** In a cluster: the node that answered. */
+  get node(): string; set node(value: any);
 }>;
 
 export type ListDoubtfulPassesResponse = Answer<{
@@ -1899,6 +1921,8 @@ export type ListDoubtfulPassesResponse = Answer<{
   next: any;
   /** True if entries of that time are pruned or damaged, or a subject's record is damaged. */
   get incomplete(): boolean; set incomplete(value: any);
+  /** Set if entries may be missing. */
+  get coverage(): Coverage; set coverage(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -1925,6 +1949,8 @@ export type ExportSubjectResponse = Answer<{
   get next_image(): string; set next_image(value: any);
   /** As in SubjectExport. */
   entries_moved: any;
+  /** Set if entries may be missing. */
+  get coverage(): Coverage; set coverage(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -1983,11 +2009,15 @@ export type QueryAuditResponse = Answer<{
   next: any;
   /**
    * The entries up to this number were archived or pruned, and were not searched; 0 if the log is whole, or if the
-   * period begins after them.
+   * period begins after them. In a cluster it is the sum over all logs.
    */
   entries_moved: any;
   /** The names of the subject in the log, by which `biomatch audit find` searches archives. */
   get pseudonyms(): List<exact.Bytes>; set pseudonyms(value: any);
+  /** Set if entries may be missing. */
+  get coverage(): Coverage; set coverage(value: any);
+  /** In a cluster: for each entry, the node whose log has it. */
+  get nodes(): List<string>; set nodes(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2109,6 +2139,15 @@ export type GetErrorRatesResponse = Answer<{
   get cameras(): List<CameraFinding>; set cameras(value: any);
   /** The travellers whose transactions have ended. Add up the messages that have the same site, class and result. */
   get travellers(): List<TravellerCount>; set travellers(value: any);
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
+export type RetireNodeResponse = Answer<{
+  /** The checkpoint that ends the node's audit log. */
+  head: any;
+  /** True if the node did not stop in order, so that its last decisions may be lost. */
+  get entries_lost(): boolean; set entries_lost(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2373,6 +2412,8 @@ export type HistoryEvent = Answer<{
   get score(): number; set score(value: any);
   /** The score that a match needed. */
   get threshold(): number; set threshold(value: any);
+  /** In a cluster: the node whose log has the entry. */
+  get node(): string; set node(value: any);
 }>;
 
 export type ListHistoryResponse = Answer<{
@@ -2382,8 +2423,10 @@ export type ListHistoryResponse = Answer<{
   get next_page_token(): string; set next_page_token(value: any);
   /** All that this page and the pages before have found. Show them to the reader. */
   get gaps(): List<exact.HistoryGap>; set gaps(value: any);
-  /** The time of the oldest entry in this node's log. */
+  /** The time of the oldest entry in the log. In a cluster, no log is pruned beyond it. */
   log_begins_at: any;
+  /** Set if entries may be missing. */
+  get coverage(): Coverage; set coverage(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2586,6 +2629,7 @@ export interface Answers {
   QueryAudit: ByLevel<never, QueryAuditResponse, any>;
   FollowAudit: ByLevel<never, FollowAuditResponse, any>;
   PruneAudit: ByLevel<never, PruneAuditResponse, any>;
+  RetireNode: ByLevel<never, RetireNodeResponse, any>;
   GetErrorRates: ByLevel<never, GetErrorRatesResponse, any>;
   Backup: ByLevel<never, BackupResponse, any>;
   Reload: ByLevel<never, ReloadResponse, any>;
@@ -2838,7 +2882,7 @@ export interface Methods {
   ListRenewals<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListRenewalsRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read` and
-   * `enrol`. The answer comes from this node's audit log, so pruned erasures are not found.
+   * `enrol`. The answer comes from the audit log, so pruned erasures are not found.
    */
   FindErasures<Own = unknown, Extra extends never[] = any>(request: Fields<exact.FindErasuresRequest, Extra>, options?: exact.CallOptions): Promise<Answers['FindErasures'] & Own>;
   FindErasures<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
@@ -2969,6 +3013,10 @@ export interface Methods {
   PruneAudit<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PruneAuditRequest, Extra>, options?: exact.CallOptions): Promise<Answers['PruneAudit'] & Own>;
   PruneAudit<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   PruneAudit<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PruneAuditRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /** Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept. */
+  RetireNode<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RetireNodeRequest, Extra>, options?: exact.CallOptions): Promise<Answers['RetireNode'] & Own>;
+  RetireNode<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  RetireNode<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RetireNodeRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Returns what the error rates of a month follow from, if the purpose allows `report`. `biomatch report` makes
    * figures, tables and a page of it.
@@ -3064,8 +3112,8 @@ export interface Methods {
   EndSignIn<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   EndSignIn<Own = unknown, Extra extends never[] = any>(request: Fields<exact.EndSignInRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
-   * Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
-   * Leaves an entry there.
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from the audit log. Leaves an
+   * entry there.
    */
   ListHistory<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListHistoryRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListHistory'] & Own>;
   ListHistory<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

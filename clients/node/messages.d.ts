@@ -1821,6 +1821,8 @@ export interface CreateAuditCheckpointRequest {
   /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
+  /** In a cluster: the node whose log is meant; empty for the one that answers. */
+  node?: string | null | undefined;
 }
 
 /** Asks for entries. */
@@ -1835,6 +1837,8 @@ export interface ExportAuditRequest {
   /** True to get the galleries' rules for ids, too. */
   with_id_rules?: boolean | null | undefined;
   withIdRules?: boolean | null | undefined;
+  /** In a cluster: the node whose log is meant; empty for the one that answers. */
+  node?: string | null | undefined;
 }
 
 /** Asks for the entries of the audit log behind a cursor. */
@@ -1876,6 +1880,11 @@ export interface PruneAuditRequest {
   /** The most entries to delete, 1 to 10,000; 0 for 10,000. Fewer delay decisions less. */
   page_size?: number | null | undefined;
   pageSize?: number | null | undefined;
+  /**
+   * In a cluster: the node whose log is meant; empty for the one that answers. The log of another node needs one
+   * call, and is pruned in the background.
+   */
+  node?: string | null | undefined;
 }
 
 /**
@@ -2095,7 +2104,10 @@ export interface QueryAuditRequest {
   subjectId?: string | null | undefined;
   /** The gallery of the subject; required with subject_id. */
   gallery?: string | null | undefined;
-  /** The number of the first entry to look at, for the next page; 0 for the oldest. */
+  /**
+   * 0 for the first page, and then `next` of the page before, at the same node. The number of an entry searches
+   * from that entry on, and only in the log of the node that answers.
+   */
   first?: Int64Input | null | undefined;
   /** The most entries to return, 1 to 1000; 0 for 100. */
   page_size?: number | null | undefined;
@@ -2141,6 +2153,14 @@ export interface GetErrorRatesRequest {
   purpose?: string | null | undefined;
   /** The month, as in "2026-11". Months begin at midnight UTC. */
   month?: string | null | undefined;
+}
+
+/** Retires a node of a cluster. */
+export interface RetireNodeRequest {
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The node's name. No daemon can use it afterwards. */
+  node?: string | null | undefined;
 }
 
 /** Asks what is in a picture. */
@@ -2279,6 +2299,9 @@ export interface ListHistoryRequest {
   pageToken?: string | null | undefined;
   /** From FinishSignIn, if the caller has signed in with the provider. */
   session?: string | null | undefined;
+  /** In a cluster: true to wait some milliseconds for the other nodes' latest decisions. */
+  await_nodes?: boolean | null | undefined;
+  awaitNodes?: boolean | null | undefined;
 }
 
 /** Proposes a version: a new text, or an earlier version once more. */
@@ -2527,6 +2550,22 @@ export interface Receipt {
   sequence: string;
   /** The entry's hash, SHA-256. */
   hash: Bytes;
+}
+
+/** What an answer about past calls may lack. It is unset if the answer has the calls of all daemons. */
+export interface Coverage {
+  /** True if calls may be missing, beyond those after `complete_until_ms`. */
+  incomplete: boolean;
+  /** The nodes of a cluster whose latest calls may be missing, because they are silent or not copied yet. */
+  missing_nodes: string[];
+  /** True if a daemon without a known name may have answered calls, such as the other one of a pair. */
+  unknown_daemons: boolean;
+  /** True if records were lost with a disk, or are damaged. */
+  records_lost: boolean;
+  /** If this is not 0, other nodes' decisions after this time may be missing. Milliseconds since 1970. */
+  complete_until_ms: string;
+  /** The same in English. Show it to the reader. */
+  text: string;
 }
 
 /** How live a face looks, only for purposes with the right to see scores. */
@@ -3779,7 +3818,7 @@ export interface ErasedRow {
   subject_stays: boolean;
 }
 
-/** The erasures that this node's audit log has. */
+/** The erasures that the audit log has. */
 export interface FindErasuresResponse {
   /** Newest first. A continued search may name a row again, with an older erasure. */
   erased: ErasedRow[];
@@ -3792,7 +3831,7 @@ export interface FindErasuresResponse {
   leave_out: boolean;
   /** True if older entries were pruned. */
   pruned: boolean;
-  /** True if there are or were other nodes, whose erasures this log lacks. */
+  /** True if the erasures of another daemon may be missing. */
   other_nodes: boolean;
   /** True if entries are damaged, or were lost in a restore. */
   entries_lost: boolean;
@@ -4204,6 +4243,10 @@ export interface DropModelResponse {
 export interface CreateAuditCheckpointResponse {
   /** The packed AuditEntry, signed. The entry of this call comes after it. */
   checkpoint: Bytes;
+  /** In a cluster: all nodes, including retired ones. The first is the one that answers. */
+  nodes: string[];
+  /** True if the named node has not signed in time. The checkpoint is then its latest, or empty if it has none. */
+  is_earlier: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4361,6 +4404,8 @@ export interface DoubtfulPass {
   subject_id: string;
   /** Why it is listed. */
   doubt: PassDoubt;
+  /** In a cluster: the node that answered. */
+  node: string;
 }
 
 /** A page of doubtful passes. It may be empty although more follow. */
@@ -4373,6 +4418,8 @@ export interface ListDoubtfulPassesResponse {
   next: string;
   /** True if entries of that time are pruned or damaged, or a subject's record is damaged. */
   incomplete: boolean;
+  /** Set if entries may be missing. */
+  coverage: Coverage | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4401,6 +4448,8 @@ export interface ExportSubjectResponse {
   next_image: string;
   /** As in SubjectExport. */
   entries_moved: string;
+  /** Set if entries may be missing. */
+  coverage: Coverage | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4466,11 +4515,15 @@ export interface QueryAuditResponse {
   next: string;
   /**
    * The entries up to this number were archived or pruned, and were not searched; 0 if the log is whole, or if the
-   * period begins after them.
+   * period begins after them. In a cluster it is the sum over all logs.
    */
   entries_moved: string;
   /** The names of the subject in the log, by which `biomatch audit find` searches archives. */
   pseudonyms: Bytes[];
+  /** Set if entries may be missing. */
+  coverage: Coverage | null;
+  /** In a cluster: for each entry, the node whose log has it. */
+  nodes: string[];
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4603,6 +4656,16 @@ export interface GetErrorRatesResponse {
   cameras: CameraFinding[];
   /** The travellers whose transactions have ended. Add up the messages that have the same site, class and result. */
   travellers: TravellerCount[];
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** The node is retired, by this call or an earlier one. */
+export interface RetireNodeResponse {
+  /** The checkpoint that ends the node's audit log. */
+  head: Receipt | null;
+  /** True if the node did not stop in order, so that its last decisions may be lost. */
+  entries_lost: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4889,6 +4952,8 @@ export interface HistoryEvent {
   score: number;
   /** The score that a match needed. */
   threshold: number;
+  /** In a cluster: the node whose log has the entry. */
+  node: string;
 }
 
 /** A page of a person's history. */
@@ -4899,8 +4964,10 @@ export interface ListHistoryResponse {
   next_page_token: string;
   /** All that this page and the pages before have found. Show them to the reader. */
   gaps: HistoryGap[];
-  /** The time of the oldest entry in this node's log. */
+  /** The time of the oldest entry in the log. In a cluster, no log is pruned beyond it. */
   log_begins_at: Timestamp | null;
+  /** Set if entries may be missing. */
+  coverage: Coverage | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5193,7 +5260,7 @@ export interface Calls {
   ListRenewals(request: ListRenewalsRequest, options?: CallOptions): Promise<ListRenewalsResponse>;
   /**
    * Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read` and
-   * `enrol`. The answer comes from this node's audit log, so pruned erasures are not found.
+   * `enrol`. The answer comes from the audit log, so pruned erasures are not found.
    */
   FindErasures(request: FindErasuresRequest, options?: CallOptions): Promise<FindErasuresResponse>;
   /**
@@ -5264,6 +5331,8 @@ export interface Calls {
   FollowAudit(request: FollowAuditRequest, options?: CallOptions): Promise<FollowAuditResponse>;
   /** Deletes the oldest entries of the audit log, after they were exported. */
   PruneAudit(request: PruneAuditRequest, options?: CallOptions): Promise<PruneAuditResponse>;
+  /** Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept. */
+  RetireNode(request: RetireNodeRequest, options?: CallOptions): Promise<RetireNodeResponse>;
   /**
    * Returns what the error rates of a month follow from, if the purpose allows `report`. `biomatch report` makes
    * figures, tables and a page of it.
@@ -5312,8 +5381,8 @@ export interface Calls {
    */
   EndSignIn(request: EndSignInRequest, options?: CallOptions): Promise<EndSignInResponse>;
   /**
-   * Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
-   * Leaves an entry there.
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from the audit log. Leaves an
+   * entry there.
    */
   ListHistory(request: ListHistoryRequest, options?: CallOptions): Promise<ListHistoryResponse>;
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */

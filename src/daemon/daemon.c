@@ -306,7 +306,8 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 				    ? conf->store.postgresql.erase_within
 				    : 0,
 		.reflection = conf->server.reflection,
-		.cluster = {.nodes = d->log ? conf->store.postgresql.peers : NULL,
+		.cluster = {.log = d->log,
+			    .nodes = d->log ? conf->store.postgresql.peers : NULL,
 			    .node = conf->store.postgresql.node,
 			    .certificate = conf->server.certificate,
 			    .private_key = conf->server.private_key,

@@ -65,7 +65,7 @@ admin:
   traits: [gallery, desk]
   text: create, list, show and delete galleries; prune the audit log; includes export and promote
   replay:
-    nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, Reload, RunRetention, ListRestores,
+    nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, RetireNode, Reload, RunRetention, ListRestores,
               FindPseudonyms, RepeatErasures, ExtendOutage, ListDoubtfulPasses, restore, load]
     repeated: [DeleteGallery, protection]
     protections: [EndSignIn]
@@ -79,7 +79,7 @@ audit:
   text: sign and export the audit log
   replay:
     nothing: [CreateAuditCheckpoint, ExportAudit, FollowAudit, QueryAudit, checkpoint, denials, failures,
-              withdrawn, damaged]
+              withdrawn, damaged, retirement]
 follow:
   text: the change log, for a standby (docs/standby.md)
   replay:

@@ -34,6 +34,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "biomatch.v1.AdminService/QueryAudit", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/ReleaseLegalHold", .how = POLICY_REPLAY_TASKS, .under = POLICY_HOLD, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/Reload", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
+	{.operation = "biomatch.v1.AdminService/RetireNode", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/RollBackModel", .how = POLICY_REPLAY_LISTED, .under = POLICY_ADMIN, .advice = "repeat this step of the change of models"},
 	{.operation = "biomatch.v1.AdminService/RotateGallery", .how = POLICY_REPLAY_LISTED, .under = POLICY_ADMIN, .advice = "rotate the gallery again"},
 	{.operation = "biomatch.v1.AdminService/RunRetention", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
@@ -118,6 +119,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "renewal", .how = POLICY_REPLAY_LISTED, .under = POLICY_VERIFY, .advice = "the next weak match notes the renewal again"},
 	{.operation = "restore", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "retention", .how = POLICY_REPLAY_REPEATED, .under = POLICY_DELETE, .advice = NULL},
+	{.operation = "retirement", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},
 	{.operation = "withdrawn", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},
 };
 const size_t policy_n_replays = sizeof(policy_replays) / sizeof(*policy_replays);

@@ -44,8 +44,11 @@ struct service_reloaded {
 };
 #define SERVICE_RELOADED_MAX 8
 
+struct sharedlog;
+
 /* The other daemons that hold the same galleries, and help with searches (docs/cluster.md). */
 struct service_cluster {
+	struct sharedlog *log; /* borrowed; NULL without a shared log */
 	const char
 		*nodes; /* their addresses, and maybe this one's: "host:port,host:port"; or NULL */
 	const char *node; /* this one's name */

@@ -138,6 +138,12 @@ func (c *Client) PruneAudit(ctx context.Context, request *v1.PruneAuditRequest) 
 	return unary[v1.PruneAuditResponse](ctx, c, method{"biomatch.v1.AdminService", "PruneAudit"}, request)
 }
 
+// RetireNode is a call of AdminService. Takes a stopped or lost node out of its cluster for good. Its audit log is
+// signed and kept.
+func (c *Client) RetireNode(ctx context.Context, request *v1.RetireNodeRequest) (*v1.RetireNodeResponse, error) {
+	return unary[v1.RetireNodeResponse](ctx, c, method{"biomatch.v1.AdminService", "RetireNode"}, request)
+}
+
 // GetErrorRates is a call of AdminService. Returns what the error rates of a month follow from, if the purpose
 // allows `report`. `biomatch report` makes figures, tables and a page of it.
 func (c *Client) GetErrorRates(ctx context.Context, request *v1.GetErrorRatesRequest) (*v1.GetErrorRatesResponse, error) {
@@ -365,8 +371,8 @@ func (c *Client) ListRenewals(ctx context.Context, request *v1.ListRenewalsReque
 }
 
 // FindErasures is a call of EnrolmentService. Finds the rows of an import that would bring back an erased subject
-// or picture. The purpose needs `read` and `enrol`. The answer comes from this node's audit log, so pruned erasures
-// are not found.
+// or picture. The purpose needs `read` and `enrol`. The answer comes from the audit log, so pruned erasures are not
+// found.
 func (c *Client) FindErasures(ctx context.Context, request *v1.FindErasuresRequest) (*v1.FindErasuresResponse, error) {
 	return unary[v1.FindErasuresResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "FindErasures"}, request)
 }
@@ -483,7 +489,7 @@ func (c *Client) EndSignIn(ctx context.Context, request *v1.EndSignInRequest) (*
 }
 
 // ListHistory is a call of OfficerService. Lists the decisions, failed calls and verdicts about one person, newest
-// first, from this node's audit log. Leaves an entry there.
+// first, from the audit log. Leaves an entry there.
 func (c *Client) ListHistory(ctx context.Context, request *v1.ListHistoryRequest) (*v1.ListHistoryResponse, error) {
 	return unary[v1.ListHistoryResponse](ctx, c, method{"biomatch.v1.OfficerService", "ListHistory"}, request)
 }

@@ -588,7 +588,7 @@ class Calls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _enrolment_service.FindErasuresResponse:
         """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read`
-        and `enrol`. The answer comes from this node's audit log, so pruned erasures are not found."""
+        and `enrol`. The answer comes from the audit log, so pruned erasures are not found."""
 
     def Expect(
         self,
@@ -829,6 +829,7 @@ class Calls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         request_id: _checks.Lenient[str | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.CreateAuditCheckpointResponse:
         """Appends a signed entry to the audit log, which covers everything before it."""
 
@@ -840,6 +841,7 @@ class Calls:
         first: _checks.Lenient[int | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
         with_id_rules: _checks.Lenient[bool | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.ExportAuditResponse:
         """Returns a range of the audit log's entries."""
 
@@ -880,8 +882,18 @@ class Calls:
         request_id: _checks.Lenient[str | None] = ...,
         checkpoint: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.PruneAuditResponse:
         """Deletes the oldest entries of the audit log, after they were exported."""
+
+    def RetireNode(
+        self,
+        request: _checks.Lenient[_admin_service.RetireNodeRequest | _types.RetireNodeRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
+    ) -> _admin_service.RetireNodeResponse:
+        """Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept."""
 
     def GetErrorRates(
         self,
@@ -1079,9 +1091,10 @@ class Calls:
         page_size: _checks.Lenient[int | None] = ...,
         page_token: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
+        await_nodes: _checks.Lenient[bool | None] = ...,
     ) -> _officer_service.ListHistoryResponse:
-        """Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
-        Leaves an entry there."""
+        """Lists the decisions, failed calls and verdicts about one person, newest first, from the audit log. Leaves
+        an entry there."""
 
     def ProposePolicy(
         self,
@@ -1732,7 +1745,7 @@ class AsyncCalls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _enrolment_service.FindErasuresResponse:
         """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `read`
-        and `enrol`. The answer comes from this node's audit log, so pruned erasures are not found."""
+        and `enrol`. The answer comes from the audit log, so pruned erasures are not found."""
 
     async def Expect(
         self,
@@ -1973,6 +1986,7 @@ class AsyncCalls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         request_id: _checks.Lenient[str | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.CreateAuditCheckpointResponse:
         """Appends a signed entry to the audit log, which covers everything before it."""
 
@@ -1984,6 +1998,7 @@ class AsyncCalls:
         first: _checks.Lenient[int | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
         with_id_rules: _checks.Lenient[bool | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.ExportAuditResponse:
         """Returns a range of the audit log's entries."""
 
@@ -2024,8 +2039,18 @@ class AsyncCalls:
         request_id: _checks.Lenient[str | None] = ...,
         checkpoint: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.PruneAuditResponse:
         """Deletes the oldest entries of the audit log, after they were exported."""
+
+    async def RetireNode(
+        self,
+        request: _checks.Lenient[_admin_service.RetireNodeRequest | _types.RetireNodeRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
+    ) -> _admin_service.RetireNodeResponse:
+        """Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept."""
 
     async def GetErrorRates(
         self,
@@ -2223,9 +2248,10 @@ class AsyncCalls:
         page_size: _checks.Lenient[int | None] = ...,
         page_token: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
+        await_nodes: _checks.Lenient[bool | None] = ...,
     ) -> _officer_service.ListHistoryResponse:
-        """Lists the decisions, failed calls and verdicts about one person, newest first, from this node's audit log.
-        Leaves an entry there."""
+        """Lists the decisions, failed calls and verdicts about one person, newest first, from the audit log. Leaves
+        an entry there."""
 
     async def ProposePolicy(
         self,

@@ -40,6 +40,7 @@ struct feature {
 	void (*listening)(struct service *service); /* may wait; the daemon is ready after it */
 	void (*tick)(struct service *service);
 	void (*stat)(struct service *service, struct service_stat *out);
+	bool (*has_peer)(const struct service *service); /* it has a leader or a standby */
 	void (*drain)(struct service *service);
 	void (*close)(struct service *service);
 

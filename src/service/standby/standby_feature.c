@@ -71,7 +71,13 @@ static void standby_close(struct service *service)
 	pair_close(service->pair);
 }
 
+static bool standby_has_peer(const struct service *service)
+{
+	return service->options.leader.target || feeder_streams(service->feeder);
+}
+
 const struct feature standby_feature = {
+	.has_peer = standby_has_peer,
 	.rpcs = rpcs,
 	.open = standby_open,
 	.listening = standby_listening,

@@ -4,11 +4,16 @@
 #ifndef STORE_SHAREDLOG_HANDLE_H
 #define STORE_SHAREDLOG_HANDLE_H
 
+#include <pthread.h>
+
 #include "pg.h"
 #include "sharedlog.h"
 
 /* Of the tables and functions in sharedlog.sql. */
 #define SCHEMA_VERSION 1
+
+/* The version of a retired node. Its row stays, because its audit entries refer to it. */
+#define NODE_RETIRED "retired"
 
 enum sharedlog_state {
 	IDLE,
@@ -44,9 +49,17 @@ struct reading {
 	PGresult *head, *entries, *requests, *attempts;
 };
 
+struct side {
+	pthread_mutex_t lock; /* of is_taken */
+	pthread_cond_t freed;
+	bool is_taken;
+	struct pg pg;
+};
+
 struct sharedlog {
 	struct sharedlog_options options;
 	struct pg pg;
+	struct side side;
 	enum sharedlog_state state;
 	uint64_t node;
 	char node_text[21]; /* as in notifications */
@@ -87,6 +100,13 @@ const char *dated_fault(int error);
  */
 void sharedlog_send_proof(struct sharedlog *log);
 int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
+
+/*
+ * Runs one statement on the side connection, from any thread. Its commit does not wait for a
+ * standby. The caller clears *out; `out` may be NULL. Every failure is BM_ELOG.
+ */
+int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
+	       int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
 
 /* Ends the sessions that lock rows of the log, and have waited for their node for too long. */
 int stalled_end(const struct sharedlog *log, struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;

@@ -567,10 +567,14 @@ bool pg_hears_others(struct pg *pg, const char *own)
 	bool heard = false;
 
 	while (pg->conn && (notify = PQnotifies(pg->conn))) {
-		if (!strcmp(notify->relname, PG_CLOCK_CHANNEL))
+		if (!strcmp(notify->relname, PG_CLOCK_CHANNEL)) {
 			pg_hear_time(notify->extra, own);
-		else
+		} else if (!strcmp(notify->relname, PG_PROMPT_CHANNEL)) {
+			atomic_fetch_or(&pg->prompts, (unsigned)strtoul(notify->extra, NULL, 10));
+			heard = true;
+		} else {
 			heard |= strcmp(notify->extra, own) != 0;
+		}
 		PQfreemem(notify);
 	}
 	return heard;

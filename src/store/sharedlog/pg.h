@@ -7,6 +7,7 @@
 
 #include <libpq-fe.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -29,6 +30,7 @@ struct pg {
 	bool is_read;      /* the result of the command under way; a NULL follows */
 	char error[PG_ERROR_MAX];
 	struct pg_silence silence;
+	atomic_uint prompts;            /* a bit for each that was heard; any thread may clear it */
 	bool was_late;                  /* the last wait for a result reached its deadline */
 	const struct pollfd *yields_to; /* if set, waits end as soon as this socket is ready */
 	/* These two take the place of the pipeline with libpq 13 (pg_queue.h). */
@@ -86,6 +88,8 @@ int pg_skip(struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;
 
 /* On this channel each node sends its time and its number. That is no news of the log. */
 #define PG_CLOCK_CHANNEL "biomatch_clock"
+/* On this channel a node sends an enum sharedlog_prompt. */
+#define PG_PROMPT_CHANNEL "biomatch_prompt"
 /* Reads the notifications that have come. Returns whether one has a text other than `own`. */
 bool pg_hears_others(struct pg *pg, const char *own);
 /*

@@ -15,6 +15,8 @@ int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **o
 		return BM_ENOMEM;
 	log->options = *options;
 	log->reading = &log->readings[0];
+	pthread_mutex_init(&log->side.lock, NULL);
+	pthread_cond_init(&log->side.freed, NULL);
 	stalled_watch(log);
 	sharedlog_clear(log);
 	if (options->dated_key && keys_open_dated(options->keys, options->dated_key)) {
@@ -92,6 +94,9 @@ void sharedlog_close(struct sharedlog *log)
 	reading_clear(&log->readings[0]);
 	reading_clear(&log->readings[1]);
 	pg_close(&log->pg);
+	pg_close(&log->side.pg);
+	pthread_cond_destroy(&log->side.freed);
+	pthread_mutex_destroy(&log->side.lock);
 	for (size_t i = 0; (array = sharedlog_array(log, i)); i++)
 		pg_array_free(array);
 	free(log);
@@ -148,6 +153,7 @@ static const char *const sharedlog_session[] = {
 	"SET jit = off",
 	"LISTEN biomatch",
 	("LISTEN " PG_CLOCK_CHANNEL),
+	("LISTEN " PG_PROMPT_CHANNEL),
 };
 
 static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
@@ -338,6 +344,7 @@ static void sharedlog_ask(struct sharedlog *log, uint64_t after, size_t max)
 		"(SELECT min(feature) FROM biomatch.node), "
 		"(SELECT extract(epoch FROM dated_since) * 1000 FROM biomatch.meta)::bigint "
 		"FROM biomatch.node n LEFT JOIN biomatch.head h ON true "
+		"WHERE n.node = $1::bigint OR n.version <> '" NODE_RETIRED "' "
 		"ORDER BY n.node <> $1::bigint, n.name LIMIT $2::bigint",
 		&node);
 	assert(max <= SHAREDLOG_MAX_ENTRIES);

@@ -190,6 +190,16 @@ int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline
 			 int (*take)(void *ctx, uint64_t sequence, struct bytes packed), void *ctx,
 			 size_t *n) BM_MUST_CHECK;
 
+/* Asks all nodes, this one included, to do now what they do at intervals. Any thread. */
+enum sharedlog_prompt {
+	SHAREDLOG_SHIP = 1 << 0, /* copy the audit log */
+	SHAREDLOG_SIGN = 1 << 1, /* end it with a checkpoint */
+};
+int sharedlog_prompt(struct sharedlog *log, enum sharedlog_prompt prompt,
+		     int64_t deadline_ns) BM_MUST_CHECK;
+/* Returns whether the prompt has come since the last call. Any thread. */
+bool sharedlog_take_prompt(struct sharedlog *log, enum sharedlog_prompt prompt);
+
 /* Whether libpq can read it; it is not used. */
 int sharedlog_check(const char *conninfo, char message[256]) BM_MUST_CHECK;
 /* The SQL that makes an empty log, and its execution by a role that may create schemas. */

@@ -3671,7 +3671,7 @@ func (x *ErasedRow) GetSubjectStays() bool {
 	return false
 }
 
-// The erasures that this node's audit log has.
+// The erasures that the audit log has.
 type FindErasuresResponse struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -3686,7 +3686,7 @@ type FindErasuresResponse struct {
 	LeaveOut bool `protobuf:"varint,3,opt,name=leave_out,json=leaveOut,proto3" json:"leave_out,omitempty"`
 	// True if older entries were pruned.
 	Pruned bool `protobuf:"varint,4,opt,name=pruned,proto3" json:"pruned,omitempty"`
-	// True if there are or were other nodes, whose erasures this log lacks.
+	// True if the erasures of another daemon may be missing.
 	OtherNodes bool `protobuf:"varint,5,opt,name=other_nodes,json=otherNodes,proto3" json:"other_nodes,omitempty"`
 	// True if entries are damaged, or were lost in a restore.
 	EntriesLost bool `protobuf:"varint,6,opt,name=entries_lost,json=entriesLost,proto3" json:"entries_lost,omitempty"`

@@ -858,25 +858,36 @@ class CreateAuditCheckpointRequest(_protobuf.Message, _checks.Base):
     """Asks for a checkpoint."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
+    NODE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
     """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
+    node: str
+    """In a cluster: the node whose log is meant; empty for the one that answers."""
     def __init__(
         self,
         *,
         purpose: _checks.Lenient[str | None] = ...,
         request_id: _checks.Lenient[str | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "node"]]) -> None: ...
 
 class CreateAuditCheckpointResponse(_protobuf.Message, _checks.Base):
     """The checkpoint is made."""
     CHECKPOINT_FIELD_NUMBER: _t.ClassVar[int]
+    NODES_FIELD_NUMBER: _t.ClassVar[int]
+    IS_EARLIER_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     checkpoint: bytes
     """The packed AuditEntry, signed. The entry of this call comes after it."""
+    @property
+    def nodes(self) -> _protobuf.Scalars[str]:
+        """In a cluster: all nodes, including retired ones. The first is the one that answers."""
+    is_earlier: bool
+    """True if the named node has not signed in time. The checkpoint is then its latest, or empty if it has none."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -884,10 +895,12 @@ class CreateAuditCheckpointResponse(_protobuf.Message, _checks.Base):
         self,
         *,
         checkpoint: _checks.Lenient[bytes | None] = ...,
+        nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        is_earlier: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["checkpoint", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["checkpoint", "nodes", "is_earlier", "receipt"]]) -> None: ...
 
 class ExportAuditRequest(_protobuf.Message, _checks.Base):
     """Asks for entries."""
@@ -895,6 +908,7 @@ class ExportAuditRequest(_protobuf.Message, _checks.Base):
     FIRST_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     WITH_ID_RULES_FIELD_NUMBER: _t.ClassVar[int]
+    NODE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     first: int
@@ -903,6 +917,8 @@ class ExportAuditRequest(_protobuf.Message, _checks.Base):
     """The most entries to return, 1 to 1000; 0 for 1000."""
     with_id_rules: bool
     """True to get the galleries' rules for ids, too."""
+    node: str
+    """In a cluster: the node whose log is meant; empty for the one that answers."""
     def __init__(
         self,
         *,
@@ -910,9 +926,10 @@ class ExportAuditRequest(_protobuf.Message, _checks.Base):
         first: _checks.Lenient[int | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
         with_id_rules: _checks.Lenient[bool | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "first", "page_size", "with_id_rules"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "first", "page_size", "with_id_rules", "node"]]) -> None: ...
 
 class GalleryIdRule(_protobuf.Message, _checks.Base):
     """What leads from any spelling of a subject id to those that the audit log can have."""
@@ -1037,6 +1054,7 @@ class PruneAuditRequest(_protobuf.Message, _checks.Base):
     REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
+    NODE_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     request_id: str
@@ -1047,6 +1065,9 @@ class PruneAuditRequest(_protobuf.Message, _checks.Base):
         It becomes the log's first entry."""
     page_size: int
     """The most entries to delete, 1 to 10,000; 0 for 10,000. Fewer delay decisions less."""
+    node: str
+    """In a cluster: the node whose log is meant; empty for the one that answers. The log of another node needs
+    one call, and is pruned in the background."""
     def __init__(
         self,
         *,
@@ -1054,9 +1075,10 @@ class PruneAuditRequest(_protobuf.Message, _checks.Base):
         request_id: _checks.Lenient[str | None] = ...,
         checkpoint: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["checkpoint"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "checkpoint", "page_size"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "checkpoint", "page_size", "node"]]) -> None: ...
 
 class PruneAuditResponse(_protobuf.Message, _checks.Base):
     """The entries are deleted, or some of them."""
@@ -1373,6 +1395,7 @@ class DoubtfulPass(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     DOUBT_FIELD_NUMBER: _t.ClassVar[int]
+    NODE_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """The number of its audit entry, as in the endpoint's receipt."""
     @property
@@ -1386,6 +1409,8 @@ class DoubtfulPass(_protobuf.Message, _checks.Base):
     """Empty if the subject is no longer enrolled, or the purpose lacks the gallery."""
     doubt: PassDoubt
     """Why it is listed."""
+    node: str
+    """In a cluster: the node that answered."""
     def __init__(
         self,
         *,
@@ -1395,9 +1420,10 @@ class DoubtfulPass(_protobuf.Message, _checks.Base):
         gallery: _checks.Lenient[str | None] = ...,
         subject_id: _checks.Lenient[str | None] = ...,
         doubt: _checks.Lenient[PassDoubt | _types.PassDoubtName | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["time"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "time", "endpoint", "gallery", "subject_id", "doubt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "time", "endpoint", "gallery", "subject_id", "doubt", "node"]]) -> None: ...
 
 class ListDoubtfulPassesResponse(_protobuf.Message, _checks.Base):
     """A page of doubtful passes. It may be empty although more follow."""
@@ -1405,6 +1431,7 @@ class ListDoubtfulPassesResponse(_protobuf.Message, _checks.Base):
     CHECKED_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
     INCOMPLETE_FIELD_NUMBER: _t.ClassVar[int]
+    COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def passes(self) -> _protobuf.Messages[DoubtfulPass]:
@@ -1416,6 +1443,9 @@ class ListDoubtfulPassesResponse(_protobuf.Message, _checks.Base):
     incomplete: bool
     """True if entries of that time are pruned or damaged, or a subject's record is damaged."""
     @property
+    def coverage(self) -> _common.Coverage:
+        """Set if entries may be missing."""
+    @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
     def __init__(
@@ -1425,10 +1455,11 @@ class ListDoubtfulPassesResponse(_protobuf.Message, _checks.Base):
         checked: _checks.Lenient[int | None] = ...,
         next: _checks.Lenient[int | None] = ...,
         incomplete: _checks.Lenient[bool | None] = ...,
+        coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["passes", "checked", "next", "incomplete", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["passes", "checked", "next", "incomplete", "coverage", "receipt"]]) -> None: ...
 
 class ApproveSubjectExportRequest(_protobuf.Message, _checks.Base):
     """Asks for an approval to be stored."""
@@ -1531,6 +1562,7 @@ class ExportSubjectResponse(_protobuf.Message, _checks.Base):
     NEXT_ENTRY_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     ENTRIES_MOVED_FIELD_NUMBER: _t.ClassVar[int]
+    COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     sealed: bytes
     """A packed SubjectExport, sealed as src/store/keys/envelope.h says. With `paged`, it is empty if a later
@@ -1544,6 +1576,9 @@ class ExportSubjectResponse(_protobuf.Message, _checks.Base):
     entries_moved: int
     """As in SubjectExport."""
     @property
+    def coverage(self) -> _common.Coverage:
+        """Set if entries may be missing."""
+    @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
     def __init__(
@@ -1553,10 +1588,11 @@ class ExportSubjectResponse(_protobuf.Message, _checks.Base):
         next_entry: _checks.Lenient[int | None] = ...,
         next_image: _checks.Lenient[str | None] = ...,
         entries_moved: _checks.Lenient[int | None] = ...,
+        coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sealed", "next_entry", "next_image", "entries_moved", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sealed", "next_entry", "next_image", "entries_moved", "coverage", "receipt"]]) -> None: ...
 
 class SubjectExport(_protobuf.Message, _checks.Base):
     """All data of a subject in the store."""
@@ -1581,6 +1617,9 @@ class SubjectExport(_protobuf.Message, _checks.Base):
     FORMER_PSEUDONYM_FIELD_NUMBER: _t.ClassVar[int]
     REFERRALS_FIELD_NUMBER: _t.ClassVar[int]
     LINKED_IDS_FIELD_NUMBER: _t.ClassVar[int]
+    COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
+    AUDIT_NODES_FIELD_NUMBER: _t.ClassVar[int]
+    MERGED_PSEUDONYMS_FIELD_NUMBER: _t.ClassVar[int]
     format: str
     """"biomatch-subject-1"."""
     gallery: str
@@ -1638,6 +1677,15 @@ class SubjectExport(_protobuf.Message, _checks.Base):
     @property
     def linked_ids(self) -> _protobuf.Messages[_case_service.LinkedIds]:
         """The findings that the subject has a further document, without its id."""
+    @property
+    def coverage(self) -> _common.Coverage:
+        """Set if entries may be missing."""
+    @property
+    def audit_nodes(self) -> _protobuf.Scalars[str]:
+        """In a cluster: for each of the audit entries, the node whose log has it."""
+    @property
+    def merged_pseudonyms(self) -> _protobuf.Scalars[bytes]:
+        """The names in the audit log of the ids that were merged into this one."""
     def __init__(
         self,
         *,
@@ -1662,9 +1710,12 @@ class SubjectExport(_protobuf.Message, _checks.Base):
         former_pseudonym: _checks.Lenient[bytes | None] = ...,
         referrals: _checks.Lenient[_t.Iterable[_case_service.StandingReferral | _types.StandingReferralDict] | None] = ...,
         linked_ids: _checks.Lenient[_t.Iterable[_case_service.LinkedIds | _types.LinkedIdsDict] | None] = ...,
+        coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
+        audit_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        merged_pseudonyms: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["made_at", "renewal", "entries_moved_before"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["format", "gallery", "subject_id", "made_at", "approved_by", "exported_by", "model", "dimension", "encounters", "pseudonym", "audit_entries", "images", "cases", "expected", "look_alikes", "renewal", "entries_moved", "entries_moved_before", "former_pseudonym", "referrals", "linked_ids"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["made_at", "renewal", "entries_moved_before", "coverage"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["format", "gallery", "subject_id", "made_at", "approved_by", "exported_by", "model", "dimension", "encounters", "pseudonym", "audit_entries", "images", "cases", "expected", "look_alikes", "renewal", "entries_moved", "entries_moved_before", "former_pseudonym", "referrals", "linked_ids", "coverage", "audit_nodes", "merged_pseudonyms"]]) -> None: ...
 
 class KeptImage(_protobuf.Message, _checks.Base):
     """A stored picture of an encounter."""
@@ -1935,7 +1986,8 @@ class QueryAuditRequest(_protobuf.Message, _checks.Base):
     gallery: str
     """The gallery of the subject; required with subject_id."""
     first: int
-    """The number of the first entry to look at, for the next page; 0 for the oldest."""
+    """0 for the first page, and then `next` of the page before, at the same node. The number of an entry
+    searches from that entry on, and only in the log of the node that answers."""
     page_size: int
     """The most entries to return, 1 to 1000; 0 for 100."""
     def __init__(
@@ -1960,6 +2012,8 @@ class QueryAuditResponse(_protobuf.Message, _checks.Base):
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
     ENTRIES_MOVED_FIELD_NUMBER: _t.ClassVar[int]
     PSEUDONYMS_FIELD_NUMBER: _t.ClassVar[int]
+    COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
+    NODES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def entries(self) -> _protobuf.Scalars[bytes]:
@@ -1969,10 +2023,16 @@ class QueryAuditResponse(_protobuf.Message, _checks.Base):
     one call looks at 50,000 entries at most."""
     entries_moved: int
     """The entries up to this number were archived or pruned, and were not searched; 0 if the log is whole, or if
-    the period begins after them."""
+    the period begins after them. In a cluster it is the sum over all logs."""
     @property
     def pseudonyms(self) -> _protobuf.Scalars[bytes]:
         """The names of the subject in the log, by which `biomatch audit find` searches archives."""
+    @property
+    def coverage(self) -> _common.Coverage:
+        """Set if entries may be missing."""
+    @property
+    def nodes(self) -> _protobuf.Scalars[str]:
+        """In a cluster: for each entry, the node whose log has it."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1983,10 +2043,12 @@ class QueryAuditResponse(_protobuf.Message, _checks.Base):
         next: _checks.Lenient[int | None] = ...,
         entries_moved: _checks.Lenient[int | None] = ...,
         pseudonyms: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
+        coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
+        nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "entries_moved", "pseudonyms", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "entries_moved", "pseudonyms", "coverage", "nodes", "receipt"]]) -> None: ...
 
 class RunRetentionRequest(_protobuf.Message, _checks.Base):
     """Asks to erase what has expired."""
@@ -2323,3 +2385,43 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["node", "counts", "by_reference_age", "cameras", "travellers", "receipt"]]) -> None: ...
+
+class RetireNodeRequest(_protobuf.Message, _checks.Base):
+    """Retires a node of a cluster."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    NODE_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks. It may be left out if only one fits."""
+    node: str
+    """The node's name. No daemon can use it afterwards."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "node"]]) -> None: ...
+
+class RetireNodeResponse(_protobuf.Message, _checks.Base):
+    """The node is retired, by this call or an earlier one."""
+    HEAD_FIELD_NUMBER: _t.ClassVar[int]
+    ENTRIES_LOST_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def head(self) -> _common.Receipt:
+        """The checkpoint that ends the node's audit log."""
+    entries_lost: bool
+    """True if the node did not stop in order, so that its last decisions may be lost."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        head: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        entries_lost: _checks.Lenient[bool | None] = ...,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["head", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["head", "entries_lost", "receipt"]]) -> None: ...

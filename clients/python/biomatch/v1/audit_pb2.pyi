@@ -207,6 +207,7 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     ANSWERS_UNTIL_FIELD_NUMBER: _t.ClassVar[int]
     RECHECK_FIELD_NUMBER: _t.ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
+    ABOUT_NODE_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """1 for the first entry, one more for each that follows."""
     previous: bytes
@@ -354,6 +355,8 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     checksum: bytes
     """The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage to an
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""
+    about_node: str
+    """In a cluster: the other node whose log it read or pruned, or that it retired."""
     def __init__(
         self,
         *,
@@ -410,9 +413,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
         answers_until: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         recheck: _checks.Lenient[bytes | None] = ...,
         checksum: _checks.Lenient[bytes | None] = ...,
+        about_node: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change", "replay", "cut_off_since", "answers_until"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum", "about_node"]]) -> None: ...
 
 class AuditExport(_protobuf.Message, _checks.Base):
     """An exported log. The file is this message, written in field order."""

@@ -593,6 +593,40 @@ class Receipt(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "hash"]]) -> None: ...
 
+class Coverage(_protobuf.Message, _checks.Base):
+    """What an answer about past calls may lack. It is unset if the answer has the calls of all daemons."""
+    INCOMPLETE_FIELD_NUMBER: _t.ClassVar[int]
+    MISSING_NODES_FIELD_NUMBER: _t.ClassVar[int]
+    UNKNOWN_DAEMONS_FIELD_NUMBER: _t.ClassVar[int]
+    RECORDS_LOST_FIELD_NUMBER: _t.ClassVar[int]
+    COMPLETE_UNTIL_MS_FIELD_NUMBER: _t.ClassVar[int]
+    TEXT_FIELD_NUMBER: _t.ClassVar[int]
+    incomplete: bool
+    """True if calls may be missing, beyond those after `complete_until_ms`."""
+    @property
+    def missing_nodes(self) -> _protobuf.Scalars[str]:
+        """The nodes of a cluster whose latest calls may be missing, because they are silent or not copied yet."""
+    unknown_daemons: bool
+    """True if a daemon without a known name may have answered calls, such as the other one of a pair."""
+    records_lost: bool
+    """True if records were lost with a disk, or are damaged."""
+    complete_until_ms: int
+    """If this is not 0, other nodes' decisions after this time may be missing. Milliseconds since 1970."""
+    text: str
+    """The same in English. Show it to the reader."""
+    def __init__(
+        self,
+        *,
+        incomplete: _checks.Lenient[bool | None] = ...,
+        missing_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        unknown_daemons: _checks.Lenient[bool | None] = ...,
+        records_lost: _checks.Lenient[bool | None] = ...,
+        complete_until_ms: _checks.Lenient[int | None] = ...,
+        text: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["incomplete", "missing_nodes", "unknown_daemons", "records_lost", "complete_until_ms", "text"]]) -> None: ...
+
 class RawLiveness(_protobuf.Message, _checks.Base):
     """How live a face looks, only for purposes with the right to see scores."""
     SCORE_FIELD_NUMBER: _t.ClassVar[int]

@@ -1318,7 +1318,7 @@ class ErasedRow(_protobuf.Message, _checks.Base):
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["row", "cause", "erased_at", "subject_stays"]]) -> None: ...
 
 class FindErasuresResponse(_protobuf.Message, _checks.Base):
-    """The erasures that this node's audit log has."""
+    """The erasures that the audit log has."""
     ERASED_FIELD_NUMBER: _t.ClassVar[int]
     RESUME_AT_FIELD_NUMBER: _t.ClassVar[int]
     LEAVE_OUT_FIELD_NUMBER: _t.ClassVar[int]
@@ -1337,7 +1337,7 @@ class FindErasuresResponse(_protobuf.Message, _checks.Base):
     pruned: bool
     """True if older entries were pruned."""
     other_nodes: bool
-    """True if there are or were other nodes, whose erasures this log lacks."""
+    """True if the erasures of another daemon may be missing."""
     entries_lost: bool
     """True if entries are damaged, or were lost in a restore."""
     @property

@@ -47,7 +47,7 @@ class HistoryGap(_protobuf.Enum[_types.HistoryGapName]):
 
 HISTORY_GAP_UNSPECIFIED: HistoryGap
 HISTORY_GAP_OTHER_NODES: HistoryGap
-"""The service has other nodes. Each logs only the calls that it has answered."""
+"""Calls that another daemon has answered may be missing; `coverage` says which."""
 HISTORY_GAP_ARCHIVED: HistoryGap
 """Entries before `log_begins_at` are in the auditors' archives."""
 HISTORY_GAP_ERASED: HistoryGap
@@ -372,6 +372,7 @@ class ListHistoryRequest(_protobuf.Message, _checks.Base):
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
+    AWAIT_NODES_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `history`."""
     gallery: str
@@ -384,6 +385,8 @@ class ListHistoryRequest(_protobuf.Message, _checks.Base):
     """From the page before, of the same node; empty for the first page."""
     session: str
     """From FinishSignIn, if the caller has signed in with the provider."""
+    await_nodes: bool
+    """In a cluster: true to wait some milliseconds for the other nodes' latest decisions."""
     def __init__(
         self,
         *,
@@ -393,9 +396,10 @@ class ListHistoryRequest(_protobuf.Message, _checks.Base):
         page_size: _checks.Lenient[int | None] = ...,
         page_token: _checks.Lenient[str | None] = ...,
         session: _checks.Lenient[str | None] = ...,
+        await_nodes: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "page_size", "page_token", "session"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "page_size", "page_token", "session", "await_nodes"]]) -> None: ...
 
 class HistoryEvent(_protobuf.Message, _checks.Base):
     """One thing that happened to a person."""
@@ -415,6 +419,7 @@ class HistoryEvent(_protobuf.Message, _checks.Base):
     UNDER_FORMER_ID_FIELD_NUMBER: _t.ClassVar[int]
     SCORE_FIELD_NUMBER: _t.ClassVar[int]
     THRESHOLD_FIELD_NUMBER: _t.ClassVar[int]
+    NODE_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """The number of its entry in the audit log."""
     @property
@@ -448,6 +453,8 @@ class HistoryEvent(_protobuf.Message, _checks.Base):
     """As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`."""
     threshold: float
     """The score that a match needed."""
+    node: str
+    """In a cluster: the node whose log has the entry."""
     def __init__(
         self,
         *,
@@ -467,9 +474,10 @@ class HistoryEvent(_protobuf.Message, _checks.Base):
         under_former_id: _checks.Lenient[bool | None] = ...,
         score: _checks.Lenient[float | None] = ...,
         threshold: _checks.Lenient[float | None] = ...,
+        node: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["time"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "time", "kind", "method", "outcome", "reason", "reason_text", "hint", "gallery", "purpose", "endpoint", "officer", "case_id", "under_former_id", "score", "threshold"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "time", "kind", "method", "outcome", "reason", "reason_text", "hint", "gallery", "purpose", "endpoint", "officer", "case_id", "under_former_id", "score", "threshold", "node"]]) -> None: ...
 
 class ListHistoryResponse(_protobuf.Message, _checks.Base):
     """A page of a person's history."""
@@ -477,6 +485,7 @@ class ListHistoryResponse(_protobuf.Message, _checks.Base):
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     GAPS_FIELD_NUMBER: _t.ClassVar[int]
     LOG_BEGINS_AT_FIELD_NUMBER: _t.ClassVar[int]
+    COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def events(self) -> _protobuf.Messages[HistoryEvent]:
@@ -488,7 +497,10 @@ class ListHistoryResponse(_protobuf.Message, _checks.Base):
         """All that this page and the pages before have found. Show them to the reader."""
     @property
     def log_begins_at(self) -> _protobuf.Timestamp:
-        """The time of the oldest entry in this node's log."""
+        """The time of the oldest entry in the log. In a cluster, no log is pruned beyond it."""
+    @property
+    def coverage(self) -> _common.Coverage:
+        """Set if entries may be missing."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -499,10 +511,11 @@ class ListHistoryResponse(_protobuf.Message, _checks.Base):
         next_page_token: _checks.Lenient[str | None] = ...,
         gaps: _checks.Lenient[_t.Iterable[HistoryGap | _types.HistoryGapName] | None] = ...,
         log_begins_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["log_begins_at", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["events", "next_page_token", "gaps", "log_begins_at", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["log_begins_at", "coverage", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["events", "next_page_token", "gaps", "log_begins_at", "coverage", "receipt"]]) -> None: ...
 
 class SignInTicket(_protobuf.Message, _checks.Base):
     """For the service alone: the content of a ticket, which is encrypted."""

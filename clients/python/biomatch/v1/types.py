@@ -550,6 +550,15 @@ ReceiptDict = _t.TypedDict("ReceiptDict", {
     "hash": "_checks.Lenient[bytes | None]",
 }, total=False)
 
+CoverageDict = _t.TypedDict("CoverageDict", {
+    "incomplete": "_checks.Lenient[bool | None]",
+    "missing_nodes": "_checks.Lenient[_t.Iterable[str] | None]",
+    "unknown_daemons": "_checks.Lenient[bool | None]",
+    "records_lost": "_checks.Lenient[bool | None]",
+    "complete_until_ms": "_checks.Lenient[int | None]",
+    "text": "_checks.Lenient[str | None]",
+}, total=False)
+
 RawLivenessDict = _t.TypedDict("RawLivenessDict", {
     "score": "_checks.Lenient[float | None]",
     "threshold": "_checks.Lenient[float | None]",
@@ -1907,10 +1916,13 @@ DropModelResponseDict = _t.TypedDict("DropModelResponseDict", {
 CreateAuditCheckpointRequestDict = _t.TypedDict("CreateAuditCheckpointRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "request_id": "_checks.Lenient[str | None]",
+    "node": "_checks.Lenient[str | None]",
 }, total=False)
 
 CreateAuditCheckpointResponseDict = _t.TypedDict("CreateAuditCheckpointResponseDict", {
     "checkpoint": "_checks.Lenient[bytes | None]",
+    "nodes": "_checks.Lenient[_t.Iterable[str] | None]",
+    "is_earlier": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -1919,6 +1931,7 @@ ExportAuditRequestDict = _t.TypedDict("ExportAuditRequestDict", {
     "first": "_checks.Lenient[int | None]",
     "page_size": "_checks.Lenient[int | None]",
     "with_id_rules": "_checks.Lenient[bool | None]",
+    "node": "_checks.Lenient[str | None]",
 }, total=False)
 
 GalleryIdRuleDict = _t.TypedDict("GalleryIdRuleDict", {
@@ -1955,6 +1968,7 @@ PruneAuditRequestDict = _t.TypedDict("PruneAuditRequestDict", {
     "request_id": "_checks.Lenient[str | None]",
     "checkpoint": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
     "page_size": "_checks.Lenient[int | None]",
+    "node": "_checks.Lenient[str | None]",
 }, total=False)
 
 PruneAuditResponseDict = _t.TypedDict("PruneAuditResponseDict", {
@@ -2041,6 +2055,7 @@ DoubtfulPassDict = _t.TypedDict("DoubtfulPassDict", {
     "gallery": "_checks.Lenient[str | None]",
     "subject_id": "_checks.Lenient[str | None]",
     "doubt": "_checks.Lenient[_admin_service.PassDoubt | PassDoubtName | None]",
+    "node": "_checks.Lenient[str | None]",
 }, total=False)
 
 ListDoubtfulPassesResponseDict = _t.TypedDict("ListDoubtfulPassesResponseDict", {
@@ -2048,6 +2063,7 @@ ListDoubtfulPassesResponseDict = _t.TypedDict("ListDoubtfulPassesResponseDict", 
     "checked": "_checks.Lenient[int | None]",
     "next": "_checks.Lenient[int | None]",
     "incomplete": "_checks.Lenient[bool | None]",
+    "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2081,6 +2097,7 @@ ExportSubjectResponseDict = _t.TypedDict("ExportSubjectResponseDict", {
     "next_entry": "_checks.Lenient[int | None]",
     "next_image": "_checks.Lenient[str | None]",
     "entries_moved": "_checks.Lenient[int | None]",
+    "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2106,6 +2123,9 @@ SubjectExportDict = _t.TypedDict("SubjectExportDict", {
     "former_pseudonym": "_checks.Lenient[bytes | None]",
     "referrals": "_checks.Lenient[_t.Iterable[_case_service.StandingReferral | StandingReferralDict] | None]",
     "linked_ids": "_checks.Lenient[_t.Iterable[_case_service.LinkedIds | LinkedIdsDict] | None]",
+    "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
+    "audit_nodes": "_checks.Lenient[_t.Iterable[str] | None]",
+    "merged_pseudonyms": "_checks.Lenient[_t.Iterable[bytes] | None]",
 }, total=False)
 
 KeptImageDict = _t.TypedDict("KeptImageDict", {
@@ -2192,6 +2212,8 @@ QueryAuditResponseDict = _t.TypedDict("QueryAuditResponseDict", {
     "next": "_checks.Lenient[int | None]",
     "entries_moved": "_checks.Lenient[int | None]",
     "pseudonyms": "_checks.Lenient[_t.Iterable[bytes] | None]",
+    "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
+    "nodes": "_checks.Lenient[_t.Iterable[str] | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2280,6 +2302,17 @@ GetErrorRatesResponseDict = _t.TypedDict("GetErrorRatesResponseDict", {
     "by_reference_age": "_checks.Lenient[_t.Iterable[_admin_service.ErrorCounts | ErrorCountsDict] | None]",
     "cameras": "_checks.Lenient[_t.Iterable[_admin_service.CameraFinding | CameraFindingDict] | None]",
     "travellers": "_checks.Lenient[_t.Iterable[_admin_service.TravellerCount | TravellerCountDict] | None]",
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+RetireNodeRequestDict = _t.TypedDict("RetireNodeRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "node": "_checks.Lenient[str | None]",
+}, total=False)
+
+RetireNodeResponseDict = _t.TypedDict("RetireNodeResponseDict", {
+    "head": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "entries_lost": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2418,6 +2451,7 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "answers_until": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "recheck": "_checks.Lenient[bytes | None]",
     "checksum": "_checks.Lenient[bytes | None]",
+    "about_node": "_checks.Lenient[str | None]",
 }, total=False)
 
 AuditExportDict = _t.TypedDict("AuditExportDict", {
@@ -2656,6 +2690,7 @@ ListHistoryRequestDict = _t.TypedDict("ListHistoryRequestDict", {
     "page_size": "_checks.Lenient[int | None]",
     "page_token": "_checks.Lenient[str | None]",
     "session": "_checks.Lenient[str | None]",
+    "await_nodes": "_checks.Lenient[bool | None]",
 }, total=False)
 
 HistoryEventDict = _t.TypedDict("HistoryEventDict", {
@@ -2675,6 +2710,7 @@ HistoryEventDict = _t.TypedDict("HistoryEventDict", {
     "under_former_id": "_checks.Lenient[bool | None]",
     "score": "_checks.Lenient[float | None]",
     "threshold": "_checks.Lenient[float | None]",
+    "node": "_checks.Lenient[str | None]",
 }, total=False)
 
 ListHistoryResponseDict = _t.TypedDict("ListHistoryResponseDict", {
@@ -2682,6 +2718,7 @@ ListHistoryResponseDict = _t.TypedDict("ListHistoryResponseDict", {
     "next_page_token": "_checks.Lenient[str | None]",
     "gaps": "_checks.Lenient[_t.Iterable[_officer_service.HistoryGap | HistoryGapName] | None]",
     "log_begins_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

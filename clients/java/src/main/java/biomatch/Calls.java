@@ -50,6 +50,8 @@ import biomatch.v1.AdminServiceOuterClass.ReleaseLegalHoldRequest;
 import biomatch.v1.AdminServiceOuterClass.ReleaseLegalHoldResponse;
 import biomatch.v1.AdminServiceOuterClass.ReloadRequest;
 import biomatch.v1.AdminServiceOuterClass.ReloadResponse;
+import biomatch.v1.AdminServiceOuterClass.RetireNodeRequest;
+import biomatch.v1.AdminServiceOuterClass.RetireNodeResponse;
 import biomatch.v1.AdminServiceOuterClass.RollBackModelRequest;
 import biomatch.v1.AdminServiceOuterClass.RollBackModelResponse;
 import biomatch.v1.AdminServiceOuterClass.RotateGalleryRequest;
@@ -1161,8 +1163,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Finds the rows of an import that would bring back an erased subject or picture. The purpose
-   * needs <code>read</code> and <code>enrol</code>. The answer comes from this node's audit
-   * log, so pruned erasures are not found.
+   * needs <code>read</code> and <code>enrol</code>. The answer comes from the audit log, so
+   * pruned erasures are not found.
    */
   public FindErasuresResponse findErasures(FindErasuresRequest request) {
     return Tasks.await(findErasuresAsync(request));
@@ -1828,6 +1830,30 @@ public abstract sealed class Calls permits Client {
     return pruneAuditAsync(request.build());
   }
 
+  /** Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept. */
+  public RetireNodeResponse retireNode(RetireNodeRequest request) {
+    return Tasks.await(retireNodeAsync(request));
+  }
+
+  /** Calls {@link #retireNode(RetireNodeRequest)} with the fields that a lambda sets. */
+  public RetireNodeResponse retireNode(Consumer<RetireNodeRequest.Builder> fields) {
+    var request = RetireNodeRequest.newBuilder();
+    fields.accept(request);
+    return retireNode(request.build());
+  }
+
+  /** Begins {@link #retireNode(RetireNodeRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RetireNodeResponse> retireNodeAsync(RetireNodeRequest request) {
+    return call("biomatch.v1.AdminService/RetireNode", request, RetireNodeResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #retireNodeAsync(RetireNodeRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RetireNodeResponse> retireNodeAsync(Consumer<RetireNodeRequest.Builder> fields) {
+    var request = RetireNodeRequest.newBuilder();
+    fields.accept(request);
+    return retireNodeAsync(request.build());
+  }
+
   /**
    * Returns what the error rates of a month follow from, if the purpose allows
    * <code>report</code>. <code>biomatch report</code> makes figures, tables and a page of it.
@@ -2272,8 +2298,8 @@ public abstract sealed class Calls permits Client {
   }
 
   /**
-   * Lists the decisions, failed calls and verdicts about one person, newest first, from this
-   * node's audit log. Leaves an entry there.
+   * Lists the decisions, failed calls and verdicts about one person, newest first, from the
+   * audit log. Leaves an entry there.
    */
   public ListHistoryResponse listHistory(ListHistoryRequest request) {
     return Tasks.await(listHistoryAsync(request));

@@ -780,7 +780,7 @@ public final class Constants {
    */
   public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_UNSPECIFIED =
       biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_UNSPECIFIED;
-  /** The service has other nodes. Each logs only the calls that it has answered. */
+  /** Calls that another daemon has answered may be missing; <code>coverage</code> says which. */
   public static final biomatch.v1.OfficerServiceOuterClass.HistoryGap HISTORY_GAP_OTHER_NODES =
       biomatch.v1.OfficerServiceOuterClass.HistoryGap.HISTORY_GAP_OTHER_NODES;
   /** Entries before <code>log_begins_at</code> are in the auditors' archives. */

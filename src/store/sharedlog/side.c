@@ -1,0 +1,81 @@
+/* The side connection: for everything that no write and no decision waits for. */
+#include <time.h>
+
+#include "base/clock.h"
+#include "handle.h"
+
+static const char side_session[] =
+	"SELECT set_config(name, value, false) FROM (VALUES ('synchronous_commit', 'local'), "
+	"('default_transaction_isolation', 'read committed'), ('jit', 'off'), "
+	"('client_connection_check_interval', '1s'), ('tcp_keepalives_idle', '2'), "
+	"('tcp_keepalives_interval', '1'), ('tcp_keepalives_count', '3')) AS setting(name, value)";
+
+static int side_run(struct pg *pg, const char *command, const struct pg_params *params,
+		    int64_t deadline_ns, PGresult **out)
+{
+	PGresult *result;
+	int error;
+
+	pg_send(pg, command, params);
+	pg_sync(pg);
+	error = pg_result(pg, deadline_ns, &result) ?: pg_skip(pg, deadline_ns);
+	if (error == BM_EBUSY)
+		error = pg_fail(pg, "the server did not answer in time");
+	if (error || !out)
+		PQclear(result);
+	else
+		*out = result;
+	return error;
+}
+
+static bool side_take(struct side *side, int64_t deadline_ns)
+{
+	const struct timespec end = {deadline_ns / CLOCK_NS_PER_SEC,
+				     deadline_ns % CLOCK_NS_PER_SEC};
+	bool is_free;
+
+	pthread_mutex_lock(&side->lock);
+	while (side->is_taken &&
+	       !pthread_cond_clockwait(&side->freed, &side->lock, CLOCK_MONOTONIC, &end))
+		;
+	is_free = !side->is_taken;
+	side->is_taken = true;
+	pthread_mutex_unlock(&side->lock);
+	return is_free;
+}
+
+int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
+	       int64_t deadline_ns, PGresult **out)
+{
+	struct side *side = &log->side;
+	int error = 0;
+
+	if (out)
+		*out = NULL;
+	if (!side_take(side, deadline_ns))
+		return BM_ELOG;
+	if (!side->pg.conn)
+		error = pg_open(&side->pg, log->options.conninfo, deadline_ns)
+				?: side_run(&side->pg, side_session, NULL, deadline_ns, NULL);
+	if (!error)
+		error = side_run(&side->pg, command, params, deadline_ns, out);
+	pthread_mutex_lock(&side->lock);
+	side->is_taken = false;
+	pthread_cond_broadcast(&side->freed);
+	pthread_mutex_unlock(&side->lock);
+	return error ? BM_ELOG : 0;
+}
+
+int sharedlog_prompt(struct sharedlog *log, enum sharedlog_prompt prompt, int64_t deadline_ns)
+{
+	struct pg_params params = {0};
+
+	pg_add_int(&params, prompt);
+	return side_query(log, "SELECT pg_notify('" PG_PROMPT_CHANNEL "', $1::bigint::text)",
+			  &params, deadline_ns, NULL);
+}
+
+bool sharedlog_take_prompt(struct sharedlog *log, enum sharedlog_prompt prompt)
+{
+	return atomic_fetch_and(&log->pg.prompts, ~(unsigned)prompt) & prompt;
+}
