@@ -116,7 +116,7 @@ DEPS_keys    := base
 HEADERS_keys := keys.h envelope.h
 
 DEPS_audit    := base wire db keys
-HEADERS_audit := archive.h audit.h check.h damage.h fork.h index.h search.h
+HEADERS_audit := archive.h audit.h check.h damage.h fork.h index.h logs.h search.h
 
 DEPS_backup    := base db keys
 HEADERS_backup := backup.h nightly.h
@@ -137,6 +137,7 @@ ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq
+HEADERS_sharedlog := sharedlog.h chains.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
 HEADERS_writer := writer.h budget.h jobs.h

@@ -2406,7 +2406,7 @@ export type HistoryEvent = Answer<{
   get officer(): string; set officer(value: any);
   /** The case that it opened or was about. The case may be erased by now. */
   get case_id(): string; set case_id(value: any);
-  /** True if it happened under an id that was later merged into this one. */
+  /** True if it happened under an id that was later merged into this one, or that is linked with it. */
   get under_former_id(): boolean; set under_former_id(value: any);
   /** As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`. */
   get score(): number; set score(value: any);

@@ -1881,7 +1881,7 @@ export interface PruneAuditRequest {
   page_size?: number | null | undefined;
   pageSize?: number | null | undefined;
   /**
-   * In a cluster: the node whose log is meant; empty for the one that answers. The log of another node needs one
+   * In a cluster: the node whose log is meant; empty for the one that answers. The log of a named node needs one
    * call, and is pruned in the background.
    */
   node?: string | null | undefined;
@@ -2105,8 +2105,8 @@ export interface QueryAuditRequest {
   /** The gallery of the subject; required with subject_id. */
   gallery?: string | null | undefined;
   /**
-   * 0 for the first page, and then `next` of the page before, at the same node. The number of an entry searches
-   * from that entry on, and only in the log of the node that answers.
+   * 0 for the first page, and then `next` of the page before. The number of an entry searches from that entry on,
+   * and only in the log of the node that answers.
    */
   first?: Int64Input | null | undefined;
   /** The most entries to return, 1 to 1000; 0 for 100. */
@@ -4946,7 +4946,7 @@ export interface HistoryEvent {
   officer: string;
   /** The case that it opened or was about. The case may be erased by now. */
   case_id: string;
-  /** True if it happened under an id that was later merged into this one. */
+  /** True if it happened under an id that was later merged into this one, or that is linked with it. */
   under_former_id: boolean;
   /** As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`. */
   score: number;

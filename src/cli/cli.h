@@ -85,7 +85,8 @@ struct options {
 	uint64_t first, entries, with_subjects;
 	const char *cursor, *sent, *store_key, *prune_profile, *prune_purpose;
 	uint32_t interval_ms;
-	bool once, no_prune, salvage;
+	bool once, no_prune, salvage, all_nodes;
+	const char *node;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
 	struct list zones;
@@ -107,6 +108,7 @@ struct cli {
 	struct biomatch_service *service; /* in place of client, with options.fails_over */
 	struct arena arena;               /* the replies */
 	int64_t elapsed_us;               /* of the last call, as seen from here */
+	uint64_t told_coverage; /* a checksum of what print_coverage has last printed; else 0 */
 };
 
 /* connect.c */
@@ -147,6 +149,8 @@ int cli_fail(const struct cli *cli, enum exit_code code, const struct failure *f
 int cli_fail_file(const struct cli *cli, const char *what, int error);
 /* What to do about a failure of the connection; NULL for nothing. */
 const char *connection_hint(int error);
+/* Says on standard error what a page may lack, unless the page before has. NULL lacks nothing. */
+void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage);
 /* True for a reason that speaks of the face in the picture. */
 bool reason_is_finding(const char *reason);
 
@@ -327,6 +331,7 @@ int run_door(struct cli *cli);
 int run_standby_prepare(struct cli *cli);
 int run_standby_promote(struct cli *cli);
 int run_outage_extend(struct cli *cli);
+int run_node_retire(struct cli *cli);
 int run_outage_passes(struct cli *cli);
 int run_liveness_show(struct cli *cli);
 int run_liveness_accept(struct cli *cli);

@@ -94,6 +94,8 @@ enum {
 	KEY_OUTCOME,
 	KEY_ENDPOINT,
 	KEY_ENTRIES,
+	KEY_NODE,
+	KEY_ALL_NODES,
 	KEY_NO_PRUNE,
 	KEY_SALVAGE,
 	KEY_PRUNE_PROFILE,
@@ -165,6 +167,7 @@ const struct command_group command_groups[] = {
 	{"key", "The store key and its generations"},
 	{"audit", "The audit log: query, follow, export, archive, check, prune"},
 	{"standby", "The standby daemon"},
+	{"node", "The nodes of a cluster: retire"},
 	{"outage", "Gates without the log or the leader: extend, passes"},
 	{"cert", "Keys and certificates: make, sign, list, revoke"},
 	{"encounter", "One encounter of a subject: update, place, move"},
@@ -218,6 +221,7 @@ const char *const command_first_words[] = {
 	"reload",
 	"backup",
 	"standby",
+	"node",
 	"outage",
 	"version",
 	NULL,
@@ -730,8 +734,10 @@ const struct command commands[] = {
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"first", KEY_FIRST, "N", 0, "The first entry to export [the oldest]", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
+		{"node", KEY_NODE, "NAME", 0, "The log of this node of a cluster [that of --target]", 0},
+		{"all-nodes", KEY_ALL_NODES, NULL, 0, "The logs of all nodes of a cluster, in one folder", 0},
 		{0}},
-	 run_audit_export, NULL, "audit export audit.log", "", "Audit log"},
+	 run_audit_export, NULL, "audit export audit.log\naudit export audit-2026-11 --all-nodes", "", "Audit log"},
 	{"audit query", "[GALLERY SUBJECT]", "List the entries of the service's audit log that match, of a subject or of all",
 	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"from", KEY_FROM, "TIME", 0, "Only entries made at or after this time", 0},
@@ -760,10 +766,12 @@ const struct command commands[] = {
 		{"salvage", KEY_SALVAGE, NULL, 0, "Go on past damaged records, and list them", 0},
 		{"prune-profile", KEY_PRUNE_PROFILE, "NAME", 0, "Prune with the certificate of this profile", 0},
 		{"prune-purpose", KEY_PRUNE_PURPOSE, "NAME", 0, "Prune under this purpose [that of --prune-profile, or --purpose]", 0},
+		{"node", KEY_NODE, "NAME", 0, "The log of this node of a cluster [that of --target]", 0},
+		{"all-nodes", KEY_ALL_NODES, NULL, 0, "The logs of all nodes of a cluster, in one folder", 0},
 		{0}},
 	 run_audit_archive, NULL, "audit archive /mnt/archive --public-key=audit.pem --before=-90d\naudit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration", "", "Audit log"},
-	{"audit find", "ARCHIVE PSEUDONYM [PSEUDONYM]\nARCHIVE GALLERY SUBJECT", "List the entries of a subject in an archive",
-	 2, 3, 0, (const struct argp_option[]){
+	{"audit find", "ARCHIVE PSEUDONYM...\nARCHIVE GALLERY SUBJECT", "List the entries of a subject in an archive",
+	 2, 33, 0, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"store-key", KEY_STORE_KEY, "FILE", 0, "The store key, by which GALLERY and SUBJECT become a pseudonym", 0},
 		{0}},
@@ -795,6 +803,7 @@ const struct command commands[] = {
 	 run_audit_prove, NULL, "audit prove audit.log RECEIPT --public-key=audit.pem", "", "Audit log"},
 	{"audit prune", "HEAD", "Delete entries older than a verified export's head, SEQUENCE:HASH",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"node", KEY_NODE, "NAME", 0, "The log of this node of a cluster [that of --target]", 0},
 		{0}},
 	 run_audit_prune, NULL, "audit prune HEAD", "", "Audit log"},
 	{"cert ca", "OUT", "Make a CA: OUT.pem and OUT.key",
@@ -943,6 +952,10 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_standby_promote, NULL, "standby promote --target=standby.example:8443", "", "Running the service"},
+	{"node retire", "NAME", "Take a stopped or lost node out of its cluster, and keep its evidence",
+	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{0}},
+	 run_node_retire, NULL, "node retire hall-3", "", "Running the service"},
 	{"outage extend", "HOURS", "Let gates work for longer without the shared log or the leader",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},

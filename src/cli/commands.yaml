@@ -265,6 +265,11 @@ options:
   entries:
     value: N
     help: End a file at the first checkpoint after so many entries [1000000]
+  node:
+    value: NAME
+    help: The log of this node of a cluster [that of --target]
+  all-nodes:
+    help: The logs of all nodes of a cluster, in one folder
   no-prune:
     help: Write the files, and leave the log as it is
   salvage:
@@ -397,7 +402,7 @@ topics:
   Policy: [policy]
   Audit log: [audit]
   Certificates and keys: [cert, renew, key, csca]
-  Running the service: [health, top, estate, reload, backup, standby, outage, version]
+  Running the service: [health, top, estate, reload, backup, standby, node, outage, version]
 
 # These commands make calls of several operations. Without --purpose, all use the purpose that allows this one.
 leading_operations: {enrol: enrol, duplicates: duplicates}
@@ -411,6 +416,7 @@ groups:
   key: The store key and its generations
   audit: "The audit log: query, follow, export, archive, check, prune"
   standby: The standby daemon
+  node: "The nodes of a cluster: retire"
   outage: "Gates without the log or the leader: extend, passes"
   cert: "Keys and certificates: make, sign, list, revoke"
   encounter: "One encounter of a subject: update, place, move"
@@ -1356,8 +1362,15 @@ commands:
     options:
       - first: The first entry to export [the oldest]
       - request-id
-    examples: audit export audit.log
-    manual: Signs the audit log and writes it, up to that signature, to a new file.
+      - node
+      - all-nodes
+    examples:
+      - audit export audit.log
+      - audit export audit-2026-11 --all-nodes
+    manual: >-
+      Signs the audit log and writes it, up to that signature, to a new file. With `--all-nodes`, FILE is a folder that
+      gets a file NAME.node for each node; `audit verify`, `prove` and `show` accept that folder. If a node does not
+      sign, its file ends with its last signature, and the exit status is 3.
 
   audit query:
     usage: "[GALLERY SUBJECT]"
@@ -1374,7 +1387,8 @@ commands:
       - audit query residents A123
     manual: >-
       Lists the entries of the service's audit log that match the options, of one subject or of all; with `--json` a
-      JSON object for each. The exit status is 1 if none matches.
+      JSON object for each. The exit status is 1 if none matches. A subject includes its merged and linked ids. In a
+      cluster, it searches the logs of all nodes. Standard error says if entries may be missing.
 
   audit follow:
     summary: Print each entry of the audit log as one line of JSON, as it is made
@@ -1410,19 +1424,23 @@ commands:
       - salvage
       - prune-profile
       - prune-purpose
+      - node
+      - all-nodes
     examples:
       - audit archive /mnt/archive --public-key=audit.pem --before=-90d
       - audit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration
     manual: >-
       Writes the entries that FOLDER lacks to new files, reads each file back and checks it, and then prunes these
-      entries. It can be interrupted and run again. Pruning needs the operation `admin`. Each node needs its own folder.
+      entries. It can be interrupted and run again. Pruning needs the operation `admin`. With `--all-nodes`, each node gets
+      a folder NAME.node inside FOLDER, and the exit status is 3 if a node does not sign its newest entries.
       Files whose entries are pruned may be moved elsewhere. A damaged entry stops it; with `--salvage` it is listed, and
       archived as a signed substitute.
 
   audit find:
     usage:
-      - ARCHIVE PSEUDONYM [PSEUDONYM]
+      - ARCHIVE PSEUDONYM...
       - ARCHIVE GALLERY SUBJECT
+    arguments: [2, 33]
     summary: List the entries of a subject in an archive
     run: run_audit_find
     needs: nothing
@@ -1504,6 +1522,7 @@ commands:
     usage: HEAD
     summary: Delete entries older than a verified export's head, SEQUENCE:HASH
     run: run_audit_prune
+    options: [node]
     examples: audit prune HEAD
     manual: >-
       Deletes the entries of the audit log before a checkpoint. HEAD is what `audit verify` printed for an export that
@@ -1548,6 +1567,16 @@ commands:
       Prints when the standby was last in step with its leader. A standby that is stale, pruned or diverged is refused
       (STANDBY_BEHIND) without `--force`. Needs the operation `promote` or `admin` of the purpose.
 
+  node retire:
+    usage: NAME
+    summary: Take a stopped or lost node out of its cluster, and keep its evidence
+    run: run_node_retire
+    examples: node retire hall-3
+    manual: >-
+      Ends the node's audit log with a signed entry. The other nodes keep that log and the node's monthly counts, and no
+      longer expect the node. Its name cannot be used again. A node that still runs is refused; finding that out takes up
+      to ten seconds. Needs the operation `admin`.
+
   outage extend:
     usage: HOURS
     summary: Let gates work for longer without the shared log or the leader
@@ -1565,9 +1594,9 @@ commands:
       - from: Only passes at or after this time [24 hours ago]
     examples: outage passes --target=hall-1.example:8443
     manual: >-
-      Checks the matches that the daemon at `--target` answered while it was cut off. Prints a line for each doubtful
-      one, with its time, audit entry, cause, endpoint, gallery and subject. Run it at each daemon, soon after all have
-      caught up.
+      Checks the matches that were answered while a daemon was cut off. Prints a line for each doubtful one, with its
+      time, audit entry, cause, endpoint, gallery and subject. Run it soon after all daemons have caught up: at any one
+      node of a cluster, or at both daemons of a pair.
 
   retention run:
     summary: Erase what has expired now, and report how much that was

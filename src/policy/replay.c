@@ -5,10 +5,10 @@
 
 #define UNMADE "REFER", "DUPLICATE", "REHEARSED", "DRY_RUN", "DENIED", "REFUSED", "FAILED"
 
-const char *const policy_outcomes[] = {"MATCH",     "NO_MATCH",     "CREATED",    "SAME",
-				       "DIFFERENT", "UNDECIDED",    "ENROL",      "TURNED_AWAY",
-				       "ATTACK",    "NEW_DOCUMENT", "FILE_WRONG", "ACTIVE",
-				       "INACTIVE",  "DONE",         UNMADE,       NULL};
+const char *const policy_outcomes[] = {
+	"LOST",  "MATCH",       "NO_MATCH", "CREATED",      "SAME",       "DIFFERENT", "UNDECIDED",
+	"ENROL", "TURNED_AWAY", "ATTACK",   "NEW_DOCUMENT", "FILE_WRONG", "ACTIVE",    "INACTIVE",
+	"DONE",  UNMADE,        NULL};
 
 static int policy_replay_compare(const void *operation, const void *row)
 {

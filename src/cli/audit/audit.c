@@ -28,6 +28,8 @@ static const struct method prune_method = {"/biomatch.v1.AdminService/PruneAudit
 /* The entries of an export; first and next are 0 until the service has reported its oldest. */
 struct range {
 	uint64_t first, next, last;
+	bool is_partial; /* the cluster has further entries */
+	bool is_earlier;
 };
 
 static struct bytes audit_bytes_of(ProtobufCBinaryData data)
@@ -35,7 +37,30 @@ static struct bytes audit_bytes_of(ProtobufCBinaryData data)
 	return (struct bytes){data.data, data.len};
 }
 
-int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence)
+/* An earlier version would ignore the node, and answer with its own log. */
+static int audit_check_signed(const struct cli *cli, const struct audit_signed *head)
+{
+	const struct options *o = &cli->options;
+
+	if ((o->node || o->all_nodes) && !head->n_nodes)
+		return audit_failf(cli, EXIT_SERVICE, 0,
+				   "--target is not a node of a cluster, or is too old to answer "
+				   "for the others");
+	if (!o->node && !o->all_nodes && head->n_nodes > 1)
+		fprintf(stderr,
+			"biomatch: this is the log of one node of %zu; --all-nodes covers them "
+			"all\n",
+			head->n_nodes);
+	if (head->is_earlier)
+		fputs("biomatch: this node has not signed its newest entries, so they are left "
+		      "out. Try again when it runs and is upgraded, or retire it\n",
+		      stderr);
+	return head->checkpoint.len ? EXIT_DONE
+				    : audit_failf(cli, EXIT_REFER, 0, "%s has no signed entry yet",
+						  audit_node(cli));
+}
+
+int audit_sign(struct cli *cli, struct audit_signed *out)
 {
 	Biomatch__V1__CreateAuditCheckpointRequest request =
 		BIOMATCH__V1__CREATE_AUDIT_CHECKPOINT_REQUEST__INIT;
@@ -47,28 +72,38 @@ int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence)
 	if (result)
 		return result;
 	request.purpose = (char *)cli->options.purpose;
+	request.node = audit_node(cli);
 	result = cli_call(cli, &checkpoint_method, &request.base, &reply);
 	if (result)
 		return result;
 	response = (const Biomatch__V1__CreateAuditCheckpointResponse *)reply;
-	*checkpoint = audit_bytes_of(response->checkpoint);
-	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &cli->arena, *checkpoint,
+	*out = (struct audit_signed){.checkpoint = audit_bytes_of(response->checkpoint),
+				     .is_earlier = response->is_earlier,
+				     .nodes = response->nodes,
+				     .n_nodes = response->n_nodes};
+	result = audit_check_signed(cli, out);
+	if (result)
+		return result;
+	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &cli->arena, out->checkpoint,
 			    &head);
 	if (error)
 		return cli_fail_file(cli, "read the checkpoint", error);
-	*sequence = ((const Biomatch__V1__AuditEntry *)head)->sequence;
+	out->sequence = ((const Biomatch__V1__AuditEntry *)head)->sequence;
 	return EXIT_DONE;
 }
 
-/* Has the log signed; *last is the checkpoint's number, and the file begins with it. */
-static int audit_fetch_head(struct cli *cli, FILE *file, uint64_t *last)
+/* Has the log signed. The range ends with that checkpoint, and the file begins with it. */
+static int audit_fetch_head(struct cli *cli, FILE *file, struct range *range)
 {
-	struct bytes checkpoint;
-	int error, result = audit_sign(cli, &checkpoint, last);
+	struct audit_signed head = {0};
+	int error, result = audit_sign(cli, &head);
 
 	if (result)
 		return result;
-	error = audit_export_begin(file, checkpoint);
+	range->last = head.sequence;
+	range->is_earlier = head.is_earlier;
+	range->is_partial = head.is_earlier || (!cli->options.node && head.n_nodes > 1);
+	error = audit_export_begin(file, head.checkpoint);
 	return error ? cli_fail_file(cli, "write the export's head", error) : EXIT_DONE;
 }
 
@@ -124,6 +159,7 @@ static int audit_export_entries(struct cli *cli, FILE *file, struct range *range
 	int result = EXIT_DONE;
 
 	request.purpose = (char *)cli->options.purpose;
+	request.node = audit_node(cli);
 	range->first = range->next = cli->options.first;
 	if (range->first > range->last)
 		return cli_fail(cli, EXIT_NO,
@@ -143,14 +179,16 @@ static int audit_export_entries(struct cli *cli, FILE *file, struct range *range
 static int audit_tell_export(const struct cli *cli, const struct range *range)
 {
 	if (cli->options.json)
-		return json_tell(json_pack("{s:I,s:I}", "first", (json_int_t)range->first, "last",
+		return json_tell(json_pack("{s:s*,s:o*,s:I,s:I}", "node", cli->options.node,
+					   "incomplete", range->is_partial ? json_true() : NULL,
+					   "first", (json_int_t)range->first, "last",
 					   (json_int_t)range->last));
 	print_fact("exported", "entries %" PRIu64 " to %" PRIu64 ", which is signed", range->first,
 		   range->last);
 	return EXIT_DONE;
 }
 
-int run_audit_export(struct cli *cli)
+static int audit_export_one(struct cli *cli)
 {
 	const char *path = cli->options.args[0];
 	FILE *file = fopen(path, "wbxe");
@@ -159,7 +197,8 @@ int run_audit_export(struct cli *cli)
 
 	if (!file)
 		return cli_fail_file(cli, "write the export", BM_EIO);
-	result = audit_fetch_head(cli, file, &range.last);
+	audit_nodes_print_name(cli);
+	result = audit_fetch_head(cli, file, &range);
 	if (!result)
 		result = audit_export_entries(cli, file, &range);
 	if (!result && (fflush(file) || fsync(fileno(file))))
@@ -167,7 +206,15 @@ int run_audit_export(struct cli *cli)
 	fclose(file);
 	if (result)
 		unlink(path);
-	return result ? result : audit_tell_export(cli, &range);
+	else
+		result = audit_tell_export(cli, &range);
+	return !result && range.is_earlier ? EXIT_REFER : result;
+}
+
+int run_audit_export(struct cli *cli)
+{
+	return cli->options.all_nodes ? audit_nodes_run_all(cli, audit_export_one)
+				      : audit_export_one(cli);
 }
 
 int audit_parse_receipt(const char *text, uint64_t min, struct audit_receipt *out)
@@ -208,6 +255,7 @@ int audit_prune_before(struct cli *cli, const struct audit_receipt *head, uint64
 		int result = cli_request_id(cli, id, &request.request_id);
 
 		request.purpose = (char *)cli->options.purpose;
+		request.node = audit_node(cli);
 		request.checkpoint = &checkpoint;
 		request.page_size = PRUNED_AT_ONCE;
 		if (!result)
@@ -275,7 +323,7 @@ static int audit_show_archives(const struct cli *cli, uint64_t wanted, bool *sho
 	return result;
 }
 
-int run_audit_show(struct cli *cli)
+static int audit_show_one(struct cli *cli)
 {
 	const struct options *o = &cli->options;
 	uint64_t wanted = 0;
@@ -288,7 +336,17 @@ int run_audit_show(struct cli *cli)
 	result = archives_are_at(o->args[0])
 			 ? audit_show_archives(cli, wanted, &shown)
 			 : audit_show_file(cli, o->args[0], wanted, false, &shown);
-	if (!result && !shown)
+	return result || shown ? result : AUDIT_NOT_FOUND;
+}
+
+int run_audit_show(struct cli *cli)
+{
+	struct audit_nodes nodes;
+	const int result = audit_nodes_are_at(cli->options.args[0], &nodes)
+				   ? audit_nodes_run(cli, &nodes, audit_show_one)
+				   : audit_show_one(cli);
+
+	if (result == AUDIT_NOT_FOUND)
 		return cli_fail(cli, EXIT_NO,
 				&(struct failure){.message = "the export has no such entry"});
 	return result;
@@ -325,8 +383,12 @@ static void audit_tell_moved(const Biomatch__V1__QueryAuditResponse *page)
 
 	if (!page->entries_moved)
 		return;
-	fprintf(stderr, "biomatch: the entries up to %" PRIu64 " were archived or pruned",
-		page->entries_moved);
+	if (page->n_nodes)
+		fprintf(stderr, "biomatch: %" PRIu64 " entries were archived or pruned",
+			page->entries_moved);
+	else
+		fprintf(stderr, "biomatch: the entries up to %" PRIu64 " were archived or pruned",
+			page->entries_moved);
 	if (page->n_pseudonyms)
 		fputs("; search archives with: biomatch audit find ARCHIVE", stderr);
 	for (size_t i = 0; i < page->n_pseudonyms && page->pseudonyms[i].len == KEYS_PSEUDONYM_LEN;
@@ -335,6 +397,19 @@ static void audit_tell_moved(const Biomatch__V1__QueryAuditResponse *page)
 		fprintf(stderr, " %s", hex);
 	}
 	fputc('\n', stderr);
+}
+
+static int audit_show_page(struct cli *cli, const Biomatch__V1__QueryAuditResponse *page,
+			   bool *shown)
+{
+	int result = EXIT_DONE;
+
+	for (size_t i = 0; !result && i < page->n_entries; i++) {
+		cli->options.node = i < page->n_nodes ? page->nodes[i] : NULL;
+		result = audit_show_entry(cli, audit_bytes_of(page->entries[i]), 0, shown);
+	}
+	cli->options.node = NULL;
+	return result;
 }
 
 int run_audit_query(struct cli *cli)
@@ -356,10 +431,8 @@ int run_audit_query(struct cli *cli)
 		if (result)
 			return result;
 		page = (const Biomatch__V1__QueryAuditResponse *)reply;
-		for (size_t i = 0; !result && i < page->n_entries; i++)
-			result = audit_show_entry(
-				cli, (struct bytes){page->entries[i].data, page->entries[i].len}, 0,
-				&shown);
+		result = audit_show_page(cli, page, &shown);
+		print_coverage(cli, page->coverage);
 		request.first = page->next;
 		if (!page->next)
 			audit_tell_moved(page);

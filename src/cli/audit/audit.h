@@ -10,6 +10,7 @@
 #include "base/id_rule.h"
 #include "cli/cli.h"
 #include "store/audit/archive.h"
+#include "store/audit/logs.h"
 
 /* audit.c */
 extern const struct method audit_export_method, audit_query_method;
@@ -20,12 +21,25 @@ struct audit_keys {
 	struct audit_trust trust;
 };
 int audit_read_trust(const struct cli *cli, struct audit_keys *out) BM_MUST_CHECK;
-/* Asks the service to sign the log. The packed checkpoint is in the arena of cli. */
-int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence) BM_MUST_CHECK;
+/* The pointers are into the arena of cli. */
+struct audit_signed {
+	struct bytes checkpoint;
+	uint64_t sequence;
+	bool is_earlier; /* the node has later entries, which it did not sign */
+	char *const *nodes;
+	size_t n_nodes;
+};
+/* Asks the service to sign the log, and says if that is not the whole of a cluster's logs. */
+int audit_sign(struct cli *cli, struct audit_signed *out) BM_MUST_CHECK;
+/* Returns the field `node` of a request. */
+static inline char *audit_node(const struct cli *cli)
+{
+	return (char *)(uintptr_t)(cli->options.node ?: "");
+}
 /* Deletes the entries before a checkpoint, and adds their number to *pruned. */
 int audit_prune_before(struct cli *cli, const struct audit_receipt *head,
 		       uint64_t *pruned) BM_MUST_CHECK;
-/* Prints an entry if wanted is its number or 0, and then sets *shown. */
+/* Prints an entry of options.node if wanted is its number or 0, and then sets *shown. */
 int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted, bool *shown);
 /* Reads SEQUENCE:HASH with a number from min on. Returns BM_EINVAL, and prints nothing. */
 int audit_parse_receipt(const char *text, uint64_t min, struct audit_receipt *out) BM_MUST_CHECK;
@@ -33,6 +47,25 @@ int audit_fail_receipt(const struct cli *cli);
 /* Fails with a message; reason is a BM_E* code, or 0. */
 int audit_failf(const struct cli *cli, enum exit_code code, int reason, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
+
+/* audit_nodes.c */
+#define AUDIT_MAX_STORED_NODES 1024
+struct audit_nodes {
+	char names[AUDIT_MAX_STORED_NODES][AUDIT_NODE_LEN];
+	size_t n;
+};
+/* In place of an exit code: a log has no such entry, and no failure was printed. */
+#define AUDIT_NOT_FOUND (-1)
+/* Returns whether the path is a folder that --all-nodes has made. */
+bool audit_nodes_are_at(const char *path, struct audit_nodes *out);
+/* Runs a command with --node, and with that node's file in place of the folder. */
+int audit_nodes_run_one(struct cli *cli, const char *node, int (*run)(struct cli *cli));
+/* Does so for each node. Returns the first failure, and AUDIT_NOT_FOUND only if all runs do. */
+int audit_nodes_run(struct cli *cli, const struct audit_nodes *nodes, int (*run)(struct cli *cli));
+/* The same for the nodes of the service. It makes the folder. */
+int audit_nodes_run_all(struct cli *cli, int (*run)(struct cli *cli));
+/* Prints the heading of one node's run. */
+void audit_nodes_print_name(const struct cli *cli);
 
 /* audit_verify.c */
 /*

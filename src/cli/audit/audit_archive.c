@@ -26,6 +26,7 @@ struct archiving {
 	bool has_head;         /* `at` is the checkpoint that ends a file */
 	bool is_over;          /* --before is reached */
 	uint64_t first;        /* the first entry that this run has archived */
+	bool is_earlier;       /* the node has not signed for this run */
 	unsigned files;
 	const Biomatch__V1__ExportAuditResponse *first_page; /* valid until the next is fetched */
 };
@@ -42,6 +43,7 @@ static int archiving_fetch(struct cli *cli, uint64_t first, bool begins,
 	int result;
 
 	request.purpose = (char *)cli->options.purpose;
+	request.node = audit_node(cli);
 	request.first = first;
 	request.page_size = begins ? 1 : 0;
 	request.with_id_rules = begins;
@@ -96,7 +98,7 @@ static int archiving_fail_other(struct cli *cli, const struct archive *newest)
 	struct audit_restores restores = {0};
 	struct biomatch_status status;
 	char text[AUDIT_RESTORE_TEXT];
-	int result = audit_restores_query(cli, &restores, &status);
+	int result = cli->options.node ? EXIT_DONE : audit_restores_query(cli, &restores, &status);
 
 	while (restores.n &&
 	       restores.at[restores.n - 1].at.sequence > newest->summary.head.sequence)
@@ -137,17 +139,19 @@ static int archiving_begin(struct archiving *a)
 {
 	const char *folder = a->cli->options.args[0];
 	struct archives archives;
-	struct bytes checkpoint;
+	struct audit_signed head = {0};
 	struct stat there;
-	int result;
+	int result = audit_sign(a->cli, &head);
 
+	if (result)
+		return result;
+	a->last = head.sequence;
+	a->is_earlier = head.is_earlier;
 	if (mkdir(folder, 0700) ? errno != EEXIST : file_sync_directory(folder) != 0)
 		return cli_fail_file(a->cli, "make the folder", BM_EIO);
 	if (stat(folder, &there) || !S_ISDIR(there.st_mode))
 		return audit_failf(a->cli, EXIT_LOCAL, 0, "%s is not a folder", folder);
 	result = archives_list(a->cli, folder, &archives);
-	if (!result)
-		result = audit_sign(a->cli, &checkpoint, &a->last);
 	if (!result)
 		result = archives.n ? archiving_continue(a, &archives)
 				    : archiving_fetch_receipt(a, 0);
@@ -321,9 +325,10 @@ static int archiving_print(const struct archiving *a, uint64_t pruned)
 	const uint64_t first = a->files ? a->first : 0, last = a->files ? a->at.sequence : 0;
 
 	if (a->cli->options.json)
-		return json_tell(json_pack("{s:I,s:I,s:I,s:I}", "files", (json_int_t)a->files,
-					   "first", (json_int_t)first, "last", (json_int_t)last,
-					   "pruned", (json_int_t)pruned));
+		return json_tell(json_pack(
+			"{s:s*,s:o*,s:I,s:I,s:I,s:I}", "node", a->cli->options.node, "incomplete",
+			a->is_earlier ? json_true() : NULL, "files", (json_int_t)a->files, "first",
+			(json_int_t)first, "last", (json_int_t)last, "pruned", (json_int_t)pruned));
 	if (a->files)
 		print_fact("archived", "entries %" PRIu64 " to %" PRIu64 ", which is signed", first,
 			   last);
@@ -335,7 +340,7 @@ static int archiving_print(const struct archiving *a, uint64_t pruned)
 	return EXIT_DONE;
 }
 
-int run_audit_archive(struct cli *cli)
+static int archiving_run(struct cli *cli)
 {
 	struct archiving a = {.cli = cli};
 	struct cli pruner = {0};
@@ -343,7 +348,7 @@ int run_audit_archive(struct cli *cli)
 	uint64_t pruned = 0;
 	int result = audit_read_trust(cli, &a.keys);
 
-	unfinished_end_on_signals();
+	audit_nodes_print_name(cli);
 	if (!result && prunes)
 		result = archiving_open_pruner(cli, &pruner);
 	if (!result)
@@ -353,5 +358,33 @@ int run_audit_archive(struct cli *cli)
 	if (!result && prunes && a.has_head && a.oldest < a.at.sequence)
 		result = archiving_prune(&a, &pruner, &pruned);
 	cli_close(&pruner);
-	return result ? result : archiving_print(&a, pruned);
+	result = result ?: archiving_print(&a, pruned);
+	return !result && a.is_earlier ? EXIT_REFER : result;
+}
+
+/* Readers of a folder with both kinds would overlook one of them. */
+int run_audit_archive(struct cli *cli)
+{
+	const char *folder = cli->options.args[0];
+	struct archives plain = {0};
+	struct audit_nodes nodes;
+	const int result = cli->options.all_nodes && archives_is_folder(folder)
+				   ? archives_list(cli, folder, &plain)
+				   : EXIT_DONE;
+
+	archives_free(&plain);
+	if (result)
+		return result;
+	if (plain.n)
+		return audit_failf(
+			cli, EXIT_USAGE, 0,
+			"%s is the archive of one node; move it to NEW/NAME" AUDIT_NODE_SUFFIX
+			", and give the folder NEW",
+			folder);
+	if (!cli->options.all_nodes && audit_nodes_are_at(folder, &nodes))
+		return audit_failf(cli, EXIT_USAGE, 0,
+				   "%s has the logs of all nodes; give --all-nodes", folder);
+	unfinished_end_on_signals();
+	return cli->options.all_nodes ? audit_nodes_run_all(cli, archiving_run)
+				      : archiving_run(cli);
 }

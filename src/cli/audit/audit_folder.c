@@ -20,6 +20,11 @@ static int folder_list_some(const struct cli *cli, const char *path, struct arch
 
 	if (result || out->n)
 		return result;
+	/* With --before, a young node has nothing to archive yet. */
+	if (cli->options.node) {
+		fprintf(stderr, "biomatch: %s has no archive\n", path);
+		return AUDIT_NOT_FOUND;
+	}
 	return audit_failf(cli, EXIT_LOCAL, 0, "%s has no file whose name ends in %s", path,
 			   ARCHIVE_SUFFIX);
 }
@@ -201,8 +206,9 @@ static int folder_find(const struct cli *cli, const struct archives *archives,
 		result = folder_check_join(cli, &archives->at[i]);
 	if (result)
 		return result;
-	fprintf(stderr, "biomatch: searched the entries %" PRIu64 " to %" PRIu64 "%s\n",
+	fprintf(stderr, "biomatch: searched the entries %" PRIu64 " to %" PRIu64 "%s%s%s\n",
 		archives->at[0].summary.first, archives->at[archives->n - 1].summary.head.sequence,
+		cli->options.node ? " of " : "", cli->options.node ? cli->options.args[0] : "",
 		found.shown ? "" : "; no entry matches");
 	if (!found.shown && cli->options.store_key && !names->has_rule)
 		fputs("biomatch: only this exact spelling was searched. If the gallery has a rule "
@@ -211,10 +217,10 @@ static int folder_find(const struct cli *cli, const struct archives *archives,
 		      "the "
 		      "folder\n",
 		      stderr);
-	return found.shown ? EXIT_DONE : EXIT_NO;
+	return found.shown ? EXIT_DONE : AUDIT_NOT_FOUND;
 }
 
-int run_audit_find(struct cli *cli)
+static int folder_find_in_one(struct cli *cli)
 {
 	struct archives archives = {0};
 	struct audit_names names = {0};
@@ -230,4 +236,14 @@ int run_audit_find(struct cli *cli)
 	archives_free(&archives);
 	free(names.at);
 	return result;
+}
+
+int run_audit_find(struct cli *cli)
+{
+	struct audit_nodes nodes;
+	const int result = audit_nodes_are_at(cli->options.args[0], &nodes)
+				   ? audit_nodes_run(cli, &nodes, folder_find_in_one)
+				   : folder_find_in_one(cli);
+
+	return result == AUDIT_NOT_FOUND ? EXIT_NO : result;
 }

@@ -43,17 +43,28 @@ int audit_read_trust(const struct cli *cli, struct audit_keys *out)
 	return EXIT_DONE;
 }
 
-static void audit_print_line(const Biomatch__V1__AuditEntry *e)
+static void audit_print_line(const Biomatch__V1__AuditEntry *e, const char *node)
 {
 	char line[512], clean[512], time[32];
 	const char *reason = e->n_reasons ? e->reasons[0] : "";
 
 	time_format(e->time, time);
-	snprintf(line, sizeof(line), "%s  %s  %s  %s  %s %s", time, e->operation,
+	snprintf(line, sizeof(line), "%s  %s  %s  %s  %s %s%s%s", time, e->operation,
 		 *e->endpoint ? e->endpoint : "-", *e->purpose ? e->purpose : "-", e->outcome,
-		 reason);
+		 reason, node ? "  @" : "", node ?: "");
 	text_clean(line, clean, sizeof(clean));
 	printf("%-10" PRIu64 "%s\n", e->sequence, clean);
+}
+
+static int audit_print_json(const ProtobufCMessage *entry, const char *node)
+{
+	json_t *root = message_json(entry);
+
+	if (node && json_object_set_new(root, "node", text_json(node))) {
+		json_decref(root);
+		root = NULL;
+	}
+	return json_tell(root);
 }
 
 int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted, bool *shown)
@@ -76,9 +87,9 @@ int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted
 		if (!wanted || entry->sequence == wanted) {
 			*shown = true;
 			if (cli->options.json || wanted)
-				result = print_json(message);
+				result = audit_print_json(message, cli->options.node);
 			else
-				audit_print_line(entry);
+				audit_print_line(entry, cli->options.node);
 		}
 	}
 	arena_deinit(&arena);

@@ -90,6 +90,7 @@ int audit_restores_query(struct cli *cli, struct audit_restores *restores,
 	request.purpose = (char *)cli->options.purpose;
 	request.operations = &operation;
 	request.n_operations = 1;
+	request.first = 1; /* of this daemon's log alone */
 	do {
 		result = cli_try(cli, &audit_query_method, &request.base, &reply, status);
 		if (result || status->code != GRPC_OK)

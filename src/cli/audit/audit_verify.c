@@ -3,14 +3,35 @@
 
 #include "audit.h"
 
-/* *first is the number that an export must begin with, and afterwards the first entry checked. */
+static int audit_find_first(const struct cli *cli, const char *path, uint64_t *first)
+{
+	struct audit_reader reader;
+	const int result = audit_reader_open(cli, path, &reader) ?: audit_reader_next(&reader);
+
+	*first = reader.entry ? reader.entry->sequence : 1;
+	audit_reader_close(&reader);
+	return result;
+}
+
+/* Each log of a cluster was pruned at another number, so one --first cannot name them. */
+static uint64_t audit_expected_first(const struct cli *cli)
+{
+	return cli->options.node ? 0 : cli->options.first ?: 1;
+}
+
+/*
+ * *first is the number that an export must begin with, or 0 for any. Afterwards it is the first
+ * entry checked.
+ */
 static int audit_verify(const struct cli *cli, const char *path,
 			const struct audit_receipt *receipt, uint64_t *first,
 			struct audit_verdict *verdict)
 {
 	struct audit_keys keys;
-	int error, result = audit_read_trust(cli, &keys);
+	int error, result = *first ? EXIT_DONE : audit_find_first(cli, path, first);
 
+	if (!result)
+		result = audit_read_trust(cli, &keys);
 	if (result)
 		return result;
 	if (archives_are_at(path))
@@ -25,15 +46,9 @@ static int audit_verify(const struct cli *cli, const char *path,
 int audit_verify_any(const struct cli *cli, const char *path)
 {
 	struct audit_verdict verdict;
-	struct audit_reader reader;
-	uint64_t first;
-	int result = audit_reader_open(cli, path, &reader);
+	uint64_t first = 0;
 
-	if (!result)
-		result = audit_reader_next(&reader);
-	first = reader.entry ? reader.entry->sequence : 1;
-	audit_reader_close(&reader);
-	return result ? result : audit_verify(cli, path, NULL, &first, &verdict);
+	return audit_verify(cli, path, NULL, &first, &verdict);
 }
 
 /* The restores and substitutes of a log that was checked. */
@@ -98,13 +113,16 @@ static int audit_print_verdict(const struct audit_marks *marks, uint64_t first,
 	if (!marks->cli->options.json) {
 		print_fact("holds", "%" PRIu64 " entries in one chain, %" PRIu64 " of them signed",
 			   n, chain->checkpoints);
+		if (marks->cli->options.node && first > 1)
+			print_fact("begins", "with entry %" PRIu64, first);
 		print_fact("before", "%s", log);
 		print_fact("head", "%s", head);
 		return EXIT_DONE;
 	}
-	root = json_pack("{s:I,s:I,s:s,s:s,s:O*,s:O*}", "entries", (json_int_t)n, "checkpoints",
-			 (json_int_t)chain->checkpoints, "before", log, "head", head, "restores",
-			 marks->restores, "damaged", marks->damaged);
+	root = json_pack("{s:s*,s:I,s:I,s:s,s:s,s:O*,s:O*}", "node", marks->cli->options.node,
+			 "entries", (json_int_t)n, "checkpoints", (json_int_t)chain->checkpoints,
+			 "before", log, "head", head, "restores", marks->restores, "damaged",
+			 marks->damaged);
 	result = json_print(root, 0);
 	json_decref(root);
 	return result;
@@ -131,16 +149,15 @@ static int audit_verify_two(const struct cli *cli)
 	return EXIT_DONE;
 }
 
-int run_audit_verify(struct cli *cli)
+static int audit_verify_one(struct cli *cli)
 {
 	const char *path = cli->options.args[0];
-	uint64_t first = cli->options.first ? cli->options.first : 1;
+	uint64_t first = audit_expected_first(cli);
 	struct audit_marks marks = {.cli = cli};
 	struct audit_verdict verdict;
 	int result;
 
-	if (cli->options.n_args == 2)
-		return audit_verify_two(cli);
+	audit_nodes_print_name(cli);
 	result = audit_verify(cli, path, NULL, &first, &verdict);
 	if (!result && (verdict.chain.restores || verdict.chain.substitutes))
 		result = audit_list_marks(&marks, &verdict.chain);
@@ -151,9 +168,22 @@ int run_audit_verify(struct cli *cli)
 	return result;
 }
 
-int run_audit_prove(struct cli *cli)
+int run_audit_verify(struct cli *cli)
 {
-	uint64_t first = cli->options.first ? cli->options.first : 1;
+	struct audit_nodes nodes;
+	int result;
+
+	if (cli->options.n_args == 2)
+		return audit_verify_two(cli);
+	if (!audit_nodes_are_at(cli->options.args[0], &nodes))
+		return audit_verify_one(cli);
+	result = audit_nodes_run(cli, &nodes, audit_verify_one);
+	return result == AUDIT_NOT_FOUND ? EXIT_LOCAL : result;
+}
+
+static int audit_prove_in_one(struct cli *cli)
+{
+	uint64_t first = audit_expected_first(cli);
 	struct audit_verdict verdict;
 	struct audit_receipt receipt;
 	int result;
@@ -171,4 +201,46 @@ int run_audit_prove(struct cli *cli)
 	if (!cli->options.json)
 		print_fact("proven", "the receipt is of entry %" PRIu64, receipt.sequence);
 	return audit_print_verdict(&(struct audit_marks){.cli = cli}, first, &verdict.chain);
+}
+
+/* Proves the receipt only if this log has it. Of an archive it reads one file. */
+static int audit_look_for_receipt(struct cli *cli)
+{
+	struct audit_receipt receipt;
+	struct audit_reader reader;
+	bool is_found = false;
+	int result;
+
+	if (audit_parse_receipt(cli->options.args[1], 1, &receipt))
+		return audit_fail_receipt(cli);
+	result = audit_reader_open(cli, cli->options.args[0], &reader);
+	while (reader.opened < reader.archives.n &&
+	       reader.archives.at[reader.opened].summary.head.sequence < receipt.sequence)
+		reader.opened++;
+	while (!result && !is_found && !(result = audit_reader_next(&reader)) && reader.entry &&
+	       (!reader.archives.n ||
+		reader.archives.at[reader.opened - 1].summary.first <= receipt.sequence))
+		is_found = !memcmp(reader.hash, receipt.hash, AUDIT_HASH_LEN) ||
+			   audit_had_receipt(reader.entry, &receipt, &reader.arena);
+	audit_reader_close(&reader);
+	if (result || !is_found)
+		return result ?: AUDIT_NOT_FOUND;
+	audit_nodes_print_name(cli);
+	return audit_prove_in_one(cli);
+}
+
+int run_audit_prove(struct cli *cli)
+{
+	struct audit_nodes nodes;
+	int result = AUDIT_NOT_FOUND;
+
+	if (!audit_nodes_are_at(cli->options.args[0], &nodes))
+		return audit_prove_in_one(cli);
+	for (size_t i = 0; result == AUDIT_NOT_FOUND && i < nodes.n; i++)
+		result = audit_nodes_run_one(cli, nodes.names[i], audit_look_for_receipt);
+	if (result != AUDIT_NOT_FOUND)
+		return result;
+	return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+			   "no log in this folder has the receipt; `audit verify` shows where each "
+			   "begins, ends and forks");
 }

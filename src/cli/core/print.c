@@ -360,3 +360,17 @@ void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n)
 		table_print(table);
 	table_free(table);
 }
+
+void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage)
+{
+	char text[1024];
+	uint64_t sum;
+
+	if (!coverage || !coverage->incomplete)
+		return;
+	text_clean(coverage->text, text, sizeof(text));
+	sum = bytes_checksum(text, strlen(text));
+	if (sum != cli->told_coverage)
+		fprintf(stderr, "biomatch: the answer may be incomplete. %s\n", text);
+	cli->told_coverage = sum;
+}

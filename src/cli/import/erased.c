@@ -196,7 +196,8 @@ void erased_print_gaps(const struct erased *erased)
 	if (erased->pruned)
 		print_fact("not checked", "erasures whose audit entries were pruned");
 	if (erased->other_nodes)
-		print_fact("not checked", "erasures at other nodes; a --dry-run there names them");
+		print_fact("not checked",
+			   "erasures at other nodes or a former leader, whose log is not here");
 	if (erased->entries_lost)
 		print_fact("not checked",
 			   "erasures whose audit entries are damaged, or were lost in a restore");

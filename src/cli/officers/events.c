@@ -11,10 +11,10 @@
 
 static const char *const events_gaps[] = {
 	[EVENTS_GAP(UNSPECIFIED)] = "the history is incomplete",
-	[EVENTS_GAP(OTHER_NODES)] = "calls that other nodes answered are missing; ask each node",
+	[EVENTS_GAP(OTHER_NODES)] = "calls that another daemon has answered may be missing",
 	[EVENTS_GAP(ARCHIVED)] = "older entries are archived; see 'biomatch audit find'",
 	[EVENTS_GAP(ERASED)] = "events before the person's erasure or merge are not listed",
-	[EVENTS_GAP(RESTORED)] = "the store was restored, and entries after its backup were lost",
+	[EVENTS_GAP(RESTORED)] = "a store was restored or lost, and its last entries with it",
 	[EVENTS_GAP(DAMAGED)] = "an entry that may be about this person is damaged",
 	[EVENTS_GAP(FORMER_IDS)] = "events under some former ids are missing",
 };
@@ -81,6 +81,7 @@ int run_subject_history(struct cli *cli)
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.gallery = cli->options.args[0];
 	request.subject_id = cli->options.args[1];
+	request.await_nodes = true;
 	do {
 		result = cli_call(cli, &method, &request.base, &reply);
 		if (result)
@@ -91,6 +92,8 @@ int run_subject_history(struct cli *cli)
 		if (!token)
 			return cli_fail_file(cli, "print the history", BM_ENOMEM);
 		result = events_print_page(cli, page);
+		if (page->coverage && page->coverage->n_missing_nodes)
+			print_coverage(cli, page->coverage);
 		arena_reset(&cli->arena);
 	} while (!result && *token);
 	free(token);

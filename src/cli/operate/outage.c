@@ -89,6 +89,7 @@ int run_outage_passes(struct cli *cli)
 		if (result)
 			return result;
 		page = (const void *)reply;
+		print_coverage(cli, page->coverage);
 		checked += page->checked;
 		listed += page->n_passes;
 		is_incomplete |= page->incomplete;
@@ -96,8 +97,7 @@ int run_outage_passes(struct cli *cli)
 		arena_reset(&cli->arena);
 	} while (request.first);
 	fprintf(stderr,
-		"biomatch: %" PRIu64 " of %" PRIu64
-		" passes during outages of this daemon are doubtful%s\n",
+		"biomatch: %" PRIu64 " of %" PRIu64 " passes during outages are doubtful%s\n",
 		listed, checked,
 		is_incomplete ? "; pruned or damaged records were not checked" : "");
 	return EXIT_DONE;

@@ -105,6 +105,7 @@ int run_subject_export(struct cli *cli)
 		response = (const Biomatch__V1__ExportSubjectResponse *)reply;
 		if (response->sealed.len)
 			result = access_write_part(cli, cli->options.args[3], ++part, response);
+		print_coverage(cli, response->coverage);
 		moved = response->entries_moved;
 		request.first_entry = response->next_entry;
 		snprintf(image, sizeof(image), "%s", response->next_image);
@@ -113,8 +114,9 @@ int run_subject_export(struct cli *cli)
 	}
 	free(request.recipient_key.data);
 	if (!result && cli->options.json)
-		result = json_tell(json_pack("{s:I,s:I}", "written", (json_int_t)part,
-					     "entries_moved", (json_int_t)moved));
+		result = json_tell(json_pack("{s:o*,s:I,s:I}", "incomplete",
+					     cli->told_coverage ? json_true() : NULL, "written",
+					     (json_int_t)part, "entries_moved", (json_int_t)moved));
 	else if (!result && moved)
 		print_fact("moved",
 			   "the audit entries up to %" PRIu64 " were archived or pruned, and "

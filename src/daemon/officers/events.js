@@ -22,7 +22,7 @@ async function read(source, count, isHere) {
   source.problem = '';
   try {
     while (isHere() && source.events.length <= count && (!source.page || source.page.nextPageToken)) {
-      source.page = await ask(source.rights, 'ListHistory', { ...source.subject, pageToken: source.page?.nextPageToken });
+      source.page = await ask(source.rights, 'ListHistory', { ...source.subject, awaitNodes: true, pageToken: source.page?.nextPageToken });
       source.events.push(...source.page.events ?? []);
     }
   } catch (error) {
@@ -31,13 +31,13 @@ async function read(source, count, isHere) {
   }
 }
 
-/** @type {(sources: Source[]) => PersonEvent[]} Galleries that share their ids return the same events. */
-const merged = (sources) => [...new Map(sources.flatMap(({ events }) => events).map((one) => [one.sequence, one])).values()]
-  .sort((a, b) => Number(b.sequence) - Number(a.sequence));
+/** @type {(sources: Source[]) => PersonEvent[]} Galleries that share their ids return the same events. Each node numbers its own. */
+const merged = (sources) => [...new Map(sources.flatMap(({ events }) => events).map((one) => [`${one.sequence} ${one.node}`, one])).values()]
+  .sort((a, b) => (a.node && Date.parse(b.time ?? '') - Date.parse(a.time ?? '')) || Number(b.sequence) - Number(a.sequence));
 
 /** @type {(event: PersonEvent, i: number, all: PersonEvent[]) => HTMLElement} Only a case's newest event leads to the case. */
 function line(event, i, all) {
-  const details = [event.purpose, event.gallery, scoreText(event), event.underFormerId && t('under a former id')].filter(Boolean).join(' · ');
+  const details = [event.purpose, event.gallery, scoreText(event), event.underFormerId && t('under a former or linked id')].filter(Boolean).join(' · ');
   return element('li', '', element('time', '', `${day(event.time)} `, element('strong', '', clockTime(event.time))),
     element('p', '', element('span', '', eventText(event)), ' ', element('small', '', details)),
     all.findIndex(({ caseId }) => caseId === event.caseId) === i ? caseButton(event.caseId) : '');

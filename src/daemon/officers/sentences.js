@@ -45,7 +45,7 @@ const FAILURES = {
 
 /** @type {Phrases} */
 const GAPS = {
-  HISTORY_GAP_OTHER_NODES: 'Calls that another server has answered are listed only on the page of that server.',
+  HISTORY_GAP_OTHER_NODES: 'Calls that another server has answered may be missing.',
   HISTORY_GAP_ARCHIVED: 'Events before {0} are archived. Ask an auditor.',
   HISTORY_GAP_ERASED: 'A record of this id was erased or merged. Its earlier events are not listed.',
   HISTORY_GAP_RESTORED: 'A backup was restored, so some events may be missing.',

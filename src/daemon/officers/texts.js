@@ -319,8 +319,8 @@ export const TEXTS = {
   'the device sent an invalid request': ['裝置傳送的請求無效', '设备发送的请求无效'],
   'the policy does not allow it': ['政策不允許此操作', '策略不允许此操作'],
   'the service was too busy': ['系統過於繁忙', '系统过于繁忙'],
-  'Calls that another server has answered are listed only on the page of that server.':
-    ['由其他伺服器處理的請求，只會在該伺服器的頁面列出。', '由其他服务器处理的请求，只会在该服务器的页面列出。'],
+  'Calls that another server has answered may be missing.':
+    ['由其他伺服器處理的請求可能未有列出。', '由其他服务器处理的请求可能未列出。'],
   'Events before {0} are archived. Ask an auditor.': ['{0} 之前的事件已封存，請向審計人員查詢。', '{0} 之前的事件已归档，请向审计人员查询。'],
   'A record of this id was erased or merged. Its earlier events are not listed.':
     ['此編號的檔案曾被刪除或合併，之前的事件不會列出。', '此编号的档案曾被删除或合并，此前的事件不会列出。'],
@@ -346,7 +346,7 @@ export const TEXTS = {
   'Another record was merged into this one.': ['另一份檔案已併入本檔案。', '另一份档案已并入本档案。'],
   'What happened': ['事件經過', '事件经过'],
   'local time, {0}': ['本地時間，{0}', '本地时间，{0}'],
-  'under a former id': ['使用舊編號', '使用旧编号'],
+  'under a former or linked id': ['使用舊編號或相連編號', '使用旧编号或关联编号'],
   'Show earlier events': ['顯示較早的事件', '显示更早的事件'],
   'No event was found.': ['找不到事件。', '未找到事件。'],
   'score {0}, needed {1}': ['分數 {0}，須達 {1}', '分数 {0}，须达 {1}'],

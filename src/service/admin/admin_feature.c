@@ -39,6 +39,7 @@ static int admin_open(struct service *service)
 static void admin_tick(struct service *service)
 {
 	health_notify(service, false);
+	checkpoints_tick(service);
 }
 
 static void admin_stat(struct service *service, struct service_stat *out)

@@ -6,7 +6,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
-#include "service/core/call.h"
+#include "service/evidence/evidence.h"
+#include "service/evidence/pruning.h"
 #include "store/audit/damage.h"
 #include "store/db/db.h"
 
@@ -33,29 +34,59 @@ static bool audit_copy_entry(struct service_call *call, struct bytes from, Proto
 	return to->data;
 }
 
-/* The call is bulk work, so the pool keeps a thread free while it waits for a token. */
+struct checkpoint {
+	Biomatch__V1__CreateAuditCheckpointResponse out;
+	char *nodes[AUDIT_MAX_LOGS];
+	struct audit_draft draft;
+};
+
+/* Returns the other node whose log the request names, or NULL. The call's entry names it, too. */
+static const char *audit_other_node(struct service_call *call)
+{
+	const char *node = call_text(call, "node");
+
+	call->outcome.about_node = evidence_is_of_other(call->service, node) ? node : NULL;
+	return call->outcome.about_node;
+}
+
+static int checkpoint_of_other(struct service_call *call, const char *node,
+			       struct checkpoint *state)
+{
+	struct bytes signed_entry;
+	bool is_earlier;
+	const int error = evidence_have_signed(call, node, &signed_entry, &is_earlier);
+
+	state->out.checkpoint =
+		(ProtobufCBinaryData){signed_entry.len, (uint8_t *)(uintptr_t)signed_entry.data};
+	state->out.is_earlier = is_earlier;
+	return error;
+}
+
+/* The call is bulk work, so the pool keeps a thread free while it waits for a token or a node. */
 static int checkpoint_draft(struct service_call *call, struct outcome *outcome)
 {
 	const struct service_options *options = &call->service->options;
+	struct checkpoint *state = call->state;
 
-	(void)outcome;
+	biomatch__v1__create_audit_checkpoint_response__init(&state->out);
+	state->out.nodes = state->nodes;
+	if (call->service->audit_copies)
+		state->out.n_nodes = copies_name_nodes(call->service->audit_copies, state->nodes);
+	if (audit_other_node(call))
+		return checkpoint_of_other(call, outcome->about_node, state);
 	if (!keys_sign_in_token(options->keys))
 		return 0;
-	return audit_draft_checkpoint(options->db, options->keys, clock_wall_ms(), call->state);
+	return audit_draft_checkpoint(options->db, options->keys, clock_wall_ms(), &state->draft);
 }
 
-static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+static int checkpoint_sign_own(struct service_call *call, struct db_txn *txn,
+			       struct checkpoint *state)
 {
-	Biomatch__V1__CreateAuditCheckpointResponse *out =
-		call_message(call, &biomatch__v1__create_audit_checkpoint_response__descriptor);
 	struct audit_receipt head;
 	struct bytes entry;
-	int error;
+	const int error = audit_finish_checkpoint(txn, call->service->options.keys, clock_wall_ms(),
+						  &state->draft, &head);
 
-	if (!out)
-		return BM_ENOMEM;
-	error = audit_finish_checkpoint(txn, call->service->options.keys, clock_wall_ms(),
-					call->state, &head);
 	if (error == BM_ETOKEN)
 		return call_failf(call, error, NULL,
 				  "while calls are decided, the token has %d ms to sign; try again",
@@ -64,8 +95,15 @@ static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struc
 		return error;
 	if (!audit_get(txn, head.sequence, &entry))
 		return txn->error ? txn->error : BM_ECORRUPT;
-	outcome->response = &out->base;
-	return audit_copy_entry(call, entry, &out->checkpoint) ? 0 : BM_ENOMEM;
+	return audit_copy_entry(call, entry, &state->out.checkpoint) ? 0 : BM_ENOMEM;
+}
+
+static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	struct checkpoint *state = call->state;
+
+	outcome->response = &state->out.base;
+	return audit_other_node(call) ? 0 : checkpoint_sign_own(call, txn, state);
 }
 
 const struct rpc create_audit_checkpoint_rpc = {
@@ -73,7 +111,7 @@ const struct rpc create_audit_checkpoint_rpc = {
 	.operation = POLICY_AUDIT,
 	.request = &biomatch__v1__create_audit_checkpoint_request__descriptor,
 	.audit = true,
-	.state_size = sizeof(struct audit_draft),
+	.state_size = sizeof(struct checkpoint),
 	.prepare = checkpoint_prepare,
 	.read = checkpoint_draft,
 	.apply = checkpoint_apply,
@@ -130,6 +168,19 @@ static int export_audit_page(struct service_call *call, struct db_txn *txn,
 			       &out->n_entries);
 }
 
+static int export_audit_of_node(struct service_call *call, Biomatch__V1__ExportAuditResponse *out)
+{
+	struct evidence *evidence;
+	size_t i = 0;
+	int error = evidence_open(call, EVIDENCE_CHANGES, &evidence)
+			    ?: evidence_find(evidence, audit_other_node(call) ?: "", &i);
+
+	if (!error)
+		error = export_audit_page(call, evidence->logs.at[i].txn, out);
+	evidence_close(evidence);
+	return error;
+}
+
 static int export_audit_add_rule(struct service_call *call, struct db_txn *txn, const char *gallery,
 				 Biomatch__V1__ExportAuditResponse *out)
 {
@@ -183,13 +234,13 @@ static int export_audit(struct service_call *call, struct outcome *outcome)
 	Biomatch__V1__ExportAuditResponse *out =
 		call_message(call, &biomatch__v1__export_audit_response__descriptor);
 	struct gallery_snapshot *snapshot;
-	int error =
-		out ? gallery_snapshot_open(call->service->options.store, &snapshot) : BM_ENOMEM;
+	int error = out ? export_audit_of_node(call, out) : BM_ENOMEM;
 
+	if (!error)
+		error = gallery_snapshot_open(call->service->options.store, &snapshot);
 	if (error)
 		return error;
-	error = export_audit_page(call, gallery_snapshot_txn(snapshot), out);
-	if (!error && request->with_id_rules)
+	if (request->with_id_rules)
 		error = export_audit_rules(call, snapshot, out);
 	gallery_snapshot_close(snapshot);
 	outcome->response = &out->base;
@@ -304,6 +355,8 @@ static int prune_prepare(struct service_call *call)
 	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
 	int error = call_allow(call, request->purpose, NULL);
 
+	if (*request->node)
+		call->item.priority = BATCH_BULK; /* it may wait for that node */
 	if (!error && (!request->checkpoint || request->checkpoint->hash.len != AUDIT_HASH_LEN))
 		error = call_fail(call, BM_EMISSING, "checkpoint", NULL);
 	if (!error && request->page_size > PRUNE_MAX)
@@ -319,7 +372,7 @@ static uint64_t prune_max(const Biomatch__V1__PruneAuditRequest *request)
 
 /* Brings the entries into memory, so that the writer, and every decision, does not wait for the
  * disk. */
-static int prune_read(struct service_call *call, struct outcome *outcome)
+static int prune_prefetch(struct service_call *call)
 {
 	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
 	struct bytes entry;
@@ -327,7 +380,6 @@ static int prune_read(struct service_call *call, struct outcome *outcome)
 	uint64_t first;
 	int error = db_begin_read(call->service->options.db, &txn);
 
-	(void)outcome;
 	if (error)
 		return error;
 	error = audit_first(&txn, &first);
@@ -342,28 +394,72 @@ static int prune_read(struct service_call *call, struct outcome *outcome)
 	return error;
 }
 
-static int prune_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+struct prune {
+	Biomatch__V1__PruneAuditResponse out;
+	struct audit_receipt checkpoint;
+};
+
+static int prune_explain(struct service_call *call, int error)
+{
+	return error == BM_EINVAL ? call_fail(call, error, "checkpoint",
+					      "the log has no checkpoint of this number and hash")
+				  : error;
+}
+
+/* Checks the checkpoint in the named node's log, and counts the entries before it. */
+static int prune_count(struct service_call *call, const char *node, struct prune *prune)
+{
+	struct evidence *evidence;
+	uint64_t first = 0;
+	size_t i = 0;
+	int error =
+		evidence_open(call, EVIDENCE_ALL, &evidence) ?: evidence_find(evidence, node, &i);
+
+	if (!error)
+		error = prune_explain(call, audit_find_checkpoint(evidence->logs.at[i].txn,
+								  &prune->checkpoint))
+				?: audit_first(evidence->logs.at[i].txn, &first);
+	evidence_close(evidence);
+	prune->out.pruned = prune->checkpoint.sequence - first;
+	return error;
+}
+
+static int prune_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
-	Biomatch__V1__PruneAuditResponse *out =
-		call_message(call, &biomatch__v1__prune_audit_response__descriptor);
-	struct audit_receipt checkpoint = {.sequence = request->checkpoint->sequence};
-	struct writer_log_stat log;
-	int error;
+	struct prune *prune = call->state;
 
-	if (!out)
-		return BM_ENOMEM;
-	memcpy(checkpoint.hash, request->checkpoint->hash.data, AUDIT_HASH_LEN);
+	biomatch__v1__prune_audit_response__init(&prune->out);
+	prune->checkpoint.sequence = request->checkpoint->sequence;
+	memcpy(prune->checkpoint.hash, request->checkpoint->hash.data, AUDIT_HASH_LEN);
+	outcome->is_shared = *request->node;
+	return *request->node ? prune_count(call, request->node, prune) : prune_prefetch(call);
+}
+
+static int prune_own(struct service_call *call, struct db_txn *txn, struct prune *prune)
+{
+	struct writer_log_stat log;
+
 	/* What others are to have of this log must not go before they have it. */
 	writer_log_stat(call->service->options.writer, &log);
-	if (log.is_shared && log.audit < checkpoint.sequence)
+	if (log.is_shared && log.audit < prune->checkpoint.sequence)
 		return call_fail(call, BM_ELOG, "checkpoint", NULL);
-	error = audit_prune(txn, &checkpoint, prune_max(request), &out->pruned, &out->left);
-	if (error == BM_EINVAL)
-		return call_fail(call, error, "checkpoint",
-				 "the log has no checkpoint of this number and hash");
-	outcome->erased = (uint32_t)out->pruned;
-	outcome->response = &out->base;
+	return prune_explain(call, audit_prune(txn, &prune->checkpoint,
+					       prune_max((const void *)call->request.message),
+					       &prune->out.pruned, &prune->out.left));
+}
+
+/* The commit of an order also ships this node's entries, so the order may be about its own log. */
+static int prune_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	const char *node = call_text(call, "node");
+	struct prune *prune = call->state;
+	const int error = *node ? pruning_order(call->service, txn, node, &prune->checkpoint)
+				: prune_own(call, txn, prune);
+
+	outcome->about_node = audit_other_node(call);
+	outcome->erased = (uint32_t)prune->out.pruned;
+	outcome->response = &prune->out.base;
 	return error;
 }
 
@@ -373,6 +469,7 @@ const struct rpc prune_audit_rpc = {
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__prune_audit_request__descriptor,
 	.audit = true,
+	.state_size = sizeof(struct prune),
 	.prepare = prune_prepare,
 	.read = prune_read,
 	.apply = prune_apply,

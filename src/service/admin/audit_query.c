@@ -11,8 +11,7 @@
 #include "service/core/feature.h"
 #include "service/core/names.h"
 #include "service/core/times.h"
-#include "store/audit/search.h"
-#include "store/db/db.h"
+#include "service/evidence/evidence.h"
 
 #define QUERY_PAGE_DEFAULT 100
 #define QUERY_PAGE_MAX     1000
@@ -25,6 +24,7 @@
 #define QUERY_NS    (500 * CLOCK_NS_PER_MS)
 
 struct query {
+	struct evidence *evidence;
 	struct audit_filter filter;
 	Biomatch__V1__QueryAuditResponse *page;
 	size_t max, bytes; /* the page's limit of entries, and its bytes so far */
@@ -160,11 +160,14 @@ static int query_take(void *ctx, struct bytes entry)
 	if (!copy)
 		return BM_ENOMEM;
 	page->entries[page->n_entries++] = (ProtobufCBinaryData){entry.len, copy};
+	if (call->service->audit_copies)
+		page->nodes[page->n_nodes++] =
+			(char *)(uintptr_t)query->evidence->logs.current->node;
 	query->bytes += entry.len;
 	return 0;
 }
 
-static int query_search(struct service_call *call, struct db_txn *txn)
+static int query_search(struct service_call *call)
 {
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
 	struct query *query = call->state;
@@ -173,44 +176,41 @@ static int query_search(struct service_call *call, struct db_txn *txn)
 				      .ctx = call,
 				      .keys = call->service->options.keys,
 				      .arena = &call->arena,
-				      .next = request->first,
 				      .max_looks = QUERY_LOOKS,
 				      .until_ns = clock_monotonic_ns() + QUERY_NS};
-	int error;
 
 	query->filter.operations = request->operations;
 	query->filter.n_operations = request->n_operations;
 	query->filter.outcomes = request->outcomes;
 	query->filter.n_outcomes = request->n_outcomes;
 	query->filter.endpoint = *request->endpoint ? request->endpoint : NULL;
-	error = audit_search(txn, &search);
-	query->page->next = search.next;
-	return error;
+	return evidence_search_page(query->evidence, &search, &query->page->next);
 }
 
-static int query_page(struct service_call *call, struct db_txn *txn,
-		      Biomatch__V1__QueryAuditResponse *out)
+static int query_page(struct service_call *call, Biomatch__V1__QueryAuditResponse *out)
 {
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
 	struct query *query = call->state;
 	struct audit_filter *filter = &query->filter;
-	int64_t moved_ms;
-	int error = audit_pruned(txn, &out->entries_moved, &moved_ms);
+	int error = evidence_survey(query->evidence, filter->from_ms);
 
+	if (!error && filter->n_pseudonyms)
+		error = evidence_add_aliases(query->evidence, filter);
 	if (error)
 		return error;
-	if (filter->from_ms > moved_ms)
-		out->entries_moved = 0;
+	out->entries_moved = query->evidence->pruned;
 	query->page = out;
 	query->max = request->page_size ? request->page_size : QUERY_PAGE_DEFAULT;
 	out->entries = call_alloc(call, query->max * sizeof(*out->entries));
 	out->pseudonyms = call_alloc(call, (filter->n_pseudonyms + 1) * sizeof(*out->pseudonyms));
-	if (!out->entries || !out->pseudonyms)
+	out->nodes = call_alloc(call, query->max * sizeof(*out->nodes));
+	if (!out->entries || !out->pseudonyms || !out->nodes)
 		return BM_ENOMEM;
 	for (; out->n_pseudonyms < filter->n_pseudonyms; out->n_pseudonyms++)
 		out->pseudonyms[out->n_pseudonyms] = (ProtobufCBinaryData){
 			KEYS_PSEUDONYM_LEN, filter->pseudonyms[out->n_pseudonyms]};
-	return query_search(call, txn);
+	return query_search(call)
+		       ?: coverage_to_wire(call, &query->evidence->coverage, &out->coverage);
 }
 
 static int query_audit(struct service_call *call, struct outcome *outcome)
@@ -218,16 +218,14 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
 	Biomatch__V1__QueryAuditResponse *out =
 		call_message(call, &biomatch__v1__query_audit_response__descriptor);
-	struct db_txn txn;
+	struct query *query = call->state;
 	int error;
 
 	if (!out)
 		return BM_ENOMEM;
-	error = db_begin_read(call->service->options.db, &txn);
-	if (error)
-		return error;
-	error = query_page(call, &txn, out);
-	db_abort(&txn);
+	error = evidence_open_page(call, EVIDENCE_ALL, "first", &query->evidence)
+			?: query_page(call, out);
+	evidence_close(query->evidence);
 	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries)
 		error = query_check_gallery(call, request->gallery);
 	outcome->response = &out->base;

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "store/sharedlog/sharedlog.h"
 
 static int checkpoints_sign(struct job_step *step)
 {
@@ -94,11 +95,23 @@ static const struct job checkpoints_token_job = {
 	.done = checkpoints_signed,
 };
 
+static const struct job *checkpoints_job_of(const struct service *service)
+{
+	return keys_sign_in_token(service->options.keys) ? &checkpoints_token_job
+							 : &checkpoints_job;
+}
+
 void checkpoints_start(struct service *service)
 {
-	const struct job *job = keys_sign_in_token(service->options.keys) ? &checkpoints_token_job
-									  : &checkpoints_job;
+	jobs_add(service->jobs, checkpoints_job_of(service), service);
+	jobs_set_interval(service->jobs, checkpoints_job_of(service),
+			  service->options.checkpoint_ms);
+}
 
-	jobs_add(service->jobs, job, service);
-	jobs_set_interval(service->jobs, job, service->options.checkpoint_ms);
+void checkpoints_tick(struct service *service)
+{
+	struct sharedlog *log = service->options.cluster.log;
+
+	if (log && sharedlog_take_prompt(log, SHAREDLOG_SIGN))
+		jobs_wake(service->jobs, checkpoints_job_of(service));
 }

@@ -238,6 +238,10 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 	entry->n_left_galleries = outcome->n_left_galleries;
 	entry->listed = outcome->listed;
 	entry->listed_from = outcome->listed_from;
+	entry->listed_until = outcome->listed_until;
+	entry->n_listed_until = outcome->n_listed_until;
+	if (outcome->about_node)
+		entry->about_node = (char *)(uintptr_t)outcome->about_node;
 	if (outcome->listed_after &&
 	    audit_entry_name(call, call->request.galleries[0], outcome->listed_after, NULL,
 			     &entry->listed_after))
@@ -362,5 +366,7 @@ int audit_entry_append(struct service_call *call, struct db_txn *txn)
 	if (!call->entry->time)
 		return BM_ENOMEM;
 	error = audit_append(txn, call->entry, &receipt);
+	if (!error && call->outcome.next_page)
+		*call->outcome.next_page = call->outcome.page_tag + receipt.sequence;
 	return error || !response ? error : audit_entry_give_receipt(call, &receipt, response);
 }

@@ -33,6 +33,8 @@ static void coverage_write(const struct service *service, const struct coverage 
 		      text);
 	if (coverage->has_lost)
 		fputs(" Some records are damaged, or may have been lost with a disk.", text);
+	if (coverage->lacks_ids)
+		fputs(" Calls under some of the person's other ids may be missing.", text);
 	if (!ftell(text))
 		fputs(" Other nodes' decisions of the last seconds may be missing.", text);
 }
@@ -55,7 +57,8 @@ static char *coverage_text(struct service_call *call, const struct coverage *cov
 int coverage_to_wire(struct service_call *call, const struct coverage *coverage,
 		     Biomatch__V1__Coverage **out)
 {
-	const bool incomplete = coverage->n_missing || coverage->has_unknown || coverage->has_lost;
+	const bool incomplete = coverage->n_missing || coverage->has_unknown ||
+				coverage->has_lost || coverage->lacks_ids;
 	Biomatch__V1__Coverage *wire;
 
 	*out = NULL;

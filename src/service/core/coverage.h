@@ -12,6 +12,7 @@ struct coverage {
 	size_t n_missing;
 	bool has_unknown; /* a daemon without a known name may have answered calls */
 	bool has_lost;    /* records were lost with a disk, or are damaged */
+	bool lacks_ids;   /* some of the person's other ids were not searched */
 	int64_t until_ms; /* the other nodes' calls are covered until then; 0 for all of them */
 };
 

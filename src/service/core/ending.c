@@ -539,7 +539,8 @@ void call_conclude(struct service_call *call)
 		call_end(call, error);
 		return;
 	}
-	call->job.shared = (call->rpc->shared && !call->stays_local) || call->outcome.change;
+	call->job.shared = (call->rpc->shared && !call->stays_local) || call->outcome.change ||
+			   call->outcome.is_shared;
 	if (call->outcome.change && !call->rpc->apply && !call->job.optional_ns)
 		call->job.optional_ns = ending_half_time_ns(call);
 	call->job.kind = call->item.priority != BATCH_BULK ? WRITER_URGENT

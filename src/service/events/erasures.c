@@ -8,10 +8,10 @@
 
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
-#include "log_gaps.h"
 #include "service/core/allow.h"
 #include "service/core/ids.h"
 #include "service/core/times.h"
+#include "service/evidence/evidence.h"
 
 /* An answer about all rows stays within WIRE_MAX_FIELDS. */
 #define ERASURES_MAX_ROWS 2200
@@ -50,7 +50,7 @@ struct erasures {
 	struct service_call *call;
 	const Biomatch__V1__FindErasuresRequest *request;
 	Biomatch__V1__FindErasuresResponse out;
-	struct db_txn txn;
+	struct evidence *evidence;
 	struct arena names_arena, entry_arena;
 	struct erasures_row *rows;
 	const struct erasures_name **names;        /* sorted by pseudonym */
@@ -76,6 +76,7 @@ static int erasures_prepare(struct service_call *call)
 	}
 	if (!error)
 		error = call_allow(call, request->purpose, request->gallery);
+	call->item.priority = BATCH_BULK; /* it may wait for the shared log */
 	return error ?: allow_operation(call, POLICY_ENROL, request->gallery);
 }
 
@@ -158,7 +159,7 @@ static int erasures_sort_names(struct erasures *e)
 static int erasures_name_rows(struct erasures *e)
 {
 	struct gallery_ids ids;
-	int error = gallery_ids(&e->txn, e->request->gallery, &ids);
+	int error = gallery_ids(e->evidence->txn, e->request->gallery, &ids);
 
 	if (error == BM_ENOGALLERY)
 		return call_fail(e->call, error, "gallery", NULL);
@@ -176,7 +177,7 @@ static int erasures_look_up(struct erasures *e, uint32_t row, bool *is_enrolled)
 	for (const struct erasures_name *name = e->rows[row].names; name; name = name->next) {
 		struct gallery_encounter found;
 		const int error =
-			gallery_encounter_in(e->call->service->options.store, &e->txn,
+			gallery_encounter_in(e->call->service->options.store, e->evidence->txn,
 					     e->request->gallery, name->id, encounter, &found);
 
 		if (error == BM_ENOREFERENCE)
@@ -187,7 +188,7 @@ static int erasures_look_up(struct erasures *e, uint32_t row, bool *is_enrolled)
 		if (error != BM_ENOENCOUNTER || !*encounter)
 			e->rows[row].is_settled = true;
 	}
-	return e->txn.error;
+	return e->evidence->txn->error;
 }
 
 /* Finds out whether an entry about the row's subject explains why the row is gone. */
@@ -311,30 +312,25 @@ static int erasures_search(struct erasures *e)
 	struct audit_search search = {.filter = &filter,
 				      .take = erasures_take,
 				      .ctx = e,
-				      .next = e->request->resume_at,
 				      .newest_first = true,
 				      .max_looks = UINT64_MAX,
 				      .until_ns = clock_monotonic_ns() + CLOCK_NS_PER_SEC};
-	int error;
 
 	if (!e->n_names)
 		return 0;
 	for (size_t i = 0; i < ERASURES_KINDS; i++)
 		methods[i] = (char *)(uintptr_t)erasures_kinds[i].method;
-	error = audit_search(&e->txn, &search);
-	e->out.resume_at = search.next;
-	e->out.entries_lost |= search.has_met_damage;
-	return error;
+	return evidence_search_page(e->evidence, &search, &e->out.resume_at);
 }
 
 static int erasures_report_gaps(struct erasures *e)
 {
-	uint32_t gaps = 0;
-	const int error = log_gaps_add(e->call->service, &e->txn, &gaps);
+	const struct coverage *coverage = &e->evidence->coverage;
+	const int error = evidence_survey(e->evidence, INT64_MIN);
 
-	e->out.pruned = (gaps & TRAIL_GAP(ARCHIVED)) != 0;
-	e->out.other_nodes = (gaps & TRAIL_GAP(OTHER_NODES)) != 0;
-	e->out.entries_lost |= (gaps & TRAIL_GAP(RESTORED)) != 0;
+	e->out.pruned = e->evidence->pruned != 0;
+	e->out.other_nodes = coverage->n_missing || coverage->has_unknown;
+	e->out.entries_lost |= coverage->has_lost;
 	return error;
 }
 
@@ -349,16 +345,16 @@ static int erasures_read(struct service_call *call, struct outcome *outcome)
 	e->out.leave_out = call->purpose->leaves_erased_out;
 	e->out.erased = call_alloc(call, (e->request->n_rows + 1) * sizeof(*e->out.erased));
 	e->rows = call_alloc(call, (e->request->n_rows + 1) * sizeof(*e->rows));
-	error = e->out.erased && e->rows ? db_begin_read(call->service->options.db, &e->txn)
-					 : BM_ENOMEM;
-	if (error)
-		return error;
+	if (!e->out.erased || !e->rows)
+		return BM_ENOMEM;
 	arena_init(&e->names_arena, ERASURES_NAMES_MEMORY);
 	arena_init(&e->entry_arena, 16 * AUDIT_ENTRY_MAX);
-	error = erasures_name_rows(e) ?: erasures_search(e) ?: erasures_report_gaps(e);
+	error = evidence_open_page(call, EVIDENCE_CHANGES, "resume_at", &e->evidence);
+	if (!error)
+		error = erasures_name_rows(e) ?: erasures_search(e) ?: erasures_report_gaps(e);
 	arena_deinit(&e->entry_arena);
 	arena_deinit(&e->names_arena);
-	db_abort(&e->txn);
+	evidence_close(e->evidence);
 	outcome->response = &e->out.base;
 	outcome->listed = e->out.n_erased;
 	return error;

@@ -7,22 +7,24 @@
  */
 #include "base/clock.h"
 #include "event.h"
-#include "log_gaps.h"
 #include "service/core/feature.h"
+#include "service/core/times.h"
 #include "service/register/subject.h"
 
 #define EVENTS_PAGE_DEFAULT 50
 #define EVENTS_PAGE_MAX     200
+#define EVENTS_GAPS         32
 /* A page ends early if the disk is slow, or the log has no index yet. */
 #define EVENTS_NS CLOCK_NS_PER_SEC
 
 struct events {
 	struct trail begun, trail;
 	Biomatch__V1__ListHistoryResponse out;
+	Biomatch__V1__HistoryGap gaps[EVENTS_GAPS];
 	size_t max;
-	struct db_txn txn;
+	struct evidence *evidence;
 	struct arena arena; /* of one entry */
-	bool has_new_names; /* the search has to begin again, before its last entry */
+	bool has_new_names; /* the search has to continue with another filter */
 };
 
 static int events_prepare(struct service_call *call)
@@ -46,12 +48,14 @@ static int events_add(struct service_call *call, const Biomatch__V1__AuditEntry 
 	int error;
 
 	events->has_new_names = trail_pass(&events->trail, entry);
-	error = event_make(call, &events->txn, &events->trail, entry, &event);
+	error = event_make(call, events->evidence->txn, &events->trail, entry, &event);
 	if (error)
 		return error;
-	if (event)
+	if (event) {
+		event->node = (char *)(uintptr_t)events->evidence->logs.current->node;
 		events->out.events[events->out.n_events++] = event;
-	return events->has_new_names ? AUDIT_PAGE_FULL : 0;
+	}
+	return events->has_new_names ? AUDIT_NEW_FILTER : 0;
 }
 
 static int events_take(void *ctx, struct bytes packed)
@@ -75,12 +79,12 @@ static int events_take(void *ctx, struct bytes packed)
 	entry = (const void *)message;
 	/* A MATCH is never withdrawn, so most entries need no further search. */
 	if (strcmp(entry->outcome, "MATCH") != 0)
-		error = log_gaps_is_withdrawn(call->service, &events->txn, entry->sequence, packed,
+		error = evidence_is_withdrawn(events->evidence, entry->sequence, packed,
 					      &is_withdrawn);
 	return error || is_withdrawn ? error : events_add(call, entry);
 }
 
-/* Searches until the page is full or the names change. trail.next is 0 after the last entry. */
+/* Searches until the page is full or the names change. */
 static int events_search(struct service_call *call, int64_t until_ns)
 {
 	struct events *events = call->state;
@@ -90,7 +94,6 @@ static int events_search(struct service_call *call, int64_t until_ns)
 	struct audit_search search = {.filter = &filter,
 				      .take = events_take,
 				      .ctx = call,
-				      .next = trail->next,
 				      .newest_first = true,
 				      .max_looks = UINT64_MAX,
 				      .until_ns = until_ns};
@@ -99,49 +102,79 @@ static int events_search(struct service_call *call, int64_t until_ns)
 	for (size_t i = 0; i < trail->n_names; i++)
 		memcpy(filter.pseudonyms[i], trail->names[i].pseudonym, KEYS_PSEUDONYM_LEN);
 	events->has_new_names = false;
-	error = audit_search(&events->txn, &search);
-	trail->next = trail->n_names ? search.next - events->has_new_names : 0;
+	error = audit_logs_search(&events->evidence->logs, &search);
 	if (search.has_met_damage)
 		trail->gaps |= TRAIL_GAP(DAMAGED);
 	return error;
+}
+
+static bool events_have_more(const struct events *events)
+{
+	return events->trail.n_names && audit_logs_have_more(&events->evidence->logs);
+}
+
+static int events_report_gaps(struct service_call *call, struct events *events)
+{
+	const struct evidence *evidence = events->evidence;
+	const struct coverage *coverage = &evidence->coverage;
+	Biomatch__V1__ListHistoryResponse *out = &events->out;
+	uint32_t *gaps = &events->trail.gaps;
+
+	*gaps |= evidence->pruned ? TRAIL_GAP(ARCHIVED) : 0;
+	*gaps |= coverage->has_lost ? TRAIL_GAP(RESTORED) : 0;
+	*gaps |= coverage->n_missing || coverage->has_unknown ? TRAIL_GAP(OTHER_NODES) : 0;
+	out->gaps = events->gaps;
+	for (unsigned gap = 0; gap < EVENTS_GAPS; gap++) {
+		if (*gaps >> gap & 1)
+			out->gaps[out->n_gaps++] = (Biomatch__V1__HistoryGap)gap;
+	}
+	if (evidence->begins_ms && !(out->log_begins_at = time_to_wire(call, evidence->begins_ms)))
+		return BM_ENOMEM;
+	return coverage_to_wire(call, coverage, &out->coverage);
 }
 
 static int events_fill_page(struct service_call *call, struct events *events)
 {
 	const int64_t until_ns = clock_monotonic_ns() + EVENTS_NS;
 	const char *token = call_text(call, "page_token");
+	struct evidence *evidence = events->evidence;
 	struct trail *trail = &events->trail;
-	int error = trail_begin(call, &events->txn, &events->begun);
+	int error = trail_begin(call, evidence->txn, &events->begun)
+			    ?: evidence_survey(evidence, INT64_MIN);
 
 	*trail = events->begun;
 	if (!error && *token)
-		error = trail_read_token(call, &events->txn, &events->begun, token, trail);
+		error = trail_read_token(evidence, &events->begun, token, trail);
 	if (error)
 		return error;
 	do {
 		error = events_search(call, until_ns);
-	} while (!error && events->has_new_names && trail->next);
-	if (!error && trail->next)
-		error = trail_write_token(call, &events->txn, &events->begun, trail,
+	} while (!error && events->has_new_names && events_have_more(events));
+	if (!error)
+		error = events_report_gaps(call, events);
+	if (!error && events_have_more(events))
+		error = trail_write_token(evidence, &events->begun, trail,
 					  &events->out.next_page_token);
-	return error ? error : log_gaps_report(call, &events->txn, trail, &events->out);
+	return error;
 }
 
 static int events_read(struct service_call *call, struct outcome *outcome)
 {
+	const Biomatch__V1__ListHistoryRequest *request = (const void *)call->request.message;
 	struct events *events = call->state;
 	Biomatch__V1__ListHistoryResponse *out = &events->out;
 	int error;
 
 	biomatch__v1__list_history_response__init(out);
 	out->events = call_alloc(call, events->max * sizeof(*out->events));
-	error = out->events ? db_begin_read(call->service->options.db, &events->txn) : BM_ENOMEM;
-	if (error)
-		return error;
+	if (!out->events)
+		return BM_ENOMEM;
 	arena_init(&events->arena, 16 * AUDIT_ENTRY_MAX);
-	error = events_fill_page(call, events);
+	error = evidence_open(call, request->await_nodes ? EVIDENCE_ALL : EVIDENCE_RECENT,
+			      &events->evidence)
+			?: events_fill_page(call, events);
 	arena_deinit(&events->arena);
-	db_abort(&events->txn);
+	evidence_close(events->evidence);
 	outcome->response = &out->base;
 	outcome->listed = out->n_events;
 	return error;

@@ -2,6 +2,7 @@
 
 #include "service/core/ids.h"
 #include "service/standing/history.h"
+#include "service/standing/links.h"
 
 const struct trail_name *trail_find(const struct trail *trail, ProtobufCBinaryData pseudonym)
 {
@@ -47,9 +48,9 @@ static int trail_find_on_file(const struct service_call *call, struct db_txn *tx
 
 /* Entries from before the gallery's rule for ids have the id as it was written. */
 static int trail_add_place(const struct service_call *call, struct db_txn *txn,
-			   const struct gallery_target *place, struct trail *trail)
+			   const struct gallery_target *place, bool is_linked, struct trail *trail)
 {
-	const bool is_named = !strcmp(place->gallery, call->request.galleries[0]);
+	const bool is_named = !is_linked && !strcmp(place->gallery, call->request.galleries[0]);
 	const char *const spellings[] = {place->subject,
 					 is_named ? call->request.written_subject : NULL, NULL};
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
@@ -61,21 +62,23 @@ static int trail_add_place(const struct service_call *call, struct db_txn *txn,
 					pseudonym);
 		if (!error)
 			trail_add(trail, (ProtobufCBinaryData){sizeof(pseudonym), pseudonym},
-				  place->gallery, on_file_ms, false);
+				  place->gallery, on_file_ms, is_linked);
 	}
 	return error;
 }
 
 int trail_begin(struct service_call *call, struct db_txn *txn, struct trail *out)
 {
+	const struct gallery_target own = {.gallery = call->request.galleries[0],
+					   .subject = call->request.subject};
+	struct linked_id *linked = NULL;
 	struct gallery_target place;
 	size_t at = 0;
 	int error = 0;
 
-	while (ids_next_sharing(call, txn, call->request.galleries[0], call->request.subject, &at,
-				&place, &error)) {
+	while (links_next_sharing(call, txn, own, &linked, &at, &place, &error)) {
 		if (policy_has_gallery(call->purpose, place.gallery))
-			error = trail_add_place(call, txn, &place, out);
+			error = trail_add_place(call, txn, &place, linked != NULL, out);
 	}
 	return error == BM_ENOGALLERY ? call_fail(call, error, "gallery", NULL) : error;
 }
@@ -109,9 +112,9 @@ static const struct trail_name *trail_find_stored(const struct trail *trail,
 }
 
 /*
- * Returns the pseudonym whose history ends at this entry, or NULL. An erasure at another node
- * leaves no entry here. So a history also ends at an entry about a stored face that the store no
- * longer has.
+ * Returns the pseudonym whose history ends at this entry, or NULL. An erasure at the other daemon
+ * of a pair leaves no entry here. So a history also ends at an entry about a stored face that the
+ * store no longer has.
  */
 static const struct trail_name *trail_find_ended(const struct trail *trail,
 						 const Biomatch__V1__AuditEntry *entry)
@@ -162,55 +165,74 @@ static struct bytes trail_bytes(const struct trail *trail)
 				      trail->n_names * sizeof(*trail->names)};
 }
 
-/* The entry may be missing from a damaged log. */
-static int trail_hash_next(struct db_txn *txn, uint64_t next, uint8_t out[AUDIT_HASH_LEN])
-{
-	struct bytes packed;
+/* A token has the place in each log, and then the trail. */
+#define TRAIL_TOKEN_MAX (AUDIT_MAX_LOGS * sizeof(struct audit_place) + sizeof(struct trail))
 
-	if (!audit_get(txn, next, &packed))
-		packed = bytes_of_text("");
-	return txn->error ? txn->error : audit_hash(packed, out);
+/* The next entry may be missing from a damaged log. */
+static uint64_t trail_fingerprint(const struct audit_logs *logs)
+{
+	uint64_t sum = 0;
+
+	for (const struct audit_log *log = logs->at; log < logs->at + logs->n; log++) {
+		struct bytes packed;
+
+		if (!audit_get(log->txn, log->place.next, &packed))
+			packed = bytes_of_text(log->node);
+		sum = 31 * sum + bytes_checksum(packed.data, packed.len);
+	}
+	return sum;
 }
 
-int trail_write_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
-		      struct trail *trail, char **out)
+int trail_write_token(struct evidence *evidence, const struct trail *begun, struct trail *trail,
+		      char **out)
 {
-	const size_t len = trail_bytes(trail).len + KEYS_SEAL_OVERHEAD;
-	uint8_t sealed[sizeof(*trail) + KEYS_SEAL_OVERHEAD];
-	int error = trail_hash_next(txn, trail->next, trail->hash);
+	uint8_t plain[TRAIL_TOKEN_MAX], sealed[TRAIL_TOKEN_MAX + KEYS_SEAL_OVERHEAD], *end = plain;
+	const struct audit_logs *logs = &evidence->logs;
+	size_t len;
+	int error;
 
-	if (!error)
-		error = keys_seal(call->service->options.keys, KEYS_ITEM, trail_bytes(begun),
-				  trail_bytes(trail), sealed);
+	trail->fingerprint = trail_fingerprint(logs);
+	for (size_t i = 0; i < logs->n; i++)
+		end = mempcpy(end, &logs->at[i].place, sizeof(struct audit_place));
+	end = mempcpy(end, trail, trail_bytes(trail).len);
+	len = (size_t)(end - plain);
+	error = keys_seal(evidence->call->service->options.keys, KEYS_ITEM, trail_bytes(begun),
+			  (struct bytes){plain, len}, sealed);
 	if (error)
 		return error;
-	*out = call_alloc(call, 2 * len + 1);
+	*out = call_alloc(evidence->call, 2 * (len + KEYS_SEAL_OVERHEAD) + 1);
 	if (!*out)
 		return BM_ENOMEM;
-	bytes_to_hex(sealed, len, *out);
+	bytes_to_hex(sealed, len + KEYS_SEAL_OVERHEAD, *out);
 	return 0;
 }
 
 static int trail_refuse_token(struct service_call *call)
 {
-	return call_fail(call, BM_EINVAL, "page_token",
-			 "the token is of another person or node, or the records have changed; ask "
-			 "for the first page again");
+	return call_fail(
+		call, BM_EINVAL, "page_token",
+		"the token is of another person or daemon, or the records have changed; ask "
+		"for the first page again");
 }
 
-int trail_read_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
-		     const char *token, struct trail *out)
+int trail_read_token(struct evidence *evidence, const struct trail *begun, const char *token,
+		     struct trail *out)
 {
-	uint8_t sealed[sizeof(*out) + KEYS_SEAL_OVERHEAD], hash[AUDIT_HASH_LEN];
+	uint8_t plain[TRAIL_TOKEN_MAX] = {0}, sealed[TRAIL_TOKEN_MAX + KEYS_SEAL_OVERHEAD];
+	struct service_call *call = evidence->call;
+	struct audit_logs *logs = &evidence->logs;
 	const size_t len = strlen(token) / 2;
+	const uint8_t *at = plain;
 	int error;
 
 	if (len < KEYS_SEAL_OVERHEAD || len > sizeof(sealed) || bytes_from_hex(token, sealed, len))
 		return trail_refuse_token(call);
 	error = keys_unseal(call->service->options.keys, KEYS_ITEM, trail_bytes(begun),
-			    (struct bytes){sealed, len}, (uint8_t *)out);
+			    (struct bytes){sealed, len}, plain);
 	if (error)
 		return error == BM_ENOMEM ? error : trail_refuse_token(call);
-	error = trail_hash_next(txn, out->next, hash);
-	return error || !memcmp(hash, out->hash, sizeof(hash)) ? error : trail_refuse_token(call);
+	for (size_t i = 0; i < logs->n; i++, at += sizeof(struct audit_place))
+		memcpy(&logs->at[i].place, at, sizeof(struct audit_place));
+	memcpy(out, at, sizeof(*out));
+	return out->fingerprint == trail_fingerprint(logs) ? 0 : trail_refuse_token(call);
 }

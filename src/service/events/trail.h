@@ -1,15 +1,15 @@
 /*
  * A person's trail through the audit log, from the newest entry back.
  *
- * The log knows a person by one pseudonym for each gallery and spelling. A merge into the person
- * adds the pseudonym of the other id for all earlier entries. An erasure removes a pseudonym: the
- * entries before it are for auditors alone, and the id may belong to somebody else by now.
+ * The log knows a person by one pseudonym for each gallery, spelling and linked id. A merge into
+ * the person adds the pseudonym of the other id for all earlier entries. An erasure removes a
+ * pseudonym: the entries before it are for auditors alone, and the id may belong to somebody else
+ * by now.
  */
 #ifndef SERVICE_EVENTS_TRAIL_H
 #define SERVICE_EVENTS_TRAIL_H
 
-#include "service/core/call.h"
-#include "store/audit/search.h"
+#include "service/evidence/evidence.h"
 
 #define TRAIL_GAP(name) (1u << BIOMATCH__V1__HISTORY_GAP__HISTORY_GAP_##name)
 
@@ -20,10 +20,9 @@ struct trail_name {
 	bool is_former;
 };
 
-/* It has no pointers, because a page token is its encrypted bytes. */
+/* It has no pointers, because a page token has its encrypted bytes. */
 struct trail {
-	uint64_t next;                /* the entry to read next; 0 for the newest */
-	uint8_t hash[AUDIT_HASH_LEN]; /* in a token: of that entry, which identifies the log */
+	uint64_t fingerprint; /* in a token: of the logs and their next entries */
 	uint32_t gaps, n_names;
 	struct trail_name names[AUDIT_MAX_PSEUDONYMS];
 };
@@ -35,10 +34,10 @@ const struct trail_name *trail_find(const struct trail *trail, ProtobufCBinaryDa
 /* Updates the trail for the next older entry, and returns whether its pseudonyms have changed. */
 bool trail_pass(struct trail *trail, const Biomatch__V1__AuditEntry *entry);
 
-/* A token is valid only in the same log, and while trail_begin returns the same `begun`. */
-int trail_write_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
-		      struct trail *trail, char **out) BM_MUST_CHECK;
-int trail_read_token(struct service_call *call, struct db_txn *txn, const struct trail *begun,
-		     const char *token, struct trail *out) BM_MUST_CHECK;
+/* A token is valid only for the same logs, and while trail_begin returns the same `begun`. */
+int trail_write_token(struct evidence *evidence, const struct trail *begun, struct trail *trail,
+		      char **out) BM_MUST_CHECK;
+int trail_read_token(struct evidence *evidence, const struct trail *begun, const char *token,
+		     struct trail *out) BM_MUST_CHECK;
 
 #endif

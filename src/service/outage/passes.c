@@ -9,9 +9,9 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "outage.h"
 #include "service/core/times.h"
+#include "service/evidence/evidence.h"
 #include "service/standing/history.h"
 #include "service/standing/referrals.h"
-#include "store/audit/search.h"
 #include "store/gallery/suspicions.h"
 
 #define PASSES_CONTEXT "pass"
@@ -23,7 +23,7 @@
 
 struct passes {
 	int64_t from_ms;
-	struct db_txn txn;
+	struct evidence *evidence;
 	struct arena arena; /* of one entry */
 	Biomatch__V1__ListDoubtfulPassesResponse out;
 	Biomatch__V1__DoubtfulPass *list[PASSES_PAGE];
@@ -91,7 +91,8 @@ static int passes_judge_person(struct service_call *call, const struct gallery_p
 			       Biomatch__V1__DoubtfulPass *out)
 {
 	struct passes *passes = call->state;
-	struct referrals_walk walk = referrals_of(call, &passes->txn, out->gallery, person->id);
+	struct referrals_walk walk =
+		referrals_of(call, passes->evidence->txn, out->gallery, person->id);
 
 	if (!person->has_active && !person->has_expired)
 		out->doubt = *person->id ? DOUBT(INACTIVE) : DOUBT(ERASED);
@@ -145,11 +146,12 @@ static int passes_judge(struct service_call *call, const Biomatch__V1__AuditEntr
 		return BM_ENOMEM;
 	if (pass->owner.len != REQUESTS_OWNER_LEN)
 		return BM_ECORRUPT;
+	found->node = (char *)(uintptr_t)passes->evidence->logs.current->node;
 	found->sequence = entry->sequence;
 	found->gallery = pass->gallery;
 	found->doubt = passes_judge_endpoint(call, entry, pass);
-	error = gallery_find_person(call->service->options.store, &passes->txn, pass->gallery,
-				    pass->owner.data, &person);
+	error = gallery_find_person(call->service->options.store, passes->evidence->txn,
+				    pass->gallery, pass->owner.data, &person);
 	if (!error)
 		error = passes_judge_person(call, &person, found);
 	if (!error && found->doubt)
@@ -185,13 +187,12 @@ static int passes_take(void *ctx, struct bytes packed)
 	if (!error)
 		error = passes_check(call, (const void *)entry);
 	passes->out.incomplete |= error != 0;
-	return error == BM_ENOMEM ? error : passes->txn.error;
+	return error == BM_ENOMEM ? error : passes->evidence->txn->error;
 }
 
 static int passes_search(struct service_call *call, struct passes *passes)
 {
-	const Biomatch__V1__ListDoubtfulPassesRequest *request =
-		(const void *)call->request.message;
+	struct evidence *evidence = passes->evidence;
 	char *const outcomes[] = {(char *)(uintptr_t) "MATCH"};
 	const struct audit_filter filter = {.from_ms = passes->from_ms,
 					    .before_ms = INT64_MAX,
@@ -200,33 +201,27 @@ static int passes_search(struct service_call *call, struct passes *passes)
 	struct audit_search search = {.filter = &filter,
 				      .take = passes_take,
 				      .ctx = call,
-				      .next = request->first,
 				      .max_looks = UINT64_MAX,
 				      .until_ns = clock_monotonic_ns() + PASSES_NS};
-	int64_t pruned_before_ms = 0;
-	uint64_t pruned = 0;
-	const int error = audit_pruned(&passes->txn, &pruned, &pruned_before_ms)
-				  ?: audit_search(&passes->txn, &search);
+	const int error = evidence_survey(evidence, passes->from_ms)
+				  ?: evidence_search_page(evidence, &search, &passes->out.next);
 
-	passes->out.next = search.next;
-	passes->out.incomplete |=
-		search.has_met_damage || (pruned && pruned_before_ms > passes->from_ms);
-	return error;
+	passes->out.incomplete |= search.has_met_damage || evidence->pruned;
+	return error ?: coverage_to_wire(call, &evidence->coverage, &passes->out.coverage);
 }
 
 static int passes_read(struct service_call *call, struct outcome *outcome)
 {
 	struct passes *passes = call->state;
-	int error = db_begin_read(call->service->options.db, &passes->txn);
+	int error;
 
-	if (error)
-		return error;
 	biomatch__v1__list_doubtful_passes_response__init(&passes->out);
 	passes->out.passes = passes->list;
 	arena_init(&passes->arena, 16 * AUDIT_ENTRY_MAX);
-	error = passes_search(call, passes);
+	error = evidence_open_page(call, EVIDENCE_ALL, "first", &passes->evidence)
+			?: passes_search(call, passes);
 	arena_deinit(&passes->arena);
-	db_abort(&passes->txn);
+	evidence_close(passes->evidence);
 	outcome->response = &passes->out.base;
 	outcome->listed = passes->out.n_passes;
 	return error;

@@ -11,8 +11,7 @@
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
-#include "store/audit/search.h"
-#include "store/db/db.h"
+#include "service/evidence/evidence.h"
 #include "store/keys/envelope.h"
 #include "subject.h"
 
@@ -204,86 +203,86 @@ static int approval_find(struct service_call *call, struct db_txn *txn, struct g
 
 /* The audit entries of one part. */
 struct export_entries {
-	struct service_call *call;
+	struct evidence *evidence;
 	Biomatch__V1__SubjectExport *out;
-	size_t room, bytes;
+	size_t bytes;
 };
-
-static int export_grow_entries(struct export_entries *part)
-{
-	const size_t room = part->room ? 2 * part->room : 16;
-	ProtobufCBinaryData *list = call_alloc(part->call, room * sizeof(*list));
-
-	if (!list)
-		return BM_ENOMEM;
-	if (part->room)
-		memcpy(list, part->out->audit_entries, part->room * sizeof(*list));
-	part->room = room;
-	part->out->audit_entries = list;
-	return 0;
-}
 
 static int export_add_entry(void *ctx, struct bytes entry)
 {
 	struct export_entries *part = ctx;
 	Biomatch__V1__SubjectExport *out = part->out;
+	const char *node = part->evidence->logs.current->node;
 	uint8_t *copy;
 
-	part->bytes += entry.len;
+	part->bytes += entry.len + strlen(node);
 	/* Every response brings the export on. */
 	if ((part->bytes > EXPORT_MAX && (out->n_audit_entries || out->n_images)) ||
 	    out->n_audit_entries == ENTRIES)
 		return AUDIT_PAGE_FULL;
-	if (out->n_audit_entries == part->room && export_grow_entries(part))
-		return BM_ENOMEM;
-	copy = (uint8_t *)arena_strndup(&part->call->arena, (const char *)entry.data, entry.len);
+	copy = (uint8_t *)arena_strndup(&part->evidence->call->arena, (const char *)entry.data,
+					entry.len);
 	if (!copy)
 		return BM_ENOMEM;
 	out->audit_entries[out->n_audit_entries++] = (ProtobufCBinaryData){entry.len, copy};
+	if (*node)
+		out->audit_nodes[out->n_audit_nodes++] = (char *)(uintptr_t)node;
 	return 0;
 }
 
 /* A client that does not ask for further parts must not mistake a partial result for a full one. */
-static int export_add_entries(struct service_call *call, struct db_txn *txn,
+static int export_add_entries(struct service_call *call, struct evidence *evidence,
 			      Biomatch__V1__SubjectExport *out, uint64_t *next)
 {
 	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
 	const bool pages = request->paged || request->first_entry || *request->first_image;
 	const int64_t factor = pages ? 1 : ONLY_PART;
-	struct export_entries part = {call, out, 0, protobuf_c_message_get_packed_size(&out->base)};
+	struct export_entries part = {evidence, out,
+				      protobuf_c_message_get_packed_size(&out->base)};
 	struct audit_search search = {.filter = call->state,
 				      .take = export_add_entry,
 				      .ctx = &part,
-				      .next = *next,
 				      .max_looks = (uint64_t)factor * PART_LOOKS,
 				      .until_ns = clock_monotonic_ns() + factor * PART_NS};
-	int error = audit_search(txn, &search);
+	int error;
 
-	*next = search.next;
+	out->audit_entries = call_alloc(call, ENTRIES * sizeof(*out->audit_entries));
+	out->audit_nodes = call_alloc(call, ENTRIES * sizeof(*out->audit_nodes));
+	if (!out->audit_entries || !out->audit_nodes)
+		return BM_ENOMEM;
+	error = evidence_search_page(evidence, &search, next);
 	return !error && search.has_paused && !pages ? BM_EAUDITINDEX : error;
 }
 
 /* Adds the subject's pseudonyms in the audit log, and how much of the log was pruned. */
-static int export_describe_log(struct service_call *call, struct db_txn *txn,
+static int export_describe_log(struct service_call *call, struct evidence *evidence,
 			       Biomatch__V1__SubjectExport *out)
 {
 	struct audit_filter *filter = call->state;
-	int64_t moved_ms;
+	size_t n_own;
 	int error;
 
 	*filter = (struct audit_filter){.from_ms = INT64_MIN, .before_ms = INT64_MAX};
 	error = audit_entry_filter_subject(call, out->gallery, out->subject_id, filter);
+	n_own = filter->n_pseudonyms;
 	if (!error)
-		error = audit_pruned(txn, &out->entries_moved, &moved_ms);
-	if (error)
-		return error;
+		error = evidence_survey(evidence, INT64_MIN)
+				?: evidence_add_aliases(evidence, filter);
+	out->merged_pseudonyms =
+		call_alloc(call, AUDIT_MAX_PSEUDONYMS * sizeof(*out->merged_pseudonyms));
+	if (error || !out->merged_pseudonyms)
+		return error ?: BM_ENOMEM;
+	for (size_t i = n_own; i < filter->n_pseudonyms; i++)
+		out->merged_pseudonyms[out->n_merged_pseudonyms++] =
+			(ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, filter->pseudonyms[i]};
+	out->entries_moved = evidence->pruned;
 	out->pseudonym = (ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, filter->pseudonyms[0]};
-	if (filter->n_pseudonyms > 1)
+	if (n_own > 1)
 		out->former_pseudonym =
 			(ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, filter->pseudonyms[1]};
 	if (!out->entries_moved)
 		return 0;
-	out->entries_moved_before = time_to_wire(call, moved_ms);
+	out->entries_moved_before = time_to_wire(call, evidence->begins_ms);
 	return out->entries_moved_before ? 0 : BM_ENOMEM;
 }
 
@@ -351,11 +350,11 @@ static int export_add_images(struct service_call *call, const struct gallery_inf
 
 /* What the next part begins with, once this one is made. */
 struct cursor {
-	uint64_t entry;
+	uint64_t *entry; /* in the response */
 	const char *image;
 };
 
-static int export_fill(struct service_call *call, struct db_txn *txn,
+static int export_fill(struct service_call *call, struct evidence *evidence,
 		       Biomatch__V1__SubjectExport *out, struct cursor *next)
 {
 	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
@@ -366,10 +365,11 @@ static int export_fill(struct service_call *call, struct db_txn *txn,
 
 	if (!error)
 		error = encounters_to_wire(call, &subject, &out->encounters, &out->n_encounters);
-	if (!error && !next->entry)
+	if (!error && !request->first_entry)
 		error = export_add_images(call, &info, &subject, out, &next->image);
 	if (!error && !request->first_entry && !*request->first_image)
-		error = export_items(call, txn, request->gallery, request->subject_id, out);
+		error = export_items(call, evidence->txn, request->gallery, request->subject_id,
+				     out);
 	if (error)
 		return error;
 	model = model_of_gallery(call, &info);
@@ -380,8 +380,10 @@ static int export_fill(struct service_call *call, struct db_txn *txn,
 	out->made_at = time_to_wire(call, clock_wall_ms());
 	out->model = arena_strndup(&call->arena, model, strlen(model));
 	out->dimension = info.dim;
-	error = out->made_at && out->model ? export_describe_log(call, txn, out) : BM_ENOMEM;
-	return error || *next->image ? error : export_add_entries(call, txn, out, &next->entry);
+	error = out->made_at && out->model ? export_describe_log(call, evidence, out) : BM_ENOMEM;
+	if (!error && !*next->image)
+		error = export_add_entries(call, evidence, out, next->entry);
+	return error ?: coverage_to_wire(call, &evidence->coverage, &out->coverage);
 }
 
 /* Packs and seals; what was packed is wiped. */
@@ -414,25 +416,25 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 		call_message(call, &biomatch__v1__export_subject_response__descriptor);
 	Biomatch__V1__SubjectExport *held =
 		call_message(call, &biomatch__v1__subject_export__descriptor);
-	struct cursor next = {request->first_entry, request->first_image};
+	struct cursor next = {.image = request->first_image};
 	struct gallery_note approval;
-	struct db_txn txn;
+	struct evidence *evidence;
 	int error;
 
 	if (!out || !held)
 		return BM_ENOMEM;
-	error = db_begin_read(call->service->options.db, &txn);
-	if (error)
-		return error;
-	error = approval_find(call, &txn, &approval);
+	out->next_entry = request->first_entry;
+	next.entry = &out->next_entry;
+	error = evidence_open_page(call, EVIDENCE_ALL, "first_entry", &evidence)
+			?: approval_find(call, evidence->txn, &approval);
 	held->approved_by = approval.text;
 	if (!error)
-		error = export_fill(call, &txn, held, &next);
-	db_abort(&txn);
+		error = export_fill(call, evidence, held, &next);
+	evidence_close(evidence);
 	if (!error && (!request->paged || !request->first_entry || held->n_audit_entries))
 		error = export_seal(call, held, &out->sealed);
 	out->entries_moved = held->entries_moved;
-	out->next_entry = next.entry;
+	out->coverage = held->coverage;
 	out->next_image = (char *)(uintptr_t)next.image;
 	outcome->response = &out->base;
 	return error;

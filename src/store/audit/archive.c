@@ -246,7 +246,7 @@ static int archive_walk(struct audit_export *x, const struct audit_receipt *rece
 		if (receipt && receipt->sequence == entry->sequence)
 			out->receipt_found =
 				!memcmp(receipt->hash, chain->head.hash, AUDIT_HASH_LEN);
-		if (receipt && entry_had_receipt(entry, receipt, &arena))
+		if (receipt && audit_had_receipt(entry, receipt, &arena))
 			out->receipt_found = true;
 		offset = ftello(x->file);
 		arena_reset(&arena);

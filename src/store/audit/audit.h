@@ -45,6 +45,9 @@
 /* The operations of a repeated deactivation, and of a change of a protecting record. */
 #define AUDIT_DEACTIVATION "deactivation"
 #define AUDIT_PROTECTION   "protection"
+/* The operations of the end of a retired node's log, and of audit_withdraw. */
+#define AUDIT_RETIREMENT "retirement"
+#define AUDIT_WITHDRAWN  "withdrawn"
 
 /* Returns an entry's operation without its service. */
 static inline const char *audit_method(const char *operation)
@@ -100,12 +103,29 @@ int audit_draft_checkpoint(struct db *db, const struct keys *keys, int64_t now_m
 int audit_finish_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
 			    struct audit_draft *draft, struct audit_receipt *out) BM_MUST_CHECK;
 
+/* Makes an entry and a checkpoint that end another node's log, in the arena. Moves *head on. */
+int audit_make_ending(const struct keys *keys, Biomatch__V1__AuditEntry entry, int64_t now_ms,
+		      struct audit_receipt *head, struct arena *arena,
+		      struct bytes out[2]) BM_MUST_CHECK;
+
 /* Puts back the next entry, packed, after the transaction that had made it was undone. */
 int audit_restore(struct db_txn *txn, struct bytes packed) BM_MUST_CHECK;
-/* Removes the entries from this number on, while a log is being restored from its copy. */
-int audit_cut_back(struct db_txn *txn, uint64_t first) BM_MUST_CHECK;
+/*
+ * A row of a shared log is an entry, or a bundle of entries that replaces the rows before it. A
+ * bundle has a zero byte, which begins no entry, its first number in 8 bytes, and each entry after
+ * its length in 4 bytes.
+ */
+#define AUDIT_BUNDLE_HEAD (1 + sizeof(uint64_t))
+bool audit_is_bundle(struct bytes row);
+/* As audit_restore, for such a row. */
+int audit_restore_row(struct db_txn *txn, struct bytes row) BM_MUST_CHECK;
+/* The same in a copy of a log. It accepts a damaged entry, which readers then notice. */
+int audit_copy_row(struct db_txn *txn, uint64_t sequence, struct bytes row) BM_MUST_CHECK;
 /* Appends a packed entry under a new number, with the original in `remains`. None may be signed. */
 int audit_append_again(struct db_txn *txn, struct bytes packed) BM_MUST_CHECK;
+/* Returns whether an entry had this receipt before audit_append_again gave it a new number. */
+bool audit_had_receipt(const Biomatch__V1__AuditEntry *entry, const struct audit_receipt *receipt,
+		       struct arena *arena);
 /* Adds that what the entries of these numbers say was not done, for this error. */
 #define AUDIT_MAX_WITHDRAWN 256
 int audit_withdraw(struct db_txn *txn, uint64_t first, uint64_t last, int64_t now_ms,
@@ -132,6 +152,10 @@ int audit_continues(struct db_txn *txn, const struct audit_receipt *after) BM_MU
  */
 int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint64_t max,
 		uint64_t *pruned, uint64_t *left) BM_MUST_CHECK;
+/* Its two halves. The first finds the checkpoint, and the second removes the entries before one. */
+int audit_find_checkpoint(struct db_txn *txn, const struct audit_receipt *wanted) BM_MUST_CHECK;
+int audit_drop_before(struct db_txn *txn, uint64_t sequence, uint64_t max, uint64_t *pruned,
+		      uint64_t *left) BM_MUST_CHECK;
 /*
  * Returns whether a pruning has paused at this entry, so that the log may begin with it and not a
  * checkpoint.

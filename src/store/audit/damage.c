@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "entry.h"
+#include "index.h"
 
 #define REMAINS_MAX (AUDIT_ENTRY_MAX / 2)
 #define MISSING_MAX 1000000
@@ -204,18 +205,6 @@ static int damage_mend_entries(struct db_txn *txn, struct damage_mending *mendin
 	return error;
 }
 
-static void damage_drop_index(struct db_txn *txn, struct damage_mending *mending)
-{
-	struct bytes key, value;
-	struct db_cursor cursor;
-
-	db_cursor_open(txn, DB_AUDIT_INDEX, &cursor);
-	for (; mending->changed < MENDED_AT_ONCE && db_cursor_last(&cursor, &key, &value);
-	     mending->changed++)
-		db_cursor_delete(&cursor);
-	db_cursor_close(&cursor);
-}
-
 int audit_mend(struct db *db, const struct keys *keys, uint64_t *mended)
 {
 	struct damage_mending mending = {.keys = keys, .next = 1};
@@ -226,8 +215,7 @@ int audit_mend(struct db *db, const struct keys *keys, uint64_t *mended)
 		error = db_begin_write(db, &txn);
 		if (error)
 			break;
-		mending.changed = 0;
-		damage_drop_index(&txn, &mending);
+		mending.changed = (unsigned)audit_index_drop(&txn, MENDED_AT_ONCE);
 		error = damage_mend_entries(&txn, &mending);
 		if (!error)
 			error = db_commit(&txn);

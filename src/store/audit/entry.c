@@ -35,7 +35,7 @@ int entry_unpack(struct bytes packed, struct arena *arena, Biomatch__V1__AuditEn
 	return error && error != BM_ENOMEM ? BM_EAUDIT : error;
 }
 
-bool entry_had_receipt(const Biomatch__V1__AuditEntry *entry, const struct audit_receipt *receipt,
+bool audit_had_receipt(const Biomatch__V1__AuditEntry *entry, const struct audit_receipt *receipt,
 		       struct arena *arena)
 {
 	const struct bytes packed = {entry->remains.data, entry->remains.len};

@@ -49,8 +49,4 @@ int entry_each_pseudonym(struct bytes packed, int (*take)(void *ctx, const uint8
  */
 struct bytes entry_method(struct bytes operation);
 
-/* Returns whether an entry had this receipt before audit_append_again gave it a new number. */
-bool entry_had_receipt(const Biomatch__V1__AuditEntry *entry, const struct audit_receipt *receipt,
-		       struct arena *arena);
-
 #endif

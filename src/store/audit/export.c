@@ -155,7 +155,7 @@ static int walk(struct audit_export *x, const struct audit_receipt *receipt,
 	arena_init(&arena, 64 * AUDIT_ENTRY_MAX);
 	while (!(error = audit_export_next(x, &packed)) && packed.len) {
 		error = audit_chain_take(&out->chain, packed, &arena, &entry);
-		if (!error && receipt && entry_had_receipt(entry, receipt, &arena))
+		if (!error && receipt && audit_had_receipt(entry, receipt, &arena))
 			out->receipt_found = true;
 		arena_reset(&arena);
 		if (error)

@@ -35,7 +35,9 @@ int audit_fork_enter(struct db_txn *txn)
 	struct audit_fork fork = {.now_ms = clock_wall_ms()};
 	Google__Protobuf__Timestamp times[3];
 	struct audit_receipt receipt;
+	char *rebuilt = (char *)(uintptr_t) "NODE_REBUILT";
 	struct bytes noted;
+	int error = 0;
 
 	if (!db_get(txn, DB_META, bytes_of_text(FORK_KEY), &noted))
 		return txn->error;
@@ -43,10 +45,15 @@ int audit_fork_enter(struct db_txn *txn)
 	if (!db_record_check(noted, sizeof(fork)))
 		memcpy(&fork, noted.data, sizeof(fork));
 	db_delete(txn, DB_META, bytes_of_text(FORK_KEY));
+	if (fork.returned_to_ms == AUDIT_FORK_REBUILT) {
+		error = audit_last_time(txn, &fork.returned_to_ms);
+		entry.reasons = &rebuilt;
+		entry.n_reasons = 1;
+	}
 	entry.operation = (char *)(uintptr_t)AUDIT_RESTORE;
 	entry.outcome = (char *)(uintptr_t) "DONE";
 	entry.time = fork_time(fork.now_ms, &times[0]);
 	entry.returned_to = fork_time(fork.returned_to_ms, &times[1]);
 	entry.last_change = fork_time(fork.last_change_ms, &times[2]);
-	return audit_append(txn, &entry, &receipt);
+	return error ?: audit_append(txn, &entry, &receipt);
 }

@@ -10,6 +10,9 @@
 
 #include "audit.h"
 
+/* In place of returned_to_ms: an empty node has got its log back from the shared log. */
+#define AUDIT_FORK_REBUILT INT64_MIN
+
 struct audit_fork {
 	uint64_t checksum;
 	int64_t now_ms;

@@ -25,6 +25,19 @@ int audit_index_begin(struct db_txn *txn, const struct audit_index_shape *shape)
 	return txn->error;
 }
 
+uint64_t audit_index_drop(struct db_txn *txn, uint64_t max)
+{
+	struct bytes key, value;
+	struct db_cursor cursor;
+	uint64_t n = 0;
+
+	db_cursor_open(txn, DB_AUDIT_INDEX, &cursor);
+	for (; n < max && db_cursor_last(&cursor, &key, &value); n++)
+		db_cursor_delete(&cursor);
+	db_cursor_close(&cursor);
+	return n;
+}
+
 /* Stretches that have lost entries are not built any more. */
 static int index_open(struct db_txn *txn, struct index_step *step)
 {

@@ -21,6 +21,8 @@
 /* Builds or deletes a part of the index, in a few milliseconds. *changed is false if nothing is
  * due. */
 int audit_index_step(struct db_txn *txn, bool *changed) BM_MUST_CHECK;
+/* Deletes up to max records of the index, which must go as a whole. Returns their number. */
+uint64_t audit_index_drop(struct db_txn *txn, uint64_t max);
 /* Counts the entries that are not indexed yet. */
 int audit_index_backlog(struct db_txn *txn, uint64_t *out) BM_MUST_CHECK;
 

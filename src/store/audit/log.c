@@ -63,13 +63,10 @@ struct link {
 };
 
 /* The hash before the first entry is random: it names the log. */
-static int begin_entry(struct db_txn *txn, struct link *link, Biomatch__V1__AuditEntry *entry)
+static int log_link_entry(struct link *link, Biomatch__V1__AuditEntry *entry)
 {
 	struct audit_receipt *before = &link->before;
-	int error = audit_head(txn, before);
 
-	if (error)
-		return error;
 	if (RAND_bytes(link->salt, AUDIT_SALT_LEN) != 1 ||
 	    (!before->sequence && RAND_bytes(before->hash, AUDIT_HASH_LEN) != 1))
 		return BM_ENOMEM;
@@ -77,6 +74,11 @@ static int begin_entry(struct db_txn *txn, struct link *link, Biomatch__V1__Audi
 	entry->previous = (ProtobufCBinaryData){AUDIT_HASH_LEN, before->hash};
 	entry->salt = (ProtobufCBinaryData){AUDIT_SALT_LEN, link->salt};
 	return 0;
+}
+
+static int begin_entry(struct db_txn *txn, struct link *link, Biomatch__V1__AuditEntry *entry)
+{
+	return audit_head(txn, &link->before) ?: log_link_entry(link, entry);
 }
 
 int audit_append(struct db_txn *txn, const Biomatch__V1__AuditEntry *from,
@@ -217,6 +219,30 @@ int audit_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms
 	return audit_finish_checkpoint(txn, keys, now_ms, &none, out);
 }
 
+int audit_make_ending(const struct keys *keys, Biomatch__V1__AuditEntry entry, int64_t now_ms,
+		      struct audit_receipt *head, struct arena *arena, struct bytes out[2])
+{
+	Biomatch__V1__AuditEntry checkpoint = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	struct audit_draft *draft = arena_alloc(arena, sizeof(*draft));
+	struct link link = {.before = *head};
+	int error = log_link_entry(&link, &entry);
+	uint8_t *packed = arena_alloc(arena, entry_packed_size(&entry));
+
+	if (error || !draft || !packed)
+		return BM_ENOMEM;
+	entry_pack(&entry, packed);
+	out[0] = (struct bytes){packed, entry_packed_size(&entry)};
+	link.before.sequence++;
+	error = audit_hash(out[0], link.before.hash) ?: log_link_entry(&link, &checkpoint);
+	if (!error)
+		error = log_sign_draft(keys, 0, checkpoint, now_ms, draft);
+	if (error)
+		return error;
+	out[1] = (struct bytes){draft->packed, draft->len};
+	head->sequence = checkpoint.sequence;
+	return audit_hash(out[1], head->hash);
+}
+
 int audit_first(struct db_txn *txn, uint64_t *out)
 {
 	struct db_cursor cursor;
@@ -291,7 +317,7 @@ int audit_continues(struct db_txn *txn, const struct audit_receipt *after)
 }
 
 /* Whoever knows the hash of a checkpoint has it, or what was proven to end with it. */
-static int find_checkpoint(struct db_txn *txn, const struct audit_receipt *wanted)
+int audit_find_checkpoint(struct db_txn *txn, const struct audit_receipt *wanted)
 {
 	uint8_t hash[AUDIT_HASH_LEN];
 	struct bytes packed;
@@ -325,15 +351,20 @@ bool audit_is_being_pruned(struct db_txn *txn, uint64_t first)
 int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint64_t max,
 		uint64_t *pruned, uint64_t *left)
 {
+	return audit_find_checkpoint(txn, checkpoint)
+		       ?: audit_drop_before(txn, checkpoint->sequence, max, pruned, left);
+}
+
+int audit_drop_before(struct db_txn *txn, uint64_t sequence, uint64_t max, uint64_t *pruned,
+		      uint64_t *left)
+{
 	uint64_t first, before;
 	struct log_key key;
-	int error = find_checkpoint(txn, checkpoint);
+	const int error = audit_first(txn, &first);
 
-	if (!error)
-		error = audit_first(txn, &first);
 	if (error)
 		return error;
-	before = checkpoint->sequence - first;
+	before = sequence - first;
 	for (*pruned = 0; *pruned < before && *pruned < max && !txn->error;) {
 		db_delete(txn, DB_AUDIT, key_of(first + (*pruned)++, &key));
 		if (db_has_freed_enough(txn))

@@ -3,6 +3,7 @@
  * were, so that receipts which name them stay good.
  */
 #include "entry.h"
+#include "index.h"
 #include "net/wire/wire.h"
 
 #define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
@@ -32,7 +33,8 @@ int audit_restore(struct db_txn *txn, struct bytes packed)
 	return error;
 }
 
-int audit_cut_back(struct db_txn *txn, uint64_t first)
+/* Removes the entries from this number on. */
+static int audit_cut_back(struct db_txn *txn, uint64_t first)
 {
 	uint64_t oldest, last = 0;
 	const int error = audit_range(txn, &oldest, &last);
@@ -43,6 +45,42 @@ int audit_cut_back(struct db_txn *txn, uint64_t first)
 		db_delete(txn, DB_AUDIT, (struct bytes){key, sizeof(key)});
 	}
 	return error ?: txn->error;
+}
+
+bool audit_is_bundle(struct bytes row)
+{
+	return row.len >= AUDIT_BUNDLE_HEAD && !row.data[0];
+}
+
+int audit_restore_row(struct db_txn *txn, struct bytes row)
+{
+	int error;
+
+	if (!audit_is_bundle(row))
+		return audit_restore(txn, row);
+	error = audit_cut_back(txn, bytes_get_be64(row.data + 1));
+	for (size_t at = AUDIT_BUNDLE_HEAD, len; !error && at < row.len; at += len) {
+		if (row.len - at < sizeof(uint32_t))
+			return BM_EAUDIT;
+		len = bytes_get_be32(row.data + at);
+		at += sizeof(uint32_t);
+		error = len > row.len - at ? BM_EAUDIT
+					   : audit_restore(txn, (struct bytes){row.data + at, len});
+	}
+	return error;
+}
+
+int audit_copy_row(struct db_txn *txn, uint64_t sequence, struct bytes row)
+{
+	uint8_t key[8];
+
+	if (audit_is_bundle(row)) {
+		(void)audit_index_drop(txn, UINT64_MAX);
+		return audit_restore_row(txn, row);
+	}
+	bytes_put_be64(key, sequence);
+	db_put_ascending(txn, DB_AUDIT, (struct bytes){key, sizeof(key)}, row);
+	return txn->error;
 }
 
 int audit_append_again(struct db_txn *txn, struct bytes packed)
@@ -80,7 +118,7 @@ int audit_withdraw(struct db_txn *txn, uint64_t first, uint64_t last, int64_t no
 
 	wire_set_time(&time, now_ms);
 	entry.time = &time;
-	entry.operation = (char *)(uintptr_t) "withdrawn";
+	entry.operation = (char *)(uintptr_t)AUDIT_WITHDRAWN;
 	entry.outcome = (char *)(uintptr_t) "DONE";
 	entry.reasons = &reasons;
 	entry.n_reasons = 1;

@@ -102,8 +102,12 @@ static bool search_is_listed(struct bytes value, char *const *list, size_t n)
 /* A pseudonym is 32 bytes that only the subject's entries have, in whichever field. */
 static bool search_names_subject(const struct audit_filter *filter, struct bytes packed)
 {
+	struct audit_facts facts;
+
 	for (size_t i = 0; i < filter->n_pseudonyms; i++) {
-		if (memmem(packed.data, packed.len, filter->pseudonyms[i], KEYS_PSEUDONYM_LEN))
+		if (memmem(packed.data, packed.len, filter->pseudonyms[i], KEYS_PSEUDONYM_LEN) &&
+		    (!filter->named_until_ms[i] || audit_read_facts(packed, &facts) ||
+		     facts.time_ms <= filter->named_until_ms[i]))
 			return true;
 	}
 	return !filter->n_pseudonyms;

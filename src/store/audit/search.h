@@ -16,6 +16,8 @@
 struct audit_filter {
 	int64_t from_ms, before_ms; /* INT64_MIN and INT64_MAX for all times */
 	uint8_t pseudonyms[AUDIT_MAX_PSEUDONYMS][KEYS_PSEUDONYM_LEN];
+	/* If not 0, the pseudonym at this index counts only in entries up to this time. */
+	int64_t named_until_ms[AUDIT_MAX_PSEUDONYMS];
 	char *const *operations; /* with or without their service */
 	char *const *outcomes;
 	size_t n_pseudonyms, n_operations, n_outcomes;

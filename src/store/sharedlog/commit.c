@@ -6,21 +6,6 @@
 #include "base/steady.h"
 #include "handle.h"
 
-/* Audit entries that are read at once, and what the context of their seals is. */
-#define READ_AUDIT "1024"
-
-struct audit_context {
-	uint8_t data[8];
-};
-
-/* The same number twice under one key would be of another node's log: the hashes tell them apart.
- */
-static struct bytes audit_context(uint64_t sequence, struct audit_context *context)
-{
-	bytes_put_be64(context->data, sequence);
-	return (struct bytes){context->data, sizeof(context->data)};
-}
-
 static void commit_add_exported(struct sharedlog *log, const struct changes_entry *entry,
 				const uint8_t *owner, struct bytes tag)
 {
@@ -85,17 +70,10 @@ void sharedlog_add_audit(struct sharedlog *log, uint64_t sequence, struct bytes 
 			 const uint8_t hash[])
 {
 	struct pg_array *bodies = &log->added.audit.bodies;
-	uint8_t *sealed = malloc(packed.len + KEYS_SEAL_OVERHEAD);
-	struct audit_context context;
 
 	if (!bodies->n)
 		log->added.audit.first = sequence;
-	if (!sealed || keys_seal(log->options.keys, KEYS_AUDIT, audit_context(sequence, &context),
-				 packed, sealed))
-		bodies->failed = true;
-	else
-		pg_array_add(bodies, (struct bytes){sealed, packed.len + KEYS_SEAL_OVERHEAD});
-	free(sealed);
+	chains_seal_row(log, sequence, packed, bodies);
 	memcpy(log->added.audit.hash, hash, sizeof(log->added.audit.hash));
 }
 
@@ -441,56 +419,5 @@ int sharedlog_await(struct sharedlog *log, int64_t deadline_ns)
 	/* The warning that a wait was cancelled is in the place of the error. */
 	if (!error && log->pg.doubted)
 		error = pg_fail(&log->pg, log->pg.error);
-	return error;
-}
-
-static int commit_open_audit(struct sharedlog *log, const PGresult *found, int i,
-			     int (*take)(void *ctx, uint64_t sequence, struct bytes packed),
-			     void *ctx)
-{
-	struct bytes sealed = pg_bytes(found, i, 1);
-	uint64_t sequence = pg_int(found, i, 0);
-	struct audit_context context;
-	uint8_t *packed;
-	int error;
-
-	if (sealed.len < KEYS_SEAL_OVERHEAD)
-		return BM_ECORRUPT;
-	packed = malloc(sealed.len);
-	if (!packed)
-		return BM_ENOMEM;
-	error = keys_unseal(log->options.keys, KEYS_AUDIT, audit_context(sequence, &context),
-			    sealed, packed);
-	if (!error)
-		error = take(ctx, sequence,
-			     (struct bytes){packed, sealed.len - KEYS_SEAL_OVERHEAD});
-	free(packed);
-	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
-}
-
-int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline_ns,
-			 int (*take)(void *ctx, uint64_t sequence, struct bytes packed), void *ctx,
-			 size_t *n)
-{
-	struct pg_params params = {0};
-	PGresult *found;
-	int error;
-
-	*n = 0;
-	assert(log->state == IDLE);
-	pg_add_int(&params, log->node);
-	pg_add_int(&params, after);
-	pg_send(&log->pg,
-		"SELECT sequence, sealed FROM biomatch.audit WHERE node = $1::bigint "
-		"AND sequence > $2::bigint ORDER BY sequence LIMIT " READ_AUDIT,
-		&params);
-	pg_sync(&log->pg);
-	error = pg_result(&log->pg, deadline_ns, &found);
-	if (!error)
-		error = pg_skip(&log->pg, deadline_ns);
-	error = sharedlog_must_end(log, error);
-	for (int i = 0; !error && i < PQntuples(found); i++, ++*n)
-		error = commit_open_audit(log, found, i, take, ctx);
-	PQclear(found);
 	return error;
 }

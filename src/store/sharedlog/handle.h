@@ -14,6 +14,8 @@
 
 /* The version of a retired node. Its row stays, because its audit entries refer to it. */
 #define NODE_RETIRED "retired"
+/* The key of the advisory lock on the node's name in $1. */
+#define NODE_LOCK "hashtext('biomatch'), hashtext($1::text)"
 
 enum sharedlog_state {
 	IDLE,
@@ -107,6 +109,14 @@ int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHE
  */
 int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
 	       int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
+
+/* Adds an audit entry to the rows for biomatch.append_audit. */
+void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct bytes packed,
+		     struct pg_array *rows);
+/* Before a daemon first joins, refuses a name that is in use. That may take three more seconds. */
+int chains_claim_name(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
+/* Closes the connection, notes why, and returns BM_ELOGDIVERGED. */
+int sharedlog_refuse_name(struct sharedlog *log, const char *why);
 
 /* Ends the sessions that lock rows of the log, and have waited for their node for too long. */
 int stalled_end(const struct sharedlog *log, struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;

@@ -597,6 +597,24 @@ bool pg_listen(struct pg *pg, const char *own, int wake_fd, int64_t deadline_ns)
 	return false;
 }
 
+int pg_query(struct pg *pg, const char *command, const struct pg_params *params,
+	     int64_t deadline_ns, PGresult **out)
+{
+	PGresult *result;
+	int error;
+
+	pg_send(pg, command, params);
+	pg_sync(pg);
+	error = pg_result(pg, deadline_ns, &result) ?: pg_skip(pg, deadline_ns);
+	if (error == BM_EBUSY)
+		error = pg_fail(pg, "the server did not answer in time");
+	if (error || !out)
+		PQclear(result);
+	else
+		*out = result;
+	return error;
+}
+
 int pg_run_script(struct pg *pg, const char *script, int64_t deadline_ns)
 {
 	PGresult *result = NULL;

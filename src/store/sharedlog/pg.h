@@ -85,6 +85,9 @@ void pg_sync(struct pg *pg);
 int pg_result(struct pg *pg, int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
 /* Reads a command's result that holds nothing. */
 int pg_skip(struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;
+/* Runs one statement. A late answer closes the connection. Sets *out on success; it may be NULL. */
+int pg_query(struct pg *pg, const char *command, const struct pg_params *params,
+	     int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
 
 /* On this channel each node sends its time and its number. That is no news of the log. */
 #define PG_CLOCK_CHANNEL "biomatch_clock"

@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/version.h"
 #include "handle.h"
 
@@ -156,6 +157,19 @@ static const char *const sharedlog_session[] = {
 	("LISTEN " PG_PROMPT_CHANNEL),
 };
 
+int sharedlog_refuse_name(struct sharedlog *log, const char *why)
+{
+	(void)pg_fail(&log->pg, why);
+	return BM_ELOGDIVERGED;
+}
+
+static int sharedlog_refuse_retired(struct sharedlog *log)
+{
+	return sharedlog_refuse_name(log,
+				     "this node was retired; keep its store, and start with an "
+				     "empty one under another store.postgresql.node");
+}
+
 static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 {
 	const size_t n = sizeof(sharedlog_session) / sizeof(sharedlog_session[0]);
@@ -170,7 +184,12 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
 	pg_add_int(&params, SHAREDLOG_FEATURE);
-	pg_send(pg, "SELECT biomatch.join_node($1::text, $2::text, $3::bigint::int)", &params);
+	pg_send(pg,
+		"SELECT biomatch.join_node($1::text, $2::text, $3::bigint::int), "
+		"pg_advisory_lock_shared(" NODE_LOCK
+		") WHERE NOT EXISTS (SELECT FROM biomatch.node "
+		"WHERE name = $1::text AND version = '" NODE_RETIRED "')",
+		&params);
 	pg_sync(pg);
 	for (size_t i = 0; i < n; i++) {
 		error = pg_skip(pg, deadline_ns);
@@ -184,6 +203,8 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	if (error)
 		return error;
 	error = pg_result(pg, deadline_ns, &result);
+	if (!error && !PQntuples(result))
+		error = sharedlog_refuse_retired(log);
 	if (!error)
 		log->node = pg_int(result, 0, 0);
 	snprintf(log->node_text, sizeof(log->node_text), "%llu", (unsigned long long)log->node);
@@ -203,6 +224,7 @@ int sharedlog_must_end(struct sharedlog *log, int error)
 
 int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 {
+	int64_t left_ns;
 	int error;
 
 	if (log->pg.conn)
@@ -213,8 +235,11 @@ int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 	/* The last wait may have had no time, or no free slot, for a second connection. */
 	if (!error && log->pg.was_late && log->options.patience_ms)
 		error = stalled_end(log, &log->pg, deadline_ns);
+	left_ns = deadline_ns - clock_monotonic_ns();
 	if (!error)
-		error = sharedlog_greet(log, deadline_ns);
+		error = chains_claim_name(log, deadline_ns);
+	if (!error)
+		error = sharedlog_greet(log, clock_monotonic_ns() + left_ns);
 	return sharedlog_must_end(log, error);
 }
 
@@ -278,6 +303,8 @@ static int sharedlog_take_head(struct sharedlog *log)
 	if (!PQntuples(log->reading->head) || pg_int(log->reading->head, 0, 9) != log->node)
 		return BM_ECORRUPT;
 	sharedlog_take_nodes(view, log->reading->head);
+	if (!strcmp(view->nodes[0].version, NODE_RETIRED))
+		return sharedlog_refuse_retired(log);
 	view->audit.sequence = pg_int(log->reading->head, 0, 0);
 	view->audit.hash = pg_bytes(log->reading->head, 0, 1);
 	log->attempts_next = pg_int(log->reading->head, 0, 8);

@@ -53,7 +53,10 @@ struct sharedlog_options {
 /* BM_EKEY where there is no dated key in the file. */
 int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **out) BM_MUST_CHECK;
 void sharedlog_close(struct sharedlog *log);
-/* Connects where there is no connection, and takes part under the node's name. */
+/*
+ * Connects if there is no connection, and takes part under the node's name. Returns BM_ELOGDIVERGED
+ * if that name is retired, or if another daemon uses it.
+ */
 int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
 /* Ends the connection, and with it a transaction that is not committed. */
 void sharedlog_disconnect(struct sharedlog *log);

@@ -10,24 +10,6 @@ static const char side_session[] =
 	"('client_connection_check_interval', '1s'), ('tcp_keepalives_idle', '2'), "
 	"('tcp_keepalives_interval', '1'), ('tcp_keepalives_count', '3')) AS setting(name, value)";
 
-static int side_run(struct pg *pg, const char *command, const struct pg_params *params,
-		    int64_t deadline_ns, PGresult **out)
-{
-	PGresult *result;
-	int error;
-
-	pg_send(pg, command, params);
-	pg_sync(pg);
-	error = pg_result(pg, deadline_ns, &result) ?: pg_skip(pg, deadline_ns);
-	if (error == BM_EBUSY)
-		error = pg_fail(pg, "the server did not answer in time");
-	if (error || !out)
-		PQclear(result);
-	else
-		*out = result;
-	return error;
-}
-
 static bool side_take(struct side *side, int64_t deadline_ns)
 {
 	const struct timespec end = {deadline_ns / CLOCK_NS_PER_SEC,
@@ -56,9 +38,9 @@ int side_query(struct sharedlog *log, const char *command, const struct pg_param
 		return BM_ELOG;
 	if (!side->pg.conn)
 		error = pg_open(&side->pg, log->options.conninfo, deadline_ns)
-				?: side_run(&side->pg, side_session, NULL, deadline_ns, NULL);
+				?: pg_query(&side->pg, side_session, NULL, deadline_ns, NULL);
 	if (!error)
-		error = side_run(&side->pg, command, params, deadline_ns, out);
+		error = pg_query(&side->pg, command, params, deadline_ns, out);
 	pthread_mutex_lock(&side->lock);
 	side->is_taken = false;
 	pthread_cond_broadcast(&side->freed);

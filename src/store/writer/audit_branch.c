@@ -5,18 +5,13 @@
  * entries are appended to it under new numbers.
  *
  * A node cannot replace rows of the copy. So its next row is a bundle of the store's entries, from
- * the branch's first number up to the row's own:
- *
- *   a zero byte, which begins no entry; the first number (8 bytes); each entry behind its length
- * (4)
+ * the branch's first number up to the row's own (audit.h).
  */
 #include <stdlib.h>
 
 #include "log_thread.h"
 #include "round.h"
 #include "store/audit/audit.h"
-
-#define BUNDLE_HEAD (1 + sizeof(uint64_t))
 
 struct audit_branch {
 	struct writer_task task;
@@ -27,29 +22,6 @@ struct audit_branch {
 	uint64_t read;        /* the last row that was read */
 	int error;
 };
-
-static bool branch_is_bundle(struct bytes row)
-{
-	return row.len >= BUNDLE_HEAD && !row.data[0];
-}
-
-int audit_branch_restore(struct db_txn *txn, struct bytes row)
-{
-	int error;
-
-	if (!branch_is_bundle(row))
-		return audit_restore(txn, row);
-	error = audit_cut_back(txn, bytes_get_be64(row.data + 1));
-	for (size_t at = BUNDLE_HEAD, len; !error && at < row.len; at += len) {
-		if (row.len - at < sizeof(uint32_t))
-			return BM_EAUDIT;
-		len = bytes_get_be32(row.data + at);
-		at += sizeof(uint32_t);
-		error = len > row.len - at ? BM_EAUDIT
-					   : audit_restore(txn, (struct bytes){row.data + at, len});
-	}
-	return error;
-}
 
 static bool branch_same(struct bytes one, struct bytes other)
 {
@@ -64,7 +36,7 @@ static int branch_compare(void *ctx, uint64_t sequence, struct bytes row)
 	struct bytes own;
 
 	branch->read = sequence;
-	if (branch_is_bundle(row)) {
+	if (audit_is_bundle(row)) {
 		branch->first = 0;
 		return 0;
 	}
@@ -101,7 +73,7 @@ static int branch_read(struct audit_branch *branch, uint64_t after,
 /* Returns the bundle's length, or 0 if an entry is missing. `out` may be NULL. */
 static size_t branch_pack(struct audit_branch *branch, uint8_t *out, struct bytes *entry)
 {
-	size_t len = BUNDLE_HEAD;
+	size_t len = AUDIT_BUNDLE_HEAD;
 
 	for (uint64_t i = branch->first; i <= branch->last + 1; i++) {
 		if (!audit_get(&branch->txn, i, entry))

@@ -57,7 +57,7 @@ static int join_take_audit(void *ctx, uint64_t sequence, struct bytes packed)
 
 	(void)sequence;
 	writer_beat(joining->writer);
-	return audit_branch_restore(&joining->txn, packed);
+	return audit_restore_row(&joining->txn, packed);
 }
 
 /* A daemon that ended between the two commits of a round lacks the entries of the first. */
@@ -70,6 +70,12 @@ static void join_restore_audit(struct writer_task *task)
 	if (joining->error)
 		return;
 	joining->error = audit_head(&joining->txn, &head);
+	/* The entries that a lost disk had not shipped are gone, and their numbers are used again.
+	 */
+	if (!joining->error && !head.sequence)
+		audit_fork_note(&joining->txn,
+				&(struct audit_fork){.now_ms = clock_wall_ms(),
+						     .returned_to_ms = AUDIT_FORK_REBUILT});
 	if (!joining->error)
 		joining->error =
 			sharedlog_read_audit(joining->log, head.sequence, joining->deadline_ns,
@@ -90,7 +96,8 @@ static void join_enter_restore(struct writer_task *task)
 		return;
 	joining->error = audit_fork_enter(&joining->txn);
 	if (!joining->error)
-		joining->error = db_commit(&joining->txn);
+		joining->error = writer_commit(joining->writer, &joining->txn,
+					       writer_position(joining->writer));
 	db_abort(&joining->txn);
 }
 
@@ -204,16 +211,18 @@ static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 
 int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX])
 {
+	const int64_t patience_ns = sharing->options.patience_ms * CLOCK_NS_PER_MS;
+	int error = sharedlog_connect(sharing->log, clock_monotonic_ns() + patience_ns);
 	struct joining joining = {
 		.writer = sharing->writer,
 		.sharing = sharing,
 		.log = sharing->log,
-		.deadline_ns =
-			clock_monotonic_ns() + sharing->options.patience_ms * CLOCK_NS_PER_MS,
+		.deadline_ns = clock_monotonic_ns() + patience_ns,
 	};
-	int error = sharedlog_connect(sharing->log, joining.deadline_ns);
 
 	message[0] = '\0';
+	if (error == BM_ELOGDIVERGED)
+		return join_fail(message, error, "%s", sharedlog_error(sharing->log));
 	if (!error)
 		error = join_place(&joining, message);
 	if (!error)

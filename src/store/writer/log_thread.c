@@ -520,7 +520,8 @@ static void log_thread_take_over(struct log_thread *sharing, const struct change
 	bool is_whole = true;
 
 	log_thread_tell_counts(sharing);
-	if (!view->n && !sharing->is_behind && !log_thread_has_counts(sharing) &&
+	if (!sharedlog_take_prompt(sharing->log, SHAREDLOG_SHIP) && !view->n &&
+	    !sharing->is_behind && !log_thread_has_counts(sharing) &&
 	    asked_ns - sharing->beat_ns < BEAT_MS * CLOCK_NS_PER_MS)
 		return;
 	sharedlog_clear(sharing->log);
@@ -629,11 +630,14 @@ static void log_thread_renew(struct log_thread *sharing)
 static bool log_thread_step(struct log_thread *sharing)
 {
 	struct changes_place place;
+	int error;
 
 	log_thread_pause(sharing);
-	if (log_thread_resume(sharing,
-			      sharedlog_connect(sharing->log, log_thread_in_ms(CONNECT_MS))) ||
-	    log_thread_place(sharing, &place)) {
+	error = log_thread_resume(sharing,
+				  sharedlog_connect(sharing->log, log_thread_in_ms(CONNECT_MS)));
+	if (error == BM_ELOGDIVERGED)
+		log_thread_diverged(sharing, sharedlog_error(sharing->log));
+	if (error || log_thread_place(sharing, &place)) {
 		log_thread_lost(sharing);
 		return false;
 	}

@@ -81,8 +81,6 @@ int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]
  */
 int audit_branch_mend(struct log_thread *sharing, uint64_t shared_end,
 		      int64_t deadline_ns) BM_MUST_CHECK;
-/* As audit_restore, for any row of the log's copy. */
-int audit_branch_restore(struct db_txn *txn, struct bytes row) BM_MUST_CHECK;
 
 /* Ends the thread's sleep. Of an eventfd, this fails only where the thread is woken already. */
 static inline void log_thread_wake(const struct log_thread *sharing)

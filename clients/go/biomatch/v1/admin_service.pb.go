@@ -3036,7 +3036,7 @@ type PruneAuditRequest struct {
 	Checkpoint *Receipt `protobuf:"bytes,3,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
 	// The most entries to delete, 1 to 10,000; 0 for 10,000. Fewer delay decisions less.
 	PageSize uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	// In a cluster: the node whose log is meant; empty for the one that answers. The log of another
+	// In a cluster: the node whose log is meant; empty for the one that answers. The log of a named
 	// node needs one call, and is pruned in the background.
 	Node string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
 }
@@ -4572,7 +4572,7 @@ type SubjectExport struct {
 	Coverage *Coverage `protobuf:"bytes,31,opt,name=coverage,proto3" json:"coverage,omitempty"`
 	// In a cluster: for each of the audit entries, the node whose log has it.
 	AuditNodes []string `protobuf:"bytes,32,rep,name=audit_nodes,json=auditNodes,proto3" json:"audit_nodes,omitempty"`
-	// The names in the audit log of the ids that were merged into this one.
+	// The names in the audit log of the ids that were merged into this one, or are linked with it.
 	MergedPseudonyms [][]byte `protobuf:"bytes,33,rep,name=merged_pseudonyms,json=mergedPseudonyms,proto3" json:"merged_pseudonyms,omitempty"`
 }
 
@@ -5536,7 +5536,7 @@ type QueryAuditRequest struct {
 	SubjectId string `protobuf:"bytes,7,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
 	// The gallery of the subject; required with subject_id.
 	Gallery string `protobuf:"bytes,8,opt,name=gallery,proto3" json:"gallery,omitempty"`
-	// 0 for the first page, and then `next` of the page before, at the same node. The number of an
+	// 0 for the first page, and then `next` of the page before. The number of an
 	// entry searches from that entry on, and only in the log of the node that answers.
 	First uint64 `protobuf:"varint,9,opt,name=first,proto3" json:"first,omitempty"`
 	// The most entries to return, 1 to 1000; 0 for 100.

@@ -1236,7 +1236,7 @@ type HistoryEvent struct {
 	Officer string `protobuf:"bytes,12,opt,name=officer,proto3" json:"officer,omitempty"`
 	// The case that it opened or was about. The case may be erased by now.
 	CaseId string `protobuf:"bytes,13,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	// True if it happened under an id that was later merged into this one.
+	// True if it happened under an id that was later merged into this one, or that is linked with it.
 	UnderFormerId bool `protobuf:"varint,14,opt,name=under_former_id,json=underFormerId,proto3" json:"under_former_id,omitempty"`
 	// As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`.
 	Score float32 `protobuf:"fixed32,15,opt,name=score,proto3" json:"score,omitempty"`

@@ -1066,7 +1066,7 @@ class PruneAuditRequest(_protobuf.Message, _checks.Base):
     page_size: int
     """The most entries to delete, 1 to 10,000; 0 for 10,000. Fewer delay decisions less."""
     node: str
-    """In a cluster: the node whose log is meant; empty for the one that answers. The log of another node needs
+    """In a cluster: the node whose log is meant; empty for the one that answers. The log of a named node needs
     one call, and is pruned in the background."""
     def __init__(
         self,
@@ -1685,7 +1685,7 @@ class SubjectExport(_protobuf.Message, _checks.Base):
         """In a cluster: for each of the audit entries, the node whose log has it."""
     @property
     def merged_pseudonyms(self) -> _protobuf.Scalars[bytes]:
-        """The names in the audit log of the ids that were merged into this one."""
+        """The names in the audit log of the ids that were merged into this one, or are linked with it."""
     def __init__(
         self,
         *,
@@ -1986,8 +1986,8 @@ class QueryAuditRequest(_protobuf.Message, _checks.Base):
     gallery: str
     """The gallery of the subject; required with subject_id."""
     first: int
-    """0 for the first page, and then `next` of the page before, at the same node. The number of an entry
-    searches from that entry on, and only in the log of the node that answers."""
+    """0 for the first page, and then `next` of the page before. The number of an entry searches from that entry
+    on, and only in the log of the node that answers."""
     page_size: int
     """The most entries to return, 1 to 1000; 0 for 100."""
     def __init__(

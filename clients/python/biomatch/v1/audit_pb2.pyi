@@ -208,6 +208,7 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     RECHECK_FIELD_NUMBER: _t.ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
     ABOUT_NODE_FIELD_NUMBER: _t.ClassVar[int]
+    LISTED_UNTIL_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """1 for the first entry, one more for each that follows."""
     previous: bytes
@@ -230,8 +231,8 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     accepted or withdrawn (reasons says which), "restore" for a store that was made from a backup, "erasure"
     for one that was repeated after that (the input is the lost entry's hash), "deactivation" likewise,
     "protection" for a change of a protecting record (reasons has its kind, and "set" or "ended"), "damaged"
-    for a signed substitute of a damaged entry, or "policy" for a version of the policy that came into force,
-    which policy_version names."""
+    for a signed substitute of a damaged entry, "retirement" at the end of a retired node's log, or "policy"
+    for a version of the policy that came into force, which policy_version names."""
     policy_version: str
     """The version of the policy that allowed or denied it."""
     @property
@@ -249,8 +250,9 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     """MATCH, NO_MATCH, REFER; CREATED, DUPLICATE, NOT_STORED; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or
     INACTIVE, as an encounter is from then on; UNDECIDED for a search of Walk that did not end its passage;
     REHEARSED for whatever a rehearsal answered; DRY_RUN for an Expect or UndoCamera that changed nothing;
-    DENIED where policy refused; REFUSED where the stored data did not allow it; FAILED if a call about a
-    subject had an unusable request or picture; DONE for everything else."""
+    LOST for the retirement of a node that did not stop in order; DENIED where policy refused; REFUSED where
+    the stored data did not allow it; FAILED if a call about a subject had an unusable request or picture;
+    DONE for everything else."""
     @property
     def reasons(self) -> _protobuf.Scalars[str]:
         """Why it was referred, denied or refused; the names of Reason and of ErrorInfo.reason. Of UndoCamera: the
@@ -357,6 +359,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""
     about_node: str
     """In a cluster: the other node whose log it read or pruned, or that it retired."""
+    @property
+    def listed_until(self) -> _protobuf.Scalars[str]:
+        """Of a page from several nodes' logs: where the next page begins in each, as "ENTRY:NODE". A log that was
+        searched to its end is left out."""
     def __init__(
         self,
         *,
@@ -414,9 +420,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
         recheck: _checks.Lenient[bytes | None] = ...,
         checksum: _checks.Lenient[bytes | None] = ...,
         about_node: _checks.Lenient[str | None] = ...,
+        listed_until: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change", "replay", "cut_off_since", "answers_until"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum", "about_node"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum", "about_node", "listed_until"]]) -> None: ...
 
 class AuditExport(_protobuf.Message, _checks.Base):
     """An exported log. The file is this message, written in field order."""

@@ -448,7 +448,7 @@ class HistoryEvent(_protobuf.Message, _checks.Base):
     case_id: str
     """The case that it opened or was about. The case may be erased by now."""
     under_former_id: bool
-    """True if it happened under an id that was later merged into this one."""
+    """True if it happened under an id that was later merged into this one, or that is linked with it."""
     score: float
     """As in RawScore. Both are 0 unless faces were compared and the caller's purpose has `raw_scores`."""
     threshold: float

@@ -2452,6 +2452,7 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "recheck": "_checks.Lenient[bytes | None]",
     "checksum": "_checks.Lenient[bytes | None]",
     "about_node": "_checks.Lenient[str | None]",
+    "listed_until": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 AuditExportDict = _t.TypedDict("AuditExportDict", {

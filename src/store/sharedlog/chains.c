@@ -1,0 +1,259 @@
+#include "chains.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/version.h"
+#include "handle.h"
+
+/* A running node commits every second. */
+#define CHAINS_STOPPED_MS 3000
+#define CHAINS_LOOK_MS    50
+#define CHAINS_ANSWER_NS  (3 * CLOCK_NS_PER_SEC)
+
+#define CHAINS_BEAT "(extract(epoch FROM n.seen) * 1000000)::bigint"
+#define CHAINS_SELECT                                                                              \
+	"SELECT n.name, n.node, "                                                                  \
+	"coalesce((SELECT min(sequence) FROM biomatch.audit a WHERE a.node = n.node), 0), "        \
+	"n.audit_sequence, n.audit_hash, n.audited, " CHAINS_BEAT ", "                             \
+	"(extract(epoch FROM clock_timestamp() - n.seen) * 1000)::bigint, n.ready::int, "          \
+	"(n.version = '" NODE_RETIRED "')::int FROM biomatch.node n "
+
+static const char chains_select_one[] = CHAINS_SELECT "WHERE n.name = $1::text";
+static const char chains_select_rows[] =
+	"SELECT sequence, sealed FROM biomatch.audit WHERE node = $1::bigint "
+	"AND sequence > $2::bigint ORDER BY sequence LIMIT 1024";
+
+/* A row is sealed for its number alone. The entries' hashes tell the nodes' logs apart. */
+void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct bytes packed,
+		     struct pg_array *rows)
+{
+	uint8_t context[8], *sealed = malloc(packed.len + KEYS_SEAL_OVERHEAD);
+
+	bytes_put_be64(context, sequence);
+	if (!sealed || keys_seal(log->options.keys, KEYS_AUDIT,
+				 (struct bytes){context, sizeof(context)}, packed, sealed))
+		rows->failed = true;
+	else
+		pg_array_add(rows, (struct bytes){sealed, packed.len + KEYS_SEAL_OVERHEAD});
+	free(sealed);
+}
+
+static int chains_open_row(const struct sharedlog *log, const PGresult *rows, int i,
+			   int (*take)(void *ctx, uint64_t sequence, struct bytes row), void *ctx)
+{
+	const struct bytes sealed = pg_bytes(rows, i, 1);
+	const uint64_t sequence = pg_int(rows, i, 0);
+	uint8_t context[8], *packed;
+	int error;
+
+	if (sealed.len < KEYS_SEAL_OVERHEAD)
+		return BM_ECORRUPT;
+	packed = malloc(sealed.len);
+	if (!packed)
+		return BM_ENOMEM;
+	bytes_put_be64(context, sequence);
+	error = keys_unseal(log->options.keys, KEYS_AUDIT, (struct bytes){context, sizeof(context)},
+			    sealed, packed);
+	if (!error)
+		error = take(ctx, sequence,
+			     (struct bytes){packed, sealed.len - KEYS_SEAL_OVERHEAD});
+	free(packed);
+	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
+}
+
+int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline_ns,
+			 int (*take)(void *ctx, uint64_t sequence, struct bytes packed), void *ctx,
+			 size_t *n)
+{
+	struct pg_params params = {0};
+	PGresult *rows = NULL;
+	int error;
+
+	assert(log->state == IDLE);
+	pg_add_int(&params, log->node);
+	pg_add_int(&params, after);
+	error = pg_query(&log->pg, chains_select_rows, &params, deadline_ns, &rows);
+	for (*n = 0; !error && (int)*n < PQntuples(rows); ++*n)
+		error = chains_open_row(log, rows, (int)*n, take, ctx);
+	PQclear(rows);
+	return error;
+}
+
+int chains_read(struct sharedlog *log, const struct chain *chain, uint64_t after,
+		int64_t deadline_ns, int (*take)(void *ctx, uint64_t sequence, struct bytes row),
+		void *ctx)
+{
+	struct pg_params params = {0};
+	PGresult *rows;
+	int error;
+
+	pg_add_int(&params, chain->id);
+	pg_add_int(&params, after);
+	error = side_query(log, chains_select_rows, &params, deadline_ns, &rows);
+	for (int i = 0; !error && i < PQntuples(rows); i++) {
+		error = chains_open_row(log, rows, i, take, ctx);
+		if (error == BM_ECORRUPT)
+			error = take(ctx, pg_int(rows, i, 0), bytes_of_text(""));
+	}
+	PQclear(rows);
+	return error;
+}
+
+static struct chain chains_of_row(const PGresult *rows, int i)
+{
+	const struct bytes hash = pg_bytes(rows, i, 4);
+	struct chain chain = {.id = pg_int(rows, i, 1),
+			      .first = pg_int(rows, i, 2),
+			      .last = pg_int(rows, i, 3),
+			      .written = pg_int(rows, i, 5),
+			      .beat = pg_int(rows, i, 6),
+			      .silent_ms = (int64_t)pg_int(rows, i, 7),
+			      .is_ready = pg_int(rows, i, 8),
+			      .is_retired = pg_int(rows, i, 9)};
+
+	snprintf(chain.node, sizeof(chain.node), "%s", PQgetvalue(rows, i, 0));
+	if (hash.len == sizeof(chain.hash))
+		memcpy(chain.hash, hash.data, hash.len);
+	return chain;
+}
+
+int chains_list(struct sharedlog *log, int64_t deadline_ns,
+		struct chain out[SHAREDLOG_MAX_NODES + 1], size_t *n)
+{
+	struct pg_params params = {0};
+	PGresult *rows;
+	int error;
+
+	pg_add_int(&params, SHAREDLOG_MAX_NODES + 1);
+	error = side_query(log, CHAINS_SELECT "ORDER BY n.node DESC LIMIT $1::bigint", &params,
+			   deadline_ns, &rows);
+	for (*n = 0; (int)*n < PQntuples(rows) && *n <= SHAREDLOG_MAX_NODES; ++*n)
+		out[*n] = chains_of_row(rows, (int)*n);
+	PQclear(rows);
+	return error;
+}
+
+int chains_prune(struct sharedlog *log, const struct chain *chain, uint64_t first,
+		 int64_t deadline_ns)
+{
+	struct pg_params params = {0};
+
+	pg_add_int(&params, chain->id);
+	pg_add_int(&params, first);
+	return side_query(log, "SELECT biomatch.prune_audit($1::bigint::int, $2::bigint)", &params,
+			  deadline_ns, NULL);
+}
+
+static int chains_find(struct sharedlog *log, const char *node, struct chain *out)
+{
+	struct pg_params params = {0};
+	PGresult *rows;
+	int error;
+
+	pg_add_text(&params, node);
+	error = side_query(log, chains_select_one, &params, clock_monotonic_ns() + CHAINS_ANSWER_NS,
+			   &rows);
+	*out = PQntuples(rows) ? chains_of_row(rows, 0) : (struct chain){0};
+	PQclear(rows);
+	return error;
+}
+
+/*
+ * One commit may have been under way when a daemon ended, so only a second shows that it runs. The
+ * server's clock may be wrong, so the silence is also measured here.
+ */
+static int chains_watch(struct sharedlog *log, const char *node, int64_t ready_ms,
+			struct chain *out)
+{
+	int64_t since_ns = clock_monotonic_ns();
+	int beats = 0, error = chains_find(log, node, out);
+
+	while (!error && out->id && !out->is_retired) {
+		const int64_t enough_ms = out->is_ready ? ready_ms : CHAINS_STOPPED_MS;
+		const uint64_t beat = out->beat;
+
+		if (beats == 2)
+			return BM_ELOCKED;
+		if (out->silent_ms >= CHAINS_SILENT_MS ||
+		    clock_monotonic_ns() - since_ns >= enough_ms * CLOCK_NS_PER_MS)
+			break;
+		error = sharedlog_prompt(log, SHAREDLOG_SHIP,
+					 clock_monotonic_ns() + CHAINS_ANSWER_NS);
+		(void)poll(NULL, 0, CHAINS_LOOK_MS);
+		error = error ?: chains_find(log, node, out);
+		if (out->beat != beat && !beats++)
+			since_ns = clock_monotonic_ns();
+	}
+	return error;
+}
+
+int chains_await_end(struct sharedlog *log, const char *node, struct chain *out)
+{
+	return chains_watch(log, node, CHAINS_SILENT_MS, out);
+}
+
+/*
+ * Every session of a node holds a shared advisory lock on its name. Without such a lock the name is
+ * free, so an ordinary start does not wait. But the session may be that of a daemon which has
+ * crashed, and older versions take no lock. Then only the node's commits show whether it runs.
+ */
+int chains_claim_name(struct sharedlog *log, int64_t deadline_ns)
+{
+	struct pg_params params = {0};
+	PGresult *found = NULL;
+	struct chain chain;
+	int error;
+
+	if (log->node)
+		return 0;
+	pg_add_text(&params, log->options.node);
+	pg_add_text(&params, bm_version);
+	error = pg_query(&log->pg,
+			 "SELECT FROM biomatch.node WHERE name = $1::text AND CASE "
+			 "WHEN pg_try_advisory_xact_lock(" NODE_LOCK ") "
+			 "THEN ready AND version <> $2::text ELSE true END",
+			 &params, deadline_ns, &found);
+	if (PQntuples(found))
+		error = chains_watch(log, log->options.node, CHAINS_STOPPED_MS, &chain);
+	PQclear(found);
+	if (error == BM_ELOCKED)
+		return sharedlog_refuse_name(log,
+					     "a running daemon has this node's name; give this one "
+					     "another store.postgresql.node, or stop that one");
+	return error && log->pg.conn ? pg_fail(&log->pg, "the node's name could not be checked")
+				     : error;
+}
+
+/* With the highest feature, a retired node never holds up an upgrade. */
+int chains_retire(struct sharedlog *log, const struct chain *chain, const struct bytes entries[2],
+		  const uint8_t hash[CHANGES_HASH_LEN], int64_t deadline_ns)
+{
+	struct pg_params params = {0};
+	struct pg_array rows;
+	PGresult *done;
+	int error;
+
+	pg_array_init(&rows, PG_BYTEA);
+	for (unsigned i = 0; i < 2; i++)
+		chains_seal_row(log, chain->last + 1 + i, entries[i], &rows);
+	pg_add_int(&params, chain->id);
+	pg_add_int(&params, chain->beat);
+	pg_add_int(&params, chain->last);
+	pg_add_bytes(&params, (struct bytes){hash, CHANGES_HASH_LEN});
+	pg_add_array(&params, &rows);
+	error = side_query(
+		log,
+		"SELECT set_config('synchronous_commit', 'on', true), "
+		"biomatch.append_audit(n.node, $3::bigint, n.audit_hash, $3::bigint + 1, "
+		"$4::bytea, $5::bytea[]), "
+		"biomatch.join_node(n.name, '" NODE_RETIRED "', 2147483647) "
+		"FROM biomatch.node n WHERE n.node = $1::bigint AND " CHAINS_BEAT " = $2::bigint",
+		&params, deadline_ns, &done);
+	if (!error && !PQntuples(done))
+		error = BM_ELOCKED;
+	PQclear(done);
+	pg_array_free(&rows);
+	return error;
+}
