@@ -3,6 +3,11 @@
  * them: the pages that each reads from the disk, and what the index costs.
  *
  *   audit_search DIR [ENTRIES]      DIR is new, on the disk that is to be measured
+ *
+ * With a PSEUDONYM it only fills a stopped daemon's store, for bench/evidence. The store is one of
+ * PARTS that share the entries, and the person has that pseudonym.
+ *
+ *   audit_search STORE ENTRIES PSEUDONYM PART PARTS
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -29,6 +34,9 @@ struct bench {
 	const char *dir;
 	struct db *db;
 	uint64_t entries, period;
+	uint64_t part, parts;
+	int64_t now_s; /* if not 0, the time of every entry */
+	uint8_t person[KEYS_PSEUDONYM_LEN];
 };
 
 static void open_store(struct bench *b)
@@ -57,10 +65,14 @@ static void append(struct bench *b, struct db_txn *txn)
 	struct audit_receipt receipt;
 	char endpoint[64];
 
-	pseudonym_of(is_ours ? 0 : number, pseudonym);
+	if ((is_ours ? number / b->period : number) % b->parts != b->part)
+		return;
+	pseudonym_of(number, pseudonym);
+	if (is_ours)
+		memcpy(pseudonym, b->person, sizeof(pseudonym));
 	snprintf(endpoint, sizeof(endpoint), "biomatch://example/hall-4/echannel-departure/%u",
 		 bytes_get_be32(pseudonym) % ENDPOINTS);
-	time.seconds = (int64_t)number * ENTRY_MS / 1000;
+	time.seconds = b->now_s ?: (int64_t)number * ENTRY_MS / 1000;
 	entry.time = &time;
 	entry.endpoint = endpoint;
 	entry.purpose = (char *)(uintptr_t) "border-departure";
@@ -161,7 +173,7 @@ static void measure(struct bench *b, uint64_t entries)
 
 	fill(b, entries);
 	measure_index(b, added);
-	pseudonym_of(0, person.pseudonyms[0]);
+	memcpy(person.pseudonyms[0], b->person, sizeof(b->person));
 	denied.outcomes = outcomes;
 	person.n_pseudonyms = denied.n_outcomes = 1;
 	minute.from_ms = (int64_t)b->period * ENTRY_MS;
@@ -171,16 +183,33 @@ static void measure(struct bench *b, uint64_t entries)
 	measure_query(b, "a minute", &minute);
 }
 
+static int fill_part(struct bench *b, uint64_t entries, char *const *words)
+{
+	must(bytes_from_hex(words[0], b->person, sizeof(b->person)), "PSEUDONYM");
+	b->part = strtoull(words[1], NULL, 10);
+	b->parts = strtoull(words[2], NULL, 10) ?: 1;
+	b->period = entries / CROSSINGS;
+	b->now_s = clock_wall_ms() / 1000 + 1;
+	open_store(b);
+	fill(b, entries);
+	measure_index(b, entries / b->parts);
+	db_close(b->db);
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	const uint64_t n = argc > 2 ? strtoull(argv[2], NULL, 10) : 1000000;
-	struct bench b = {.period = n / 10 / CROSSINGS};
+	struct bench b = {.period = n / 10 / CROSSINGS, .parts = 1};
 
 	if (argc < 2 || !b.period) {
 		fprintf(stderr, "usage: audit_search DIR [ENTRIES], with 200 entries or more\n");
 		return 64;
 	}
 	b.dir = argv[1];
+	if (argc == 6)
+		return fill_part(&b, n, argv + 3);
+	pseudonym_of(0, b.person);
 	must(mkdir(b.dir, 0700) ? BM_EIO : 0, b.dir);
 	open_store(&b);
 	measure(&b, n / 10);

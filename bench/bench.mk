@@ -44,7 +44,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster face fleet log-sizes packs misses nation serve smoke start store strict upgrade worker writer years)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster evidence face fleet log-sizes packs misses nation serve smoke start store strict upgrade worker writer years)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -92,6 +92,9 @@ bench-writer: $B/bench/writer ## measure durable writes on this disk, in groups 
 
 bench-cluster: $B/bench/cluster ## measure enrolments through a shared log beside those of a store alone; BENCH_ARGS=ENROLMENTS
 	bench/cluster $< $(BENCH_ARGS)
+
+bench-evidence: all $B/bench/audit_search ## measure a history at three nodes beside one daemon, and the cost of their copies; BENCH_ARGS="ENTRIES CALLS"
+	bench/evidence $B $(BENCH_ARGS)
 
 bench-log-sizes: all ## measure what an arrival, a decision and a referral add to PostgreSQL; BENCH_ARGS=CALLS
 	bench/log-sizes $B $(BENCH_ARGS)

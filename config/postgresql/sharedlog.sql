@@ -75,13 +75,13 @@ CREATE INDEX ON biomatch.request_owner (request);
 CREATE TABLE biomatch.node (
 	node int GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
 	name text UNIQUE NOT NULL,
-	version text NOT NULL,
+	version text NOT NULL, -- or "retired"
 	feature int NOT NULL, -- the last that it knows
 	applied bigint NOT NULL DEFAULT 0,
 	seen timestamptz NOT NULL DEFAULT now(),
 	fresh timestamptz NOT NULL DEFAULT now(), -- when it last had all changes
 	ready boolean NOT NULL DEFAULT false,
-	audited bigint NOT NULL DEFAULT 0, -- the end of its audit log there
+	audited bigint NOT NULL DEFAULT 0, -- the end of its audit log there; inverted (~) once it has stopped in order
 	audit_sequence bigint NOT NULL DEFAULT 0,
 	audit_hash bytea NOT NULL DEFAULT ''
 ) WITH (fillfactor = 10);

@@ -119,7 +119,7 @@ def replay_rows(operations: Row) -> list[str]:
 
 def generate(files: Files) -> None:
     operations, options = load(OPERATIONS), load(PURPOSE)
-    check(OPERATIONS, operations, "text replay", "traits")
+    check(OPERATIONS, operations, "text replay", "traits one_node")
     check(PURPOSE, options, "kind text", "words quiet field range choices default implied unset constants for required")
     for key, option in options.items():
         if key != "name" and "words" not in option:

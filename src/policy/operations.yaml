@@ -15,6 +15,9 @@
 #   protections  all its writes leave entries `protection`, which are repeated (src/service/core/protections.h)
 #   case         a decision, which is listed if it has opened or joined a case
 #   listed       the replay lists it with this advice
+#
+# `one_node` names the RPCs that are about the daemon which answers, and says why. Every other RPC must give the same answer
+# at each node of a cluster as on a single daemon. tests/e2e/one_answer_test.py fails for an RPC that it does not know.
 
 verify:
   traits: [gallery, captures, compares]
@@ -64,6 +67,10 @@ extract:
 admin:
   traits: [gallery, desk]
   text: create, list, show and delete galleries; prune the audit log; includes export and promote
+  one_node:
+    Reload: it reads the files of its machine
+    ExtendOutage: a node that is cut off reaches no other
+    ListRestores: a replay mends the store that was restored
   replay:
     nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, RetireNode, Reload, RunRetention, ListRestores,
               FindPseudonyms, RepeatErasures, ExtendOutage, ListDoubtfulPasses, restore, load]
@@ -77,11 +84,16 @@ admin:
       mend: check the store with --fsck
 audit:
   text: sign and export the audit log
+  one_node:
+    CreateAuditCheckpoint ExportAudit: each node signs a chain of its own, and the request may name any node
+    FollowAudit: the feed must go on while PostgreSQL is away
   replay:
     nothing: [CreateAuditCheckpoint, ExportAudit, FollowAudit, QueryAudit, checkpoint, denials, failures,
               withdrawn, damaged, retirement]
 follow:
   text: the change log, for a standby (docs/standby.md)
+  one_node:
+    StreamChanges ExchangeAsStandby: a standby follows one daemon
   replay:
     nothing: [StreamChanges, ExchangeAsStandby, GetRevocations, OfferRevocations, OfferSuspicions]
 verify_document:
@@ -129,6 +141,8 @@ duplicates:
     nothing: [FindDuplicates]
 backup:
   text: the whole store, sealed to a key that the caller names
+  one_node:
+    Backup: it is the daemon's own store
   replay:
     nothing: [Backup]
 read_policy:
@@ -159,6 +173,8 @@ cases:
 share:
   traits: [gallery]
   text: "search for another daemon (docs/cluster.md). For daemons alone: it answers with every score"
+  one_node:
+    Greet SearchRows ExchangeAsNode: one node asks another
   replay:
     nothing: [Greet, SearchRows, ExchangeAsNode]
 calibrate:
@@ -200,5 +216,7 @@ history:
     nothing: [ListHistory]
 promote:
   text: make a standby the leader (docs/standby.md)
+  one_node:
+    PromoteStandby: it changes the role of that daemon
   replay:
     nothing: [PromoteStandby]

@@ -193,6 +193,10 @@ class PairTest(Pair):
         for site, erased, is_restored in (self.a, 1, False), (self.b, 0, True):
             found = send(site.lane, "FindErasures", purpose="gate", gallery="people", rows=[{"subject_id": "first"}])
             self.assertEqual((len(found.erased), found.other_nodes, found.entries_lost), (erased, True, is_restored))
+        self.a.stop()
+        self.assertEqual(self.b.ask("standby", "promote", "--force").returncode, 0)
+        self.assertTrue(send(self.b.office, "QueryAudit", purpose="office").coverage.unknown_daemons)
+        self.assertIn("the other daemon of the pair", self.b.ask("audit", "query").stderr)
 
 
 if __name__ == "__main__":

@@ -17,8 +17,8 @@ def run_there(*command):
 
 
 class Postgres:
-    def __init__(self, case):
-        self.dir = tempfile.mkdtemp(prefix="biomatch-pg-", dir="/dev/shm")
+    def __init__(self, case, folder="/dev/shm"):
+        self.dir = tempfile.mkdtemp(prefix="biomatch-pg-", dir=folder)
         case.addCleanup(shutil.rmtree, self.dir)
         os.chmod(self.dir, 0o755)
         self.process = subprocess.Popen([SCRIPT, "run", self.dir], stdin=subprocess.PIPE, start_new_session=True)

@@ -292,7 +292,7 @@ static bool copies_are_awaited(struct audit_copies *copies, struct copies_reach 
 /* The pauses grow, because a node of an earlier version commits only once a second. */
 void copies_await(struct audit_copies *copies, struct copies_reach wanted, int64_t deadline_ns)
 {
-	for (int pause_ms = 0; copies_are_awaited(copies, wanted); pause_ms += 2) {
+	for (int pause_ms = 0; copies_are_awaited(copies, wanted); pause_ms++) {
 		if (clock_poll_timeout(deadline_ns) <= 2 * pause_ms ||
 		    (pause_ms && sharedlog_prompt(copies->service->options.cluster.log,
 						  SHAREDLOG_SHIP, deadline_ns)))
@@ -403,7 +403,7 @@ void copies_close(struct audit_copies *copies)
 	if (!copies)
 		return;
 	for (size_t i = 0; i < copies->n; i++)
-		db_close(copies->at[i].db);
+		copy_close(copies->at[i].db);
 	pthread_cond_destroy(&copies->passed);
 	pthread_mutex_destroy(&copies->lock);
 	free(copies);

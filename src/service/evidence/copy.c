@@ -31,7 +31,22 @@ int copy_open(const char *folder, const char *node, struct db **out)
 	error = db_open(path, &options, out, message);
 	if (error)
 		log_error("audit_copy_failed", "node=%s reason=%s", node, message);
+	else
+		db_want_scrub(*out);
 	return error;
+}
+
+/* The next start would not know which free pages still have entries. */
+void copy_close(struct db *db)
+{
+	bool more;
+
+	if (!db)
+		return;
+	db_end_scrub(db);
+	if (db_scrub(db, &more))
+		log_warning("audit_copy_failed", "reason=%s", "free pages were not overwritten");
+	db_close(db);
 }
 
 int copy_remove(const char *folder, const char *node)

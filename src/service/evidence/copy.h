@@ -12,6 +12,7 @@
 
 /* Opens the copy in `folder`, or begins one. */
 int copy_open(const char *folder, const char *node, struct db **out) BM_MUST_CHECK;
+void copy_close(struct db *db);
 /* Deletes the file of a closed copy. */
 int copy_remove(const char *folder, const char *node) BM_MUST_CHECK;
 

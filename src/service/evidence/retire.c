@@ -61,7 +61,7 @@ static int retire_end_chain(struct service_call *call, const struct chain *chain
 					clock_monotonic_ns() + RETIRE_COMMIT_NS);
 }
 
-/* A daemon that stops in order ships its last entries, and reports that it is not ready. */
+/* The retirement itself adds two entries. */
 static int retire_chain(struct service_call *call, const struct chain *chain)
 {
 	struct retirement *retirement = call->state;
@@ -71,7 +71,7 @@ static int retire_chain(struct service_call *call, const struct chain *chain)
 		return call_fail(call, BM_EINVAL, "node", "the shared log does not have this node");
 	retirement->head.sequence = chain->last;
 	memcpy(retirement->head.hash, chain->hash, AUDIT_HASH_LEN);
-	retirement->out.entries_lost = chain->is_ready || chain->written > shipped;
+	retirement->out.entries_lost = !chain->has_stopped || chain->written > shipped;
 	if (call_should_stop(call))
 		return BM_ECANCELLED;
 	return chain->is_retired ? 0 : retire_end_chain(call, chain);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/version.h"
@@ -16,8 +17,8 @@
 #define CHAINS_SELECT                                                                              \
 	"SELECT n.name, n.node, "                                                                  \
 	"coalesce((SELECT min(sequence) FROM biomatch.audit a WHERE a.node = n.node), 0), "        \
-	"n.audit_sequence, n.audit_hash, n.audited, " CHAINS_BEAT ", "                             \
-	"(extract(epoch FROM clock_timestamp() - n.seen) * 1000)::bigint, n.ready::int, "          \
+	"n.audit_sequence, n.audit_hash, greatest(n.audited, ~n.audited), " CHAINS_BEAT ", "       \
+	"(extract(epoch FROM clock_timestamp() - n.seen) * 1000)::bigint, (n.audited < 0)::int, "  \
 	"(n.version = '" NODE_RETIRED "')::int FROM biomatch.node n "
 
 static const char chains_select_one[] = CHAINS_SELECT "WHERE n.name = $1::text";
@@ -110,7 +111,7 @@ static struct chain chains_of_row(const PGresult *rows, int i)
 			      .written = pg_int(rows, i, 5),
 			      .beat = pg_int(rows, i, 6),
 			      .silent_ms = (int64_t)pg_int(rows, i, 7),
-			      .is_ready = pg_int(rows, i, 8),
+			      .has_stopped = pg_int(rows, i, 8),
 			      .is_retired = pg_int(rows, i, 9)};
 
 	snprintf(chain.node, sizeof(chain.node), "%s", PQgetvalue(rows, i, 0));
@@ -164,14 +165,13 @@ static int chains_find(struct sharedlog *log, const char *node, struct chain *ou
  * One commit may have been under way when a daemon ended, so only a second shows that it runs. The
  * server's clock may be wrong, so the silence is also measured here.
  */
-static int chains_watch(struct sharedlog *log, const char *node, int64_t ready_ms,
-			struct chain *out)
+static int chains_watch(struct sharedlog *log, const char *node, int64_t lost_ms, struct chain *out)
 {
 	int64_t since_ns = clock_monotonic_ns();
 	int beats = 0, error = chains_find(log, node, out);
 
 	while (!error && out->id && !out->is_retired) {
-		const int64_t enough_ms = out->is_ready ? ready_ms : CHAINS_STOPPED_MS;
+		const int64_t enough_ms = out->has_stopped ? CHAINS_STOPPED_MS : lost_ms;
 		const uint64_t beat = out->beat;
 
 		if (beats == 2)
@@ -198,25 +198,32 @@ int chains_await_end(struct sharedlog *log, const char *node, struct chain *out)
  * Every session of a node holds a shared advisory lock on its name. Without such a lock the name is
  * free, so an ordinary start does not wait. But the session may be that of a daemon which has
  * crashed, and older versions take no lock. Then only the node's commits show whether it runs.
+ * A node that returns checks this, too, if its name was used while it was away.
  */
-int chains_claim_name(struct sharedlog *log, int64_t deadline_ns)
+int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns)
 {
+	const int64_t away_ms =
+		log->node ? (clock_monotonic_ns() - log->beaten_ns) / CLOCK_NS_PER_MS : INT64_MAX;
 	struct pg_params params = {0};
 	PGresult *found = NULL;
 	struct chain chain;
 	int error;
 
-	if (log->node)
+	if (away_ms < CHAINS_STOPPED_MS)
 		return 0;
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
+	pg_add_int(&params, (uint64_t)(away_ms - CHAINS_STOPPED_MS));
 	error = pg_query(&log->pg,
-			 "SELECT FROM biomatch.node WHERE name = $1::text AND CASE "
+			 "SELECT FROM biomatch.node WHERE name = $1::text "
+			 "AND extract(epoch FROM now() - seen) * 1000 < $3::bigint AND CASE "
 			 "WHEN pg_try_advisory_xact_lock(" NODE_LOCK ") "
 			 "THEN ready AND version <> $2::text ELSE true END",
-			 &params, deadline_ns, &found);
-	if (PQntuples(found))
+			 &params, *deadline_ns, &found);
+	if (PQntuples(found)) {
 		error = chains_watch(log, log->options.node, CHAINS_STOPPED_MS, &chain);
+		*deadline_ns = MAX(*deadline_ns, clock_monotonic_ns() + CHAINS_ANSWER_NS);
+	}
 	PQclear(found);
 	if (error == BM_ELOCKED)
 		return sharedlog_refuse_name(log,

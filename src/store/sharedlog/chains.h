@@ -21,7 +21,8 @@ struct chain {
 	uint64_t written; /* the node's own last entry, when it began its last commit */
 	uint64_t beat;    /* changes with each of its commits */
 	int64_t silent_ms;
-	bool is_ready, is_retired;
+	bool has_stopped; /* in order, with that commit */
+	bool is_retired;
 };
 
 /* Lists the chains of the nodes that joined last. Returns one more than the limit if there is. */

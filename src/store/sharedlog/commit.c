@@ -263,11 +263,13 @@ static void commit_send_beat(struct sharedlog *log, uint64_t applied)
 {
 	struct pg_params params = {0}, forget = {0};
 
+	log->beaten_ns = clock_monotonic_ns();
 	pg_add_int(&params, log->node);
 	pg_add_int(&params, applied);
 	pg_add_int(&params, (uint64_t)log->described.age_ms);
 	pg_add_text(&params, log->described.is_ready ? "true" : "false");
-	pg_add_int(&params, log->described.audit_end);
+	pg_add_int(&params,
+		   log->described.is_last ? ~log->described.audit_end : log->described.audit_end);
 	pg_send(&log->pg,
 		"SELECT biomatch.beat($1::bigint::int, $2::bigint, $3::bigint, $4::boolean, "
 		"$5::bigint)",

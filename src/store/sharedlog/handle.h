@@ -65,6 +65,7 @@ struct sharedlog {
 	enum sharedlog_state state;
 	uint64_t node;
 	char node_text[21]; /* as in notifications */
+	int64_t beaten_ns;  /* when this node last sent a change of its row */
 	int64_t vouched_ns; /* when this node last sent its time */
 	/* By this time, the oldest dated key here has to be forgotten; 0 if it is not known. */
 	_Atomic int64_t final_ms;
@@ -113,8 +114,8 @@ int side_query(struct sharedlog *log, const char *command, const struct pg_param
 /* Adds an audit entry to the rows for biomatch.append_audit. */
 void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct bytes packed,
 		     struct pg_array *rows);
-/* Before a daemon first joins, refuses a name that is in use. That may take three more seconds. */
-int chains_claim_name(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
+/* Refuses a name that another daemon uses. If it has to watch, it extends the deadline. */
+int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns) BM_MUST_CHECK;
 /* Closes the connection, notes why, and returns BM_ELOGDIVERGED. */
 int sharedlog_refuse_name(struct sharedlog *log, const char *why);
 

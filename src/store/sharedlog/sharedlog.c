@@ -181,6 +181,7 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	for (size_t i = 0; i < n; i++)
 		pg_send(pg, sharedlog_session[i], NULL);
 	pg_send(pg, "SELECT version, feature FROM biomatch.meta", NULL);
+	log->beaten_ns = clock_monotonic_ns();
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
 	pg_add_int(&params, SHAREDLOG_FEATURE);
@@ -224,7 +225,6 @@ int sharedlog_must_end(struct sharedlog *log, int error)
 
 int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 {
-	int64_t left_ns;
 	int error;
 
 	if (log->pg.conn)
@@ -235,11 +235,10 @@ int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 	/* The last wait may have had no time, or no free slot, for a second connection. */
 	if (!error && log->pg.was_late && log->options.patience_ms)
 		error = stalled_end(log, &log->pg, deadline_ns);
-	left_ns = deadline_ns - clock_monotonic_ns();
 	if (!error)
-		error = chains_claim_name(log, deadline_ns);
+		error = chains_claim_name(log, &deadline_ns);
 	if (!error)
-		error = sharedlog_greet(log, clock_monotonic_ns() + left_ns);
+		error = sharedlog_greet(log, deadline_ns);
 	return sharedlog_must_end(log, error);
 }
 

@@ -80,6 +80,7 @@ struct sharedlog_audit {
 /* What a daemon says of itself with each of its commits. */
 struct sharedlog_description {
 	bool is_ready;
+	bool is_last;       /* the daemon stops, and answers no further call */
 	int64_t age_ms;     /* since it had all that the log has */
 	uint64_t audit_end; /* of its audit log */
 };

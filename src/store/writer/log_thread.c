@@ -696,6 +696,7 @@ static void *log_thread_run(void *arg)
 	}
 	/* The last decisions, and that this node does not serve any more. */
 	atomic_store(&sharing->ready, false);
+	sharing->is_last = true;
 	sharing->beat_ns = 0;
 	if (reached)
 		(void)log_thread_step(sharing);

@@ -60,6 +60,7 @@ struct log_thread {
 	struct counts sent_counts; /* with the commit under way */
 	struct requests_record *known;
 	bool must_settle; /* a commit is in doubt, if only from before the start */
+	bool is_last;     /* this is the step before the thread ends */
 	bool is_behind;   /* there is more to read or to bring than one commit takes */
 	/* The disk is so slow that for so many rounds the writer's thread comes before the lock. */
 	unsigned thread_first;

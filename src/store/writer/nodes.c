@@ -33,6 +33,7 @@ void log_thread_describe(struct log_thread *sharing)
 	sharedlog_describe(sharing->log,
 			   &(struct sharedlog_description){
 				   .is_ready = atomic_load(&sharing->ready),
+				   .is_last = sharing->is_last,
 				   .age_ms = stat.age_ms,
 				   .audit_end = atomic_load(&sharing->writer->audited),
 			   });

@@ -314,8 +314,12 @@ class Audits(Table):
                 page = site.call("ExportAudit", first=page.oldest_entry + len(log))
                 log += page.entries
             known = set(log)
-            found, names = self.query(site, gallery=gallery, subject_id=self.spell(subject))
-            self.assertEqual([entry for entry in found if entry in known], [entry for entry in log if any(name in entry for name in names)])
+            spelt = self.spell(subject)
+            found, names = self.query(site, gallery=gallery, subject_id=spelt)
+            own = names[:1 + (spelt != subject)]  # the others are merged ids, which count only up to their merge
+            self.assertEqual([entry for entry in found if entry in known and any(name in entry for name in own)],
+                             [entry for entry in log if any(name in entry for name in own)])
+            self.assertTrue(all(any(name in entry for name in names) for entry in found))
             found, _ = self.query(site, outcomes=["CREATED"])
             self.assertEqual([entry for entry in found if entry in known],
                              [entry for entry in log if b"CREATED" in entry and audit.AuditEntry.FromString(entry).outcome == "CREATED"])
@@ -327,8 +331,9 @@ class Audits(Table):
         history = self.answer(site, "ListHistory", **whose)
         if history in ("GALLERY_UNKNOWN", "STORE_CORRUPT"):
             return
-        numbers = [event.sequence for event in history.events]
-        self.assertEqual(numbers, sorted(set(numbers), reverse=True))
+        for node in {event.node for event in history.events}:
+            numbers = [event.sequence for event in history.events if event.node == node]
+            self.assertEqual(numbers, sorted(set(numbers), reverse=True))
         if is_gone:
             self.assertFalse({"MATCH", "CREATED"} & {event.outcome for event in history.events if event.gallery == whose["gallery"]})
 

@@ -788,7 +788,7 @@ static void test_refused(void **state)
 		 "host=%s port=6401 user=postgres dbname=postgres", postgres.dir);
 	node_open(f, &lost, "lost", false);
 	assert_int_equal(sharedlog_connect(lost.log, soon()), BM_ELOG);
-	assert_non_null(strstr(sharedlog_error(lost.log), "biomatch.meta"));
+	assert_non_null(strstr(sharedlog_error(lost.log), "biomatch.node"));
 	strcpy(f->conninfo, "host=/nowhere port=1");
 	assert_int_equal(sharedlog_connect(lost.log, soon()), BM_ELOG);
 	assert_non_null(strstr(sharedlog_error(lost.log), "/nowhere"));

@@ -581,7 +581,8 @@ static void test_from_the_log(void **state)
 	node_close(&f->a);
 	node_open(f, &f->a, "a");
 	audit_of(&f->a, after, sizeof(after));
-	assert_string_equal(before, after);
+	assert_memory_equal(before, after, strlen(before));
+	assert_string_equal(after + strlen(before), " restore");
 	while (writer_may_read(f->a.writer))
 		usleep(10000);
 	assert_same(f);
@@ -760,9 +761,11 @@ static void test_strangers(void **state)
 			 0);
 	assert_int_equal(decide(&twin), 0);
 	writer_close(twin.writer);
+	node_close(&f->a);
 	assert_int_equal(node_share(f, &twin, 180000, message), BM_EAUDIT);
 	assert_non_null(strstr(message, "a name of its own"));
 	node_leave(&twin);
+	node_open(f, &f->a, "a");
 	test_store_deinit(&twin.store);
 }
 
