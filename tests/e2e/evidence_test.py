@@ -4,6 +4,7 @@
 import json
 import os
 import shutil
+import signal
 import unittest
 
 import grpc
@@ -125,23 +126,26 @@ class EvidenceTest(Evidence):
             events, gaps = self.history(node, subject_id="ada", page_size=1)
             self.assertEqual(([event.node for event in events], gaps), (["hall%3", "hall-2", "hall-1", "hall-1"], []))
 
-        b.kill()
-        b.empty_store()
-        self.serve(b)
-        for node in a, b:
+        b.daemon.process.send_signal(signal.SIGSTOP)
+        self.serve(twin)
+        b.daemon.process.send_signal(signal.SIGCONT)
+        wait_for(lambda: "a running daemon has this node's name" in b.daemon.log() and not b.ready(), "the replaced node to be refused")
+        self.call(twin, "Enrol", subject_id="cora", reference=self.face)
+        for node in a, twin:
             self.assertEqual([entry.reasons for entry in self.query(node, operations=["restore"])], [[], ["NODE_REBUILT"]])
             self.assertEqual((len(self.crossings(node).entries), self.history(node, subject_id="ada")[1]), (3, [officers.HISTORY_GAP_RESTORED]))
 
     def test_copies_are_made_anew_and_answer_without_postgresql(self):
         a, b = self.begin(2)
         self.cross(b)
-        entry = self.crossings(a).entries[0]
-        for spoil in lambda data: data.replace(entry, entry[:-1] + bytes([entry[-1] ^ 1])), lambda data: bytes(len(data)):
+        self.cross(b)
+        entries = list(self.crossings(a).entries)
+        for spoilt in *entries, None:
             a.stop()
             with open(a.path("store/hall-2.node/data.mdb"), "r+b") as file:
-                os.pwrite(file.fileno(), spoil(file.read()), 0)
+                os.pwrite(file.fileno(), file.read().replace(spoilt, spoilt.replace(b"MATCH", b"PATCH")) if spoilt else bytes(8192), 0)
             self.serve(a)
-            wait_for(lambda: self.crossings(a).entries == [entry], "an intact copy")
+            wait_for(lambda: self.crossings(a).entries == entries, "an intact copy")
             self.assertEqual(a.daemon.events("audit_copy_remade"), 1)
         own = self.call(a, "QueryAudit", first=1, operations=["Enrol", "Verify"])
         self.assertEqual((own.nodes, own.coverage.incomplete), (["hall-1"], True))
@@ -149,7 +153,19 @@ class EvidenceTest(Evidence):
         self.postgres.kill("primary")
         a.stop()
         found = self.crossings(self.serve(a)[0], self.call)
-        self.assertEqual((found.entries, found.coverage.missing_nodes), ([entry], ["hall-2"]))
+        self.assertEqual((found.entries, found.coverage.missing_nodes), (entries, ["hall-2"]))
+
+    def test_a_copy_outlives_the_rows_of_its_node(self):
+        a, b = self.begin(2)
+        self.cross(b)
+        self.assertEqual(self.crossings(a).nodes, ["hall-2"])
+        b.stop()
+        self.postgres.ask("DELETE FROM biomatch.audit a USING biomatch.node n WHERE a.node = n.node AND name = 'hall-2'; "
+                          "DELETE FROM biomatch.node WHERE name = 'hall-2'")
+        self.assertEqual(self.crossings(a).nodes, ["hall-2"])
+        b.empty_store()
+        self.cross(*self.serve(b))
+        self.assertRegex(" ".join(self.crossings(a).nodes), r"^hall-2~\d+ hall-2$")
 
 
 @needs("former")

@@ -177,6 +177,9 @@ static int export_audit_of_node(struct service_call *call, Biomatch__V1__ExportA
 
 	if (!error)
 		error = export_audit_page(call, evidence->logs.at[i].txn, out);
+	for (size_t k = 0; !error && k < out->n_entries; k++)
+		evidence->logs.at[i].has_met_damage |= audit_is_substitute(
+			(struct bytes){out->entries[k].data, out->entries[k].len});
 	evidence_close(evidence);
 	return error;
 }

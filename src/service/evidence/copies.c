@@ -20,7 +20,9 @@ struct copy {
 	struct db *db;
 	uint64_t last;
 	unsigned users;
-	bool is_broken, was_remade, has_failed;
+	bool is_broken, was_remade;
+	bool is_of_other_log; /* that is why it last broke */
+	int error;            /* of the last step */
 	struct copies_reach reach;
 	/*
 	 * The node's latest commit ended after beat_after_ns. The commit before it ended after
@@ -114,6 +116,19 @@ static int copies_list(struct audit_copies *copies, int64_t deadline_ns)
 	return 0;
 }
 
+/* The copy may be all that is left of the node's former log. */
+static int copies_keep_former(struct audit_copies *copies, const char *node)
+{
+	char former[AUDIT_NODE_LEN];
+	const int error = copy_set_aside(copies_folder(copies), node, former);
+
+	pthread_mutex_lock(&copies->lock);
+	if (!error)
+		(void)copies_find(copies, former);
+	pthread_mutex_unlock(&copies->lock);
+	return error;
+}
+
 /* Empties a broken copy once no call uses it, if the shared log can fill it again. */
 static int copies_discard(struct audit_copies *copies, struct copy *copy)
 {
@@ -133,7 +148,8 @@ static int copies_discard(struct audit_copies *copies, struct copy *copy)
 		return 0;
 	log_warning("audit_copy_remade", "node=%s", copy->node);
 	db_close(db);
-	return copy_remove(copies_folder(copies), copy->node);
+	return copy->is_of_other_log ? copies_keep_former(copies, copy->node)
+				     : copy_remove(copies_folder(copies), copy->node);
 }
 
 static bool copies_has_ended(const struct copy *copy)
@@ -147,8 +163,10 @@ static void copies_note_step(struct audit_copies *copies, struct copy *copy,
 	pthread_mutex_lock(&copies->lock);
 	copy->db = step->db;
 	copy->last = step->last;
-	copy->has_failed = error != 0;
-	copy->is_broken |= error == BM_ECORRUPT || error == BM_EAUDIT || error == BM_EREADONLY;
+	copy->error = error;
+	if (!copy->is_broken)
+		copy->is_of_other_log = error == BM_EAUDITOTHER;
+	copy->is_broken |= error == BM_ECORRUPT || error == BM_EAUDITOTHER || error == BM_EREADONLY;
 	if (!error && copy->last >= copy->chain.last) {
 		copy->reach.position = copies->listed.position;
 		if (copy->chain.is_retired)
@@ -271,7 +289,7 @@ static bool copies_is_awaited(const struct copy *copy, struct copies_reach wante
 {
 	const uint64_t lacking = copies_lacking(copy);
 
-	if (copies_reaches(copy->reach, wanted) || copy->has_failed || lacking > COPIES_FAR_BEHIND)
+	if (copies_reaches(copy->reach, wanted) || copy->error || lacking > COPIES_FAR_BEHIND)
 		return false;
 	return lacking || copy->reach.position < wanted.position ||
 	       copy->chain.silent_ms < CHAINS_SILENT_MS;

@@ -4,10 +4,11 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "store/audit/damage.h"
 #include "store/audit/index.h"
-#include "store/audit/logs.h"
 
 /* The map doubles whenever it is half full. */
 #define COPY_FIRST_MAP ((uint64_t)1 << 30)
@@ -61,6 +62,18 @@ int copy_remove(const char *folder, const char *node)
 	return 0;
 }
 
+int copy_set_aside(const char *folder, const char *node, char out[AUDIT_NODE_LEN])
+{
+	char from[PATH_MAX], to[PATH_MAX];
+	int len = (int)strnlen(node, AUDIT_NODE_LEN - sizeof("~4294967295"));
+
+	/* A character of UTF-8 stays whole. */
+	while (len && (node[len] & 0xc0) == 0x80)
+		len--;
+	snprintf(out, AUDIT_NODE_LEN, "%.*s~%u", len, node, (unsigned)(clock_wall_ms() / 1000));
+	return rename(copy_path(folder, node, from), copy_path(folder, out, to)) ? BM_EIO : 0;
+}
+
 /* The disk's reserve is for decisions. Pruning may use it, because it frees more than it takes. */
 static int copy_begin(struct db *db, bool grows, struct db_txn *txn)
 {
@@ -87,18 +100,20 @@ struct copy_filling {
 static int copy_take_row(void *ctx, uint64_t sequence, struct bytes row)
 {
 	struct copy_filling *filling = ctx;
+	bool is_damaged = false;
 	struct bytes own;
 
 	if (sequence > filling->last) {
 		filling->last = sequence;
 		return audit_copy_row(&filling->txn, sequence, row);
 	}
-	if (!audit_get(&filling->txn, sequence, &own))
-		return filling->txn.error;
 	/* A bundle ends with the entry of its number. */
-	return own.len <= row.len && !memcmp(row.data + row.len - own.len, own.data, own.len)
-		       ? 0
-		       : BM_EAUDIT;
+	if (!row.len || !audit_get(&filling->txn, sequence, &own) ||
+	    (own.len <= row.len && !memcmp(row.data + row.len - own.len, own.data, own.len)))
+		return filling->txn.error;
+	return audit_is_damaged(&filling->txn, sequence, &is_damaged)
+		       ?: is_damaged ? BM_ECORRUPT
+				     : BM_EAUDITOTHER;
 }
 
 /* Finds the copy's last entry, and whether the copy has the chain's last one. */
@@ -118,7 +133,7 @@ static int copy_look(struct copy_step *step, bool *has_end)
 		   (audit_get(&txn, chain->last, &packed) && !audit_hash(packed, hash) &&
 		    !memcmp(hash, chain->hash, sizeof(hash)));
 	db_abort(&txn);
-	return error ?: chain->last && chain->last < first ? BM_EAUDIT : 0;
+	return error ?: chain->last && chain->last < first ? BM_EAUDITOTHER : 0;
 }
 
 int copy_fill(struct copy_step *step)

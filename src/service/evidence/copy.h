@@ -7,7 +7,7 @@
 #ifndef SERVICE_EVIDENCE_COPY_H
 #define SERVICE_EVIDENCE_COPY_H
 
-#include "store/audit/audit.h"
+#include "store/audit/logs.h"
 #include "store/sharedlog/chains.h"
 
 /* Opens the copy in `folder`, or begins one. */
@@ -15,6 +15,8 @@ int copy_open(const char *folder, const char *node, struct db **out) BM_MUST_CHE
 void copy_close(struct db *db);
 /* Deletes the file of a closed copy. */
 int copy_remove(const char *folder, const char *node) BM_MUST_CHECK;
+/* Gives a closed copy a name of its own, so that its node can have another. */
+int copy_set_aside(const char *folder, const char *node, char out[AUDIT_NODE_LEN]) BM_MUST_CHECK;
 
 struct copy_step {
 	struct db *db;
@@ -26,7 +28,7 @@ struct copy_step {
 	uint64_t last;
 	bool more;
 };
-/* Copies some entries. Returns BM_EAUDIT if the shared log has another log than the copy. */
+/* Copies some entries. Returns BM_EAUDITOTHER if the shared log has another log. */
 int copy_fill(struct copy_step *step) BM_MUST_CHECK;
 /* Does a little of the pruning, indexing and scrubbing. */
 int copy_keep_up(struct copy_step *step) BM_MUST_CHECK;

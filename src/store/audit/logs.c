@@ -32,6 +32,7 @@ static int logs_queue_hit(void *ctx, struct bytes packed)
 	const int64_t time_ms = audit_read_facts(packed, &facts) ? 0 : facts.time_ms;
 	const int64_t before_ms = queue->log->place.before_ms;
 
+	queue->log->has_met_damage |= audit_is_substitute(packed);
 	if (!queue->n && before_ms && time_ms >= before_ms)
 		return 0;
 	queue->hits[queue->n++] = (struct logs_hit){packed, queue->search.next, time_ms};

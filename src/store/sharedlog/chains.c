@@ -41,6 +41,7 @@ void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct byte
 	free(sealed);
 }
 
+/* Returns BM_ETEMPLATE if the row cannot be decrypted. */
 static int chains_open_row(const struct sharedlog *log, const PGresult *rows, int i,
 			   int (*take)(void *ctx, uint64_t sequence, struct bytes row), void *ctx)
 {
@@ -50,7 +51,7 @@ static int chains_open_row(const struct sharedlog *log, const PGresult *rows, in
 	int error;
 
 	if (sealed.len < KEYS_SEAL_OVERHEAD)
-		return BM_ECORRUPT;
+		return BM_ETEMPLATE;
 	packed = malloc(sealed.len);
 	if (!packed)
 		return BM_ENOMEM;
@@ -61,7 +62,7 @@ static int chains_open_row(const struct sharedlog *log, const PGresult *rows, in
 		error = take(ctx, sequence,
 			     (struct bytes){packed, sealed.len - KEYS_SEAL_OVERHEAD});
 	free(packed);
-	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
+	return error;
 }
 
 int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline_ns,
@@ -79,7 +80,7 @@ int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline
 	for (*n = 0; !error && (int)*n < PQntuples(rows); ++*n)
 		error = chains_open_row(log, rows, (int)*n, take, ctx);
 	PQclear(rows);
-	return error;
+	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
 }
 
 int chains_read(struct sharedlog *log, const struct chain *chain, uint64_t after,
@@ -95,7 +96,7 @@ int chains_read(struct sharedlog *log, const struct chain *chain, uint64_t after
 	error = side_query(log, chains_select_rows, &params, deadline_ns, &rows);
 	for (int i = 0; !error && i < PQntuples(rows); i++) {
 		error = chains_open_row(log, rows, i, take, ctx);
-		if (error == BM_ECORRUPT)
+		if (error == BM_ETEMPLATE)
 			error = take(ctx, pg_int(rows, i, 0), bytes_of_text(""));
 	}
 	PQclear(rows);

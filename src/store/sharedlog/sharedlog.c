@@ -227,8 +227,9 @@ int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns)
 {
 	int error;
 
+	/* A machine that was frozen still has its connection. */
 	if (log->pg.conn)
-		return 0;
+		return log->state == IDLE ? chains_claim_name(log, &deadline_ns) : 0;
 	log->state = IDLE;
 	log->attempts_since = 0;
 	error = pg_open(&log->pg, log->options.conninfo, deadline_ns);
