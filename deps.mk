@@ -136,6 +136,7 @@ ROOM_store/gallery/write     := records segments templates people
 ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
+HEADERS_sharedlog := sharedlog.h notices.h
 LIBS_sharedlog := -lpq
 HEADERS_sharedlog := sharedlog.h chains.h
 
@@ -157,7 +158,7 @@ HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup fsck outbound step sharedlog
-HEADERS_service := service.h peer_state.h roll.h feeds.h
+HEADERS_service := service.h peer_state.h roll.h feeds.h cluster.h
 LIBS_service := -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \

@@ -198,6 +198,7 @@ int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline
 enum sharedlog_prompt {
 	SHAREDLOG_SHIP = 1 << 0, /* copy the audit log */
 	SHAREDLOG_SIGN = 1 << 1, /* end it with a checkpoint */
+	SHAREDLOG_POST = 1 << 8, /* post the notices */
 };
 int sharedlog_prompt(struct sharedlog *log, enum sharedlog_prompt prompt,
 		     int64_t deadline_ns) BM_MUST_CHECK;
