@@ -2089,7 +2089,7 @@ export type ErrorCounts = Answer<{
   get attribute(): string; set attribute(value: any);
   /** The group, as in "female". */
   get group(): string; set group(value: any);
-  /** The daemon that counted them, if several share a log; else empty. */
+  /** The daemon that counted them, if several share a log. It is empty in the sum of all nodes. */
   get node(): string; set node(value: any);
   /**
    * The second model, if these are counts of its trial: of the verifications that both models have scored, with a
@@ -2126,7 +2126,7 @@ export type TravellerCount = Answer<{
 }>;
 
 export type GetErrorRatesResponse = Answer<{
-  /** The daemon that counted them. Those that share a log count for themselves. */
+  /** The daemon that answers. */
   get node(): string; set node(value: any);
   /** A message for each kind of verification. */
   get counts(): List<ErrorCounts>; set counts(value: any);
@@ -2139,6 +2139,10 @@ export type GetErrorRatesResponse = Answer<{
   get cameras(): List<CameraFinding>; set cameras(value: any);
   /** The travellers whose transactions have ended. Add up the messages that have the same site, class and result. */
   get travellers(): List<TravellerCount>; set travellers(value: any);
+  /** Set if counts may be missing. */
+  get coverage(): Coverage; set coverage(value: any);
+  /** With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date. */
+  get nodes(): List<string>; set nodes(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;

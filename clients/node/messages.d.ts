@@ -72,6 +72,7 @@ export type ErrorReason =
   | 'LOG_DIVERGED'
   | 'REQUEST_ID_REUSED'
   | 'TARGET_UNSUPPORTED'
+  | 'NODE_UNPREPARED'
   | 'KEY_NEWEST'
   | 'REENCODING'
   | 'APPROVAL_MISSING'
@@ -2153,6 +2154,15 @@ export interface GetErrorRatesRequest {
   purpose?: string | null | undefined;
   /** The month, as in "2026-11". Months begin at midnight UTC. */
   month?: string | null | undefined;
+  /**
+   * In a cluster: true for the sum of all nodes, including lost and retired ones. Otherwise the node returns its
+   * own counts.
+   */
+  all_nodes?: boolean | null | undefined;
+  allNodes?: boolean | null | undefined;
+  /** With all_nodes: other nodes to leave out, because the caller has asked them directly. */
+  without_nodes?: readonly string[] | null | undefined;
+  withoutNodes?: readonly string[] | null | undefined;
 }
 
 /** Retires a node of a cluster. */
@@ -4603,7 +4613,7 @@ export interface ErrorCounts {
   attribute: string;
   /** The group, as in "female". */
   group: string;
-  /** The daemon that counted them, if several share a log; else empty. */
+  /** The daemon that counted them, if several share a log. It is empty in the sum of all nodes. */
   node: string;
   /**
    * The second model, if these are counts of its trial: of the verifications that both models have scored, with a
@@ -4643,7 +4653,7 @@ export interface TravellerCount {
 
 /** The error rates of a month, as counts. */
 export interface GetErrorRatesResponse {
-  /** The daemon that counted them. Those that share a log count for themselves. */
+  /** The daemon that answers. */
   node: string;
   /** A message for each kind of verification. */
   counts: ErrorCounts[];
@@ -4656,6 +4666,10 @@ export interface GetErrorRatesResponse {
   cameras: CameraFinding[];
   /** The travellers whose transactions have ended. Add up the messages that have the same site, class and result. */
   travellers: TravellerCount[];
+  /** Set if counts may be missing. */
+  coverage: Coverage | null;
+  /** With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date. */
+  nodes: string[];
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

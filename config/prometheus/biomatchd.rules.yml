@@ -213,6 +213,14 @@ groups:
           summary: "The shared log has lost what this node holds."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogdiverged
 
+      - alert: BiomatchNodesDiffer
+        expr: biomatch_node_differs > 0
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "Another node uses a different policy or model pack."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnodesdiffer
+
       - alert: BiomatchLogAuditWaits
         expr: biomatch_log_audit_waiting > 1000
         for: 5m

@@ -180,6 +180,8 @@ enum grpc_status {
 	  "the request_id was used with another body; use a new one")                              \
 	X(ETARGET, "TARGET_UNSUPPORTED", FAILED_PRECONDITION,                                      \
 	  "the calibration cannot support the purpose's target rate over so many references")      \
+	X(EUNPREPARED, "NODE_UNPREPARED", FAILED_PRECONDITION,                                     \
+	  "another node could not follow this change")                                             \
 	X(EKEYNEWEST, "KEY_NEWEST", FAILED_PRECONDITION,                                           \
 	  "the gallery is under the newest key; add one to the key file and reload the daemon")    \
 	X(EREENCODING, "REENCODING", FAILED_PRECONDITION,                                          \

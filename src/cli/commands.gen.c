@@ -629,12 +629,12 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_call, &end_sign_in, "end-sign-in u1234@example.org", "", "Officers"},
-	{"report", "[HOST:PORT...]", "Write the error rates of a month: of --target, and of further nodes added up",
+	{"report", "[HOST:PORT...]", "Write the error rates and the travellers of a month",
 	 0, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
 		{"month", KEY_MONTH, "MONTH", 0, "The month, as in 2026-11 [the last one that is over]", 0},
 		{"out", KEY_OUT, "DIR", 0, "Write the report to this directory [.]", 0},
 		{0}},
-	 run_report, NULL, "report --month=2026-11\nreport --month=2026-11 hall-2:8443 hall-3:8443", "", "Accuracy and models"},
+	 run_report, NULL, "report --month=2026-11\nreport --month=2026-11 standby:8443", "", "Accuracy and models"},
 	{"calibrate", "--gallery=NAME\nPACK PICTURES", "Measure how strictly to search a gallery, or a model pack on labelled pictures",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"gallery", KEY_GALLERY, "NAME", 0, "The gallery to measure", 0},

@@ -1530,18 +1530,19 @@ commands:
 
   report:
     usage: "[HOST:PORT...]"
-    summary: "Write the error rates of a month: of --target, and of further nodes added up"
+    summary: Write the error rates and the travellers of a month
     run: run_report
     options:
       - month
       - out: Write the report to this directory [.]
     examples:
       - report --month=2026-11
-      - report --month=2026-11 hall-2:8443 hall-3:8443
+      - report --month=2026-11 standby:8443
     manual: >-
       Prints the error rates of a month by endpoint class, site and supplier, and writes them to new files: a page of
       HTML, CSV and JSON. It also shows how many travellers got through, and what stopped the others; their CSV file
-      replaces an earlier one. The counts of further nodes are added up. Needs the operation `report` of the purpose.
+      replaces an earlier one. Any node of a cluster reports for all. The arguments name further daemons whose counts
+      are added if they are missing, such as the other one of a pair. Needs the operation `report` of the purpose.
 
   standby prepare:
     usage: FOLDER HOST

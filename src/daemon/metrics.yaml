@@ -213,6 +213,10 @@ biomatch_estate_site_away:
   kind: gauge
   labels: [site]
   help: 1 if a site is open, and none of its open endpoints is connected.
+biomatch_node_differs:
+  kind: gauge
+  labels: [peer, part]
+  help: 1 if another node of the cluster uses another policy or pack than this one.
 biomatch_estate_partial:
   kind: gauge
   help: 1 if another daemon may serve endpoints and does not report them.

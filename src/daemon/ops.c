@@ -4,6 +4,7 @@
 
 #include "base/version.h"
 #include "roll_pages.h"
+#include "service/cluster.h"
 
 static int ops_render_ready(void *ctx, FILE *out)
 {
@@ -27,6 +28,15 @@ static int ops_render_health(void *ctx, FILE *out)
 			       out);
 }
 
+/* For the live page and `top`. Prometheus adds up nodes itself, so /metrics has only this one. */
+static int ops_render_live(void *ctx, FILE *out)
+{
+	const int status = ops_render_metrics(ctx, out);
+
+	service_write_other_figures(((const struct ops *)ctx)->service, out);
+	return status;
+}
+
 static const struct console_page facts[OPS_FACTS] = {
 	{.path = "/metrics",
 	 .type = "text/plain; version=0.0.4; charset=utf-8",
@@ -42,6 +52,7 @@ static const struct console_page facts[OPS_FACTS] = {
 	 .any_host = true},
 	{.path = "/status", .type = "application/json", .render = status_render},
 	{.path = "/estate", .type = "application/json", .render = roll_render},
+	{.path = "/live", .type = "text/plain; charset=utf-8", .render = ops_render_live},
 };
 
 int ops_open(struct ops *ops, const char *listen, const char *names, struct console **out,

@@ -18,7 +18,7 @@
 #include "watch/metrics/metrics.h"
 
 /* Pages that are rendered: metrics, liveness, readiness, status and estate. */
-#define OPS_FACTS 5
+#define OPS_FACTS 6
 
 /* The parts that the pages look at; borrowed until the console is closed. */
 struct ops {

@@ -758,6 +758,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_changes(ops, out);
 	scrape_write_standby(ops, out);
 	scrape_write_log(ops, out);
+	status_write_differences(ops, out);
 	scrape_write_net(ops, out);
 	scrape_write_trust(ops, out);
 	scrape_write_galleries(ops, out);

@@ -10,8 +10,10 @@
 #include "base/log.h"
 #include "base/memstream.h"
 #include "base/utc.h"
+#include "metrics.gen.h"
 #include "ops.h"
 #include "roll_pages.h"
+#include "service/cluster.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 #include "watch/alerts/alerts.h"
@@ -222,9 +224,35 @@ static json_t *status_node(const struct sharedlog_node *node, uint64_t head)
 			 json_page_number((double)node->age_ms / 1000));
 }
 
-/* The object is empty unless daemons share a log. */
-static json_t *status_nodes(struct writer *writer)
+static json_t *status_notices(const struct ops *ops, const char *name)
 {
+	const struct service_node node = service_node(ops->service, name);
+
+	return json_pack("{s:b,s:b,s:b}", "reports", node.reports, "policy_differs",
+			 node.policy_differs, "pack_differs", node.pack_differs);
+}
+
+void status_write_differences(const struct ops *ops, FILE *out)
+{
+	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES];
+	const size_t n = writer_nodes(ops->writer, nodes);
+
+	metrics_write_head(out, &metric_node_differs);
+	for (size_t i = 1; i < n; i++) {
+		const struct service_node node = service_node(ops->service, nodes[i].name);
+
+		metrics_write_sample(out, &metric_node_differs,
+				     (const char *[]){nodes[i].name, "policy"},
+				     node.policy_differs);
+		metrics_write_sample(out, &metric_node_differs,
+				     (const char *[]){nodes[i].name, "pack"}, node.pack_differs);
+	}
+}
+
+/* The object is empty unless daemons share a log. */
+static json_t *status_nodes(const struct ops *ops)
+{
+	struct writer *writer = ops->writer;
 	struct sharedlog_node *nodes = calloc(SHAREDLOG_MAX_NODES, sizeof(*nodes));
 	struct writer_log_stat log;
 	size_t n = nodes ? writer_nodes(writer, nodes) : 0;
@@ -233,7 +261,8 @@ static json_t *status_nodes(struct writer *writer)
 	writer_log_stat(writer, &log);
 	list = log.is_shared ? json_array() : NULL;
 	for (size_t i = 0; i < n; i++)
-		list = json_page_add(list, status_node(&nodes[i], log.head));
+		list = json_page_add(list, json_page_add(status_node(&nodes[i], log.head),
+							 status_notices(ops, nodes[i].name)));
 	free(nodes);
 	return json_pack("{s:o*}", "nodes", list);
 }
@@ -246,7 +275,7 @@ int status_render(void *ops, FILE *out)
 	status_refresh(status);
 	page = json_page_add(status_identity(status), status_verdict(status));
 	page = json_page_add(page, status_hour(status->alerts));
-	page = json_page_add(page, status_nodes(status->ops->writer));
+	page = json_page_add(page, status_nodes(status->ops));
 	page = json_page_add(page, json_pack("{s:o?}", "estate", roll_json(ops, false)));
 	return json_page_write(page, 200, out);
 }

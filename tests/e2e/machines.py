@@ -313,7 +313,8 @@ class Cluster:
     # The synchronous standbys that this makes.
     synchronous = 1
 
-    def __init__(self, policy, **options):
+    def __init__(self, policy, activation="file", **options):
+        self.activation = activation
         self.policy, self.options, self.passwords = policy, options, {}
         self.dir = tempfile.mkdtemp(dir=DIR)
         os.chmod(self.dir, 0o755)
@@ -365,8 +366,8 @@ class Cluster:
         write(machine.path("biomatchd.yaml"),
               "server:\n  listen: 0.0.0.0:8443\nops:\n  listen: 0.0.0.0:8444\n"
               "store:\n  path: store\n  map_size: 8GiB\n  log: postgresql\n  postgresql:\n    conninfo: %s\n%s"
-              "face:\n  pack: %s\n  program: %s/biomatch-face\n  workers: 1\n  start: 5m\n  run: 1m\n"
-              % (conninfo, "".join("    %s: %s\n" % pair for pair in options.items()), PACK, BUILD))
+              "face:\n  pack: %s\n  program: %s/biomatch-face\n  workers: 1\n  start: 5m\n  run: 1m\npolicy:\n  activation: %s\n"
+              % (conninfo, "".join("    %s: %s\n" % pair for pair in options.items()), PACK, BUILD, self.activation))
 
     def make_keys(self):
         self.cert("ca", self.path("pki/ca"))

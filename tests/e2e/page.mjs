@@ -61,6 +61,7 @@ async function look(browser, { name, ...options }) {
     about: await page.$eval('#about', (line) => line.innerText),
     figures: Object.fromEntries(await page.$$eval('.figure', (all) => all.map((one) => [...one.children].slice(0, 2).map((part) => part.textContent)))),
     roll: await page.$$eval('.site', (all) => all.map((site) => site.innerText)),
+    scope: await page.$eval('.scope', (note) => note.textContent),
     stored: await page.$eval('#store', (list) => list.innerText),
   };
   for (const id of ['nodes', 'travellers', 'stops', 'cases', 'estate', 'decisions', 'reasons', 'fmr', 'stages', 'galleries', 'workers'])

@@ -37,14 +37,14 @@ class Postgres:
         return "host=%s,%s port=6401,6402 user=postgres dbname=%s target_session_attrs=read-write connect_timeout=2" \
             % (self.dir, self.dir, database)
 
-    def psql(self, sql, server):
-        return run_there("psql", "-qXAt", "-h", self.dir, "-p", str(PORTS[server]), "-U", "postgres", "-c", sql)
+    def psql(self, sql, server, database="postgres"):
+        return run_there("psql", "-qXAt", "-h", self.dir, "-p", str(PORTS[server]), "-U", "postgres", "-d", database, "-c", sql)
 
     def answers(self, server):
         return self.psql("SELECT 1", server).returncode == 0
 
-    def ask(self, sql, server="primary"):
-        done = self.psql(sql, server)
+    def ask(self, sql, server="primary", database="postgres"):
+        done = self.psql(sql, server, database)
         assert done.returncode == 0, done.stderr
         return done.stdout.strip()
 

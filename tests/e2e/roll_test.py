@@ -13,7 +13,7 @@ from daemons import Site, follow
 from harness import BUILD, ROOT, WAIT, Place, needs, own_port, run, wait_for
 from messages import admin
 from postgres import Postgres
-from replicas import FOLLOW_POLICY, NODES, OFFICERS, peers
+from replicas import FOLLOW_POLICY, NODES, OFFICERS
 from screens import LOOKS, Terminal, look_at
 from served import ADMIN, Client, Served, picture, png, read
 
@@ -228,15 +228,14 @@ class DaemonsTest(Estate):
     @needs("postgres")
     def test_nodes(self):
         self.postgres = Postgres(self)
-        for name in ("pki/server.pem", "pki/server.key"):
-            os.remove(self.path(name))
-        self.cert("server", self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1", "biomatch://example/hall/node/1")
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/lane"), "biomatch://example/hall/lane/1")
-        nodes = [Site(self, name) for name in "ab"]
-        a, b = (node.share(peers=peers(nodes)) for node in nodes)
+        a, b = (Site(self, name).share() for name in "ab")
         a.offline("--log-init")
         self.meet(a.start().daemon, b.start().daemon)
-        self.assertEqual((a.daemon.stop(), b.daemon.stop()), (0, 0))
+        wait_for(lambda: not a.daemon.metrics()["biomatch_estate_partial"], "a whole table")
+        self.assertEqual(b.daemon.stop(), 0)
+        wait_for(lambda: a.daemon.metrics()["biomatch_estate_partial"], "the node to be missed")
+        self.assertEqual(a.daemon.stop(), 0)
 
 
 if __name__ == "__main__":

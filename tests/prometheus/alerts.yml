@@ -211,6 +211,21 @@ tests:
               summary: The shared log has lost what this node holds.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogdiverged
 
+  - name: BiomatchNodesDiffer
+    interval: 1m
+    input_series:
+      - series: 'biomatch_node_differs{instance="b:8444",job="biomatchd",peer="hall-3",part="policy"}'
+        values: '0x4 1x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchNodesDiffer, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BiomatchNodesDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "b:8444", job: biomatchd, peer: hall-3, part: policy}
+            exp_annotations:
+              summary: Another node uses a different policy or model pack.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnodesdiffer
+
   - name: BiomatchLogAuditWaits
     interval: 1m
     input_series:

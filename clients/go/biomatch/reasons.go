@@ -167,6 +167,8 @@ const (
 	// ReasonTargetUnsupported (FAILED_PRECONDITION): the calibration cannot support the purpose's target rate over so
 	// many references.
 	ReasonTargetUnsupported Reason = "TARGET_UNSUPPORTED"
+	// ReasonNodeUnprepared (FAILED_PRECONDITION): another node could not follow this change.
+	ReasonNodeUnprepared Reason = "NODE_UNPREPARED"
 	// ReasonKeyNewest (FAILED_PRECONDITION): the gallery is under the newest key; add one to the key file and reload
 	// the daemon.
 	ReasonKeyNewest Reason = "KEY_NEWEST"

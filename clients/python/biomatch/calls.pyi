@@ -901,6 +901,8 @@ class Calls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         month: _checks.Lenient[str | None] = ...,
+        all_nodes: _checks.Lenient[bool | None] = ...,
+        without_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> _admin_service.GetErrorRatesResponse:
         """Returns what the error rates of a month follow from, if the purpose allows `report`. `biomatch report`
         makes figures, tables and a page of it."""
@@ -2058,6 +2060,8 @@ class AsyncCalls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         month: _checks.Lenient[str | None] = ...,
+        all_nodes: _checks.Lenient[bool | None] = ...,
+        without_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> _admin_service.GetErrorRatesResponse:
         """Returns what the error rates of a month follow from, if the purpose allows `report`. `biomatch report`
         makes figures, tables and a page of it."""

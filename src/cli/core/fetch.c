@@ -52,11 +52,12 @@ int fetch_page(const char *host, uint16_t port, const char *path, uint32_t timeo
 	return error;
 }
 
-int fetch_reading(const char *host, uint16_t port, uint32_t timeout_ms, struct reading *out)
+int fetch_samples(const char *host, uint16_t port, const char *path, uint32_t timeout_ms,
+		  struct reading *out)
 {
 	char *text;
 	bool ok;
-	int error = fetch_page(host, port, "/metrics", timeout_ms, &text, &ok);
+	int error = fetch_page(host, port, path, timeout_ms, &text, &ok);
 
 	if (error)
 		return error;
@@ -64,4 +65,9 @@ int fetch_reading(const char *host, uint16_t port, uint32_t timeout_ms, struct r
 		return reading_parse(text, out);
 	free(text);
 	return BM_EINVAL;
+}
+
+int fetch_reading(const char *host, uint16_t port, uint32_t timeout_ms, struct reading *out)
+{
+	return fetch_samples(host, port, "/metrics", timeout_ms, out);
 }

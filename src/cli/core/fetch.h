@@ -17,5 +17,8 @@ int fetch_page(const char *host, uint16_t port, const char *path, uint32_t timeo
  */
 int fetch_reading(const char *host, uint16_t port, uint32_t timeout_ms,
 		  struct reading *out) BM_MUST_CHECK;
+/* The same for another page in that format. */
+int fetch_samples(const char *host, uint16_t port, const char *path, uint32_t timeout_ms,
+		  struct reading *out) BM_MUST_CHECK;
 
 #endif

@@ -63,7 +63,7 @@ void doctor_estate(struct doctor *d, const json_t *table)
 	if (json_is_true(json_object_get(table, "partial")))
 		doctor_say(
 			d, DOCTOR_WARN, "estate",
-			"see estate_not_exchanged in the log; nodes need store.postgresql.peers",
+			"see estate_not_exchanged or notices_not_shared in the daemons' logs",
 			"another daemon does not report its endpoints, so they count as missing");
 }
 

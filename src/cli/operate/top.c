@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/parse.h"
@@ -87,7 +88,10 @@ static void top_read(struct screen *screen)
 {
 	struct reading now;
 
-	screen->error = fetch_reading(screen->host, screen->port, PERIOD_MS, &now);
+	screen->error = fetch_samples(screen->host, screen->port, "/live", PERIOD_MS, &now);
+	/* A daemon of 1.3.0 lacks that page. */
+	if (screen->error == BM_EINVAL)
+		screen->error = fetch_reading(screen->host, screen->port, PERIOD_MS, &now);
 	if (screen->error)
 		return;
 	if (screen->n && !top_same_process(screen, &now))
@@ -125,17 +129,32 @@ static struct ends top_ends_of(const struct reading *reading, const struct row *
 	return ends;
 }
 
+/* Each node of a cluster has its own sample. */
+static double top_last_call(const struct reading *reading, const char *const *wanted)
+{
+	double last = 0;
+
+	for (size_t i = 0; i < reading->n; i++) {
+		const struct reading one = {.samples = &reading->samples[i], .n = 1};
+		const double at = reading_sum(&one, "biomatch_estate_last_call_seconds", wanted);
+
+		last = MAX(last, at);
+	}
+	return last;
+}
+
 static void top_fill_row(const struct screen *screen, struct row *row)
 {
 	const char *wanted[] = {"site", row->site, "class", row->class, NULL};
 	struct ends before = top_ends_of(&screen->readings[0], row);
 
 	row->total = top_ends_of(top_newest(screen), row);
-	row->recent = (struct ends){row->total.answered - before.answered,
-				    row->total.refused - before.refused,
-				    row->total.failed - before.failed};
+	/* A sum over nodes falls when one of them restarts. */
+	row->recent = (struct ends){MAX(row->total.answered - before.answered, 0),
+				    MAX(row->total.refused - before.refused, 0),
+				    MAX(row->total.failed - before.failed, 0)};
 	row->connections = reading_sum(top_newest(screen), "biomatch_estate_connections", wanted);
-	row->last = reading_sum(top_newest(screen), "biomatch_estate_last_call_seconds", wanted);
+	row->last = top_last_call(top_newest(screen), wanted);
 	row->rank = row->recent.failed > 0    ? 0
 		    : row->recent.refused > 0 ? 1
 		    : row->connections > 0    ? 2
@@ -159,11 +178,17 @@ static size_t top_list_rows(const struct screen *screen, struct row rows[MAX_ROW
 	size_t n = 0;
 
 	for (size_t i = 0; i < now->n && n < MAX_ROWS; i++) {
+		size_t same = 0;
+
 		if (strcmp(now->samples[i].name, "biomatch_estate_connections"))
 			continue;
 		reading_label(&now->samples[i], "site", rows[n].site);
 		reading_label(&now->samples[i], "class", rows[n].class);
-		top_fill_row(screen, &rows[n++]);
+		while (strcmp(rows[same].site, rows[n].site) ||
+		       strcmp(rows[same].class, rows[n].class))
+			same++;
+		if (same == n)
+			top_fill_row(screen, &rows[n++]);
 	}
 	qsort(rows, n, sizeof(rows[0]), top_compare_rows);
 	return n;
@@ -397,6 +422,24 @@ static void top_draw_identity(const struct screen *screen)
 }
 
 /* The daemons that share a log, this one first. */
+/* Says if the table of sites lacks the figures of a node. */
+static void top_draw_scope(const json_t *nodes)
+{
+	size_t n = 0;
+
+	attron(COLOR_PAIR(WARN));
+	if (!json_array_size(nodes))
+		printw("The sites lack the calls of the other nodes");
+	for (size_t i = 1; i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+
+		if (!json_is_true(json_object_get(node, "reports")))
+			printw("%s %s", n++ ? "," : "The sites lack the latest calls of",
+			       top_status_text(node, "name"));
+	}
+	attroff(COLOR_PAIR(WARN));
+}
+
 static void top_draw_nodes(const struct screen *screen)
 {
 	const json_t *nodes = json_object_get(screen->status, "nodes"), *node;
@@ -428,6 +471,7 @@ static void top_draw_nodes(const struct screen *screen)
 		       top_age(json_number_value(json_object_get(node, "age")), age),
 		       json_number_value(json_object_get(node, "audit_waiting")));
 	}
+	top_draw_scope(nodes);
 	printw("\n");
 }
 

@@ -144,15 +144,98 @@ static int monthly_keep_cameras(struct monthly *monthly,
 	return 0;
 }
 
-/* Asks one node for the month and those before it. */
-static int monthly_ask(struct cli *cli, struct monthly *monthly)
+static json_t *monthly_names(char *const *names, size_t n)
 {
-	Biomatch__V1__GetErrorRatesRequest request = BIOMATCH__V1__GET_ERROR_RATES_REQUEST__INIT;
-	struct monthly_node *node = &monthly->nodes[monthly->n_nodes++];
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < n && list; i++) {
+		if (json_array_append_new(list, text_json(names[i]))) {
+			json_decref(list);
+			list = NULL;
+		}
+	}
+	return list;
+}
+
+static bool monthly_has_counted(const struct monthly *monthly, const char *node)
+{
+	for (size_t i = 0; i < json_array_size(monthly->counted); i++) {
+		if (!strcmp(json_string_value(json_array_get(monthly->counted, i)), node))
+			return true;
+	}
+	return false;
+}
+
+const char *monthly_lack(const struct monthly *monthly)
+{
+	return json_string_value(json_object_get(monthly->coverage, "text"));
+}
+
+static int monthly_keep_coverage(struct monthly *monthly, const Biomatch__V1__Coverage *from)
+{
+	char text[8192];
+
+	text_clean(from->text, text, sizeof(text));
+	json_decref(monthly->coverage);
+	monthly->coverage = json_pack(
+		"{s:b, s:o, s:b, s:b, s:o}", "incomplete", from->incomplete, "missing_nodes",
+		monthly_names(from->missing_nodes, from->n_missing_nodes), "unknown_daemons",
+		from->unknown_daemons, "records_lost", from->records_lost, "text", text_json(text));
+	return monthly->coverage ? 0 : BM_ENOMEM;
+}
+
+/* Notes what an answer for all nodes lacks. A loss in an earlier month is left to its report. */
+static int monthly_cover(const struct cli *cli, struct monthly *monthly, bool is_earlier,
+			 const Biomatch__V1__GetErrorRatesResponse *response)
+{
+	static char words[] = "This node is too old to add the others' counts. Name them, too.";
+	const Biomatch__V1__Coverage old = {
+		.incomplete = true, .unknown_daemons = true, .text = words};
+	const Biomatch__V1__Coverage *from = response->coverage;
+
+	json_decref(monthly->counted);
+	monthly->counted = monthly_names(response->nodes, response->n_nodes);
+	if (!monthly->counted)
+		return BM_ENOMEM;
+	/* The arguments name the other daemon of a pair, or the other nodes of 1.3.0. */
+	if (!response->n_nodes && cli->options.n_args)
+		return 0;
+	if (!from && response->n_counts && *response->counts[0]->node)
+		from = &old;
+	if (!from || (is_earlier && !from->n_missing_nodes && !from->unknown_daemons))
+		return 0;
+	return monthly_keep_coverage(monthly, from);
+}
+
+static int monthly_take(struct monthly *monthly, bool is_earlier,
+			const Biomatch__V1__GetErrorRatesResponse *response)
+{
+	int error = 0;
+
+	for (size_t i = 0; i < response->n_counts && !error; i++)
+		error = monthly_add(monthly, response->counts[i]);
+	if (error || is_earlier)
+		return error;
+	for (size_t i = 0; i < response->n_by_reference_age && !error; i++)
+		error = monthly_add(monthly, response->by_reference_age[i]);
+	return error ?: monthly_keep_cameras(monthly, response) ?: funnels_add(monthly, response);
+}
+
+static int monthly_result(struct cli *cli, int error)
+{
+	return error ? cli_fail(cli, EXIT_SERVICE,
+				&(struct failure){.reason = bm_error_reason(error),
+						  .message = bm_error_text(error)})
+		     : EXIT_DONE;
+}
+
+/* Asks one node for the month and those before it. */
+static int monthly_ask(struct cli *cli, struct monthly *monthly,
+		       Biomatch__V1__GetErrorRatesRequest request, struct monthly_node *node)
+{
 	char month[MONTH_LEN + 1];
 	int error = 0;
 
-	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.month = month;
 	for (int before = MONTHLY_TREND - 1; before >= 0 && !error; before--) {
 		const Biomatch__V1__GetErrorRatesResponse *response;
@@ -164,37 +247,75 @@ static int monthly_ask(struct cli *cli, struct monthly *monthly)
 		if (result)
 			return result;
 		response = (const Biomatch__V1__GetErrorRatesResponse *)reply;
-		for (size_t i = 0; i < response->n_counts && !error; i++)
-			error = monthly_add(monthly, response->counts[i]);
-		for (size_t i = 0; i < response->n_by_reference_age && !before && !error; i++)
-			error = monthly_add(monthly, response->by_reference_age[i]);
-		if (!before && !error)
-			error = monthly_keep_cameras(monthly, response);
-		if (!before && !error)
-			error = funnels_add(monthly, response);
+		if (request.all_nodes)
+			error = monthly_cover(cli, monthly, before, response);
+		if (!error && (request.all_nodes || !monthly_has_counted(monthly, response->node)))
+			error = monthly_take(monthly, before, response);
 		snprintf(node->name, sizeof(node->name), "%s", response->node);
 		receipt_format(response->receipt, node->receipt);
 		arena_reset(&cli->arena);
 	}
-	return error ? cli_fail(cli, EXIT_SERVICE,
-				&(struct failure){.reason = bm_error_reason(error),
-						  .message = bm_error_text(error)})
-		     : EXIT_DONE;
+	return monthly_result(cli, error);
 }
 
-/* The node of the connection, then those that the arguments name. */
+static int monthly_connect(struct cli *cli, const char *target)
+{
+	cli_close(cli);
+	cli->client = NULL;
+	cli->service = NULL;
+	cli->options.target = target;
+	return cli_open(cli);
+}
+
+/* Finds the nodes for which the target can answer. */
+static int monthly_find_counted(struct cli *cli, struct monthly *monthly,
+				const Biomatch__V1__GetErrorRatesRequest *all)
+{
+	ProtobufCMessage *reply = NULL;
+	const int result = cli_call(cli, &rates_method, &all->base, &reply);
+	const Biomatch__V1__GetErrorRatesResponse *response = (const void *)reply;
+
+	if (result)
+		return result;
+	monthly->counted = monthly_names(response->nodes, response->n_nodes);
+	return monthly_result(cli, monthly->counted ? 0 : BM_ENOMEM);
+}
+
+/* A daemon that an argument names adds its own counts if the target lacks any of them. */
+static int monthly_ask_named(struct cli *cli, struct monthly *monthly,
+			     Biomatch__V1__GetErrorRatesRequest *all)
+{
+	Biomatch__V1__GetErrorRatesRequest own = *all;
+	const char *target = cli->options.target;
+	int result = monthly_find_counted(cli, monthly, all);
+
+	own.all_nodes = false;
+	for (size_t i = 0; i < cli->options.n_args && !result; i++) {
+		struct monthly_node *node = &monthly->nodes[monthly->n_nodes++];
+
+		result = monthly_connect(cli, cli->options.args[i]);
+		if (!result)
+			result = monthly_ask(cli, monthly, own, node);
+		if (!monthly_has_counted(monthly, node->name))
+			all->without_nodes[all->n_without_nodes++] = node->name;
+	}
+	return result ?: monthly_connect(cli, target);
+}
+
 static int monthly_ask_all(struct cli *cli, struct monthly *monthly)
 {
-	int result = monthly_ask(cli, monthly);
+	Biomatch__V1__GetErrorRatesRequest all = BIOMATCH__V1__GET_ERROR_RATES_REQUEST__INIT;
+	char *without[MONTHLY_NODES];
+	int result;
 
-	for (size_t i = 0; i < cli->options.n_args && !result; i++) {
-		cli_close(cli);
-		cli->client = NULL;
-		cli->options.target = cli->options.args[i];
-		result = cli_open(cli);
-		if (!result)
-			result = monthly_ask(cli, monthly);
-	}
+	all.purpose = (char *)(uintptr_t)cli->options.purpose;
+	all.month = monthly->month;
+	all.all_nodes = true;
+	all.without_nodes = without;
+	monthly->n_nodes = 1;
+	result = cli->options.n_args ? monthly_ask_named(cli, monthly, &all) : EXIT_DONE;
+	if (!result)
+		result = monthly_ask(cli, monthly, all, &monthly->nodes[0]);
 	if (!result && monthly->n)
 		qsort(monthly->views, monthly->n, sizeof(*monthly->views), monthly_order);
 	funnels_sort(monthly);
@@ -354,6 +475,8 @@ static int monthly_report(struct cli *cli, const struct monthly *monthly)
 		printf("No verification was counted in %s.\n", monthly->month);
 	funnels_print(monthly);
 	monthly_print_cameras(monthly);
+	if (monthly_lack(monthly))
+		printf("\nThis report may be incomplete. %s\n", monthly_lack(monthly));
 	if (!has_verifications && !monthly->n_funnels)
 		return EXIT_NO;
 	putchar('\n');
@@ -374,6 +497,8 @@ int run_report(struct cli *cli)
 	if (!result)
 		result = monthly_report(cli, &monthly);
 	funnels_free(&monthly);
+	json_decref(monthly.counted);
+	json_decref(monthly.coverage);
 	free(monthly.cameras);
 	free(monthly.views);
 	return result;

@@ -14,7 +14,7 @@
 #define MONTH_LEN 7
 /* Months in the trend, that of the report included. */
 #define MONTHLY_TREND 13
-#define MONTHLY_NODES 16
+#define MONTHLY_NODES (1 + CLI_MAX_ARGS)
 
 enum view_by {
 	VIEW_ALL,
@@ -60,6 +60,8 @@ struct monthly {
 	size_t n, room;
 	struct monthly_node nodes[MONTHLY_NODES];
 	size_t n_nodes;
+	json_t *counted;  /* in a cluster: the names of the nodes whose counts are up to date */
+	json_t *coverage; /* what may be missing, as in the message Coverage; NULL for nothing */
 	struct monthly_camera *cameras;
 	size_t n_cameras;
 	struct funnel *funnels; /* funnel.h */
@@ -91,6 +93,9 @@ double view_allowed(const struct view *view);
 /* The rates at a point: FNMR and FMR. */
 void view_rates(const struct view *view, size_t point, struct rates_figure *fnmr,
 		struct rates_figure *fmr);
+
+/* Returns in words what the report may lack, or NULL. */
+const char *monthly_lack(const struct monthly *monthly);
 
 /* monthly_json.c: the report as JSON; NULL when memory is out. */
 json_t *monthly_json(const struct monthly *monthly);

@@ -83,7 +83,8 @@ json_t *monthly_json(const struct monthly *monthly)
 		json_decref(views);
 		return NULL;
 	}
-	return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "format", "biomatch-report-1",
+	return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:O*}", "format", "biomatch-report-1",
 			 "month", monthly->month, "is_over", monthly->is_over, "nodes", nodes,
-			 "views", views, "cameras", cameras, "travellers", funnels_json(monthly));
+			 "views", views, "cameras", cameras, "travellers", funnels_json(monthly),
+			 "coverage", monthly->coverage);
 }

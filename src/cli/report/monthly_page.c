@@ -361,6 +361,10 @@ static void page_footer(FILE *out, const struct monthly *monthly)
 	for (size_t i = 0; i < monthly->n_nodes; i++) {
 		fputs("<p>Counted by ", out);
 		plot_escape(out, monthly->nodes[i].name);
+		for (size_t k = 1; !i && k < json_array_size(monthly->counted); k++) {
+			fputs(k == 1 ? ", with the counts of " : ", ", out);
+			plot_escape(out, json_string_value(json_array_get(monthly->counted, k)));
+		}
 		fprintf(out, ". Receipt in its audit log: <code>%s</code></p>\n",
 			monthly->nodes[i].receipt);
 	}
@@ -377,6 +381,11 @@ void monthly_page(const struct monthly *monthly, FILE *out)
 		"<title>Face verification, error rates, %s</title>\n<main>\n"
 		"<header><p>Face verification</p><h1>Error rates of %s%s</h1></header>\n",
 		month, month, monthly->is_over ? "" : ", so far");
+	if (monthly_lack(monthly)) {
+		fputs("<p class=lack><b>This report may be incomplete.</b> ", out);
+		plot_escape(out, monthly_lack(monthly));
+		fputs("</p>\n", out);
+	}
 	funnels_page(monthly, out);
 	if (monthly->n_funnels && monthly_next_part(monthly, NULL))
 		fputs("<h2>Verifications</h2>\n", out);

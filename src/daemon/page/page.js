@@ -77,7 +77,8 @@ function outcomes(samples) {
 
 function changed(before, now, name, wanted) {
   const then = outcomes(before.all(name, wanted)), found = outcomes(now.all(name, wanted));
-  return { answered: found.answered - then.answered, refused: found.refused - then.refused, failed: found.failed - then.failed };
+  // A sum over nodes falls when one of them restarts.
+  return Object.fromEntries(Object.keys(found).map((end) => [end, Math.max(0, found[end] - then[end])]));
 }
 
 const NODE_STATES = { serving: 'good', behind: 'warn' };
@@ -90,6 +91,16 @@ function drawNodes({ nodes }) {
     here ? element('strong', '', name) : name, element('span', `badge ${NODE_STATES[state] ?? 'bad'}`, state), count(position),
     [count(lag), lag ? 'warn' : ''], duration(age), [count(waiting), waiting ? 'warn' : ''], version]),
   'The log has not been reached since the start.'));
+}
+
+// Says whose travellers and calls the tables have.
+function drawScope({ nodes }) {
+  const missing = nodes && (nodes.length ? nodes.filter(({ reports }) => !reports).map(({ name }) => name).join(', ') : 'the other nodes');
+  const whole = nodes ? 'At all nodes, each since its own start.' : 'At this daemon.';
+  for (const note of document.querySelectorAll('.scope')) {
+    note.classList.toggle('warn', Boolean(missing));
+    note.textContent = missing ? `Incomplete: the latest figures of ${missing} are missing.` : whole;
+  }
 }
 
 function drawFigures(status, before, now) {
@@ -125,8 +136,8 @@ function drawEstate(before, now) {
   const rows = [...keys.values()].map((who) => {
     const recent = changed(before, now, 'biomatch_estate_calls_total', who);
     const total = outcomes(now.all('biomatch_estate_calls_total', who));
-    const connections = now.one('biomatch_estate_connections', who) ?? 0;
-    const last = now.one('biomatch_estate_last_call_seconds', who);
+    const connections = now.sum('biomatch_estate_connections', who);
+    const [last] = now.all('biomatch_estate_last_call_seconds', who).map(({ value }) => value).sort((a, b) => b - a);
     return { who, recent, total, connections, last, state: stateOf(recent, connections) };
   }).sort((a, b) => a.who.site.localeCompare(b.who.site) || a.state[2] - b.state[2] || a.who.class.localeCompare(b.who.class));
   $('estate-sum').textContent = `${count(new Set(rows.map((row) => row.who.site)).size)} sites, ` +
@@ -379,6 +390,7 @@ function drawDetails(status, now) {
   drawAbout(status, now);
   drawFigures(status, readings[0], now);
   drawNodes(status);
+  drawScope(status);
   drawEstate(readings[0], now);
   drawTravellers(now);
   drawCases(now);
@@ -401,7 +413,7 @@ async function showDetails(status, localClock) {
   [latest, clock] = [status, localClock];
   if (!$('details').open)
     return;
-  const metrics = await fetch('metrics', { signal: AbortSignal.timeout(PATIENCE_MS) });
+  const metrics = await fetch(status.nodes ? 'live' : 'metrics', { signal: AbortSignal.timeout(PATIENCE_MS) });
   drawDetails(status, new Reading(await metrics.text(), Date.now()));
 }
 

@@ -66,6 +66,7 @@ size_t rates_point(double rate);
 void rates_count(struct rates_cell *cell, enum rates_kind kind, uint64_t person, size_t place,
 		 bool accepted, int32_t n);
 void rates_add(struct rates_cell *to, const struct rates_cell *from);
+void rates_negate(struct rates_cell *cell);
 
 /* The counts of a cell packed, without what is allowed. One of a busy month has some 4 KB. */
 #define RATES_COUNTS     (offsetof(struct rates_cell, allowed) / sizeof(int32_t))

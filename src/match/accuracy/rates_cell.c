@@ -46,6 +46,13 @@ void rates_add(struct rates_cell *to, const struct rates_cell *from)
 	to->allowed += from->allowed;
 }
 
+void rates_negate(struct rates_cell *cell)
+{
+	for (size_t i = 0; i < RATES_COUNTS; i++)
+		cell_counts(cell)[i] *= -1;
+	cell->allowed *= -1;
+}
+
 /* Protobuf's sint32; behind a zero, how many more follow it. */
 size_t rates_pack(const struct rates_cell *cell, uint8_t out[RATES_PACKED_MAX])
 {

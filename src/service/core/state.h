@@ -73,8 +73,10 @@ struct service {
 	struct feeder *feeder;
 	struct feeds *feeds;
 	struct groups *groups;
+	struct ledger *ledger; /* NULL without a shared log */
 	struct live_people *live_people;
-	struct nodes *nodes; /* NULL where no searches are shared */
+	struct nodes *nodes;     /* NULL where no searches are shared */
+	struct notices *notices; /* NULL without a shared log */
 	struct pair *pair;
 	struct policies *policies;
 	struct populations *populations;

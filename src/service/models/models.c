@@ -8,6 +8,7 @@
 #include "service/core/times.h"
 #include "service/decide/match.h"
 #include "service/decide/report.h"
+#include "service/notices/prepared.h"
 #include "staging.h"
 #include "store/db/db.h"
 
@@ -105,11 +106,16 @@ static int drop_model_check_successor(struct service_call *call,
 	return error == BM_ECONF ? call_fail_policy(call, BM_ETARGET, NULL, message) : error;
 }
 
+struct drop_model {
+	uint8_t digest[PACK_SHA256_LEN];
+	struct prepared nodes;
+};
+
 static int drop_model_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__DropModelRequest *request = (const void *)call->request.message;
 	struct gallery_models models;
-	uint8_t *digest = call->state;
+	struct drop_model *drop = call->state;
 	int error = models_read(call, &models);
 
 	(void)outcome;
@@ -117,20 +123,28 @@ static int drop_model_read(struct service_call *call, struct outcome *outcome)
 	if (error || models.state == GALLERY_ONE_MODEL)
 		return error;
 	if (!strcmp(models.model, request->model)) {
-		memcpy(digest, models.digest, PACK_SHA256_LEN);
+		memcpy(drop->digest, models.digest, PACK_SHA256_LEN);
 		return 0;
 	}
 	if (strcmp(call->pack->model, request->model) != 0)
 		return call_failf(call, BM_EINVAL, "model", "the models are %.96s and %.96s",
 				  call->pack->model, models.model);
-	memcpy(digest, call->pack->digest, PACK_SHA256_LEN);
-	return drop_model_check_successor(call, &models);
+	memcpy(drop->digest, call->pack->digest, PACK_SHA256_LEN);
+	error = drop_model_check_successor(call, &models);
+	if (!error)
+		prepared_ask(call, call->service->options.staged->digest, &drop->nodes);
+	return error;
 }
 
 static int drop_model(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
+	struct drop_model *drop = call->state;
+	const int error = prepared_check(call, &drop->nodes);
+
+	if (error)
+		return error;
 	outcome->response = call_message(call, &biomatch__v1__drop_model_response__descriptor);
-	return outcome->response ? models_change(call, txn, GALLERY_DROP_MODEL, call->state)
+	return outcome->response ? models_change(call, txn, GALLERY_DROP_MODEL, drop->digest)
 				 : BM_ENOMEM;
 }
 
@@ -138,10 +152,11 @@ const struct rpc drop_model_rpc = {
 	.path = "/biomatch.v1.AdminService/DropModel",
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__drop_model_request__descriptor,
-	.state_size = PACK_SHA256_LEN,
+	.state_size = sizeof(struct drop_model),
 	.audit = true,
 	.prepare = models_prepare,
 	.read = drop_model_read,
+	.read_pool = notices_pool,
 	.apply = drop_model,
 	.shared = true,
 };

@@ -98,17 +98,6 @@ static enum rates_total correction_total(Biomatch__V1__CaseFinding finding)
 	}
 }
 
-static void correction_negate(struct rates_cell *cell)
-{
-	for (size_t kind = 0; kind < RATES_KINDS; kind++) {
-		for (size_t group = 0; group < RATES_GROUPS; group++) {
-			cell->groups[kind][group].accepted *= -1;
-			for (size_t place = 0; place <= RATES_POINTS; place++)
-				cell->groups[kind][group].places[place] *= -1;
-		}
-	}
-}
-
 static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCounts *from,
 			  enum rates_total total, int sign)
 {
@@ -123,7 +112,7 @@ static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCo
 	if (error)
 		return error;
 	if (sign < 0)
-		correction_negate(delta);
+		rates_negate(delta);
 	delta->totals[total] += sign;
 	rate_store_read_kind(from, &kind);
 	/* Another node may have counted it. */

@@ -1,9 +1,10 @@
 /* The counts from which a month's error rates follow. */
 #include <unistd.h>
 
-#include "biomatch/v1/admin_service.pb-c.h"
+#include "all_nodes.h"
 #include "rate_counts.h"
 #include "service/core/feature.h"
+#include "service/notices/notices.h"
 
 /* People in a group whose rates are shown. */
 #define ERROR_RATES_LEAST 10
@@ -86,11 +87,31 @@ static int error_rates_part_ages(struct service_call *call,
 	return 0;
 }
 
+static bool error_rates_wants_all(const struct service_call *call)
+{
+	const Biomatch__V1__GetErrorRatesRequest *request = (const void *)call->request.message;
+
+	return request->all_nodes && call->service->ledger;
+}
+
+static int error_rates_cover(struct service_call *call, struct db_txn *txn,
+			     Biomatch__V1__GetErrorRatesResponse *out)
+{
+	struct all_nodes *all = call->state;
+	int error = coverage_add_pair(call->service, txn, &all->coverage);
+
+	if (!error && error_rates_wants_all(call))
+		error = all_nodes_add(call, all, out);
+	else if (call->service->ledger)
+		all->coverage.has_unknown = true;
+	return error ?: coverage_to_wire(call, &all->coverage, &out->coverage);
+}
+
 static int error_rates_await(struct service_call *call, struct outcome *outcome)
 {
 	(void)outcome;
 	service_await_afterwork(call->service);
-	return 0;
+	return error_rates_wants_all(call) ? all_nodes_read(call, call->state) : 0;
 }
 
 /* On the writer's thread, since what is counted reaches the store there. */
@@ -102,26 +123,31 @@ static int error_rates_read(struct service_call *call, struct db_txn *txn, struc
 	int error = out ? rate_counts_read(call, txn, request->month, out) : BM_ENOMEM;
 
 	if (!error)
-		error = error_rates_hide_few(call, out);
-	if (!error)
-		error = error_rates_part_ages(call, out);
-	if (!error)
 		error = FEATURES_ASK(call->service, month_report, call, txn, request->month,
 				     &out->base);
 	if (error)
 		return error;
 	out->node = error_rates_node(call);
+	error = out->node ? error_rates_cover(call, txn, out) : BM_ENOMEM;
+	if (!error)
+		error = error_rates_hide_few(call, out);
+	if (!error)
+		error = error_rates_part_ages(call, out);
+	if (error)
+		return error;
 	outcome->response = &out->base;
 	outcome->listed = out->n_counts;
-	return out->node ? 0 : BM_ENOMEM;
+	return 0;
 }
 
 const struct rpc get_error_rates_rpc = {
 	.path = "/biomatch.v1.AdminService/GetErrorRates",
 	.operation = POLICY_REPORT,
 	.request = &biomatch__v1__get_error_rates_request__descriptor,
+	.state_size = sizeof(struct all_nodes),
 	.audit = true,
 	.prepare = error_rates_prepare,
 	.read = error_rates_await,
+	.read_pool = notices_pool,
 	.apply = error_rates_read,
 };

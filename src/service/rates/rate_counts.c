@@ -25,6 +25,7 @@ int rate_counts_open(struct service *service, struct rate_counts **out)
 		return BM_ENOMEM;
 	pending->service = service;
 	pthread_mutex_init(&pending->lock, NULL);
+	rate_store_share(service, &rate_counts_job);
 	*out = pending;
 	return 0;
 }
@@ -169,6 +170,7 @@ static int rate_counts_write(struct job_step *step)
 	struct rate_counts *pending = ((struct service *)step->ctx)->rate_counts;
 	int error = 0;
 
+	ledger_begin(pending->service->ledger, LEDGER_RATES);
 	pthread_mutex_lock(&pending->lock);
 	pending->writing = pending->cells;
 	pending->cells = NULL;
@@ -176,7 +178,7 @@ static int rate_counts_write(struct job_step *step)
 	pthread_mutex_unlock(&pending->lock);
 	for (const struct rate_store_cell *cell = pending->writing; cell && !error;
 	     cell = cell->next)
-		error = rate_store_add(step->txn, cell);
+		error = rate_store_add(pending->service->ledger, step->txn, cell);
 	/* A report in the same group must find the counts. */
 	if (error)
 		rate_counts_take_back(pending);
@@ -191,6 +193,7 @@ static void rate_counts_written(void *ctx, int error)
 		log_error("rates_not_written", "reason=%s", bm_error_reason(error));
 		rate_counts_take_back(pending);
 	}
+	ledger_end(pending->service->ledger, LEDGER_RATES, error);
 	rate_counts_free_cells(pending->writing);
 	pending->writing = NULL;
 }

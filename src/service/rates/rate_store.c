@@ -143,24 +143,26 @@ static int rate_store_load(struct arena *arena, struct bytes value, Biomatch__V1
 	return error;
 }
 
-/* Adds counts to those that a message has; the sum is in the arena. */
-static int rate_store_sum(struct arena *arena, const struct rates_cell *more,
-			  Biomatch__V1__ErrorCounts *message)
+int rate_store_unpack(const Biomatch__V1__ErrorCounts *from, struct rates_cell *out)
 {
-	struct rates_cell *sum = arena_alloc(arena, sizeof(*sum));
-	uint8_t *packed = arena_alloc(arena, RATES_PACKED_MAX);
-	int error = sum && packed ? 0 : BM_ENOMEM;
+	out->allowed = from->allowed;
+	return rates_unpack((struct bytes){from->counts.data, from->counts.len}, out);
+}
 
-	if (!error && message->counts.len)
-		error = rates_unpack((struct bytes){message->counts.data, message->counts.len},
-				     sum);
+int rate_store_sum(struct arena *arena, const struct rates_cell *more,
+		   Biomatch__V1__ErrorCounts *message)
+{
+	struct rates_cell sum = {0};
+	uint8_t packed[RATES_PACKED_MAX];
+	const int error = message->counts.len ? rate_store_unpack(message, &sum) : 0;
+
 	if (error)
 		return error;
-	rates_add(sum, more);
-	message->allowed += more->allowed;
-	message->counts.len = rates_pack(sum, packed);
-	message->counts.data = packed;
-	return 0;
+	rates_add(&sum, more);
+	message->allowed = sum.allowed;
+	message->counts.len = rates_pack(&sum, packed);
+	message->counts.data = (uint8_t *)arena_strndup(arena, (char *)packed, message->counts.len);
+	return message->counts.data ? 0 : BM_ENOMEM;
 }
 
 /* Removes months that are over for long, before the first record of a new one. */
@@ -209,7 +211,7 @@ static int rate_store_put(struct db_txn *txn, const struct rate_store_key *key,
 	return txn->error;
 }
 
-static int rate_store_add_in(struct db_txn *txn, struct arena *arena,
+static int rate_store_add_in(struct ledger *ledger, struct db_txn *txn, struct arena *arena,
 			     const struct rate_store_cell *cell)
 {
 	Biomatch__V1__ErrorCounts kind = BIOMATCH__V1__ERROR_COUNTS__INIT, *stored = &kind;
@@ -236,18 +238,63 @@ static int rate_store_add_in(struct db_txn *txn, struct arena *arena,
 	}
 	if (!error)
 		error = rate_store_sum(arena, &cell->counts, stored);
+	if (!error)
+		error = ledger_touch(ledger, txn, rate_store_bytes(&key));
 	return error ? error : rate_store_put(txn, &key, stored);
 }
 
-int rate_store_add(struct db_txn *txn, const struct rate_store_cell *cell)
+int rate_store_add(struct ledger *ledger, struct db_txn *txn, const struct rate_store_cell *cell)
 {
 	struct arena arena;
 	int error;
 
 	arena_init(&arena, RATE_STORE_MEMORY);
-	error = rate_store_add_in(txn, &arena, cell);
+	error = rate_store_add_in(ledger, txn, &arena, cell);
 	arena_deinit(&arena);
 	return error;
+}
+
+static int rate_store_read(struct arena *arena, struct bytes key, struct bytes value,
+			   struct ledger_record *out)
+{
+	Biomatch__V1__ErrorCounts *rates;
+	struct rates_cell cell;
+	const int error = rate_store_load(arena, value, &rates) ?: rate_store_unpack(rates, &cell);
+
+	(void)key;
+	if (error)
+		return error;
+	*out = (struct ledger_record){.month = rates->month, .node = rates->node, .rates = rates};
+	for (size_t i = 0; i < RATES_TOTALS; i++)
+		out->size += cell.totals[i];
+	return 0;
+}
+
+static int rate_store_add_difference(struct db_txn *txn, struct bytes key,
+				     const struct ledger_record *later,
+				     const struct ledger_record *earlier)
+{
+	struct rate_store_cell cell;
+	struct rates_cell less = {0};
+	int error = rate_store_unpack(later->rates, &cell.counts);
+
+	(void)key;
+	if (!error && earlier)
+		error = rate_store_unpack(earlier->rates, &less);
+	if (error)
+		return error;
+	rates_negate(&less);
+	rates_add(&cell.counts, &less);
+	rate_store_read_kind(later->rates, &cell.kind);
+	return rate_store_add(NULL, txn, &cell);
+}
+
+void rate_store_share(struct service *service, const struct job *job)
+{
+	const struct ledger_source source = {"", job, service, rate_store_read,
+					     rate_store_add_difference};
+
+	ledger_add_source(service, LEDGER_RATES, &source);
 }
 
 int rate_store_list(struct service_call *call, struct db_txn *txn, const char *month, size_t room,

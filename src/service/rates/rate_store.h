@@ -6,6 +6,7 @@
 #define SERVICE_RATES_RATE_STORE_H
 
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "ledger.h"
 #include "rate_sample.h"
 
 /* For how long months are kept. */
@@ -44,8 +45,16 @@ bool rate_store_same_kind(const struct rate_store_kind *a, const struct rate_sto
 void rate_store_write_kind(const struct rate_store_kind *kind, Biomatch__V1__ErrorCounts *out);
 void rate_store_read_kind(const Biomatch__V1__ErrorCounts *from, struct rate_store_kind *out);
 
+int rate_store_unpack(const Biomatch__V1__ErrorCounts *from, struct rates_cell *out) BM_MUST_CHECK;
+/* Adds counts to those that a message has; the sum is in the arena. */
+int rate_store_sum(struct arena *arena, const struct rates_cell *more,
+		   Biomatch__V1__ErrorCounts *message) BM_MUST_CHECK;
+/* Lets the ledger copy the records that this job of the service writes. */
+void rate_store_share(struct service *service, const struct job *job);
+
 /* The writer's thread: adds what was counted to what is stored. */
-int rate_store_add(struct db_txn *txn, const struct rate_store_cell *cell) BM_MUST_CHECK;
+int rate_store_add(struct ledger *ledger, struct db_txn *txn,
+		   const struct rate_store_cell *cell) BM_MUST_CHECK;
 /*
  * This daemon's records of a month, in the call's memory, with room for so many more. A store that
  * was restored from another node's backup has those of that node, too, which counts them itself.

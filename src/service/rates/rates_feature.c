@@ -11,6 +11,7 @@
 #include "live_fmr.h"
 #include "rate_counts.h"
 #include "service/core/feature.h"
+#include "service/notices/notices.h"
 #include "watch/metrics/metrics.h"
 
 extern const struct rpc get_error_rates_rpc;
@@ -22,7 +23,7 @@ static const struct rpc *const rpcs[] = {
 
 static int rates_open(struct service *service)
 {
-	int error = rate_counts_open(service, &service->rate_counts);
+	int error = ledger_open(service) ?: rate_counts_open(service, &service->rate_counts);
 
 	if (error)
 		return error;
@@ -32,9 +33,11 @@ static int rates_open(struct service *service)
 
 static void rates_close(struct service *service)
 {
+	notices_stop(service);
 	groups_close(service->groups);
 	free(service->live_people);
 	rate_counts_close(service->rate_counts);
+	ledger_close(service);
 }
 
 static int rates_claim_allowed(struct service_call *call,

@@ -7,6 +7,7 @@
 #include "service/core/allow.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
+#include "service/notices/prepared.h"
 #include "service/standing/erasure.h"
 #include "service/strictness/calibration.h"
 #include "service/strictness/measurement.h"
@@ -260,6 +261,13 @@ const struct rpc delete_gallery_rpc = {
 	.shared = true,
 };
 
+static int rotate_gallery_read(struct service_call *call, struct outcome *outcome)
+{
+	(void)outcome;
+	prepared_ask(call, NULL, call->state);
+	return 0;
+}
+
 static int rotate_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	Biomatch__V1__RotateGalleryResponse *out =
@@ -267,6 +275,8 @@ static int rotate_gallery(struct service_call *call, struct db_txn *txn, struct 
 	struct gallery_info rotated;
 	int error = out ? galleries_change(call, txn, GALLERY_ROTATE, &rotated) : BM_ENOMEM;
 
+	if (!error)
+		error = prepared_check(call, call->state);
 	if (error)
 		return error;
 	out->gallery = galleries_to_wire(call, &rotated);
@@ -281,8 +291,11 @@ const struct rpc rotate_gallery_rpc = {
 	.path = "/biomatch.v1.AdminService/RotateGallery",
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__rotate_gallery_request__descriptor,
+	.state_size = sizeof(struct prepared),
 	.audit = true,
 	.prepare = gallery_prepare,
+	.read = rotate_gallery_read,
+	.read_pool = notices_pool,
 	.apply = rotate_gallery,
 	.shared = true,
 };

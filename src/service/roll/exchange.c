@@ -1,18 +1,19 @@
 /*
- * An endpoint connects to any one daemon, so each daemon calls its peers every few seconds. A call
- * carries sightings both ways, because a leader need not know its standby's address.
+ * An endpoint connects to any one daemon, so a standby calls its leader every few seconds. A call
+ * carries sightings both ways, because a leader need not know its standby's address. The nodes of a
+ * cluster post theirs as a notice; only those of 1.3.0 still call.
  */
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/steady.h"
 #include "biomatch/client.h"
 #include "roll_state.h"
-#include "service/nodes/nodes.h"
-#include "store/writer/writer.h"
+#include "service/notices/notices.h"
 
 #define EXCHANGE_EVERY_MS (SIGHTINGS_LEASE_MS / 4)
 /* A denial leaves an entry in the peer's audit log, and does not pass by itself. */
@@ -20,10 +21,8 @@
 #define EXCHANGE_MEMORY    ((size_t)16 << 20)
 
 struct roll_peer {
-	struct roll_peer *next;
 	struct service *service;
 	struct biomatch_options options;
-	const char *purpose; /* of a pair; NULL for nodes, whose purpose the policy names */
 	pthread_t thread;
 	atomic_bool is_heard;
 
@@ -32,7 +31,6 @@ struct roll_peer {
 	struct arena arena;
 	bool has_complained;
 	char why[BIOMATCH_MESSAGE_MAX];
-	char target[];
 };
 
 static int exchange_prepare(struct service_call *call)
@@ -76,14 +74,11 @@ const struct rpc exchange_as_standby_rpc = {
 static int exchange_call(struct roll_peer *peer, Biomatch__Node__V1__Sightings *request,
 			 ProtobufCMessage **reply)
 {
-	const struct rpc *rpc = peer->purpose ? &exchange_as_standby_rpc : &exchange_as_node_rpc;
+	const struct rpc *rpc = &exchange_as_standby_rpc;
 	struct biomatch_status status = {0};
 	int error;
 
-	request->purpose = peer->purpose ? (char *)(uintptr_t)peer->purpose
-					 : nodes_purpose(peer->service, &peer->arena);
-	if (!request->purpose)
-		return BM_EPURPOSE;
+	request->purpose = (char *)(uintptr_t)peer->service->options.leader.purpose;
 	biomatch_client_set_wake(peer->client, peer->service->roll->stop_fd);
 	error = biomatch_client_call(peer->client, rpc->path, &request->base, rpc->request,
 				     SIGHTINGS_LEASE_MS, &peer->arena, reply, &status);
@@ -146,7 +141,7 @@ static int exchange_turn(struct roll_peer *peer)
 
 	atomic_store(&peer->is_heard, !error);
 	if (error && error != BM_ECANCELLED && !peer->has_complained)
-		log_notice("estate_not_exchanged", "target=%s reason=%s", peer->target,
+		log_notice("estate_not_exchanged", "target=%s reason=%s", peer->options.target,
 			   *peer->why ? peer->why : bm_error_text(error));
 	peer->has_complained = error != 0;
 	if (error) {
@@ -169,80 +164,92 @@ static void *exchange_run(void *arg)
 	return NULL;
 }
 
-/* The peer's address is the first len bytes of how->target. */
-static int exchange_add_peer(struct service *service, const struct service_leader *how, size_t len)
+static int exchange_make_notice(struct service *service, struct arena *arena, struct bytes *out)
 {
-	struct roll_peer *peer = calloc(1, sizeof(*peer) + len + 1);
+	Biomatch__Node__V1__Sightings all = BIOMATCH__NODE__V1__SIGHTINGS__INIT;
+	uint8_t *packed;
 
+	if (exchange_is_needed(service)) {
+		issued_refresh(service);
+		if (sightings_list_steady(service->roll->sightings, arena, &all.list, &all.n_list))
+			return BM_ENOMEM;
+	}
+	packed = arena_alloc(arena, protobuf_c_message_get_packed_size(&all.base) + 1);
+	if (packed)
+		*out = (struct bytes){packed, protobuf_c_message_pack(&all.base, packed)};
+	return packed ? 0 : BM_ENOMEM;
+}
+
+/* A node's endpoints count as connected for as long as its notices are fresh. */
+static int exchange_take_notice(struct service *service, const struct roster_node *node)
+{
+	const int64_t lease_ms = roster_fresh_ms(node);
+	const int64_t seen_ms = clock_wall_ms() - (ROSTER_FRESH_MS - lease_ms);
+	ProtobufCMessage *message = NULL;
+	struct arena arena = {0};
+	int error = wire_unpack_trusted(&biomatch__node__v1__sightings__descriptor, &arena,
+					node->topics[ROSTER_SIGHTINGS], &message);
+	const Biomatch__Node__V1__Sightings *all = (const void *)message;
+
+	for (size_t i = 0; !error && i < all->n_list; i++) {
+		if (all->list[i]->lease_ms) {
+			all->list[i]->lease_ms = (uint32_t)lease_ms;
+			all->list[i]->seen_ms = seen_ms;
+		}
+		error = sightings_merge(service->roll->sightings, &all->list[i], 1);
+	}
+	arena_deinit(&arena);
+	return error;
+}
+
+int exchange_start(struct service *service)
+{
+	static const struct notices_topic topic = {"sightings", exchange_make_notice,
+						   exchange_take_notice};
+	const struct service_leader *leader = &service->options.leader;
+	struct roll_peer *peer;
+
+	if (service->notices)
+		notices_add_topic(service, ROSTER_SIGHTINGS, &topic);
+	if (!leader->target)
+		return 0;
+	service->roll->stop_fd = eventfd(0, EFD_CLOEXEC);
+	peer = service->roll->stop_fd < 0 ? NULL : calloc(1, sizeof(*peer));
 	if (!peer)
 		return BM_ENOMEM;
-	peer->next = service->roll->peers;
 	peer->service = service;
-	peer->purpose = how->purpose;
-	peer->options = (struct biomatch_options){.target = memcpy(peer->target, how->target, len),
-						  .certificate = how->certificate,
-						  .private_key = how->private_key,
-						  .ca = how->ca,
-						  .server_name = how->server_name,
+	peer->options = (struct biomatch_options){.target = leader->target,
+						  .certificate = leader->certificate,
+						  .private_key = leader->private_key,
+						  .ca = leader->ca,
+						  .server_name = leader->server_name,
 						  .connect_ms = EXCHANGE_EVERY_MS};
 	arena_init(&peer->arena, EXCHANGE_MEMORY);
 	if (pthread_create(&peer->thread, NULL, exchange_run, peer)) {
 		free(peer);
 		return BM_ENOMEM;
 	}
-	service->roll->peers = peer;
+	service->roll->peer = peer;
 	return 0;
 }
 
-int exchange_start(struct service *service)
+void exchange_stop(struct service *service)
 {
-	const struct service_cluster *cluster = &service->options.cluster;
-	const struct service_leader *leader = &service->options.leader;
-	struct service_leader node = {.target = cluster->nodes,
-				      .certificate = cluster->certificate,
-				      .private_key = cluster->private_key,
-				      .ca = cluster->ca};
-	int error = 0;
+	struct roll *roll = service->roll;
 
-	if (!leader->target && !node.target)
-		return 0;
-	service->roll->stop_fd = eventfd(0, EFD_CLOEXEC);
-	if (service->roll->stop_fd < 0)
-		return BM_ENOMEM;
-	if (leader->target)
-		return exchange_add_peer(service, leader, strlen(leader->target));
-	while (!error && *(node.target += strspn(node.target, ", "))) {
-		const size_t len = strcspn(node.target, ", ");
-
-		error = exchange_add_peer(service, &node, len);
-		node.target += len;
-	}
-	return error;
-}
-
-void exchange_stop(struct roll *roll)
-{
+	notices_stop(service);
 	if (roll->stop_fd < 0)
 		return;
 	(void)eventfd_write(roll->stop_fd, 1);
-	while (roll->peers) {
-		struct roll_peer *peer = roll->peers;
-
-		roll->peers = peer->next;
-		pthread_join(peer->thread, NULL);
-		free(peer);
-	}
+	if (roll->peer)
+		pthread_join(roll->peer->thread, NULL);
+	free(roll->peer);
 	close(roll->stop_fd);
 }
 
-bool exchange_is_partial(const struct service *service)
+bool exchange_is_partial(struct service *service)
 {
-	struct writer_log_stat log;
-
-	for (struct roll_peer *peer = service->roll->peers; peer; peer = peer->next) {
-		if (!atomic_load(&peer->is_heard))
-			return true;
-	}
-	writer_log_stat(service->options.writer, &log);
-	return log.is_shared && !service->roll->peers;
+	if (service->notices)
+		return notices_are_partial(service);
+	return service->roll->peer && !atomic_load(&service->roll->peer->is_heard);
 }

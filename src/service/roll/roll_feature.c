@@ -48,7 +48,7 @@ static void roll_close(struct service *service)
 
 	if (!roll)
 		return;
-	exchange_stop(roll);
+	exchange_stop(service);
 	sightings_free(roll->sightings);
 	pthread_mutex_destroy(&roll->reading);
 	free(roll);

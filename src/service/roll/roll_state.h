@@ -9,8 +9,8 @@ struct roll {
 	struct sightings *sightings;
 	pthread_mutex_t reading; /* held while the CA's record is read; guards the stamp */
 	uint64_t stamp;          /* of the record that was read last */
-	struct roll_peer *peers;
-	int stop_fd; /* becomes readable when the peers' threads have to end */
+	struct roll_peer *peer;  /* the other daemon of a pair, or NULL */
+	int stop_fd;             /* becomes readable when the peer's thread has to end */
 };
 
 /* issued.c: reads the record of `biomatch cert` if it has changed, and logs a failure. */
@@ -19,8 +19,8 @@ void issued_refresh(struct service *service);
 /* exchange.c: the daemons of a pair or a cluster tell each other what they know. */
 extern const struct rpc exchange_as_node_rpc, exchange_as_standby_rpc;
 int exchange_start(struct service *service) BM_MUST_CHECK;
-/* Ends the threads and frees the peers, also after a start that has failed. */
-void exchange_stop(struct roll *roll);
-bool exchange_is_partial(const struct service *service);
+/* Ends the threads and frees the peer, also after a start that has failed. */
+void exchange_stop(struct service *service);
+bool exchange_is_partial(struct service *service);
 
 #endif

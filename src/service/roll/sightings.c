@@ -177,6 +177,27 @@ int sightings_list(struct sightings *all, size_t skip, struct arena *arena,
 	return 0;
 }
 
+int sightings_list_steady(struct sightings *all, struct arena *arena,
+			  Biomatch__Node__V1__Sighting ***out, size_t *n)
+{
+	Biomatch__Node__V1__Sighting *list;
+
+	pthread_mutex_lock(&all->lock);
+	list = arena_alloc(arena, (all->n + 1) * sizeof(*list));
+	*out = list ? arena_alloc(arena, (all->n + 1) * sizeof(**out)) : NULL;
+	for (*n = 0; *out && *n < all->n; ++*n) {
+		Biomatch__Node__V1__Sighting *one = (*out)[*n] = &list[*n];
+
+		sightings_to_wire(all->list[*n], one);
+		if (one->lease_ms)
+			one->seen_ms = 0;
+		if (!all->list[*n]->connections)
+			one->lease_ms = 0;
+	}
+	pthread_mutex_unlock(&all->lock);
+	return *out ? 0 : BM_ENOMEM;
+}
+
 static void sightings_from_wire(const Biomatch__Node__V1__Sighting *from, struct sighting *one)
 {
 	const int64_t lease_ms = MIN(from->lease_ms, SIGHTINGS_LEASE_MS);

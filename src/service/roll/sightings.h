@@ -36,6 +36,12 @@ void sightings_describe(struct sightings *all, const char *uri, struct roll_endp
 /* Lists up to SIGHTINGS_PAGE endpoints for another daemon, after skipping some. */
 int sightings_list(struct sightings *all, size_t skip, struct arena *arena,
 		   Biomatch__Node__V1__Sighting ***out, size_t *n) BM_MUST_CHECK;
+/*
+ * Lists all endpoints in a form that stays the same while nothing happens: only this daemon's
+ * connections have a lease, and no connected endpoint has a seen_ms.
+ */
+int sightings_list_steady(struct sightings *all, struct arena *arena,
+			  Biomatch__Node__V1__Sighting ***out, size_t *n) BM_MUST_CHECK;
 int sightings_merge(struct sightings *all, Biomatch__Node__V1__Sighting *const *list,
 		    size_t n) BM_MUST_CHECK;
 

@@ -141,11 +141,11 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 	const char *month = row->key.text + strlen(TALLY_PREFIX);
 	struct tally_record record = {0};
 	struct bytes value;
+	int error;
 
 	(void)damage_mend(txn, DB_RATES, tally_bytes(&row->key));
 	if (db_get(txn, DB_RATES, tally_bytes(&row->key), &value)) {
-		int error = tally_load(value, &record);
-
+		error = tally_load(value, &record);
 		if (error)
 			return error;
 	} else if (tally_count_records(txn, month) < TALLY_RECORDS) {
@@ -155,6 +155,9 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 		tally->lost += row->travellers;
 		return txn->error;
 	}
+	error = ledger_touch(tally->service->ledger, txn, tally_bytes(&row->key));
+	if (error)
+		return error;
 	record.travellers += row->travellers;
 	db_put_record(txn, DB_RATES, tally_bytes(&row->key), &record, sizeof(record));
 	return txn->error;
@@ -165,6 +168,7 @@ static int tally_write_all(struct job_step *step)
 	struct tally *tally = step->ctx;
 	int error = 0;
 
+	ledger_begin(tally->service->ledger, LEDGER_TRAVELLERS);
 	pthread_mutex_lock(&tally->lock);
 	for (size_t i = 0; i < tally->n && !error; i++)
 		error = tally_write_row(tally, step->txn, &tally->rows[i]);
@@ -180,6 +184,7 @@ static void tally_written(void *ctx, int error)
 	struct tally *tally = ctx;
 	size_t left = 0;
 
+	ledger_end(tally->service->ledger, LEDGER_TRAVELLERS, error);
 	if (error)
 		log_error("travellers_not_written", "reason=%s", bm_error_reason(error));
 	pthread_mutex_lock(&tally->lock);
@@ -220,15 +225,65 @@ static const struct job tally_job = {
 	.done = tally_written,
 };
 
+static int tally_describe(struct arena *arena, struct bytes key, uint64_t travellers,
+			  struct ledger_record *out)
+{
+	Biomatch__V1__TravellerCount *count = arena_alloc(arena, sizeof(*count));
+	/* The zeros behind the copy end every name, also those of a damaged key. */
+	char *names[TALLY_NAMES] = {arena_alloc(arena, key.len + TALLY_NAMES)};
+
+	if (!count || !names[0])
+		return BM_ENOMEM;
+	memcpy(names[0], key.data + strlen(TALLY_PREFIX), key.len - strlen(TALLY_PREFIX));
+	for (size_t i = 1; i < TALLY_NAMES; i++)
+		names[i] = names[i - 1] + strlen(names[i - 1]) + 1;
+	biomatch__v1__traveller_count__init(count);
+	count->site = names[TALLY_SITE];
+	count->endpoint_class = names[TALLY_CLASS];
+	count->result = names[TALLY_RESULT];
+	count->travellers = travellers;
+	*out = (struct ledger_record){.month = names[TALLY_MONTH],
+				      .node = names[TALLY_NODE],
+				      .size = (int64_t)travellers,
+				      .travellers = count};
+	return 0;
+}
+
+static int tally_read(struct arena *arena, struct bytes key, struct bytes value,
+		      struct ledger_record *out)
+{
+	struct tally_record record;
+
+	return tally_load(value, &record) ?: tally_describe(arena, key, record.travellers, out);
+}
+
+static int tally_add_difference(struct db_txn *txn, struct bytes key,
+				const struct ledger_record *later,
+				const struct ledger_record *earlier)
+{
+	struct tally_record record = {0};
+	struct bytes value;
+	const int error = db_get(txn, DB_RATES, key, &value) ? tally_load(value, &record) : 0;
+
+	if (error)
+		return error;
+	record.travellers += (uint64_t)(later->size - (earlier ? earlier->size : 0));
+	db_put_record(txn, DB_RATES, key, &record, sizeof(record));
+	return txn->error;
+}
+
 int tally_open(struct service *service, struct tally **out)
 {
 	struct tally *tally = calloc(1, sizeof(*tally));
+	const struct ledger_source source = {TALLY_PREFIX, &tally_job, tally, tally_read,
+					     tally_add_difference};
 
 	if (!tally)
 		return BM_ENOMEM;
 	tally->service = service;
 	pthread_mutex_init(&tally->lock, NULL);
 	jobs_add(service->jobs, &tally_job, tally);
+	ledger_add_source(service, LEDGER_TRAVELLERS, &source);
 	*out = tally;
 	return 0;
 }
@@ -246,22 +301,12 @@ void tally_close(struct tally *tally)
 static int tally_list(struct service_call *call, struct bytes key, uint64_t travellers,
 		      Biomatch__V1__GetErrorRatesResponse *out)
 {
-	Biomatch__V1__TravellerCount *count =
-		call_message(call, &biomatch__v1__traveller_count__descriptor);
-	/* The zeros behind the copy end every name, also those of a damaged key. */
-	char *names[TALLY_NAMES] = {call_alloc(call, key.len + TALLY_NAMES)};
+	struct ledger_record record;
+	const int error = tally_describe(&call->arena, key, travellers, &record);
 
-	if (!count || !names[0])
-		return BM_ENOMEM;
-	memcpy(names[0], key.data, key.len);
-	for (size_t i = 1; i < TALLY_NAMES; i++)
-		names[i] = names[i - 1] + strlen(names[i - 1]) + 1;
-	count->site = names[TALLY_SITE];
-	count->endpoint_class = names[TALLY_CLASS];
-	count->result = names[TALLY_RESULT];
-	count->travellers = travellers;
-	out->travellers[out->n_travellers++] = count;
-	return 0;
+	if (!error)
+		out->travellers[out->n_travellers++] = record.travellers;
+	return error;
 }
 
 static int tally_list_stored(struct service_call *call, struct db_txn *txn,

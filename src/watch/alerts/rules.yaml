@@ -223,6 +223,14 @@ BiomatchLogDiverged:
   test: above 0
   reasons: [LOG_DIVERGED]
 
+BiomatchNodesDiffer:
+  summary: Another node uses a different policy or model pack.
+  severity: warning
+  what: biomatch_node_differs
+  by: [peer, part]
+  test: above 0
+  for: 20s
+
 BiomatchLogAuditWaits:
   summary: Decisions of this node are in its own audit log only.
   severity: warning

@@ -432,7 +432,7 @@ static void write_view(struct metrics *metrics, FILE *out, enum metrics_id id,
 	}
 }
 
-static void write_family(struct metrics *metrics, FILE *out, enum metrics_id id)
+void metrics_write_one(struct metrics *metrics, enum metrics_id id, FILE *out)
 {
 	for (const struct view *view = views[metrics_families[id].kind];; view++) {
 		write_view(metrics, out, id, view);
@@ -444,7 +444,7 @@ static void write_family(struct metrics *metrics, FILE *out, enum metrics_id id)
 void metrics_write(struct metrics *metrics, FILE *out)
 {
 	for (int id = 0; id < METRICS_FAMILIES; id++)
-		write_family(metrics, out, (enum metrics_id)id);
+		metrics_write_one(metrics, (enum metrics_id)id, out);
 }
 
 void metrics_write_head(FILE *out, const struct metric *metric)

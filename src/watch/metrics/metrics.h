@@ -55,6 +55,7 @@ void metrics_add_trials(struct metrics *metrics, enum metrics_id id, const char 
 
 /* Writes every family that has been counted; the caller checks the stream. */
 void metrics_write(struct metrics *metrics, FILE *out);
+void metrics_write_one(struct metrics *metrics, enum metrics_id id, FILE *out);
 
 /* A family that is looked up at each scrape instead of counted; from its program's metrics.yaml. */
 struct metric {

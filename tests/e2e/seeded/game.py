@@ -220,9 +220,17 @@ class Upkeep(Table):
         finally:
             dials.wrong_ms = 0
 
+    def muster(self):
+        """A cluster refuses a new key while a node cannot say that it has it."""
+        if self.pair.kind == "log":
+            if not self.pair.is_whole():
+                self.heal()
+            self.pair.retire_former()
+
     def rotate(self, gallery, moves):
         """If `moves` is a number, the rotation halts after so many steps, and the next writes find it half done."""
         if os.path.getsize(self.path("store.key")) < 16 * 32 and (gallery != "crowd" or self.model.has_crowd):
+            self.muster()
             dials.moves = ENDLESS if moves is None else moves
             self.add_key()
             self.agree(self.ask("RotateGallery", name=gallery),

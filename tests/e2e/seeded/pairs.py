@@ -114,6 +114,10 @@ class Cluster(Pair):
         self.place.until(self.leader.is_ready, "the first node")
         self.copy()
 
+    def retire_former(self):
+        names = tuple(site.store.split("node: ")[1].split()[0] for site in (self.leader, self.follower))
+        self.postgres.ask("UPDATE biomatch.node SET version = 'retired' WHERE name NOT IN %r" % (names,), self.server, "log%d" % self.databases)
+
     def fail_over(self):
         """PostgreSQL loses its primary, once."""
         if self.server == "primary":

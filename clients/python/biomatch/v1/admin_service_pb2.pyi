@@ -2213,18 +2213,28 @@ class GetErrorRatesRequest(_protobuf.Message, _checks.Base):
     """Asks for the error rates of a month."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     MONTH_FIELD_NUMBER: _t.ClassVar[int]
+    ALL_NODES_FIELD_NUMBER: _t.ClassVar[int]
+    WITHOUT_NODES_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `report`."""
     month: str
     """The month, as in "2026-11". Months begin at midnight UTC."""
+    all_nodes: bool
+    """In a cluster: true for the sum of all nodes, including lost and retired ones. Otherwise the node returns
+    its own counts."""
+    @property
+    def without_nodes(self) -> _protobuf.Scalars[str]:
+        """With all_nodes: other nodes to leave out, because the caller has asked them directly."""
     def __init__(
         self,
         *,
         purpose: _checks.Lenient[str | None] = ...,
         month: _checks.Lenient[str | None] = ...,
+        all_nodes: _checks.Lenient[bool | None] = ...,
+        without_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "month"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "month", "all_nodes", "without_nodes"]]) -> None: ...
 
 class ErrorCounts(_protobuf.Message, _checks.Base):
     """The verifications of one kind in a month, counted."""
@@ -2265,7 +2275,7 @@ class ErrorCounts(_protobuf.Message, _checks.Base):
     group: str
     """The group, as in "female"."""
     node: str
-    """The daemon that counted them, if several share a log; else empty."""
+    """The daemon that counted them, if several share a log. It is empty in the sum of all nodes."""
     staged_model: str
     """The second model, if these are counts of its trial: of the verifications that both models have scored,
     with a message for each of the two. They are counted among the decisions, too, whose messages leave this
@@ -2353,9 +2363,11 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
     BY_REFERENCE_AGE_FIELD_NUMBER: _t.ClassVar[int]
     CAMERAS_FIELD_NUMBER: _t.ClassVar[int]
     TRAVELLERS_FIELD_NUMBER: _t.ClassVar[int]
+    COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
+    NODES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     node: str
-    """The daemon that counted them. Those that share a log count for themselves."""
+    """The daemon that answers."""
     @property
     def counts(self) -> _protobuf.Messages[ErrorCounts]:
         """A message for each kind of verification."""
@@ -2371,6 +2383,12 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
         """The travellers whose transactions have ended. Add up the messages that have the same site, class and
         result."""
     @property
+    def coverage(self) -> _common.Coverage:
+        """Set if counts may be missing."""
+    @property
+    def nodes(self) -> _protobuf.Scalars[str]:
+        """With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date."""
+    @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
     def __init__(
@@ -2381,10 +2399,12 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
         by_reference_age: _checks.Lenient[_t.Iterable[ErrorCounts | _types.ErrorCountsDict] | None] = ...,
         cameras: _checks.Lenient[_t.Iterable[CameraFinding | _types.CameraFindingDict] | None] = ...,
         travellers: _checks.Lenient[_t.Iterable[TravellerCount | _types.TravellerCountDict] | None] = ...,
+        coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
+        nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["node", "counts", "by_reference_age", "cameras", "travellers", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["node", "counts", "by_reference_age", "cameras", "travellers", "coverage", "nodes", "receipt"]]) -> None: ...
 
 class RetireNodeRequest(_protobuf.Message, _checks.Base):
     """Retires a node of a cluster."""

@@ -90,6 +90,7 @@ ErrorReason = _t.Literal[
     "LOG_DIVERGED",
     "REQUEST_ID_REUSED",
     "TARGET_UNSUPPORTED",
+    "NODE_UNPREPARED",
     "KEY_NEWEST",
     "REENCODING",
     "APPROVAL_MISSING",
@@ -2263,6 +2264,8 @@ KeepCalibrationResponseDict = _t.TypedDict("KeepCalibrationResponseDict", {
 GetErrorRatesRequestDict = _t.TypedDict("GetErrorRatesRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "month": "_checks.Lenient[str | None]",
+    "all_nodes": "_checks.Lenient[bool | None]",
+    "without_nodes": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 ErrorCountsDict = _t.TypedDict("ErrorCountsDict", {
@@ -2302,6 +2305,8 @@ GetErrorRatesResponseDict = _t.TypedDict("GetErrorRatesResponseDict", {
     "by_reference_age": "_checks.Lenient[_t.Iterable[_admin_service.ErrorCounts | ErrorCountsDict] | None]",
     "cameras": "_checks.Lenient[_t.Iterable[_admin_service.CameraFinding | CameraFindingDict] | None]",
     "travellers": "_checks.Lenient[_t.Iterable[_admin_service.TravellerCount | TravellerCountDict] | None]",
+    "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
+    "nodes": "_checks.Lenient[_t.Iterable[str] | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

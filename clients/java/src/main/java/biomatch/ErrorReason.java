@@ -218,6 +218,8 @@ public enum ErrorReason {
    * references.
    */
   TARGET_UNSUPPORTED,
+  /** FAILED_PRECONDITION: another node could not follow this change. */
+  NODE_UNPREPARED,
   /**
    * FAILED_PRECONDITION: the gallery is under the newest key; add one to the key file and
    * reload the daemon.

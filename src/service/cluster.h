@@ -1,0 +1,23 @@
+/*
+ * What the other nodes of a cluster have lately posted about themselves.
+ *
+ * Thread: any; nothing waits for PostgreSQL.  Errors: none.  Owns: nothing.
+ */
+#ifndef SERVICE_CLUSTER_H
+#define SERVICE_CLUSTER_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+struct service;
+
+struct service_node {
+	bool reports; /* its figures are current; otherwise the rest is false */
+	bool policy_differs, pack_differs; /* from this node's */
+};
+struct service_node service_node(struct service *service, const char *name);
+
+/* Writes the other nodes' metrics of travellers and sites, with the further label `peer`. */
+void service_write_other_figures(struct service *service, FILE *out);
+
+#endif

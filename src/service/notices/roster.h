@@ -1,0 +1,67 @@
+/*
+ * The nodes of a cluster, each with the state that it has last posted. Times in microseconds are
+ * those of PostgreSQL's clock, which all nodes share.
+ *
+ * Thread: any; the functions that read wait for PostgreSQL.  Errors: BM_ELOG, BM_ENOMEM.
+ */
+#ifndef SERVICE_NOTICES_ROSTER_H
+#define SERVICE_NOTICES_ROSTER_H
+
+#include "face/pack/pack.h"
+#include "service/core/call.h"
+#include "store/sharedlog/notices.h"
+
+#define ROSTER_NOTICE   "state"
+#define ROSTER_FRESH_MS 10000
+
+/* Larger values, which are posted and read only when they have changed. */
+enum roster_topic { ROSTER_FIGURES, ROSTER_SIGHTINGS, ROSTER_TOPICS = 4 };
+
+/* It is posted as it is, so a later version may only append fields. */
+struct roster_state {
+	int64_t at_us;      /* 0 if the node has never posted, like those of 1.3.0 */
+	int64_t counted_us; /* all monthly counts from before this time are posted */
+	uint64_t has_stopped;
+	uint64_t policy, packs, topics[ROSTER_TOPICS]; /* checksums */
+	uint8_t models[2][PACK_SHA256_LEN];            /* the digests of the configured packs */
+	uint8_t keys[KEYS_GENERATIONS][16];            /* fingerprints */
+};
+
+struct roster_node {
+	const char *name;
+	bool is_own, is_retired;
+	bool has_stopped;           /* in order, and it has not been seen since */
+	int64_t seen_us, posted_ns; /* the second is state.at_us on the monotonic clock */
+	struct roster_state state;
+	struct bytes topics[ROSTER_TOPICS]; /* only in the roster of notices_lock */
+};
+
+struct roster {
+	int64_t now_us;
+	struct roster_node *nodes;
+	size_t n;
+};
+
+/* Sets what this node uses now: its policy, packs, models and keys. */
+void roster_describe(struct service *service, struct roster_state *state);
+int roster_read(struct service *service, int64_t deadline_ns, struct arena *arena,
+		struct roster *out) BM_MUST_CHECK;
+/* Returns NULL if there is no such node. */
+struct roster_node *roster_find(const struct roster *roster, const char *name);
+/* Returns for how many more milliseconds the node's posts count as current, or 0. */
+int64_t roster_fresh_ms(const struct roster_node *node);
+/* Returns whether this node takes part in the log now. */
+bool roster_is_joined(const struct service *service);
+
+/* Returns until when the next step of a call may wait for PostgreSQL or for other nodes. */
+int64_t roster_deadline(const struct service_call *call);
+/*
+ * Reads the roster into the call's memory. While a node is awaited, it prompts the nodes and reads
+ * again, for a few seconds. now_us stays that of the first reading.
+ */
+int roster_await(struct service_call *call,
+		 bool (*is_awaited)(const void *ctx, const struct roster_node *node,
+				    int64_t now_us),
+		 const void *ctx, struct roster *out) BM_MUST_CHECK;
+
+#endif
