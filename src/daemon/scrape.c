@@ -16,6 +16,7 @@
 #include "passport/passive.h"
 #include "roll_pages.h"
 #include "scrape_jobs.h"
+#include "service/cluster.h"
 #include "service/feeds.h"
 #include "service/peer_state.h"
 #include "store/audit/audit.h"
@@ -23,6 +24,7 @@
 #include "store/backup/backup.h"
 #include "store/changes/changes.h"
 #include "store/db/damage.h"
+#include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 
 /* Galleries with series of their own; further ones are added up under "other". */
@@ -737,6 +739,23 @@ static void scrape_write_samples(const struct ops *ops, FILE *out)
 	scrape_write_sample_rates(all, n, out);
 }
 
+static void scrape_write_differences(const struct ops *ops, FILE *out)
+{
+	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES];
+	const size_t n = writer_nodes(ops->writer, nodes);
+
+	metrics_write_head(out, &metric_node_differs);
+	for (size_t i = 1; i < n; i++) {
+		const struct service_node node = service_node(ops->service, nodes[i].name);
+
+		metrics_write_sample(out, &metric_node_differs,
+				     (const char *[]){nodes[i].name, "policy"},
+				     node.policy_differs);
+		metrics_write_sample(out, &metric_node_differs,
+				     (const char *[]){nodes[i].name, "pack"}, node.pack_differs);
+	}
+}
+
 int ops_render_metrics(void *ctx, FILE *out)
 {
 	const struct ops *ops = ctx;
@@ -758,7 +777,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_changes(ops, out);
 	scrape_write_standby(ops, out);
 	scrape_write_log(ops, out);
-	status_write_differences(ops, out);
+	scrape_write_differences(ops, out);
 	scrape_write_net(ops, out);
 	scrape_write_trust(ops, out);
 	scrape_write_galleries(ops, out);

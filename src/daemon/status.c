@@ -10,7 +10,6 @@
 #include "base/log.h"
 #include "base/memstream.h"
 #include "base/utc.h"
-#include "metrics.gen.h"
 #include "ops.h"
 #include "roll_pages.h"
 #include "service/cluster.h"
@@ -230,23 +229,6 @@ static json_t *status_notices(const struct ops *ops, const char *name)
 
 	return json_pack("{s:b,s:b,s:b}", "reports", node.reports, "policy_differs",
 			 node.policy_differs, "pack_differs", node.pack_differs);
-}
-
-void status_write_differences(const struct ops *ops, FILE *out)
-{
-	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES];
-	const size_t n = writer_nodes(ops->writer, nodes);
-
-	metrics_write_head(out, &metric_node_differs);
-	for (size_t i = 1; i < n; i++) {
-		const struct service_node node = service_node(ops->service, nodes[i].name);
-
-		metrics_write_sample(out, &metric_node_differs,
-				     (const char *[]){nodes[i].name, "policy"},
-				     node.policy_differs);
-		metrics_write_sample(out, &metric_node_differs,
-				     (const char *[]){nodes[i].name, "pack"}, node.pack_differs);
-	}
 }
 
 /* The object is empty unless daemons share a log. */

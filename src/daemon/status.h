@@ -24,7 +24,5 @@ void status_close(struct status *status);
 
 /* Writes the page as JSON; returns the HTTP status. */
 int status_render(void *ops, FILE *out);
-/* Writes the metric of the nodes that differ from this one. */
-void status_write_differences(const struct ops *ops, FILE *out);
 
 #endif

@@ -63,7 +63,8 @@ class NoticesTest(Served):
 
     def cross(self, site: Site, times: int = 1) -> None:
         for _ in range(times):
-            request = matching.VerifyRequest(purpose="exit", gallery="people", subject_id="p%d" % (self.passed % 24), probe=self.face, groups={"sex": 1})
+            groups = {"sex": 1, "issuing_state": "%c%c" % (65 + self.passed // 26 % 26, 65 + self.passed % 26)}
+            request = matching.VerifyRequest(purpose="exit", gallery="people", subject_id="p%d" % (self.passed % 24), probe=self.face, groups=groups)
             self.assertEqual(site.lane.call(MATCHING + "Verify", request, matching.VerifyResponse).decision, common.DECISION_MATCH)
             self.passed += 1
 
@@ -160,7 +161,7 @@ class NoticesTest(Served):
     def restore(self, a: Site, b: Site, c: Site) -> None:
         self.key_pair("backup")
         c.offline("--backup=" + c.path("backup"), "--key=" + self.path("backup.pub"))
-        self.cross(c, 3)
+        self.cross(c, 260)  # Their states fill several pages of notices.
         c.stop()
         self.expect(a, missing_nodes=["c"])
         # The node counts again before it can compare its old store with its notices.

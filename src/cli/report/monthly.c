@@ -166,11 +166,6 @@ static bool monthly_has_counted(const struct monthly *monthly, const char *node)
 	return false;
 }
 
-const char *monthly_lack(const struct monthly *monthly)
-{
-	return json_string_value(json_object_get(monthly->coverage, "text"));
-}
-
 static int monthly_keep_coverage(struct monthly *monthly, const Biomatch__V1__Coverage *from)
 {
 	char text[8192];

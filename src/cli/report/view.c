@@ -89,3 +89,8 @@ void month_before(const char *month, int before, char out[MONTH_LEN + 1])
 	memcpy(out, text, MONTH_LEN);
 	out[MONTH_LEN] = '\0';
 }
+
+const char *monthly_lack(const struct monthly *monthly)
+{
+	return json_string_value(json_object_get(monthly->coverage, "text"));
+}

@@ -1,11 +1,15 @@
 /*
  * The thread that posts this node's notices and reads those of the others. Without a shared log,
- * service->notices is NULL, and only notices_stop and notices_pool may be called.
+ * service->notices is NULL, and other features may call only notices_stop and notices_pool.
  */
 #ifndef SERVICE_NOTICES_NOTICES_H
 #define SERVICE_NOTICES_NOTICES_H
 
 #include "roster.h"
+
+int notices_open(struct service *service) BM_MUST_CHECK;
+void notices_start(struct service *service);
+void notices_close(struct service *service);
 
 /* What a feature contributes. Its functions run on that thread. */
 struct notices_topic {

@@ -153,9 +153,12 @@ static int ledger_keep_before(struct db_txn *txn, struct ledger_entry *entry)
 	if (!db_get(txn, DB_RATES, entry->key, &value))
 		return txn->error;
 	copy = malloc(value.len + 1);
-	if (copy)
-		entry->before = (struct bytes){memcpy(copy, value.data, value.len), value.len};
-	return copy ? 0 : BM_ENOMEM;
+	if (!copy)
+		return BM_ENOMEM;
+	memcpy(copy, value.data, value.len);
+	entry->before.data = copy;
+	entry->before.len = value.len;
+	return 0;
 }
 
 int ledger_touch(struct ledger *ledger, struct db_txn *txn, struct bytes key)
