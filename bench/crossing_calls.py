@@ -14,10 +14,10 @@ from crossing_site import outcome
 from nation_report import Row
 
 NEAR, ARRIVAL = "1x1080p", "arrival"
-DEFAULT = (NEAR, "1xfar", "1xupright", "1xempty", "3x1080p", "3xfar", "3xupright", "3xempty", "3x4K", "3xstranger", ARRIVAL)
+DEFAULT = (NEAR, "1xfar", "1xupright", "1xempty", "3x1080p", "3xfar", "3xupright", "3xpale", "3xempty", "3x4K", "3xstranger", ARRIVAL)
 ALL = (ARRIVAL, *("%dx%s" % (frames, view) for frames in (1, 2, 3) for view in (*VIEWS, "stranger")))
 # The most processor time of a scene, as a multiple of another side's, or of this build's for a near face.
-GOALS = {(NEAR, "the peer"): 0.67, (ARRIVAL, "90de61d"): 0.6, ("1xfar", NEAR): 1.25, ("1xupright", NEAR): 1.25, ("1xempty", NEAR): 1.25}
+GOALS = {(NEAR, "the peer"): 0.67, (ARRIVAL, "90de61d"): 0.6, ("1xfar", NEAR): 1.25, ("1xupright", NEAR): 1.25, ("1xempty", NEAR): 0.7}
 GROUP = 5  # travellers between two readings; Linux counts the time of ended processes in steps of 10 ms
 PEER_MATCHES = 0.4  # cosine
 
@@ -47,7 +47,7 @@ class Scene:
     def __init__(self, hall: Hall, name: str) -> None:
         self.hall, self.name, self.sizes = hall, name, list[int]()
         self.tallies, self.of_peer = [Tally(daemon.name) for daemon in hall.daemons], list[list[float]]()
-        self.is_far = name.endswith(("far", "upright"))
+        self.is_far = name.endswith(("far", "upright", "pale"))
         self.peer = hall.peer if name.removeprefix("1x") in SIZES else None  # The peer does not search for small faces.
 
     def enrol_apart(self, subject: str, who: Traveller) -> str:
@@ -75,7 +75,8 @@ class Scene:
             tally.spent -= daemon.milliseconds()
         for subject, pictures in staged:
             self.sizes.append(len(pictures[-1]))
-            for daemon, tally in sides:
+            # The first side finds the caches colder, so the order alternates.
+            for daemon, tally in sides[::1 if len(self.sizes) % 2 else -1]:
                 began = time.monotonic()
                 tally.answers += daemon.arrive(subject, pictures) if self.name == ARRIVAL else daemon.depart(subject, pictures, self.is_far)
                 tally.waits.append(1000 * (time.monotonic() - began))
@@ -92,12 +93,13 @@ class Scene:
 
     def report(self) -> list[Row]:
         print("%s, %.0f KB a frame" % (self.name, statistics.mean(self.sizes) / 1000))
-        ours = self.hall.costs[self.name] = self.tallies[0].report()
-        others = {tally.name: tally.report() for tally in self.tallies[1:]}
+        for daemon, tally in zip(self.hall.daemons, self.tallies):
+            daemon.costs[self.name] = tally.report()
+        ours, others = self.hall.daemons[0].costs[self.name], {daemon.name: daemon.costs[self.name] for daemon in self.hall.daemons[1:]}
         if self.peer:
             others["the peer"] = self.report_peer()
         if (self.name, NEAR) in GOALS:
-            others[NEAR] = self.hall.costs[NEAR]
+            others[NEAR] = self.hall.daemons[0].costs[NEAR]
         return [Row("%s beside %s" % (self.name, other), ours / cost, "times", GOALS.get((self.name, other)), "%.1f and %.1f ms" % (ours, cost))
                 for other, cost in others.items()]
 

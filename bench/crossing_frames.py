@@ -7,14 +7,15 @@ from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
-from PIL import Image
+from PIL import Image, ImageDraw, ImageFilter
 
 ROOT = Path(__file__).resolve().parent.parent
 DATA = Path(os.environ.get("BIOMATCH_DATA") or ROOT.parent / "shared/data").resolve()
 SIZES = {"480p": (640, 480), "720p": (1280, 720), "1080p": (1920, 1080), "4K": (3840, 2160)}
 # The width and height of a frame, and the height of the portrait in it.
 VIEWS = {**{name: (width, height, height * 9 // 10) for name, (width, height) in SIZES.items()},
-         "far": (1920, 1080, 300), "upright": (1080, 1920, 400), "empty": (1920, 1080, 900)}
+         "far": (1920, 1080, 300), "upright": (1080, 1920, 400), "empty": (1920, 1080, 0), "pale": (1920, 1080, 300)}
+IN_HALL = ("far", "upright", "empty")
 NOISE, QUALITY = 3, 88  # grey levels; of JPEG
 SWAY = 20  # pixels by which a person moves between frames
 DRAW = random.Random(1)
@@ -52,14 +53,43 @@ def scan(path: Path) -> bytes:
         return encode(image.resize((image.width * 600 // image.height, 600)))
 
 
-def film(portrait: Path, view: str, frames: int = 1) -> list[bytes]:
-    """The portrait's edges fill the rest of the frame. An empty frame shows only the wall in the portrait's corner."""
-    width, height, high = VIEWS[view]
+@functools.cache
+def draw_hall(width: int, height: int) -> Image.Image:
+    """Returns panels of muted colours."""
+    hall, draw = Image.new("RGB", (width, height), (170, 165, 160)), random.Random(1)
+    for _ in range(150):
+        x, y, grey = draw.randrange(-200, width), draw.randrange(-200, height), draw.randrange(60, 190)
+        hall.paste(tuple(grey + draw.randrange(-10, 11) for _ in "RGB"), (x, y, x + draw.randrange(20, 300), y + draw.randrange(20, 400)))
+    return hall.filter(ImageFilter.GaussianBlur(1))
+
+
+def place_in_hall(portrait: Path, width: int, height: int, high: int) -> np.ndarray:
+    """The head gets a soft edge and a coat. With a hard edge or without a body, it looks like a print."""
+    hall, shape = draw_hall(width, height).copy(), Image.new("L", (100, 100))
+    if high:
+        with Image.open(portrait) as image:
+            person = image.resize((image.width * high // image.height, high), Image.BILINEAR)
+        top, shoulder = (height - high) // 2, high * 4 // 7
+        ImageDraw.Draw(hall).rounded_rectangle((width // 2 - shoulder, top + high * 4 // 5, width // 2 + shoulder, height + high), high // 3, (45, 55, 80))
+        ImageDraw.Draw(shape).ellipse((25, 12, 75, 92), fill=255)
+        hall.paste(person, ((width - person.width) // 2, top), shape.filter(ImageFilter.GaussianBlur(3)).resize(person.size))
+    return np.asarray(hall)
+
+
+def place_in_studio(portrait: Path, width: int, height: int, high: int, below: int) -> np.ndarray:
+    """The portrait's edges fill the rest of the frame. Before so much pale wall, a small face looks less live."""
     with Image.open(portrait) as image:
-        part = (0, 0, image.width // 10, image.height // 10) if view == "empty" else None
-        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), Image.BILINEAR, part))
-    beside, below = (width - person.shape[1]) // 2 + SWAY + 1, 0 if view in SIZES else (height - high) // 2
-    scene = np.pad(person, ((height - high - below, below), (beside, beside), (0, 0)), "edge")
+        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), Image.BILINEAR))
+    beside = (width - person.shape[1]) // 2 + 1
+    return np.pad(person, ((height - high - below, below), (beside, beside), (0, 0)), "edge")
+
+
+def film(portrait: Path, view: str, frames: int = 1) -> list[bytes]:
+    width, height, high = VIEWS[view]
+    if view in IN_HALL:
+        scene = place_in_hall(portrait, width + 2 * SWAY, height, high)
+    else:
+        scene = place_in_studio(portrait, width + 2 * SWAY, height, high, 0 if view in SIZES else (height - high) // 2)
     moments = [(DRAW.randrange(2 * SWAY), DRAW.randrange(256)) for _ in range(frames)]
     return [encode(Image.fromarray((scene[:, x:x + width] + make_noise(width, height)[y:y + height]).clip(0, 255).astype(np.uint8))) for x, y in moments]
 

@@ -1,6 +1,7 @@
 """crossing_peer.py PACK: a frame's work with libjpeg-turbo, OpenCV, and the faster of OpenVINO and ONNX Runtime for each network.
 
 It reads lines "REFERENCE FRAME HEIGHT", which name two files, and answers each with "MILLISECONDS COSINE LIVENESS" for the frame.
+If REFERENCE is "-", it reads every face, and answers "MILLISECONDS FACES".
 The networks run in float32, since the peers' int8 changes templates too much (bench/recognisers). The peer has it easier than the
 daemon: it knows the camera's size, judges only the quality that a gate asks for, and has no TLS, sandbox, store or audit log.
 """
@@ -27,6 +28,7 @@ ARCFACE = np.array([38.2946 + 51.6963j, 73.5318 + 51.5014j, 56.0252 + 71.7366j, 
 BOX_CORNER, BOX_SIDE = -0.4 + 6.6j, 113  # a detector's usual box on that face
 REDUCED = {1: cv2.IMREAD_COLOR, 2: cv2.IMREAD_REDUCED_COLOR_2, 4: cv2.IMREAD_REDUCED_COLOR_4}
 LEAST_HEIGHT = 480  # of a decoded frame
+LEAST_EYES = 16  # pixels between them; the daemon reads no smaller face either
 
 Run = Callable[[np.ndarray], Any]
 
@@ -96,11 +98,23 @@ class Pipeline:
         left, top, right, bottom = boxes[0, scores[0, :, 1].argmax()] * (picture.shape[1::-1] * 2)
         return complex(left + right, top + bottom) / 2, bottom - top
 
+    def detect_each(self, picture: np.ndarray) -> list[tuple[complex, float]]:
+        scores, boxes = sorted(self.detector(picture), key=np.size)
+        sure = scores[0, :, 1] >= self.detector.entry["confidence"]
+        found = boxes[0, sure] * (picture.shape[1::-1] * 2)
+        found[:, 2:] -= found[:, :2]
+        kept = [found[i] for i in cv2.dnn.NMSBoxes(found, scores[0, sure, 1], 0, self.detector.entry["overlap"])]
+        return [(complex(x + wide / 2, y + high / 2), high) for x, y, wide, high in kept if max(wide, high) >= 2 * LEAST_EYES]
+
     def find_points(self, picture: np.ndarray, factor: complex, shift: complex) -> np.ndarray:
         """The transform lays the face into the unit square."""
         side = self.landmarks.size[0]
         points = self.landmarks(warp(picture, factor * side, shift * side, self.landmarks.size))[0].ravel().view(np.complex64)
         return (np.array([points[36:42].mean(), points[42:48].mean(), points[30], points[48], points[54]]) - shift) / factor
+
+    def find_points_twice(self, picture: np.ndarray, middle: complex, high: float) -> np.ndarray:
+        factor, shift = fit(self.find_points(picture, 1 / high, 0.5 + 0.5j - middle / high))
+        return self.find_points(picture, factor / BOX_SIDE, (shift - BOX_CORNER) / BOX_SIDE)
 
     def judge_liveness(self, picture: np.ndarray, middle: complex, high: float) -> float:
         parts, log_odds = [], 0.0
@@ -119,12 +133,21 @@ class Pipeline:
         picture = cv2.imdecode(np.frombuffer(file, np.uint8), REDUCED[reduced])
         small = cv2.resize(picture, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
         middle, high = self.detect(small)
-        factor, shift = fit(self.find_points(small, 1 / high, 0.5 + 0.5j - middle / high))
-        points = 2 * self.find_points(small, factor / BOX_SIDE, (shift - BOX_CORNER) / BOX_SIDE)
+        points = 2 * self.find_points_twice(small, middle, high)
         face = warp(picture, *fit(points), self.embedding.size)
         template = self.embedding(face)[0].ravel()
         return (template / np.linalg.norm(template), self.judge_liveness(small, middle, high),
                 (judge_quality(face, points), hashlib.sha256(file).digest(), zlib.crc32(face)))
+
+    def look_at_each(self, file: bytes) -> list[tuple[np.ndarray, float]]:
+        """Returns the template and the liveness of each face."""
+        picture, faces = cv2.imdecode(np.frombuffer(file, np.uint8), cv2.IMREAD_COLOR), []
+        for middle, high in self.detect_each(picture):
+            points = self.find_points_twice(picture, middle, high)
+            if abs(points[1] - points[0]) >= LEAST_EYES:
+                template = self.embedding(warp(picture, *fit(points), self.embedding.size))[0].ravel()
+                faces.append((template / np.linalg.norm(template), self.judge_liveness(picture, middle, high)))
+        return faces
 
 
 def main() -> None:
@@ -133,13 +156,16 @@ def main() -> None:
     pipeline, references = Pipeline(Path(sys.argv[1])), {}
     for line in sys.stdin:
         reference, frame, height = line.split()
-        if reference not in references:
+        if reference != "-" and reference not in references:
             references[reference] = pipeline.look(Path(reference).read_bytes(), 1)[0]
         file, reduced = Path(frame).read_bytes(), max(each for each in REDUCED if int(height) >= each * LEAST_HEIGHT)
         began = time.process_time()
-        template, liveness, _ = pipeline.look(file, reduced)
-        cosine = template @ references[reference]
-        print(1000 * (time.process_time() - began), cosine, liveness, flush=True)
+        if reference == "-":
+            results: list[float] = [len(pipeline.look_at_each(file))]
+        else:
+            template, liveness, _ = pipeline.look(file, reduced)
+            results = [template @ references[reference], liveness]
+        print(1000 * (time.process_time() - began), *results, flush=True)
 
 
 if __name__ == "__main__":

@@ -39,6 +39,7 @@ class Daemon:
 
     def __init__(self, stack: contextlib.ExitStack, name: str, checkout: Path, build: Path, pack: Path, purposes: str) -> None:
         self.name = name
+        self.costs: dict[str, float] = {}  # milliseconds for each scene so far
         self.enrols_documents = " Document document = " in (checkout / "proto/biomatch/v1/enrolment_service.proto").read_text("utf-8")
         home = Path(tempfile.mkdtemp(dir="."))
         (home / "store").mkdir(0o700)
@@ -97,6 +98,13 @@ class Peer:
 
     def depart(self, subject: str, frame: bytes) -> list[float]:
         """Returns the milliseconds, the cosine and the liveness."""
+        return self.ask(subject, frame)
+
+    def read_each(self, frame: bytes) -> list[float]:
+        """Returns the milliseconds, and the number of faces that were read."""
+        return self.ask("-", frame)
+
+    def ask(self, subject: str, frame: bytes) -> list[float]:
         assert self.process.stdin and self.process.stdout
         Path("frame").write_bytes(frame)
         with Image.open("frame") as image:
@@ -111,4 +119,4 @@ class Hall:
     daemons: list[Daemon]  # this build, and perhaps an earlier one
     peer: Peer | None
     travellers: dict[str, Traveller]  # by their ids in the gallery "arrivals"
-    costs: dict[str, float] = dataclasses.field(default_factory=dict)  # this build's milliseconds for each scene so far
+    clones: str | None  # the folder for real video

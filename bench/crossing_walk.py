@@ -24,12 +24,13 @@ from biomatch.v1.lane_service_pb2 import WalkRequest, WalkResponse  # crossing_s
 # Each scene has a purpose of its name. `walk` has the guards of the shipped purpose walk-through. `walk-live` adds liveness, with a
 # low threshold because the heads are pasted into the frame. The wait for an answer is long, so that a slow machine changes no decision.
 SCENES = {"walk": "pad: off", "walk-live": "pad: refer, pad_threshold: 0.01, pad_room: 1.3"}
-PURPOSES = "".join("""\
+PURPOSE = """\
   - {name: %s, legal_basis: a trial, classes: [echannel-departure], operations: [walk], galleries: [arrivals], priority: lane,
      target_fpir: 0.01, gallery_size: 1000, max_candidates: 2, max_frames: 3, decide_within: 1m, fresh_captures: true,
      compare_cameras: true, %s}
-""" % scene for scene in SCENES.items())
-GOAL = 0.33
+"""
+PURPOSES = "".join(PURPOSE % scene for scene in SCENES.items())
+GOALS = {"90de61d": 0.33}
 IN_VIEW, APART, FRAME_MS = 7, 8, 100  # people; frames between two of them; ten frames a second
 FARTHEST, NEAREST = 260, 900  # a portrait's side, pixels
 RIVAL = 0.8  # as in the gates of docs/examples
@@ -113,6 +114,6 @@ def measure(scene: str, hall: Hall) -> list[Row]:
             lane.show(picture)
     print("%s, %d people in %d frames" % (scene, n, len(lanes[0].frames)))
     ours, *others = [lane.end() for lane in lanes]
-    hall.costs[scene] = ours
-    return [Row("%s beside %s" % (scene, daemon.name), ours / cost, "times", GOAL, "%.1f and %.1f ms" % (ours, cost))
+    hall.daemons[0].costs[scene] = ours
+    return [Row("%s beside %s" % (scene, daemon.name), ours / cost, "times", GOALS.get(daemon.name), "%.1f and %.1f ms" % (ours, cost))
             for daemon, cost in zip(hall.daemons[1:], others)]
