@@ -75,6 +75,7 @@ struct probe {
 	struct bytes sealed;        /* a template's data */
 	const char *model;          /* what the template says made it; its seal decides */
 	const uint8_t *hash;        /* of what was looked at; NULL until it was */
+	const uint8_t *early_hash;  /* the same, if same_request_digest has needed it before */
 	struct face_report *report; /* NULL for a template, and for a damaged picture */
 	int damage;                /* 0, or BM_E* of a picture that is empty or cannot be decoded */
 	enum face_verdict verdict; /* of a capture's camera */

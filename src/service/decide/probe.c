@@ -419,8 +419,10 @@ int probe_hash(struct service_call *call, struct probe *probe)
 	struct probe *inputs = probe->n_frames ? probe->frames : probe;
 	int error = 0;
 
-	for (size_t i = 0; !error && i < (probe->n_frames ?: 1); i++)
+	for (size_t i = 0; !error && i < (probe->n_frames ?: 1); i++) {
+		inputs[i].hash = inputs[i].hash ?: inputs[i].early_hash;
 		error = inputs[i].hash ? 0 : probe_hash_one(call, &inputs[i]);
+	}
 	return error;
 }
 

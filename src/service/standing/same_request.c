@@ -8,24 +8,64 @@
 
 /* How long a request that has raised a suspicion is remembered. */
 #define SAME_REQUEST_SUSPICION_MS (INT64_C(30) * 60 * 1000)
+/* A value of this many bytes counts by its own hash, which the audit log needs of a picture anyway.
+ */
+#define SAME_REQUEST_LONG 1024
 
 struct same_request_hash {
 	ProtobufCBuffer buffer;
+	struct service_call *call;
 	EVP_MD_CTX *context;
 	bool is_ok;
 };
 
+static struct probe *same_request_find_picture(const struct service_call *call, struct bytes value)
+{
+	for (struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		struct probe *pictures = probe->n_frames ? probe->frames : probe;
+
+		for (size_t i = 0; i < (probe->n_frames ?: 1); i++) {
+			if (pictures[i].picture.data == value.data &&
+			    pictures[i].picture.len == value.len)
+				return &pictures[i];
+		}
+	}
+	return NULL;
+}
+
+/* Returns NULL if memory is lacking. */
+static const uint8_t *same_request_hash_value(struct service_call *call, struct bytes value)
+{
+	struct probe *picture = same_request_find_picture(call, value);
+	uint8_t *hash;
+
+	if (picture && picture->hash)
+		return picture->hash;
+	hash = call_alloc(call, AUDIT_HASH_LEN);
+	if (!hash || audit_hash(value, hash))
+		return NULL;
+	if (picture)
+		picture->early_hash = hash;
+	return hash;
+}
+
+/* protobuf-c appends the bytes of a field in one piece, after their length. */
 static void same_request_append(ProtobufCBuffer *buffer, size_t len, const uint8_t *data)
 {
 	struct same_request_hash *hash = (struct same_request_hash *)buffer;
 
-	hash->is_ok = hash->is_ok && EVP_DigestUpdate(hash->context, data, len);
+	if (len >= SAME_REQUEST_LONG) {
+		data = same_request_hash_value(hash->call, (struct bytes){data, len});
+		len = AUDIT_HASH_LEN;
+	}
+	hash->is_ok = hash->is_ok && data && EVP_DigestUpdate(hash->context, data, len);
 }
 
-static int same_request_hash_message(const ProtobufCMessage *message, uint8_t out[AUDIT_HASH_LEN])
+static int same_request_hash_message(struct service_call *call, const ProtobufCMessage *message,
+				     uint8_t out[AUDIT_HASH_LEN])
 {
-	struct same_request_hash hash = {.buffer = {same_request_append},
-					 .context = EVP_MD_CTX_new()};
+	struct same_request_hash hash = {
+		.buffer = {same_request_append}, .call = call, .context = EVP_MD_CTX_new()};
 
 	hash.is_ok = hash.context && EVP_DigestInit_ex(hash.context, crypto_sha256(), NULL);
 	protobuf_c_message_pack_to_buffer(message, &hash.buffer);
@@ -45,7 +85,7 @@ static int same_request_hash_fields(struct service_call *call, uint8_t out[AUDIT
 	id = call_field(memcpy(copy, call->request.message, size), "request_id");
 	if (id)
 		*id = "";
-	return same_request_hash_message(copy, out);
+	return same_request_hash_message(call, copy, out);
 }
 
 int same_request_digest(struct service_call *call)
