@@ -73,20 +73,66 @@ static void admission_plan_search(struct service_call *call, struct search *sear
 	call->search = search;
 }
 
+/*
+ * Returns false if an enrolment would open no case now: it needs no search, its id has neither
+ * cases nor referrals, and its face is the first or matches. An error counts as a doubt.
+ */
+static bool admission_expects_case(struct service_call *call, struct db_txn *txn)
+{
+	const struct admission *write = call->admission;
+	const struct admission_target *target = write->targets;
+	struct referrals_walk walk =
+		referrals_among(call, txn, target->gallery, write->subject, SCOPES_ALL);
+	struct claim *claim = call_alloc(call, sizeof(*claim));
+	struct history *cases;
+
+	if (!claim || write->asks_search || target->rules.duplicate_check)
+		return true;
+	if (referrals_next(&walk) || walk.error ||
+	    standing_check(call, txn, target->gallery, write->subject, 0) ||
+	    history_read(call, txn, target->gallery, write->subject, &cases) || cases)
+		return true;
+	return admission_load(call, txn) || further_judge(call, txn, target, claim) ||
+	       (claim->compared && !claim_matched(claim));
+}
+
+/*
+ * The writer cannot draw, and few enrolments open a case. So the document is drawn if a case is
+ * expected. If another call changes the subject meanwhile, the case lacks that portrait.
+ */
+static int admission_keep_document(struct service_call *call, struct faceworker *worker)
+{
+	const struct probe *document = kept_document(call);
+
+	if (document && call->purpose->cases.keep_image && !kept_for_case(call, document).len) {
+		struct db_txn txn;
+		const int error = db_begin_read(call->service->options.db, &txn);
+		bool is_expected;
+
+		if (error)
+			return error;
+		is_expected = admission_expects_case(call, &txn);
+		db_abort(&txn);
+		if (is_expected)
+			kept_draw_document(call, worker);
+	}
+	call->admission->document = kept_for_case(call, document);
+	return 0;
+}
+
 int admission_face(struct service_call *call, struct faceworker *worker)
 {
 	struct admission *write = call->admission;
 	struct db_txn txn;
 	int error;
 
-	(void)worker;
 	if (write->probe && !write->probe->embedding)
 		return 0;
 	if (write->probe && write->probe->report)
 		write->picture = kept_for_encounter(call, write->probe);
-	write->document = kept_for_case(call, kept_document(call));
-	if (!write->purpose->max_candidates)
-		return 0;
+	error = admission_keep_document(call, worker);
+	if (error || !write->purpose->max_candidates)
+		return error;
 	error = db_begin_read(call->service->options.db, &txn);
 	if (error)
 		return error;

@@ -73,9 +73,9 @@ static void kept_draw_for_case(struct service_call *call, struct faceworker *wor
 		log_warning("case_without_portrait", "reason=%s", bm_error_text(error));
 }
 
-const struct probe *kept_document(const struct service_call *call)
+struct probe *kept_document(const struct service_call *call)
 {
-	const struct probe *second = call->request.probes ? call->request.probes->next : NULL;
+	struct probe *second = call->request.probes ? call->request.probes->next : NULL;
 
 	return call->rpc->operation == POLICY_ENROL && second && second->role == PROBE_GIVEN
 		       ? second
@@ -90,9 +90,17 @@ int kept_draw_for_write(struct service_call *call, struct faceworker *worker, st
 	if (kept_with_encounter(call, probe) == POLICY_KEEP_PORTRAIT)
 		return kept_draw(call, worker, call->client.deadline_ns, kept_source(probe)->report,
 				 probe);
-	if (requirements_stores_probe(call, probe) || probe == kept_document(call))
+	if (requirements_stores_probe(call, probe))
 		kept_draw_for_case(call, worker, kept_source(probe)->report, probe);
 	return 0;
+}
+
+void kept_draw_document(struct service_call *call, struct faceworker *worker)
+{
+	struct probe *document = kept_document(call);
+
+	if (document && !document->finding)
+		kept_draw_for_case(call, worker, kept_source(document)->report, document);
 }
 
 static bool kept_is_unseen(const struct probe *probe)

@@ -26,6 +26,8 @@ struct bytes kept_for_case(const struct service_call *call, const struct probe *
 int kept_display(struct service_call *call, struct faceworker *worker,
 		 ProtobufCBinaryData *picture) BM_MUST_CHECK;
 /* Returns the document's picture that an enrolment has brought, or NULL. */
-const struct probe *kept_document(const struct service_call *call);
+struct probe *kept_document(const struct service_call *call);
+/* The face stage: draws its portrait, if a case would keep one. */
+void kept_draw_document(struct service_call *call, struct faceworker *worker);
 
 #endif
