@@ -75,6 +75,11 @@
 #define FACE_PLACES (1u << 21)
 /* With FACE_LIVENESS: room and colour are measured, but no network runs, and the score is 0. */
 #define FACE_UNSCORED (1u << 22)
+/*
+ * If nothing in a large, wide frame resembles a face, it is neither turned nor cut into tiles. So
+ * the report either has no face, or is the same as without this flag.
+ */
+#define FACE_BRIEF (1u << 23)
 
 struct face_point {
 	float x, y;

@@ -21,6 +21,8 @@ constexpr float OTHER_EYES = 16;
 /* The distance of the eyes over the root of a box's area: nearly always between these two. */
 constexpr double CLOSEST_EYES = 0.34;
 constexpr float WIDEST_EYES = 0.45f;
+/* Most faces that are on their side or upside down leave a candidate of this confidence. */
+constexpr float FAINT = 0.2f;
 
 /* The least eye distance that is searched for, in pixels of the file and of the last view. */
 struct search_limit {
@@ -237,14 +239,11 @@ int find_quarters(const face_found &face)
 
 /*
  * Looks at the picture the right way up: turned, if that shows a face of which there is less doubt.
- * `seen` gets the detector's result that has shown the face.
+ * `seen` has the detector's upright result, and gets the result that has shown the face.
  */
-sight look_upright(struct face_engine *engine, const std::vector<view> &sizes, detection &seen,
-		   struct face_report *report)
+sight look_upright(struct face_engine *engine, const std::vector<view> &sizes,
+		   const detect_picture &whole, detection &seen, struct face_report *report)
 {
-	const detect_picture whole(sizes.back().picture.whole());
-
-	seen = run_detector(engine, report, detect_turned, whole, 0);
 	sight best = look_at(engine, sizes, seen.faces, report);
 	const bool doubtful = best.doubt > ALIGN_MAX_DOUBT;
 
@@ -359,6 +358,18 @@ bool may_fill(const canvas &picture, const detection &seen)
 	return 2 * picture.cols < 3 * picture.rows || !seen.faces.empty() ||
 	       std::any_of(seen.candidates.begin(), seen.candidates.end(), is_large);
 }
+
+/* Whether the upright look has left only faint candidates, and a close look confirms none. */
+bool looks_empty(struct face_engine *engine, const std::vector<view> &sizes, const detection &seen,
+		 struct face_report *report)
+{
+	auto is_faint = [](const face_found &box) { return box.confidence < FAINT; };
+
+	if (sizes.size() == 1 || may_fill(sizes.back().picture, seen) ||
+	    !std::all_of(seen.candidates.begin(), seen.candidates.end(), is_faint))
+		return false;
+	return run_detector(engine, report, detect_small_faces, sizes, seen, HUGE_VAL).empty();
+}
 } // namespace
 
 void find_points_twice(struct face_engine *engine, sight &in)
@@ -377,8 +388,12 @@ void find_points_twice(struct face_engine *engine, sight &in)
 sight find_faces(struct face_engine *engine, const std::vector<view> &sizes, unsigned wanted,
 		 struct face_report *report)
 {
-	detection seen;
-	sight found = look_upright(engine, sizes, seen, report);
+	const detect_picture whole(sizes.back().picture.whole());
+	detection seen = run_detector(engine, report, detect_turned, whole, 0);
+
+	if (wanted & FACE_BRIEF && looks_empty(engine, sizes, seen, report))
+		return {sizes.back(), {}, {}, {}, HUGE_VAL, false};
+	sight found = look_upright(engine, sizes, whole, seen, report);
 	const double eyes = plan_search(engine, sizes, found, wanted);
 
 	if (eyes > 0)

@@ -86,6 +86,7 @@ struct service {
 	struct retakes *retakes;
 	struct roll *roll;
 	struct sign_in *sign_in; /* NULL without a provider */
+	struct upright *upright;
 	struct camera_faults *stale_endpoints, *unjudged_cameras, *faulty_cameras;
 	struct travellers *travellers;
 	struct staging *staging;            /* NULL where there is no second model */

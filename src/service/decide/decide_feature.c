@@ -10,6 +10,7 @@
 #include "recent.h"
 #include "service/core/feature.h"
 #include "service/standing/attempts.h"
+#include "upright.h"
 
 extern const struct rpc analyse_rpc, extract_rpc, compare_rpc, verify_document_rpc,
 	find_duplicates_rpc, identify_rpc, verify_rpc;
@@ -32,6 +33,8 @@ static int decide_open(struct service *service)
 {
 	int error = recent_open(&service->recent);
 
+	if (!error)
+		error = upright_open(&service->upright);
 	if (!error)
 		error = camera_faults_open(&service->stale_endpoints);
 	if (!error)
@@ -62,6 +65,7 @@ static void decide_close(struct service *service)
 {
 	writer_listen_attempts(service->options.writer, NULL, NULL);
 	recent_close(service->recent);
+	upright_close(service->upright);
 	camera_faults_close(service->stale_endpoints);
 	camera_faults_close(service->unjudged_cameras);
 	camera_faults_close(service->faulty_cameras);

@@ -1,6 +1,7 @@
 #include "looks.h"
 
 #include "service/core/packs.h"
+#include "upright.h"
 
 struct looks {
 	const struct service_call *call;
@@ -16,6 +17,30 @@ int looks_damage(int error)
 	return bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? error : 0;
 }
 
+/*
+ * If a purpose compares its endpoints as cameras, each of them is one fixed camera. With one_face,
+ * small faces in an otherwise empty frame can refer the capture.
+ */
+static bool looks_may_be_brief(const struct service_call *call)
+{
+	return call->rpc->operation == POLICY_VERIFY && call->purpose->compare_cameras &&
+	       !call->purpose->one_face;
+}
+
+static int looks_take_one(const struct service_call *call, struct faceworker *worker,
+			  const struct probe *probe, struct face_report *report)
+{
+	const bool is_gate = looks_may_be_brief(call);
+	const unsigned brief = is_gate ? upright_plan(call->service->upright, call->client.uri) : 0;
+	const int error = faceworker_run_in(worker, probe->picture.data, probe->picture.len,
+					    probe->wanted | brief, probe->region,
+					    call->client.deadline_ns, report);
+
+	if (!error && is_gate)
+		upright_note(call->service->upright, call->client.uri, report);
+	return error;
+}
+
 /* While the model changes, a thread that joins may have no worker for the call's pack. */
 static void looks_take_part(void *arg)
 {
@@ -29,9 +54,7 @@ static void looks_take_part(void *arg)
 
 		if (!probe->picture.data)
 			continue;
-		looks->errors[at] = faceworker_run_in(
-			worker, probe->picture.data, probe->picture.len, probe->wanted,
-			probe->region, call->client.deadline_ns, looks->reports[at]);
+		looks->errors[at] = looks_take_one(call, worker, probe, looks->reports[at]);
 		if (looks->errors[at] && !looks_damage(looks->errors[at]))
 			atomic_store(&looks->next, looks->n);
 	}
