@@ -5,9 +5,12 @@ import pathlib
 import re
 import unittest
 
+from PIL import Image
+
 from harness import BUILD, preloaded, wait_for
 from messages import admin, analysis, cases, common, enrolment
 from served import ADMIN, ANALYSIS, ENROLMENT, POLICY, Client, Served, picture, retaken
+from shots import decoded, encoded
 from staging import Staged
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, compare, enrol, update, analyse], galleries: [people],\n"
@@ -20,11 +23,12 @@ REQUESTS = map(str, itertools.count())
 
 class Counted(Served):
     def start(self, **options):
-        return super().start(environment={**preloaded(BUILD + "/tests/e2e/orders.so"), "ORDERS_FILE": self.path("orders")}, **options)
+        files = {"ORDERS_FILE": self.path("orders"), "DRAWINGS_FILE": self.path("drawings")}
+        return super().start(environment={**preloaded(BUILD + "/tests/e2e/orders.so"), **files}, **options)
 
-    def orders(self):
+    def orders(self, name="orders"):
         """Returns the orders since the last time."""
-        file = pathlib.Path(self.path("orders"))
+        file = pathlib.Path(self.path(name))
         lines = file.read_text("ascii").splitlines()
         file.write_bytes(b"")
         return lines
@@ -33,6 +37,8 @@ class Counted(Served):
 class WorkTest(Counted):
     policy = (POLICY + DESK + PURPOSE % ("counter", "keep_image: portrait, fresh_captures: true")
               + PURPOSE % ("once", "attempts: {limit: 1, window: 1h}, " + CASES)
+              + PURPOSE % ("arrival", "keep_image: portrait, faces_differ: refer, " + CASES.replace("refer", "faces_differ"))
+              + PURPOSE % ("camera", "compare_cameras: true, max_frames: 3")
               + PURPOSE % ("kiosk", "attempts: {limit: 5, window: 1h}, pad: refer, pad_threshold: 0.5") + "galleries:\n  people: {standing: people}\n")
 
     def setUp(self):
@@ -52,6 +58,57 @@ class WorkTest(Counted):
         self.assertEqual(self.orders(), ["read thumbnail"] * 2)
         self.store("UpdateEncounter", "ada", self.ada[1])
         self.assertEqual(self.orders(), ["read"])
+
+    def test_a_document_is_drawn_only_for_a_case(self):
+        def arrive(data):
+            return self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+                purpose="arrival", request_id=next(REQUESTS), gallery="people", subject_id="visitor", reference=picture(retaken(data)),
+                document={"picture": picture(data)}), enrolment.EnrolResponse)
+        for data in self.ada[:2]:
+            self.assertEqual((arrive(data).image_kept, len(self.orders("drawings"))), (True, 1))
+        case = {"purpose": "desk", "case_id": arrive(self.strangers[0]).case_id}
+        self.assertEqual(len(self.orders("drawings")), 2)
+        self.assertNotIn("draw", self.orders())
+        self.assertTrue(self.office.call(CASE_SERVICE + "GetCase", cases.GetCaseRequest(**case), cases.GetCaseResponse).found.has_photograph)
+        arrive(self.ada[0])
+        self.assertEqual(len(self.orders("drawings")), 2, "an id with a case may get another one")
+
+    def frame(self, high=0, degrees=0):
+        """Returns a frame of 1080p, with a picture of Ada of this height."""
+        frame, person = Image.new("RGB", (1920, 1080), (150, 140, 130)), decoded(self.ada[1])
+        if high:
+            frame.paste(person.resize((person.width * high // person.height, high)).rotate(degrees, expand=True), (700, 200))
+        return encoded(frame)
+
+    def show(self, *frames, purpose="camera"):
+        return self.lane.verify("ada", common.Probe(frames={"frames": [{"image": {"data": data}} for data in frames]}), purpose=purpose)
+
+    def show_upright(self, **more):
+        for _ in range(5):
+            self.assertEqual(self.show(self.frame(600), **more).decision, common.DECISION_MATCH)
+        return self.orders()
+
+    def test_a_gate_with_upright_faces_searches_every_third_empty_frame(self):
+        for purpose in "arrival", "arrival", "camera":
+            self.assertEqual(self.show_upright(purpose=purpose), ["read"] * 5)
+        for _ in range(6):
+            self.assertEqual(self.show(self.frame()).reason, common.REASON_NO_FACE)
+        self.assertEqual(self.orders(), ["read briefly", "read briefly", "read"] * 2)
+
+    def test_a_camera_that_is_turned_or_moved_back_later(self):
+        for high, degrees in (600, 90), (600, 180), (600, 270), (250, 90), (250, 180), (250, 270), (130, 0):
+            with self.subTest(high=high, degrees=degrees):
+                self.show_upright()
+                answer = self.show(*[self.frame(high, degrees)] * 3)
+                self.assertEqual((answer.decision, answer.probe.turned), (common.DECISION_MATCH, degrees))
+                self.assertIn("read briefly", self.orders())
+                self.show(self.frame())
+                self.assertEqual(self.orders(), ["read"])
+
+    def test_a_turned_camera_with_single_frames_needs_three_tries_at_most(self):
+        self.show_upright()
+        decisions = [self.show(self.frame(250, 90)).decision for _ in range(5)]
+        self.assertEqual(decisions[2:], [common.DECISION_MATCH] * 3)
 
     def test_portraits_of_cases(self):
         for reason in 0, common.REASON_ATTEMPTS_EXCEEDED:
