@@ -10,9 +10,9 @@ build/timed/%/build/release/biomatchd:
 	cp -r $(UPLOT) build/timed/$*/build/
 	$(MAKE) -s -C build/timed/$* $(JOBS) MODE=release WERROR= build/release/biomatch-face build/release/biomatchd >/dev/null
 
-BESIDE ?= build/timed/90de61d
+BESIDE ?= build/timed/7c83d6b
 .PHONY: bench-crossing
-bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs bench/timed_face) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside 90de61d and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
+bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs bench/timed_face) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside 7c83d6b and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
 	bench/crossing $B $(NATION_PACK) $(BESIDE:%=--beside=%) --peer=$(PEERS)/bin/python $(BENCH_ARGS)
 
 bench-fleet: export NATION_PACK := $(NATION_PACK)

@@ -53,10 +53,9 @@ def scan(path: Path) -> bytes:
         return encode(image.resize((image.width * 600 // image.height, 600)))
 
 
-@functools.cache
-def draw_hall(width: int, height: int) -> Image.Image:
-    """Returns panels of muted colours."""
-    hall, draw = Image.new("RGB", (width, height), (170, 165, 160)), random.Random(1)
+def draw_hall(width: int, height: int, seed: str) -> Image.Image:
+    """Returns panels of muted colours. Liveness depends on the background, so each traveller gets another one."""
+    hall, draw = Image.new("RGB", (width, height), (170, 165, 160)), random.Random(seed)
     for _ in range(150):
         x, y, grey = draw.randrange(-200, width), draw.randrange(-200, height), draw.randrange(60, 190)
         hall.paste(tuple(grey + draw.randrange(-10, 11) for _ in "RGB"), (x, y, x + draw.randrange(20, 300), y + draw.randrange(20, 400)))
@@ -65,7 +64,7 @@ def draw_hall(width: int, height: int) -> Image.Image:
 
 def place_in_hall(portrait: Path, width: int, height: int, high: int) -> np.ndarray:
     """The head gets a soft edge and a coat. With a hard edge or without a body, it looks like a print."""
-    hall, shape = draw_hall(width, height).copy(), Image.new("L", (100, 100))
+    hall, shape = draw_hall(width, height, portrait.name), Image.new("L", (100, 100))
     if high:
         with Image.open(portrait) as image:
             person = image.resize((image.width * high // image.height, high), Image.BILINEAR)
