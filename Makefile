@@ -54,8 +54,11 @@ ifeq ($(OPT_$(MODE)),)
 $(error MODE is release, debug, asan, tsan or fuzz, not "$(MODE)")
 endif
 
+# -g1 is enough for backtraces with lines, and compiles faster. Packagers ask for more in CFLAGS.
+DEBUG_INFO := $(if $(filter release,$(MODE)),$(or $(filter -g%,$(CFLAGS)),-g1),-g)
+
 CPPFLAGS += -D_GNU_SOURCE -Iinclude -iquote src -I$(GEN)
-COMMON   := -g $(OPT_$(MODE)) -fstack-protector-strong -fPIC $(WARN) -MMD -MP
+COMMON   := $(DEBUG_INFO) $(OPT_$(MODE)) -fstack-protector-strong -fPIC $(WARN) -MMD -MP
 CFLAGS   += -std=gnu11 $(COMMON) $(CWARN)
 CXXFLAGS += -std=c++17 $(COMMON)
 # Sums by lanes are for vectors of any set, and the same to the bit on every one.
@@ -174,17 +177,19 @@ $(GEN)/stamp: $(GEN_MADE) $(GEN)/descriptor_set.pb
 
 $B/obj/gen/%.o: $(GEN)/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -std=gnu11 -g $(filter -ffile-prefix-map=%,$(CFLAGS)) $(OPT_$(MODE)) -fPIC -w -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -std=gnu11 $(DEBUG_INFO) $(filter -ffile-prefix-map=%,$(CFLAGS)) $(OPT_$(MODE)) -fPIC -w -MMD -MP -c $< -o $@
+
+include scripts/precompiled.mk
 
 $B/obj/%.c.o: src/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CC      $<'
-	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) $(CFLAGS) $(CFLAGS_$(notdir $*)) -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) $(CFLAGS) $(CFLAGS_$(notdir $*)) $(PRECOMPILED) -c $< -o $@
 
 $B/obj/%.cpp.o: src/%.cpp Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CXX     $<'
-	$(Q)$(CXX) $(CPPFLAGS) $(INCLUDES) $(CXXFLAGS) -c $< -o $@
+	$(Q)$(CXX) $(CPPFLAGS) $(INCLUDES) $(CXXFLAGS) $(PRECOMPILED) -c $< -o $@
 
 # Changes only when the version does.
 $B/version: FORCE
