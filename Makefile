@@ -308,6 +308,10 @@ api: $(GEN)/descriptor_set.pb ## write what is kept of the protos: the API refer
 	scripts/client-messages
 	scripts/client-java-sources
 
+docs: ## set up, and build the manual as a site with a search: build/docs/index.html
+	./scripts/setup docs
+	$(GENERATE)/manual.py build/docs
+
 released: all ## with a release: keep what it offers in tests/released, for all later versions to be held against
 	@git diff --quiet HEAD || { echo "released: the folder is named after HEAD; commit your changes first" >&2; false; }
 	@! ls -d tests/released/$$(cat VERSION)+* 2>/dev/null || { echo "released: this number is taken; raise VERSION" >&2; false; }

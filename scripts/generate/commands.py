@@ -91,14 +91,18 @@ def mdoc_form(name: str, form: str) -> str:
     return f"Cm {name} {words}".rstrip()
 
 
+def option_texts(option: Row) -> Iterator[str]:
+    yield sentence(option["help"])
+    if option.get("max", "") not in option["help"]:
+        yield f"From 1 to {option['max']}."
+    yield option.get("manual", "")
+
+
 def mdoc_options(options: Row) -> Iterator[str]:
     yield ".Bl -tag -width Ds"
     for name, option in options.items():
         yield f".It Fl -{name}" + (f" Ns = Ns Ar {option['value']}" if option["value"] else "")
-        yield from roff(sentence(option["help"]))
-        if option.get("max", "") not in option["help"]:
-            yield f"From 1 to {option['max']}."
-        yield from roff(option.get("manual", ""))
+        yield from (line for text in option_texts(option) for line in roff(text))
     yield ".El"
 
 
@@ -108,13 +112,17 @@ def program_options(program: str) -> Row:
     return {name: {"value": value, "help": words} for name, value, words in rows}
 
 
+def all_options(command: Row, files: Files) -> Row:
+    return (program_options(files[command["program"]]) if "program" in command else {}) | command["options"]
+
+
 def mdoc_commands(commands: Row, files: Files) -> Iterator[str]:
     yield ".Bl -tag -width Ds"
     for name, command in commands.items():
         for form, text in descriptions(command).items():
             yield ".It " + mdoc_form(name, form)
             yield from [line for paragraph in text.split("\n") for line in (".Pp", *roff(paragraph))][1:]
-        if options := (program_options(files[command["program"]]) if "program" in command else {}) | command["options"]:
+        if options := all_options(command, files):
             yield from mdoc_options(options)
     yield ".El"
 
@@ -133,7 +141,8 @@ def mdoc_topics(source: Row, files: Files) -> Iterator[str]:
         yield from mdoc_commands({name: command for name, command in source["commands"].items() if command["topic"] == heading}, files)
 
 
-def generate(files: Files) -> None:
+def read() -> Row:
+    """Returns the checked table, in which each command has its options and its topic."""
     source = load(SOURCE)
     options, commands = source["options"], source["commands"]
     check(SOURCE, options, "help", "value field max kind manual")
@@ -145,7 +154,12 @@ def generate(files: Files) -> None:
             raise SourceError(f"{SOURCE}: {name} needs either run or call")
         command["options"] = resolve(command.get("options", []), options)
         command["purpose"] = "with:" + source["leading_operations"][name] if name in source["leading_operations"] else ""
-    commands = source["commands"] = by_topic(source)
+    return source | {"commands": by_topic(source)}
+
+
+def generate(files: Files) -> None:
+    source = read()
+    options, commands = source["options"], source["commands"]
     files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
     files.put_c("src/cli/option_fields.gen.c", SOURCE, fields(options))
     files.put_section("biomatch.1", "SYNOPSIS", SOURCE,

@@ -61,15 +61,19 @@ def allowed(option: Row) -> list[str]:
     return [series(choices, "or")] if choices else []
 
 
+def facts(option: Row) -> str:
+    default = "default " + option["default"] if "default" in option else "optional" if is_optional(option) else "required"
+    return "; ".join([*allowed(option), default])
+
+
 def manual(sections: Row, tuning: bool = False) -> Iterator[str]:
     for name, section in sections.items():
         options = {key: option for key, option in section["options"].items() if ("tuning" in option) == tuning}
         if options:
             yield f".SS {name}: {section['title']}"
         for key, option in options.items():
-            default = "default " + option["default"] if "default" in option else "optional" if is_optional(option) else "required"
-            facts = "; ".join([*allowed(option), default]).replace("-", r"\-")
-            yield from (".TP", rf".B {name}.{key} \fR({facts})", *roff(option["text"]))
+            brief = facts(option).replace("-", r"\-")
+            yield from (".TP", rf".B {name}.{key} \fR({brief})", *roff(option["text"]))
 
 
 def put_shipped(files: Files, path: str, sections: Row) -> None:
@@ -89,11 +93,16 @@ def put_shipped(files: Files, path: str, sections: Row) -> None:
     files.put(path, lines)
 
 
-def put_gateway(files: Files, name: str, service: Row) -> None:
-    folder = f"{GATEWAYS}/{name}"
-    sections = load(folder + "/options.yaml")
+def of_gateway(name: str) -> Row:
+    """Returns a gateway's sections, with the options that all gateways share."""
+    sections, service = load(f"{GATEWAYS}/{name}/options.yaml"), load(GATEWAYS + "/options.yaml")["service"]
     own = sections["service"]["options"]
     sections["service"] = service | {"options": own | {key: option | own.pop(key, {}) for key, option in service["options"].items()}}
+    return sections
+
+
+def put_gateway(files: Files, name: str) -> None:
+    folder, sections = f"{GATEWAYS}/{name}", of_gateway(name)
     put_code(files, folder, name + "_options", "options.h", sections)
     files.put_section(f"biomatch-{name}.8", "CONFIGURATION", folder + "/options.yaml", manual(sections))
     for section in sections.values():
@@ -115,4 +124,4 @@ def generate(files: Files) -> None:
     shared = load(source)
     files.put_c(GATEWAYS + "/options.gen.h", source, [*INCLUDES, macro("endpoint_service", fields(shared, "service"))])
     for name in ("osia", "mosip"):
-        put_gateway(files, name, shared["service"])
+        put_gateway(files, name)

@@ -42,13 +42,20 @@ def put_looked_up(files: Files, source: str) -> None:
     files.put_c(source.replace(".yaml", ".gen.c"), source, code)
 
 
+def facts(metric: Row) -> str:
+    return TYPES.get(metric["kind"], metric["kind"]) + (" by " + ", ".join(metric["labels"]) if "labels" in metric else "")
+
+
+def texts(name: str, metric: Row) -> Iterator[str]:
+    yield metric["help"]
+    if metric["kind"] == "proportion":
+        yield ("The label `bound` has the estimate and its 95 % interval. "
+               f"The counts are in {series((f'`{name}{suffix}`' for suffix in SUFFIXES['proportion']), 'and')}.")
+
+
 def manual(metrics: Row) -> Iterator[str]:
     for name, metric in sorted(metrics.items()):
-        kind, labels = metric["kind"], " by " + ", ".join(metric["labels"]) if "labels" in metric else ""
-        yield from (".TP", rf".B {name} \fR({TYPES.get(kind, kind)}{labels})", *roff(metric["help"]))
-        if kind == "proportion":
-            yield from roff("The label `bound` has the estimate and its 95 % interval. "
-                            f"The counts are in {series((f'`{name}{suffix}`' for suffix in SUFFIXES[kind]), 'and')}.")
+        yield from (".TP", rf".B {name} \fR({facts(metric)})", *(line for text in texts(name, metric) for line in roff(text)))
 
 
 def generate(files: Files) -> None:

@@ -1,59 +1,89 @@
 #!/usr/bin/python3 -B
+# Needs: mkdocs
 # Build: release
-"""The manual pages tell of every command and option that the programs' own help does, and of no other."""
+"""The manual as a site: it is complete, it can be searched without a network, and a broken link fails its build."""
 import os
 import re
+import subprocess
+import sys
+import tempfile
 import unittest
+from pathlib import Path
 
-from harness import BUILD, ROOT, help_of, run
+import yaml
 
-# Every program has them.
-COMMON = {"usage", "version"}
-
-
-def manual(name):
-    with open(os.path.join(ROOT, "docs/man", name), encoding="utf-8") as file:
-        return file.read()
+from harness import ROOT, WAIT, needs, run
 
 
-def options(text):
-    return set(re.findall(r"^ +(?:-., )?--([a-z0-9-]+)", text, re.M))
+def build(checkout: str | Path, site: Path) -> subprocess.CompletedProcess[str]:
+    return run(sys.executable, "-B", "scripts/generate/manual.py", str(site), cwd=checkout)
 
 
-class ManualTest(unittest.TestCase):
-    def test_commands(self):
-        commands = set(re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)  +\S", help_of("biomatch"), re.M))
-        for macro in (r"Nm\n\.", "It "):  # the synopsis, and the descriptions
-            self.assertEqual(set(re.findall(r"^\.%sCm ([a-z-]+(?: [a-z][a-z-]*)?)" % macro, manual("biomatch.1"), re.M)), commands)
-        for group in {command.split()[0] for command in commands if " " in command}:
-            self.assertIn("Usage: biomatch %s COMMAND" % group, help_of("biomatch", group))
+def table(name: str) -> dict[str, dict]:
+    return yaml.load(Path(ROOT, "src", name).read_bytes(), yaml.CBaseLoader)
 
-    def test_last_command_is_suggested(self):
-        self.assertIn("did you mean 'version'?", run(BUILD + "/biomatch", "verison").stderr)
 
-    def test_options(self):
-        page = manual("biomatch.1")
-        described = set(re.findall(r"Fl -([a-z0-9-]+)", page))
-        offered = set()
-        for command in re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)  +\S", help_of("biomatch"), re.M):
-            offered |= options(help_of("biomatch", *command.split()))
-        self.assertEqual(offered - described - COMMON, set())
-        self.assertEqual(described - offered - COMMON, set())
+class SiteTest(unittest.TestCase):
+    site: Path
 
-    def test_daemon(self):
-        page = manual("biomatchd.8").replace("\\-", "-")
-        described = set(re.findall(r"--([a-z0-9-]+)", page[page.index(".SH OPTIONS"):page.index(".SH SIGNALS")]))
-        self.assertEqual(described - COMMON - {"help"}, options(help_of("biomatchd")) - COMMON - {"help"})
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.site = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        done = build(ROOT, cls.site)
+        assert done.returncode == 0, done.stderr
 
-    def test_gateways(self):
-        for name in ("osia", "mosip"):
-            with self.subTest(name):
-                self.check_gateway(name)
+    def find(self, pattern: str, page: str) -> set[str]:
+        return set(re.findall(pattern, (self.site / page).read_text(encoding="utf-8")))
 
-    def check_gateway(self, name):
-        page = manual("biomatch-%s.8" % name).replace("\\-", "-")
-        described = set(re.findall(r"--([a-z0-9-]+)", page[page.index(".SH OPTIONS"):page.index(".SH SIGNALS")]))
-        self.assertEqual(described, options(help_of("biomatch-" + name)) - COMMON - {"help"})
+    def test_every_page_is_on_a_path(self) -> None:
+        self.assertLessEqual({"Evaluator", "Supplier", "Operator", "Officer", "Auditor"}, self.find(r'md-tabs__link">\s*(\w+)', "index.html"))
+        pages = {page.stem for page in Path(ROOT).glob("docs/*.md")} | {"man/" + name for name in os.listdir(ROOT + "/docs/man")}
+        self.assertEqual(pages - self.find(r'href="(\S+)\.html" class="md-nav__link', "index.html"), {"README"})
+
+    def test_every_row_of_the_tables_has_a_heading(self) -> None:
+        options = {f"{name}.{key}" for name, section in table("base/conf/options.yaml").items() for key in section["options"]}
+        for page, names in (("commands", table("cli/commands.yaml")["commands"]), ("configuration", options),
+                            ("policy", table("policy/purpose.yaml")), ("alerts", table("watch/alerts/rules.yaml")),
+                            ("metrics", table("watch/metrics/metrics.yaml") | table("daemon/metrics.yaml"))):
+            self.assertEqual(set(names) - self.find(r"<h\d id=[^>]*>([^<]*)", f"reference/{page}.html"), set())
+
+    def test_code_stays_in_its_step(self) -> None:
+        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "runbook.html"))
+
+    @needs("browser", "node")
+    def test_search_from_a_disk(self) -> None:
+        done = run("node", ROOT + "/tests/e2e/manual.mjs", str(self.site / "reference/alerts.html"),
+                   "map_size", "configuration.html#storemap_size", "pad_bpcer: 0.01", "policy.html#pad_bpcer",
+                   "--dry-run", "commands.html#enrol", env={**os.environ, "WAIT": str(WAIT)})
+        self.assertEqual((done.returncode, done.stdout), (0, ""), done.stderr)
+
+
+class RefusalTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.dir = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def refusal(self, text: str) -> str:
+        """Returns the errors of a build with this text at the end of a page."""
+        (self.dir / "docs").mkdir()
+        for path in {*Path(ROOT).glob("*"), *Path(ROOT).glob("docs/*")} - {Path(ROOT, "docs"), Path(ROOT, "docs/try.md")}:
+            (self.dir / path.relative_to(ROOT)).symlink_to(path)
+        (self.dir / "docs/try.md").write_bytes(Path(ROOT, "docs/try.md").read_bytes() + text.encode())
+        done = build(self.dir, self.dir / "out")
+        self.assertEqual((done.returncode, (self.dir / "out").exists()), (1, False))
+        return done.stderr
+
+    def test_missing_page(self) -> None:
+        self.assertIn("docs/try.md links to nowhere.md", self.refusal("\n[a](nowhere.md)\n"))
+
+    def test_missing_anchors_and_outside_files(self) -> None:
+        errors = self.refusal("\n[a](audit.md#nowhere) [b](#neither) ![c](https://example.invalid/c.png)\n")
+        for fault in ("links to audit.html#nowhere", "links to #neither", "loads https://example.invalid/c.png"):
+            self.assertIn("try.html " + fault, errors)
+
+    def test_other_files_are_not_replaced(self) -> None:
+        (self.dir / "mine").touch()
+        self.assertIn("has other files than a manual", build(ROOT, self.dir).stderr)
+        self.assertEqual(os.listdir(self.dir), ["mine"])
 
 
 if __name__ == "__main__":

@@ -60,6 +60,7 @@ NEEDS = {
     "grpc++": (files("/usr/bin/grpc_cpp_plugin", "/usr/include/grpcpp/grpcpp.h"), SETUP),
     "haproxy": (programs("haproxy"), SETUP),
     "maven": (lambda build: programs("mvn", "javac")(build) and files("build/maven")(build), SETUP),
+    "mkdocs": (programs("mkdocs", "mandoc"), "run: scripts/setup docs"),
     "modules": (files(*("/usr/lib/python3/dist-packages/" + name for name in ("hpack", "numpy", "requests"))), SETUP),
     "mono": (programs("mcs"), SETUP),
     "node": (lambda build: programs("node")(build) and files("build/node/node_modules")(build), SETUP),
