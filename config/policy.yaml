@@ -264,8 +264,8 @@
 #                    whose face did not match, but whom an officer found to be the same person. See
 #                    docs/lanes.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
-#                    class. See docs/lanes.md#cameras. Default: false. For verify, compare, identify, enrol,
-#                    verify_document and walk.
+#                    class. See docs/cameras.md. Default: false. For verify, compare, identify, enrol, verify_document
+#                    and walk.
 #   languages        The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko,
 #                    pt, es, fr and de. See docs/lanes.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
 #                    identify, enrol, analyse, extract, verify_document, update and walk.

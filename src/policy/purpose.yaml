@@ -548,7 +548,7 @@ compare_cameras:
   for: [compares, identify, enrol, walk]
   text: >-
     true: the quality of each capture is judged, and each endpoint is compared with the others of its class. See
-    docs/lanes.md#cameras.
+    docs/cameras.md.
 languages:
   words: languages of hints
   quiet: true

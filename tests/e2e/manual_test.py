@@ -48,7 +48,7 @@ class SiteTest(unittest.TestCase):
             self.assertEqual(set(names) - self.find(r"<h\d id=[^>]*>([^<]*)", f"reference/{page}.html"), set())
 
     def test_code_stays_in_its_step(self) -> None:
-        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "runbook.html"))
+        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "cameras.html"))
 
     @needs("browser", "node")
     def test_search_from_a_disk(self) -> None:

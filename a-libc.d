@@ -1,0 +1,2 @@
+libc.o: /tmp/site/v/views/libc.h include/biomatch/error.h
+include/biomatch/error.h:

@@ -1,0 +1,2 @@
+openssl.o: /tmp/site/v/views/openssl.h include/biomatch/error.h
+include/biomatch/error.h:
