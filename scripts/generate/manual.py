@@ -85,7 +85,7 @@ def generated_pages() -> dict[Path, str]:
     """Returns the reference pages, and the index with links to them."""
     pages = {Path(path): text for path, text in reference.pages().items()}
     links = "".join(f"- [{text.splitlines()[0][2:]}]({path.relative_to(INDEX.parent)})\n" for path, text in pages.items())
-    index, found = re.subn(r"^## Reference\n.*?^(?=- )", lambda head: head[0] + links, markdown_of(INDEX), flags=re.M | re.S)
+    index, found = re.subn(r"^## Reference\n.*?^(?=- )", r"\g<0>" + links, markdown_of(INDEX), flags=re.M | re.S)
     if not found:
         raise SourceError(f"{INDEX} needs a section Reference with a list")
     return pages | {INDEX: index}
