@@ -22,15 +22,16 @@ UNASSIGNED := $(foreach s,$(SOURCES),$(if $(value CFLAGS_$(basename $(notdir $s)
 # This source reads a header of the kernel that contradicts pthread.h.
 UNASSIGNED := $(filter-out %/base/priority.c.o,$(UNASSIGNED))
 
-# Gives the set $1 to the objects that match $2 and have none yet. $3 compiles it.
+# Gives the set $1 to the objects that match $2 and have none yet. $3 compiles it. An object depends on the set's
+# headers (-fpch-deps), not on the set. So `sudo make install`, which may lack the user's ccache, compiles no source again.
 define precompiled_rule
 $(SETS_FOLDER)/$1.h: scripts/precompiled.mk
 	@mkdir -p $$(@D)
 	@printf '#include "%s"\n' $(PRECOMPILED_$1) >$$@
 $(SETS_FOLDER)/$1.h.gch: $(SETS_FOLDER)/$1.h Makefile | $(GEN)/stamp
 	$(Q)$3 $$(CPPFLAGS) $$(INCLUDES) -c $$< -o $$@
-$(filter $(2:%=$B/obj/%),$(UNASSIGNED)): $(SETS_FOLDER)/$1.h$(if $(USES_CCACHE),,.gch)
-$(filter $(2:%=$B/obj/%),$(UNASSIGNED)): PRECOMPILED := -include $(SETS_FOLDER)/$1.h
+$(filter $(2:%=$B/obj/%),$(UNASSIGNED)): scripts/precompiled.mk | $(SETS_FOLDER)/$1.h$(if $(USES_CCACHE),,.gch)
+$(filter $(2:%=$B/obj/%),$(UNASSIGNED)): PRECOMPILED := $(if $(USES_CCACHE),,-fpch-deps) -include $(SETS_FOLDER)/$1.h
 UNASSIGNED := $(filter-out $(2:%=$B/obj/%),$(UNASSIGNED))
 endef
 

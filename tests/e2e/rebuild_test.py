@@ -20,10 +20,10 @@ class RebuildTest(unittest.TestCase):
         with open(os.path.join(self.dir, name), "a", encoding="utf-8") as file:
             file.write(text)
 
-    def make(self):
+    def make(self, **variables):
         """The sources that were compiled, which are also those that were analysed."""
         targets = ["build/release/%s/%s.%s" % (folder, name, suffix) for name in INCLUDES for folder, suffix in (("obj", "o"), ("analyse/src", "ok"))]
-        done = run("make", "MODE=release", "CC=gcc", *targets, cwd=self.dir)
+        done = run("make", "MODE=release", "CC=gcc", *targets, cwd=self.dir, env={**os.environ, **variables})
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         compiled, analysed = (set(re.findall(r"^  %s +src/(.*)" % step, done.stdout, re.M)) for step in ("CC", "ANALYSE"))
         self.assertEqual(compiled, analysed)
@@ -50,6 +50,18 @@ class RebuildTest(unittest.TestCase):
         self.assertEqual(self.make(), {HEALTH})
         self.append("src/base/own.h", "int later(void);\n")
         self.assertEqual(self.make(), {NEITHER})
+
+    def test_a_precompiled_header_changes(self):
+        """Builds with ccache, if that is installed, precompile nothing. They take turns with builds without it."""
+        for name in INCLUDES:
+            self.append("src/" + name, '#include "biomatch/error.h"\n')
+        self.make(CCACHE_DISABLE="1")
+        self.assertTrue(os.path.exists(self.dir + "/build/release/precompiled/libc.h.gch"))
+        self.assertEqual(self.make(), set())
+        self.append("include/biomatch/error.h", "#define LATER 1\n")
+        self.append("src/" + NEITHER, "int later = LATER;\n")
+        self.assertEqual(self.make(), set(INCLUDES))
+        self.assertEqual(self.make(CCACHE_DISABLE="1"), set())
 
     def test_the_cache_hides_no_finding(self):
         def passes(header):
