@@ -93,9 +93,11 @@ DEPS_net := base http1 protojson
 LIBS_net := -levent_core -lnghttp2 -lssl -lz
 
 DEPS_wire := base
+HEADERS_wire := wire.h metadata.h
 LIBS_wire := -lprotobuf-c
 
 DEPS_client := base wire
+HEADERS_client := client.h last_error.h
 LIBS_client := -lnghttp2 -lssl
 
 DEPS_alerts    := base

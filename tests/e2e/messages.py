@@ -56,22 +56,22 @@ class _Status:
     reflection = _Module(_FILES[6])
     _status, _details = _Module(_FILES[7]), _Module(_FILES[8])
 
-    def __init__(self, reason, field, retry):
-        self.reason, self.field, self.retry = reason, field, retry
+    def __init__(self, reason, field, retry, metadata):
+        self.reason, self.field, self.retry, self.metadata = reason, field, retry, metadata
 
     @classmethod
     def parse(cls, data):
-        reason, field, retry = "", "", 0
+        reason, field, retry, metadata = "", "", 0, {}
         for detail in cls._status.Status.FromString(data).details:
             kind = detail.type_url.rsplit(".", 1)[1]
             message = getattr(cls._details, kind).FromString(detail.value)
             if kind == "ErrorInfo":
-                reason = message.reason
+                reason, metadata = message.reason, dict(message.metadata)
             elif kind == "BadRequest":
                 field = message.field_violations[0].field
             elif kind == "RetryInfo":
                 retry = message.retry_delay.seconds + message.retry_delay.nanos / 1e9
-        return cls(reason, field, retry)
+        return cls(reason, field, retry, metadata)
 
 
 rpc_status = _Status

@@ -8,7 +8,7 @@ import numpy as np
 
 from casework import FAY, Officer
 from drawn import DIM, Seal, unit
-from messages import admin, analysis, cases, common, enrolment, matching, officers
+from messages import admin, analysis, cases, common, enrolment, matching, officers, rpc_status
 from served import POLICY, Client, Served, retaken, told
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane, admin], galleries: ['*'], priority: lane, %s}\n"
@@ -74,7 +74,9 @@ class Refusals(Served):
         try:
             return (at or self.lane).call("/biomatch.v1.%sService/%s" % (service, method), request(**fields), getattr(module, method + "Response"))
         except grpc.RpcError as error:
-            return types.SimpleNamespace(error=told(error)[0], case_id="".join(re.findall(r"case (\w{12}-\w{16})", error.details())))
+            case = rpc_status.parse(dict(error.trailing_metadata()).get("grpc-status-details-bin", b"")).metadata.get("case_id", "")
+            self.assertEqual("".join(re.findall(r"case (\w{12}-\w{16})", error.details())), case)  # gateways of 1.3.0 read the text
+            return types.SimpleNamespace(error=told(error)[0], case_id=case)
 
     def expect(self, expected, method, purpose, **fields):
         answer = self.call(method, purpose, **fields)

@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "net/client/last_error.h"
 
 #define REFERRED_MARK "case "
 
-const char *referred_case_of(const struct biomatch_status *status)
+/* During an upgrade, the daemon may be of 1.3.0, which names the case only in the text. */
+static const char *referred_case_in_text(const struct biomatch_status *status)
 {
 	if (status->code != GRPC_FAILED_PRECONDITION)
 		return "";
@@ -16,6 +18,11 @@ const char *referred_case_of(const struct biomatch_status *status)
 			return at;
 	}
 	return "";
+}
+
+const char *referred_case_of(const struct ask *ask, const struct biomatch_status *status)
+{
+	return client_last_metadata(ask->client).case_id ?: referred_case_in_text(status);
 }
 
 int referred_check(struct ask *ask, const ProtobufCMessage *reply)

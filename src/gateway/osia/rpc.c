@@ -90,7 +90,7 @@ static int rpc_send(struct ask *ask, const struct endpoint_method *method, const
 		return ask_refuse(ask, 500, bm_error_reason(error), bm_error_text(error));
 	}
 	if (status.code != GRPC_OK) {
-		ask->case_id = referred_case_of(&status);
+		ask->case_id = referred_case_of(ask, &status);
 		ask->retry_after = (status.retry_ms + 999) / 1000;
 		return ask_refuse(ask,
 				  rpc_names_nobody(request, &status) ? 404 : rpc_status(&status),

@@ -12,7 +12,7 @@
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "call.h"
 #include "handle.h"
-#include "net/wire/wire.h"
+#include "last_error.h"
 
 /* The pause before a new connection, after one that failed. */
 #define CLIENT_PAUSE_FIRST_MS   50
@@ -178,13 +178,15 @@ static enum grpc_status http_to_grpc(int http)
 }
 
 /* details are a courtesy: where they cannot be read the status stands without. */
-static void read_details(struct call *call, struct arena *arena, struct biomatch_status *status)
+static void read_details(struct call *call, struct arena *arena, struct biomatch_status *status,
+			 struct wire_metadata *metadata)
 {
 	struct wire_told told;
 	size_t len;
 
 	if (!call->details[0] || call_decode_base64(call->details, &len) ||
-	    wire_unpack_error((struct bytes){(uint8_t *)call->details, len}, arena, &told))
+	    wire_unpack_error_with((struct bytes){(uint8_t *)call->details, len}, arena, &told,
+				   metadata))
 		return;
 	/* grpc-message is cut sooner than the text in the details. */
 	if (!strncmp(told.message, status->message, strlen(status->message)))
@@ -215,8 +217,14 @@ static int read_status(struct biomatch_client *client, struct call *call, struct
 	status->message = arena_strndup(arena, call->message, strlen(call->message));
 	if (!status->message)
 		return fault_set(&client->fault, BM_ENOMEM, "out of memory");
-	read_details(call, arena, status);
+	client->metadata = (struct wire_metadata){0};
+	read_details(call, arena, status, &client->metadata);
 	return 0;
+}
+
+struct wire_metadata client_last_metadata(const struct biomatch_client *client)
+{
+	return client->metadata;
 }
 
 static int read_reply(struct biomatch_client *client, const struct call *call,

@@ -5,13 +5,13 @@
 #include "google/protobuf/duration.pb-c.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
-#include "wire.h"
+#include "metadata.h"
 
 #define TYPE_PREFIX "type.googleapis.com/google.rpc."
 /* ErrorInfo, BadRequest, RetryInfo. */
 #define DETAILS_MAX 3
 
-static char domain[] = "biomatch";
+static char domain[] = "biomatch", case_key[] = "case_id";
 
 void wire_error_message(const struct wire_error *error, char out[WIRE_MESSAGE_MAX])
 {
@@ -43,11 +43,18 @@ static int add_detail(struct details *d, char *type_url, const ProtobufCMessage 
 	return 0;
 }
 
-static int add_error_info(struct details *d, const struct wire_error *error)
+static int add_error_info(struct details *d, const struct wire_error *error,
+			  struct wire_metadata metadata)
 {
 	static char url[] = TYPE_PREFIX "ErrorInfo";
 	Google__Rpc__ErrorInfo info = GOOGLE__RPC__ERROR_INFO__INIT;
+	Google__Rpc__ErrorInfo__MetadataEntry entry = GOOGLE__RPC__ERROR_INFO__METADATA_ENTRY__INIT;
+	Google__Rpc__ErrorInfo__MetadataEntry *entries[] = {&entry};
 
+	entry.key = case_key;
+	entry.value = (char *)metadata.case_id;
+	info.metadata = entries;
+	info.n_metadata = metadata.case_id != NULL;
 	info.reason = (char *)bm_error_reason(error->code);
 	info.domain = domain;
 	return add_detail(d, url, &info.base);
@@ -80,12 +87,13 @@ static int add_retry_info(struct details *d, const struct wire_error *error)
 	return add_detail(d, url, &retry.base);
 }
 
-int wire_pack_error(const struct wire_error *error, uint8_t **data, size_t *len)
+int wire_pack_error_with(const struct wire_error *error, struct wire_metadata metadata,
+			 uint8_t **data, size_t *len)
 {
 	Google__Rpc__Status status = GOOGLE__RPC__STATUS__INIT;
 	char message[WIRE_MESSAGE_MAX];
 	struct details d = {.n = 0};
-	int result = add_error_info(&d, error);
+	int result = add_error_info(&d, error, metadata);
 
 	wire_error_message(error, message);
 	if (!result && error->field)
@@ -105,14 +113,27 @@ out:
 	return result;
 }
 
-static int read_error_info(struct bytes data, struct arena *arena, struct wire_told *out)
+int wire_pack_error(const struct wire_error *error, uint8_t **data, size_t *len)
 {
+	return wire_pack_error_with(error, (struct wire_metadata){0}, data, len);
+}
+
+static int read_error_info(struct bytes data, struct arena *arena, struct wire_told *out,
+			   struct wire_metadata *metadata)
+{
+	const Google__Rpc__ErrorInfo *info;
 	ProtobufCMessage *message;
 	int error = wire_unpack(&google__rpc__error_info__descriptor, arena, data, &message);
 
-	if (!error)
-		out->reason = ((Google__Rpc__ErrorInfo *)message)->reason;
-	return error;
+	if (error)
+		return error;
+	info = (const Google__Rpc__ErrorInfo *)message;
+	out->reason = info->reason;
+	for (size_t i = 0; i < info->n_metadata; i++) {
+		if (!strcmp(info->metadata[i]->key, case_key))
+			metadata->case_id = info->metadata[i]->value;
+	}
+	return 0;
 }
 
 static int read_bad_request(struct bytes data, struct arena *arena, struct wire_told *out)
@@ -148,26 +169,22 @@ static int read_retry_info(struct bytes data, struct arena *arena, struct wire_t
 }
 
 /* Details of types not listed are skipped, as a client must. */
-static const struct {
-	const char *type_url;
-	int (*read)(struct bytes data, struct arena *arena, struct wire_told *out);
-} readers[DETAILS_MAX] = {
-	{TYPE_PREFIX "ErrorInfo", read_error_info},
-	{TYPE_PREFIX "BadRequest", read_bad_request},
-	{TYPE_PREFIX "RetryInfo", read_retry_info},
-};
-
-static int read_detail(const Google__Protobuf__Any *any, struct arena *arena, struct wire_told *out)
+static int read_detail(const Google__Protobuf__Any *any, struct arena *arena, struct wire_told *out,
+		       struct wire_metadata *metadata)
 {
-	for (size_t i = 0; i < DETAILS_MAX; i++) {
-		if (!strcmp(any->type_url, readers[i].type_url))
-			return readers[i].read((struct bytes){any->value.data, any->value.len},
-					       arena, out);
-	}
+	const struct bytes data = {any->value.data, any->value.len};
+
+	if (!strcmp(any->type_url, TYPE_PREFIX "ErrorInfo"))
+		return read_error_info(data, arena, out, metadata);
+	if (!strcmp(any->type_url, TYPE_PREFIX "BadRequest"))
+		return read_bad_request(data, arena, out);
+	if (!strcmp(any->type_url, TYPE_PREFIX "RetryInfo"))
+		return read_retry_info(data, arena, out);
 	return 0;
 }
 
-int wire_unpack_error(struct bytes data, struct arena *arena, struct wire_told *out)
+int wire_unpack_error_with(struct bytes data, struct arena *arena, struct wire_told *told,
+			   struct wire_metadata *metadata)
 {
 	const Google__Rpc__Status *status;
 	ProtobufCMessage *message;
@@ -176,8 +193,16 @@ int wire_unpack_error(struct bytes data, struct arena *arena, struct wire_told *
 	if (error)
 		return error;
 	status = (const Google__Rpc__Status *)message;
-	*out = (struct wire_told){.message = status->message, .reason = "", .field = ""};
+	*metadata = (struct wire_metadata){0};
+	*told = (struct wire_told){.message = status->message, .reason = "", .field = ""};
 	for (size_t i = 0; i < status->n_details && !error; i++)
-		error = read_detail(status->details[i], arena, out);
+		error = read_detail(status->details[i], arena, told, metadata);
 	return error;
+}
+
+int wire_unpack_error(struct bytes data, struct arena *arena, struct wire_told *out)
+{
+	struct wire_metadata metadata;
+
+	return wire_unpack_error_with(data, arena, out, &metadata);
 }

@@ -18,7 +18,7 @@
 #include "base/file.h"
 #include "biomatch/client.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "net/wire/wire.h"
+#include "net/client/last_error.h"
 #include "tempdir.h"
 
 #define PYTHON        "/usr/bin/python3"
@@ -250,7 +250,8 @@ static void reads_a_status_with_details(void **state)
 	size_t len;
 
 	(void)state;
-	assert_int_equal(wire_pack_error(&error, &status, &len), 0);
+	assert_int_equal(wire_pack_error_with(&error, (struct wire_metadata){"1-2"}, &status, &len),
+			 0);
 	memcpy(body + 7, status, len);
 	free(status);
 	open_client(&f, grpc.port);
@@ -260,6 +261,7 @@ static void reads_a_status_with_details(void **state)
 	assert_string_equal(f.status.message, "50% of \xe5\xbc\xb5 is wrong");
 	assert_string_equal(f.status.reason, "IMAGE_TRUNCATED");
 	assert_string_equal(f.status.field, "probe.image.data");
+	assert_string_equal(client_last_metadata(f.client).case_id, "1-2");
 	assert_int_equal(f.status.retry_ms, 1500);
 	close_client(&f);
 }
