@@ -11,6 +11,7 @@ const struct policy_lapse policy_lapses[] = {
 	{.key = "region", .ignored_by = BIT(WALK)},
 	{.key = "min_age", .ignored_by = BIT(IDENTIFY) | BIT(ENROL) | BIT(WALK)},
 	{.key = "max_reference_age", .ignored_by = BIT(IDENTIFY) | BIT(WALK)},
+	{.key = "reference_types", .ignored_by = BIT(IDENTIFY) | BIT(IDENTIFY_STORED) | BIT(WALK)},
 	{.key = "attempts", .ignored_by = BIT(ENROL) | BIT(WALK)},
 	{.key = "expected_only", .ignored_by = BIT(IDENTIFY_STORED)},
 	{.key = "enrols", .ignored_by = BIT(UPDATE)},

@@ -76,6 +76,13 @@ guards:
     lapses: [Identify, Walk]
     answers: [REFERENCE_TOO_OLD]
     note: A document needs its date in the request.
+  reference_types:
+    words: types of references
+    option: reference_types
+    holds: [Verify]
+    lapses: [Identify, Walk, Stored]
+    answers: [NO_REFERENCE]
+    note: A request's `filter` can name types. Walk has no filter.
   attempts:
     words: attempts
     option: attempts

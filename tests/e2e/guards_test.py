@@ -33,6 +33,7 @@ OPTIONS = {
     "one_face": {"one_face": True},
     "age": {"min_age": 7},
     "reference_age": {"max_reference_age": {0: "2y", 18: "10y"}},
+    "reference_types": {"reference_types": ["arrival"]},
     "attempts": {"attempts": {"limit": 1, "window": "1h", "operations": ["verify", "compare", "verify_document", "identify"]}},
     "searches": {"searches": {"limit": 1, "window": "1h"}},
     "expected": {"expected_only": True},
@@ -146,7 +147,7 @@ class Obstacles:
     def expected(self, scene):
         return scene.enrol().call()
 
-    permission = expected
+    permission = reference_types = expected
 
     def duplicates(self, scene):
         scene.gallery = "unique"
