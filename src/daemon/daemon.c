@@ -231,6 +231,7 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 		.map_size = conf->store.map_size,
 		.scrubbing = conf->store.scrub ? DB_SCRUB : DB_NO_SCRUB,
 	};
+	const int64_t served_ms = timekeeper_last_served_ms(conf->store.path);
 	int error = db_open(conf->store.path, &db_options, &d->db, reason);
 
 	if (error) {
@@ -242,7 +243,8 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 	db_want_scrub(d->db);
 	error = gallery_store_open(d->db, d->keys, d->pack, &d->store);
 	if (!error) {
-		timekeeper_init(&d->timekeeper, conf, d->db);
+		timekeeper_init(&d->timekeeper, conf, d->db,
+				gallery_store_was_upgraded(d->store) ? served_ms : 0);
 		gallery_store_set_staged(d->store, d->staged);
 		gallery_store_set_shared(d->store, !strcmp(conf->store.log, "postgresql"));
 	}

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -102,11 +103,22 @@ static int64_t timekeeper_last_change_ms(struct db_txn *txn)
 										   : entry.time_ms;
 }
 
+/* The scrub writes its note to that file when the store closes, even if the daemon was idle. */
+int64_t timekeeper_last_served_ms(const char *dir)
+{
+	struct stat lock;
+
+	if (stat(PATH_IN(dir, "daemon.lock"), &lock) || !lock.st_size)
+		return 0;
+	return MIN((int64_t)lock.st_mtime * 1000, clock_machine_ms());
+}
+
 /*
  * Without a file, the steady time begins when the store was last used. A store without people has
  * nothing to lose, and begins with the machine's clock, unless people may still come from a log.
  */
-static void timekeeper_begin_by_store(struct db *db, bool with_calls, bool is_whole)
+static void timekeeper_begin_by_store(struct db *db, int64_t former_ms, bool with_calls,
+				      bool is_whole)
 {
 	int64_t change_ms = 0, call_ms = 0;
 	struct db_txn txn;
@@ -116,6 +128,8 @@ static void timekeeper_begin_by_store(struct db *db, bool with_calls, bool is_wh
 	if (db_count(&txn, DB_SUBJECTS) || db_count(&txn, DB_ITEM_OWNERS)) {
 		change_ms = timekeeper_last_change_ms(&txn);
 		call_ms = with_calls ? timekeeper_last_call_ms(&txn) : 0;
+		/* That release believed the clock, and has erased all that was due by then. */
+		call_ms = MAX(call_ms, former_ms);
 	}
 	db_abort(&txn);
 	if (change_ms || call_ms || is_whole)
@@ -162,18 +176,19 @@ static void timekeeper_tick(void *ctx)
 	if (steady.ms)
 		timekeeper_save(keeper, steady);
 	else if (keeper->writer && !writer_may_read(keeper->writer))
-		timekeeper_begin_by_store(keeper->db, false, true);
+		timekeeper_begin_by_store(keeper->db, 0, false, true);
 	timekeeper_report(keeper);
 }
 
-void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct db *db)
+void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct db *db,
+		     int64_t former_ms)
 {
 	const bool follows = conf->follow.leader || !strcmp(conf->store.log, "postgresql");
 
 	*keeper = (struct timekeeper){.dir = conf->store.path, .db = db};
 	if (!timekeeper_recall(keeper->dir)) {
 		steady_begin((struct steady){0});
-		timekeeper_begin_by_store(db, true, !follows);
+		timekeeper_begin_by_store(db, former_ms, true, !follows);
 	}
 	timekeeper_tick(keeper);
 }

@@ -19,8 +19,17 @@ struct timekeeper {
 	bool is_doubted, cannot_save; /* as last logged */
 };
 
-/* Sets the steady time. Call this before anything writes to the store. */
-void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct db *db);
+/*
+ * Returns when a daemon last wrote or closed the store on this machine, or 0 if none has, as after
+ * a restore. Call this before the store is opened.
+ */
+int64_t timekeeper_last_served_ms(const char *dir);
+/*
+ * Sets the steady time. Call this before anything writes to the store. former_ms is the time at
+ * which a release without a steady time has last served it, or 0.
+ */
+void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct db *db,
+		     int64_t former_ms);
 int timekeeper_start(struct timekeeper *keeper, struct writer *writer) BM_MUST_CHECK;
 void timekeeper_stop(struct timekeeper *keeper);
 

@@ -2,12 +2,13 @@
 """A wrong clock erases and releases nobody, at a single daemon, a standby or a node. A machine that was off catches up."""
 import json
 import os
+import shutil
 import time
 import unittest
 
 from daemons import Site, follow
-from harness import moved_clock, needs, wait_for
-from lasting import LASTING, Lasting, attack, encounters, face, gate, level, said
+from harness import BUILD, ROOT, moved_clock, needs, wait_for
+from lasting import GALLERIES, LASTING, Lasting, attack, encounters, face, gate, level, said
 from postgres import Postgres
 
 DAY = 86400
@@ -79,6 +80,21 @@ class Clocks(Lasting):
         copy.environment = moved_clock("+200d")
         self.erases_nothing(self.serve(copy.copy_from(site)))
         self.is_unharmed(self.move(copy, 0))
+
+    @needs("former")
+    def test_an_upgrade_of_an_idle_daemon_raises_no_doubt(self):
+        self.write("policy.yaml", self.policy.replace(GALLERIES, ""))
+        site = self.begin(Site(self, "one", build=ROOT + "/build/former/7c83d6b/build/release"))
+        restored, late, lock = Site(self, "restored").copy_from(site), Site(self, "late"), site.path("store/daemon.lock")
+        os.utime(lock, (0, 0))
+        site.stop()
+        os.utime(lock, (0, os.stat(lock).st_mtime + 2 * DAY))  # It was idle for two days before it stopped.
+        shutil.copytree(site.path("store"), late.path("store"), dirs_exist_ok=True)
+        shutil.copy(site.path("audit.key"), late.dir)
+        for one, days, doubted in (site, 2, 0), (restored, 2, 2), (late, 200, 198):
+            one.environment = {**moved_clock("+%dd" % days), "NO_FAKE_STAT": "1"}
+            one.serve(BUILD)
+            self.assertEqual((leap(one), "BiomatchClockDoubted" in alerts(one)), (doubted, bool(doubted)), one.name)
 
     def test_a_month_off(self):
         site = self.fill(Site(self, "one"))
