@@ -35,5 +35,7 @@ void policy_review_gaps(const struct policy *policy, const struct policy_adviser
  * Reports each unattended purpose that lacks liveness or freshness, unless it states that option.
  */
 void policy_review_unattended(const struct policy *policy, const struct policy_adviser *to);
+/* Reports each later option that would serve the policy, and that it states nowhere. */
+void policy_review_adoption(const struct policy *policy, const struct policy_adviser *to);
 
 #endif

@@ -9,7 +9,7 @@ import unittest
 
 import yaml
 
-from harness import BUILD, ROOT, Place, run
+from harness import BUILD, ROOT, Place, own_port, run
 from served import POLICY, read
 
 IMPORT = "purpose register-import is still open, and enrols without the checks of a counter"
@@ -68,12 +68,40 @@ class AdviceTest(Place):
                      "visitor-registration can enrol a face", "border-departure has no refer_for", "border-arrival opens no case", IMPORT):
             self.assertIn(part, said)
 
+    def to_adopt(self, policy):
+        self.write("policy.yaml", policy)
+        findings = json.loads(run(BUILD + "/biomatch", "doctor", "--json", "--config", self.path("biomatchd.yaml")).stdout)
+        self.assertNotIn("adopt", findings[-1]["found"])
+        return [one["found"].split()[1].rstrip(",") for one in findings if one["part"] == "adopt"]
+
+    def test_it_names_the_options_that_an_upgrade_brings(self):
+        former = next(pathlib.Path(ROOT).glob("tests/released/1.3.0*/config/hongkong.yaml")).read_text(encoding="utf-8")
+        options = "erase_rank reserve_ids findings_about new_documents wrong_pictures own_reviews compare_cameras dead_end".split()
+        self.assertEqual(self.to_adopt(former), options)
+        options.remove("findings_about")
+        self.assertEqual(self.to_adopt(former.replace("{standing:", "{findings_about: id, standing:")), options)
+        self.assertEqual(self.to_adopt(read(ROOT + "/config/hongkong.yaml").decode()), [])
+
+    def test_it_names_the_settings_that_close_gates_in_an_outage(self):
+        leader = "leader: 'localhost:%d'" % own_port(self)
+        standby = "follow: {" + leader + ", certificate: pki/admin.pem, private_key: pki/admin.key, ca: pki/ca.pem, purpose: standby%s}\n"
+        node = "  log: postgresql\n  postgresql: {conninfo: host=" + self.dir + ", node: one%s}\n"
+        for store, more, expected in (("", standby % "", ["follow.max_age"]), ("", standby % ", max_age: 1h", []),
+                                      (node % "", "", ["store.postgresql.max_age"]),
+                                      (node % ", max_age: 1h", "audit: {unshipped: 100000}\n", ["audit.unshipped"])):
+            self.write("biomatchd.yaml", self.configuration(more).replace("store:\n", "store:\n" + store))
+            self.assertEqual(self.to_adopt(POLICY), expected)
+
     def test_an_ignored_guard_is_only_a_warning(self):
         found = "purpose gate: `min_age` does not apply to identify, enrol"
         self.assertIn(found, self.advice(POLICY.replace("raw_scores: true", "min_age: 7")))
         done = self.biomatchd("--check-config")
         self.assertEqual(done.returncode, 0)
         self.assertIn(found, done.stderr)
+
+    def test_searches_ignore_reference_types(self):
+        self.write("policy.yaml", POLICY.replace("raw_scores: true", "reference_types: [arrival]").replace("identify,", "identify, walk,"))
+        self.assertIn("purpose gate: `reference_types` does not apply to identify, walk", self.biomatchd("--check-config").stderr)
 
 
 class LintTest(unittest.TestCase):

@@ -70,6 +70,9 @@ void doctor_needs(struct doctor *d);
 /* doctor_policy.c. It opens d->policy. */
 void doctor_policy(struct doctor *d);
 
+/* doctor_adoption.c */
+void doctor_adoption(struct doctor *d);
+
 /* doctor_cameras.c */
 void doctor_liveness(struct doctor *d, const struct policy *policy);
 void doctor_camera_faults(struct doctor *d, const struct reading *metrics);

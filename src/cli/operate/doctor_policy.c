@@ -27,4 +27,5 @@ void doctor_policy(struct doctor *d)
 	policy_review_gaps(policy, &adviser);
 	policy_review_unattended(policy, &(struct policy_adviser){doctor_policy_hold_up, d});
 	doctor_liveness(d, policy);
+	doctor_adoption(d);
 }
