@@ -3,7 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define UNMADE "REFER", "DUPLICATE", "REHEARSED", "DRY_RUN", "DENIED", "REFUSED", "FAILED"
+#define UNMADE                                                                                     \
+	"REFER", "DUPLICATE", "NOT_STORED", "REHEARSED", "DRY_RUN", "DENIED", "REFUSED", "FAILED"
 
 const char *const policy_outcomes[] = {
 	"LOST",  "MATCH",       "NO_MATCH", "CREATED",      "SAME",       "DIFFERENT", "UNDECIDED",

@@ -22,6 +22,7 @@ from seeded.line import Line
 from served import ADMIN, PEOPLE, picture, read, told
 
 COUNTER = PURPOSE % ("counter", SEARCH + "operations: [compare, enrol], fresh_captures: true, capture_lifetime: 1s, retry_within: 1s")
+ELSEWHERE = "  - {name: elsewhere, legal_basis: test, classes: [admin], galleries: [others], priority: bulk, operations: [admin]}\n"
 
 
 def once(call: Any, *arguments: Any) -> str:
@@ -46,7 +47,7 @@ def arrival(subject: str, person: str = "ada", **more: Any) -> Any:
 class CutOff(Lasting):
     """`far` reaches its log or its leader through a line that a test can cut. `near` always accepts writes."""
 
-    policy = LASTING + COUNTER
+    policy = LASTING + COUNTER + ELSEWHERE
     near: Site
     far: Site
     line: Line
@@ -145,6 +146,7 @@ class CutOff(Lasting):
         done = wait_for(lambda: (done := far.ask("outage", "passes")) and "REVOKED" in done.stdout and done, "the revocation list")
         self.assertEqual([line.split("\t")[2::3] for line in done.stdout.splitlines()], [["REFERRED", "ada"], ["ERASED", "-"], ["REVOKED", "fay"]])
         self.assertIn("3 of 5 passes", done.stderr)
+        self.assertEqual([one.subject_id for one in far.desk.does("Admin.ListDoubtfulPasses", purpose="elsewhere").passes], [""] * 3)
         undone = near.desk.does("Case.UndoCamera", endpoint="biomatch://example/test/admin/1", since={"seconds": 1}, officer="o", rank=1)
         level(near, far)
         self.assertEqual((undone.suspicions, len(far.desk.does("Case.ListReferrals").referrals)), (3, 0))
@@ -166,6 +168,7 @@ class CutOff(Lasting):
         self.assertEqual(once(self.send, arrival("other", "iris")), "PHOTOGRAPH_DIFFERS")
         self.assertEqual(once(self.send, arrival("bea", encounter=request.encounter)), "EARLIER_FINDING")
         self.assertEqual(encounters(self.far, "ada"), 0)
+        self.assertIn(answer.receipt.sequence, [entry.sequence for entry in entries(self.far, outcomes=["NOT_STORED"])])
         self.accept_writes()
         wait_for(lambda: time.monotonic() > seen + 1, "the end of the capture's lifetime")
         wait_for(lambda: once(self.send, request) not in ("REFER", self.refusal), "the write")
