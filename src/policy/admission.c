@@ -35,14 +35,19 @@ static const struct gallery_rules *gallery_rules_find(const struct policy *polic
 	return &none;
 }
 
+static int gallery_rules_need_standing(struct policy_loader *l, const struct yaml_value *map,
+				       const struct yaml_value *v)
+{
+	if (!yaml_find(map, "standing"))
+		return POLICY_FAIL(l, v, "%s needs a standing; add one to this gallery", v->key);
+	return 0;
+}
+
 static int gallery_rules_load_reserve(struct policy_loader *l, const struct yaml_value *map,
 				      const struct yaml_value *v, uint64_t *out)
 {
-	if (!v->text || parse_duration_ms(v->text, 1000, UINT64_C(36525) * CLOCK_DAY_MS, out))
-		return POLICY_FAIL(l, v, "reserve_ids needs a time from 1s to 36525d");
-	if (!yaml_find(map, "standing"))
-		return POLICY_FAIL(l, v, "reserve_ids needs a standing; add one to this gallery");
-	return 0;
+	return policy_read_time(l, v, 1000, UINT64_C(36525) * CLOCK_DAY_MS, out)
+		       ?: gallery_rules_need_standing(l, map, v);
 }
 
 static int gallery_rules_load_about(struct policy_loader *l, const struct yaml_value *map,
@@ -51,10 +56,7 @@ static int gallery_rules_load_about(struct policy_loader *l, const struct yaml_v
 	*is_face = v->text && !strcmp(v->text, "face");
 	if (!*is_face && (!v->text || strcmp(v->text, "id") != 0))
 		return POLICY_FAIL(l, v, "findings_about is id or face");
-	if (!yaml_find(map, "standing"))
-		return POLICY_FAIL(l, v,
-				   "findings_about needs a standing; add one to this gallery");
-	return 0;
+	return gallery_rules_need_standing(l, map, v);
 }
 
 static int gallery_rules_load_finding(struct policy_loader *l, const struct yaml_value *map,
@@ -62,9 +64,7 @@ static int gallery_rules_load_finding(struct policy_loader *l, const struct yaml
 {
 	if (!v->text || parse_bool(v->text, out))
 		return POLICY_FAIL(l, v, "%s needs true or false", v->key);
-	if (*out && !yaml_find(map, "standing"))
-		return POLICY_FAIL(l, v, "%s needs a standing; add one to this gallery", v->key);
-	return 0;
+	return *out ? gallery_rules_need_standing(l, map, v) : 0;
 }
 
 static int gallery_rules_load(struct policy_loader *l, const struct yaml_value *map,

@@ -25,11 +25,7 @@ int further_compare(struct service_call *call, struct db_txn *txn,
  */
 int further_judge(struct service_call *call, struct db_txn *txn,
 		  const struct admission_target *target, struct claim *out) BM_MUST_CHECK;
-/* The same for any subject in a gallery of the target's standing. */
-int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
-			    const struct admission_target *target,
-			    const struct gallery_target *place, struct claim *out) BM_MUST_CHECK;
-/* Finds only whether that is a match. */
+/* Finds whether the face matches any one subject in a gallery of the target's standing. */
 int further_matches(struct service_call *call, struct db_txn *txn,
 		    const struct admission_target *target, const struct gallery_target *place,
 		    bool *out) BM_MUST_CHECK;

@@ -161,9 +161,9 @@ static const char *further_left_out(const struct admission *write, const struct 
  * A picture in another gallery is compared at that gallery's rate. A stricter one would only stop
  * honest people, because a face that passes there can become the reference there.
  */
-int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
-			    const struct admission_target *target,
-			    const struct gallery_target *place, struct claim *out)
+static int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
+				   const struct admission_target *target,
+				   const struct gallery_target *place, struct claim *out)
 {
 	struct policy_purpose *rules = call_alloc(call, sizeof(*rules));
 	struct gallery_faces other;

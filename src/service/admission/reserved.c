@@ -12,16 +12,15 @@ static int reserved_check_holder(struct service_call *call, struct db_txn *txn,
 				 const Biomatch__V1__StandingReferral *reservation)
 {
 	struct gallery_target holder;
-	struct claim claim = {0};
+	bool matches;
 	int error;
 
 	if (!reservation || !reservation->n_candidates)
 		return BM_EEARLIER;
 	holder = (struct gallery_target){reservation->gallery, reservation->candidates[0]};
-	error = further_judge_elsewhere(call, txn, target, &holder, &claim);
-	if (error == BM_ECORRUPT || (!error && !claim_matched(&claim)))
+	error = further_matches(call, txn, target, &holder, &matches);
+	if (error == BM_ECORRUPT || (!error && !matches))
 		error = txn->error ?: BM_EEARLIER;
-	bytes_wipe(&claim, sizeof(claim));
 	return error ?: standing_check(call, txn, holder.gallery, holder.subject, 0);
 }
 

@@ -80,7 +80,7 @@ static int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
  */
 int wrong_file_correct(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *decided)
 {
-	const char *seen = *decided->gallery_on_file ? decided->gallery_on_file : decided->gallery;
+	const char *seen = case_gallery_on_file(decided);
 	struct gallery_target place;
 	size_t at = 0;
 	int error = 0;

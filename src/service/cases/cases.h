@@ -103,12 +103,6 @@ int case_erase_images(const struct service *service, struct db_txn *txn,
 /* Returns a finding's name in the audit log; NULL for a number that is no finding. */
 const char *case_finding_name(Biomatch__V1__CaseFinding finding);
 
-/* Returns the gallery in which the officer finds the case's subject. */
-static inline const char *case_gallery_on_file(const Biomatch__V1__Case *message)
-{
-	return *message->gallery_on_file ? message->gallery_on_file : message->gallery;
-}
-
 /* Returns whether Verify has opened the case. */
 static inline bool case_is_of_gate(const Biomatch__V1__Case *message)
 {

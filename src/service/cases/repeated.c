@@ -13,15 +13,6 @@
 /* A bit of a tag: the call has used an attempt. A call without it pays for no later one. */
 #define REPEATED_COUNTED UINT64_C(1)
 
-static uint64_t repeated_mix(uint64_t sum, uint64_t more)
-{
-	uint8_t both[2 * sizeof(sum)];
-
-	bytes_put_be64(both, sum);
-	bytes_put_be64(both + sizeof(sum), more);
-	return bytes_checksum(both, sizeof(both));
-}
-
 /*
  * The same request is news if it meets something else: the first call had no attempt left, the
  * picture has become stale, or there is another candidate. A gate's reason is left out, since the
@@ -32,12 +23,12 @@ static uint64_t repeated_tag(const struct service_call *call, const Biomatch__V1
 	uint64_t sum = bytes_get_be64(call->attempts.request);
 
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next)
-		sum = repeated_mix(sum, (uint64_t)probe->finding);
+		sum = same_request_mix(sum, (uint64_t)probe->finding);
 	for (size_t i = 0; i < now->n_candidates; i++)
-		sum = repeated_mix(sum,
-				   bytes_checksum(now->candidates[i], strlen(now->candidates[i])));
+		sum = same_request_mix(
+			sum, bytes_checksum(now->candidates[i], strlen(now->candidates[i])));
 	if (call->rpc->operation != POLICY_VERIFY)
-		sum = repeated_mix(sum, now->reason);
+		sum = same_request_mix(sum, now->reason);
 	return attempts_stay(call) ? sum | REPEATED_COUNTED : sum & ~REPEATED_COUNTED;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "service/standing/attempts.h"
+#include "service/standing/same_request.h"
 #include "service/walk/lane.h"
 
 #define WHO_PAUSE_NS (300 * CLOCK_NS_PER_SEC)
@@ -16,13 +17,6 @@ const Biomatch__V1__Rehearsal *who_rehearses(const struct service_call *call)
 	return script ? *script : NULL;
 }
 
-static uint64_t who_mix(uint64_t one, uint64_t other)
-{
-	const uint64_t both[] = {one, other};
-
-	return bytes_checksum(both, sizeof(both));
-}
-
 /* Returns a checksum of the pictures and templates with this role, or 0 if none was looked at. */
 static uint64_t who_sum_inputs(const struct service_call *call, enum probe_role role)
 {
@@ -34,7 +28,8 @@ static uint64_t who_sum_inputs(const struct service_call *call, enum probe_role 
 
 		for (size_t i = 0; probe->role == role && i < n; i++) {
 			if (inputs[i].hash)
-				sum = who_mix(sum, bytes_checksum(inputs[i].hash, AUDIT_HASH_LEN));
+				sum = same_request_mix(
+					sum, bytes_checksum(inputs[i].hash, AUDIT_HASH_LEN));
 		}
 	}
 	return sum;
@@ -58,20 +53,24 @@ static int who_name(const struct service_call *call, const char *subject, uint64
 static void who_walks(const struct service_call *call, struct retake *out)
 {
 	const struct errand *errand = errand_of(call);
-	const uint64_t stream = who_mix(out->traveller, (uint64_t)call->stream->client.opened_ns);
+	const uint64_t stream =
+		same_request_mix(out->traveller, (uint64_t)call->stream->client.opened_ns);
 
-	out->traveller = who_mix(stream, errand->passage->number);
-	out->former = who_mix(stream, errand->evidence->replaces);
+	out->traveller = same_request_mix(stream, errand->passage->number);
+	out->former = same_request_mix(stream, errand->evidence->replaces);
 }
 
-/* A write with another request id is no repeat, even if it has the same pictures. */
+/*
+ * Unlike in same_request_digest, a write with another request id is no repeat, even if it has the
+ * same pictures. This also runs on the writer's thread, so it must not hash them again.
+ */
 static uint64_t who_sum_request(const struct service_call *call)
 {
 	const char *id = call_text(call, "request_id") ?: "";
 
-	return who_mix(
-		who_mix(who_sum_inputs(call, PROBE_CAPTURE), who_sum_inputs(call, PROBE_GIVEN)),
-		bytes_checksum(id, strlen(id)));
+	return same_request_mix(same_request_mix(who_sum_inputs(call, PROBE_CAPTURE),
+						 who_sum_inputs(call, PROBE_GIVEN)),
+				bytes_checksum(id, strlen(id)));
 }
 
 int who_tries(const struct service_call *call, struct retake *own, struct retake *any)
@@ -89,7 +88,8 @@ int who_tries(const struct service_call *call, struct retake *own, struct retake
 	 * Each rehearsed answer has its own count, so that one scene does not cut the next short.
 	 */
 	if (script)
-		any->traveller = who_mix(any->traveller, who_mix(script->reason, script->hint));
+		any->traveller = same_request_mix(any->traveller,
+						  same_request_mix(script->reason, script->hint));
 	any->former = any->traveller;
 	if (call->rpc == &walk_search_rpc)
 		who_walks(call, any);
@@ -97,6 +97,6 @@ int who_tries(const struct service_call *call, struct retake *own, struct retake
 		any->capture = who_sum_request(call);
 	*own = *any;
 	if (document)
-		own->former = own->traveller = who_mix(any->traveller, document);
+		own->former = own->traveller = same_request_mix(any->traveller, document);
 	return error;
 }

@@ -14,8 +14,7 @@ static bool bars_is_senior(const struct service_call *call, const char *gallery)
 /* Returns NULL unless exactly one candidate is the same person. */
 static char **bars_find_first(const Biomatch__V1__Case *confirmed)
 {
-	const Biomatch__V1__CaseOpinion *last =
-		confirmed->n_opinions ? confirmed->opinions[confirmed->n_opinions - 1] : NULL;
+	const Biomatch__V1__CaseOpinion *last = case_last_opinion(confirmed);
 	char **first = NULL;
 
 	for (size_t i = 0; i < confirmed->n_candidates; i++) {

@@ -19,8 +19,7 @@ enum case_matter case_matter(const Biomatch__V1__Case *message)
 /* A duplicate is cleared only if every candidate is. */
 bool case_allows(const Biomatch__V1__Case *message)
 {
-	const Biomatch__V1__CaseOpinion *last =
-		message->n_opinions ? message->opinions[message->n_opinions - 1] : NULL;
+	const Biomatch__V1__CaseOpinion *last = case_last_opinion(message);
 
 	if (case_matter(message) != CASE_OF_DUPLICATE)
 		return message->finding == FINDING(SAME) || message->finding == FINDING(ENROL) ||

@@ -28,6 +28,18 @@ int64_t case_latest_ms(const Biomatch__V1__Case *message);
 int64_t case_queued_ms(const Biomatch__V1__Case *message);
 bool case_lists(char *const *list, size_t n, const char *text);
 
+/* Returns the gallery in which the officer finds the case's subject. */
+static inline const char *case_gallery_on_file(const Biomatch__V1__Case *message)
+{
+	return *message->gallery_on_file ? message->gallery_on_file : message->gallery;
+}
+
+/* Returns NULL if the case has no opinion. */
+static inline const Biomatch__V1__CaseOpinion *case_last_opinion(const Biomatch__V1__Case *message)
+{
+	return message->n_opinions ? message->opinions[message->n_opinions - 1] : NULL;
+}
+
 /* Returns whether a finding about a duplicate's candidate lets the write pass. */
 static inline bool case_clears_candidate(Biomatch__V1__CaseFinding finding)
 {

@@ -154,8 +154,7 @@ static int links_put(struct service_call *call, struct db_txn *txn,
 
 int links_begin(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided)
 {
-	const Biomatch__V1__CaseOpinion *last =
-		decided->n_opinions ? decided->opinions[decided->n_opinions - 1] : NULL;
+	const Biomatch__V1__CaseOpinion *last = case_last_opinion(decided);
 	int error = 0;
 
 	for (size_t i = 0;

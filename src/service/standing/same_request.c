@@ -129,3 +129,12 @@ void same_request_note(const struct service_call *call)
 	writer_share_attempt(call->service->options.writer, request,
 			     clock_wall_ms() + SAME_REQUEST_SUSPICION_MS, false);
 }
+
+uint64_t same_request_mix(uint64_t sum, uint64_t more)
+{
+	uint8_t both[2 * sizeof(sum)];
+
+	bytes_put_be64(both, sum);
+	bytes_put_be64(both + sizeof(sum), more);
+	return bytes_checksum(both, sizeof(both));
+}

@@ -16,5 +16,7 @@ int same_request_digest(struct service_call *call) BM_MUST_CHECK;
 bool same_request_is_known(const struct service_call *call);
 /* Tells all nodes that this request has raised its suspicion. */
 void same_request_note(const struct service_call *call);
+/* Adds a value to a checksum. Cases store such sums, so the result must never change. */
+uint64_t same_request_mix(uint64_t sum, uint64_t more);
 
 #endif
