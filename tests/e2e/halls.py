@@ -13,6 +13,7 @@ from served import Client, Served, read
 
 PROTOS = Path(ROOT, "proto/biomatch")
 METHODS = methods(*(str(path.relative_to(PROTOS).with_suffix("")) for path in PROTOS.rglob("*_service.proto")))
+ENDPOINTS = ("office", "second", "third")
 POLICY = """version: test
 deployment: example
 purposes:
@@ -37,12 +38,14 @@ class Halls(Served):
 
     def open_service(self):
         self.postgres, self.seal, self.crowd = Postgres(self, self.postgres_folder), Seal(self.path("store.key")), Crowd(0)
-        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        for number, name in enumerate(ENDPOINTS[1:], 2):
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/test/admin/%d" % number)
         self.recipient = self.key_pair("recipient")
 
     def serve(self, *sites):
         for site in sites:
-            site.start().second = Client(self, site.port, "second")
+            site.start()
+            site.second, site.third = (Client(self, site.port, name) for name in ENDPOINTS[1:])
         for site in sites:
             wait_for(site.ready, site.name + " to be ready")
         return sites
@@ -91,7 +94,7 @@ class Halls(Served):
 
     def decide(self, site, case, finding):
         """A second officer agrees if the case needs one."""
-        for who in "office", "second":
+        for who in ENDPOINTS:
             found = self.call(site, "ClaimCase", who, case_id=case, officer=who, rank=3).claimed
             found = self.call(site, "DecideCase", who, case_id=case, officer=who, rank=3, finding="CASE_FINDING_" + finding, note="seen",
                               revision=found.revision).decided

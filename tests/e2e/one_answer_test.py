@@ -3,8 +3,10 @@
 """The same seeded traffic goes to a single daemon, and is spread over three nodes. Every reading RPC must then answer alike.
 
 SEED=N plays other traffic."""
+import collections
 import os
 import random
+import re
 import time
 import unittest
 
@@ -14,7 +16,7 @@ from google.protobuf.json_format import MessageToDict
 
 from casework import NOBODY
 from daemons import Site
-from halls import METHODS, Halls, method_of
+from halls import ENDPOINTS, METHODS, Halls, method_of
 from harness import ROOT
 from messages import audit
 from served import picture, read, told
@@ -31,6 +33,13 @@ PLAYED = ["Enrol", "Verify", "Identify", "DeleteSubject", "MergeSubjects", "Deci
 # These fields differ between any two runs: times, random bytes, and places in a log.
 UNEQUAL = {"receipt", "sequence", "previous", "salt", "checksum", "time", "since", "until", "node", "audit_nodes", "times", "claimed_until", "decide_by",
            "handle", "trial", "measurement"}
+CLAIMS = 64 * 20  # counts of each kind in a cell of match/accuracy/rates.h
+
+
+def unpack_counts(packed):
+    """The bytes are varints, and a zero is followed by the number of further zeros."""
+    numbers = (sum((byte & 127) << 7 * i for i, byte in enumerate(varint)) for varint in re.findall(rb"[\x80-\xff]*[\0-\x7f]", packed))
+    return [count for number in numbers for count in ([number] if number else [0] * (1 + next(numbers)))]
 
 
 class OneAnswerTest(Halls):
@@ -51,15 +60,17 @@ class OneAnswerTest(Halls):
         """Returns the cases."""
         chance, cases = random.Random(SEED), []
 
-        def site():
+        def site(number=None):
             """Entries of different nodes are ordered by the millisecond."""
             now = time.time_ns() // 10 ** 6
             while time.time_ns() // 10 ** 6 == now:
                 pass
-            return sites[chance.randrange(3) % len(sites)]
+            return sites[(chance.randrange(3) if number is None else number) % len(sites)]
 
         def ask(rpc, **fields):
-            answer = self.outcome(self.call, site(), rpc, **fields)
+            """An endpoint stays at its node, which joins its tries into travellers."""
+            number = chance.randrange(3)
+            answer = self.outcome(self.call, site(number), rpc, ENDPOINTS[number], **fields)
             if getattr(answer, "case_id", "") and answer.case_id not in cases:
                 self.case_names[answer.case_id] = "case %d" % len(cases)
                 cases.append(answer.case_id)
@@ -97,6 +108,13 @@ class OneAnswerTest(Halls):
         held.ClearField("audit_entries")
         return held, entries
 
+    def counted(self, site):
+        """A daemon draws its strangers at random, so only the claims and their outcomes are compared."""
+        report = self.whole(site, "GetErrorRates", month=time.strftime("%Y-%m", time.gmtime()), all_nodes=True)
+        cells = sorted((cell.group, unpack_counts(cell.counts)) for cell in (*report.counts, *report.by_reference_age))
+        travellers = sum((collections.Counter({one.result: one.travellers}) for one in report.travellers), collections.Counter())
+        return [(group, counts[:CLAIMS], counts[3 * CLAIMS:]) for group, counts in cells], dict(travellers)
+
     def walk(self, site):
         path, kind, response = METHODS["Walk"]
         frame = kind(purpose="office", gallery="people", camera="front", image={"data": self.ada[1]})
@@ -114,10 +132,11 @@ class OneAnswerTest(Halls):
             "GetSubject": lambda: [self.outcome(self.call, site, "GetSubject", subject_id=subject) for subject in people],
             "ReadTemplate": lambda: [round(value, 4) for value in self.seal.face(self.call(site, "ReadTemplate", encounter_id="e", **ada).template)],
             "FindErasures": {"rows": [{"subject_id": subject} for subject in people]},
-            "GetErrorRates": {"month": time.strftime("%Y-%m", time.gmtime())},
+            "GetErrorRates": lambda: self.counted(site),
             "GetGallery": {"name": "people"}, "GetImage": {**ada, "encounter_id": "e"}, "ListLegalHolds": ada,
             "GetCase": {"case_id": cases[0]}, "GetCasePicture": {"case_id": cases[1], "picture": 1},
-            "AwaitCase": {"case_id": cases[1], "purpose": "gate"}, "ListCases": {"state": "CASE_STATE_DECIDED"},
+            "AwaitCase": lambda: [self.outcome(self.call, site, "AwaitCase", who, case_id=cases[1], purpose="gate") for who in ENDPOINTS],
+            "ListCases": {"state": "CASE_STATE_DECIDED"},
             "FindPseudonyms": {"prefixes": self.call(site, "QueryAudit", **ada).pseudonyms[0][:8]},
             "MeasureGallery": {"gallery": "crowd"}, "ListRights": {"purposes": ["office"]},
             **dict.fromkeys(("ListGalleries", "GetModels", "ListExpected", "ListDoubtfulPasses", "GetOfficer", "GetPolicy", "ListPolicies", "ListReferrals",

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/memstream.h"
 #include "feature.h"
 
 /* A later epoch shows that another daemon has led, even if it is gone. */
@@ -35,7 +36,7 @@ static void coverage_write(const struct service *service, const struct coverage 
 		fputs(" Some records are damaged, or may have been lost with a disk.", text);
 	if (coverage->lacks_ids)
 		fputs(" Calls under some of the person's other ids may be missing.", text);
-	if (!ftell(text))
+	if (coverage->until_ms)
 		fputs(" Other nodes' decisions of the last seconds may be missing.", text);
 }
 
@@ -43,7 +44,7 @@ static char *coverage_text(struct service_call *call, const struct coverage *cov
 {
 	char *words = NULL, *copy = NULL;
 	size_t len = 0;
-	FILE *text = open_memstream(&words, &len);
+	FILE *text = memstream_open(&words, &len);
 
 	if (!text)
 		return NULL;
