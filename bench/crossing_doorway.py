@@ -48,7 +48,7 @@ def measure(hall: Hall) -> list[Row]:
     print("%s, %d frames" % (SCENE, len(pictures)))
     ours, others = lanes[0].end(), {lane.daemon.name: lane.end() for lane in lanes[1:]}
     if of_peer:
-        others["the peer"], read = map(statistics.mean, zip(*of_peer))
+        others["the peer"], read = map(statistics.fmean, zip(*of_peer))
         print("  %-10s processor %5.1f ms, %.2f faces read" % ("the peer", others["the peer"], read))
     return [Row("%s beside %s" % (SCENE, other), ours / cost, "times", GOAL if other == "the peer" else None, "%.1f and %.1f ms" % (ours, cost))
             for other, cost in others.items()]

@@ -8,8 +8,7 @@
 
 /* How long a request that has raised a suspicion is remembered. */
 #define SAME_REQUEST_SUSPICION_MS (INT64_C(30) * 60 * 1000)
-/* A value of this many bytes counts by its own hash, which the audit log needs of a picture anyway.
- */
+/* From this length on, a value counts by its hash. The audit log needs that of a picture, too. */
 #define SAME_REQUEST_LONG 1024
 
 struct same_request_hash {
