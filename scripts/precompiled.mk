@@ -19,8 +19,8 @@ SETS_FOLDER := $B/$(if $(USES_CCACHE),included,precompiled)
 
 # gcc cannot load a set under other flags, so a source with flags of its own gets none.
 UNASSIGNED := $(foreach s,$(SOURCES),$(if $(value CFLAGS_$(basename $(notdir $s))),,$(s:src/%=$B/obj/%.o)))
-# This source reads a header of the kernel that contradicts pthread.h.
-UNASSIGNED := $(filter-out %/base/priority.c.o,$(UNASSIGNED))
+# The first source reads a header of the kernel that contradicts pthread.h. The second is also linked without the client.
+UNASSIGNED := $(filter-out %/base/priority.c.o %/cli/lane/mjpeg.c.o,$(UNASSIGNED))
 
 # Gives the set $1 to the objects that match $2 and have none yet. $3 compiles it. An object depends on the set's
 # headers (-fpch-deps), not on the set. So `sudo make install`, which may lack the user's ccache, compiles no source again.

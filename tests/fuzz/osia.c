@@ -4,6 +4,13 @@
  */
 #include "fuzz.h"
 #include "gateway/osia/operations.h"
+#include "net/client/last_error.h"
+
+struct wire_metadata client_last_metadata(const struct biomatch_client *client)
+{
+	(void)client;
+	return (struct wire_metadata){0};
+}
 
 int biomatch_client_call(struct biomatch_client *client, const char *path,
 			 const ProtobufCMessage *request,
