@@ -417,6 +417,7 @@ class ClusterTest(Replicated):
         a, b, c = self.bring_up(3)
         for node in self.nodes:
             self.wait_for_states(node, "serving", "serving", "serving")
+        wait_for(lambda: all(one["reports"] for one in self.seen_at(b).values()), "the notices of all nodes")
         terminal = Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % b.daemon.ops_port())
         terminal.wait_for(r"AUDIT WAITS hall-2 serving 1 0 \d s 0 hall-1 serving 1 0 \d s 0 hall-3 serving 1 0 \d s 0 SITE")
         # One that stands still has missed what the others have written since.

@@ -187,7 +187,12 @@ static int notices_hear(struct notices *notices, struct roster *roster, struct a
 	size_t n = 0;
 	int error = 0;
 
-	notices->began_us = notices->began_us ?: roster->now_us;
+	/* The others need not wait for their next turn to hear of this start. */
+	if (!notices->began_us) {
+		notices->began_us = roster->now_us;
+		error = sharedlog_prompt(notices->service->options.cluster.log, SHAREDLOG_POST,
+					 notices_deadline(notices->service));
+	}
 	for (size_t i = 0; i < roster->n && !error; i++) {
 		struct roster_node *node = &roster->nodes[i];
 

@@ -10,8 +10,7 @@ struct all_nodes {
 	struct coverage coverage;
 };
 
-/* The read stage of GetErrorRates, in notices_pool. What cannot be read is noted in the coverage.
- */
+/* The read stage of GetErrorRates, in notices_pool. The coverage notes what cannot be read. */
 int all_nodes_read(struct service_call *call, struct all_nodes *out) BM_MUST_CHECK;
 /* Adds the others' counts to this node's, so that each kind has one message. */
 int all_nodes_add(struct service_call *call, const struct all_nodes *all,

@@ -46,8 +46,7 @@ void ledger_add_source(struct service *service, enum ledger_kind kind,
 /* After notices_stop and the jobs' last steps: posts what is left. */
 void ledger_close(struct service *service);
 
-/* A source's job calls these: before it takes its counts, before it changes a record, and when
- * done. */
+/* A source's job calls these before it takes its counts, before each write, and when done. */
 void ledger_begin(struct ledger *ledger, enum ledger_kind kind);
 int ledger_touch(struct ledger *ledger, struct db_txn *txn, struct bytes key) BM_MUST_CHECK;
 void ledger_end(struct ledger *ledger, enum ledger_kind kind, int error);

@@ -249,8 +249,8 @@ static int tally_describe(struct arena *arena, struct bytes key, uint64_t travel
 	return 0;
 }
 
-static int tally_read(struct arena *arena, struct bytes key, struct bytes value,
-		      struct ledger_record *out)
+static int tally_read_record(struct arena *arena, struct bytes key, struct bytes value,
+			     struct ledger_record *out)
 {
 	struct tally_record record;
 
@@ -275,7 +275,7 @@ static int tally_add_difference(struct db_txn *txn, struct bytes key,
 int tally_open(struct service *service, struct tally **out)
 {
 	struct tally *tally = calloc(1, sizeof(*tally));
-	const struct ledger_source source = {TALLY_PREFIX, &tally_job, tally, tally_read,
+	const struct ledger_source source = {TALLY_PREFIX, &tally_job, tally, tally_read_record,
 					     tally_add_difference};
 
 	if (!tally)
