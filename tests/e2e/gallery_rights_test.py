@@ -12,6 +12,7 @@ import grpc
 import yaml
 
 from drawn import Crowd, Seal
+from guarded import send
 from harness import BUILD, ROOT, WAIT, Place, run
 from messages import cases, methods
 from served import PEOPLE, Client, read, told
@@ -65,7 +66,7 @@ class Scene:
         request = kind(**{name: value for name, value in usual.items() if name in fields_of(rpc)} | fields)
         try:
             answer = list((client or self.site.office).channel.stream_stream(path, kind.SerializeToString, response.FromString)(
-                iter([request]), timeout=WAIT, wait_for_ready=True))[0 if rpc == "Walk" else -1]
+                iter([request]), timeout=WAIT))[0 if rpc == "Walk" else -1]
         except grpc.RpcError as error:
             self.site.assertFalse(self.shows(error.details()) and purpose == "without", error)
             return told(error)[0]
@@ -209,8 +210,8 @@ class GalleryRights(Place):
         self.key, self.photograph, self.crowd = self.key_pair("export"), read(PEOPLE + "/fay/01.jpg"), Crowd(0)
         self.daemon, self.seal = self.start(), Seal(self.path("store.key"))
         self.office, self.second = (Client(self, self.daemon.port, name) for name in ("admin", "second"))
-        for name in "open", "secret":
-            self.assertEqual(self.ask(self.daemon, "gallery", "create", name, "--purpose=with"), 0)
+        for client, name in (self.office, "open"), (self.second, "secret"):
+            send(client, "CreateGallery", purpose="with", name=name)
         scene = Scene(self)
         for n, face in enumerate(self.crowd.people(60)):
             scene.does("Enrol", subject_id="secret-%d" % n, reference=self.seal.probe(face))

@@ -3,7 +3,7 @@
  *
  * Page: docs/guards.md
  * Tests: loopback/climb_test e2e/standing_test e2e/vacated_test e2e/referrals_test
- *        e2e/searches_test
+ *        e2e/searches_test e2e/gallery_rights_test
  */
 #include "attempt_counts.h"
 #include "attempts.h"
