@@ -4,13 +4,16 @@
 import time
 import unittest
 
-from refusals import Refusals, word
+from refusals import PURPOSE, Refusals, word
+from served import read
 
 TWO = ("Chan", "Wong")
 ACTIVE, INACTIVE = "ENCOUNTER_STATUS_ACTIVE", "ENCOUNTER_STATUS_INACTIVE"
 
 
 class AdmissionTest(Refusals):
+    policy = Refusals.policy + PURPOSE % ("lenient", "operations: [verify, update], target_fmr: 0.0001")
+
     def setUp(self):
         super().setUp()
         self.first = self.put(self.shot(self.holder, 1))
@@ -192,6 +195,41 @@ class AdmissionTest(Refusals):
         self.decide(self.expect("UNCERTAIN", "Compare", "kiosk", **both).case_id, "SAME")
         self.enrol("CREATED", both["probe"], "kiosk", subject_id="cleared")
         self.expect("MATCH", "Compare", "kiosk", **both)
+
+    def test_only_a_kiosk_stores_the_face_of_a_comparison(self):
+        for purpose in "counter", "kiosk":
+            self.expect("MATCH", "Compare", purpose, probe=self.shot(self.third), reference=self.shot(self.third))
+            self.assertEqual(b"matched/" in read(self.path("store/data.mdb")), purpose == "kiosk")
+
+    def test_a_refused_application_keeps_its_answer(self):
+        capture = self.uncertain(self.third)
+        answer = self.enrol("UNCERTAIN", capture, "kiosk", subject_id="new", document={"picture": self.seal.probe(self.third)})
+        self.applied(answer, "DIFFERENT", state="DROPPED")
+        self.assertEqual(self.enrol("UNCERTAIN", capture, subject_id="new").case_id, answer.case_id)
+
+    def test_a_verdict_about_the_face_frees_the_id_in_all_its_galleries(self):
+        self.applied(self.enrol("FACES_DIFFER", self.stranger, gallery="others"), "DIFFERENT", state="DROPPED")
+        self.applied(self.enrol("EARLIER_FINDING", self.holder))
+        self.enrol("CREATED", self.holder, gallery="others")
+
+    def test_a_merge_is_judged_by_its_worst_face(self):
+        self.call("CreateGallery", "office", at=self.office, name="plain")
+        near = self.uncertain(self.third)
+        for source, faces in ("near", [near]), ("last", [near, -self.third]), ("first", [-self.third, near]):
+            self.put(self.seal.probe(self.third), gallery="plain", subject_id="to-" + source)
+            for n, face in enumerate(faces):
+                self.put(face, gallery="plain", subject_id=source, encounter={"encounter_id": str(n)})
+            merged = self.expect("DONE", "MergeSubjects", "lenient", gallery="plain", subject_id=source, target_subject_id="to-" + source)
+            self.assertEqual(merged.faces_differ, source != "near", source)
+
+    def test_without_a_standing_a_verdict_clears_no_later_duplicate(self):
+        self.call("CreateGallery", "office", at=self.office, name="plain")
+        twin = {"gallery": "plain", "subject_id": "twin", "refuse_duplicates": True}
+        self.put(self.holder, gallery="plain")
+        answer = self.enrol("DUPLICATE", self.holder, **twin)
+        self.put(self.holder, gallery="plain", subject_id="triplet")
+        self.decide(self.applied(answer, "DIFFERENT", TWO, "REFERRED").next_case_id, "UNDECIDED", TWO)
+        self.assertEqual([one.subject_id for one in self.enrol("DUPLICATE", self.stranger, **twin).candidates], ["triplet"])
 
 
 if __name__ == "__main__":

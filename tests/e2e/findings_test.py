@@ -146,6 +146,14 @@ class FindingsTest(Refusals):
         self.assertEqual((word(decided.write), decided.linked_ids), ("APPLIED", []))
         self.verify("MATCH", self.third)
 
+    def test_the_limits_of_reviews(self) -> None:
+        self.put(self.stranger)
+        case = self.enrol("FACES_DIFFER", self.holder, refuse_duplicates=True).case_id
+        self.put(self.holder, subject_id="other")
+        self.assertEqual(word(self.decide(case, "SAME").write), "REFERRED")
+        self.assertEqual(self.review(case, "FILE_WRONG", purpose="alone"), "INVALID_ARGUMENT", "the write waits in another case")
+        self.assertEqual([self.review(case, "SAME", purpose="alone") for _ in range(16)], ["DONE"] * 15 + ["LIMIT_REACHED"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -22,12 +22,13 @@ PURPOSES = {
     "scored": "operations: [cases], raw_scores: true",
     "first": "operations: [identify], target_fpir: 0.001, gallery_size: 10, max_candidates: 3",
 }
+KIOSK = PURPOSE.replace("priority: lane", "priority: kiosk") % ("search", PURPOSES["first"])
 DARK = picture(png(64, 64))
 ATTACK = common.Probe(image=common.Image(data=FAY, camera_verdict=common.CAMERA_VERDICT_ATTACK))
 
 
 class Retakes(Refusals):
-    policy = Refusals.policy + "".join(PURPOSE % one for one in PURPOSES.items())
+    policy = Refusals.policy + "".join(PURPOSE % one for one in PURPOSES.items()) + KIOSK
 
     def setUp(self) -> None:
         super().setUp()
@@ -85,12 +86,13 @@ class Retakes(Refusals):
 
     def test_a_verdict_is_about_what_was_seen(self) -> None:
         case = self.tries(self.third)
-        seen = self.chan.ask("ClaimCase", case).claimed.revision
+        seen = self.chan.ask("ClaimCase", case).claimed
         self.assertEqual(self.tries(self.stranger), case)
         self.refused(REFUSED, "CASE_CHANGED", "", self.chan.ask, "DecideCase", case, finding=SAME)
         now = self.chan.ask("ClaimCase", case).claimed
         self.assertTrue(now.captures[0].face_differs)
-        self.refused(REFUSED, "CASE_CHANGED", "", self.chan.ask, "DecideCase", case, finding=SAME, revision=seen)
+        self.assertEqual(round(len(now.trial) / len(seen.trial)), 1, "the verdict corrects the error rates for one trial, not for both faces")
+        self.refused(REFUSED, "CASE_CHANGED", "", self.chan.ask, "DecideCase", case, finding=SAME, revision=seen.revision)
         self.chan.ask("DecideCase", case, finding=SAME, revision=now.revision)
         self.assertNotEqual(self.tries(self.stranger), case)
         self.assertEqual(self.asks(case), "SAME", "a retake of the same face keeps the verdict")
@@ -130,6 +132,7 @@ class Retakes(Refusals):
         self.put(self.holder, gallery="others")
         for method, purpose, more in ("Verify", "hall", {}), ("Verify", "lane", {"gallery": "others"}), ("Identify", "first", {"galleries": ["people"]}):
             case = self.tries(self.stranger)
+            self.expect("MATCH", "Identify", "search", at=self.office, probe=self.shot(self.holder), galleries=["people"])  # lets nobody pass
             self.assertEqual((self.asks(case), self.chan.next()), ("OPEN", case))
             self.expect("MATCH", method, purpose, at=self.office, probe=self.shot(self.holder), **more)
             self.refused(REFUSED, "CASE_DECIDED", "", self.chan.ask, "DecideCase", case, finding=SAME)

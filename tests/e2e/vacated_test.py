@@ -6,6 +6,7 @@ import unittest
 from typing import Any
 
 from harness import wait_for
+from lmdb_file import LEAF, LmdbFile
 from refusals import Refusals, caught, word
 from served import Client
 
@@ -147,6 +148,28 @@ class VacatedTest(Refusals):
         self.does("MergeSubjects", target_subject_id="new")
         wait_for(lambda: not self.held(), "the reservation's end")
         self.put(self.stranger)
+
+    def test_a_case_from_before_the_merge_frees_no_reserved_id(self) -> None:
+        case = self.enrol("FACES_DIFFER", self.stranger, gallery="others").case_id
+        self.decide(self.does("MergeSubjects", "EARLIER_FINDING", target_subject_id="new").case_id, "SAME", TWO)
+        self.assertNotEqual(word(self.decide(case, "ENROL").write), "APPLIED")
+        self.assertEqual(self.encounters(gallery="others"), [])
+
+    def test_without_new_documents_a_merge_copies_no_finding_of_another_gallery(self) -> None:
+        self.put(self.holder, gallery="others")
+        self.decide(self.verify("PRESENTATION_ATTACK", caught(), gallery="others"), "ATTACK")
+        self.decide(self.does("MergeSubjects", "EARLIER_FINDING", target_subject_id="new").case_id, "SAME", TWO)
+        self.verify("MATCH", self.holder, subject_id="new")
+        self.verify("EARLIER_FINDING", self.holder, gallery="others")
+
+    def test_a_damaged_referral_counts_as_a_finding(self) -> None:
+        self.verify("PRESENTATION_ATTACK", caught())
+        self.daemon.stop()
+        file = LmdbFile(self.path("store/data.mdb"))
+        end, = (value + length for page in file.pages("items", LEAF) for key, value, length, _ in file.nodes(page) if file.data.startswith(b"referral/", key))
+        file.write(end - 16, bytes(16))
+        self.restart()
+        self.does("DeleteSubject", "CASE_RANK")
 
 
 if __name__ == "__main__":

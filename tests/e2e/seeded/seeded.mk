@@ -21,3 +21,7 @@ $B/tests/e2e/seeded/inside.so $B/unmended/inside.so: $(SEEDED_BOTH) $(patsubst %
 $B/unmended/biomatchd $B/unmended/inside.so: $(UNMENDED:%=$B/unmended/%.o)
 $B/unmended/%.c.o: $B/unmended/%.c
 	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -iquote $(*D) $(filter-out -MMD -MP,$(CFLAGS)) -w -c $< -o $@
+
+# The ordinary daemon with those sources, for conditions.py.
+$B/unmended/ordinary: $(UNMENDED:%=$B/unmended/%.o) $(call objects,daemon) $(SEEDED_LIBS)
+	$(Q)$(CC) -o $@ $(LDFLAGS) -pie $(filter %.o,$^) -Wl,--start-group $(SEEDED_LIBS) -Wl,--end-group $(call ldlibs,$(call liblibs,daemon))
