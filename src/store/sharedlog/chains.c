@@ -26,6 +26,17 @@ static const char chains_select_rows[] =
 	"SELECT sequence, sealed FROM biomatch.audit WHERE node = $1::bigint "
 	"AND sequence > $2::bigint ORDER BY sequence LIMIT 1024";
 
+/*
+ * Left to itself, the planner lets biomatch.prune_audit read all of a node's rows, and an upgrade
+ * cannot replace that function. With bitmap scans alone, it reads only the rows that it deletes.
+ */
+const char chains_prune_rows[] =
+	"SELECT set_config('enable_indexscan', 'off', true), "
+	"set_config('enable_seqscan', 'off', true), "
+	"biomatch.prune_audit($1::bigint::int, least($2::bigint, oldest + 10000)) "
+	"FROM (SELECT min(sequence) AS oldest FROM biomatch.audit WHERE node = $1::bigint) a "
+	"WHERE oldest < $2::bigint";
+
 /* A row is sealed for its number alone. The entries' hashes tell the nodes' logs apart. */
 void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct bytes packed,
 		     struct pg_array *rows)
@@ -144,8 +155,7 @@ int chains_prune(struct sharedlog *log, const struct chain *chain, uint64_t firs
 
 	pg_add_int(&params, chain->id);
 	pg_add_int(&params, first);
-	return side_query(log, "SELECT biomatch.prune_audit($1::bigint::int, $2::bigint)", &params,
-			  deadline_ns, NULL);
+	return side_query(log, chains_prune_rows, &params, deadline_ns, NULL);
 }
 
 static int chains_find(struct sharedlog *log, const char *node, struct chain *out)

@@ -239,7 +239,7 @@ static void commit_send_pruning(struct sharedlog *log)
 		return;
 	pg_add_int(&params, log->node);
 	pg_add_int(&params, log->added.audit.kept_from);
-	pg_send(&log->pg, "SELECT biomatch.prune_audit($1::bigint::int, $2::bigint)", &params);
+	pg_send(&log->pg, chains_prune_rows, &params);
 	log->results++;
 }
 

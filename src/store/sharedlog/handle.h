@@ -111,6 +111,8 @@ int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHE
 int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
 	       int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
 
+/* Deletes some of the audit entries of the node $1 before the entry $2. */
+extern const char chains_prune_rows[];
 /* Adds an audit entry to the rows for biomatch.append_audit. */
 void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct bytes packed,
 		     struct pg_array *rows);

@@ -759,6 +759,30 @@ static void test_audit(void **state)
 	assert_int_equal(n, 0);
 }
 
+/* Every heartbeat says where the node's log begins. */
+static void test_pruning_reads_few_rows(void **state)
+{
+	struct fixture *f = fixture_of(state);
+	char rows[256] = "";
+
+	postgres_run(f->name, "INSERT INTO biomatch.audit SELECT node, n, '' FROM biomatch.node, "
+			      "generate_series(1, 100000) n WHERE name = 'a'; UPDATE biomatch.node "
+			      "SET audit_sequence = 100000; ANALYZE");
+	for (uint64_t first = 1; first <= 101; first += 100) {
+		sharedlog_clear(f->a.log);
+		sharedlog_prune_audit(f->a.log, first);
+		assert_int_equal(sharedlog_commit(f->a.log, 0, soon()), 0);
+	}
+	sharedlog_disconnect(f->a.log);
+	for (const int64_t end_ns = soon(); !*rows && clock_monotonic_ns() < end_ns;)
+		postgres_ask(6401, f->name,
+			     "SELECT seq_tup_read + idx_tup_read FROM pg_stat_user_tables JOIN "
+			     "pg_stat_user_indexes USING (relname) WHERE relname = 'audit' AND "
+			     "n_tup_del = 100",
+			     rows);
+	assert_in_range(strtol(rows, NULL, 10), 100, 1000);
+}
+
 /* What is new can be used once every node knows it, and by no node that does not. */
 static void test_feature(void **state)
 {
@@ -856,6 +880,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_final_erasure, init_dated, deinit),
 		cmocka_unit_test_setup_teardown(test_dated_by_all, init_dated, deinit),
 		cmocka_unit_test_setup_teardown(test_audit, init, deinit),
+		cmocka_unit_test_setup_teardown(test_pruning_reads_few_rows, init, deinit),
 		cmocka_unit_test_setup_teardown(test_feature, init, deinit),
 		cmocka_unit_test_setup_teardown(test_refused, init, deinit),
 		cmocka_unit_test_setup_teardown(test_standby_first, init, deinit),
