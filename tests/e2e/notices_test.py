@@ -99,7 +99,7 @@ class NoticesTest(Served):
             self.assertEqual(one.ask("reload").returncode, 0)
 
     def retire(self, site: Site) -> None:
-        self.postgres.ask("UPDATE biomatch.node SET version = 'retired' WHERE name = '%s'" % site.name)
+        self.assertEqual(self.a.ask("node", "retire", site.name).returncode, 0)
 
     def test_pair(self) -> None:
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
