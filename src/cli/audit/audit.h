@@ -21,16 +21,6 @@ struct audit_keys {
 	struct audit_trust trust;
 };
 int audit_read_trust(const struct cli *cli, struct audit_keys *out) BM_MUST_CHECK;
-/* The pointers are into the arena of cli. */
-struct audit_signed {
-	struct bytes checkpoint;
-	uint64_t sequence;
-	bool is_earlier; /* the node has later entries, which it did not sign */
-	char *const *nodes;
-	size_t n_nodes;
-};
-/* Asks the service to sign the log, and says if that is not the whole of a cluster's logs. */
-int audit_sign(struct cli *cli, struct audit_signed *out) BM_MUST_CHECK;
 /* Returns the field `node` of a request. */
 static inline char *audit_node(const struct cli *cli)
 {
@@ -47,6 +37,18 @@ int audit_fail_receipt(const struct cli *cli);
 /* Fails with a message; reason is a BM_E* code, or 0. */
 int audit_failf(const struct cli *cli, enum exit_code code, int reason, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
+
+/* audit_sign.c */
+/* The pointers are into the arena of cli. */
+struct audit_signed {
+	struct bytes checkpoint;
+	uint64_t sequence;
+	bool is_earlier; /* the node has later entries, which it did not sign */
+	char *const *nodes;
+	size_t n_nodes;
+};
+/* Asks the service to sign the log, and says if that is not the whole of a cluster's logs. */
+int audit_sign(struct cli *cli, struct audit_signed *out) BM_MUST_CHECK;
 
 /* audit_nodes.c */
 #define AUDIT_MAX_STORED_NODES 1024

@@ -180,8 +180,8 @@ static void copies_note_step(struct audit_copies *copies, struct copy *copy,
 }
 
 /* Only the job passes `more`. It also keeps the copy up, which no call has to wait for. */
-static int copies_step(struct audit_copies *copies, struct copy *copy, int64_t deadline_ns,
-		       bool *more)
+static int copies_advance(struct audit_copies *copies, struct copy *copy, int64_t deadline_ns,
+			  bool *more)
 {
 	int error = copies_discard(copies, copy);
 	struct copy_step step = {.db = copy->db,
@@ -226,8 +226,12 @@ static int copies_pass(struct audit_copies *copies, int64_t deadline_ns, bool *m
 	if (!copies_begin_pass(copies, deadline_ns))
 		return BM_ELOG;
 	error = copies_list(copies, deadline_ns);
-	for (size_t i = 0; error != BM_ELOG && i < copies->n; i++)
-		error = copies_step(copies, &copies->at[i], deadline_ns, more) ?: error;
+	for (size_t i = 0; error != BM_ELOG && i < copies->n; i++) {
+		const int failed = copies_advance(copies, &copies->at[i], deadline_ns, more);
+
+		if (failed)
+			error = failed;
+	}
 	pthread_mutex_lock(&copies->lock);
 	copies->is_passing = false;
 	pthread_cond_broadcast(&copies->passed);

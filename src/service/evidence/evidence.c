@@ -59,7 +59,10 @@ static int evidence_add_nodes(struct evidence *evidence, enum evidence_reach rea
 		     now_ns + MIN(EVIDENCE_WAIT_NS, (call->client.deadline_ns - now_ns) / 2));
 	are_all = copies_use(call->service->audit_copies, wanted, uses, &n);
 	for (size_t i = 0; i < n; i++) {
-		error = evidence_add(evidence, &uses[i]) ?: error;
+		const int failed = evidence_add(evidence, &uses[i]);
+
+		if (failed)
+			error = failed;
 		if (uses[i].is_current && reach == EVIDENCE_RECENT)
 			until_ns = MIN(until_ns, uses[i].before_ns);
 	}
