@@ -116,14 +116,16 @@ static void ending_explain(struct service_call *call, int code)
 			   GALLERY_MAX_ENCOUNTERS);
 }
 
-/* A write that is referred by an error has no response that could name its case. */
-static struct wire_metadata ending_metadata(const struct service_call *call, int code)
+/*
+ * A write that is referred by an error has no response that could name its case. The outcome may
+ * instead have the case that has allowed a write, which then failed; its error does not name that.
+ */
+static struct wire_metadata ending_metadata(const struct service_call *call)
 {
-	const char *id = call->outcome.case_id;
-	const bool is_referred = call->admission && code == call->outcome.reason &&
-				 bm_error_grpc(code) == GRPC_FAILED_PRECONDITION;
+	const char *id = call->admission ? call->outcome.case_id : NULL;
+	const bool is_referred = id && *id && strstr(call->error.detail ?: "", id);
 
-	return (struct wire_metadata){.case_id = is_referred && id && *id ? id : NULL};
+	return (struct wire_metadata){.case_id = is_referred ? id : NULL};
 }
 
 static void ending_answer_error(struct service_call *call, int code)
@@ -138,7 +140,7 @@ static void ending_answer_error(struct service_call *call, int code)
 	if (code == BM_EBUSY || (code == BM_ELOG && !call->stays_local))
 		call->error.retry_ms = ENDING_RETRY_MS;
 	wire_error_message(&call->error, message);
-	if (wire_pack_error_with(&call->error, ending_metadata(call, code), &details, &len))
+	if (wire_pack_error_with(&call->error, ending_metadata(call), &details, &len))
 		details = NULL; /* the status and its text still go out */
 	if (!call->counted && denial_limits_may_log(call->service->denial_limits, call->client.uri))
 		log_info("call_failed", "method=%s reason=%s peer=%s traceparent=%s",
