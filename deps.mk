@@ -140,7 +140,7 @@ ROOM_store/gallery/upkeep    := records segments templates people search write
 DEPS_sharedlog := base changes keys
 HEADERS_sharedlog := sharedlog.h notices.h
 LIBS_sharedlog := -lpq
-HEADERS_sharedlog := sharedlog.h chains.h
+HEADERS_sharedlog := sharedlog.h chains.h notices.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
 HEADERS_writer := writer.h budget.h jobs.h

@@ -770,7 +770,7 @@ const struct command commands[] = {
 		{"all-nodes", KEY_ALL_NODES, NULL, 0, "The logs of all nodes of a cluster, in one folder", 0},
 		{0}},
 	 run_audit_archive, NULL, "audit archive /mnt/archive --public-key=audit.pem --before=-90d\naudit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration", "", "Audit log"},
-	{"audit find", "ARCHIVE PSEUDONYM...\nARCHIVE GALLERY SUBJECT", "List the entries of a subject in an archive",
+	{"audit find", "ARCHIVE PSEUDONYM [PSEUDONYM]\nARCHIVE GALLERY SUBJECT", "List the entries of a subject in an archive",
 	 2, 33, 0, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"store-key", KEY_STORE_KEY, "FILE", 0, "The store key, by which GALLERY and SUBJECT become a pseudonym", 0},

@@ -1438,7 +1438,7 @@ commands:
 
   audit find:
     usage:
-      - ARCHIVE PSEUDONYM...
+      - ARCHIVE PSEUDONYM [PSEUDONYM]
       - ARCHIVE GALLERY SUBJECT
     arguments: [2, 33]
     summary: List the entries of a subject in an archive
@@ -1451,7 +1451,8 @@ commands:
     manual: >-
       Lists a subject's entries in a folder or file of `audit archive`, without the service, and checks each up to the
       next signature. `audit query GALLERY SUBJECT` prints the PSEUDONYM once entries were moved, and a subject's export
-      has it. With `--store-key`, SUBJECT may have any spelling that a rule in the folder's id-rules.json allows. Only
+      has it. A person with merged or linked ids has up to 32; give them all. With `--store-key`, SUBJECT may have any
+      spelling that a rule in the folder's id-rules.json allows. Only
       `audit verify` shows that an index hides no entry. The exit status is 1 if none matches.
 
   audit verify:

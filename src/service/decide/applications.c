@@ -71,12 +71,25 @@ static bool applications_are_in_doubt(const struct history *all)
 	return doubted_ms > allowed_ms;
 }
 
+static int applications_look_up(struct service_call *call, const struct compare *compare,
+				struct history **all, Biomatch__V1__Case **decided)
+{
+	struct db_txn txn;
+	int error = db_begin_read(call->service->options.db, &txn);
+
+	if (error)
+		return error;
+	error = applications_read(call, &txn, compare, all)
+			?: applications_find_verdict(call, &txn, *all, &compare->probe, decided);
+	db_abort(&txn);
+	return error;
+}
+
 int applications_recall(struct service_call *call, struct compare *compare,
 			struct judgement *judged, char **case_id)
 {
 	Biomatch__V1__Case *decided = NULL;
 	struct history *all = NULL;
-	struct db_txn txn;
 	int error;
 
 	if (!(call->purpose->cases.open & 1u << POLICY_CASE_UNCERTAIN) ||
@@ -84,12 +97,7 @@ int applications_recall(struct service_call *call, struct compare *compare,
 	    (judged->decision != BIOMATCH__V1__DECISION__DECISION_MATCH &&
 	     judged->finding != BM_EUNCERTAIN))
 		return 0;
-	error = db_begin_read(call->service->options.db, &txn);
-	if (error)
-		return error;
-	error = applications_read(call, &txn, compare, &all)
-			?: applications_find_verdict(call, &txn, all, &compare->probe, &decided);
-	db_abort(&txn);
+	error = applications_look_up(call, compare, &all, &decided);
 	if (decided)
 		call->outcome.case_id = *case_id = decided->case_id;
 	if (decided && case_allows(decided)) {
@@ -107,17 +115,11 @@ int applications_find_refusal(struct service_call *call, const struct compare *c
 {
 	Biomatch__V1__Case *decided = NULL;
 	struct history *all = NULL;
-	struct db_txn txn;
 	int error;
 
 	if (!compare->reference.hash)
 		return 0;
-	error = db_begin_read(call->service->options.db, &txn);
-	if (error)
-		return error;
-	error = applications_read(call, &txn, compare, &all)
-			?: applications_find_verdict(call, &txn, all, &compare->probe, &decided);
-	db_abort(&txn);
+	error = applications_look_up(call, compare, &all, &decided);
 	if (decided && case_refuses(decided))
 		call->outcome.case_id = *case_id = decided->case_id;
 	return error;

@@ -14,6 +14,9 @@
 #define COPY_FIRST_MAP ((uint64_t)1 << 30)
 #define COPY_PRUNED    4096
 
+/* Every search reads the entries after the last whole stretch, in each log. So these are short. */
+static const struct audit_index_shape copy_shape = {.stretch = 256, .parts = 64, .step = 16384};
+
 static const char *copy_path(const char *folder, const char *node, char out[PATH_MAX])
 {
 	char file[AUDIT_NODE_FILE_LEN];
@@ -188,7 +191,7 @@ int copy_keep_up(struct copy_step *step)
 
 	if (error)
 		return error;
-	error = copy_prune(step, &txn, &pruned) ?: audit_index_step(&txn, &is_indexed);
+	error = copy_prune(step, &txn, &pruned) ?: audit_index_begin(&txn, &copy_shape) ?: audit_index_step(&txn, &is_indexed);
 	if (!error && (pruned || is_indexed))
 		error = db_commit(&txn);
 	db_abort(&txn);

@@ -32,8 +32,7 @@ struct audit_index_shape {
 	uint32_t parts;  /* stretches in a stretch of the next level, 2 to 64 */
 	uint64_t step;   /* postings that one step merges */
 };
-/* For tests: gives a store that has no index yet one of another shape. The store keeps the shape.
- */
+/* Gives a store that has no index yet one of another shape. The store keeps the shape. */
 int audit_index_begin(struct db_txn *txn, const struct audit_index_shape *shape) BM_MUST_CHECK;
 
 /* A check of the index against the entries. Begin with all zeros. */

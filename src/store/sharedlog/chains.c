@@ -205,6 +205,12 @@ int chains_await_end(struct sharedlog *log, const char *node, struct chain *out)
 	return chains_watch(log, node, CHAINS_SILENT_MS, out);
 }
 
+int chains_refuse_name(struct sharedlog *log, const char *why)
+{
+	(void)pg_fail(&log->pg, why);
+	return BM_ELOGDIVERGED;
+}
+
 /*
  * Every session of a node holds a shared advisory lock on its name. Without such a lock the name is
  * free, so an ordinary start does not wait. But the session may be that of a daemon which has
@@ -237,9 +243,9 @@ int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns)
 	}
 	PQclear(found);
 	if (error == BM_ELOCKED)
-		return sharedlog_refuse_name(log,
-					     "a running daemon has this node's name; give this one "
-					     "another store.postgresql.node, or stop that one");
+		return chains_refuse_name(log,
+					  "a running daemon has this node's name; give this one "
+					  "another store.postgresql.node, or stop that one");
 	return error && log->pg.conn ? pg_fail(&log->pg, "the node's name could not be checked")
 				     : error;
 }

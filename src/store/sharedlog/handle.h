@@ -119,7 +119,7 @@ void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct byte
 /* Refuses a name that another daemon uses. If it has to watch, it extends the deadline. */
 int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns) BM_MUST_CHECK;
 /* Closes the connection, notes why, and returns BM_ELOGDIVERGED. */
-int sharedlog_refuse_name(struct sharedlog *log, const char *why);
+int chains_refuse_name(struct sharedlog *log, const char *why);
 
 /* Ends the sessions that lock rows of the log, and have waited for their node for too long. */
 int stalled_end(const struct sharedlog *log, struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;

@@ -157,17 +157,10 @@ static const char *const sharedlog_session[] = {
 	("LISTEN " PG_PROMPT_CHANNEL),
 };
 
-int sharedlog_refuse_name(struct sharedlog *log, const char *why)
-{
-	(void)pg_fail(&log->pg, why);
-	return BM_ELOGDIVERGED;
-}
-
 static int sharedlog_refuse_retired(struct sharedlog *log)
 {
-	return sharedlog_refuse_name(log,
-				     "this node was retired; keep its store, and start with an "
-				     "empty one under another store.postgresql.node");
+	return chains_refuse_name(log, "this node was retired; keep its store, and start with an "
+				       "empty one under another store.postgresql.node");
 }
 
 static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
