@@ -233,8 +233,12 @@ class Upkeep(Table):
             self.muster()
             dials.moves = ENDLESS if moves is None else moves
             self.add_key()
-            self.agree(self.ask("RotateGallery", name=gallery),
-                       lambda model: "MODEL_STAGED" if model.second_model in ("staged", "decides") else "")
+            is_away = self.pair.kind == "log" and not self.pair.follower.daemon
+            answer = self.ask("RotateGallery", name=gallery)
+            if answer == "NODE_UNPREPARED" and is_away:  # it has not stopped in order
+                self.heal()
+                answer = self.ask("RotateGallery", name=gallery)
+            self.agree(answer, lambda model: "MODEL_STAGED" if model.second_model in ("staged", "decides") else "")
 
     def stage(self):
         if not self.model.second_model:
