@@ -13,6 +13,8 @@
 /* The map doubles whenever it is half full. */
 #define COPY_FIRST_MAP ((uint64_t)1 << 30)
 #define COPY_PRUNED    4096
+/* They index twice as many entries as one step copies, so the index never falls behind. */
+#define COPY_INDEX_STEPS 8
 
 /* Every search reads the entries after the last whole stretch, in each log. So these are short. */
 static const struct audit_index_shape copy_shape = {.stretch = 256, .parts = 64, .step = 16384};
@@ -182,6 +184,18 @@ static int copy_prune(struct copy_step *step, struct db_txn *txn, uint64_t *prun
 	return audit_drop_before(txn, MIN(kept, last + 1), COPY_PRUNED, pruned, &left);
 }
 
+static int copy_index(struct db_txn *txn, bool *has_changed)
+{
+	int error = audit_index_begin(txn, &copy_shape);
+	bool more = true;
+
+	for (int i = 0; !error && more && i < COPY_INDEX_STEPS; i++) {
+		error = audit_index_step(txn, &more);
+		*has_changed |= more;
+	}
+	return error;
+}
+
 int copy_keep_up(struct copy_step *step)
 {
 	bool is_indexed = false, scrubs = false;
@@ -191,7 +205,7 @@ int copy_keep_up(struct copy_step *step)
 
 	if (error)
 		return error;
-	error = copy_prune(step, &txn, &pruned) ?: audit_index_begin(&txn, &copy_shape) ?: audit_index_step(&txn, &is_indexed);
+	error = copy_prune(step, &txn, &pruned) ?: copy_index(&txn, &is_indexed);
 	if (!error && (pruned || is_indexed))
 		error = db_commit(&txn);
 	db_abort(&txn);
