@@ -1,6 +1,6 @@
 /*
  * The thread that posts this node's notices and reads those of the others. Without a shared log,
- * service->notices is NULL, and other features may call only notices_stop and notices_pool.
+ * service->notices is NULL, and other features may call only notices_pool.
  */
 #ifndef SERVICE_NOTICES_NOTICES_H
 #define SERVICE_NOTICES_NOTICES_H
@@ -9,6 +9,8 @@
 
 int notices_open(struct service *service) BM_MUST_CHECK;
 void notices_start(struct service *service);
+/* Ends the thread when the service drains, before anything that it uses is closed. */
+void notices_stop(struct service *service);
 void notices_close(struct service *service);
 
 /* What a feature contributes. Its functions run on that thread. */
@@ -26,11 +28,10 @@ extern const struct notices_topic figures_topic;
  */
 typedef int notices_counter(struct service *service, const struct roster_node *own, bool has_lost);
 
-/* A feature calls these when it opens, and then notices_stop before it closes. */
+/* A feature calls these when it opens. */
 void notices_add_topic(struct service *service, enum roster_topic id,
 		       const struct notices_topic *topic);
 void notices_add_counter(struct service *service, notices_counter *counter);
-void notices_stop(struct service *service);
 /* After notices_stop: posts the last counts, and that this node has stopped in order. */
 void notices_leave(struct service *service);
 

@@ -23,5 +23,6 @@ const struct feature notices_feature = {
 	.open = notices_open_with_figures,
 	.listening = notices_start,
 	.tick = notices_start,
+	.drain = notices_stop,
 	.close = notices_close,
 };

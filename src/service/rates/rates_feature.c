@@ -11,7 +11,6 @@
 #include "live_fmr.h"
 #include "rate_counts.h"
 #include "service/core/feature.h"
-#include "service/notices/notices.h"
 #include "watch/metrics/metrics.h"
 
 extern const struct rpc get_error_rates_rpc;
@@ -33,7 +32,6 @@ static int rates_open(struct service *service)
 
 static void rates_close(struct service *service)
 {
-	notices_stop(service);
 	groups_close(service->groups);
 	free(service->live_people);
 	rate_counts_close(service->rate_counts);

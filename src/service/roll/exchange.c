@@ -237,7 +237,6 @@ void exchange_stop(struct service *service)
 {
 	struct roll *roll = service->roll;
 
-	notices_stop(service);
 	if (roll->stop_fd < 0)
 		return;
 	(void)eventfd_write(roll->stop_fd, 1);

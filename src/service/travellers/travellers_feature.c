@@ -9,7 +9,6 @@
 #include <stdlib.h>
 
 #include "service/core/feature.h"
-#include "service/notices/notices.h"
 #include "tally.h"
 #include "tries.h"
 #include "watch/metrics/metrics.h"
@@ -74,7 +73,6 @@ static void travellers_close(struct service *service)
 
 	if (!travellers)
 		return;
-	notices_stop(service);
 	travellers_expire(travellers, CLOCK_FOREVER);
 	tally_close(travellers->tally);
 	pthread_mutex_destroy(&travellers->lock);
