@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/timed_lock.h"
 #include "copy.h"
 #include "pruning.h"
 
@@ -33,9 +34,9 @@ struct copy {
 
 struct audit_copies {
 	struct service *service;
+	struct timed_lock pass;
 	pthread_mutex_t lock; /* of all below; the thread of a pass may read without it */
-	pthread_cond_t passed;
-	bool is_passing, are_too_many;
+	bool are_too_many;
 	struct copies_reach listed; /* when the last listing began */
 	uint64_t own_id;
 	struct copy at[AUDIT_MAX_LOGS - 1];
@@ -202,28 +203,12 @@ static int copies_advance(struct audit_copies *copies, struct copy *copy, int64_
 	return error;
 }
 
-static bool copies_begin_pass(struct audit_copies *copies, int64_t deadline_ns)
-{
-	const struct timespec end = {deadline_ns / CLOCK_NS_PER_SEC,
-				     deadline_ns % CLOCK_NS_PER_SEC};
-	bool is_free;
-
-	pthread_mutex_lock(&copies->lock);
-	while (copies->is_passing &&
-	       !pthread_cond_clockwait(&copies->passed, &copies->lock, CLOCK_MONOTONIC, &end))
-		;
-	is_free = !copies->is_passing;
-	copies->is_passing = true;
-	pthread_mutex_unlock(&copies->lock);
-	return is_free;
-}
-
 /* A fault of one copy does not stop the others. */
 static int copies_pass(struct audit_copies *copies, int64_t deadline_ns, bool *more)
 {
 	int error;
 
-	if (!copies_begin_pass(copies, deadline_ns))
+	if (!timed_lock_take(&copies->pass, deadline_ns))
 		return BM_ELOG;
 	error = copies_list(copies, deadline_ns);
 	for (size_t i = 0; error != BM_ELOG && i < copies->n; i++) {
@@ -232,10 +217,7 @@ static int copies_pass(struct audit_copies *copies, int64_t deadline_ns, bool *m
 		if (failed)
 			error = failed;
 	}
-	pthread_mutex_lock(&copies->lock);
-	copies->is_passing = false;
-	pthread_cond_broadcast(&copies->passed);
-	pthread_mutex_unlock(&copies->lock);
+	timed_lock_release(&copies->pass);
 	return error;
 }
 
@@ -414,7 +396,7 @@ int copies_open(struct service *service, struct audit_copies **out)
 	copies->service = service;
 	copies->listed.before_ns = COPIES_NEVER;
 	pthread_mutex_init(&copies->lock, NULL);
-	pthread_cond_init(&copies->passed, NULL);
+	timed_lock_init(&copies->pass);
 	copies_open_stored(copies);
 	*out = copies;
 	return 0;
@@ -426,7 +408,7 @@ void copies_close(struct audit_copies *copies)
 		return;
 	for (size_t i = 0; i < copies->n; i++)
 		copy_close(copies->at[i].db);
-	pthread_cond_destroy(&copies->passed);
+	timed_lock_deinit(&copies->pass);
 	pthread_mutex_destroy(&copies->lock);
 	free(copies);
 }

@@ -4,8 +4,7 @@
 #ifndef STORE_SHAREDLOG_HANDLE_H
 #define STORE_SHAREDLOG_HANDLE_H
 
-#include <pthread.h>
-
+#include "base/timed_lock.h"
 #include "pg.h"
 #include "sharedlog.h"
 
@@ -52,9 +51,7 @@ struct reading {
 };
 
 struct side {
-	pthread_mutex_t lock; /* of is_taken */
-	pthread_cond_t freed;
-	bool is_taken;
+	struct timed_lock lock;
 	struct pg pg;
 };
 

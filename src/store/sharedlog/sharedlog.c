@@ -16,8 +16,7 @@ int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **o
 		return BM_ENOMEM;
 	log->options = *options;
 	log->reading = &log->readings[0];
-	pthread_mutex_init(&log->side.lock, NULL);
-	pthread_cond_init(&log->side.freed, NULL);
+	timed_lock_init(&log->side.lock);
 	stalled_watch(log);
 	sharedlog_clear(log);
 	if (options->dated_key && keys_open_dated(options->keys, options->dated_key)) {
@@ -96,8 +95,7 @@ void sharedlog_close(struct sharedlog *log)
 	reading_clear(&log->readings[1]);
 	pg_close(&log->pg);
 	pg_close(&log->side.pg);
-	pthread_cond_destroy(&log->side.freed);
-	pthread_mutex_destroy(&log->side.lock);
+	timed_lock_deinit(&log->side.lock);
 	for (size_t i = 0; (array = sharedlog_array(log, i)); i++)
 		pg_array_free(array);
 	free(log);

@@ -1,7 +1,4 @@
 /* The side connection: for everything that no write and no decision waits for. */
-#include <time.h>
-
-#include "base/clock.h"
 #include "handle.h"
 
 static const char side_session[] =
@@ -9,22 +6,6 @@ static const char side_session[] =
 	"('default_transaction_isolation', 'read committed'), ('jit', 'off'), "
 	"('client_connection_check_interval', '1s'), ('tcp_keepalives_idle', '2'), "
 	"('tcp_keepalives_interval', '1'), ('tcp_keepalives_count', '3')) AS setting(name, value)";
-
-static bool side_take(struct side *side, int64_t deadline_ns)
-{
-	const struct timespec end = {deadline_ns / CLOCK_NS_PER_SEC,
-				     deadline_ns % CLOCK_NS_PER_SEC};
-	bool is_free;
-
-	pthread_mutex_lock(&side->lock);
-	while (side->is_taken &&
-	       !pthread_cond_clockwait(&side->freed, &side->lock, CLOCK_MONOTONIC, &end))
-		;
-	is_free = !side->is_taken;
-	side->is_taken = true;
-	pthread_mutex_unlock(&side->lock);
-	return is_free;
-}
 
 int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
 	       int64_t deadline_ns, PGresult **out)
@@ -34,17 +15,14 @@ int side_query(struct sharedlog *log, const char *command, const struct pg_param
 
 	if (out)
 		*out = NULL;
-	if (!side_take(side, deadline_ns))
+	if (!timed_lock_take(&side->lock, deadline_ns))
 		return BM_ELOG;
 	if (!side->pg.conn)
 		error = pg_open(&side->pg, log->options.conninfo, deadline_ns)
 				?: pg_query(&side->pg, side_session, NULL, deadline_ns, NULL);
 	if (!error)
 		error = pg_query(&side->pg, command, params, deadline_ns, out);
-	pthread_mutex_lock(&side->lock);
-	side->is_taken = false;
-	pthread_cond_broadcast(&side->freed);
-	pthread_mutex_unlock(&side->lock);
+	timed_lock_release(&side->lock);
 	return error ? BM_ELOG : 0;
 }
 
