@@ -6,10 +6,10 @@
 #include "gateway/osia/operations.h"
 #include "net/client/last_error.h"
 
-struct wire_metadata client_last_metadata(const struct biomatch_client *client)
+const char *client_last_case(const struct biomatch_client *client)
 {
 	(void)client;
-	return (struct wire_metadata){0};
+	return "";
 }
 
 int biomatch_client_call(struct biomatch_client *client, const char *path,

@@ -22,7 +22,9 @@ static const char *referred_case_in_text(const struct biomatch_status *status)
 
 const char *referred_case_of(const struct ask *ask, const struct biomatch_status *status)
 {
-	return client_last_metadata(ask->client).case_id ?: referred_case_in_text(status);
+	const char *id = client_last_case(ask->client);
+
+	return id && *id ? id : referred_case_in_text(status);
 }
 
 int referred_check(struct ask *ask, const ProtobufCMessage *reply)

@@ -13,6 +13,7 @@
 #include "call.h"
 #include "handle.h"
 #include "last_error.h"
+#include "net/wire/wire.h"
 
 /* The pause before a new connection, after one that failed. */
 #define CLIENT_PAUSE_FIRST_MS   50
@@ -179,14 +180,13 @@ static enum grpc_status http_to_grpc(int http)
 
 /* details are a courtesy: where they cannot be read the status stands without. */
 static void read_details(struct call *call, struct arena *arena, struct biomatch_status *status,
-			 struct wire_metadata *metadata)
+			 const char **case_id)
 {
 	struct wire_told told;
 	size_t len;
 
 	if (!call->details[0] || call_decode_base64(call->details, &len) ||
-	    wire_unpack_error_with((struct bytes){(uint8_t *)call->details, len}, arena, &told,
-				   metadata))
+	    wire_unpack_error((struct bytes){(uint8_t *)call->details, len}, arena, &told))
 		return;
 	/* grpc-message is cut sooner than the text in the details. */
 	if (!strncmp(told.message, status->message, strlen(status->message)))
@@ -194,6 +194,7 @@ static void read_details(struct call *call, struct arena *arena, struct biomatch
 	status->reason = told.reason;
 	status->field = told.field;
 	status->retry_ms = told.retry_ms;
+	*case_id = told.case_id;
 }
 
 static int read_status(struct biomatch_client *client, struct call *call, struct arena *arena,
@@ -217,14 +218,14 @@ static int read_status(struct biomatch_client *client, struct call *call, struct
 	status->message = arena_strndup(arena, call->message, strlen(call->message));
 	if (!status->message)
 		return fault_set(&client->fault, BM_ENOMEM, "out of memory");
-	client->metadata = (struct wire_metadata){0};
-	read_details(call, arena, status, &client->metadata);
+	client->case_id = "";
+	read_details(call, arena, status, &client->case_id);
 	return 0;
 }
 
-struct wire_metadata client_last_metadata(const struct biomatch_client *client)
+const char *client_last_case(const struct biomatch_client *client)
 {
-	return client->metadata;
+	return client->case_id;
 }
 
 static int read_reply(struct biomatch_client *client, const struct call *call,

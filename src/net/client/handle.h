@@ -4,7 +4,6 @@
 
 #include "connection.h"
 #include "credentials.h"
-#include "net/wire/metadata.h"
 
 struct biomatch_client {
 	struct target target;
@@ -19,7 +18,7 @@ struct biomatch_client {
 	unsigned failures; /* since the last answer */
 	int64_t retry_ns;  /* when the next connection may begin */
 	struct fault fault;
-	struct wire_metadata metadata; /* of the last status */
+	const char *case_id; /* of the last status */
 	/* If true, replies may be large, and streams keep the position and BulkEnrol's window. */
 	bool in_service;
 	bool last_resort;    /* the last answer had the trailer biomatch-last-resort */

@@ -7,9 +7,8 @@
 #define NET_CLIENT_LAST_ERROR_H
 
 #include "biomatch/client.h"
-#include "net/wire/metadata.h"
 
-/* Returns the metadata of the status that the client has read last. */
-struct wire_metadata client_last_metadata(const struct biomatch_client *client);
+/* Returns the case that the client's last status names, or "". */
+const char *client_last_case(const struct biomatch_client *client);
 
 #endif

@@ -5,7 +5,7 @@
 #include "google/protobuf/duration.pb-c.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
-#include "metadata.h"
+#include "wire.h"
 
 #define TYPE_PREFIX "type.googleapis.com/google.rpc."
 /* ErrorInfo, BadRequest, RetryInfo. */
@@ -43,8 +43,7 @@ static int add_detail(struct details *d, char *type_url, const ProtobufCMessage 
 	return 0;
 }
 
-static int add_error_info(struct details *d, const struct wire_error *error,
-			  struct wire_metadata metadata)
+static int add_error_info(struct details *d, const struct wire_error *error)
 {
 	static char url[] = TYPE_PREFIX "ErrorInfo";
 	Google__Rpc__ErrorInfo info = GOOGLE__RPC__ERROR_INFO__INIT;
@@ -52,9 +51,9 @@ static int add_error_info(struct details *d, const struct wire_error *error,
 	Google__Rpc__ErrorInfo__MetadataEntry *entries[] = {&entry};
 
 	entry.key = case_key;
-	entry.value = (char *)metadata.case_id;
+	entry.value = (char *)error->case_id;
 	info.metadata = entries;
-	info.n_metadata = metadata.case_id != NULL;
+	info.n_metadata = error->case_id != NULL;
 	info.reason = (char *)bm_error_reason(error->code);
 	info.domain = domain;
 	return add_detail(d, url, &info.base);
@@ -87,13 +86,12 @@ static int add_retry_info(struct details *d, const struct wire_error *error)
 	return add_detail(d, url, &retry.base);
 }
 
-int wire_pack_error_with(const struct wire_error *error, struct wire_metadata metadata,
-			 uint8_t **data, size_t *len)
+int wire_pack_error(const struct wire_error *error, uint8_t **data, size_t *len)
 {
 	Google__Rpc__Status status = GOOGLE__RPC__STATUS__INIT;
 	char message[WIRE_MESSAGE_MAX];
 	struct details d = {.n = 0};
-	int result = add_error_info(&d, error, metadata);
+	int result = add_error_info(&d, error);
 
 	wire_error_message(error, message);
 	if (!result && error->field)
@@ -113,13 +111,7 @@ out:
 	return result;
 }
 
-int wire_pack_error(const struct wire_error *error, uint8_t **data, size_t *len)
-{
-	return wire_pack_error_with(error, (struct wire_metadata){0}, data, len);
-}
-
-static int read_error_info(struct bytes data, struct arena *arena, struct wire_told *out,
-			   struct wire_metadata *metadata)
+static int read_error_info(struct bytes data, struct arena *arena, struct wire_told *out)
 {
 	const Google__Rpc__ErrorInfo *info;
 	ProtobufCMessage *message;
@@ -131,7 +123,7 @@ static int read_error_info(struct bytes data, struct arena *arena, struct wire_t
 	out->reason = info->reason;
 	for (size_t i = 0; i < info->n_metadata; i++) {
 		if (!strcmp(info->metadata[i]->key, case_key))
-			metadata->case_id = info->metadata[i]->value;
+			out->case_id = info->metadata[i]->value;
 	}
 	return 0;
 }
@@ -169,22 +161,26 @@ static int read_retry_info(struct bytes data, struct arena *arena, struct wire_t
 }
 
 /* Details of types not listed are skipped, as a client must. */
-static int read_detail(const Google__Protobuf__Any *any, struct arena *arena, struct wire_told *out,
-		       struct wire_metadata *metadata)
-{
-	const struct bytes data = {any->value.data, any->value.len};
+static const struct {
+	const char *type_url;
+	int (*read)(struct bytes data, struct arena *arena, struct wire_told *out);
+} readers[DETAILS_MAX] = {
+	{TYPE_PREFIX "ErrorInfo", read_error_info},
+	{TYPE_PREFIX "BadRequest", read_bad_request},
+	{TYPE_PREFIX "RetryInfo", read_retry_info},
+};
 
-	if (!strcmp(any->type_url, TYPE_PREFIX "ErrorInfo"))
-		return read_error_info(data, arena, out, metadata);
-	if (!strcmp(any->type_url, TYPE_PREFIX "BadRequest"))
-		return read_bad_request(data, arena, out);
-	if (!strcmp(any->type_url, TYPE_PREFIX "RetryInfo"))
-		return read_retry_info(data, arena, out);
+static int read_detail(const Google__Protobuf__Any *any, struct arena *arena, struct wire_told *out)
+{
+	for (size_t i = 0; i < DETAILS_MAX; i++) {
+		if (!strcmp(any->type_url, readers[i].type_url))
+			return readers[i].read((struct bytes){any->value.data, any->value.len},
+					       arena, out);
+	}
 	return 0;
 }
 
-int wire_unpack_error_with(struct bytes data, struct arena *arena, struct wire_told *told,
-			   struct wire_metadata *metadata)
+int wire_unpack_error(struct bytes data, struct arena *arena, struct wire_told *out)
 {
 	const Google__Rpc__Status *status;
 	ProtobufCMessage *message;
@@ -193,16 +189,9 @@ int wire_unpack_error_with(struct bytes data, struct arena *arena, struct wire_t
 	if (error)
 		return error;
 	status = (const Google__Rpc__Status *)message;
-	*metadata = (struct wire_metadata){0};
-	*told = (struct wire_told){.message = status->message, .reason = "", .field = ""};
+	*out = (struct wire_told){
+		.message = status->message, .reason = "", .field = "", .case_id = ""};
 	for (size_t i = 0; i < status->n_details && !error; i++)
-		error = read_detail(status->details[i], arena, told, metadata);
+		error = read_detail(status->details[i], arena, out);
 	return error;
-}
-
-int wire_unpack_error(struct bytes data, struct arena *arena, struct wire_told *out)
-{
-	struct wire_metadata metadata;
-
-	return wire_unpack_error_with(data, arena, out, &metadata);
 }

@@ -53,10 +53,11 @@ int wire_time_ms(const Google__Protobuf__Timestamp *from, int64_t *out) BM_MUST_
 
 /* An error as it is told: the code's texts, and what was wrong with which field. */
 struct wire_error {
-	int code;           /* BM_E* */
-	const char *field;  /* field at fault for BadRequest; NULL for none */
-	const char *detail; /* more than the code's text, plain ASCII; NULL for none */
-	uint32_t retry_ms;  /* RetryInfo; 0 for none */
+	int code;            /* BM_E* */
+	const char *field;   /* field at fault for BadRequest; NULL for none */
+	const char *detail;  /* more than the code's text, plain ASCII; NULL for none */
+	const char *case_id; /* the case of a referred write; NULL for none */
+	uint32_t retry_ms;   /* RetryInfo; 0 for none */
 };
 #define WIRE_MESSAGE_MAX 1900 /* a status has it twice, within NET_STATUS_DETAILS_MAX */
 /*
@@ -71,7 +72,7 @@ int wire_pack_error(const struct wire_error *error, uint8_t **data, size_t *len)
 #define WIRE_RETRY_MAX_S 3600
 /* An error as a client hears it; "" and 0 where the status does not say. */
 struct wire_told {
-	const char *message, *reason, *field;
+	const char *message, *reason, *field, *case_id;
 	uint32_t retry_ms;
 };
 /* Reads a google.rpc.Status; the strings live in the arena. */

@@ -462,7 +462,7 @@ int admission_apply(struct service_call *call, struct db_txn *txn, int finding)
 		return 0;
 	call->outcome.reason = error;
 	if (admission_refers(error) && *result->case_id)
-		return call_failf(call, error, NULL, "case %s", result->case_id);
+		return call_fail_case(call, error, result->case_id);
 	return error == finding && !call->outcome.change ? standing_suspect(call, txn, "") ?: error
 							 : error;
 }

@@ -65,6 +65,13 @@ int call_failf(struct service_call *call, int code, const char *field, const cha
 	return call_fail(call, code, field, arena_strndup(&call->arena, text, (size_t)len));
 }
 
+int call_fail_case(struct service_call *call, int code, const char *case_id)
+{
+	call_failf(call, code, NULL, "case %s", case_id);
+	call->error.case_id = case_id;
+	return code;
+}
+
 int call_fail_policy(struct service_call *call, int code, const char *field, char *message)
 {
 	policy_shorten_faults(message, WIRE_MESSAGE_MAX - strlen(bm_error_text(code)) -

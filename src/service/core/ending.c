@@ -10,7 +10,6 @@
 #include "base/text/spelling.h"
 #include "denial_limits.h"
 #include "feature.h"
-#include "net/wire/metadata.h"
 #include "packs.h"
 #include "store/changes/requests.h"
 #include "telemetry.h"
@@ -116,18 +115,6 @@ static void ending_explain(struct service_call *call, int code)
 			   GALLERY_MAX_ENCOUNTERS);
 }
 
-/*
- * A write that is referred by an error has no response that could name its case. The outcome may
- * instead have the case that has allowed a write, which then failed; its error does not name that.
- */
-static struct wire_metadata ending_metadata(const struct service_call *call)
-{
-	const char *id = call->admission ? call->outcome.case_id : NULL;
-	const bool is_referred = id && *id && strstr(call->error.detail ?: "", id);
-
-	return (struct wire_metadata){.case_id = is_referred ? id : NULL};
-}
-
 static void ending_answer_error(struct service_call *call, int code)
 {
 	char message[WIRE_MESSAGE_MAX];
@@ -140,7 +127,7 @@ static void ending_answer_error(struct service_call *call, int code)
 	if (code == BM_EBUSY || (code == BM_ELOG && !call->stays_local))
 		call->error.retry_ms = ENDING_RETRY_MS;
 	wire_error_message(&call->error, message);
-	if (wire_pack_error_with(&call->error, ending_metadata(call), &details, &len))
+	if (wire_pack_error(&call->error, &details, &len))
 		details = NULL; /* the status and its text still go out */
 	if (!call->counted && denial_limits_may_log(call->service->denial_limits, call->client.uri))
 		log_info("call_failed", "method=%s reason=%s peer=%s traceparent=%s",
@@ -227,7 +214,7 @@ static void ending_done_refusal(struct writer_job *job, int error)
 
 	/* The refusal may have joined an earlier case since its text was made. */
 	if (!error && call->admission && call->outcome.change && *call->outcome.case_id)
-		call_failf(call, call->outcome.reason, NULL, "case %s", call->outcome.case_id);
+		call_fail_case(call, call->outcome.reason, call->outcome.case_id);
 	call_end(call, error ? error : call->outcome.reason);
 }
 

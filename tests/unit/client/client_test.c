@@ -19,6 +19,7 @@
 #include "biomatch/client.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "net/client/last_error.h"
+#include "net/wire/wire.h"
 #include "tempdir.h"
 
 #define PYTHON        "/usr/bin/python3"
@@ -243,15 +244,16 @@ static void refuses_a_malformed_reply(void **state)
 
 static void reads_a_status_with_details(void **state)
 {
-	const struct wire_error error = {
-		.code = BM_EIMGTRUNC, .field = "probe.image.data", .retry_ms = 1500};
+	const struct wire_error error = {.code = BM_EIMGTRUNC,
+					 .field = "probe.image.data",
+					 .case_id = "1-2",
+					 .retry_ms = 1500};
 	uint8_t *status, body[512] = "STATUS:";
 	struct fixture f;
 	size_t len;
 
 	(void)state;
-	assert_int_equal(wire_pack_error_with(&error, (struct wire_metadata){"1-2"}, &status, &len),
-			 0);
+	assert_int_equal(wire_pack_error(&error, &status, &len), 0);
 	memcpy(body + 7, status, len);
 	free(status);
 	open_client(&f, grpc.port);
@@ -261,7 +263,7 @@ static void reads_a_status_with_details(void **state)
 	assert_string_equal(f.status.message, "50% of \xe5\xbc\xb5 is wrong");
 	assert_string_equal(f.status.reason, "IMAGE_TRUNCATED");
 	assert_string_equal(f.status.field, "probe.image.data");
-	assert_string_equal(client_last_metadata(f.client).case_id, "1-2");
+	assert_string_equal(client_last_case(f.client), "1-2");
 	assert_int_equal(f.status.retry_ms, 1500);
 	close_client(&f);
 }
