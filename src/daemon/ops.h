@@ -17,7 +17,7 @@
 #include "watch/console/console.h"
 #include "watch/metrics/metrics.h"
 
-/* Pages that are rendered: metrics, liveness, readiness, status and estate. */
+/* Pages that are rendered: metrics, liveness, readiness, status, estate and live figures. */
 #define OPS_FACTS 6
 
 /* The parts that the pages look at; borrowed until the console is closed. */

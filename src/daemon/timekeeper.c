@@ -128,8 +128,7 @@ static void timekeeper_begin_by_store(struct db *db, int64_t former_ms, bool wit
 	if (db_count(&txn, DB_SUBJECTS) || db_count(&txn, DB_ITEM_OWNERS)) {
 		change_ms = timekeeper_last_change_ms(&txn);
 		call_ms = with_calls ? timekeeper_last_call_ms(&txn) : 0;
-		/* The former release believed the clock, and has erased all that was due by then.
-		 */
+		/* The former release has erased all that was due by its clock. */
 		call_ms = MAX(call_ms, former_ms);
 	}
 	db_abort(&txn);

@@ -421,7 +421,6 @@ static void top_draw_identity(const struct screen *screen)
 		printw("%s\n", top_status_text(screen->status, "history"));
 }
 
-/* The daemons that share a log, this one first. */
 /* Says if the table of sites lacks the figures of a node. */
 static void top_draw_scope(const json_t *nodes)
 {
@@ -440,6 +439,7 @@ static void top_draw_scope(const json_t *nodes)
 	attroff(COLOR_PAIR(WARN));
 }
 
+/* The daemons that share a log, this one first. */
 static void top_draw_nodes(const struct screen *screen)
 {
 	const json_t *nodes = json_object_get(screen->status, "nodes"), *node;

@@ -52,14 +52,12 @@ struct outcome {
 	/* The extent of a list: how much, after which subject or NULL, from which entry on. */
 	uint64_t listed, listed_from;
 	const char *listed_after;
-	/* A page of several logs ends at these places. *next_page gets page_tag + the entry's
-	 * number. */
+	/* A page of several logs ends at these places. */
 	char **listed_until;
 	size_t n_listed_until;
-	uint64_t *next_page, page_tag;
-	const char *about_node; /* another node of the cluster, or NULL */
-	bool is_shared; /* the write goes through the shared log, although others of its RPC do not
-			 */
+	uint64_t *next_page, page_tag; /* *next_page gets the tag plus the entry's number */
+	const char *about_node;        /* another node of the cluster, or NULL */
+	bool is_shared; /* this write goes through the shared log, unlike others of its RPC */
 	const struct outcome_change *change; /* NULL for none */
 	const char *case_id;
 	unsigned case_tries;    /* the captures of a gate's case, with this one; else 0 */

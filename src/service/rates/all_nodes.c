@@ -34,8 +34,7 @@ static int all_nodes_order_travellers(const void *one, const void *other)
 	return strcmp(a->site, b->site) ?: strcmp(a->endpoint_class, b->endpoint_class) ?: strcmp(a->result, b->result);
 }
 
-/* A list has messages of one type. The sum of two is a new one, because the writer may run twice.
- */
+/* The sum of two messages is a new one, because the writer may run twice. */
 struct all_nodes_list {
 	int (*order)(const void *one, const void *other);
 	int (*add)(struct arena *arena, const void *more, void *sum);

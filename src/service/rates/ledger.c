@@ -434,8 +434,7 @@ static void ledger_dequeue(struct ledger *ledger, const uint64_t ended[LEDGER_KI
 	ledger_free_entry(entry);
 }
 
-/* Posts the oldest entries. *left begins as SIZE_MAX, and counts down those that were there then.
- */
+/* Posts the oldest entries. *left begins as SIZE_MAX, and counts down those of this turn. */
 static int ledger_post_page(struct ledger *ledger, size_t *left)
 {
 	const uint64_t ended[] = {ledger->ended[LEDGER_RATES], ledger->ended[LEDGER_TRAVELLERS]};
