@@ -19,6 +19,7 @@ $B/tests/unit/cli/json_test: private LDFLAGS += -rdynamic $(GEN_OBJ)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
 LIBS_lmdb_test := -Wl,--wrap=mdb_version
 LIBS_pages_test := -Wl,--wrap=pread
+LIBS_retention_test := -Wl,--wrap=db_begin_nested,--wrap=gallery_faces
 LIBS_access_test := -Wl,--wrap=audit_search
 ACCEPT_FAULT := -Wl,--wrap=accept4,--wrap=event_add
 LIBS_server_test := $(ACCEPT_FAULT)

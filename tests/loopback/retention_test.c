@@ -4,8 +4,10 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "service/register/subject.h"
 #include "store/audit/audit.h"
 #include "store/db/damage.h"
+#include "store/gallery/faces.h"
 
 #define ENROLMENT "/biomatch.v1.EnrolmentService/"
 #define MATCHING  "/biomatch.v1.MatchingService/"
@@ -462,14 +464,89 @@ static void test_taken_before_1970(void **state)
 	exchange_close(&x);
 }
 
+static atomic_uint trials, face_reads;
+__typeof__(db_begin_nested) __real_db_begin_nested, __wrap_db_begin_nested;
+__typeof__(gallery_faces) __real_gallery_faces, __wrap_gallery_faces;
+
+/* The writer itself nests each job once. */
+int __wrap_db_begin_nested(struct db_txn *parent, struct db_txn *txn)
+{
+	trials += parent->parent != NULL;
+	return __real_db_begin_nested(parent, txn);
+}
+
+int __wrap_gallery_faces(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+			 const char *subject, struct arena *arena, struct gallery_faces *out)
+{
+	face_reads++;
+	return __real_gallery_faces(store, txn, gallery, subject, arena, out);
+}
+
+static void test_sound_store_needs_no_trial(void **state)
+{
+	bool more;
+
+	enrol(*state, "visit", "visitor", 0, 0);
+	clock_shift_wall(2 * HOUR);
+	trials = 0;
+	run_retention(*state, "run", &more);
+	assert_int_equal(facts(*state).encounters, 0);
+	assert_int_equal(trials, 0);
+}
+
+static void test_plain_erasure_reads_no_face(void **state)
+{
+	Biomatch__V1__DeleteEncounterRequest request = BIOMATCH__V1__DELETE_ENCOUNTER_REQUEST__INIT;
+	struct exchange x;
+
+	enrol(*state, "gate", "ada", 0, 0);
+	request.purpose = (char *)"gate";
+	request.gallery = (char *)"people";
+	request.subject_id = (char *)"ada";
+	request.request_id = request.encounter_id = (char *)"1";
+	face_reads = 0;
+	exchange_call(*state, &x, ENROLMENT "DeleteEncounter", LOOPBACK_LANE, &request.base,
+		      &biomatch__v1__delete_encounter_response__descriptor);
+	exchange_close(&x);
+	assert_int_equal(facts(*state).encounters, 0);
+	assert_int_equal(face_reads, 0);
+}
+
+static void test_lack_of_memory_hides_no_expiry(void **state)
+{
+	struct gallery_encounter stored = {.expires_ms = HOUR};
+	const struct gallery_subject subject = {.n = 1, .encounters = &stored};
+	struct service_call call = {.pack = ((struct loopback *)*state)->pack};
+	int error = BM_ENOMEM;
+
+	for (size_t limit = 1; error == BM_ENOMEM; limit++) {
+		Biomatch__V1__Encounter **shown;
+		size_t n;
+
+		arena_init(&call.arena, limit);
+		error = encounters_to_wire(&call, &subject, &shown, &n);
+		if (!error)
+			assert_non_null(shown[0]->expires_at);
+		arena_deinit(&call.arena);
+	}
+	assert_int_equal(error, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(test_erased_in_time),           TEST(test_no_longer_than_allowed),
-		TEST(test_not_what_is_over_already), TEST(test_not_of_the_future),
-		TEST(test_taken_before_1970),        TEST(test_damage_is_not_success),
-		TEST(test_behind_many_marks),        TEST(test_no_longer_by_update),
+		TEST(test_erased_in_time),
+		TEST(test_no_longer_than_allowed),
+		TEST(test_not_what_is_over_already),
+		TEST(test_not_of_the_future),
+		TEST(test_taken_before_1970),
+		TEST(test_damage_is_not_success),
+		TEST(test_behind_many_marks),
+		TEST(test_no_longer_by_update),
+		TEST(test_sound_store_needs_no_trial),
+		TEST(test_plain_erasure_reads_no_face),
+		TEST(test_lack_of_memory_hides_no_expiry),
 	};
 
 	if (score_init(NULL))
