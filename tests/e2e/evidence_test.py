@@ -5,13 +5,14 @@ import json
 import os
 import shutil
 import signal
+import time
 import unittest
 
 import grpc
 
 from daemons import Site
 from halls import Halls, method_of
-from harness import BUILD, FACEPLUGIN, ROOT, needs, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, moved_clock, needs, run, wait_for
 from messages import common, officers
 from served import read
 
@@ -83,6 +84,32 @@ class EvidenceTest(Evidence):
         self.assertRaisesRegex(AssertionError, "was retired", c.start)
         self.assertNotIn("hall-3", a.daemon.page("/status")[1])
         a.offline("--log-upgrade")
+
+    def test_a_wrong_clock_of_postgres_neither_retires_a_node_nor_hides_its_loss(self):
+        a, b = self.begin(2)
+
+        def lacking():
+            return self.call(a, "GetErrorRates", month=time.strftime("%Y-%m", time.gmtime()), all_nodes=True).coverage
+
+        def other():
+            return json.loads(a.daemon.page("/status")[1])["nodes"][1]
+
+        # Every commit now looks as old as the last one before an outage or a leap.
+        self.postgres.ask("CREATE FUNCTION age() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.seen = now() - interval '1h'; RETURN NEW; END$$;"
+                          "CREATE TRIGGER age BEFORE UPDATE ON biomatch.node FOR EACH ROW EXECUTE FUNCTION age(); UPDATE biomatch.node SET seen = seen")
+        self.assertIn("is running", self.ends(4, a.ask("node", "retire", "hall-2")))
+        self.postgres.ask("DROP TRIGGER age ON biomatch.node")
+
+        self.postgres.kill("primary")
+        self.postgres.start("primary", **moved_clock("+1h"))
+        wait_for(lambda: not lacking().incomplete, "both nodes to post by that clock")
+        b.kill()
+        self.postgres.ask("CHECKPOINT")
+        self.postgres.kill("primary")
+        self.postgres.start("primary")
+        wait_for(lambda: not lacking().unknown_daemons, "the node to connect again")
+        self.assertEqual(lacking().missing_nodes, ["hall-2"])
+        wait_for(lambda: other()["state"] == "silent" and not other()["reports"], "the lost node to count as silent")
 
     def test_an_archive_covers_every_copy(self):
         a, b, c = self.begin(3)

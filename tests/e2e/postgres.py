@@ -62,9 +62,9 @@ class Postgres:
         wait_for(lambda: not run("pgrep", "-f", "postgres: .*|%s/%s" % (self.dir, server), "-P", str(postmaster)).stdout,
                  "the server's processes to end")
 
-    def start(self, server):
+    def start(self, server, **variables):
         def started():
-            return run_there(SCRIPT, "start", self.dir, server).returncode == 0
+            return run_there(SCRIPT, "start", self.dir, server, *map("=".join, variables.items())).returncode == 0
         wait_for(started, "the %s to start again" % server)
 
     def promote(self):

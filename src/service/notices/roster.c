@@ -50,6 +50,11 @@ static void roster_take(const struct sharedlog_member *from, int64_t now_us,
 			struct roster_node *node)
 {
 	memcpy(&node->state, from->notice.data, MIN(from->notice.len, sizeof(node->state)));
+	/* The server's clock was set back since this post, so its age is unknown. */
+	if ((MAX(node->state.at_us, node->state.counted_us) - now_us) / 1000 >= ROSTER_FRESH_MS) {
+		node->state.counted_us = 0;
+		now_us = node->state.at_us + INT64_C(1000) * ROSTER_FRESH_MS;
+	}
 	node->name = from->name;
 	node->is_retired = from->is_retired;
 	node->seen_us = from->seen_us;

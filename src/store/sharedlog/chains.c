@@ -17,8 +17,8 @@
 #define CHAINS_SELECT                                                                              \
 	"SELECT n.name, n.node, "                                                                  \
 	"coalesce((SELECT min(sequence) FROM biomatch.audit a WHERE a.node = n.node), 0), "        \
-	"n.audit_sequence, n.audit_hash, greatest(n.audited, ~n.audited), " CHAINS_BEAT ", "       \
-	"(extract(epoch FROM clock_timestamp() - n.seen) * 1000)::bigint, (n.audited < 0)::int, "  \
+	"n.audit_sequence, n.audit_hash, greatest(n.audited, ~n.audited), " CHAINS_BEAT            \
+	", " NODE_SILENT ", (n.audited < 0)::int, "                                                \
 	"(n.version = '" NODE_RETIRED "')::int FROM biomatch.node n "
 
 static const char chains_select_one[] = CHAINS_SELECT "WHERE n.name = $1::text";
@@ -174,7 +174,7 @@ static int chains_find(struct sharedlog *log, const char *node, struct chain *ou
 
 /*
  * One commit may have been under way when a daemon ended, so only a second shows that it runs. The
- * server's clock may be wrong, so the silence is also measured here.
+ * silence is measured here, because by the server's clock every node is silent after an outage.
  */
 static int chains_watch(struct sharedlog *log, const char *node, int64_t lost_ms, struct chain *out)
 {
@@ -187,8 +187,7 @@ static int chains_watch(struct sharedlog *log, const char *node, int64_t lost_ms
 
 		if (beats == 2)
 			return BM_ELOCKED;
-		if (out->silent_ms >= CHAINS_SILENT_MS ||
-		    clock_monotonic_ns() - since_ns >= enough_ms * CLOCK_NS_PER_MS)
+		if (clock_monotonic_ns() - since_ns >= enough_ms * CLOCK_NS_PER_MS)
 			break;
 		error = sharedlog_prompt(log, SHAREDLOG_SHIP,
 					 clock_monotonic_ns() + CHAINS_ANSWER_NS);

@@ -13,6 +13,8 @@
 
 /* The version of a retired node. Its row stays, because its audit entries refer to it. */
 #define NODE_RETIRED "retired"
+/* Milliseconds since the node n has committed. A clock that was set back hides no silence. */
+#define NODE_SILENT "(abs(extract(epoch FROM clock_timestamp() - n.seen)) * 1000)::bigint"
 /* The key of the advisory lock on the node's name in $1. */
 #define NODE_LOCK "hashtext('biomatch'), hashtext($1::text)"
 

@@ -354,9 +354,8 @@ static void sharedlog_ask(struct sharedlog *log, uint64_t after, size_t max)
 		"pg_snapshot_xmin(pg_current_snapshot())::text::bigint, "
 		"n.node, n.name, n.version, n.ready::int, n.applied, "
 		"greatest(0, n.audited - n.audit_sequence), "
-		"(extract(epoch FROM clock_timestamp() - n.fresh) * 1000)::bigint, "
-		"(extract(epoch FROM clock_timestamp() - n.seen) * 1000)::bigint, "
-		"(SELECT dated FROM biomatch.meta), (SELECT dated_oldest FROM biomatch.meta), "
+		"(extract(epoch FROM clock_timestamp() - n.fresh) * 1000)::bigint, " NODE_SILENT
+		", (SELECT dated FROM biomatch.meta), (SELECT dated_oldest FROM biomatch.meta), "
 		"(SELECT extract(epoch FROM now() - dated_since) * 1000 FROM "
 		"biomatch.meta)::bigint, pg_conf_load_time(), "
 		"(SELECT min(feature) FROM biomatch.node), "

@@ -70,8 +70,7 @@ static void join_restore_audit(struct writer_task *task)
 	if (joining->error)
 		return;
 	joining->error = audit_head(&joining->txn, &head);
-	/* The entries that a lost disk had not shipped are gone, and their numbers are used again.
-	 */
+	/* What a lost disk had not shipped is gone, and its numbers are used again. */
 	if (!joining->error && !head.sequence)
 		audit_fork_note(&joining->txn,
 				&(struct audit_fork){.now_ms = clock_wall_ms(),
