@@ -16,6 +16,7 @@
 #include <execinfo.h>
 #include <fcntl.h>
 #include <malloc.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -156,6 +157,17 @@ __attribute__((noinline)) static bool fails(void)
 		errno = ENOMEM;
 	}
 	return failed;
+}
+
+/* Only AddressSanitizer calls this, in each new thread, and it aborts if the call fails. */
+int pthread_getattr_np(pthread_t thread, pthread_attr_t *attributes)
+{
+	int error;
+
+	inside = true;
+	error = ((__typeof__(&pthread_getattr_np))dlsym(RTLD_NEXT, __func__))(thread, attributes);
+	inside = false;
+	return error;
 }
 
 void *malloc(size_t size)
