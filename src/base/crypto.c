@@ -4,9 +4,11 @@
 #include <openssl/crypto.h>
 #include <openssl/ui.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 static _Thread_local bool ran_out;
+static atomic_bool ever_ran_out;
 static pthread_once_t fetched = PTHREAD_ONCE_INIT;
 static EVP_MD *sha256;
 static EVP_CIPHER *aes_256_gcm;
@@ -16,7 +18,8 @@ static void *crypto_malloc(size_t size, const char *file, int line)
 	void *p = size ? malloc(size) : NULL;
 
 	(void)file, (void)line;
-	ran_out = ran_out || (size && !p);
+	if (size && !p)
+		ever_ran_out = ran_out = true;
 	return p;
 }
 
@@ -35,7 +38,8 @@ static void *crypto_realloc(void *p, size_t size, const char *file, int line)
 		return NULL;
 	}
 	larger = realloc(p, size);
-	ran_out = ran_out || !larger;
+	if (!larger)
+		ever_ran_out = ran_out = true;
 	return larger;
 }
 
@@ -56,6 +60,11 @@ bool crypto_ran_out(void)
 
 	ran_out = false;
 	return told;
+}
+
+bool crypto_ever_ran_out(void)
+{
+	return ever_ran_out;
 }
 
 /* If memory is out now, every use looks the algorithm up again. */

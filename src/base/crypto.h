@@ -3,7 +3,7 @@
  * memory was out (an algorithm that is not known, a signature that does not hold), and what it
  * notes as errors does not always tell. Who must not confuse the two asks here.
  *
- * Thread: each knows of its own allocations alone.
+ * Thread: any.
  */
 #ifndef BASE_CRYPTO_H
 #define BASE_CRYPTO_H
@@ -18,6 +18,11 @@
 void crypto_init(void);
 /* Whether an allocation of OpenSSL's failed on this thread since this was asked last. */
 bool crypto_ran_out(void);
+/*
+ * Returns whether one has ever failed, on any thread. While OpenSSL sets itself up, it ignores such
+ * failures, and may then lack an algorithm for good. So a service asks at the end of its start.
+ */
+bool crypto_ever_ran_out(void);
 
 /*
  * For work on each record. OpenSSL looks up its own EVP_sha256() and EVP_aes_256_gcm() at every

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/crypto.h"
 #include "base/file.h"
 #include "base/keysource.h"
 #include "base/log.h"
@@ -551,6 +552,8 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 		error = daemon_open_officers(d, message);
 	if (!error)
 		error = daemon_open_console(d, message);
+	if (!error && crypto_ever_ran_out())
+		error = daemon_fail(message, BM_ENOMEM, "OpenSSL");
 	if (error) {
 		daemon_close_parts(d, 0);
 		return error;

@@ -119,6 +119,10 @@ static int program_serve(const struct endpoint_program *program, const void *opt
 
 	if (error)
 		return program_fail(program, error, message);
+	if (crypto_ever_ran_out()) {
+		program->close(gateway);
+		return program_fail(program, BM_ENOMEM, "");
+	}
 	sd_notify(0, "READY=1");
 	while (signal != SIGTERM && signal != SIGINT) {
 		if (sigwait(signals, &signal))
