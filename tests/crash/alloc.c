@@ -147,7 +147,7 @@ __attribute__((noinline)) static bool fails(void)
 		return false;
 	n = atomic_fetch_add(&control->count, 1);
 	if (control->mode == ALLOC_ONCE)
-		failed = fails_once();
+		failed = n >= control->after && fails_once();
 	else if (control->mode == ALLOC_OUTAGE)
 		failed = n >= control->after;
 	if (failed) {

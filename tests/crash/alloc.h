@@ -21,7 +21,7 @@ enum alloc_mode {
 struct alloc_control {
 	_Atomic uint32_t mode;
 	uint32_t share;                        /* of ALLOC_ONCE: one in so many places takes part */
-	uint64_t after;                        /* of ALLOC_OUTAGE */
+	uint64_t after;                        /* so many allocations succeed first */
 	_Atomic uint64_t count;                /* allocations since the test set it to 0 */
 	_Atomic uint64_t failed;               /* of them */
 	_Atomic uint64_t places[ALLOC_PLACES]; /* that have failed */

@@ -100,9 +100,9 @@ class MemoryTest(Served):
 class StartTest(MemoryTest):
     workers = 1
 
-    def try_start(self, mode, after=0):
+    def try_start(self, mode, after=0, share=SHARE):
         """True when the daemon served; otherwise it must have ended by itself and have said why."""
-        with self.failing(mode, after):
+        with self.failing(mode, after, share):
             try:
                 self.daemon = self.start()
             except AssertionError as error:
@@ -115,9 +115,19 @@ class StartTest(MemoryTest):
         """The reason was told; or OpenSSL or glibc's resolver, which cannot set themselves up without memory, ended the process."""
         if re.search("status [1-9][0-9]*: (.*\n)*biomatchd: .", text):
             return
-        self.assertRegex(text, "status -(6|11):")
+        self.assertRegex(text, "status -(6|11):|AddressSanitizer:DEADLYSIGNAL")
         self.assertTrue(re.search("CRYPTO_THREAD_run_once|__nss_database_get", self.callers()) or "nss_database.c" in text, self.callers() + text)
         self.faults += 1
+
+    def test_no_start_without_all_algorithms(self):
+        """OpenSSL ignores most failures while it registers them."""
+        self.assertEqual(self.daemon.stop(), 0)
+        self.faults, served = 0, []
+        for after in range(1000, 12000, 1000):
+            started = self.try_start(ONCE, after, share=1)
+            if re.search(r"(?s)CRYPTO_(zalloc|strn?dup)\+.*EVP_MD_fetch", self.callers()):
+                served.append(started)
+        self.assertEqual(set(served), {False})
 
     def test_start(self):
         """The daemon starts, or ends with a status and a line that says why; and the next time it starts."""
