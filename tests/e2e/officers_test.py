@@ -34,6 +34,7 @@ exec unshare --mount --map-root-user sh -c 'mount -t tmpfs none /etc/chromium &&
 """
 HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: application/grpc-web+proto")
 JSON_HEADERS = ("sec-fetch-site: same-origin", "connect-protocol-version: 1", "content-type: application/json")
+NO_BODY = ("-X", "POST")  # curl 7 loses a refusal that comes while it still sends the body
 
 
 class OfficersTest(Cases):
@@ -390,8 +391,7 @@ class PortTest(OfficersTest):
         return self.curl(method, *body, *(part for header in headers for part in ("-H", header))).stdout
 
     def refuses(self, status, *headers):
-        """Without a body, which curl might still be sending when the answer comes."""
-        answer = self.call(SERVICE + "ListCases", *headers, body=("-X", "POST"))
+        answer = self.call(SERVICE + "ListCases", *headers, body=NO_BODY)
         self.assertTrue(answer.startswith("HTTP/2 %d" % status), answer)
 
     def test_rights(self):
@@ -443,7 +443,7 @@ class PortTest(OfficersTest):
         for kind in ("application/grpc", "text/plain", "application/x-www-form-urlencoded"):
             self.refuses(415, *HEADERS[:2], "content-type: " + kind)
         for other in (ADMIN + "ListGalleries", ADMIN + "DeleteGallery", ENROLMENT + "ListSubjects"):
-            self.assertIn("grpc-status:12", self.call(other, *HEADERS))
+            self.assertIn("grpc-status:12", self.call(other, *HEADERS, body=NO_BODY))
         self.assertRegex(self.call(SERVICE + "GetCase", *HEADERS), r"grpc-status:3\s+grpc-message:")
         # A request beyond what a person sends.
         with open(self.path("request"), "wb") as file:
