@@ -184,18 +184,18 @@ static bool blocking_is_ended_by(const struct service_call *call, const struct b
 	       !strcmp(verdict->gallery, block->cause->gallery);
 }
 
-/* `changed` is the one of the cases that this call has changed, or NULL. */
+/* is_first_new says that this call has changed the first of the cases. */
 static int blocking_update_all(struct service_call *call, struct db_txn *txn,
 			       const struct gallery_target *id, const struct history *cases,
-			       const Biomatch__V1__Case *changed)
+			       bool is_first_new)
 {
 	struct referrals_walk walk =
 		referrals_among(call, txn, id->gallery, id->subject, SCOPE(WRITES));
-	bool has_changed = changed != NULL;
+	bool has_changed = is_first_new;
 
 	for (const struct history *h = cases; !walk.error && h; h = h->next)
-		walk.error =
-			blocking_update(call, txn, h->message, h->message == changed, &has_changed);
+		walk.error = blocking_update(call, txn, h->message, is_first_new && h == cases,
+					     &has_changed);
 	while (has_changed && referrals_next(&walk)) {
 		const struct block block = blocking_at(&walk, cases);
 		const struct history *h = cases;
@@ -221,7 +221,7 @@ int blocking_record(struct service_call *call, struct db_txn *txn, Biomatch__V1_
 		if (!strcmp(h->next->message->case_id, changed->case_id))
 			h->next = h->next->next;
 	}
-	return error ?: blocking_update_all(call, txn, &id, &cases, changed);
+	return error ?: blocking_update_all(call, txn, &id, &cases, true);
 }
 
 int blocking_convert(struct service_call *call, struct db_txn *txn, const char *gallery,
@@ -233,7 +233,7 @@ int blocking_convert(struct service_call *call, struct db_txn *txn, const char *
 	if (!*subject || !policy_standing(call->policy->policy, gallery))
 		return 0;
 	return history_read(call, txn, gallery, subject, &cases)
-		       ?: blocking_update_all(call, txn, &id, cases, NULL);
+		       ?: blocking_update_all(call, txn, &id, cases, false);
 }
 
 int blocking_read(struct service_call *call, struct db_txn *txn, const char *gallery,
@@ -246,7 +246,7 @@ int blocking_read(struct service_call *call, struct db_txn *txn, const char *gal
 	*out = NULL;
 	if (error || !policy_standing(call->policy->policy, gallery))
 		return error;
-	walk.error = blocking_update_all(call, txn, &id, *cases, NULL);
+	walk.error = blocking_update_all(call, txn, &id, *cases, false);
 	while (referrals_next(&walk)) {
 		struct block *block = call_alloc(call, sizeof(*block));
 
