@@ -81,6 +81,7 @@ deb:
 	scripts/deb build/deb
 
 reproducible:
+	./scripts/setup deb
 	scripts/reproducible
 
 bundle: $(if $(KEY),deb)
