@@ -96,6 +96,12 @@ else ifneq ($(filter aarch64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
 CFLAGS_neon_int8 := -march=armv8.2-a+dotprod
 endif
 LDFLAGS  += $(filter -fsanitize%,$(OPT_$(MODE))) -Wl,-z,relro,-z,now -Wl,--as-needed
+# Tests start programs thousands of times. Each start would relocate the sanitizers' tables, and each exit would search the
+# unused data of a shared libubsan for pointers.
+PROGRAM_LDFLAGS := -pie
+ifeq ($(MODE)$(TOOL),asan)
+PROGRAM_LDFLAGS := -no-pie -static-libubsan -Wl,--exclude-libs=libubsan.a
+endif
 
 comma := ,
 # A module's allowed closure, nearest first, and the system libraries of it.
@@ -268,7 +274,7 @@ define program_rule
 all $B/$1: NEEDED += $(sort $(call liblibs,$(MAIN_$1)))
 $B/$1: $(call objects,$(MAIN_$1)) $(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a)
 	@echo '  LINK    $$@'
-	$(Q)$(CC) -o $$@ $$(LDFLAGS) -pie $(call objects,$(MAIN_$1)) -Wl,--start-group \
+	$(Q)$(CC) -o $$@ $$(LDFLAGS) $(PROGRAM_LDFLAGS) $(call objects,$(MAIN_$1)) -Wl,--start-group \
 		$(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a) -Wl,--end-group $$(call ldlibs,$(call liblibs,$(MAIN_$1)))
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$p)))
