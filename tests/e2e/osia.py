@@ -1,6 +1,7 @@
 """A daemon with an OSIA gateway before it, and a client with tokens."""
 import base64
 import contextlib
+import functools
 import http.client
 import http.server
 import json
@@ -78,6 +79,12 @@ class Issuer:
         return data + "." + url64(self.sign(algorithm, data.encode()))
 
 
+@functools.cache
+def usual_issuer():
+    """The cases of a test share it, since an RSA key is slow to make."""
+    return Issuer()
+
+
 class Answer:
     def __init__(self, reply):
         self.status, self.headers, self.data = reply.status, reply.headers, reply.read()
@@ -132,7 +139,7 @@ class Osia(Served):
         self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(
             purpose="office", request_id="others", name="others"), admin.CreateGalleryResponse)
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/osia"), "biomatch://example/hall/register/1")
-        self.issuer = Issuer()
+        self.issuer = usual_issuer()
         self.write("jwks.json", json.dumps(self.issuer.jwks()))
         self.write("osia.yaml", self.osia_configuration())
         self.gateway = self.start_gateway()
