@@ -45,7 +45,7 @@
  * reserved, blocked and linked ids, refused faces and local suspicions. A released version gets no
  * further kind of record, which its release would ignore (tests/e2e/released_records_test.py).
  */
-#define STORE_VERSION     15u
+#define STORE_VERSION     16u
 #define STORE_VERSION_OLD 1u
 
 /* In front of vectors, so that in the map they begin on a 64-byte boundary. */
