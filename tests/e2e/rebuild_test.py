@@ -74,6 +74,24 @@ class RebuildTest(unittest.TestCase):
         self.assertEqual([passes(macro + comment) for comment in (" // NOLINT", "", "", " // NOLINT")], [True, False, False, True])
         self.assertFalse(passes("int own(void) { int a[1]; a[2] = 0; return 0; } // NOLINT"), "cppcheck")
 
+    def test_a_folder_hides_no_finding(self):
+        def findings(one, other):
+            for name, text in ("one", one), ("other", other):
+                with open("%s/src/base/%s.c" % (self.dir, name), "w", encoding="utf-8") as file:
+                    file.write('#include "own.h"\n%s\n' % text)
+            done = run("make", "MODE=release", "CC=gcc", "analyse-patterns", "ANALYSED=src/base/one.c src/base/other.c", cwd=self.dir)
+            found = set(re.findall(r"src/base/(\w+\.[ch]:\d+):\d+: error", done.stdout + done.stderr))
+            self.assertEqual(bool(done.returncode), bool(found), done.stdout + done.stderr)
+            return found
+
+        macro, clash = "#define TWICE(x) x + x", "struct same { int a; };"
+        self.assertEqual(findings(clash, clash), set())
+        self.assertEqual(findings("", macro), {"other.c:2"})
+        self.assertEqual(findings("int own(void) { int a[1]; a[2] = 0; return 0; }", ""), {"one.c:2"})
+        self.assertEqual(findings("", macro + " // NOLINT"), set())
+        self.append("src/base/own.h", macro + "\n")
+        self.assertEqual(findings("", macro + " // NOLINT"), {"own.h:2"})
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

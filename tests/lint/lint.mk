@@ -23,7 +23,7 @@ check-format:
 	*' version 14.'*) git ls-files '*.c' '*.h' '*.cpp' | xargs clang-format --dry-run -Werror;; \
 	*) echo "the format is not checked: that needs clang-format 14";; esac
 
-# Each file is analysed by itself, and again only when it or one of its headers has changed.
+# A file is analysed again only when it or one of its headers has changed.
 OLDER = $(file <tests/lint/older.txt)
 ANALYSED ?= $(SOURCES) $(filter-out $(OLDER),$(shell git ls-files '*.c' '*.cpp' '*.cc' ':!src' ':!tests/released' 2>/dev/null))
 analyse_flags = $(CPPFLAGS) $(INCLUDES) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<)))) \
@@ -33,10 +33,23 @@ PATTERN_RULES := tests/lint/patterns tests/lint/older.txt .clang-tidy .cppcheck
 # In its depend mode, ccache compares whole files, with the comments that silence a finding. It stores no failure.
 PATTERN_CACHE := $(if $(shell command -v ccache),CCACHE_DEPEND=1 CCACHE_EXTRAFILES=$(subst $() ,:,$(PATTERN_RULES)) \
 	CCACHE_COMPILERCHECK='stat -Lc %s.%Y $(shell command -v cppcheck; command -v clang-tidy)' ccache)
+find_patterns = CC=$(CC) $(PATTERN_CACHE) tests/lint/patterns $1 $(analyse_flags) -MD -MF $(@:.ok=.d) -c $< -o $@
 $B/analyse/%.ok: % $(PATTERN_RULES) | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
-	$(Q)CC=$(CC) $(PATTERN_CACHE) tests/lint/patterns $(analyse_flags) -MD -MF $(@:.ok=.d) -c $< -o $@
+	$(Q)$(call find_patterns)
+
+# clang-tidy spends most of its time on headers, so the sources of a folder form one unit, unless they have flags of their own.
+# The unit has their text, and does not include them, because some checks look only at the main file.
+UNITED := $(foreach s,$(filter src/%.c,$(ANALYSED)),$(if $(value CFLAGS_$(basename $(notdir $s))),,$s))
+UNITS  := $(patsubst %/,$B/analyse/%.united.c,$(sort $(dir $(UNITED))))
+$(UNITS): $B/analyse/%.united.c: FORCE
+	@mkdir -p $(@D)
+	@awk 'FNR == 1 { print "#line 1 \"" FILENAME "\"" } 1' $(foreach s,$(filter $*/%,$(UNITED)),$(if $(filter $*/,$(dir $s)),$s)) >$@.new
+	@$(call replace,$@.new,$@)
+$(UNITS:=.ok): $B/analyse/%.united.c.ok: $B/analyse/%.united.c $(PATTERN_RULES) | $(GEN)/stamp
+	@echo '  ANALYSE $*/'
+	$(Q)$(call find_patterns,-iquote $*)
 
 # The analysis of paths takes most of the time.
 $B/analyse/%.paths.ok: % .clang-tidy | $(GEN)/stamp
@@ -54,7 +67,7 @@ CPP_EXAMPLE := $(addprefix $B/analyse/docs/examples/cpp/gate.cc,.ok .paths.ok)
 $(CPP_EXAMPLE): $(GEN)/cpp/stamp
 $(CPP_EXAMPLE): private CPPFLAGS += -isystem $(GEN)/cpp
 
-analyse-patterns: $(ANALYSED:%=$B/analyse/%.ok)
+analyse-patterns: $(UNITS:=.ok) $(patsubst %,$B/analyse/%.ok,$(filter-out $(UNITED),$(ANALYSED)))
 analyse-paths: $(patsubst %,$B/analyse/%.paths.ok,$(filter-out $(OLDER),$(ANALYSED)))
 analyse: analyse-patterns analyse-paths
 
