@@ -23,6 +23,7 @@ PORTRAITS = """  - name: portraits
 
 
 class BackupChainTest(Served):
+    idle_workers = True
     workers = 1
     policy = POLICY + PORTRAITS
 

@@ -28,6 +28,7 @@ def days_left(site, subject):
 
 
 class Clocks(Lasting):
+    idle_workers = True
     policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,")
 
     def cert(self, kind, *more):

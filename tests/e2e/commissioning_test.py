@@ -47,6 +47,8 @@ def odds(score):
 class Commissioning(Pair):
     """The pack takes ada's first picture for live (0.97), and june's for presented (0.05)."""
 
+    idle_workers = False
+
     def setUp(self):
         super().setUp()
         self.live, self.shown = picture(self.ada[0]), picture(read(PEOPLE + "/june/01.jpg"))

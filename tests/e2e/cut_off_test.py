@@ -47,6 +47,7 @@ def arrival(subject: str, person: str = "ada", **more: Any) -> Any:
 class CutOff(Lasting):
     """`far` reaches its log or its leader through a line that a test can cut. `near` always accepts writes."""
 
+    idle_workers = True
     policy = LASTING + COUNTER + ELSEWHERE
     near: Site
     far: Site

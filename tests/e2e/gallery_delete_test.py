@@ -51,6 +51,8 @@ class Deleting(Served):
 
 
 class GalleryDeleteTest(Deleting):
+    idle_workers = True
+
     def test_guards_and_a_kill(self):
         alone = Site(self, "alone")
         alone.serve(BUILD)

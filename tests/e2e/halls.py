@@ -31,6 +31,7 @@ galleries:
 
 
 class Halls(Served):
+    idle_workers = True
     policy = POLICY
     workers = 1
     position = 0

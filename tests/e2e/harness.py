@@ -24,6 +24,7 @@ from needs import DATA, missing  # noqa: E402
 BUILD = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else "build/release")
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FACEPLUGIN, SFACE = (os.path.join(os.path.dirname(BUILD), path) for path in ("packs/faceplugin-0.0.1", "test-packs/sface-1.0.0"))
+WORKER, IDLE_WORKER = BUILD + "/biomatch-face", BUILD + "/biomatch-face-idle"  # `make all` builds only the first
 MINIVISION = DATA + "/models/minivision"
 IS_TEST = sys.argv[0].endswith(("_test.py", "daemon_for.py"))
 
@@ -338,6 +339,7 @@ class Place(Folder, unittest.TestCase):
 
     policy = ""
     pack = PACK
+    idle_workers = False  # If True, a daemon loads its networks only for its first picture (idle_worker.c).
 
     def cert(self, *arguments):
         done = run(BUILD + "/biomatch", "cert", *arguments)
@@ -363,8 +365,9 @@ class Place(Folder, unittest.TestCase):
         self.write("biomatchd.yaml", self.configuration())
 
     def configuration(self, more=""):
+        program = IDLE_WORKER if self.idle_workers and IS_TEST and os.path.exists(IDLE_WORKER) else WORKER
         return ("server:\n  listen: 127.0.0.1:0\n  drain: 5s\n  wait: 1m\nops:\n  listen: 127.0.0.1:0\nstore:\n  path: store\n  map_size: 64MiB\n"
-                "face:\n  pack: %s\n  program: %s/biomatch-face\n  workers: 1\n  start: 5m\n  run: 1m\n%s" % (self.pack, BUILD, more))
+                "face:\n  pack: %s\n  program: %s\n  workers: 1\n  start: 5m\n  run: 1m\n%s" % (self.pack, program, more))
 
     def start(self, **options):
         return Daemon(self, **options)

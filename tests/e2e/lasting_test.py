@@ -16,6 +16,8 @@ from turned import make_pack
 
 
 class Store(Lasting):
+    idle_workers = True
+
     def setUp(self) -> None:
         super().setUp()
         self.site = self.begin(Site(self, "site"))

@@ -23,6 +23,7 @@ DENIED, REFUSED = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PREC
 
 
 class PolicyTest(Served):
+    idle_workers = True
     workers = 1
     policy = POLICY + RIGHTS
 

@@ -30,6 +30,7 @@ KINDS = {
 
 
 class RequestsTest(Office):
+    idle_workers = True
     policy = POLICY
 
     def setUp(self) -> None:

@@ -74,6 +74,8 @@ class Machines(Office):
 
 
 class SharedTest(Machines):
+    idle_workers = True
+
     def test_pair_and_restore(self) -> None:
         leader, standby = self.pair()
         self.revoke_at(leader, "first", standby)

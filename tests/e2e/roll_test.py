@@ -40,6 +40,7 @@ def alerts(daemon):
 
 
 class Estate(Place):
+    idle_workers = True
     policy = POLICY
 
     def certify(self, endpoint):

@@ -219,6 +219,7 @@ class Strangers(Hostile):
 class Pictures(Hostile):
     """Every picture that the fuzzers ever found worth keeping, and some that lie in other ways."""
 
+    idle_workers = False
     limits = ""
 
     def test_pictures(self):
