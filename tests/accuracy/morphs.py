@@ -60,6 +60,7 @@ def share(results):
 
 
 class Measure(Served):
+    workers = 2
     policy = POLICY + DESK + PURPOSE % ("plain", "galleries: [people]") + PURPOSE % ("checked", "galleries: [people], " + CHECKED)
 
     def setUp(self):

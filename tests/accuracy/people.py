@@ -182,6 +182,7 @@ def row(*cells):
 
 
 class Measure(Served):
+    workers = 2
     policy = policy()
 
     def setUp(self):

@@ -52,6 +52,7 @@ def read_sets():
 
 
 class Today(Served):
+    workers = 2
     pack = FACEPLUGIN
     policy = POLICY + PURPOSE % ("head", "operations: [enrol, image], keep_image: portrait")
 
@@ -65,6 +66,7 @@ class Today(Served):
 
 
 class Later(Served):
+    workers = 2
     pack = SFACE
     policy = POLICY + PURPOSE % ("claim", "operations: [verify], target_fmr: 0.0001, calibration: pack, raw_scores: true")
 

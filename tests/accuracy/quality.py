@@ -22,6 +22,8 @@ from served import ANALYSIS, Served, read  # noqa: E402
 
 
 class Measure(Served):
+    workers = 2
+
     def test(self):
         paths = sorted(glob.glob(PICTURES + "/*/*.jpg"))
         values = {}

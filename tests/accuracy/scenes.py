@@ -77,6 +77,8 @@ REASONS = {value: name[7:] for name, value in vars(common).items() if name.start
 
 
 class Measure(Served):
+    workers = 2
+
     def analyse(self, image):
         data = io.BytesIO()
         image.save(data, "JPEG", quality=95)

@@ -27,6 +27,7 @@ STRANGERS = 20000
 
 
 class AccuracyTest(Served):
+    workers = 2
     # The rate of the shipped policy.
     policy = POLICY.replace("target_fmr: 0.001", "target_fmr: 0.0001")
 

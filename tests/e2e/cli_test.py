@@ -139,6 +139,8 @@ class AnnotateTest(Served):
 
 
 class FolderTest(Served):
+    workers = 2
+
     def lane_asks(self, *command):
         return [BUILD + "/biomatch", *command, "--purpose=gate", *self.client_options(self.daemon.port, "lane", host="localhost")]
 

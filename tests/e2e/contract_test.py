@@ -44,6 +44,7 @@ def sealed(template):
 
 
 class Contract(Served):
+    workers = 2
     policy = POLICY + MORE
 
     def tearDown(self):

@@ -7,6 +7,8 @@ from served import GROUP, PEOPLE, Served
 
 
 class Running(Served):
+    workers = 2
+
     def runTest(self):
         print(json.dumps({"target": "localhost:%d" % self.daemon.port, "pki": self.path("pki"),
                           "people": PEOPLE, "group": GROUP}), flush=True)

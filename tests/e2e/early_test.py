@@ -31,6 +31,7 @@ def fates(answer):
 
 
 class EarlyTest(Served):
+    workers = 2
     policy = POLICY + "".join(PURPOSE % each for each in PURPOSES.items())
 
     @property

@@ -199,6 +199,7 @@ class ListTest(Evaluated):
 
 
 class RealServiceTest(Evaluated, Served):
+    workers = 2
     # So lax a target lets some strangers of a short list match.
     rules = {"target_fmr": 0.01, "refer_fmr": 0.05, "poor_pictures": "compare"}
     policy = policy(purpose("gate", operations=["verify", "compare", "enrol", "extract"], **rules), yaml.safe_load(POLICY)["purposes"][1],

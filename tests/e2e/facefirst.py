@@ -113,6 +113,8 @@ def outcome(passage):
 class Lanes(Served):
     """A daemon that has to end well, with a whole store."""
 
+    workers = 2
+
     def tearDown(self):
         if self.daemon.process.poll() is None:
             self.assertEqual(self.daemon.stop(), 0, self.daemon.log())

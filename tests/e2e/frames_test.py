@@ -49,6 +49,7 @@ def told(answer):
 
 
 class FramesTest(Served):
+    workers = 2
     policy = FRAMES
 
     @property

@@ -25,6 +25,7 @@ USED = 'biomatch_gallery_size_used_ratio{gallery="people",purpose="%s",limit="%s
 
 
 class GrowthTest(Served):
+    workers = 2
     policy = POLICY + PURPOSES + STRICT
 
     def setUp(self):

@@ -67,6 +67,7 @@ class Allocator:
 
 
 class MemoryTest(Served):
+    workers = 2
     allocator = None
 
     def start(self, **options):

@@ -17,6 +17,8 @@ WORK = '{method="%s",status="%s",class="lane"}'
 
 
 class OpsTest(Served):
+    workers = 2
+
     def setUp(self):
         super().setUp()
         self.began = time.time()

@@ -17,6 +17,7 @@ from served import POLICY, Client, Served, picture
 
 
 class PageTest(Served):
+    workers = 2
     policy = POLICY.replace("    priority: lane\n", "    priority: lane\n    cases: {open: [refer], keep: 1h}\n")
 
     def work(self):

@@ -32,6 +32,7 @@ REGISTER = """  - name: register
 
 
 class RegisterTest(Served):
+    workers = 2
     policy = POLICY + REGISTER
 
     def cli(self, *command, status=0, form="--json", purpose="register"):

@@ -24,6 +24,8 @@ def metrics(text: str) -> set[str]:
 
 
 class Answers(Served):
+    workers = 2
+
     def interface(self) -> set[str]:
         """What the daemon shows after calls that leave something in most of the metrics."""
         self.lane.enrol("ada", picture(self.ada[0]))

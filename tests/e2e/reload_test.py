@@ -19,6 +19,8 @@ SLACK_KIB = 8 << 10
 
 
 class ReloadTest(Served, Revocable):
+    workers = 2
+
     def rotate(self, n):
         """A new one of everything, each put in place at once."""
         self.write("policy.new", self.policy.replace("version: test", "version: v%d" % n))

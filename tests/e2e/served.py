@@ -171,7 +171,7 @@ class Served(Place):
     """A case with a running daemon, two endpoints and the sample photographs."""
 
     policy = POLICY
-    workers = 2  # A test that sends one picture at a time starts sooner with 1.
+    workers = 1  # A test that sends several pictures at once may want 2.
 
     def configuration(self, more=""):
         return super().configuration(more).replace("workers: 1", "workers: %d" % self.workers).replace("64MiB", "1GiB")

@@ -18,6 +18,8 @@ from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, 
 
 
 class ServiceTest(Served):
+    workers = 2
+
     def configuration(self, more=""):
         return super().configuration(more).replace("drain: 5s", "drain: 1m")
 

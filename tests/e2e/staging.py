@@ -41,6 +41,7 @@ REGISTRATION = """  - name: registration
 
 
 class Models(Served):
+    workers = 2
     policy = POLICY + REGISTRATION
 
     def restart(self, how=signal.SIGTERM):

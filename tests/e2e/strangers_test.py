@@ -219,6 +219,7 @@ class Strangers(Hostile):
 class Pictures(Hostile):
     """Every picture that the fuzzers ever found worth keeping, and some that lie in other ways."""
 
+    workers = 2
     idle_workers = False
     limits = ""
 

@@ -14,6 +14,8 @@ from served import Client, Served, picture
 
 
 class TopTest(Served):
+    workers = 2
+
     def top(self, port):
         return Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % port)
 

@@ -53,6 +53,7 @@ class Camera(http.server.BaseHTTPRequestHandler):
 
 
 class WalkCommand(Served):
+    workers = 2
     policy = POLICY + PURPOSE
 
     def configuration(self, more=""):

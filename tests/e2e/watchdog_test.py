@@ -20,6 +20,7 @@ SILENCE = 2.5  # seconds; the watchdog is told each second
 class Watched(Served):
     """A daemon under the shim that notifies a socket as it does systemd's."""
 
+    workers = 2
     shim = {}
 
     def start(self, **options):

@@ -22,6 +22,8 @@ REQUESTS = map(str, itertools.count())
 
 
 class Counted(Served):
+    workers = 2
+
     def start(self, **options):
         files = {"ORDERS_FILE": self.path("orders"), "DRAWINGS_FILE": self.path("drawings")}
         return super().start(environment={**preloaded(BUILD + "/tests/e2e/orders.so"), **files}, **options)
