@@ -3,15 +3,16 @@
 import concurrent.futures
 import json
 import os
-import time
 import unittest
 
 from PIL import ImageEnhance, ImageFilter
 
-from harness import ROOT, wait_for
+from harness import ROOT, this_month, wait_for
 from facefirst import LOOSE, MONTHLY, REFER, Lanes, opened, saved, scene
 from messages import analysis, common
 from served import ANALYSIS, POLICY, Client, picture, png
+
+MONTH = this_month()
 
 
 def dark(one):
@@ -37,13 +38,12 @@ class CamerasTest(Lanes):
         self.assertEqual(self.differing(), set())
         client.verify("ada", common.Probe(image={"data": small[0], "camera_verdict": "CAMERA_VERDICT_ATTACK"}), purpose="watched")  # counts, too
         self.assertEqual(wait_for(self.differing, "the finding"), {("hall/lane/4", "referrals")})
-        month = time.strftime("%Y-%m", time.gmtime())
-        report = ("report", "--month=" + month, "--purpose=monthly")
+        report = ("report", "--month=" + MONTH, "--purpose=monthly")
         (found,) = wait_for(lambda: json.loads(self.biomatch(*report, "--json"))["cameras"], "the report")
         self.assertEqual((found["camera"], found["measure"], found["value"]), ("hall/lane/4", "referrals", 100))
         self.assertEqual([entry.reasons for entry in self.entries("camera")], [["hall/lane/4", "referrals"]])
         self.biomatch(*report, "--out=.")
-        with open(self.path("report-%s.html" % month), encoding="utf-8") as page:
+        with open(self.path("report-%s.html" % MONTH), encoding="utf-8") as page:
             self.assertIn("<td>hall/lane/4<td>referrals", page.read())
         wait_for(lambda: "hall/lane/4" in self.daemon.page("/status")[1], "the next reading of the metrics")
 

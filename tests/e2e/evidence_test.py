@@ -5,17 +5,17 @@ import json
 import os
 import shutil
 import signal
-import time
 import unittest
 
 import grpc
 
 from daemons import Site
 from halls import Halls, method_of
-from harness import BUILD, FACEPLUGIN, ROOT, moved_clock, needs, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, moved_clock, needs, run, this_month, wait_for
 from messages import common, officers
 from served import read
 
+MONTH = this_month()
 ROWS = "SELECT min(sequence) FROM biomatch.audit JOIN biomatch.node USING (node) WHERE name = '%s'"
 
 
@@ -89,7 +89,7 @@ class EvidenceTest(Evidence):
         a, b = self.begin(2)
 
         def lacking():
-            return self.call(a, "GetErrorRates", month=time.strftime("%Y-%m", time.gmtime()), all_nodes=True).coverage
+            return self.call(a, "GetErrorRates", month=MONTH, all_nodes=True).coverage
 
         def other():
             return json.loads(a.daemon.page("/status")[1])["nodes"][1]

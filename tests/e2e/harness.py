@@ -142,6 +142,18 @@ def wait_for(condition, what):
     raise AssertionError("waited in vain for " + what)
 
 
+def this_month():
+    """Returns the month, as YYYY-MM, in which daemons will count all calls of a test. Call it before the first of them.
+
+    If the month could end during the test, this waits for the next one."""
+    def month(ahead):
+        return time.strftime("%Y-%m", time.gmtime(time.time() + ahead))
+    coming = month(4 * WAIT)
+    while month(0) < coming:
+        time.sleep(1)
+    return coming
+
+
 def load_sanitizer():
     """AddressSanitizer has to be the first library of a process, so this one starts again with it. Python itself leaks."""
     library = re.search(r"/\S*libasan\S*", run("ldd", BUILD + "/biomatchd").stdout)

@@ -3,7 +3,6 @@
 service is used, killed and started again."""
 import contextlib
 import csv
-import datetime
 import itertools
 import json
 import os
@@ -14,13 +13,13 @@ import unittest
 import grpc
 
 from facefirst import MATCH, REFER, Walk, outcome, tableau
-from harness import MODEL, PACK, ROOT, stopped, wait_for
+from harness import MODEL, PACK, ROOT, stopped, this_month, wait_for
 from messages import admin, common, enrolment
 from served import ADMIN, ENROLMENT, Client, picture, read
 from staging import Models, Staged
 from turned import NAME, VERSION, copy_pack
 
-MONTH = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m")
+MONTH = this_month()
 
 
 class VersionTest(Models):

@@ -7,7 +7,6 @@
 The steps share one cluster and build on each other, because a cluster takes long to start."""
 from __future__ import annotations
 
-import datetime
 import json
 import shutil
 import tempfile
@@ -15,7 +14,7 @@ import unittest
 from typing import Any
 
 from daemons import Site, follow
-from harness import BUILD, MODEL, ROOT, own_port, run, wait_for
+from harness import BUILD, MODEL, ROOT, own_port, run, this_month, wait_for
 from messages import admin, common, matching
 from postgres import Postgres
 from replicas import FOLLOW_POLICY
@@ -24,7 +23,7 @@ from served import ADMIN, MATCHING, Served, read
 from turned import make_pack
 
 FORMER = ROOT + "/build/former/7c83d6b/build/release"  # 1.3.0
-MONTH = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m")
+MONTH = this_month()
 INCOMPLETE = "This report may be incomplete."
 
 

@@ -17,10 +17,11 @@ from google.protobuf.json_format import MessageToDict
 from casework import NOBODY
 from daemons import Site
 from halls import ENDPOINTS, METHODS, Halls, method_of
-from harness import ROOT
+from harness import ROOT, this_month
 from messages import audit
 from served import picture, read, told
 
+MONTH = this_month()
 SEED = int(os.environ.get("SEED", 1))
 SUBJECTS = ["s%d" % n for n in range(8)]
 OPERATIONS = yaml.safe_load(read(ROOT + "/src/policy/operations.yaml"))
@@ -110,7 +111,7 @@ class OneAnswerTest(Halls):
 
     def counted(self, site):
         """A daemon draws its strangers at random, so only the claims and their outcomes are compared."""
-        report = self.whole(site, "GetErrorRates", month=time.strftime("%Y-%m", time.gmtime()), all_nodes=True)
+        report = self.whole(site, "GetErrorRates", month=MONTH, all_nodes=True)
         cells = sorted((cell.group, unpack_counts(cell.counts)) for cell in (*report.counts, *report.by_reference_age))
         travellers = sum((collections.Counter({one.result: one.travellers}) for one in report.travellers), collections.Counter())
         return [(group, counts[:CLAIMS], counts[3 * CLAIMS:]) for group, counts in cells], dict(travellers)

@@ -5,7 +5,7 @@
 import os
 import unittest
 
-from harness import own_port
+from harness import own_port, this_month
 from served import read
 from shipped import Shipped
 from turned import make_pack
@@ -17,6 +17,7 @@ PAGES = ("operate.md#administrators", "operate.md#certificates", "operate.md#sto
 
 class Office(unittest.TestCase):
     def test_pages(self) -> None:
+        this_month()  # One page prints the monthly report.
         service = Shipped(self.addCleanup, port=own_port(self), prepare=self.bring)
         os.environ["HOME"] = service.home
         for page in PAGES:

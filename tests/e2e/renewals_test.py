@@ -6,11 +6,12 @@ import os
 import time
 import unittest
 
-from harness import ROOT, wait_for
+from harness import ROOT, this_month, wait_for
 from facefirst import LOOSE, MATCH, MONTHLY, Lanes
 from messages import common, enrolment
 from served import ENROLMENT, POLICY
 
+MONTH = this_month()
 REGISTER = "  - {name: register, legal_basis: test, classes: [admin], operations: [list], galleries: [people], priority: bulk}\n"
 
 
@@ -58,9 +59,8 @@ class RenewalsTest(Lanes):
         for i, years in enumerate([0] * 20 + [7] * 30 + [3]):
             self.lane.enrol("s%d" % i, reference, captured_at={"seconds": int(time.time()) - years * 365 * 86400})
             self.lane.verify("s%d" % i, probe)
-        month = time.strftime("%Y-%m", time.gmtime())
-        views = [view for view in json.loads(self.biomatch("report", "--month=" + month, "--json", "--purpose=monthly"))["views"]
-                 if view["month"] == month]
+        views = [view for view in json.loads(self.biomatch("report", "--month=" + MONTH, "--json", "--purpose=monthly"))["views"]
+                 if view["month"] == MONTH]
         self.assertEqual([(view["name"], view["verifications"]["match"]) for view in views if view["by"] == "reference age"],
                          [("0 to 1 years", 20), ("5 to 10 years", 30)])
         self.assertEqual([view["verifications"]["match"] for view in views if view["by"] == "all"], [51])

@@ -1,13 +1,12 @@
 #!/usr/bin/python3 -B
 """The report of a month: planted verifications are counted, survive a restart, and add up over nodes."""
-import datetime
 import json
 import os
 import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, needs, run
+from harness import BUILD, ROOT, needs, run, this_month
 from messages import admin, cases
 from served import ADMIN, PEOPLE, POLICY, Served, picture, png, read, retaken
 
@@ -27,7 +26,7 @@ REPORTING = GATE.replace("name: gate", "name: unsure").replace("target_fmr: 0.00
     operations: [report]
     priority: bulk
 """
-MONTH = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m")
+MONTH = this_month()
 
 
 class ReportTest(Served):

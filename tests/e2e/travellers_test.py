@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 import signal
-import time
 import unittest
 import unittest.mock
 
@@ -15,12 +14,12 @@ import grpc
 from casework import DESK, DIFFERENT, Officer
 from country import Country
 from facefirst import MATCH, MONTHLY, Lanes, Walk, opened, saved, scene
-from harness import BUILD, ROOT, WAIT, moved_clock, run, wait_for
+from harness import BUILD, ROOT, WAIT, moved_clock, run, this_month, wait_for
 from messages import common, enrolment, matching
 from PIL import Image
 from served import ENROLMENT, MATCHING, POLICY, Client, dg2, picture, png, read
 
-MONTH = time.strftime("%Y-%m", time.gmtime())
+MONTH = this_month()
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [%s], priority: %s, operations: [%s], %s}\n"
 COMPARES, SEARCHES = "target_fmr: 0.001", "target_fpir: 0.01, gallery_size: 20, max_candidates: 2"
 PEOPLE = "galleries: [people], "
