@@ -19,6 +19,7 @@ from typing import Any
 import grpc
 
 import dumps
+from channel import Channel
 from harness import BUILD, FACEPLUGIN, Daemon, Place, run, wait_for
 from messages import dump
 from releases import Interface, released, soon_after
@@ -130,7 +131,7 @@ class ReleasedPlace(Place):
 
     def serve(self) -> None:
         self.daemon = self.start(build=self.installed, environment=self.environment)
-        self.channels: dict[str, grpc.Channel] = {}
+        self.channels: dict[str, Channel] = {}
 
     def end(self, how: int = signal.SIGTERM) -> None:
         for channel in self.channels.values():
@@ -140,7 +141,7 @@ class ReleasedPlace(Place):
 
     def call(self, service: str, method: str, who: str = "lane", **fields: Any) -> Answer:
         if who not in self.channels:
-            self.channels[who] = grpc.secure_channel("127.0.0.1:%d" % self.daemon.port, grpc.ssl_channel_credentials(
+            self.channels[who] = Channel("127.0.0.1:%d" % self.daemon.port, grpc.ssl_channel_credentials(
                 read(self.path("pki/ca.pem")), read(self.path("pki/%s.key" % who)), read(self.path("pki/%s.pem" % who))))
         return self.interface.call(self.channels[who], service, method, fields)
 

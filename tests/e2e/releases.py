@@ -5,9 +5,9 @@ import os
 import time
 from typing import Any
 
-import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
+from channel import Channel
 from harness import ROOT, WAIT, moved_clock
 
 RELEASED = os.path.join(ROOT, "tests/released")
@@ -44,7 +44,7 @@ class Interface:
         factory: Any = message_factory.MessageFactory(self.pool)
         return factory.GetPrototype(self.pool.FindMessageTypeByName(name))
 
-    def call(self, channel: grpc.Channel, service: str, method: str, fields: dict[str, Any]) -> dict[str, Any]:
+    def call(self, channel: Channel, service: str, method: str, fields: dict[str, Any]) -> dict[str, Any]:
         """The answer as JSON, without what a later release has added."""
         path = "/biomatch.v1.%sService/%s" % (service, method)
         asks, answers = (self.message(name) for name in self.methods[path])

@@ -6,6 +6,7 @@ import zlib
 
 import grpc
 
+from channel import Channel
 from harness import PACK, ROOT, WAIT, Place, link_networks, wait_for
 from messages import admin, analysis, common, enrolment, matching, rpc_status
 
@@ -129,11 +130,8 @@ class Client:
     """One endpoint's connection."""
 
     def __init__(self, place, port, name, ca="ca", patient=False, host="localhost"):
-        self.patient = patient  # a call waits until there is a connection
-        self.channel = grpc.secure_channel("%s:%d" % (host, port), grpc.ssl_channel_credentials(
-            read(place.path("pki/ca.pem")), read(place.path("pki/%s.key" % name)),
-            read(place.path("pki/%s.pem" % name))), options=[("grpc.max_send_message_length", 32 << 20),
-                                                                  ("grpc.max_reconnect_backoff_ms", 1000)])
+        keys = grpc.ssl_channel_credentials(*(read(place.path("pki/" + file)) for file in ("ca.pem", name + ".key", name + ".pem")))
+        self.channel = Channel("%s:%d" % (host, port), keys, [("grpc.max_send_message_length", 32 << 20), ("grpc.max_reconnect_backoff_ms", 1000)], patient)
         place.addCleanup(self.channel.close)
 
     def method(self, path, reply):
@@ -141,13 +139,7 @@ class Client:
                                         response_deserializer=reply.FromString)
 
     def call(self, path, request, reply, timeout=WAIT):
-        try:
-            return self.method(path, reply)(request, timeout=timeout, wait_for_ready=self.patient)
-        except grpc.RpcError as error:
-            # On a busy machine, grpcio 1.51 can fail its own connect() with EINVAL. The daemon has seen no call then.
-            if not (error.details().startswith("failed to connect") and error.details().endswith(": Invalid argument")):
-                raise
-        return self.method(path, reply)(request, timeout=timeout, wait_for_ready=True)
+        return self.method(path, reply)(request, timeout=timeout)
 
     def verify(self, subject, probe, timeout=WAIT, gallery="people", purpose="gate"):
         return self.call(MATCHING + "Verify", matching.VerifyRequest(

@@ -13,6 +13,7 @@ import unittest
 
 import grpc
 
+from channel import Channel
 from daemons import Site, follow
 from examples import ADA, start_gate
 from harness import BUILD, FACEPLUGIN, ROOT, WAIT, needs, own_port, run, wait_for
@@ -452,7 +453,7 @@ class SlowTest(StreamTest):
 
     def narrow_channel(self):
         """One that takes 64 KiB ahead of its reader."""
-        channel = grpc.secure_channel("localhost:%d" % self.a.port, grpc.ssl_channel_credentials(
+        channel = Channel("localhost:%d" % self.a.port, grpc.ssl_channel_credentials(
             *(read(self.path("pki/" + name)) for name in ("ca.pem", "standby.key", "standby.pem"))), options=[
                 ("grpc.http2.bdp_probe", 0), ("grpc.http2.lookahead_bytes", 65536), ("grpc.use_local_subchannel_pool", 1)])
         self.addCleanup(channel.close)

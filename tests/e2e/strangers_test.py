@@ -132,7 +132,7 @@ class Descriptors(Hostile):
             wait_for(lambda: time.monotonic() - started > 1, "a second")
             spent = time.monotonic() - started
             self.assertLess(self.busy() - time_used, (0.3 if not SANITIZED else 3) * spent)
-        late = Client(self, self.daemon.port, "admin")
+        late = Client(self, self.daemon.port, "admin", patient=True)  # It is turned away until the daemon has seen the crowd leave.
         late.call(HEALTH, health.HealthCheckRequest(), health.HealthCheckResponse, timeout=WAIT)
 
 
