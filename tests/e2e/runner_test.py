@@ -65,7 +65,7 @@ class RunnerTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.dir)
         self.write("tests/skips.txt", "")
         os.mkdir(self.dir + "/tests/support")
-        for name in ("run", "skips", "support/cases.py", "support/needs.py"):
+        for name in ("run", "skips", "support/cases.py", "support/needs.py", "support/timed.py"):
             shutil.copy(os.path.join(ROOT, "tests", name), os.path.join(self.dir, "tests", name))
 
     def write(self, name, text):
@@ -148,6 +148,17 @@ class RunnerTest(unittest.TestCase):
         self.write("tests/e2e/slow_test.sh", "exit 1")
         self.write("tests/e2e/page_test.sh", "# Needs: browser\nexit 1")
         self.assertRegex(self.run_tests("quick"), r"Left out: 2 tests.*\n  take longer: slow\n  need browser: page\n1 passed, 0 failed, 0 skipped\n$")
+
+    def test_processor_time_includes_orphans(self):
+        self.write("tests/e2e/some_test.sh", """orphan=$(/usr/bin/python3 -c 'import time\nwhile time.process_time() < 0.4: pass' & echo $!)
+            tail --pid=$orphan -s 0.1 -f /dev/null""")
+        self.assertGreaterEqual(float(re.search(r"(\S+) s CPU", self.run_tests())[1]), 0.3)
+
+    def test_failures(self):
+        self.write("tests/e2e/fails_test.sh", "exit 3")
+        self.write("tests/e2e/killed_test.sh", "kill -PIPE $$")
+        self.write("tests/unit/some/unbuilt_test.c", "")
+        self.assertRegex(self.run_tests(status=1, TEST_JOBS="1"), r"(?s)status 3\n.*status 141\n.*it does not start.*\n0 passed, 3 failed")
 
     def test_unknown_need(self):
         self.write("tests/e2e/some_test.sh", "# Needs: moon\n")
