@@ -18,18 +18,24 @@ jobs:
       matrix:
         job: [tests, sanitizers, analysis, packages]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     container:
       image: debian:12
       # The tests make network namespaces, boot containers, and keep stores in /dev/shm.
       options: --privileged --init --shm-size=4g
     steps:
-      - name: Install what a checkout needs
-        run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates git make
+      - name: Install what the checkout and the caches need
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates ccache git make zstd
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The releases are built from the history.
           persist-credentials: false
+      - name: Keep the compiler's cache and the programs of former releases
+        uses: actions/cache@v4
+        with:
+          path: /var/cache/biomatch-ci
+          key: ${{ matrix.job }}-${{ github.sha }}
+          restore-keys: ${{ matrix.job }}-
       - name: Install micromamba, which fetches the oldest supported libraries
         if: matrix.job == 'packages'
         uses: mamba-org/setup-micromamba@v2
