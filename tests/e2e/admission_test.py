@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """No write gets round a refusal, and a verdict completes the write that it is about."""
 import time
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """The audit log as lines of JSON: without a gap across restarts, and through rsyslog into a SIEM."""
 import glob
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """A wrong clock erases and releases nobody, at a single daemon, a standby or a node. A machine that was off catches up."""
 import json
 import os

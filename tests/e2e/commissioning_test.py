@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """Endpoints get their own liveness thresholds, as docs/commissioning.md says, and every node uses them."""
 import json
 import math

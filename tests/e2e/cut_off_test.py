@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: postgres
+# Build: release
 """A node without its shared log, and a standby without its leader (docs/outage.md)."""
 from __future__ import annotations
 

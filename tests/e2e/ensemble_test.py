@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: data, modules
+# Build: release
 """The three liveness networks: how a pack gets them, and that the colour of the light does not move their score."""
 import functools
 import glob

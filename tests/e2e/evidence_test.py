@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: postgres
+# Build: release
 """A cluster keeps the evidence of every node: while one is lost, rebuilt, retired, pruned or upgraded."""
 import json
 import os

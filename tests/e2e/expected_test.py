@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """Searches among expected travellers: named with the call, or on a list."""
 import json
 import os

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """Stored pictures are no captures where a purpose asks for it, and honest ways to use a capture pass."""
 import glob
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """Going live: docs/deploy.md as it is printed, the doctor's commands as they are pasted, and lists of officers."""
 import json
 import os

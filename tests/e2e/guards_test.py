@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """Every cell of src/policy/guards.yaml: a guard stops the calls in which it holds, and no others."""
 import contextlib
 import glob

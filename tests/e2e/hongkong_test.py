@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """Every transaction of config/hongkong.yaml: real faces, each endpoint's own certificate, three suppliers' clients."""
 import collections
 import csv

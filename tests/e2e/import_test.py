@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """Lists and folders as offices have them, imported by the command line."""
 import calendar
 import csv

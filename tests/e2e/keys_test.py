@@ -1,4 +1,5 @@
 #!/usr/bin/python3
+# Build: release
 """Keys as credentials and in a token, and the service under OpenSSL's FIPS provider and with a post-quantum key exchange."""
 import os
 import shutil

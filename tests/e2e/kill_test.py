@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """kill -9 at random moments under load: nothing acknowledged is lost, and what was not can be asked again."""
 import os
 import random

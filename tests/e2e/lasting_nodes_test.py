@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: postgres
+# Build: release
 """Refusals hold at every node of a shared log, and gates get their answers while PostgreSQL is away."""
 from __future__ import annotations
 

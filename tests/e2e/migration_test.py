@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """Everybody comes along: the shipped policies import all galleries, with the original expiry, poor pictures and earlier portraits."""
 import csv
 import glob

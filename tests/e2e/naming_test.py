@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """Verify, Identify, lists and Walk give a name by the same rules. Ada's two pictures play twins."""
 import os
 import time

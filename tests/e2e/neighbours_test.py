@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """A purpose that sets only its targets holds them on the register's own people.
 
 These are drawn so close together that the pack's thresholds fail. `gate` corrects their scores; `plain` does not.

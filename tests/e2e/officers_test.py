@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses."""
 import base64
 import glob

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: postgres
+# Build: release
 """The same seeded traffic goes to a single daemon, and is spread over three nodes. Every reading RPC must then answer alike.
 
 SEED=N plays other traffic."""

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """OSIA's ABIS interface as a client of HTTPS and JSON sees it: the real gateway before the real daemon."""
 import base64
 import concurrent.futures

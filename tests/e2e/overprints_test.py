@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: modules
 # Pack: faceplugin
+# Build: release
 """The second view of a face, and the measure of overprints: what faceplugin does with them, and learning it anew."""
 import base64
 import glob

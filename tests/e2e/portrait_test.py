@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """A purpose keeps the head in place of the frame, on every path, and every stored format can be shown in a browser."""
 import io
 import itertools

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: former
+# Build: release
 """Followers that were away under the released 1.0.0 have diverged. They find that out after the upgrade, and the manual heals them."""
 import os
 import unittest

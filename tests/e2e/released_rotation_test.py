@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """A gallery that a release rotated after its oldest subject was deleted is whole after the upgrade.
 
 Up to 1.0.0, that rotation made most of the gallery unreadable. Each release notes whom it could not read.

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """A gate's case is the whole attempt: what it shows, when officers get it, whom its verdict reaches, and how long it is kept."""
 import os
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """Officers are who the office says they are: by a personal certificate, or by its OpenID provider."""
 import json
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 """A leader and its warm standby, both real: following under load and kills, promotion, and what becomes of the old leader."""
 import contextlib
 import glob

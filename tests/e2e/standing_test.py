@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """A clear attack, used-up attempts and an adverse finding refer a subject everywhere, and a verdict clears the holder."""
 import math
 import unittest

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
+# Build: release
 """How the daemon ends while peers keep calling: after a start that failed, in a hurry, and told twice."""
 import contextlib
 import os

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: data
+# Build: release
 """biomatch calibrate --gallery, on real faces: what it says of a gallery, and that searches go by it.
 
 The faces are looked for in BIOMATCH_DATA, by default shared/data beside the repository.

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: ffmpeg
+# Build: release
 """`biomatch walk` between cameras, the real ffmpeg and a daemon."""
 import base64
 import contextlib

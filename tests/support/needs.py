@@ -10,7 +10,7 @@ A test declares its needs, its tier and its build in comments of their own, in a
 belongs to it only if it says so. If only some cases in Python have a need, they get the decorator `@needs("root")`.
 
 "Build: release" is for tests of pages, packages, clients, whole machines and accuracy, in which a sanitizer has little to
-find. The first job of CI runs them without one, and the job `sanitizers` with one.
+find, and for end-to-end tests that take long. The first job of CI runs them without one, and the job `sanitizers` with one.
 """
 import collections
 import functools
