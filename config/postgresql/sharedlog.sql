@@ -3,6 +3,10 @@
 --
 -- The daemons seal what they write: the database holds no key, no subject id and no template in clear.
 -- Their role, biomatch_node, may read, and may write only through the functions below.
+--
+-- The first transaction is the original schema, and never changes. Numbered steps follow it, and `biomatchd --log-upgrade`
+-- applies those that a database lacks. A step only adds, or replaces a function by one that gives the same results, because
+-- nodes of every version share the database. It can be repeated, and locks at most one table that nodes write.
 BEGIN;
 CREATE SCHEMA biomatch;
 
@@ -54,6 +58,8 @@ CREATE INDEX ON biomatch.entry (owner) WHERE owner IS NOT NULL AND sealed IS NOT
 CREATE INDEX ON biomatch.entry (dated) WHERE dated IS NOT NULL;
 
 -- What was answered under a request id, for 24 hours. An erased answer leaves its row.
+-- Rows with a key of more than 32 bytes are the nodes' notices. Never delete them: they have the only copy of a retired
+-- node's monthly counts.
 CREATE TABLE biomatch.request (
 	request bytea PRIMARY KEY,
 	at_ms bigint NOT NULL,
@@ -275,4 +281,56 @@ GRANT USAGE ON SCHEMA biomatch TO biomatch_node;
 GRANT SELECT ON ALL TABLES IN SCHEMA biomatch TO biomatch_node;
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA biomatch FROM public;
 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA biomatch TO biomatch_node;
+COMMIT;
+
+-- Step 1: replacing the dated key reads only the rows that it changes, and holds up no writer.
+BEGIN;
+CREATE TABLE IF NOT EXISTS biomatch.step AS SELECT 1 AS number;
+GRANT SELECT ON biomatch.step TO biomatch_node;
+CREATE INDEX IF NOT EXISTS request_dated_idx ON biomatch.request (dated) WHERE dated IS NOT NULL;
+
+-- It leaves the rows of other transactions to the next call, so it cannot deadlock with an erasure.
+CREATE OR REPLACE FUNCTION biomatch.renew(under bigint, sequences bigint[], names bytea[], wraps bytea[]) RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off AS $$
+	UPDATE biomatch.entry e SET wrap = k.wrap, dated = under FROM unnest(sequences, wraps) AS k(sequence, wrap)
+		WHERE e.sequence = (SELECT CASE WHEN dated < under THEN sequence END FROM biomatch.entry
+			WHERE sequence = k.sequence FOR UPDATE SKIP LOCKED);
+	UPDATE biomatch.request r SET wrap = k.wrap, dated = under FROM unnest(sequences, names, wraps) AS k(sequence, name, wrap)
+		WHERE k.sequence = 0 AND r.request = (SELECT CASE WHEN dated < under THEN request END FROM biomatch.request
+			WHERE request = k.name FOR UPDATE SKIP LOCKED) $$;
+
+CREATE OR REPLACE FUNCTION biomatch.retire_dated(oldest bigint) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off AS $$
+BEGIN
+	IF oldest > (SELECT dated FROM biomatch.meta) THEN
+		RETURN;
+	END IF;
+	-- Only the writer that holds the head now can still use an older key. This waits for it, and gives the lock up again.
+	BEGIN
+		PERFORM biomatch.lock_head();
+		RAISE no_data_found;
+	EXCEPTION WHEN no_data_found THEN
+	END;
+	UPDATE biomatch.meta SET dated_oldest = oldest WHERE dated_oldest <= oldest
+		AND oldest = least(oldest, (SELECT min(e.dated) FROM biomatch.entry e), (SELECT min(r.dated) FROM biomatch.request r));
+END $$;
+COMMIT;
+
+-- Step 2: forgetting attempts and pruning audit entries read only the rows that they delete.
+BEGIN;
+CREATE INDEX IF NOT EXISTS attempt_ends_ms_idx ON biomatch.attempt (ends_ms);
+
+CREATE OR REPLACE FUNCTION biomatch.forget(before_ms bigint, now_ms bigint) RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off SET enable_indexscan = on AS $$
+	DELETE FROM biomatch.attempt WHERE name = ANY (ARRAY(
+		SELECT name FROM biomatch.attempt WHERE ends_ms < now_ms ORDER BY ends_ms LIMIT 1000 FOR UPDATE SKIP LOCKED));
+	DELETE FROM biomatch.request WHERE request = ANY (ARRAY(
+		SELECT request FROM biomatch.request WHERE at_ms < before_ms ORDER BY at_ms LIMIT 1000 FOR UPDATE SKIP LOCKED)) $$;
+
+CREATE OR REPLACE FUNCTION biomatch.prune_audit(of_node int, first_sequence bigint) RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off SET enable_indexscan = on AS $$
+	DELETE FROM biomatch.audit WHERE node = of_node AND sequence < least(first_sequence,
+		(SELECT audit_sequence FROM biomatch.node WHERE node = of_node),
+		(SELECT min(sequence) + 10000 FROM biomatch.audit WHERE node = of_node)) $$;
+UPDATE biomatch.step SET number = 2 WHERE number = 1;
 COMMIT;

@@ -187,8 +187,6 @@ static int daemon_open_log(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 		.max_age_ms = conf->store.postgresql.max_age,
 		.decisions_too = !strcmp(conf->audit.replicate, "before"),
 		.max_unshipped = conf->audit.unshipped,
-		/* The rest is for what has to be put under the next one. */
-		.dated_ms = conf->store.postgresql.erase_within / 4 * 3,
 	};
 	char reason[WRITER_MESSAGE_MAX] = "";
 	int error;

@@ -109,7 +109,8 @@ static const struct argp_option option_list[] = {
 	{"log-seed", KEY_LOG_SEED, NULL, 0,
 	 "Bring what the store holds to an empty shared log, then end; no daemon may serve it", 0},
 	{"log-upgrade", KEY_LOG_UPGRADE, NULL, 0,
-	 "Allow the shared log what this version brings, once every node has it, then end", 0},
+	 "Bring the shared log and its schema to this version, or print the SQL for that, then end",
+	 0},
 	{"confirm-clock", KEY_CONFIRM_CLOCK, "DATE", 0,
 	 "Confirm that the machine's clock is right after a leap or a stop, then end; DATE is "
 	 "today, "

@@ -160,6 +160,9 @@ biomatch_log_connected:
 biomatch_log_diverged:
   kind: gauge
   help: 1 where this node holds what the shared log does not, and has stopped.
+biomatch_log_due_step:
+  kind: gauge
+  help: The first step that the schema in PostgreSQL lacks, or 0. See --log-upgrade.
 biomatch_log_age_seconds:
   kind: gauge
   help: Time since this node last had all that the shared log has.

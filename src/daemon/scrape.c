@@ -290,6 +290,7 @@ static void scrape_write_log(const struct ops *ops, FILE *out)
 	metrics_write_value(out, &metric_log_connected, log.connected);
 	metrics_write_value(out, &metric_log_diverged, log.diverged);
 	metrics_write_value(out, &metric_dated_key_overdue_seconds, (double)log.overdue_ms / 1000);
+	metrics_write_value(out, &metric_log_due_step, (double)log.due_step);
 	metrics_write_value(out, &metric_log_age_seconds, (double)log.age_ms / 1000);
 	lag = log.head > log.applied ? (double)(log.head - log.applied) : 0;
 	metrics_write_value(out, &metric_log_lag_changes, log.knows_head ? lag : NAN);

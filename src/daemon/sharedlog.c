@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -66,19 +67,42 @@ int offline_log_init(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	return error;
 }
 
+/* Steps that are left to the administrator are no failure, because the nodes work without them. */
+static void upgrade_print_steps(const struct sharedlog_steps *steps)
+{
+	if (steps->is_owner) {
+		printf("the schema now has step %" PRIu64 " and all later ones\n", steps->first);
+		return;
+	}
+	fputs(steps->sql, stdout);
+	(void)fflush(stdout);
+	fprintf(stderr,
+		"biomatchd: step %" PRIu64 " of the schema is still due, because the role in "
+		"store.postgresql.conninfo does not own the schema; let the database's "
+		"administrator run the printed SQL with psql\n",
+		steps->first);
+}
+
 int offline_log_upgrade(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
+	const char *conninfo = conf->store.postgresql.conninfo;
+	struct sharedlog_steps steps;
 	char reason[256] = "";
 	int error = seed_need_log(conf, message);
 
 	if (error)
 		return error;
-	error = sharedlog_upgrade(conf->store.postgresql.conninfo, seed_deadline(), reason);
+	error = sharedlog_take_steps(conninfo, seed_deadline(), reason, &steps);
+	if (!error && steps.sql)
+		upgrade_print_steps(&steps);
+	if (!error)
+		error = sharedlog_upgrade(conninfo, seed_deadline(), reason);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "store.postgresql: %s",
 			 *reason ? reason : bm_error_text(error));
-	else
+	else if (!steps.sql || steps.is_owner)
 		printf("all nodes can use what version %s brings\n", bm_version);
+	free(steps.sql);
 	return error;
 }
 

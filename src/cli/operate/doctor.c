@@ -471,6 +471,7 @@ static void doctor_reading(struct doctor *d, const char *metrics)
 	if (!text || reading_parse(text, &d->metrics))
 		return;
 	doctor_jobs(d, &d->metrics);
+	doctor_log(d, &d->metrics);
 	doctor_galleries(d, &d->metrics);
 	doctor_feed(d, &d->metrics);
 	doctor_camera_faults(d, &d->metrics);

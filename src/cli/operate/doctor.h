@@ -64,6 +64,9 @@ void doctor_administrator(struct doctor *d, const X509 *cert);
 /* doctor_nodes.c. nodes is that field of /status, or NULL. */
 void doctor_nodes(struct doctor *d, const json_t *nodes);
 
+/* doctor_log.c */
+void doctor_log(struct doctor *d, const struct reading *metrics);
+
 /* doctor_needs.c */
 void doctor_needs(struct doctor *d);
 

@@ -221,14 +221,12 @@ static int copies_pass(struct audit_copies *copies, int64_t deadline_ns, bool *m
 	return error;
 }
 
-/* A shared log that is away has alerts of its own. */
 static int copies_run_job(struct job_step *step)
 {
 	const struct service *service = step->ctx;
-	const int error = copies_pass(service->audit_copies, clock_monotonic_ns() + COPIES_PASS_NS,
-				      &step->more);
 
-	return error == BM_ELOG ? 0 : error;
+	return copies_pass(service->audit_copies, clock_monotonic_ns() + COPIES_PASS_NS,
+			   &step->more);
 }
 
 static uint64_t copies_lacking(const struct copy *copy)

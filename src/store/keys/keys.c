@@ -6,6 +6,7 @@
 #include <openssl/kdf.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -40,7 +41,7 @@ struct dated_key {
 
 /* One key for each use and end. */
 struct keys {
-	struct dated_key oldest, last; /* the oldest dated key, and the one that was last used */
+	struct dated_key oldest, last; /* under dated_lock: the oldest, and the last one used */
 	uint8_t hmac[KEYS_USES][KEY_LEN];
 	struct generation generations[KEYS_GENERATIONS];
 	atomic_uint n_generations; /* grows behind what it counts */
@@ -48,6 +49,8 @@ struct keys {
 	struct pkcs11_key *token; /* signs in place of that key; or NULL */
 	bool can_sign;
 };
+
+static pthread_mutex_t dated_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static int keys_derive(const uint8_t master[KEYS_MASTER_LEN], const char *end, int use,
 		       uint8_t *out, size_t len)
@@ -424,7 +427,12 @@ int keys_open_dated(struct keys *keys, const char *path)
 
 uint64_t keys_oldest_dated(const struct keys *keys)
 {
-	return bytes_get_be64(keys->oldest.number);
+	uint64_t number;
+
+	pthread_mutex_lock(&dated_lock);
+	number = bytes_get_be64(keys->oldest.number);
+	pthread_mutex_unlock(&dated_lock);
+	return number;
 }
 
 /* Derives the key of a number from one that is not later. */
@@ -443,43 +451,58 @@ static int dated_advance(struct dated_key *key, uint64_t number)
 	return error;
 }
 
-/* Has the key of a number as the last one. */
-static int dated_use(struct keys *keys, uint64_t number)
+/* Copies the key of a number. The caller wipes it. */
+static int dated_use(struct keys *keys, uint64_t number, struct dated_key *out)
 {
-	uint64_t oldest = keys_oldest_dated(keys);
+	int error = BM_EKEY;
+	uint64_t oldest;
 
-	if (!oldest || number < oldest || number - oldest > DATED_AHEAD)
-		return BM_EKEY;
-	if (number < bytes_get_be64(keys->last.number))
-		keys->last = keys->oldest;
-	return dated_advance(&keys->last, number);
+	pthread_mutex_lock(&dated_lock);
+	oldest = bytes_get_be64(keys->oldest.number);
+	if (oldest && number >= oldest && number - oldest <= DATED_AHEAD) {
+		*out = number < bytes_get_be64(keys->last.number) ? keys->oldest : keys->last;
+		error = dated_advance(out, number);
+	}
+	if (!error)
+		keys->last = *out;
+	pthread_mutex_unlock(&dated_lock);
+	return error;
 }
 
 int keys_forget_dated(struct keys *keys, const char *path, uint64_t before)
 {
-	int error = dated_use(keys, before);
+	struct dated_key key;
+	const int error =
+		dated_use(keys, before, &key) ?: file_replace_secret(path, &key, sizeof(key));
 
+	pthread_mutex_lock(&dated_lock);
 	if (!error)
-		error = file_replace_secret(path, &keys->last, sizeof(keys->last));
-	if (!error)
-		keys->oldest = keys->last;
+		keys->oldest = keys->last = key;
+	pthread_mutex_unlock(&dated_lock);
+	bytes_wipe(&key, sizeof(key));
 	return error;
 }
 
 int keys_seal_dated(struct keys *keys, uint64_t number, struct bytes context, struct bytes in,
 		    uint8_t *out)
 {
-	int error = dated_use(keys, number);
+	struct dated_key key;
+	const int error =
+		dated_use(keys, number, &key) ?: keys_seal_under(key.key, context, in, out);
 
-	return error ? error : keys_seal_under(keys->last.key, context, in, out);
+	bytes_wipe(&key, sizeof(key));
+	return error;
 }
 
 int keys_unseal_dated(struct keys *keys, uint64_t number, struct bytes context, struct bytes in,
 		      uint8_t *out)
 {
-	int error = dated_use(keys, number);
+	struct dated_key key;
+	const int error =
+		dated_use(keys, number, &key) ?: keys_unseal_under(key.key, context, in, out);
 
-	return error ? error : keys_unseal_under(keys->last.key, context, in, out);
+	bytes_wipe(&key, sizeof(key));
+	return error;
 }
 
 int keys_stream(const struct keys *keys, unsigned generation, uint64_t label, uint8_t *out,

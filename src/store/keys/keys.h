@@ -99,7 +99,7 @@ int keys_reseal(const struct keys *keys, unsigned from, unsigned to, enum keys_u
  * from the one before. That cannot be undone, so once a key is forgotten everywhere, nothing opens
  * what was under it alone. A file holds the oldest that is needed and its number.
  *
- * Thread: one at a time.
+ * Thread: any, after keys_open_dated.
  */
 /* A file of 32 bytes has the first one. */
 int keys_open_dated(struct keys *keys, const char *path) BM_MUST_CHECK;

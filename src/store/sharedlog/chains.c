@@ -27,12 +27,11 @@ static const char chains_select_rows[] =
 	"AND sequence > $2::bigint ORDER BY sequence LIMIT 1024";
 
 /*
- * Left to itself, the planner lets biomatch.prune_audit read all of a node's rows, and an upgrade
- * cannot replace that function. With bitmap scans alone, it reads only the rows that it deletes.
+ * Before the schema's step 2, the planner lets biomatch.prune_audit read all of a node's rows. With
+ * bitmap scans alone, it reads only the rows that it deletes.
  */
-const char chains_prune_rows[] =
+static const char chains_prune_rows[] =
 	"SELECT set_config('enable_indexscan', 'off', true), "
-	"set_config('enable_seqscan', 'off', true), "
 	"biomatch.prune_audit($1::bigint::int, least($2::bigint, oldest + 10000)) "
 	"FROM (SELECT min(sequence) AS oldest FROM biomatch.audit WHERE node = $1::bigint) a "
 	"WHERE oldest < $2::bigint";

@@ -124,7 +124,11 @@ static void commit_send_check(struct sharedlog *log)
 	log->results++;
 }
 
-void sharedlog_send_proof(struct sharedlog *log)
+/*
+ * Behind a commit: whether a standby has it. One that waits for the standbys also succeeds when an
+ * administrator clears their names, and the names may be back before anybody asks.
+ */
+static void sharedlog_send_proof(struct sharedlog *log)
 {
 	struct pg_params params = {0};
 
@@ -133,7 +137,7 @@ void sharedlog_send_proof(struct sharedlog *log)
 		&params);
 }
 
-int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns)
+static int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns)
 {
 	PGresult *result;
 	int error = pg_result(&log->pg, deadline_ns, &result);
@@ -226,23 +230,6 @@ static void commit_send_audit(struct sharedlog *log)
 	log->results++;
 }
 
-void sharedlog_prune_audit(struct sharedlog *log, uint64_t first)
-{
-	log->added.audit.kept_from = first;
-}
-
-static void commit_send_pruning(struct sharedlog *log)
-{
-	struct pg_params params = {0};
-
-	if (!log->added.audit.kept_from)
-		return;
-	pg_add_int(&params, log->node);
-	pg_add_int(&params, log->added.audit.kept_from);
-	pg_send(&log->pg, chains_prune_rows, &params);
-	log->results++;
-}
-
 /* The server only carries the time. Its own clock may be that of a node's machine. */
 static void commit_send_time(struct sharedlog *log)
 {
@@ -261,7 +248,7 @@ static void commit_send_time(struct sharedlog *log)
 
 static void commit_send_beat(struct sharedlog *log, uint64_t applied)
 {
-	struct pg_params params = {0}, forget = {0};
+	struct pg_params params = {0};
 
 	log->beaten_ns = clock_monotonic_ns();
 	pg_add_int(&params, log->node);
@@ -274,13 +261,6 @@ static void commit_send_beat(struct sharedlog *log, uint64_t applied)
 		"SELECT biomatch.beat($1::bigint::int, $2::bigint, $3::bigint, $4::boolean, "
 		"$5::bigint)",
 		&params);
-	log->results++;
-	/* Beside the commits of writes: nobody waits for it. */
-	if (log->state == LOCKED)
-		return;
-	pg_add_int(&forget, (uint64_t)(clock_earliest_ms() - REQUESTS_REMEMBERED_MS));
-	pg_add_int(&forget, (uint64_t)clock_earliest_ms());
-	pg_send(&log->pg, "SELECT biomatch.forget($1::bigint, $2::bigint)", &forget);
 	log->results++;
 }
 
@@ -366,7 +346,6 @@ int sharedlog_begin_commit(struct sharedlog *log, uint64_t applied, int64_t dead
 	commit_send_requests(log);
 	commit_send_audit(log);
 	commit_send_attempts(log);
-	commit_send_pruning(log);
 	commit_send_time(log);
 	commit_send_beat(log, applied);
 	pg_send(&log->pg, "COMMIT", NULL);

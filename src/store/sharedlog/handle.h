@@ -8,7 +8,7 @@
 #include "pg.h"
 #include "sharedlog.h"
 
-/* Of the tables and functions in sharedlog.sql. */
+/* Released nodes refuse any other version, so the steps in sharedlog.sql have their own numbers. */
 #define SCHEMA_VERSION 1
 
 /* The version of a retired node. Its row stays, because its audit entries refer to it. */
@@ -41,7 +41,6 @@ struct additions {
 	struct {
 		struct pg_array bodies;
 		uint64_t first;
-		uint64_t kept_from;             /* 0 where that is not said */
 		uint8_t hash[CHANGES_HASH_LEN]; /* of the last one */
 	} audit;
 };
@@ -55,6 +54,7 @@ struct reading {
 struct side {
 	struct timed_lock lock;
 	struct pg pg;
+	int64_t quiet_ns; /* until then, no further failure is logged */
 };
 
 struct sharedlog {
@@ -62,10 +62,12 @@ struct sharedlog {
 	struct pg pg;
 	struct side side;
 	enum sharedlog_state state;
-	uint64_t node;
+	_Atomic uint64_t node, audit_first, due_step;
 	char node_text[21]; /* as in notifications */
 	int64_t beaten_ns;  /* when this node last sent a change of its row */
 	int64_t vouched_ns; /* when this node last sent its time */
+	pthread_mutex_t dated_lock;
+	struct sharedlog_dated dated; /* of the last reading, for the thread that renews */
 	/* By this time, the oldest dated key here has to be forgotten; 0 if it is not known. */
 	_Atomic int64_t final_ms;
 	bool is_late; /* as last logged */
@@ -97,21 +99,15 @@ struct bytes dated_opened(const PGresult *rows, int i, const struct dated_column
 const char *dated_fault(int error);
 
 /*
- * Behind a commit: whether a standby has it. One that waits for the standbys also succeeds when an
- * administrator clears their names, and the names may be back before anybody asks.
- */
-void sharedlog_send_proof(struct sharedlog *log);
-int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
-
-/*
  * Runs one statement on the side connection, from any thread. Its commit does not wait for a
  * standby. The caller clears *out; `out` may be NULL. Every failure is BM_ELOG.
  */
 int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
 	       int64_t deadline_ns, PGresult **out) BM_MUST_CHECK;
 
-/* Deletes some of the audit entries of the node $1 before the entry $2. */
-extern const char chains_prune_rows[];
+/* Sets log->due_step. */
+int schema_watch(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
+
 /* Adds an audit entry to the rows for biomatch.append_audit. */
 void chains_seal_row(const struct sharedlog *log, uint64_t sequence, struct bytes packed,
 		     struct pg_array *rows);

@@ -1,7 +1,7 @@
 /*
  * How the nodes replace the log's dated key: what lives gets its keys sealed anew, a step at a
  * time, by whichever node comes first. The bodies stay as they are. Then each node forgets the
- * former key.
+ * former key. All of it runs on the side connection, so a failure stops no write.
  */
 #include <stdlib.h>
 #include <sys/param.h>
@@ -10,47 +10,16 @@
 #include "base/log.h"
 #include "handle.h"
 
-/* Keys that are sealed anew with one commit: some milliseconds in which nobody else writes. */
+/* Keys that are sealed anew with one commit. An erasure of one of them waits for that. */
 #define RENEW_AT_ONCE "2000"
-
-/* A statement by itself, which is durable where this succeeds; its rows, to be cleared. */
-static int renew_run(struct sharedlog *log, const char *command, const struct pg_params *params,
-		     int64_t deadline_ns, PGresult **out)
-{
-	int error;
-
-	log->pg.doubted = false;
-	pg_send(&log->pg, command, params);
-	pg_sync(&log->pg);
-	sharedlog_send_proof(log);
-	pg_sync(&log->pg);
-	error = pg_result(&log->pg, deadline_ns, out);
-	if (!error)
-		error = pg_skip(&log->pg, deadline_ns);
-	if (!error)
-		error = sharedlog_take_proof(log, deadline_ns);
-	if (!error)
-		error = pg_skip(&log->pg, deadline_ns);
-	if (!error && log->pg.doubted)
-		error = pg_fail(&log->pg, log->pg.error);
-	if (error) {
-		PQclear(*out);
-		*out = NULL;
-	}
-	return sharedlog_must_end(log, error);
-}
 
 static int renew_set(struct sharedlog *log, const char *command, uint64_t number,
 		     int64_t deadline_ns)
 {
 	struct pg_params params = {0};
-	PGresult *nothing;
-	int error;
 
 	pg_add_int(&params, number);
-	error = renew_run(log, command, &params, deadline_ns, &nothing);
-	PQclear(nothing);
-	return error;
+	return side_query(log, command, &params, deadline_ns, NULL);
 }
 
 /* Seals the keys that were read under the newest dated key, and writes them back. */
@@ -59,7 +28,6 @@ static int renew_write(struct sharedlog *log, const PGresult *rows, uint64_t num
 {
 	struct pg_array sequences, names, wraps;
 	struct pg_params params = {0};
-	PGresult *nothing = NULL;
 	int error = 0;
 
 	pg_array_init(&sequences, PG_INT8);
@@ -81,19 +49,16 @@ static int renew_write(struct sharedlog *log, const PGresult *rows, uint64_t num
 		pg_array_add(&names, name);
 		pg_array_add(&wraps, (struct bytes){wrap, sizeof(wrap)});
 	}
-	if (error) {
-		error = pg_fail(&log->pg, dated_fault(error));
-	} else {
+	if (!error) {
 		pg_add_int(&params, number);
 		pg_add_array(&params, &sequences);
 		pg_add_array(&params, &names);
 		pg_add_array(&params, &wraps);
-		error = renew_run(
+		error = side_query(
 			log,
 			"SELECT biomatch.renew($1::bigint, $2::bigint[], $3::bytea[], $4::bytea[])",
-			&params, deadline_ns, &nothing);
+			&params, deadline_ns, NULL);
 	}
-	PQclear(nothing);
 	pg_array_free(&sequences);
 	pg_array_free(&names);
 	pg_array_free(&wraps);
@@ -108,12 +73,12 @@ static int renew_step(struct sharedlog *log, uint64_t number, int64_t deadline_n
 	int error;
 
 	pg_add_int(&params, number);
-	error = renew_run(log,
-			  "(SELECT sequence, hash, wrap, dated FROM biomatch.entry "
-			  "WHERE dated < $1::bigint ORDER BY dated LIMIT " RENEW_AT_ONCE ") "
-			  "UNION ALL (SELECT 0, request, wrap, dated FROM biomatch.request "
-			  "WHERE dated < $1::bigint ORDER BY dated LIMIT " RENEW_AT_ONCE ")",
-			  &params, deadline_ns, &rows);
+	error = side_query(log,
+			   "(SELECT sequence, hash, wrap, dated FROM biomatch.entry "
+			   "WHERE dated < $1::bigint ORDER BY dated LIMIT " RENEW_AT_ONCE ") "
+			   "UNION ALL (SELECT 0, request, wrap, dated FROM biomatch.request "
+			   "WHERE dated < $1::bigint ORDER BY dated LIMIT " RENEW_AT_ONCE ")",
+			   &params, deadline_ns, &rows);
 	if (!error && PQntuples(rows))
 		error = renew_write(log, rows, number, deadline_ns);
 	else if (!error)
@@ -152,12 +117,54 @@ static void renew_watch(struct sharedlog *log, const struct sharedlog_dated *dat
 	log->is_late = overdue_ms != 0;
 }
 
+/*
+ * Shows that the standbys also know that nothing is under a key before `oldest`. As for a write,
+ * the server must demand a standby, and its settings must be the same before and after the commit.
+ */
+static int renew_prove(struct sharedlog *log, uint64_t oldest, int64_t deadline_ns)
+{
+	static const char command[] =
+		"SELECT pg_conf_load_time(), set_config('synchronous_commit', 'on', true), "
+		"biomatch.check_server($1::boolean), biomatch.lock_head() "
+		"FROM biomatch.meta WHERE dated_oldest >= $2::bigint";
+	PGresult *before, *after = NULL;
+	struct pg_params params = {0};
+	int error;
+
+	pg_add_text(&params, log->options.allow_single ? "true" : "false");
+	pg_add_int(&params, oldest);
+	error = side_query(log, command, &params, deadline_ns, &before)
+			?: side_query(log, "SELECT pg_conf_load_time()", NULL, deadline_ns, &after);
+	if (!error && (!PQntuples(before) || pg_int(before, 0, 0) != pg_int(after, 0, 0)))
+		error = BM_ELOG;
+	PQclear(before);
+	PQclear(after);
+	return error;
+}
+
+/* The main connection has read `oldest`, so none of its later readings needs an older key. */
+static int renew_forget(struct sharedlog *log, uint64_t oldest, int64_t deadline_ns)
+{
+	int error = renew_prove(log, oldest, deadline_ns);
+
+	if (error)
+		return error;
+	error = keys_forget_dated(log->options.keys, log->options.dated_key, oldest);
+	if (error)
+		log_error("dated_key_kept", "reason=%s", bm_error_reason(error));
+	else
+		log_notice("dated_key_forgotten", "oldest=%llu", (unsigned long long)oldest);
+	return error;
+}
+
 int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns)
 {
-	const struct sharedlog_dated dated = log->reading->view.dated;
+	struct sharedlog_dated dated;
 	int error = 0;
 
-	assert(log->state == IDLE);
+	pthread_mutex_lock(&log->dated_lock);
+	dated = log->dated;
+	pthread_mutex_unlock(&log->dated_lock);
 	if (!dated.number)
 		return 0;
 	renew_watch(log, &dated, MIN(age_ms, INT64_MAX / 2));
@@ -168,12 +175,5 @@ int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns)
 				  deadline_ns);
 	if (error || dated.oldest <= keys_oldest_dated(log->options.keys))
 		return error;
-	/* Not before a commit has shown that the standbys know of it, too. */
-	error = renew_set(log, "SELECT biomatch.retire_dated($1::bigint)", dated.oldest,
-			  deadline_ns);
-	if (!error)
-		error = keys_forget_dated(log->options.keys, log->options.dated_key, dated.oldest);
-	if (!error)
-		log_notice("dated_key_forgotten", "oldest=%llu", (unsigned long long)dated.oldest);
-	return error;
+	return renew_forget(log, dated.oldest, deadline_ns);
 }

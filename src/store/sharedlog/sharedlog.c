@@ -17,6 +17,7 @@ int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **o
 	log->options = *options;
 	log->reading = &log->readings[0];
 	timed_lock_init(&log->side.lock);
+	pthread_mutex_init(&log->dated_lock, NULL);
 	stalled_watch(log);
 	sharedlog_clear(log);
 	if (options->dated_key && keys_open_dated(options->keys, options->dated_key)) {
@@ -76,7 +77,6 @@ void sharedlog_clear(struct sharedlog *log)
 		pg_array_free(array);
 		pg_array_init(array, counts ? PG_INT8 : PG_BYTEA);
 	}
-	a->audit.kept_from = 0;
 }
 
 size_t sharedlog_added(const struct sharedlog *log)
@@ -96,6 +96,7 @@ void sharedlog_close(struct sharedlog *log)
 	pg_close(&log->pg);
 	pg_close(&log->side.pg);
 	timed_lock_deinit(&log->side.lock);
+	pthread_mutex_destroy(&log->dated_lock);
 	for (size_t i = 0; (array = sharedlog_array(log, i)); i++)
 		pg_array_free(array);
 	free(log);
@@ -150,6 +151,8 @@ static const char *const sharedlog_session[] = {
 	"SET tcp_keepalives_count = 3",
 	/* Wrong estimates of small tables would have it compile short statements. */
 	"SET jit = off",
+	/* Every table that grows is read by an index, whatever the planner estimates. */
+	"SET enable_seqscan = off",
 	"LISTEN biomatch",
 	("LISTEN " PG_CLOCK_CHANNEL),
 	("LISTEN " PG_PROMPT_CHANNEL),
@@ -280,6 +283,9 @@ static int sharedlog_take_dated(struct sharedlog *log)
 	dated->oldest = pg_int(log->reading->head, 0, 18);
 	dated->age_ms = (int64_t)pg_int(log->reading->head, 0, 19);
 	dated->since_ms = (int64_t)pg_int(log->reading->head, 0, 22);
+	pthread_mutex_lock(&log->dated_lock);
+	log->dated = *dated;
+	pthread_mutex_unlock(&log->dated_lock);
 	if (!dated->number == !keys_oldest_dated(log->options.keys))
 		return 0;
 	return pg_fail(&log->pg, dated->number ? "the log has dated keys and this node has none"

@@ -142,11 +142,14 @@ void sharedlog_note_attempts(struct sharedlog *log);
  * A step towards the next dated key once the last one is so old, and the end of those before it
  * here once nothing is under them; as of the last read or lock. Nothing for a log without.
  * A third of that age is allowed for the change.
- * BM_EIO where the file cannot be replaced.
+ * BM_EIO where the file cannot be replaced. One further thread may call this.
  */
 int sharedlog_renew(struct sharedlog *log, int64_t age_ms, int64_t deadline_ns) BM_MUST_CHECK;
 /* Returns for how long a dated key may have been kept beyond its time, or 0. Any thread. */
 int64_t sharedlog_overdue_ms(const struct sharedlog *log);
+
+/* Deletes some expired answers and attempts, and pruned audit entries. Any thread. */
+int sharedlog_tidy(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
 
 /* Begins a log that has no place yet, at this one; nothing where another daemon did. */
 int sharedlog_begin(struct sharedlog *log, const struct changes_place *base,
@@ -168,7 +171,7 @@ void sharedlog_add_attempts(struct sharedlog *log, const struct sharedlog_attemp
 /* The next entry of this node's audit log, as it is stored, and its hash. */
 void sharedlog_add_audit(struct sharedlog *log, uint64_t sequence, struct bytes packed,
 			 const uint8_t hash[]);
-/* This node's audit log begins with this entry now: the log may forget those before. */
+/* This node's audit log begins with this entry now: sharedlog_tidy deletes those before. */
 void sharedlog_prune_audit(struct sharedlog *log, uint64_t first);
 /* Bytes added so far. */
 size_t sharedlog_added(const struct sharedlog *log);
@@ -210,6 +213,16 @@ int sharedlog_check(const char *conninfo, char message[256]) BM_MUST_CHECK;
 /* The SQL that makes an empty log, and its execution by a role that may create schemas. */
 const char *sharedlog_schema(void);
 int sharedlog_init(const char *conninfo, int64_t deadline_ns, char message[256]) BM_MUST_CHECK;
+/* The numbered steps of sharedlog.sql that a database lacked. */
+struct sharedlog_steps {
+	char *sql; /* NULL for none; the caller frees it, also after a failure */
+	uint64_t first;
+	bool is_owner; /* the role may act as the schema's owner; only then are they applied */
+};
+int sharedlog_take_steps(const char *conninfo, int64_t deadline_ns, char message[256],
+			 struct sharedlog_steps *out) BM_MUST_CHECK;
+/* Returns the first step that the database lacked at the last sharedlog_tidy, or 0. Any thread. */
+uint64_t sharedlog_due_step(const struct sharedlog *log);
 /* Raises the log's feature to this software's; BM_ELOG with the names of nodes that are behind. */
 int sharedlog_upgrade(const char *conninfo, int64_t deadline_ns, char message[256]) BM_MUST_CHECK;
 

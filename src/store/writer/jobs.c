@@ -212,9 +212,18 @@ static bool job_note_failure(struct job_slot *slot, int error)
 	return *fault->gallery;
 }
 
-/* These errors say that the daemon cannot write just now. They are no fault of a job. */
-static bool job_was_put_off(int error)
+/*
+ * These errors say that the daemon cannot write just now. They are no fault of a job. But if a
+ * job's own statement fails while the node reaches PostgreSQL, no other alert would report that.
+ */
+static bool job_was_put_off(const struct job_slot *slot, int error)
 {
+	if (error == BM_ELOG && slot->state.job->place == JOB_THREAD) {
+		struct writer_log_stat log;
+
+		writer_log_stat(slot->jobs->writer, &log);
+		return !log.knows_head;
+	}
 	return error == BM_EBUSY || error == BM_EDRAIN || error == BM_ECANCELLED ||
 	       error == BM_ELOG || error == BM_EFOLLOWER || error == BM_ESUPERSEDED ||
 	       error == BM_EUNSETTLED || error == BM_EWENTBACK || error == BM_ETOKEN;
@@ -223,16 +232,17 @@ static bool job_was_put_off(int error)
 bool job_note(struct job_slot *slot, int error)
 {
 	const struct job *job = slot->state.job;
+	const bool has_failed = error && !job_was_put_off(slot, error);
 	bool continues = false;
 
-	if (error && !job_was_put_off(error))
+	if (has_failed)
 		log_error(job->place == JOB_SHARED ? "retention_failed" : "upkeep_failed",
 			  "reason=%s job=%s gallery=%s", bm_error_reason(error), job->name,
 			  slot->gallery);
 	pthread_mutex_lock(&slot->jobs->lock);
 	if (!error)
 		continues = job_note_success(slot);
-	else if (!job_was_put_off(error))
+	else if (has_failed)
 		continues = job_note_failure(slot, error);
 	else
 		slot->due_ns =

@@ -605,27 +605,6 @@ static bool log_thread_rejoin(struct log_thread *sharing)
 	return !error;
 }
 
-/* Each node takes part in replacing the dated key, and forgets the former one by itself. */
-static void log_thread_renew(struct log_thread *sharing)
-{
-	int64_t now = clock_monotonic_ns();
-	int error;
-
-	if (!atomic_load(&sharing->connected) || sharing->must_settle ||
-	    now - sharing->renewed_ns < BEAT_MS * CLOCK_NS_PER_MS)
-		return;
-	sharing->renewed_ns = now;
-	error = log_thread_resume(sharing, sharedlog_renew(sharing->log, sharing->options.dated_ms,
-							   log_thread_pause(sharing)));
-	if (error == BM_ELOG) {
-		log_thread_lost(sharing);
-		return;
-	}
-	if (error && error != sharing->renewal_error)
-		log_error("dated_key_kept", "reason=%s", bm_error_reason(error));
-	sharing->renewal_error = error;
-}
-
 /* One step; false where the log could not be reached. */
 static bool log_thread_step(struct log_thread *sharing)
 {
@@ -659,7 +638,6 @@ static bool log_thread_step(struct log_thread *sharing)
 		log_thread_follow(sharing, &place);
 		log_thread_refuse(sharing, BM_ELOG, false);
 	}
-	log_thread_renew(sharing);
 	return atomic_load(&sharing->connected);
 }
 

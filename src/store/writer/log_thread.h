@@ -66,8 +66,6 @@ struct log_thread {
 	unsigned thread_first;
 	int64_t beat_ns; /* the last */
 	int error;       /* that kept this node from following, logged once */
-	int64_t renewed_ns;
-	int renewal_error; /* that kept a dated key on this node, logged once */
 };
 
 /*

@@ -13,6 +13,7 @@ void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 	out->knows_head = atomic_load(&sharing->knows_head);
 	out->diverged = atomic_load(&sharing->fault) != 0;
 	out->overdue_ms = sharedlog_overdue_ms(sharing->log);
+	out->due_step = sharedlog_due_step(sharing->log);
 	out->applied = writer_position(sharing->writer);
 	out->head = atomic_load(&sharing->head_sequence);
 	out->audit = atomic_load(&sharing->audit_sequence);

@@ -103,7 +103,6 @@ struct writer_sharing {
 	bool decisions_too; /* all jobs are made once the log has them, not only the shared ones */
 	/* Entries of the audit log that the shared one may lack; beyond, every job is BM_ELOG. */
 	uint64_t max_unshipped;
-	int64_t dated_ms; /* the age at which the log's dated key is replaced, if it has one */
 };
 /*
  * Has shared jobs go through a log, before there are any, and follows it from here on. Of the
@@ -262,6 +261,7 @@ struct writer_log_stat {
 	uint64_t audit;         /* this node's last audit entry that is in the log, too */
 	int64_t age_ms;         /* since this node had all that the log has */
 	int64_t overdue_ms;     /* see sharedlog_overdue_ms */
+	uint64_t due_step;      /* see sharedlog_due_step */
 };
 void writer_log_stat(const struct writer *writer, struct writer_log_stat *out);
 /*

@@ -99,7 +99,7 @@ BiomatchJobFails:
   by: [name, gallery]
   test: above 0
   for: 1m
-  follows: [BiomatchStoreFull, BiomatchStoreReadOnly]
+  follows: [BiomatchStoreFull, BiomatchStoreReadOnly, BiomatchLogBehind]
 
 BiomatchStoreFillsUp:
   summary: The database is close to its largest size.

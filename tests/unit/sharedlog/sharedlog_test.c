@@ -747,9 +747,8 @@ static void test_audit(void **state)
 	assert_string_equal(taken.text, "two");
 	/* What the node has pruned goes, and never the end. */
 	for (uint64_t first = 2; first < 4; first++) {
-		sharedlog_clear(f->a.log);
 		sharedlog_prune_audit(f->a.log, first);
-		assert_int_equal(sharedlog_commit(f->a.log, 0, soon()), 0);
+		assert_int_equal(sharedlog_tidy(f->a.log, soon()), 0);
 		assert_int_equal(sharedlog_read_audit(f->a.log, 0, soon(), take_audit, &taken, &n),
 				 0);
 		assert_int_equal(n, 1);
@@ -759,7 +758,7 @@ static void test_audit(void **state)
 	assert_int_equal(n, 0);
 }
 
-/* Every heartbeat says where the node's log begins. */
+/* A node says every second where its log begins. */
 static void test_pruning_reads_few_rows(void **state)
 {
 	struct fixture *f = fixture_of(state);
@@ -769,11 +768,11 @@ static void test_pruning_reads_few_rows(void **state)
 			      "generate_series(1, 100000) n WHERE name = 'a'; UPDATE biomatch.node "
 			      "SET audit_sequence = 100000; ANALYZE");
 	for (uint64_t first = 1; first <= 101; first += 100) {
-		sharedlog_clear(f->a.log);
 		sharedlog_prune_audit(f->a.log, first);
-		assert_int_equal(sharedlog_commit(f->a.log, 0, soon()), 0);
+		assert_int_equal(sharedlog_tidy(f->a.log, soon()), 0);
 	}
-	sharedlog_disconnect(f->a.log);
+	sharedlog_close(f->a.log);
+	f->a.log = NULL;
 	for (const int64_t end_ns = soon(); !*rows && clock_monotonic_ns() < end_ns;)
 		postgres_ask(6401, f->name,
 			     "SELECT seq_tup_read + idx_tup_read FROM pg_stat_user_tables JOIN "

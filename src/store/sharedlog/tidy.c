@@ -1,0 +1,24 @@
+/* Deletes the rows whose time is over. No write and no heartbeat depends on that. */
+#include "base/clock.h"
+#include "chains.h"
+#include "handle.h"
+
+void sharedlog_prune_audit(struct sharedlog *log, uint64_t first)
+{
+	log->audit_first = first;
+}
+
+int sharedlog_tidy(struct sharedlog *log, int64_t deadline_ns)
+{
+	const struct chain own = {.id = log->node};
+	struct pg_params params = {0};
+	int error;
+
+	pg_add_int(&params, (uint64_t)(clock_earliest_ms() - REQUESTS_REMEMBERED_MS));
+	pg_add_int(&params, (uint64_t)clock_earliest_ms());
+	error = schema_watch(log, deadline_ns);
+	if (!error)
+		error = side_query(log, "SELECT biomatch.forget($1::bigint, $2::bigint)", &params,
+				   deadline_ns, NULL);
+	return error ?: chains_prune(log, &own, log->audit_first, deadline_ns);
+}
