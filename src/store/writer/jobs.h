@@ -15,7 +15,7 @@
 #include "store/db/job.h"
 #include "writer.h"
 
-#define JOBS_MAX 48
+#define JOBS_MAX 64
 /* A job that fails in more galleries than this rests in all of them. */
 #define JOB_MAX_FAULTS 16
 
