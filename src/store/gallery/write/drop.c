@@ -198,6 +198,43 @@ static int drop_erase_subject(struct gallery_store *store, struct db_txn *txn, u
 	return key.len ? encounter_erase_told(store, txn, &key, (struct bytes){0}) : txn->error;
 }
 
+/*
+ * Erases the changes and replies of the gallery's first person in an index of owners. That finds
+ * the people who were not enrolled, such as the applicant of a case. The gallery's own key is
+ * skipped.
+ */
+static int drop_erase_owner(const struct gallery_store *store, struct db_txn *txn,
+			    enum db_table index, uint32_t gallery, bool *did)
+{
+	static const uint8_t first[KEYS_PSEUDONYM_LEN] = {[KEYS_PSEUDONYM_LEN - 1] = 1};
+	struct record_key owner = subject_key(gallery, first);
+	struct db_each each;
+	int error;
+
+	db_each_open(txn, index, key_bytes(&owner), sizeof(gallery), &each);
+	*did = db_each_next_key(&each) && each.key.len > REQUESTS_OWNER_LEN &&
+	       db_get(txn, index, each.key, NULL);
+	db_each_close(&each);
+	if (!*did)
+		return txn->error;
+	memcpy(owner.data, each.cursor.key, REQUESTS_OWNER_LEN);
+	error = encounter_erase_told(store, txn, &owner, (struct bytes){0});
+	/* A damaged entry would be found again and again. */
+	db_delete(txn, index, (struct bytes){each.cursor.key, each.cursor.key_len});
+	return error ? error : txn->error;
+}
+
+static int drop_erase_person(struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
+			     bool *did)
+{
+	int error = drop_erase_subject(store, txn, gallery, did);
+
+	if (!error && !*did)
+		error = drop_erase_owner(store, txn, DB_CHANGE_OWNERS, gallery, did);
+	return error || *did ? error
+			     : drop_erase_owner(store, txn, DB_REQUEST_OWNERS, gallery, did);
+}
+
 /* Returns in *is_done whether nothing of the gallery is left. */
 static int drop_erase_step(struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
 			   struct drop_record *record, bool *is_done)
@@ -217,7 +254,7 @@ static int drop_erase_step(struct gallery_store *store, struct db_txn *txn, uint
 	for (size_t i = 0; !error && more && i < drop_limit(store, DROP_SUBJECTS) &&
 			   !(i && db_has_freed_enough(txn));
 	     i++)
-		error = drop_erase_subject(store, txn, gallery, &more);
+		error = drop_erase_person(store, txn, gallery, &more);
 	*is_done = !error && !more;
 	return error;
 }
