@@ -35,6 +35,8 @@
 #define CHANGES_PROOF_LEN 32
 #define CHANGES_OWNER_LEN 36
 #define CHANGES_TAG_MAX   64
+/* An owner begins with the number of its gallery, or else with this number. */
+#define CHANGES_NO_GALLERY UINT32_MAX
 /* No body is longer: a kept picture or a template of the largest model, and the facts around it. */
 #define CHANGES_BODY_MAX (((size_t)2 << 20) + ((size_t)32 << 10))
 
@@ -171,6 +173,9 @@ int changes_append_erased(struct db_txn *txn, const struct keys *keys,
 			  const struct changes_entry *entry) BM_MUST_CHECK;
 /* Begins the next epoch with a change that has no body. */
 int changes_raise_epoch(struct db_txn *txn, const struct keys *keys, int64_t now_ms) BM_MUST_CHECK;
+/* Gives an owner to a change that has a body and no owner. Other changes stay as they are. */
+int changes_set_owner(struct db_txn *txn, uint64_t sequence, const uint8_t owner[CHANGES_OWNER_LEN],
+		      struct bytes tag) BM_MUST_CHECK;
 /* Removes the bodies of an owner's changes, those of this tag alone unless it is empty. */
 int changes_erase(struct db_txn *txn, const struct keys *keys,
 		  const uint8_t owner[CHANGES_OWNER_LEN], struct bytes tag) BM_MUST_CHECK;

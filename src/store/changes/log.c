@@ -1,6 +1,7 @@
 /* The change log in the store: appends, reads, erases and prunes changes. */
 #include <limits.h>
 #include <openssl/rand.h>
+#include <stdlib.h>
 
 #include "record.h"
 
@@ -307,6 +308,34 @@ int changes_prove(struct db_txn *txn, const struct keys *keys)
 	state.is_proven = 1;
 	state_write(txn, &state);
 	return error ? error : txn->error;
+}
+
+int changes_set_owner(struct db_txn *txn, uint64_t sequence, const uint8_t owner[CHANGES_OWNER_LEN],
+		      struct bytes tag)
+{
+	struct change_record record;
+	struct changes_entry entry;
+	struct change_key key;
+	struct owner_key place;
+	struct bytes value;
+	uint8_t *copy;
+
+	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value) ||
+	    change_parse(sequence, value, &record, &entry))
+		return txn->error ? txn->error : BM_ECORRUPT;
+	if (record.has_owner || record.is_erased)
+		return 0;
+	copy = malloc(value.len);
+	if (!copy)
+		return BM_ENOMEM;
+	memcpy(record.owner, owner, CHANGES_OWNER_LEN);
+	record.has_owner = 1;
+	memcpy(copy, value.data, value.len);
+	memcpy(copy, &record, sizeof(record));
+	db_put_record(txn, DB_CHANGES, change_key(sequence, &key), copy, value.len);
+	db_put(txn, DB_CHANGE_OWNERS, owner_key(owner, sequence, &place), tag);
+	free(copy);
+	return txn->error;
 }
 
 int changes_erase(struct db_txn *txn, const struct keys *keys,

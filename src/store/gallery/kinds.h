@@ -5,6 +5,8 @@
  * legal holds, the export, the dump (carry.h), the digest and the end of a model look up its cells.
  * The other kinds have tables and code of their own; their rows state what that code does.
  *
+ * No cell is about the change log: replacing or removing an item of any kind erases its changes.
+ *
  * The comment behind a cell's value is its text in docs/data.md.
  *
  * Thread: any.  Errors: those of keys.  Owns: nothing.
@@ -22,6 +24,7 @@ enum kind_owners {
 	OWNERS_PERSON,    /* person */
 	OWNERS_ENCOUNTER, /* encounter */
 	OWNERS_PEOPLE,    /* all it names */
+	OWNERS_UNNAMED,   /* person without an id */
 };
 
 /* An encounter is erased, expires, or moves away. */

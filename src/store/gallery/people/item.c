@@ -154,7 +154,7 @@ bool item_people(struct db_txn *txn, struct bytes name, struct item_people *out)
 	return !txn->error;
 }
 
-/* Removes what there is under a name, from the log, too, where it is about somebody. */
+/* Removes what there is under a name, and erases the changes that stored it. */
 static int item_remove(const struct gallery_store *store, struct db_txn *txn, struct bytes name)
 {
 	struct item_people people;
@@ -172,6 +172,11 @@ static int item_remove(const struct gallery_store *store, struct db_txn *txn, st
 		key.len = OWNER_LEN;
 		if (!i || people.is_damaged)
 			error = encounter_erase_told(store, txn, &key, name);
+	}
+	if (!error && !people.n) {
+		const struct record_key key = change_owner_of_name(name);
+
+		error = encounter_erase_told(store, txn, &key, name);
 	}
 	return error ? error : txn->error;
 }
@@ -204,7 +209,10 @@ static int item_write(const struct gallery_store *store, struct db_txn *txn, str
 	return error ? error : txn->error;
 }
 
-/* Logged as the first owner's, with the name as what of theirs it is. */
+/*
+ * A change with content always has an owner, whatever its kind: the item's first owner, or else its
+ * name. A removal has none, because a follower that was away still needs it.
+ */
 static int item_log(const struct gallery_store *store, struct db_txn *txn,
 		    const struct gallery_change *change, const struct item *item)
 {
@@ -220,6 +228,7 @@ static int item_log(const struct gallery_store *store, struct db_txn *txn,
 		logged.pseudonym = item->owners + sizeof(none.id);
 		logged.encounter = change->matter;
 	}
+	logged.is_own_owner = !item->n_owners && item->content.len;
 	return change_log(store, txn, &logged);
 }
 

@@ -9,6 +9,7 @@
 #include "handle.h"
 #include "record.h"
 #include "sealing.h"
+#include "store/gallery/unowned.h"
 
 struct body_head {
 	uint32_t kind, gallery, dim, text_len;
@@ -35,6 +36,9 @@ _Static_assert(sizeof(struct body_head) + GALLERY_SUBJECT_MAX + PACK_MAX_DIM * s
 			       GALLERY_IMAGE_MAX <=
 		       CHANGES_BODY_MAX,
 	       "every change can be logged");
+_Static_assert(sizeof(struct body_head) + GALLERY_ITEM_MAX + sizeof(uint32_t) + KEYS_SEAL_OVERHEAD <
+		       UNOWNED_LEAST_LEN,
+	       "the removal of an item is never taken for its content");
 _Static_assert(GALLERY_ENCOUNTER_MAX <= CHANGES_TAG_MAX, "an encounter's id is a change's tag");
 _Static_assert(GALLERY_MATTER_MAX <= GALLERY_SUBJECT_MAX, "a body has room for either text");
 
@@ -120,6 +124,15 @@ static bool change_has_image(uint32_t kind)
 	       kind == GALLERY_SET_ID_RULE;
 }
 
+/* The tag tells two names with one checksum apart. */
+struct record_key change_owner_of_name(struct bytes name)
+{
+	uint8_t pseudonym[KEYS_PSEUDONYM_LEN] = {0};
+
+	bytes_put_be64(pseudonym, bytes_checksum(name.data, name.len));
+	return subject_key(CHANGES_NO_GALLERY, pseudonym);
+}
+
 int change_log(const struct gallery_store *store, struct db_txn *txn, const struct logged *l)
 {
 	const struct gallery_replica *replica = l->change->replica;
@@ -153,6 +166,10 @@ int change_log(const struct gallery_store *store, struct db_txn *txn, const stru
 		owner = subject_key(l->gallery->id, l->pseudonym);
 		change.owner = owner.data;
 		change.tag = bytes_of_text(l->encounter);
+	} else if (l->is_own_owner) {
+		owner = change_owner_of_name(parts[0]);
+		change.owner = owner.data;
+		change.tag = parts[0];
 	}
 	error = changes_append(txn, store->keys, &change);
 	bytes_discard(body, change.body.len);

@@ -32,8 +32,12 @@ struct logged {
 	const uint8_t *pseudonym; /* NULL for a change of the gallery */
 	const char *encounter;    /* "" for none */
 	const float *stored;      /* of a put, the floats as they are stored; else NULL */
-	uint64_t result; /* of a removal an enum change_left, of an item the tally; else 0 */
+	uint64_t result;   /* of a removal an enum change_left, of an item the tally; else 0 */
+	bool is_own_owner; /* it stores an item that has no owner, and is erased by that name */
 };
+/* Returns the owner of such changes. It is no part of their bodies, so their hashes do not have it.
+ */
+struct record_key change_owner_of_name(struct bytes name);
 int change_log(const struct gallery_store *store, struct db_txn *txn,
 	       const struct logged *l) BM_MUST_CHECK;
 

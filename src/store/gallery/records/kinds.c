@@ -71,7 +71,7 @@ static const struct kind kinds[] = {
 	ITEM("face refused at gates", "refused-at-gates/", MESSAGE(standing_referral), "referrals",
 	       PERSON,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          NONE,  MESSAGE, OPTIONAL, YES,   STAYS),
 	ITEM("template between Compare and Enrol", "matched/", NULL, NULL,
-	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   OWN),
+	       UNNAMED,   STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   OWN),
 	ITEM("look-alikes", "look-alikes/" KIND_PAIR, MESSAGE(look_alikes), "look_alikes",
 	       PEOPLE,    WITH_LAST,      WITH_ALL,       FOLLOWS, WITH_ALL,       NONE,  MESSAGE, IF_NAMED, YES,   STAYS),
 	ITEM("two ids of one person", "linked-ids/" KIND_PAIR, MESSAGE(linked_ids), "linked_ids",

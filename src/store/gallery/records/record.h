@@ -11,6 +11,7 @@
  *              "items"                           -> see tally.h
  *              "sealing-", "resealing-", number  -> see sealing.h
  *              "sparse"                          -> see segment.h
+ *              "unowned"                         -> see unowned.h
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
  *                                                   the encounters (packed.h)
  *                                                   or, of one expired, struct subject_mark

@@ -12,6 +12,7 @@
 #include "store/gallery/segments/segment.h"
 #include "store/gallery/templates/reencode.h"
 #include "store/gallery/templates/staged.h"
+#include "store/gallery/unowned.h"
 #include "store/gallery/write/drop.h"
 
 /* A reader that is this many commits behind pins freed pages, so rewriting grows the file. */
@@ -302,6 +303,10 @@ const struct job gallery_jobs[] = {
 	 .backlog = maintain_count_unconverted,
 	 .step = maintain_conversion},
 	{.name = "saved_heads", .yields = true, .step = maintain_heads},
+	{.name = "unowned_changes",
+	 .yields = true,
+	 .backlog = unowned_backlog,
+	 .step = unowned_step},
 	/* This job may take a day. It comes last, so that no other job waits for it. */
 	{.name = "resealing",
 	 .yields = true,

@@ -19,6 +19,7 @@
 #include "store/gallery/templates/reencode.h"
 #include "store/gallery/templates/rotation.h"
 #include "store/gallery/templates/staged.h"
+#include "store/gallery/unowned.h"
 
 static int store_check(struct gallery_store *store, const struct store_record *record)
 {
@@ -109,6 +110,8 @@ static int store_upgrade(struct gallery_store *store, struct store_record *recor
 		error = store_begin_conversion(&txn);
 	if (!error && store->version < 14)
 		error = reseal_upgrade(&txn);
+	if (!error && store->version < 16)
+		error = unowned_begin(&txn);
 	error = store_commit(&txn, error);
 	if (!error)
 		log_notice("store_upgraded", "from=%u to=%u", store->version, STORE_VERSION);
