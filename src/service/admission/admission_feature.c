@@ -2,11 +2,13 @@
  * Admission: the one way by which a face reaches a subject.
  *
  * Page: docs/guards.md
- * Tests: e2e/admission_test e2e/findings_test
+ * Tests: e2e/admission_test e2e/findings_test e2e/remains_test
  */
 #include "matched.h"
 #include "service/core/feature.h"
 #include "service/core/items.h"
+
+extern const struct job log_sweep_job;
 
 static const char *const admission_prefixes[] = {REMEMBERED_CASE_PREFIX, MATCHED_PREFIX, NULL};
 
@@ -30,6 +32,6 @@ static const struct job old_faces_job = {
 
 const struct feature admission_feature = {
 	.rpcs = (const struct rpc *const[]){NULL},
-	.jobs = FEATURE_JOBS(&old_faces_job),
+	.jobs = FEATURE_JOBS(&old_faces_job, &log_sweep_job),
 	.document_compared = matched_note,
 };

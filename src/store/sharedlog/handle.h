@@ -7,6 +7,7 @@
 #include "base/timed_lock.h"
 #include "pg.h"
 #include "sharedlog.h"
+#include "sweep.h"
 
 /* Released nodes refuse any other version, so the steps in sharedlog.sql have their own numbers. */
 #define SCHEMA_VERSION 1
@@ -61,6 +62,7 @@ struct sharedlog {
 	struct sharedlog_options options;
 	struct pg pg;
 	struct side side;
+	struct sweep sweep;
 	enum sharedlog_state state;
 	_Atomic uint64_t node, audit_first, due_step;
 	char node_text[21]; /* as in notifications */
