@@ -588,9 +588,9 @@ const struct command commands[] = {
 		{"stored", KEY_STORED, NULL, 0, "Exit with 0 if the case's write is stored, 1 if it is dropped, and otherwise 3", 0},
 		{0}},
 	 run_cases_wait, NULL, "cases wait CASE\ncases wait CASE --stored", "", "Officers"},
-	{"cases referrals", "[GALLERY]\nGALLERY SUBJECT", "List the subjects whom a finding or a suspicion refers everywhere",
+	{"cases referrals", "[GALLERY]\nGALLERY SUBJECT", "List the subjects whom gates refer, or all that stops one subject",
 	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
-		{"wide", KEY_WIDE, NULL, 0, "Add two columns, what the referral stops and the endpoint of the capture", 0},
+		{"wide", KEY_WIDE, NULL, 0, "End every line with what the referral stops, and the endpoint of the capture", 0},
 		{0}},
 	 run_cases_referrals, NULL, "cases referrals residents", "", "Officers"},
 	{"cases lift", "GALLERY SUBJECT", "End all that stops a subject, as a senior",

@@ -122,7 +122,7 @@ options:
     value: SUBJECT
     help: Go on after this subject
   wide:
-    help: Add two columns, what the referral stops and the endpoint of the capture
+    help: End every line with what the referral stops, and the endpoint of the capture
   enrol-erased:
     help: Enrol erased people and pictures again, although the policy leaves them out (folder only)
   refuse-duplicates:
@@ -1248,7 +1248,7 @@ commands:
 
   cases referrals:
     usage: ["[GALLERY]", GALLERY SUBJECT]
-    summary: List the subjects whom a finding or a suspicion refers everywhere
+    summary: List the subjects whom gates refer, or all that stops one subject
     run: run_cases_referrals
     options: [wide]
     examples: cases referrals residents
@@ -1258,6 +1258,7 @@ commands:
       PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED, a barred id DUPLICATE, a merged id RESERVED, and an undecided write
       WAITING. A referral stops MATCHES and writes, only WRITES, writes of one FACE, that FACE_AT_GATES, the ENROLMENT of
       a barred id, or OTHER_FACES than a reserved id's holder. Without SUBJECT, only those that stop MATCHES are listed.
+      A sixth column says what the referral stops. For MATCHES and a barred id, only `--wide` prints it.
 
   cases lift:
     usage: GALLERY SUBJECT
