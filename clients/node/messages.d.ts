@@ -2107,12 +2107,16 @@ export interface QueryAuditRequest {
   gallery?: string | null | undefined;
   /**
    * 0 for the first page, and then `next` of the page before. The number of an entry searches from that entry on,
-   * and only in the log of the node that answers.
+   * and only in the log of the node that answers. In a cluster, the call fails if that number can be seen to
+   * belong to another node's log.
    */
   first?: Int64Input | null | undefined;
   /** The most entries to return, 1 to 1000; 0 for 100. */
   page_size?: number | null | undefined;
   pageSize?: number | null | undefined;
+  /** True to search the logs of all nodes, even if the purpose has `audit_scope: node`. */
+  all_nodes?: boolean | null | undefined;
+  allNodes?: boolean | null | undefined;
 }
 
 /** Asks to erase what has expired. */
@@ -2309,7 +2313,10 @@ export interface ListHistoryRequest {
   pageToken?: string | null | undefined;
   /** From FinishSignIn, if the caller has signed in with the provider. */
   session?: string | null | undefined;
-  /** In a cluster: true to wait some milliseconds for the other nodes' latest decisions. */
+  /**
+   * In a cluster: true to wait some milliseconds for the other nodes' latest decisions. The answer then covers all
+   * nodes, even if the purpose has `audit_scope: node`.
+   */
   await_nodes?: boolean | null | undefined;
   awaitNodes?: boolean | null | undefined;
 }

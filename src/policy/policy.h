@@ -216,7 +216,8 @@ struct policy_purpose {
 	bool compare_cameras;
 	const char *const *languages; /* of hints, among policy_languages; none for the default */
 	size_t n_languages;
-	bool rehearsal; /* callers choose the answer */
+	bool rehearsal;       /* callers choose the answer */
+	bool audits_one_node; /* queries and histories list only the entries of this node */
 };
 
 /* Whether its thresholds come from what was measured on the galleries, not from the pack. */

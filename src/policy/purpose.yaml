@@ -558,6 +558,16 @@ languages:
   text: >-
     The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko, pt, es, fr and de.
     See docs/lanes.md#hints.
+audit_scope:
+  words: scope of queries and histories
+  quiet: true
+  kind: choice
+  choices: [cluster, node]
+  field: audits_one_node
+  for: [audit, history]
+  text: >-
+    node: in a cluster, QueryAudit and ListHistory list only the calls of the node that answers, as programs of 1.3.0
+    expect. Today's commands and the officers' page still cover all nodes. See docs/compatibility.md#one-exception.
 rehearsal:
   words: rehearsal
   quiet: true

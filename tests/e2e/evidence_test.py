@@ -13,7 +13,7 @@ import grpc
 from daemons import Site
 from halls import Halls, method_of
 from harness import BUILD, FACEPLUGIN, ROOT, moved_clock, needs, run, this_month, wait_for
-from messages import common, officers
+from messages import audit, common, officers
 from served import read
 
 MONTH = this_month()
@@ -194,6 +194,48 @@ class EvidenceTest(Evidence):
         b.empty_store()
         self.cross(*self.serve(b))
         self.assertRegex(" ".join(self.crossings(a).nodes), r"^hall-2~\d+ hall-2$")
+
+
+class ScopeTest(Evidence):
+    policy = Halls.policy.replace("purposes:\n", """purposes:
+  - {name: former, legal_basis: test, classes: [admin], galleries: ["*"], operations: [audit, history, export], audit_scope: node}
+""")
+
+    def numbers(self, site, **fields):
+        page = self.call(site, "QueryAudit", operations=["Verify"], **fields)
+        return [audit.AuditEntry.FromString(entry).sequence for entry in page.entries]
+
+    def test_programs_that_expect_one_node(self):
+        a, b = self.begin(2)
+
+        def cross(node, times):
+            return [int(self.cross(node).split(":")[0]) for _ in range(times)]
+
+        def skips(first):
+            with self.assertRaisesRegex(grpc.RpcError, "INVALID_ARGUMENT(?s:.*)audit_scope: node"):
+                self.numbers(a, first=first)
+
+        own, others = cross(a, 2), cross(b, 25)
+        cursor = self.query(a, operations=["Verify"])[-1].sequence + 1
+        skips(cursor)
+        later = cross(a, 25)
+        self.assertLess(cursor, later[-1])
+        skips(cursor)
+        self.assertEqual(self.numbers(a, first=own[-1] + 1), later)
+        self.assertEqual(self.numbers(a, first=cursor), [number for number in later if number >= cursor])
+
+        for node, numbers in (a, own + later), (b, others):
+            self.assertEqual(self.numbers(node, purpose="former"), numbers)
+            page = self.call(node, "QueryAudit", purpose="former", operations=["Verify"], page_size=2)
+            self.assertEqual((page.next, page.coverage.incomplete), (numbers[2], True))
+            self.assertEqual(self.numbers(node, purpose="former", first=numbers[1] + 1), numbers[2:])
+            page = self.call(node, "ListHistory", purpose="former", subject_id="ada")
+            self.assertEqual(([event.node for event in page.events if event.outcome == "MATCH"], page.gaps),
+                             ([node.name] * len(numbers), [officers.HISTORY_GAP_OTHER_NODES]))
+        for command in ("audit", "query"), ("subject", "history"):
+            self.assertEqual(self.ends(0, a.ask_as("admin", "former", *command, "people", "ada")).count("MATCH"), 52)
+        held = self.export(a, "ada", lambda *call, **fields: self.whole(*call, purpose="former", **fields))
+        self.assertEqual(set(held.audit_nodes), {"hall-1", "hall-2"})
 
 
 @needs("former")

@@ -858,6 +858,7 @@ class Calls:
         gallery: _checks.Lenient[str | None] = ...,
         first: _checks.Lenient[int | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
+        all_nodes: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.QueryAuditResponse:
         """Returns the entries of the audit log that match, oldest first."""
 
@@ -2017,6 +2018,7 @@ class AsyncCalls:
         gallery: _checks.Lenient[str | None] = ...,
         first: _checks.Lenient[int | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
+        all_nodes: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.QueryAuditResponse:
         """Returns the entries of the audit log that match, oldest first."""
 

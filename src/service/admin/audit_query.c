@@ -167,6 +167,23 @@ static int query_take(void *ctx, struct bytes entry)
 	return 0;
 }
 
+static int query_check_first(struct service_call *call, uint64_t first)
+{
+	const struct query *query = call->state;
+	bool skips = false;
+	const int error =
+		call->purpose->audits_one_node
+			? 0
+			: evidence_would_skip(query->evidence, &query->filter, first, &skips);
+
+	if (error || !skips)
+		return error;
+	return call_fail(
+		call, BM_EINVAL, "first",
+		"this number is not from this node's log, so entries would be skipped; continue "
+		"with `next`, or give the purpose `audit_scope: node` and begin again with 0");
+}
+
 static int query_search(struct service_call *call)
 {
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
@@ -184,7 +201,7 @@ static int query_search(struct service_call *call)
 	query->filter.outcomes = request->outcomes;
 	query->filter.n_outcomes = request->n_outcomes;
 	query->filter.endpoint = *request->endpoint ? request->endpoint : NULL;
-	return evidence_search_page(query->evidence, &search, &query->page->next);
+	return query_check_first(call, request->first) ?: evidence_search_page(query->evidence, &search, &query->page->next) ?: evidence_note_ends(query->evidence);
 }
 
 static int query_page(struct service_call *call, Biomatch__V1__QueryAuditResponse *out)
@@ -213,6 +230,18 @@ static int query_page(struct service_call *call, Biomatch__V1__QueryAuditRespons
 		       ?: coverage_to_wire(call, &query->evidence->coverage, &out->coverage);
 }
 
+static int query_open(struct service_call *call, struct evidence **out)
+{
+	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
+	const bool is_own = call->purpose->audits_one_node && !request->all_nodes;
+	const int error =
+		evidence_open_page(call, is_own ? EVIDENCE_CHANGES : EVIDENCE_ALL, "first", out);
+
+	if (!error && is_own && !request->first)
+		evidence_narrow(*out, 0);
+	return error;
+}
+
 static int query_audit(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
@@ -223,8 +252,7 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 
 	if (!out)
 		return BM_ENOMEM;
-	error = evidence_open_page(call, EVIDENCE_ALL, "first", &query->evidence)
-			?: query_page(call, out);
+	error = query_open(call, &query->evidence) ?: query_page(call, out);
 	evidence_close(query->evidence);
 	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries)
 		error = query_check_gallery(call, request->gallery);

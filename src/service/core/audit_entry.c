@@ -240,6 +240,8 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 	entry->listed_from = outcome->listed_from;
 	entry->listed_until = outcome->listed_until;
 	entry->n_listed_until = outcome->n_listed_until;
+	entry->listed_ends = outcome->listed_ends;
+	entry->n_listed_ends = outcome->n_listed_ends;
 	if (outcome->about_node)
 		entry->about_node = (char *)(uintptr_t)outcome->about_node;
 	if (outcome->listed_after &&

@@ -55,6 +55,8 @@ struct outcome {
 	/* A page of several logs ends at these places. */
 	char **listed_until;
 	size_t n_listed_until;
+	char **listed_ends; /* the places after the last entries that a query has listed */
+	size_t n_listed_ends;
 	uint64_t *next_page, page_tag; /* *next_page gets the tag plus the entry's number */
 	const char *about_node;        /* another node of the cluster, or NULL */
 	bool is_shared; /* this write goes through the shared log, unlike others of its RPC */

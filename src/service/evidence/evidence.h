@@ -28,7 +28,7 @@ struct evidence {
 	int64_t begins_ms; /* the oldest entry, or the time up to which a log was pruned */
 	bool has_withdrawn[AUDIT_MAX_LOGS];
 
-	bool is_own_alone; /* the request has named an entry of this daemon */
+	bool is_own_alone; /* only this daemon's entries are listed */
 	struct copies_use uses[AUDIT_MAX_LOGS];
 	struct db_txn txns[AUDIT_MAX_LOGS];
 };
@@ -54,6 +54,16 @@ int evidence_is_withdrawn(const struct evidence *evidence, uint64_t sequence, st
  */
 int evidence_open_page(struct service_call *call, enum evidence_reach reach, const char *field,
 		       struct evidence **out) BM_MUST_CHECK;
+/* Limits the answer to the daemon's own log, from an entry on, or with 0 from the oldest one. */
+void evidence_narrow(struct evidence *evidence, uint64_t sequence);
+/* Notes in the call's audit entry where the page ends in each log, for the next function. */
+int evidence_note_ends(const struct evidence *evidence) BM_MUST_CHECK;
+/*
+ * Finds out whether a search of the own log from an entry on would skip entries, because the caller
+ * has that number from another node's log. It cannot see every such case.
+ */
+int evidence_would_skip(const struct evidence *evidence, const struct audit_filter *filter,
+			uint64_t first, bool *out) BM_MUST_CHECK;
 /* Searches one page. *next is in the response, and is complete once the call has its entry. */
 int evidence_search_page(struct evidence *evidence, struct audit_search *search,
 			 uint64_t *next) BM_MUST_CHECK;

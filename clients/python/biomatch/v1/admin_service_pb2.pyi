@@ -1968,6 +1968,7 @@ class QueryAuditRequest(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     FIRST_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
+    ALL_NODES_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `audit`."""
     @property
@@ -1987,9 +1988,12 @@ class QueryAuditRequest(_protobuf.Message, _checks.Base):
     """The gallery of the subject; required with subject_id."""
     first: int
     """0 for the first page, and then `next` of the page before. The number of an entry searches from that entry
-    on, and only in the log of the node that answers."""
+    on, and only in the log of the node that answers. In a cluster, the call fails if that number can be seen
+    to belong to another node's log."""
     page_size: int
     """The most entries to return, 1 to 1000; 0 for 100."""
+    all_nodes: bool
+    """True to search the logs of all nodes, even if the purpose has `audit_scope: node`."""
     def __init__(
         self,
         *,
@@ -2002,9 +2006,10 @@ class QueryAuditRequest(_protobuf.Message, _checks.Base):
         gallery: _checks.Lenient[str | None] = ...,
         first: _checks.Lenient[int | None] = ...,
         page_size: _checks.Lenient[int | None] = ...,
+        all_nodes: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["from", "before"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "from", "before", "operations", "outcomes", "endpoint", "subject_id", "gallery", "first", "page_size"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "from", "before", "operations", "outcomes", "endpoint", "subject_id", "gallery", "first", "page_size", "all_nodes"]]) -> None: ...
 
 class QueryAuditResponse(_protobuf.Message, _checks.Base):
     """Entries that match."""

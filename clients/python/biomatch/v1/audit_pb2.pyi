@@ -209,6 +209,7 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     CHECKSUM_FIELD_NUMBER: _t.ClassVar[int]
     ABOUT_NODE_FIELD_NUMBER: _t.ClassVar[int]
     LISTED_UNTIL_FIELD_NUMBER: _t.ClassVar[int]
+    LISTED_ENDS_FIELD_NUMBER: _t.ClassVar[int]
     sequence: int
     """1 for the first entry, one more for each that follows."""
     previous: bytes
@@ -363,6 +364,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     def listed_until(self) -> _protobuf.Scalars[str]:
         """Of a page from several nodes' logs: where the next page begins in each, as "ENTRY:NODE". A log that was
         searched to its end is left out."""
+    @property
+    def listed_ends(self) -> _protobuf.Scalars[str]:
+        """For a query of several nodes' logs: the number after the last entry that it listed of each, as
+        "ENTRY:NODE"."""
     def __init__(
         self,
         *,
@@ -421,9 +426,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
         checksum: _checks.Lenient[bytes | None] = ...,
         about_node: _checks.Lenient[str | None] = ...,
         listed_until: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        listed_ends: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["time", "liveness", "final_at", "returned_to", "last_change", "replay", "cut_off_since", "answers_until"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum", "about_node", "listed_until"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sequence", "previous", "time", "endpoint", "purpose", "operation", "policy_version", "galleries", "subject", "encounter", "inputs", "outcome", "reasons", "model", "calibration_id", "target_rate", "threshold", "compared", "scores", "erased", "signature", "liveness", "document", "salt", "named_subjects", "denials", "pictures", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "signed_out", "listed", "listed_after", "listed_from", "case_id", "final_at", "software", "expected_list", "sample_id", "returned_to", "last_change", "stands_for", "remains", "left_galleries", "replay", "hint", "failures", "cut_off_since", "answers_until", "recheck", "checksum", "about_node", "listed_until", "listed_ends"]]) -> None: ...
 
 class AuditExport(_protobuf.Message, _checks.Base):
     """An exported log. The file is this message, written in field order."""

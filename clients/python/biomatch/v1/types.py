@@ -2206,6 +2206,7 @@ QueryAuditRequestDict = _t.TypedDict("QueryAuditRequestDict", {
     "gallery": "_checks.Lenient[str | None]",
     "first": "_checks.Lenient[int | None]",
     "page_size": "_checks.Lenient[int | None]",
+    "all_nodes": "_checks.Lenient[bool | None]",
 }, total=False)
 
 QueryAuditResponseDict = _t.TypedDict("QueryAuditResponseDict", {
@@ -2458,6 +2459,7 @@ AuditEntryDict = _t.TypedDict("AuditEntryDict", {
     "checksum": "_checks.Lenient[bytes | None]",
     "about_node": "_checks.Lenient[str | None]",
     "listed_until": "_checks.Lenient[_t.Iterable[str] | None]",
+    "listed_ends": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 AuditExportDict = _t.TypedDict("AuditExportDict", {
