@@ -173,7 +173,7 @@ class EstateTest(Commissioning):
 
 
 class DimTest(Commissioning):
-    policy = FOLLOW_POLICY + PURPOSES + ESTATE
+    policy = FOLLOW_POLICY + PURPOSES + PURPOSE % ("lenient", "pad_threshold: 0.01") + ESTATE
     pack = FETCHED  # the two scores are those of its network
 
     def test_officers_commission_a_dim_camera(self):
@@ -182,6 +182,7 @@ class DimTest(Commissioning):
         gate = self.gate(2)
         refused = [self.score_low(gate, person, "fixed") for person in range(31)]
         self.assertEqual({answer.reason for answer in refused}, {common.REASON_PRESENTATION_ATTACK})
+        began = time.monotonic()
         self.restart()
         officer = Officer(self.a.office, "chan", 1, "calibration")
         officer.settle(refused.pop().case_id, cases.CASE_FINDING_ATTACK)
@@ -192,7 +193,7 @@ class DimTest(Commissioning):
         self.follow("docs/commissioning.md")
         self.assertEqual(self.score_low(gate, 0).decision, common.DECISION_MATCH)
         self.assertEqual(self.score_low(self.a.lane, 0).reason, common.REASON_PRESENTATION_ATTACK)
-        self.check_pace(gate)
+        self.check_pace(gate, began)
 
     def follow(self, page):
         text = pages.read(page)
@@ -204,8 +205,8 @@ class DimTest(Commissioning):
         else:
             self.assertEqual("".join(pages.differences(found, printed)), "")
 
-    def check_pace(self, gate):
-        """Endpoints with enough people share one change in two seconds."""
+    def check_pace(self, gate, began):
+        """Endpoints with enough people write nothing for ten minutes, unless their scores shift."""
         def cross(people):
             for person in people:
                 self.supervise([person])
@@ -213,10 +214,10 @@ class DimTest(Commissioning):
             self.a.daemon.wait_until_idle()
             return self.a.daemon.metrics()["biomatch_changes_total"]
         before = cross([0])
-        began = time.monotonic()
-        changes = cross(range(5)) - before
-        self.assertGreaterEqual(changes, 2)
-        self.assertLessEqual(changes, 1 + (time.monotonic() - began) / 2)
+        self.assertLessEqual(cross(range(5)) - before, max(0, (time.monotonic() - began) // 60 - 9))
+        for person in range(12):
+            self.assertEqual(self.score_low(self.a.lane, person, "lenient").decision, common.DECISION_MATCH)
+        wait_for(lambda: self.row(at=self.b)["people"] == self.row()["people"], "the shifted scores on the standby")
 
 
 class KioskTest(Commissioning):

@@ -14,13 +14,23 @@
 #define PROPOSAL_USUAL_TARGET   0.01
 /* The standard deviation of a normal distribution, in median absolute deviations. */
 #define PROPOSAL_MAD_TO_DEVIATION 1.4826f
+/* After a shift, this many people in a row are this far on one side of the former median. */
+#define SHIFT_PEOPLE 12
+#define SHIFT_ODDS   0.5f
 
-void score_ring_add(struct score_ring *ring, uint32_t ticket, float odds)
+size_t score_ring_find(const struct score_ring *ring, uint32_t ticket)
 {
 	size_t at = 0;
 
 	while (at < ring->n && ring->tickets[at] != ticket)
 		at++;
+	return at;
+}
+
+void score_ring_add(struct score_ring *ring, uint32_t ticket, float odds)
+{
+	size_t at = score_ring_find(ring, ticket);
+
 	if (at == SCORE_RING_LEN)
 		at = 0;
 	if (at < ring->n) {
@@ -37,6 +47,22 @@ void score_ring_merge(struct score_ring *ring, const struct score_ring *from, si
 {
 	for (size_t i = n < from->n ? from->n - n : 0; i < from->n; i++)
 		score_ring_add(ring, from->tickets[i], from->odds[i]);
+}
+
+bool score_ring_has_shifted(const struct score_ring *before, const struct score_ring *since)
+{
+	struct score_ring sorted = *before;
+	size_t above = 0, below = 0;
+	float median;
+
+	if (!before->n || since->n < SHIFT_PEOPLE)
+		return false;
+	median = proposal_median(sorted.odds, sorted.n);
+	for (size_t i = since->n - SHIFT_PEOPLE; i < since->n; i++) {
+		above += since->odds[i] > median + SHIFT_ODDS;
+		below += since->odds[i] < median - SHIFT_ODDS;
+	}
+	return above == SHIFT_PEOPLE || below == SHIFT_PEOPLE;
 }
 
 float proposal_odds(float score)

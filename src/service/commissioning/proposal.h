@@ -13,6 +13,7 @@
 #ifndef SERVICE_COMMISSIONING_PROPOSAL_H
 #define SERVICE_COMMISSIONING_PROPOSAL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,10 +28,15 @@ struct score_ring {
 	float odds[SCORE_RING_LEN];
 };
 
+/* Returns the place of a ticket, or the ring's n if it has none. */
+size_t score_ring_find(const struct score_ring *ring, uint32_t ticket);
 /* Appends a score. It replaces that of the same ticket, or else the oldest of a full ring. */
 void score_ring_add(struct score_ring *ring, uint32_t ticket, float odds);
 /* Adds the last n scores of another ring, or all if it has fewer. Repeating this adds nobody. */
 void score_ring_merge(struct score_ring *ring, const struct score_ring *from, size_t n);
+/* Returns whether the latest scores clearly differ from the earlier ones, as under another light.
+ */
+bool score_ring_has_shifted(const struct score_ring *before, const struct score_ring *since);
 
 /* These two convert between a score from 0 to 1 and its log odds. */
 float proposal_odds(float score);

@@ -4,18 +4,22 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
+#include "base/clock.h"
 #include "biomatch/node/v1/commissioning.pb-c.h"
 #include "store/writer/jobs.h"
 #include "thresholds.h"
 
 #define SCORES_MAX_ENDPOINTS 16384
 /*
- * A step stores one endpoint, and they take turns. So the change log gets at most 43,200 changes a
- * day from a node, however large the estate is. Endpoints that still gather their first people are
- * stored ahead of their turn, a few in each step.
+ * Each write stays in a shared log. So only the scores that an operator may be waiting for are
+ * urgent: those of an endpoint's first people, and those after a change of its camera. The other
+ * endpoints wait, and then take turns. They add at most 1,440 changes a day from a node, however
+ * large the estate is.
  */
 #define SCORES_INTERVAL_MS 2000
-#define SCORES_AHEAD       16
+#define SCORES_AT_ONCE     16
+#define SCORES_WAIT_NS     (600 * CLOCK_NS_PER_SEC)
+#define SCORES_TURN_NS     (60 * CLOCK_NS_PER_SEC)
 /*
  * Log odds are rounded to sixteenths. An exact score could be linked to its audit entry, and so to
  * a person.
@@ -26,18 +30,21 @@ struct endpoint_scores {
 	char networks[PACK_LIVENESS_ID_LEN + 1], endpoint[POLICY_ENDPOINT_LEN];
 	struct score_ring waiting;
 	size_t added; /* since a step has copied `waiting` */
+	int64_t waits_since_ns;
+	struct score_ring stored; /* as this node has last written it */
+	unsigned after_shift;     /* this many further scores are urgent */
+	bool is_urgent;
 	struct recent_captures captures;
 	unsigned next_capture;
 	/* Only the job uses the following. */
 	bool is_in_step;
-	bool takes_turns; /* its last write found enough people, or added none */
 };
 
 struct liveness_scores {
 	uint8_t salt[16];
 	atomic_bool has_drained;
-	size_t turn;          /* the job's: where it looks for the next endpoint */
 	pthread_mutex_t lock; /* guards the following and the endpoints, which are never removed */
+	int64_t next_turn_ns;
 	size_t n;
 	uint64_t keys[SCORES_MAX_ENDPOINTS];
 	struct endpoint_scores *all[SCORES_MAX_ENDPOINTS];
@@ -119,6 +126,22 @@ static struct endpoint_scores *scores_enter(struct liveness_scores *scores,
 	return one;
 }
 
+/* The caller holds the lock. */
+static void scores_add_waiting(struct endpoint_scores *one, uint32_t ticket, float odds)
+{
+	if (!one->waiting.n)
+		one->waits_since_ns = clock_monotonic_ns();
+	score_ring_add(&one->waiting, ticket, odds);
+	one->added++;
+	if (one->after_shift)
+		one->after_shift--;
+	else if (score_ring_has_shifted(&one->stored, &one->waiting))
+		one->after_shift = SCORE_RING_LEN;
+	one->is_urgent |=
+		one->after_shift || (one->stored.n < PROPOSAL_PEOPLE &&
+				     score_ring_find(&one->stored, ticket) == one->stored.n);
+}
+
 int scores_add(struct service *service, struct score_source source, struct bytes person,
 	       float score)
 {
@@ -134,10 +157,8 @@ int scores_add(struct service *service, struct score_source source, struct bytes
 		return error;
 	pthread_mutex_lock(&scores->lock);
 	one = scores_enter(scores, source);
-	if (one) {
-		score_ring_add(&one->waiting, bytes_get_be32(ticket), odds);
-		one->added++;
-	}
+	if (one)
+		scores_add_waiting(one, bytes_get_be32(ticket), odds);
 	pthread_mutex_unlock(&scores->lock);
 	return one ? 0 : BM_ENOMEM;
 }
@@ -233,11 +254,27 @@ int scores_read(struct service *service, struct score_source source, struct scor
 	return error;
 }
 
+/* Returns the endpoint that has waited longest, if its turn has come. The caller holds the lock. */
+static const struct endpoint_scores *scores_find_turn(const struct liveness_scores *scores)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+	const struct endpoint_scores *first = NULL;
+
+	for (size_t i = 0; now_ns >= scores->next_turn_ns && i < scores->n; i++) {
+		const struct endpoint_scores *one = scores->all[i];
+
+		if (one->waiting.n && (!first || one->waits_since_ns < first->waits_since_ns))
+			first = one;
+	}
+	return first && now_ns - first->waits_since_ns >= SCORES_WAIT_NS ? first : NULL;
+}
+
 /* A standby cannot store its scores until it is promoted, so they do not count as a backlog. */
 static uint64_t scores_backlog(void *ctx, struct db_txn *txn)
 {
 	const struct service *service = ctx;
 	struct liveness_scores *scores = service->liveness_scores;
+	const bool is_last_step = atomic_load(&scores->has_drained);
 	uint64_t n = 0;
 
 	(void)txn;
@@ -245,7 +282,9 @@ static uint64_t scores_backlog(void *ctx, struct db_txn *txn)
 		return 0;
 	pthread_mutex_lock(&scores->lock);
 	for (size_t i = 0; i < scores->n; i++)
-		n += scores->all[i]->waiting.n > 0;
+		n += is_last_step ? scores->all[i]->waiting.n > 0 : scores->all[i]->is_urgent;
+	if (!n && scores_find_turn(scores))
+		n = 1;
 	pthread_mutex_unlock(&scores->lock);
 	return n;
 }
@@ -253,19 +292,20 @@ static uint64_t scores_backlog(void *ctx, struct db_txn *txn)
 /* Marks the endpoints that this step stores, and returns the number of all endpoints. */
 static size_t scores_choose(struct liveness_scores *scores, bool is_last_step)
 {
-	const size_t first = scores->turn;
+	const struct endpoint_scores *turn;
 	size_t chosen = 0, n;
 
 	pthread_mutex_lock(&scores->lock);
+	turn = scores_find_turn(scores);
+	if (turn)
+		scores->next_turn_ns = clock_monotonic_ns() + SCORES_TURN_NS;
 	n = scores->n;
 	for (size_t i = 0; i < n; i++) {
-		const size_t at = (first + i) % n;
-		struct endpoint_scores *one = scores->all[at];
+		struct endpoint_scores *one = scores->all[i];
 
-		one->is_in_step = one->waiting.n && (is_last_step || !chosen ||
-						     (!one->takes_turns && chosen <= SCORES_AHEAD));
-		if (one->is_in_step && !chosen++)
-			scores->turn = at + 1;
+		one->is_in_step = one->waiting.n && (is_last_step || one == turn ||
+						     (one->is_urgent && chosen < SCORES_AT_ONCE));
+		chosen += one->is_in_step;
 	}
 	pthread_mutex_unlock(&scores->lock);
 	return n;
@@ -277,15 +317,14 @@ static int scores_store(const struct service *service, struct db_txn *txn,
 	const struct score_source source = {one->networks, one->endpoint};
 	struct score_ring ring;
 	const int error = scores_load(service, txn, source, &ring);
-	const size_t before = ring.n;
 
 	if (error)
 		return error;
 	pthread_mutex_lock(&service->liveness_scores->lock);
 	score_ring_merge(&ring, &one->waiting, one->waiting.n);
 	one->added = 0;
+	one->stored = ring;
 	pthread_mutex_unlock(&service->liveness_scores->lock);
-	one->takes_turns = ring.n >= PROPOSAL_PEOPLE || ring.n == before;
 	return scores_save(service, txn, source, &ring);
 }
 
@@ -320,6 +359,8 @@ static void scores_done(void *ctx, int error)
 
 			score_ring_merge(&later, &one->waiting, one->added);
 			one->waiting = later;
+			one->waits_since_ns = clock_monotonic_ns();
+			one->is_urgent &= later.n > 0;
 		}
 		one->is_in_step = false;
 	}
