@@ -218,6 +218,22 @@ static bool db_lacks_a_meta_page(const struct db *db)
 }
 
 /*
+ * A daemon may have died after it wrote a meta page, and before it entered that commit in lock.mdb.
+ * If another program has the store open, that file is not reset, and readers get the commit before
+ * the last. The scrub would then clear pages that the last commit uses. LMDB corrects the entry
+ * when the dead writer's lock is taken, so that comes before the first read.
+ */
+static int db_take_over_writing(MDB_env *env)
+{
+	MDB_txn *txn;
+	const int rc = mdb_txn_begin(env, NULL, 0, &txn);
+
+	if (!rc)
+		mdb_txn_abort(txn);
+	return rc;
+}
+
+/*
  * Pages that follow each other in a table are anywhere in the file, so the kernel reads nothing
  * ahead. Readers of long values call db_prefetch.
  */
@@ -240,6 +256,8 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 		rc = keep_to_ourselves(db->env);
 	if (!rc)
 		rc = db_clear_dead_readers(db);
+	if (!rc && writes)
+		rc = db_take_over_writing(db->env);
 	/* A new data file outlives a power cut only once its name is on disk. */
 	if (!rc && writes && fsync(db->dir_fd))
 		rc = errno;
