@@ -141,9 +141,10 @@ DEPS_sharedlog := base changes keys
 HEADERS_sharedlog := sharedlog.h notices.h
 LIBS_sharedlog := -lpq
 HEADERS_sharedlog := sharedlog.h chains.h notices.h sweep.h
+HEADERS_sharedlog := sharedlog.h chains.h notices.h probe.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
-HEADERS_writer := writer.h budget.h jobs.h
+HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h
 
 DEPS_fsck := base audit changes db gallery wire
 
@@ -160,7 +161,7 @@ HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup fsck outbound step sharedlog
-HEADERS_service := service.h peer_state.h roll.h feeds.h cluster.h
+HEADERS_service := service.h peer_state.h roll.h feeds.h cluster.h joining.h
 LIBS_service := -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
