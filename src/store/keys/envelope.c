@@ -157,6 +157,25 @@ static int envelope_key_generate(const struct curve *curve, struct envelope_key 
 	return envelope_key_wrap(key, out) ? BM_ENOMEM : 0;
 }
 
+int envelope_key_new(struct envelope_key **out, char pem[ENVELOPE_PEM_MAX])
+{
+	BIO *bio = BIO_new(BIO_s_mem());
+	struct envelope_key *key = NULL;
+	int len = 0;
+
+	if (bio && !envelope_key_generate(&curves[1], &key) &&
+	    PEM_write_bio_PUBKEY(bio, key->key) == 1)
+		len = BIO_read(bio, pem, ENVELOPE_PEM_MAX - 1);
+	BIO_free(bio);
+	if (len <= 0) {
+		envelope_key_close(key);
+		return BM_ENOMEM;
+	}
+	pem[len] = '\0';
+	*out = key;
+	return 0;
+}
+
 /*
  * A public key may come from outside, so only the one form of each curve is read: the library's
  * own reader tries every kind of key that there is.

@@ -37,6 +37,9 @@ int envelope_key_open_public(const char *path, struct envelope_key **out) BM_MUS
 int envelope_key_parse_public(struct bytes pem, struct envelope_key **out) BM_MUST_CHECK;
 /* Accepts every name of base/keysource.h. With BM_EKEY, keyfile_fault has the cause. */
 int envelope_key_open_private(const char *name, struct envelope_key **out) BM_MUST_CHECK;
+/* Makes a P-256 key that is never stored, and writes its public key as text in PEM. */
+#define ENVELOPE_PEM_MAX 256
+int envelope_key_new(struct envelope_key **out, char pem[ENVELOPE_PEM_MAX]) BM_MUST_CHECK;
 void envelope_key_close(struct envelope_key *key);
 /* Returns a checksum of the public key. */
 uint64_t envelope_key_sum(const struct envelope_key *key);
