@@ -31,6 +31,8 @@ int entry_unpack(struct bytes packed, struct arena *arena,
 int entry_pack_signed(const struct keys *keys, uint32_t wait_ms,
 		      const Biomatch__V1__AuditEntry *entry, uint8_t **out,
 		      size_t *len) BM_MUST_CHECK;
+/* Notes that the log begins with this entry because a pruning has paused there. */
+void entry_note_pruning(struct db_txn *txn, uint64_t first);
 /* Names a damaged entry in the daemon's log. */
 void entry_log_damage(uint64_t sequence);
 /* True when one of the keys signed the packed checkpoint. */

@@ -340,6 +340,13 @@ static struct bytes pruning_key(void)
 	return bytes_of_text("audit-pruning");
 }
 
+void entry_note_pruning(struct db_txn *txn, uint64_t first)
+{
+	struct log_key key;
+
+	db_put(txn, DB_META, pruning_key(), key_of(first, &key));
+}
+
 bool audit_is_being_pruned(struct db_txn *txn, uint64_t first)
 {
 	struct bytes value;
@@ -372,7 +379,7 @@ int audit_drop_before(struct db_txn *txn, uint64_t sequence, uint64_t max, uint6
 	}
 	*left = before - *pruned;
 	if (*left)
-		db_put(txn, DB_META, pruning_key(), key_of(first + *pruned, &key));
+		entry_note_pruning(txn, first + *pruned);
 	else
 		db_delete(txn, DB_META, pruning_key());
 	if (*pruned)

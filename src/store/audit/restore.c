@@ -25,6 +25,9 @@ int audit_restore(struct db_txn *txn, struct bytes packed)
 	     memcmp(entry->previous.data, head.hash, AUDIT_HASH_LEN)))
 		error = BM_EAUDIT;
 	if (!error) {
+		/* The shared log is pruned in steps, too. */
+		if (!head.sequence && entry->sequence > 1 && !entry->signature.len)
+			entry_note_pruning(txn, entry->sequence);
 		bytes_put_be64(key, entry->sequence);
 		db_put(txn, DB_AUDIT, (struct bytes){key, sizeof(key)}, packed);
 		error = txn->error;
