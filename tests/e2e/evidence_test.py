@@ -160,7 +160,7 @@ class EvidenceTest(Evidence):
         wait_for(lambda: "a running daemon has this node's name" in b.daemon.log() and not b.ready(), "the replaced node to be refused")
         self.call(twin, "Enrol", subject_id="cora", reference=self.face)
         for node in a, twin:
-            self.assertEqual([entry.reasons for entry in self.query(node, operations=["restore"])], [[], ["NODE_REBUILT"]])
+            self.assertEqual([entry.reasons for entry in self.query(node, operations=["restore"])], [["NODE_REBUILT"]])
             self.assertEqual((len(self.crossings(node).entries), self.history(node, subject_id="ada")[1]), (3, [officers.HISTORY_GAP_RESTORED]))
 
     def test_copies_are_made_anew_and_answer_without_postgresql(self):

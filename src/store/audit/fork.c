@@ -4,6 +4,35 @@
 #include "net/wire/wire.h"
 
 #define FORK_KEY "audit-restore"
+#define NODE_KEY "audit-node"
+
+struct fork_node {
+	uint64_t checksum;
+	char name[AUDIT_NODE_LEN - 1];
+};
+
+bool audit_get_node(struct db_txn *txn, char out[AUDIT_NODE_LEN])
+{
+	struct bytes noted;
+
+	if (!db_get(txn, DB_META, bytes_of_text(NODE_KEY), &noted) ||
+	    db_record_check(noted, sizeof(struct fork_node)))
+		return false;
+	memcpy(out, noted.data + offsetof(struct fork_node, name), AUDIT_NODE_LEN - 1);
+	out[AUDIT_NODE_LEN - 1] = '\0';
+	return true;
+}
+
+void audit_set_node(struct db_txn *txn, const char *node)
+{
+	struct fork_node record = {0};
+	char noted[AUDIT_NODE_LEN];
+
+	if (audit_get_node(txn, noted) && !strcmp(noted, node))
+		return;
+	memcpy(record.name, node, strnlen(node, sizeof(record.name)));
+	db_put_record(txn, DB_META, bytes_of_text(NODE_KEY), &record, sizeof(record));
+}
 
 int audit_last_time(struct db_txn *txn, int64_t *out)
 {
@@ -20,6 +49,16 @@ int audit_last_time(struct db_txn *txn, int64_t *out)
 void audit_fork_note(struct db_txn *txn, struct audit_fork *fork)
 {
 	db_put_record(txn, DB_META, bytes_of_text(FORK_KEY), fork, sizeof(*fork));
+}
+
+bool audit_fork_is_noted(struct db_txn *txn)
+{
+	return db_get(txn, DB_META, bytes_of_text(FORK_KEY), NULL);
+}
+
+void audit_fork_forget(struct db_txn *txn)
+{
+	db_delete(txn, DB_META, bytes_of_text(FORK_KEY));
 }
 
 static Google__Protobuf__Timestamp *fork_time(int64_t ms, Google__Protobuf__Timestamp *room)
@@ -44,7 +83,7 @@ int audit_fork_enter(struct db_txn *txn)
 	/* A damaged note still says that there was a restore. */
 	if (!db_record_check(noted, sizeof(fork)))
 		memcpy(&fork, noted.data, sizeof(fork));
-	db_delete(txn, DB_META, bytes_of_text(FORK_KEY));
+	audit_fork_forget(txn);
 	if (fork.returned_to_ms == AUDIT_FORK_REBUILT) {
 		error = audit_last_time(txn, &fork.returned_to_ms);
 		entry.reasons = &rebuilt;

@@ -8,7 +8,7 @@
 #ifndef STORE_AUDIT_FORK_H
 #define STORE_AUDIT_FORK_H
 
-#include "audit.h"
+#include "logs.h"
 
 /* In place of returned_to_ms: an empty node has got its log back from the shared log. */
 #define AUDIT_FORK_REBUILT INT64_MIN
@@ -23,10 +23,20 @@ struct audit_fork {
 int audit_last_time(struct db_txn *txn, int64_t *out) BM_MUST_CHECK;
 /* Keeps the facts of a restore until audit_fork_enter is called. */
 void audit_fork_note(struct db_txn *txn, struct audit_fork *fork);
+bool audit_fork_is_noted(struct db_txn *txn);
+void audit_fork_forget(struct db_txn *txn);
 /*
  * Appends the entry of the noted restore, if there is one. A node of a shared log calls this after
  * it has got its later entries back from there.
  */
 int audit_fork_enter(struct db_txn *txn) BM_MUST_CHECK;
+
+/*
+ * The name of the node that writes this log. It shows a restore whose backup it has. Returns false
+ * if the store has no such note, or a damaged one.
+ */
+bool audit_get_node(struct db_txn *txn, char out[AUDIT_NODE_LEN]);
+/* Writes only if the name has changed. */
+void audit_set_node(struct db_txn *txn, const char *node);
 
 #endif

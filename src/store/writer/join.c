@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "handover.h"
 #include "log_thread.h"
 #include "round.h"
 #include "store/audit/audit.h"
@@ -19,6 +20,8 @@ struct joining {
 	struct log_thread *sharing;
 	struct sharedlog *log;
 	struct changes_place base;
+	char node[AUDIT_NODE_LEN];
+	struct handover handover;
 	struct db_txn txn;
 	int64_t deadline_ns;
 	size_t restored;
@@ -71,7 +74,7 @@ static void join_restore_audit(struct writer_task *task)
 		return;
 	joining->error = audit_head(&joining->txn, &head);
 	/* What a lost disk had not shipped is gone, and its numbers are used again. */
-	if (!joining->error && !head.sequence)
+	if (!joining->error && !head.sequence && !audit_fork_is_noted(&joining->txn))
 		audit_fork_note(&joining->txn,
 				&(struct audit_fork){.now_ms = clock_wall_ms(),
 						     .returned_to_ms = AUDIT_FORK_REBUILT});
@@ -93,6 +96,9 @@ static void join_enter_restore(struct writer_task *task)
 	joining->error = db_begin_write(joining->writer->db, &joining->txn);
 	if (joining->error)
 		return;
+	/* A node with a full disk still has to start. */
+	if (!db_has_room(joining->writer->db))
+		audit_set_node(&joining->txn, joining->node);
 	joining->error = audit_fork_enter(&joining->txn);
 	if (!joining->error)
 		joining->error = writer_commit(joining->writer, &joining->txn,
@@ -171,6 +177,44 @@ static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 			 (unsigned long long)place.sequence);
 }
 
+static void join_drop_audit(struct writer_task *task)
+{
+	struct joining *joining = (struct joining *)task;
+
+	writer_beat(joining->writer);
+	joining->error = handover_drop(&joining->handover);
+}
+
+/*
+ * Does what the restore could not do without PostgreSQL. It makes no copy of another node's log,
+ * so PostgreSQL must have all of it. The log's thread continues what outlasts the deadline.
+ */
+static int join_hand_over(struct joining *joining)
+{
+	struct handover *handover = &joining->handover;
+	const struct sharedlog_view *view;
+	struct audit_receipt audit;
+	struct changes_place place;
+	int error = join_look(joining, &place, &audit, &view);
+
+	if (error)
+		return error;
+	memcpy(joining->node, view->nodes[0].name, sizeof(joining->node) - 1);
+	*handover = (struct handover){
+		.db = joining->writer->db, .log = joining->log, .node = joining->node};
+	error = handover_plan(handover, joining->deadline_ns);
+	if (*handover->owner.node && handover->owner.last < handover->last)
+		return error;
+	while (!error && handover->drops) {
+		joining->task = (struct writer_task){.run = join_drop_audit};
+		writer_send(joining->writer, &joining->task);
+		error = joining->error;
+		if (!error && clock_monotonic_ns() >= joining->deadline_ns)
+			error = BM_ELOG;
+	}
+	return error;
+}
+
 static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 {
 	const struct sharedlog_view *view = NULL;
@@ -204,7 +248,8 @@ static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 		return join_fail(
 			message, error,
 			"the shared log has another audit log under this node's name; give "
-			"the node a name of its own");
+			"the node a name of its own, or move its store aside and run biomatchd "
+			"--join");
 	return error;
 }
 
@@ -225,7 +270,7 @@ int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]
 	if (!error)
 		error = join_place(&joining, message);
 	if (!error)
-		error = join_audit(&joining, message);
+		error = join_hand_over(&joining) ?: join_audit(&joining, message);
 	if (!error) {
 		joining.task = (struct writer_task){.run = join_enter_restore};
 		writer_send(joining.writer, &joining.task);

@@ -29,6 +29,11 @@ static struct bytes doubt_key(void)
 	return bytes_of_text("sharedlog-doubt");
 }
 
+void round_forget_doubt(struct db_txn *txn)
+{
+	db_delete(txn, DB_META, doubt_key());
+}
+
 /* Decides about the round before, once the log is locked: by then its commit has ended. */
 static int doubt_settle(struct round *round, struct db_txn *txn)
 {

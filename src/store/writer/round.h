@@ -61,6 +61,8 @@ struct round {
 /* Runs a round on the writer's thread; and waits for its end. */
 void round_begin(struct round *round);
 void round_end(struct round *round);
+/* Forgets a commit in doubt, whose entries are dropped with their audit log. */
+void round_forget_doubt(struct db_txn *txn);
 
 /*
  * Adds the entries of the audit log that the shared one does not have, at most max, to its next
