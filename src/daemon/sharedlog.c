@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/version.h"
 #include "offline.h"
+#include "store/audit/fork.h"
 #include "store/changes/changes.h"
 #include "store/changes/requests.h"
 #include "store/db/db.h"
@@ -224,6 +225,17 @@ static int seed_run(struct seed *seed)
 	return error;
 }
 
+/* The next backup then shows the other nodes that its audit log is this node's. */
+static int seed_name_audit(struct seed *seed, const char *node)
+{
+	const int error = db_begin_write(seed->db, &seed->txn);
+
+	if (error)
+		return error;
+	audit_set_node(&seed->txn, node);
+	return db_commit(&seed->txn);
+}
+
 int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
 	struct seed seed = {.message = message};
@@ -233,7 +245,7 @@ int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		return error;
 	error = seed_open(&seed, conf);
 	if (!error) {
-		error = seed_run(&seed);
+		error = seed_run(&seed) ?: seed_name_audit(&seed, conf->store.postgresql.node);
 		if (error == BM_EDIVERGED || error == BM_EPRUNED)
 			snprintf(message, DAEMON_MESSAGE_LEN,
 				 "LOG_DIVERGED: the log holds changes that this store does not "
