@@ -2,7 +2,7 @@
 #include "ops.h"
 #include "service/peer_state.h"
 #include "store/gallery/models.h"
-#include "store/writer/writer.h"
+#include "store/writer/backlog.h"
 
 static bool ready_admits_nobody(const struct ops *ops)
 {
@@ -39,6 +39,8 @@ size_t ops_not_ready(const struct ops *ops, const char *reasons[OPS_REASONS])
 	/* STANDBY_STALE, SUPERSEDED, STORE_WENT_BACK, LOG_STALE or LOG_DIVERGED. */
 	if (stale)
 		reasons[n++] = bm_error_reason(stale);
+	else if (backlog_leaves_calls_to_others(ops->writer))
+		reasons[n++] = bm_error_reason(BM_ELOGSTALE);
 	for (size_t i = 0; i < OPS_PARTS; i++) {
 		if (ops_part_hangs(&parts[i]))
 			reasons[n++] = parts[i].reason;
