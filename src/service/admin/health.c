@@ -6,6 +6,7 @@
 #include "service/core/ending.h"
 #include "store/db/db.h"
 #include "store/gallery/models.h"
+#include "store/writer/backlog.h"
 
 typedef Grpc__Health__V1__HealthCheckResponse__ServingStatus serving;
 
@@ -98,7 +99,8 @@ static bool health_changes_served(struct service *service)
 
 	writer_log_stat(service->options.writer, &log);
 	return !writer_may_change(service->options.writer) && (!log.is_shared || log.connected) &&
-	       !writer_contact(service->options.writer).is_cut_off;
+	       !writer_contact(service->options.writer).is_cut_off &&
+	       !backlog_delays_writes(service->options.writer);
 }
 
 const char *service_last_resort(const struct service *service)
