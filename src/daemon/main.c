@@ -24,6 +24,7 @@
 #include "match/score/score.h"
 #include "offline.h"
 #include "offline_mend.h"
+#include "offline_node.h"
 #include "process.h"
 #include "reload.h"
 #include "store/backup/nightly.h"
@@ -37,6 +38,7 @@
 struct arguments {
 	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key, *day;
 	struct offline_trust trust;
+	struct offline_source join;
 	struct nightly_rules nightly;
 	struct repeats repeats;
 	bool check, fsck, digest, salvage, mend, erase_damaged, log_init, log_seed, log_upgrade;
@@ -55,6 +57,10 @@ enum {
 	KEY_WHOLE_EVERY,
 	KEY_CREATE,
 	KEY_RESTORE,
+	KEY_JOIN,
+	KEY_CERT,
+	KEY_CA,
+	KEY_PURPOSE,
 	KEY_DUMP,
 	KEY_LOAD,
 	KEY_SALVAGE,
@@ -88,6 +94,14 @@ static const struct argp_option option_list[] = {
 	{"create-store", KEY_CREATE, NULL, 0,
 	 "Make the store with the galleries of the policy, then end", 0},
 	{"restore", KEY_RESTORE, "FILE", 0, "Make the store from a backup opened with --key", 0},
+	{"join", KEY_JOIN, "HOST:PORT", 0,
+	 "Make the store of a new or rebuilt node from the running node at this address", 0},
+	{"cert", KEY_CERT, "FILE", 0,
+	 "For --join: the certificate of an endpoint that may back up; --key is its private key",
+	 0},
+	{"ca", KEY_CA, "FILE", 0, "For --join: the CA of the running node [server.client_ca]", 0},
+	{"purpose", KEY_PURPOSE, "NAME", 0,
+	 "For --join: the purpose, if several allow that endpoint to back up", 0},
 	{"dump", KEY_DUMP, "FILE", 0,
 	 "Write what the store holds to a new file, readable without the store key, sealed to "
 	 "--key",
@@ -124,6 +138,16 @@ static void main_parse_count(const struct argp_state *state, const char *value, 
 {
 	if (parse_uint(value, 1, UINT64_MAX, out))
 		argp_error(state, "\"%s\" is no number above 0", value);
+}
+
+static void main_check_join(const struct argp_state *state, const struct arguments *a)
+{
+	const struct offline_source *join = &a->join;
+
+	if (join->target && (!join->certificate || !a->key))
+		argp_error(state, "--join needs --cert and --key of an endpoint that may back up");
+	if (!join->target && (join->certificate || join->ca || join->purpose))
+		argp_error(state, "--cert, --ca and --purpose are for --join");
 }
 
 static error_t main_parse_option(int key, char *value, struct argp_state *state)
@@ -189,6 +213,18 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_RESTORE:
 		a->restore = value;
 		return 0;
+	case KEY_JOIN:
+		a->join.target = value;
+		return 0;
+	case KEY_CERT:
+		a->join.certificate = value;
+		return 0;
+	case KEY_CA:
+		a->join.ca = value;
+		return 0;
+	case KEY_PURPOSE:
+		a->join.purpose = value;
+		return 0;
 	case KEY_DUMP:
 		a->dump = value;
 		return 0;
@@ -211,7 +247,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		argp_error(state, "there is nothing to do with \"%s\"", value);
 		return EINVAL;
 	case ARGP_KEY_END:
-		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load;
+		main_check_join(state, a);
+		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load +
+			 !!a->join.target;
 		if (a->check + a->create + a->mend + a->fsck + a->log_init + a->log_seed +
 			    a->log_upgrade + !!a->day + sealed >
 		    1)
@@ -227,7 +265,7 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		if (a->nightly.dir ? !a->nightly.keep : a->nightly.keep || a->nightly.chain)
 			argp_error(state, "--nightly needs --nights; that and --whole-every are "
 					  "for nothing else");
-		if (a->salvage && (!sealed || a->load))
+		if (a->salvage && (!sealed || a->load || a->join.target))
 			argp_error(state,
 				   "--salvage is for --backup, --nightly, --restore and --dump");
 		if (a->erase_damaged && !a->mend)
@@ -401,6 +439,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_backup(conf, &target, a->key, a->salvage, message);
 	else if (a->restore)
 		error = offline_restore(conf, a->restore, a->key, a->salvage, message);
+	else if (a->join.target)
+		error = offline_join(conf, &a->join, message);
 	else if (a->dump)
 		error = offline_dump(conf, a->dump, a->key, a->salvage, message);
 	else
@@ -424,7 +464,7 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 	struct conf conf = *configured;
 	int error = a.log_init || a.log_upgrade || a.day ? 0 : keysource_copy(name, &store);
 
-	if (!error && (a.restore || a.load) &&
+	if (!error && (a.restore || a.load || a.join.target) &&
 	    (!keysource_is_path(a.key) || keyfile_exists(a.key))) {
 		name = a.key;
 		error = keysource_copy(name, &own);
@@ -435,6 +475,7 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 		conf.store.key = store.path;
 	if (own.fd >= 0)
 		a.key = own.path;
+	a.join.private_key = a.key;
 	return main_work_offline(&a, &conf);
 }
 

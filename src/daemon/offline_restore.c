@@ -8,7 +8,7 @@
 #include "base/unfinished.h"
 #include "base/utc.h"
 #include "choice.h"
-#include "offline_store.h"
+#include "offline_node.h"
 #include "store/audit/damage.h"
 #include "store/audit/fork.h"
 #include "store/backup/backup.h"
@@ -142,6 +142,8 @@ static int offline_finish_staging(struct restoring *r)
 		error = offline_mend_audit(r);
 	if (!error)
 		error = offline_fail(&r->offline, offline_mark_restored(r), r->staging.dir);
+	if (!error && offline_shares_log(r->conf))
+		error = offline_hand_over(&r->offline, r->conf);
 	db_close(r->offline.db);
 	return error;
 }
@@ -167,12 +169,46 @@ static void offline_print_restored(const struct restoring *r)
 		     "or until `biomatch standby promote --force`");
 }
 
+/* Checks the store that was restored, and puts it in place. */
+static int offline_complete_restore(struct restoring *r)
+{
+	char pack[DAEMON_MESSAGE_LEN] = "";
+	int error = offline_check_dir(r->conf, r->staging.dir, r->offline.salvage,
+				      r->offline.message, &r->entries);
+
+	if (!error)
+		error = offline_finish_staging(r);
+	if (!error)
+		choice_describe(r->conf, r->staging.dir, pack);
+	if (!error)
+		error = offline_move_in(&r->offline, r->conf, &r->staging);
+	if (!error)
+		offline_print_restored(r);
+	if (!error && *pack)
+		puts(pack);
+	return error;
+}
+
+int offline_restore_stream(const struct conf *conf, int fd, const struct envelope_key *key,
+			   char message[DAEMON_MESSAGE_LEN])
+{
+	struct restoring r = {.offline.message = message, .conf = conf};
+	int error = offline_make_staging(&r.offline, conf, &r.staging);
+	char path[32];
+
+	if (error)
+		return error;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	error = offline_restore_staging(&r, path, key) ?: offline_complete_restore(&r);
+	unfinished_remove();
+	return error;
+}
+
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    bool salvage, char message[DAEMON_MESSAGE_LEN])
 {
 	struct restoring r = {.offline = {.message = message, .salvage = salvage}, .conf = conf};
 	struct envelope_key *key = NULL;
-	char pack[DAEMON_MESSAGE_LEN] = "";
 	int error = offline_make_staging(&r.offline, conf, &r.staging);
 
 	if (error)
@@ -182,17 +218,7 @@ int offline_restore(const struct conf *conf, const char *file, const char *priva
 		error = offline_restore_staging(&r, file, key);
 	envelope_key_close(key);
 	if (!error)
-		error = offline_check_dir(conf, r.staging.dir, salvage, message, &r.entries);
-	if (!error)
-		error = offline_finish_staging(&r);
-	if (!error)
-		choice_describe(conf, r.staging.dir, pack);
-	if (!error)
-		error = offline_move_in(&r.offline, conf, &r.staging);
+		error = offline_complete_restore(&r);
 	unfinished_remove();
-	if (!error)
-		offline_print_restored(&r);
-	if (!error && *pack)
-		puts(pack);
 	return error;
 }
