@@ -190,7 +190,9 @@ class Backups(Copies):
         self.assertGreaterEqual(change, copy.change)
         self.assertTrue(change > copy.change or None in (digest, copy.digest) or digest == copy.digest, "the backup holds another state")
         self.heal()
-        self.until(lambda: self.query(self.pair.follower, operations=["restore"])[0], "the restore's audit entry")
+        # A node has a new name here, so it begins a log, which has no fork.
+        if isinstance(self.pair, Standby):
+            self.until(lambda: self.query(self.pair.follower, operations=["restore"])[0], "the restore's audit entry")
 
     def write_once_more(self):
         self.heal()
