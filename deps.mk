@@ -101,7 +101,7 @@ HEADERS_client := client.h last_error.h
 LIBS_client := -lnghttp2 -lssl
 
 DEPS_alerts    := base
-HEADERS_alerts := alerts.h reading.h
+HEADERS_alerts := alerts.h forecast.h reading.h
 LIBS_alerts    := -lm
 
 DEPS_console := base http1
@@ -111,7 +111,7 @@ DEPS_metrics := base
 LIBS_metrics := -lm
 
 DEPS_db    := base
-HEADERS_db := db.h damage.h dirty.h job.h pages.h reorder.h stow.h watch.h
+HEADERS_db := db.h damage.h dirty.h job.h pages.h reorder.h stow.h usage.h watch.h
 LIBS_db    := -llmdb
 
 DEPS_keys    := base

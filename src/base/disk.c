@@ -44,8 +44,8 @@ int disk_check_room(int fd, size_t len)
 	if (!(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode)) || fstatfs(fd, &fs) || !fs.f_blocks ||
 	    !disk_may_hold_store(&st, &fs))
 		return 0;
-	reserve = disk_reserve(fs.f_blocks * (uint64_t)fs.f_frsize);
-	if (fs.f_bavail * (uint64_t)fs.f_frsize >= reserve + reserve / 4 + len)
+	reserve = disk_left_by_files(fs.f_blocks * (uint64_t)fs.f_frsize);
+	if (fs.f_bavail * (uint64_t)fs.f_frsize >= reserve + len)
 		return 0;
 	errno = ENOSPC;
 	return BM_EIO;

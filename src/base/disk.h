@@ -23,11 +23,17 @@ static inline uint64_t disk_reserve(uint64_t size)
 	return size / 8 < DISK_MOST_RESERVED ? size / 8 : DISK_MOST_RESERVED;
 }
 
+/* Long files leave the reserve free, and a quarter more, so that enrolments continue, too. */
+static inline uint64_t disk_left_by_files(uint64_t size)
+{
+	return disk_reserve(size) + disk_reserve(size) / 4;
+}
+
 /* Limits the checks below to the disk of this directory. Without it, any disk may hold a store. */
 void disk_name_store(const char *dir);
 /*
- * Checks that len more bytes leave the reserve free, and a quarter more, so that enrolments
- * continue, too. fd is a file or directory on the disk; pipes and devices always have room.
+ * Checks that len more bytes leave disk_left_by_files free. fd is a file or directory on the disk;
+ * pipes and devices always have room.
  */
 int disk_check_room(int fd, size_t len) BM_MUST_CHECK;
 int disk_check_room_in(const char *dir, size_t len) BM_MUST_CHECK;

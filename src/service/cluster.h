@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+struct db;
 struct service;
 
 struct service_node {
@@ -19,5 +20,12 @@ struct service_node service_node(struct service *service, const char *name);
 
 /* Writes the other nodes' metrics of travellers and sites, with the further label `peer`. */
 void service_write_other_figures(struct service *service, FILE *out);
+
+/*
+ * Visits this node's copies of the others' audit logs; never on the writer's thread. If a visit
+ * returns BM_ECORRUPT, that copy is made anew.
+ */
+void service_each_copy(struct service *service,
+		       int (*visit)(void *ctx, const char *node, struct db *copy), void *ctx);
 
 #endif

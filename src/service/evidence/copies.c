@@ -10,6 +10,7 @@
 #include "base/timed_lock.h"
 #include "copy.h"
 #include "pruning.h"
+#include "service/cluster.h"
 
 #define COPIES_PASS_NS (3 * CLOCK_NS_PER_SEC)
 /* A call does not wait for a copy that lacks more entries than this. */
@@ -364,6 +365,22 @@ void copies_end_use(struct audit_copies *copies, const struct copies_use *use, b
 	use->copy->users--;
 	use->copy->is_broken |= is_damaged && use->id && !use->copy->was_remade;
 	pthread_mutex_unlock(&copies->lock);
+}
+
+void service_each_copy(struct service *service,
+		       int (*visit)(void *ctx, const char *node, struct db *copy), void *ctx)
+{
+	struct copies_use uses[AUDIT_MAX_LOGS];
+	size_t n = 0;
+
+	if (service->audit_copies)
+		(void)copies_use(service->audit_copies, (struct copies_reach){0}, uses, &n);
+	for (size_t i = 0; i < n; i++) {
+		const int error =
+			uses[i].copy && uses[i].db ? visit(ctx, uses[i].node, uses[i].db) : 0;
+
+		copies_end_use(service->audit_copies, &uses[i], error == BM_ECORRUPT);
+	}
 }
 
 /* The copies on disk answer even if the shared log is away. A pass mends one that does not open. */
