@@ -14,6 +14,7 @@
 #include "page.h"
 #include "service/service.h"
 #include "status.h"
+#include "trends.h"
 #include "watch/console/console.h"
 #include "watch/metrics/metrics.h"
 
@@ -29,6 +30,7 @@ struct ops {
 	struct net_server *net, *officers; /* officers: NULL for none */
 	struct metrics *metrics;
 	struct status *status;
+	struct trends *trends;
 	int64_t started_ms;
 	/* Set by the main thread: the newest file was refused, the former one is in use. */
 	atomic_bool policy_refused, certificates_refused, documents_refused;
