@@ -428,7 +428,9 @@ static int daemon_open_console(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		.metrics = d->metrics,
 		.started_ms = clock_wall_ms(),
 	};
-	error = status_open(&d->ops, &d->ops.status);
+	error = trends_open(db_path(d->db), &d->ops.trends);
+	if (!error)
+		error = status_open(&d->ops, &d->ops.status);
 	if (!error)
 		error = tokens_watch(d);
 	if (error)
@@ -473,6 +475,7 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 		console_close(d->console);
 	if (d->ops.status)
 		status_close(d->ops.status);
+	trends_close(d->ops.trends);
 	if (d->service)
 		service_close(d->service);
 	if (stopped)

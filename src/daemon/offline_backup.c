@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/unfinished.h"
+#include "disks.h"
 #include "offline_store.h"
 #include "store/backup/nightly.h"
 
@@ -230,6 +231,8 @@ int offline_backup(const struct conf *conf, const struct offline_target *target,
 		error = offline_fail_file(&job.offline, error,
 					  "the backup is made, but older ones cannot be pruned");
 	}
+	if (target->nightly)
+		disks_note_backups(conf->store.path, target->nightly);
 	nightly_close(job.nightly);
 	return error;
 }
