@@ -92,12 +92,28 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchjobfails
 
       - alert: BiomatchStoreFillsUp
-        expr: biomatch_store_used_bytes / biomatch_store_map_bytes > 0.85
+        expr: (biomatch_store_data_bytes or biomatch_store_used_bytes) / biomatch_store_map_bytes > 0.85
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The database is close to its largest size."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup
+
+      - alert: BiomatchRoomEnds
+        expr: biomatch_room_days < 35
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store's map or a disk will be full in about a month, or sooner."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchroomends
+
+      - alert: BiomatchPostgresRoomEnds
+        expr: (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"} or node_filesystem_avail_bytes{job="biomatch-postgresql",fstype!~"tmpfs|ramfs|squashfs"}) and (node_filesystem_avail_bytes < 0.05 * node_filesystem_size_bytes or (node_filesystem_avail_bytes < 40 / 7 * (node_filesystem_avail_bytes offset 7d - node_filesystem_avail_bytes) and node_filesystem_avail_bytes < 40 * quantile_over_time(0.5, (node_filesystem_avail_bytes offset 1d - node_filesystem_avail_bytes)[7d:1d])))
+        for: 60m
+        labels: {severity: warning}
+        annotations:
+          summary: "PostgreSQL's disk will be full in about a month, or sooner."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchpostgresroomends
 
       - alert: BiomatchOldReader
         expr: biomatch_store_oldest_reader_commits > 10000

@@ -71,6 +71,8 @@ def term(text: str, rule: Row, known: Row) -> str:
 def expression(rule: Row, known: Row) -> str:
     test, limit = test_of(rule)
     value = what = term(rule["what"], rule, known)
+    if "formerly" in rule:
+        value = what = f"({what} or {term(rule['formerly'], rule, known)})"
     per = term(rule["per"], rule, known) if "per" in rule else ""
     if test == "ends" and per:
         return f"{what} - time() < {limit} unless {what} - time() >= {rule['share']} * {per}"
@@ -95,7 +97,7 @@ def prometheus(rules: Row) -> Iterator[str]:
 def generate(files: Files) -> None:
     rules = load(SOURCE)
     own = {name: rule for name, rule in rules.items() if "expr" not in rule}
-    check(SOURCE, own, "summary severity what test", "per share window by least for nodes reasons follows")
+    check(SOURCE, own, "summary severity what test", "formerly per share window by least for nodes reasons follows")
     check(SOURCE, {name: rules[name] for name in rules if name not in own}, "summary severity expr", "for")
     for name, rule in rules.items():
         if rule["severity"] not in ("critical", "warning"):

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/steady.h"
 #include "base/version.h"
+#include "days_left.h"
 #include "match/score/score.h"
 #include "metrics.gen.h"
 #include "ops.h"
@@ -24,6 +25,7 @@
 #include "store/backup/backup.h"
 #include "store/changes/changes.h"
 #include "store/db/damage.h"
+#include "store/db/usage.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 
@@ -190,6 +192,19 @@ static void scrape_write_store(const struct ops *ops, FILE *out)
 	metrics_write_value(out, &metric_store_disk_left_bytes, (double)room.disk.left);
 	metrics_write_value(out, &metric_store_readers, db.readers);
 	metrics_write_value(out, &metric_store_oldest_reader_commits, (double)db.oldest_reader);
+}
+
+static void scrape_write_room(const struct ops *ops, FILE *out)
+{
+	struct days_left places[DAYS_LEFT_PLACES];
+	const size_t n = days_left_list(ops, places);
+	struct db_usage usage;
+
+	if (!db_usage(ops->db, &usage))
+		metrics_write_value(out, &metric_store_data_bytes, (double)usage.data_bytes);
+	metrics_write_head(out, &metric_room_days);
+	for (size_t i = 0; i < n; i++)
+		metrics_write_sample(out, &metric_room_days, &places[i].place, places[i].days);
 }
 
 static void scrape_write_backup(const struct ops *ops, FILE *out)
@@ -771,6 +786,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_tokens(ops, out);
 	scrape_write_service(ops, out);
 	scrape_write_store(ops, out);
+	scrape_write_room(ops, out);
 	scrape_write_jobs(ops, out);
 	scrape_write_backup(ops, out);
 	scrape_write_audit(ops, out);

@@ -22,6 +22,7 @@ from served import POLICY, Served, picture
 RULES = os.path.join(ROOT, "config/prometheus/biomatchd.rules.yml")
 SOURCE = os.path.join(ROOT, "src/watch/alerts/rules.yaml")
 TESTS = os.path.join(ROOT, "tests/prometheus/alerts.yml")
+DISKS = os.path.join(ROOT, "tests/prometheus/disks.yml")
 DASHBOARD = os.path.join(ROOT, "config/grafana/biomatchd.json")
 RUNBOOK = os.path.join(ROOT, "docs/runbook.md")
 
@@ -45,12 +46,12 @@ class RulesTest(unittest.TestCase):
         self.assertGreater(len(self.alerts), 20)
 
     def test_promtool(self):
-        for command in (["check", "rules", RULES], ["test", "rules", TESTS]):
+        for command in (["check", "rules", RULES], ["test", "rules", TESTS, DISKS]):
             done = run("promtool", *command)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_every_alert_is_tested_quiet_and_firing(self):
-        tests = text_of(TESTS)
+        tests = text_of(TESTS) + text_of(DISKS)
         for alert in self.alerts:
             self.assertRegex(tests, r"alertname: %s, exp_alerts: \[\]" % alert)
             self.assertRegex(tests, r"alertname: %s\n +exp_alerts:\n +- exp_labels" % alert)

@@ -352,6 +352,8 @@ tests:
     input_series:
       - series: 'biomatch_store_used_bytes{instance="a:8444",job="biomatchd"}'
         values: '80x9 90x20'
+      - series: 'biomatch_store_data_bytes{instance="a:8444",job="biomatchd"}'
+        values: '80x9 90x9 50x10'  # an archive frees pages
       - series: 'biomatch_store_map_bytes{instance="a:8444",job="biomatchd"}'
         values: '100x30'
     alert_rule_test:
@@ -364,6 +366,24 @@ tests:
             exp_annotations:
               summary: The database is close to its largest size.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup
+      - {eval_time: 21m, alertname: BiomatchStoreFillsUp, exp_alerts: []}
+
+  - name: BiomatchRoomEnds
+    interval: 1m
+    input_series:
+      - series: 'biomatch_room_days{instance="a:8444",job="biomatchd",place="map"}'
+        values: '3650x20'
+      - series: 'biomatch_room_days{instance="a:8444",job="biomatchd",place="backups"}'
+        values: '35x9 34x10'
+    alert_rule_test:
+      - {eval_time: 12m, alertname: BiomatchRoomEnds, exp_alerts: []}
+      - eval_time: 16m
+        alertname: BiomatchRoomEnds
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, place: backups}
+            exp_annotations:
+              summary: The store's map or a disk will be full in about a month, or sooner.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchroomends
 
   - name: BiomatchOldReader
     interval: 1m

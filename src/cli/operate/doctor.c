@@ -33,10 +33,12 @@
 #include "init_settings.h"
 #include "policy/members.h"
 #include "roll.h"
+#include "watch/alerts/forecast.h"
 
 #define URI_PREFIX         "biomatch://"
 #define ALERTS_LISTED      8   /* more of one name share a line */
 #define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
+#define LEAST_DAYS         35  /* as in the alert BiomatchRoomEnds */
 #define WAIT_MS            3000
 #define LEAST_SPACE        ((uint64_t)1 << 30)
 #define CONNECTION_FILES   64 /* what the daemon has open beside its connections */
@@ -193,6 +195,31 @@ static void doctor_disk(struct doctor *d)
 	else
 		doctor_say(d, DOCTOR_GOOD, "disk", NULL, "%s has %.1f GiB left",
 			   d->conf->store.path, ldexp((double)left, -30));
+}
+
+/* Says nothing unless the service sees an end of its room. */
+static void doctor_room(struct doctor *d, const struct reading *all)
+{
+	char place[READING_LABEL_MAX], list[256] = "";
+	bool is_short = false;
+	size_t len = 0;
+
+	for (size_t i = 0; i < all->n && len < sizeof(list); i++) {
+		const struct sample *sample = &all->samples[i];
+
+		if (strcmp(sample->name, "biomatch_room_days") != 0 ||
+		    sample->value >= FORECAST_MOST_DAYS)
+			continue;
+		reading_label(sample, "place", place);
+		len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s %.0f",
+					len ? ", " : "", place, sample->value);
+		is_short |= sample->value < LEAST_DAYS;
+	}
+	if (len)
+		doctor_say(d, is_short ? DOCTOR_WARN : DOCTOR_GOOD, "room",
+			   "raise store.map_size or enlarge the disk; see BiomatchRoomEnds in the "
+			   "runbook",
+			   "days left: %s", list);
 }
 
 /* The limit of open files of the daemon that runs; 0 where none runs. */
@@ -470,6 +497,7 @@ static void doctor_reading(struct doctor *d, const char *metrics)
 
 	if (!text || reading_parse(text, &d->metrics))
 		return;
+	doctor_room(d, &d->metrics);
 	doctor_jobs(d, &d->metrics);
 	doctor_log(d, &d->metrics);
 	doctor_galleries(d, &d->metrics);

@@ -308,13 +308,15 @@ function drawStages(before, now) {
 }
 
 function drawStore(now) {
-  const used = now.one('biomatch_store_used_bytes'), map = now.one('biomatch_store_map_bytes');
+  const used = now.one('biomatch_store_data_bytes'), map = now.one('biomatch_store_map_bytes');
   const facts = [
     ['Audit log, last entry', `№ ${count(now.one('biomatch_audit_entries_total'))}`],
     ['Changes of galleries', count(now.one('biomatch_changes_total'))],
     ['Connections', count(now.one('biomatch_connections'))],
     ['Writes', now.one('biomatch_store_read_only') ? 'refused until a restart' : now.one('biomatch_store_grows') === 0 ? 'no enrolments: full' : 'accepted'],
     [`Database, of ${bytes(map)}`, bytes(used)],
+    ...now.all('biomatch_room_days').filter(({ value }) => value < 365).map(({ labels, value }) => [
+      `Days of room, ${labels.place}`, count(value)]),
     ['Commits', count(now.one('biomatch_writer_commits_total'))],
     ...now.all('biomatch_certificate_expiry_seconds').map(({ labels, value }) => [
       labels.certificate === 'server' ? 'Certificate ends in' : 'Client CA ends in', duration(value - now.time / 1000)]),

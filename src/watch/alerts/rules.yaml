@@ -2,6 +2,7 @@
 # section in docs/runbook.md, and a case in tests/prometheus/alerts.yml, which tests both.
 #
 #   what, per   the value: a metric, or one divided by another; as in name{label=one|another}
+#   formerly    for Prometheus: the metric to use if a daemon of an earlier release lacks `what`
 #   window      counters: their growth in this time
 #   by          labels that each have an alert of their own
 #   test        above N, at_least N, below N, p99_above N; ends TIME: a Unix time is less than that away; unexpected:
@@ -104,11 +105,36 @@ BiomatchJobFails:
 BiomatchStoreFillsUp:
   summary: The database is close to its largest size.
   severity: warning
-  what: biomatch_store_used_bytes
+  what: biomatch_store_data_bytes
+  formerly: biomatch_store_used_bytes
   per: biomatch_store_map_bytes
   test: above 0.85
   for: 5m
   follows: [BiomatchStoreFull]
+
+# Growth varies, so a notice of 30 days needs a few more. The limit is also in src/cli/operate/doctor.c.
+BiomatchRoomEnds:
+  summary: The store's map or a disk will be full in about a month, or sooner.
+  severity: warning
+  what: biomatch_room_days
+  by: [place]
+  test: below 35
+  for: 5m
+  follows: [BiomatchStoreFull]
+
+# The last week's median day ignores an import, and its mean ignores files that come and go. Both have to agree.
+# The median also misses busy weekends, so the limit is 40 days.
+BiomatchPostgresRoomEnds:
+  summary: PostgreSQL's disk will be full in about a month, or sooner.
+  severity: warning
+  expr: >-
+    (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"}
+    or node_filesystem_avail_bytes{job="biomatch-postgresql",fstype!~"tmpfs|ramfs|squashfs"})
+    and (node_filesystem_avail_bytes < 0.05 * node_filesystem_size_bytes
+    or (node_filesystem_avail_bytes < 40 / 7 * (node_filesystem_avail_bytes offset 7d - node_filesystem_avail_bytes)
+    and node_filesystem_avail_bytes
+    < 40 * quantile_over_time(0.5, (node_filesystem_avail_bytes offset 1d - node_filesystem_avail_bytes)[7d:1d])))
+  for: 60m
 
 BiomatchOldReader:
   summary: A read transaction keeps old pages from reuse.

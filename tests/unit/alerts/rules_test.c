@@ -16,7 +16,7 @@
 #define SERIES    16
 
 /* Only an observer outside the daemon can judge these. */
-static const char *const outside[] = {"BiomatchDown", "BiomatchRestarts", "BiomatchEtcdAway"};
+#define OUTSIDE "BiomatchDown|BiomatchRestarts|BiomatchEtcdAway|BiomatchPostgresRoomEnds"
 
 struct feed {
 	const char *name;
@@ -54,7 +54,7 @@ static const char *text_of(const struct yaml_value *map, const char *key)
 
 static bool is_outside(const char *name)
 {
-	return !strcmp(name, outside[0]) || !strcmp(name, outside[1]) || !strcmp(name, outside[2]);
+	return history_is_one_of(name, OUTSIDE);
 }
 
 static double number(const char *text, char **end)

@@ -1,0 +1,50 @@
+# For `promtool test rules`: the cases that take weeks, or that only Prometheus sees.
+
+rule_files: [../../config/prometheus/biomatchd.rules.yml]
+evaluation_interval: 1d
+
+tests:
+  - name: BiomatchPostgresRoomEnds
+    interval: 1d
+    input_series:
+      - series: 'node_filesystem_avail_bytes{instance="grows",job="node",mountpoint="/var/lib/postgresql"}'
+        values: '555-10x20'
+      - series: 'node_filesystem_avail_bytes{instance="root",job="biomatch-postgresql",mountpoint="/"}'
+        values: '555-10x20'
+      - series: 'node_filesystem_avail_bytes{instance="foreign",job="node",mountpoint="/"}'
+        values: '555-10x20'
+      - series: 'node_filesystem_avail_bytes{instance="import",job="node",mountpoint="/var/lib/postgresql"}'
+        values: '900-1x11 700 500 300-1x6'
+      - series: 'node_filesystem_avail_bytes{instance="weekly",job="node",mountpoint="/var/lib/postgresql"}'
+        values: '300-20x6 300-20x6 300-20x6'
+      - series: 'node_filesystem_avail_bytes{instance="sudden",job="node",mountpoint="/var/lib/postgresql"}'
+        values: '900x15 40x4'
+      - series: 'node_filesystem_size_bytes{instance="sudden",job="node",mountpoint="/var/lib/postgresql"}'
+        values: '1000x20'
+    alert_rule_test:
+      - {eval_time: 15d, alertname: BiomatchPostgresRoomEnds, exp_alerts: []}
+      - eval_time: 17d
+        alertname: BiomatchPostgresRoomEnds
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: grows, job: node, mountpoint: /var/lib/postgresql}
+            exp_annotations: &postgres
+              summary: PostgreSQL's disk will be full in about a month, or sooner.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchpostgresroomends
+          - exp_labels: {severity: warning, instance: root, job: biomatch-postgresql, mountpoint: /}
+            exp_annotations: *postgres
+          - exp_labels: {severity: warning, instance: sudden, job: node, mountpoint: /var/lib/postgresql}
+            exp_annotations: *postgres
+
+  - name: BiomatchStoreFillsUp, with a node of 1.4.0
+    interval: 1d
+    input_series:
+      - {series: 'biomatch_store_used_bytes{instance="old"}', values: '90x1'}
+      - {series: 'biomatch_store_map_bytes{instance="old"}', values: '100x1'}
+    alert_rule_test:
+      - eval_time: 1d
+        alertname: BiomatchStoreFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: old}
+            exp_annotations:
+              summary: The database is close to its largest size.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup
