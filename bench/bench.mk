@@ -44,7 +44,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster evidence face fleet log-sizes packs misses nation serve smoke start store strict upgrade worker writer years)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster disks evidence face fleet forecast packs misses nation serve smoke start store strict upgrade worker writer years)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -96,8 +96,11 @@ bench-cluster: $B/bench/cluster ## measure enrolments through a shared log besid
 bench-evidence: all $B/bench/audit_search ## measure a history at three nodes beside one daemon, and the cost of their copies; BENCH_ARGS="ENTRIES CALLS"
 	bench/evidence $B $(BENCH_ARGS)
 
-bench-log-sizes: all ## measure what an arrival, a decision and a referral add to PostgreSQL; BENCH_ARGS=CALLS
-	bench/log-sizes $B $(BENCH_ARGS)
+bench-disks: all ## measure what calls add to each disk, and print the table for ten years; BENCH_ARGS=CALLS
+	TMPDIR=/dev/shm bench/disks $B $(BENCH_ARGS)
+
+bench-forecast: $B/tests/unit/alerts/forecast_test ## how often the alert about room comes in time, and how often wrongly
+	$<
 
 bench-attack: all $B/bench/honest ## honest endpoints beside a hostile one, for each kind of attack; BENCH_ARGS="SECONDS KIND..."
 	TMPDIR=/dev/shm bench/attack $B $(BENCH_ARGS)

@@ -8,7 +8,6 @@ from nation_site import Cost, Site, forget_store, limited, measure, output, proc
 
 NATION_BYTES = 600e9
 LINK_BYTES = 1e9 / 8  # a second
-WHOLE_BACKUPS = 3  # the timer keeps 14 nights in chains of 7
 OWN_MEMORY = 64 << 20
 
 
@@ -56,7 +55,6 @@ class Recovery:
                           "backup, calculated transfer, restore")
         self.add_disk("a whole backup", whole)
         self.add_disk("a chain's index", index)
-        self.add_disk("the timer's backups without their links", WHOLE_BACKUPS * whole + 2 * index)
 
     def rotation(self) -> None:
         site = self.site
