@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,8 +16,10 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "files.h"
+#include "kept.h"
 
-#define NIGHTLY_OF "-of-"
+#define NIGHTLY_OF   "-of-"
+#define NIGHTLY_TIME "%Y%m%dT%H%M%S"
 /* A smaller whole backup begins no chain. */
 #define NIGHTLY_LEAST_CHAINED ((uint64_t)1 << 20)
 #define NIGHTLY_RECORDS_MAX   ((size_t)64 << 20)
@@ -36,7 +39,7 @@ struct night {
 struct nightly {
 	struct nightly_rules rules;
 	int fd;
-	char records[PATH_MAX];
+	char records[PATH_MAX], summary[PATH_MAX];
 	struct dirent **entries; /* the directory before the new backup, by name */
 	int n_entries;
 	struct night *nights; /* the oldest first */
@@ -97,14 +100,15 @@ static int nightly_list(struct nightly *nightly)
 }
 
 /* A store may be backed up to several directories, so each has its own file. */
-static int nightly_name_records(struct nightly *nightly, const char *store_dir)
+static int nightly_name_note(const struct nightly *nightly, const char *store_dir,
+			     const char *prefix, char out[PATH_MAX])
 {
 	char real[PATH_MAX], name[40];
 
 	if (!realpath(nightly->rules.dir, real))
 		return BM_EIO;
-	snprintf(name, sizeof(name), "backup.sums-%016" PRIx64, bytes_checksum(real, strlen(real)));
-	return files_path(store_dir, name, nightly->records);
+	snprintf(name, sizeof(name), "%s%016" PRIx64, prefix, bytes_checksum(real, strlen(real)));
+	return files_path(store_dir, name, out);
 }
 
 int nightly_open(const struct nightly_rules *rules, const char *store_dir, struct nightly **out)
@@ -124,7 +128,9 @@ int nightly_open(const struct nightly_rules *rules, const char *store_dir, struc
 	error = nightly_list(nightly);
 	for (size_t i = 0; !error && i < sizeof(remains) / sizeof(*remains); i++)
 		error = nightly_remove_all(nightly, remains[i]);
-	return error ? error : nightly_name_records(nightly, store_dir);
+	if (!error)
+		error = nightly_name_note(nightly, store_dir, "backup.sums-", nightly->records);
+	return error ?: nightly_name_note(nightly, store_dir, KEPT_PREFIX, nightly->summary);
 }
 
 void nightly_close(struct nightly *nightly)
@@ -169,7 +175,7 @@ static int nightly_name_now(const char *last, char name[NAME_MAX + 1])
 	char second[32];
 	struct tm tm;
 
-	if (!gmtime_r(&now.tv_sec, &tm) || !strftime(second, sizeof(second), "%Y%m%dT%H%M%S", &tm))
+	if (!gmtime_r(&now.tv_sec, &tm) || !strftime(second, sizeof(second), NIGHTLY_TIME, &tm))
 		return BM_EIO;
 	if (last)
 		snprintf(name, NAME_MAX + 1, "%s.%09ldZ.%" PRIu64 NIGHTLY_OF "%.100s", second,
@@ -324,6 +330,26 @@ static int nightly_drop_indexes(const struct nightly *nightly, const struct back
 	return nightly_remove(nightly, index);
 }
 
+static int64_t nightly_began_ms(const struct night *night)
+{
+	struct tm tm = {0};
+
+	return strptime(night->record.file.name, NIGHTLY_TIME, &tm) ? timegm(&tm) * INT64_C(1000)
+								    : 0;
+}
+
+static int nightly_sum_up(const struct nightly *nightly)
+{
+	struct kept kept = kept_read(nightly->summary);
+
+	kept.oldest_ms = kept.newest_ms = nightly_began_ms(&nightly->nights[nightly->n - 1]);
+	for (size_t i = 0; i < nightly->n; i++) {
+		if (nightly->nights[i].stays)
+			kept.oldest_ms = MIN(kept.oldest_ms, nightly_began_ms(&nightly->nights[i]));
+	}
+	return kept_write(nightly->summary, &kept);
+}
+
 int nightly_add(struct nightly *nightly, const struct backup_file *file, bool is_salvaged)
 {
 	int error = nightly_read_records(nightly);
@@ -336,6 +362,8 @@ int nightly_add(struct nightly *nightly, const struct backup_file *file, bool is
 	/* The store's disk may be full, and the backups' disk must not follow. */
 	if (nightly_write_records(nightly))
 		log_warning("backup_not_noted", "error=%s", strerror(errno));
-	error = nightly_drop_indexes(nightly, file);
-	return error ? error : nightly_prune(nightly);
+	error = nightly_drop_indexes(nightly, file) ?: nightly_prune(nightly);
+	if (!error && nightly_sum_up(nightly))
+		log_warning("backup_not_noted", "error=%s", strerror(errno));
+	return error;
 }

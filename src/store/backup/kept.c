@@ -1,0 +1,67 @@
+#include "kept.h"
+
+#include <dirent.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/file.h"
+
+#define KEPT_FILE_MAX 4096
+
+static uint64_t kept_sum(const void *record, size_t len)
+{
+	return bytes_checksum((const uint8_t *)record + sizeof(uint64_t), len - sizeof(uint64_t));
+}
+
+struct kept kept_read(const char *path)
+{
+	struct kept kept = {0};
+	uint8_t *data;
+	size_t len;
+
+	if (file_read(path, KEPT_FILE_MAX, &data, &len))
+		return kept;
+	memcpy(&kept, data, MIN(len, sizeof(kept)));
+	if (len < sizeof(kept.sum) || kept.sum != kept_sum(data, len))
+		kept = (struct kept){0};
+	free(data);
+	return kept;
+}
+
+int kept_write(const char *path, struct kept *kept)
+{
+	kept->sum = kept_sum(kept, sizeof(*kept));
+	return file_replace(path, kept, sizeof(*kept), 0600);
+}
+
+static void kept_join(struct kept *all, const struct kept *one)
+{
+	all->oldest_ms = MIN(all->oldest_ms, one->oldest_ms);
+	all->newest_ms = MIN(all->newest_ms, one->newest_ms);
+}
+
+struct kept kept_of_store(const char *store_dir)
+{
+	DIR *entries = opendir(store_dir);
+	const struct dirent *entry;
+	struct kept all = {0};
+
+	if (!entries)
+		return all;
+	while ((entry = readdir(entries))) {
+		struct kept one;
+
+		if (fnmatch(KEPT_PREFIX "????????????????", entry->d_name, 0))
+			continue;
+		one = kept_read(PATH_IN(store_dir, entry->d_name));
+		/* A damaged summary may stand for a backup of any age. */
+		one.oldest_ms = MAX(one.oldest_ms, 1);
+		if (all.oldest_ms)
+			kept_join(&all, &one);
+		else
+			all = one;
+	}
+	closedir(entries);
+	return all;
+}
