@@ -121,7 +121,7 @@ DEPS_audit    := base wire db keys
 HEADERS_audit := archive.h audit.h check.h damage.h fork.h index.h logs.h search.h
 
 DEPS_backup    := base db keys
-HEADERS_backup := backup.h nightly.h
+HEADERS_backup := backup.h kept.h nightly.h
 
 DEPS_changes    := base db keys
 HEADERS_changes := changes.h mend.h requests.h
@@ -138,10 +138,10 @@ ROOM_store/gallery/write     := records segments templates people
 ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
-HEADERS_sharedlog := sharedlog.h notices.h
 LIBS_sharedlog := -lpq
 HEADERS_sharedlog := sharedlog.h chains.h notices.h sweep.h
 HEADERS_sharedlog := sharedlog.h chains.h notices.h probe.h
+HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
 HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h

@@ -334,3 +334,37 @@ LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = 
 		(SELECT min(sequence) + 10000 FROM biomatch.audit WHERE node = of_node)) $$;
 UPDATE biomatch.step SET number = 2 WHERE number = 1;
 COMMIT;
+
+-- Step 3: the log can be cut behind the nodes' backups.
+BEGIN;
+-- Moves the base a little towards `upto`, past entries that every node has, and that are older than `keep_ms` by both clocks.
+CREATE OR REPLACE FUNCTION biomatch.move_base(upto bigint, keep_ms bigint, node_ms bigint) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off AS $$
+DECLARE
+	base bigint := (SELECT base_sequence FROM biomatch.head);
+	server_ms bigint := extract(epoch FROM now()) * 1000;
+	old_ms bigint := least(node_ms, server_ms) - keep_ms;
+BEGIN
+	upto := least(upto, base + 1000, (SELECT min(applied) FROM biomatch.node WHERE version <> 'retired'));
+	upto := least(upto, (SELECT min(sequence) - 1 FROM biomatch.entry
+		WHERE sequence > base AND sequence <= upto AND at_ms BETWEEN old_ms AND greatest(node_ms, server_ms)));
+	-- An entry with a date in the future is old once a later entry is.
+	IF upto > base AND EXISTS (SELECT FROM generate_series(0, 32) k
+			WHERE (SELECT at_ms FROM biomatch.entry WHERE sequence = upto + (1::bigint << k) - 1) < old_ms) THEN
+		UPDATE biomatch.head h SET (base_sequence, base_epoch, base_hash) = (e.sequence, e.epoch, e.hash)
+			FROM biomatch.entry e WHERE e.sequence = upto AND h.base_sequence = base;
+	END IF;
+END $$;
+
+-- Deletes up to 1,000 entries or 8 MB before the base. In a transaction of its own, it leaves the head to the writers.
+CREATE OR REPLACE FUNCTION biomatch.cut() RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off AS $$
+	DELETE FROM biomatch.entry WHERE sequence = ANY (ARRAY(
+		SELECT sequence FROM (SELECT sequence, sum(len) OVER (ORDER BY sequence) - len AS before FROM (
+			SELECT sequence, coalesce(octet_length(sealed), 0) AS len FROM biomatch.entry
+			WHERE sequence <= (SELECT base_sequence FROM biomatch.head) ORDER BY sequence LIMIT 1000 FOR UPDATE SKIP LOCKED) e) e
+		WHERE before < 8000000)) $$;
+REVOKE ALL ON FUNCTION biomatch.move_base, biomatch.cut FROM public;
+GRANT EXECUTE ON FUNCTION biomatch.move_base, biomatch.cut TO biomatch_node;
+UPDATE biomatch.step SET number = 3 WHERE number = 2;
+COMMIT;

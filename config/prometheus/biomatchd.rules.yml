@@ -237,6 +237,14 @@ groups:
           summary: "Another node uses a different policy or model pack."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnodesdiffer
 
+      - alert: BiomatchLogNotCut
+        expr: biomatch_log_cut_held > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node or a missing backup keeps the shared log from being cut."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlognotcut
+
       - alert: BiomatchLogAuditWaits
         expr: biomatch_log_audit_waiting > 1000
         for: 5m

@@ -43,6 +43,7 @@ struct arguments {
 	struct repeats repeats;
 	bool check, fsck, digest, salvage, mend, erase_damaged, log_init, log_seed, log_upgrade;
 	bool create;
+	const char *copied;
 };
 
 enum {
@@ -55,6 +56,7 @@ enum {
 	KEY_NIGHTLY,
 	KEY_NIGHTS,
 	KEY_WHOLE_EVERY,
+	KEY_CONFIRM_COPY,
 	KEY_CREATE,
 	KEY_RESTORE,
 	KEY_JOIN,
@@ -91,6 +93,10 @@ static const struct argp_option option_list[] = {
 	{"nights", KEY_NIGHTS, "N", 0, "The number of backups that --nightly keeps", 0},
 	{"whole-every", KEY_WHOLE_EVERY, "N", 0,
 	 "Let --nightly write only the changes, except in every Nth backup", 0},
+	{"confirm-copy", KEY_CONFIRM_COPY, "DIR", 0,
+	 "Confirm that another machine has the newest backup of DIR, by the output of its "
+	 "sha256sum on standard input",
+	 0},
 	{"create-store", KEY_CREATE, NULL, 0,
 	 "Make the store with the galleries of the policy, then end", 0},
 	{"restore", KEY_RESTORE, "FILE", 0, "Make the store from a backup opened with --key", 0},
@@ -204,6 +210,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_NIGHTLY:
 		a->nightly.dir = value;
 		return 0;
+	case KEY_CONFIRM_COPY:
+		a->copied = value;
+		return 0;
 	case KEY_NIGHTS:
 		main_parse_count(state, value, &a->nightly.keep);
 		return 0;
@@ -251,7 +260,7 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load +
 			 !!a->join.target;
 		if (a->check + a->create + a->mend + a->fsck + a->log_init + a->log_seed +
-			    a->log_upgrade + !!a->day + sealed >
+			    a->log_upgrade + !!a->day + !!a->copied + sealed >
 		    1)
 			argp_error(state, "one thing at a time");
 		if (sealed != (a->key != NULL))
@@ -429,6 +438,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_create(conf, message);
 	else if (a->day)
 		error = timekeeper_confirm(conf->store.path, a->day, message);
+	else if (a->copied)
+		error = offline_confirm_copy(conf, a->copied, message);
 	else if (a->log_init)
 		error = offline_log_init(conf, message);
 	else if (a->log_seed)
@@ -462,7 +473,8 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 	char message[DAEMON_MESSAGE_LEN];
 	struct arguments a = *given;
 	struct conf conf = *configured;
-	int error = a.log_init || a.log_upgrade || a.day ? 0 : keysource_copy(name, &store);
+	int error =
+		a.log_init || a.log_upgrade || a.day || a.copied ? 0 : keysource_copy(name, &store);
 
 	if (!error && (a.restore || a.load || a.join.target) &&
 	    (!keysource_is_path(a.key) || keyfile_exists(a.key))) {
@@ -500,13 +512,15 @@ int main(int argc, char **argv)
 	process_harden();
 	pages_exit_on_faults(process_exit_status(BM_ECORRUPT));
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
-	error = conf_open(a.config, &conf, message);
+	if (!a.copied)
+		process_drop_input();
+	error = (a.restore ? conf_open_for_restore : conf_open)(a.config, &conf, message);
 	if (error)
 		return main_fail(error, message);
 	log_set_level(conf->log.level);
 	choice_init(&choice, conf);
 	if (a.fsck || a.create || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade ||
-	    a.day)
+	    a.day || a.copied)
 		status = main_prepare_offline(&a, &choice.conf);
 	else
 		status = a.check ? main_check(&a, &choice.conf) : main_run(&a, &choice);

@@ -53,6 +53,7 @@ const struct metric metric_dated_key_overdue_seconds = {"biomatch_dated_key_over
 const struct metric metric_records_differ = {"biomatch_records_differ", "gauge", "1 while cases, lists or look-alikes differ from those of the leader, or of another node.", {NULL}};
 const struct metric metric_log_connected = {"biomatch_log_connected", "gauge", "1 while the shared log can be reached.", {NULL}};
 const struct metric metric_log_diverged = {"biomatch_log_diverged", "gauge", "1 where this node holds what the shared log does not, and has stopped.", {NULL}};
+const struct metric metric_log_cut_held = {"biomatch_log_cut_held", "gauge", "1 while this node or another one keeps the shared log from being cut.", {"peer", "cause"}};
 const struct metric metric_log_due_step = {"biomatch_log_due_step", "gauge", "The first step that the schema in PostgreSQL lacks, or 0. See --log-upgrade.", {NULL}};
 const struct metric metric_log_age_seconds = {"biomatch_log_age_seconds", "gauge", "Time since this node last had all that the shared log has.", {NULL}};
 const struct metric metric_log_lag_changes = {"biomatch_log_lag_changes", "gauge", "Changes that the shared log had and this node lacked; NaN while the log is not read.", {NULL}};

@@ -56,6 +56,7 @@ extern const struct metric metric_dated_key_overdue_seconds;
 extern const struct metric metric_records_differ;
 extern const struct metric metric_log_connected;
 extern const struct metric metric_log_diverged;
+extern const struct metric metric_log_cut_held;
 extern const struct metric metric_log_due_step;
 extern const struct metric metric_log_age_seconds;
 extern const struct metric metric_log_lag_changes;

@@ -167,6 +167,10 @@ biomatch_log_connected:
 biomatch_log_diverged:
   kind: gauge
   help: 1 where this node holds what the shared log does not, and has stopped.
+biomatch_log_cut_held:
+  kind: gauge
+  labels: [peer, cause]
+  help: 1 while this node or another one keeps the shared log from being cut.
 biomatch_log_due_step:
   kind: gauge
   help: The first step that the schema in PostgreSQL lacks, or 0. See --log-upgrade.

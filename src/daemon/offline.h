@@ -55,6 +55,9 @@ struct offline_target {
 int offline_backup(const struct conf *conf, const struct offline_target *target,
 		   const char *public_key, bool salvage,
 		   char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Records that the timer's newest backup is on another machine, by the sums on standard input. */
+int offline_confirm_copy(const struct conf *conf, const char *dir,
+			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Makes the store of a configuration that has none yet from a backup, once that is checked. */
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    bool salvage, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;

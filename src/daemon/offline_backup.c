@@ -1,9 +1,10 @@
-/* --backup and --nightly. */
+/* --backup, --nightly and --confirm-copy. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include "disks.h"
 #include "offline_store.h"
 #include "store/backup/nightly.h"
+#include "store/changes/changes.h"
 
 _Static_assert(BACKUP_MESSAGE_LEN <= DAEMON_MESSAGE_LEN, "one buffer serves both");
 
@@ -25,6 +27,8 @@ struct backup_job {
 	int fd;
 	struct envelope_key *recipient;
 	struct backup_plan plan;
+	struct kept_place place;
+	bool has_place;
 };
 
 /* The backup file is opened last, because it is committed first. */
@@ -169,6 +173,37 @@ static void offline_print_backup(const struct backup_job *job)
 			    "remove the index to begin a new chain");
 }
 
+/* This comes before the backup, so that a store that fails its check keeps no former key alive. */
+static int offline_seal_dated(struct backup_job *job, const struct conf *conf)
+{
+	const char *key = conf->store.postgresql.dated_key;
+	int error;
+
+	if (!job->nightly || !offline_shares_log(conf) || !key)
+		return 0;
+	/* A log that was cut once needs the key, even if the option was removed since. */
+	if (!conf->store.postgresql.keep && !nightly_has_dated(job->nightly))
+		return 0;
+	error = nightly_seal_dated(job->nightly, key, job->recipient);
+	return offline_fail_file(&job->offline, error, error == BM_EKEY ? key : NIGHTLY_DATED_KEY);
+}
+
+/* A damaged store may have no place. Its backup then holds the cut of the log up. */
+static void offline_note_place(struct backup_job *job)
+{
+	struct changes_place head;
+	struct db_txn txn;
+
+	if (db_begin_read(job->offline.db, &txn))
+		return;
+	job->has_place = changes_exist(&txn) && !changes_head(&txn, &head);
+	if (job->has_place) {
+		job->place.sequence = head.sequence;
+		memcpy(job->place.hash, head.hash, sizeof(job->place.hash));
+	}
+	db_abort(&txn);
+}
+
 static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 			       const char *public_key)
 {
@@ -178,7 +213,11 @@ static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 	if (!error)
 		error = offline_open_recipient(offline, public_key, false, &job->recipient);
 	if (!error)
+		error = offline_seal_dated(job, conf);
+	if (!error)
 		error = offline_open_snapshot(offline, conf, conf->store.path);
+	if (!error && offline_shares_log(conf))
+		offline_note_place(job);
 	if (!error && *job->paths.former_index)
 		error = offline_open_index(job);
 	if (!error)
@@ -227,12 +266,47 @@ int offline_backup(const struct conf *conf, const struct offline_target *target,
 		error = offline_make_backup(&job, conf, public_key);
 	backup_status_end(conf->store.path, begun, !error && !job.offline.faults);
 	if (!error && target->nightly) {
-		error = nightly_add(job.nightly, &job.plan.written, job.offline.faults > 0);
+		error = nightly_add(job.nightly, &job.plan.written,
+				    job.has_place ? &job.place : NULL, job.offline.faults > 0);
 		error = offline_fail_file(&job.offline, error,
 					  "the backup is made, but older ones cannot be pruned");
 	}
 	if (target->nightly)
 		disks_note_backups(conf->store.path, target->nightly);
 	nightly_close(job.nightly);
+	return error;
+}
+
+int offline_confirm_copy(const struct conf *conf, const char *dir, char message[DAEMON_MESSAGE_LEN])
+{
+	struct offline_store offline = {.message = message};
+	struct nightly *nightly = NULL;
+	char *sums = NULL;
+	size_t room = 0;
+	int error;
+
+	if (!offline_shares_log(conf)) {
+		snprintf(message, DAEMON_MESSAGE_LEN,
+			 "--confirm-copy is for a node with store.log: postgresql");
+		return BM_ECONF;
+	}
+	/* The other machine may take long, so the directory is locked only afterwards. */
+	if (isatty(STDIN_FILENO) || getdelim(&sums, &room, '\0', stdin) <= 0) {
+		snprintf(message, DAEMON_MESSAGE_LEN,
+			 "standard input has no sums; pass the output of sha256sum for all files "
+			 "of the copy");
+		error = BM_EBACKUP;
+	} else {
+		error = nightly_open(&(struct nightly_rules){.dir = dir}, conf->store.path,
+				     &nightly);
+	}
+	if (!error)
+		error = nightly_confirm(nightly, sums, conf->store.postgresql.dated_key, message);
+	if (!error)
+		printf("%s: the copy is confirmed\n", message);
+	else if (error != BM_EBACKUP)
+		error = offline_fail_file(&offline, error, dir);
+	nightly_close(nightly);
+	free(sums);
 	return error;
 }

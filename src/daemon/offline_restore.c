@@ -1,17 +1,19 @@
 /* --restore. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/unfinished.h"
 #include "base/utc.h"
 #include "choice.h"
 #include "offline_node.h"
 #include "store/audit/damage.h"
 #include "store/audit/fork.h"
-#include "store/backup/backup.h"
+#include "store/backup/nightly.h"
 #include "store/changes/changes.h"
 
 /* The chain has filled the message if one of its files is at fault. */
@@ -73,6 +75,29 @@ static int offline_restore_staging(struct restoring *r, const char *file,
 	return error;
 }
 
+/* A node that has lost its dated key gets the one that travels with the backups. */
+static int offline_restore_dated(struct restoring *r, const char *file,
+				 const struct envelope_key *key)
+{
+	const char *own = r->conf->store.postgresql.dated_key;
+	char dir[PATH_MAX], sealed[PATH_MAX];
+	int error;
+
+	if (!own || !access(own, F_OK))
+		return 0;
+	snprintf(dir, sizeof(dir), "%s", file);
+	error = nightly_restore_dated(file_join(sealed, dirname(dir), NIGHTLY_DATED_KEY), key, own);
+	if (!error)
+		printf("%s: restored from %s\n", own, sealed);
+	if (error != BM_EBACKUP)
+		return offline_fail_file(&r->offline, error, own);
+	snprintf(r->offline.message, DAEMON_MESSAGE_LEN,
+		 "%.160s is missing, and %.160s cannot be opened with this key; copy the first "
+		 "from another node, or the second from the backups",
+		 own, sealed);
+	return BM_ECONF;
+}
+
 /* The audit key is needed only if an entry is damaged. */
 static int offline_mend_audit(struct restoring *r)
 {
@@ -108,7 +133,7 @@ static int offline_date_fork(struct db_txn *txn, struct audit_fork *fork)
 	return error;
 }
 
-static bool offline_shares_log(const struct conf *conf)
+bool offline_shares_log(const struct conf *conf)
 {
 	return !strcmp(conf->store.log, "postgresql");
 }
@@ -214,6 +239,8 @@ int offline_restore(const struct conf *conf, const char *file, const char *priva
 	if (error)
 		return error;
 	error = offline_open_recipient(&r.offline, private_key, true, &key);
+	if (!error)
+		error = offline_restore_dated(&r, file, key);
 	if (!error)
 		error = offline_restore_staging(&r, file, key);
 	envelope_key_close(key);

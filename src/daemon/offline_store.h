@@ -30,6 +30,8 @@ int offline_fail_file(struct offline_store *offline, int error, const char *path
 /* Like offline_fail, for work that sorts in a file (base/sorter.h). */
 int offline_fail_sorting(struct offline_store *offline, int error, const char *what);
 
+bool offline_shares_log(const struct conf *conf);
+
 /* Opens the keys and the packs. */
 int offline_open_inputs(struct offline_store *offline, const struct conf *conf) BM_MUST_CHECK;
 int offline_open_galleries(struct offline_store *offline, const char *dir) BM_MUST_CHECK;

@@ -13,10 +13,7 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-/*
- * A store file must never become somebody's standard error, and nothing here reads from whoever
- * started the daemon.
- */
+/* A store file must never become somebody's standard error. */
 static void process_fill_standard_descriptors(void)
 {
 	int fd;
@@ -24,10 +21,14 @@ static void process_fill_standard_descriptors(void)
 	do {
 		fd = open("/dev/null", O_RDWR);
 	} while (fd >= 0 && fd <= STDERR_FILENO);
-	if (fd >= 0) {
-		(void)dup2(fd, STDIN_FILENO);
+	if (fd >= 0)
 		close(fd);
-	}
+}
+
+void process_drop_input(void)
+{
+	close(STDIN_FILENO);
+	process_fill_standard_descriptors();
 }
 
 static void process_limit_core_dumps(void)

@@ -16,6 +16,9 @@
  * delivery, for every thread to come.
  */
 void process_harden(void);
+/* Afterwards nothing can read from whoever started the program. Call it before any thread starts.
+ */
+void process_drop_input(void);
 /* SIGTERM, SIGINT and SIGHUP: what the main thread waits for. */
 void process_signals(sigset_t *set);
 /*

@@ -772,6 +772,17 @@ static void scrape_write_differences(const struct ops *ops, FILE *out)
 	}
 }
 
+static void scrape_write_cut(const struct ops *ops, FILE *out)
+{
+	struct service_holds holds;
+
+	service_cut_holds(ops->service, &holds);
+	metrics_write_head(out, &metric_log_cut_held);
+	for (size_t i = 0; i < holds.n; i++)
+		metrics_write_sample(out, &metric_log_cut_held,
+				     (const char *[]){holds.list[i].node, holds.list[i].cause}, 1);
+}
+
 int ops_render_metrics(void *ctx, FILE *out)
 {
 	const struct ops *ops = ctx;
@@ -795,6 +806,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_standby(ops, out);
 	scrape_write_log(ops, out);
 	scrape_write_differences(ops, out);
+	scrape_write_cut(ops, out);
 	scrape_write_net(ops, out);
 	scrape_write_trust(ops, out);
 	scrape_write_galleries(ops, out);

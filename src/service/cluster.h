@@ -18,6 +18,17 @@ struct service_node {
 };
 struct service_node service_node(struct service *service, const char *name);
 
+/* The nodes that hold the cut of the shared log up. docs/runbook.md lists the causes. */
+#define SERVICE_MAX_HOLDS 64
+struct service_holds {
+	size_t n;
+	struct {
+		char node[68];
+		const char *cause;
+	} list[SERVICE_MAX_HOLDS];
+};
+void service_cut_holds(struct service *service, struct service_holds *out);
+
 /* Writes the other nodes' metrics of travellers and sites, with the further label `peer`. */
 void service_write_other_figures(struct service *service, FILE *out);
 

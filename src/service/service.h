@@ -55,6 +55,7 @@ struct service_cluster {
 	const char *certificate, *private_key,
 		*ca;         /* PEM files: this one's, and who signs theirs */
 	uint64_t share_from; /* references of a gallery that is shared */
+	uint32_t keep_ms;    /* older changes may be cut off the log; 0 for none */
 };
 
 /* The daemon whose changes this one follows (docs/standby.md). */

@@ -41,7 +41,7 @@ class PagesTest(Upkept):
         return [text for text in pieces + re.findall(r"FUNCTION (biomatch\.\w+\()", SCHEMA) if text not in sent]
 
     def play(self):
-        a, b = self.bring_up(2)
+        a, b = self.bring_up_cut(2)
         for subject in "ada", "bea":
             self.enrol(b, subject)
         self.call(a, "Verify", purpose="gate", subject_id="ada", probe=self.face())
@@ -50,6 +50,9 @@ class PagesTest(Upkept):
         self.await_key(2, a, b)
         b.stop()
         self.assertEqual(a.ask("node", "retire", b.name).returncode, 0)
+        position = self.back_up(a)
+        self.confirm(a)
+        self.await_cut(position)
         a.offline("--log-upgrade")
         a.stop()
 

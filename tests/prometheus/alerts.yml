@@ -226,6 +226,21 @@ tests:
               summary: Another node uses a different policy or model pack.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnodesdiffer
 
+  - name: BiomatchLogNotCut
+    interval: 1m
+    input_series:
+      - series: 'biomatch_log_cut_held{instance="b:8444",job="biomatchd",peer="hall-3",cause="away"}'
+        values: '1x20'
+    alert_rule_test:
+      - {eval_time: 10m, alertname: BiomatchLogNotCut, exp_alerts: []}
+      - eval_time: 18m
+        alertname: BiomatchLogNotCut
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "b:8444", job: biomatchd, peer: hall-3, cause: away}
+            exp_annotations:
+              summary: A node or a missing backup keeps the shared log from being cut.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlognotcut
+
   - name: BiomatchLogAuditWaits
     interval: 1m
     input_series:

@@ -242,6 +242,14 @@ int conf_open(const char *path, struct conf **out, char message[CONF_MESSAGE_LEN
 	return conf_table_read(&conf_schema, path, (void **)out, message);
 }
 
+int conf_open_for_restore(const char *path, struct conf **out, char message[CONF_MESSAGE_LEN])
+{
+	struct conf_schema schema = conf_schema;
+
+	schema.may_lack = "dated_key";
+	return conf_table_read(&schema, path, (void **)out, message);
+}
+
 void conf_close(struct conf *conf)
 {
 	conf_table_free(&conf_schema, conf);

@@ -37,6 +37,9 @@ struct conf {
  * process. Relative paths start at the file's own directory.
  */
 int conf_open(const char *path, struct conf **out, char message[CONF_MESSAGE_LEN]) BM_MUST_CHECK;
+/* The same, but the dated key may be missing, because a restore brings it. */
+int conf_open_for_restore(const char *path, struct conf **out,
+			  char message[CONF_MESSAGE_LEN]) BM_MUST_CHECK;
 void conf_close(struct conf *conf);
 
 #endif

@@ -61,6 +61,7 @@ const struct conf_option conf_rows[] = {
 	{"store.postgresql", "share_from", CONF_COUNT, offsetof(struct conf, store.postgresql.share_from), "1000000", "1", "4000000000", NULL},
 	{"store.postgresql", "dated_key", CONF_FILE_MAYBE, offsetof(struct conf, store.postgresql.dated_key), NULL, NULL, NULL, NULL},
 	{"store.postgresql", "erase_within", CONF_DURATION, offsetof(struct conf, store.postgresql.erase_within), "30d", "1h", "40d", NULL},
+	{"store.postgresql", "keep", CONF_DURATION, offsetof(struct conf, store.postgresql.keep), "0s", "0s", "45d", NULL},
 	{"face", "pack", CONF_DIR_READ, offsetof(struct conf, face.pack), NULL, NULL, NULL, NULL},
 	{"face", "staged", CONF_PATH_MAYBE, offsetof(struct conf, face.staged), NULL, NULL, NULL, NULL},
 	{"face", "staged_workers", CONF_COUNT, offsetof(struct conf, face.staged_workers), "1", "1", "256", NULL},

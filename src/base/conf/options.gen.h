@@ -78,6 +78,7 @@
 			unsigned share_from; \
 			char *dated_key; /* NULL if not set */ \
 			uint32_t erase_within; /* ms */ \
+			uint32_t keep; /* ms */ \
 		} postgresql; \
 	} store; \
 	struct { \

@@ -406,6 +406,14 @@ store.postgresql:
       range: [1h, 40d]
       text: >-
         With a dated key: after this time, nobody can recover erased data from PostgreSQL's files or their backups.
+    keep:
+      kind: duration
+      default: 0s
+      range: [0s, 45d]
+      text: >-
+        Changes older than this are cut off the log, as far as the nodes' backups allow; `0s` keeps the whole log. Set
+        30d on every node. The register then exists only in the nodes and their backups, so nothing is cut until a copy
+        of a backup is confirmed with `biomatchd --confirm-copy`.
 
 face:
   title: the face workers

@@ -141,6 +141,8 @@ static int read_path(const struct conf_table *l, const struct value *v)
 	if (!path)
 		return BM_ENOMEM;
 	error = check_path(path, v->option->kind);
+	if (error == ENOENT && l->schema->may_lack && !strcmp(v->option->key, l->schema->may_lack))
+		error = 0;
 	if (error) {
 		error = fail_value(l, v, "%.160s: %s", keysource_shown(path, shown),
 				   strerror(error));

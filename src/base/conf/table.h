@@ -55,6 +55,7 @@ struct conf_schema {
 	size_t size;                       /* of the struct of values */
 	/* What holds for options together: fails by conf_refuse. */
 	int (*check)(const struct conf_table *table);
+	const char *may_lack; /* the key of an option whose file need not exist; or NULL */
 };
 
 /* A file while it is read. */

@@ -32,6 +32,10 @@ void doctor_adoption(struct doctor *d)
 	if (strcmp(d->conf->store.log, "postgresql") != 0)
 		return;
 	doctor_adopt_max_age(d, "store.postgresql", d->conf->store.postgresql.max_age);
+	if (!d->conf->store.postgresql.keep)
+		doctor_adopt_option(
+			d, "without store.postgresql.keep, the log in PostgreSQL grows for ever",
+			"set `keep: 30d` there; docs/cluster.md has the steps");
 	if (d->conf->audit.unshipped <= DOCTOR_LOW_UNSHIPPED)
 		doctor_say(d, DOCTOR_WARN, "adopt",
 			   "remove that option; docs/outage.md has the risk",

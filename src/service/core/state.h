@@ -61,6 +61,7 @@ struct service {
 	/* What each feature keeps. Only its own folder knows the type. */
 	struct agreement *agreement;
 	struct attempt_counts *attempts;
+	struct cutting *cutting;           /* NULL unless a shared log is cut */
 	struct audit_copies *audit_copies; /* NULL without a shared log */
 	struct backup *backup;
 	struct cameras *cameras;

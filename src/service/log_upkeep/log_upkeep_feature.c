@@ -2,11 +2,13 @@
  * The upkeep of a shared log. Every node takes part, in jobs that no write waits for.
  *
  * Page: docs/cluster.md
- * Tests: e2e/log_upkeep_test e2e/log_pages_test
+ * Tests: e2e/log_upkeep_test e2e/log_pages_test e2e/log_cut_test
  */
 #include "base/clock.h"
+#include "cutting.h"
 #include "service/core/feature.h"
 #include "service/notices/roster.h"
+#include "store/sharedlog/cut.h"
 
 /* Before the schema's first step, a statement may lock the log for this long. */
 #define LOG_UPKEEP_WAIT_NS (2 * CLOCK_NS_PER_SEC)
@@ -20,7 +22,9 @@ static int64_t log_upkeep_deadline(void)
 static int log_upkeep_renew(struct job_step *step)
 {
 	const struct service *service = step->ctx;
+	const struct kept kept = kept_of_store(db_path(service->options.db));
 
+	cut_note_dated_copy(service->options.cluster.log, kept_oldest_dated(&kept));
 	if (!roster_is_joined(service))
 		return BM_ELOG;
 	return sharedlog_renew(service->options.cluster.log,
@@ -47,9 +51,13 @@ static int log_upkeep_open(struct service *service)
 
 	for (size_t i = 0; service->options.cluster.log && i < n; i++)
 		jobs_add(service->jobs, &log_upkeep_jobs[i], service);
-	return 0;
+	return cutting_open(service);
 }
 
 static const struct rpc *const rpcs[] = {NULL};
 
-const struct feature log_upkeep_feature = {.rpcs = rpcs, .open = log_upkeep_open};
+const struct feature log_upkeep_feature = {
+	.rpcs = rpcs,
+	.open = log_upkeep_open,
+	.close = cutting_close,
+};

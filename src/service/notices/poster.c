@@ -133,6 +133,7 @@ static int notices_tell(struct notices *notices, const struct roster *roster, bo
 		state.counted_us = 0;
 	memcpy(state.topics, own->state.topics, sizeof(state.topics));
 	roster_describe(notices->service, &state);
+	state.backups = roster_own_backups(notices->service);
 	/* When the daemon leaves, only the figures outlive their feature. */
 	error = notices_post(notices, &state, is_last ? ROSTER_FIGURES + 1 : ROSTER_TOPICS, arena);
 	if (error || (state.counted_us && !is_last && clock_monotonic_ns() < notices->count_ns))

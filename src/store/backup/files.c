@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/evp.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,7 +37,7 @@ int files_path(const char *dir, const char *name, char out[PATH_MAX])
 }
 
 /* The page cache would hide damage on the disk, and the store needs that memory. */
-static int files_read(int fd, XXH3_state_t *state, struct backup_file *out)
+static int files_read(int fd, XXH3_state_t *state, EVP_MD_CTX *also, struct backup_file *out)
 {
 	uint8_t block[FILES_BLOCK];
 	ssize_t n;
@@ -44,6 +45,8 @@ static int files_read(int fd, XXH3_state_t *state, struct backup_file *out)
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	while ((n = TEMP_FAILURE_RETRY(read(fd, block, sizeof(block)))) > 0) {
 		(void)XXH3_128bits_update(state, block, (size_t)n);
+		if (also && !EVP_DigestUpdate(also, block, (size_t)n))
+			return BM_ENOMEM;
 		(void)priority_work((size_t)n);
 		out->size += (uint64_t)n;
 		if (out->size % FILES_CACHED < (uint64_t)n)
@@ -53,7 +56,8 @@ static int files_read(int fd, XXH3_state_t *state, struct backup_file *out)
 	return n ? BM_EIO : 0;
 }
 
-static int files_measure(const char *path, struct backup_file *out)
+/* The digest `also` gets the same bytes, unless it is NULL. */
+static int files_measure(const char *path, EVP_MD_CTX *also, struct backup_file *out)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	XXH3_state_t *state;
@@ -62,10 +66,26 @@ static int files_measure(const char *path, struct backup_file *out)
 	if (fd < 0)
 		return BM_EIO;
 	state = files_sum_new();
-	error = state ? files_read(fd, state, out) : BM_ENOMEM;
+	error = state ? files_read(fd, state, also, out) : BM_ENOMEM;
 	(void)XXH3_freeState(state);
 	close(fd);
 	return !error && !out->size ? BM_EBACKUP : error;
+}
+
+int files_sha256(const char *path, char out[FILES_SHA256_HEX])
+{
+	EVP_MD_CTX *digest = EVP_MD_CTX_new();
+	uint8_t sum[FILES_SHA256_HEX / 2];
+	int error = digest && EVP_DigestInit(digest, EVP_sha256())
+			    ? files_measure(path, digest, &(struct backup_file){0})
+			    : BM_ENOMEM;
+
+	if (!error && !EVP_DigestFinal(digest, sum, NULL))
+		error = BM_ENOMEM;
+	if (!error)
+		bytes_to_hex(sum, sizeof(sum), out);
+	EVP_MD_CTX_free(digest);
+	return error;
 }
 
 int backup_file_check(const char *path, const struct backup_file *file)
@@ -76,7 +96,7 @@ int backup_file_check(const char *path, const struct backup_file *file)
 
 	if (stat(path, &st))
 		return BM_EIO;
-	error = (uint64_t)st.st_size == file->size ? files_measure(path, &found) : BM_EBACKUP;
+	error = (uint64_t)st.st_size == file->size ? files_measure(path, NULL, &found) : BM_EBACKUP;
 	return !error && memcmp(found.sum, file->sum, sizeof(found.sum)) != 0 ? BM_EBACKUP : error;
 }
 
@@ -102,7 +122,8 @@ int files_check_link(const char *dir, struct backup_file *file, char message[BAC
 	int error = files_path(dir, file->name, path);
 
 	if (!error)
-		error = file->size ? backup_file_check(path, file) : files_measure(path, file);
+		error = file->size ? backup_file_check(path, file)
+				   : files_measure(path, NULL, file);
 	if (error != BM_EIO && error != BM_EBACKUP)
 		return error;
 	if (error == BM_EIO) {

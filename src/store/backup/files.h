@@ -8,6 +8,9 @@
 XXH3_state_t *files_sum_new(void);
 void files_sum_end(const XXH3_state_t *state, struct backup_file *file);
 
+#define FILES_SHA256_HEX 65
+int files_sha256(const char *path, char out[FILES_SHA256_HEX]) BM_MUST_CHECK;
+
 int files_path(const char *dir, const char *name, char out[PATH_MAX]) BM_MUST_CHECK;
 /*
  * Checks that a restore would find the file intact in dir, under any name. A file of size 0 has no

@@ -35,10 +35,24 @@ int kept_write(const char *path, struct kept *kept)
 	return file_replace(path, kept, sizeof(*kept), 0600);
 }
 
+static uint64_t kept_older_key(uint64_t one, uint64_t other)
+{
+	return one && other ? MIN(one, other) : one + other;
+}
+
+uint64_t kept_oldest_dated(const struct kept *kept)
+{
+	return kept_older_key(kept->dated, kept->copy.dated);
+}
+
 static void kept_join(struct kept *all, const struct kept *one)
 {
 	all->oldest_ms = MIN(all->oldest_ms, one->oldest_ms);
 	all->newest_ms = MIN(all->newest_ms, one->newest_ms);
+	all->position = MIN(all->position, one->position);
+	all->dated = kept_older_key(kept_oldest_dated(all), kept_oldest_dated(one));
+	if (one->copy.began_ms && (!all->copy.began_ms || one->copy.began_ms < all->copy.began_ms))
+		all->copy = one->copy;
 }
 
 struct kept kept_of_store(const char *store_dir)

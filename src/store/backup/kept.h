@@ -11,10 +11,25 @@
 
 #define KEPT_PREFIX "backup.kept-"
 
+/* The end of the change log in a backup. */
+struct kept_place {
+	uint64_t sequence;
+	uint8_t hash[32];
+};
+
 /* It is stored as it is, so a later version may only append fields. */
 struct kept {
 	uint64_t sum;
 	int64_t oldest_ms, newest_ms; /* when these two backups began */
+
+	/* The rest is for a node of a shared log. */
+	uint64_t position; /* every backup has the changes up to this one */
+	uint64_t dated;    /* the number of the dated key that is sealed beside them; 0 for none */
+	struct kept_copy {
+		int64_t began_ms; /* 0 if no backup is confirmed on another machine */
+		struct kept_place place;
+		uint64_t dated;
+	} copy;
 };
 
 /* A summary that is missing or damaged reads as all zeros. */
@@ -22,5 +37,7 @@ struct kept kept_read(const char *path);
 int kept_write(const char *path, struct kept *kept) BM_MUST_CHECK;
 /* Returns the least favourable values of all the store's summaries. */
 struct kept kept_of_store(const char *store_dir);
+/* Returns the oldest dated key in the directory and in its copy, or 0. */
+uint64_t kept_oldest_dated(const struct kept *kept);
 
 #endif

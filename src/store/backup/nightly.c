@@ -16,7 +16,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "files.h"
-#include "kept.h"
+#include "night.h"
 
 #define NIGHTLY_OF   "-of-"
 #define NIGHTLY_TIME "%Y%m%dT%H%M%S"
@@ -24,27 +24,9 @@
 #define NIGHTLY_LEAST_CHAINED ((uint64_t)1 << 20)
 #define NIGHTLY_RECORDS_MAX   ((size_t)64 << 20)
 
-/* The file of checksums is an array of these. */
-struct night_record {
-	struct backup_file file; /* its size is 0 if the checksum is not known */
-	uint64_t is_salvaged;
-};
-
-struct night {
-	struct night_record record;
-	enum { NIGHT_UNREAD, NIGHT_INTACT, NIGHT_BROKEN } state;
-	bool stays;
-};
-
-struct nightly {
-	struct nightly_rules rules;
-	int fd;
-	char records[PATH_MAX], summary[PATH_MAX];
-	struct dirent **entries; /* the directory before the new backup, by name */
-	int n_entries;
-	struct night *nights; /* the oldest first */
-	size_t n;
-};
+/* This file is beside the backups, because they outlast a lost store. */
+#define NIGHTLY_PLACES      ".places"
+#define NIGHTLY_FIELD(name) offsetof(struct night, name), sizeof(((struct night *)NULL)->name)
 
 /* Returns the name of the whole backup of this backup's chain. */
 static const char *nightly_whole(const char *name)
@@ -205,44 +187,52 @@ static int nightly_by_name(const void *name, const void *night)
 	return strncmp(name, ((const struct night *)night)->record.file.name, NAME_MAX + 1);
 }
 
-static int nightly_read_records(struct nightly *nightly)
+/* Copies each record of a file to the night that it names, at an offset of struct night. */
+static int nightly_read_records(struct nightly *nightly, const char *path, size_t offset,
+				size_t size)
 {
-	struct night_record record;
 	uint8_t *data;
 	size_t len;
-	const int error = file_read(nightly->records, NIGHTLY_RECORDS_MAX, &data, &len);
+	const int error = file_read(path, NIGHTLY_RECORDS_MAX, &data, &len);
 
 	if (error)
 		return error == BM_EIO && errno == ENOENT ? 0 : error;
-	for (size_t at = 0; at + sizeof(record) <= len; at += sizeof(record)) {
-		struct night *night;
+	for (size_t at = 0; at + size <= len; at += size) {
+		uint8_t *night = bsearch(data + at, nightly->nights, nightly->n,
+					 sizeof(struct night), nightly_by_name);
 
-		memcpy(&record, data + at, sizeof(record));
-		night = bsearch(record.file.name, nightly->nights, nightly->n, sizeof(*night),
-				nightly_by_name);
 		if (night)
-			night->record = record;
+			memcpy(night + offset, data + at, size);
 	}
 	free(data);
 	return 0;
 }
 
-static int nightly_write_records(const struct nightly *nightly)
+static int nightly_write_records(const struct nightly *nightly, const char *path, size_t offset,
+				 size_t size)
 {
-	struct night_record *records = calloc(nightly->n, sizeof(*records));
+	uint8_t *data = calloc(nightly->n, size);
 	int error;
 
-	if (!records)
+	if (!data)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < nightly->n; i++)
-		records[i] = nightly->nights[i].record;
-	error = file_replace(nightly->records, records, nightly->n * sizeof(*records), 0600);
-	free(records);
+		memcpy(data + i * size, (const uint8_t *)&nightly->nights[i] + offset, size);
+	error = file_replace(path, data, nightly->n * size, 0600);
+	free(data);
 	return error;
 }
 
-/* Returns whether a restore of the one backup reads the other. */
-static bool nightly_needs(const struct night *one, const struct night *other)
+int nightly_recall(struct nightly *nightly)
+{
+	const int error = nightly_read_records(nightly, nightly->records, NIGHTLY_FIELD(record));
+
+	return error
+		       ?: nightly_read_records(nightly, PATH_IN(nightly->rules.dir, NIGHTLY_PLACES),
+					       NIGHTLY_FIELD(end));
+}
+
+bool nightly_needs(const struct night *one, const struct night *other)
 {
 	const char *a = one->record.file.name, *b = other->record.file.name;
 
@@ -272,7 +262,7 @@ static bool nightly_is_intact(const struct nightly *nightly, struct night *night
 	return night->state == NIGHT_INTACT;
 }
 
-static bool nightly_restores(struct nightly *nightly, const struct night *night)
+bool nightly_restores(struct nightly *nightly, const struct night *night)
 {
 	uint64_t links = 0;
 
@@ -330,7 +320,7 @@ static int nightly_drop_indexes(const struct nightly *nightly, const struct back
 	return nightly_remove(nightly, index);
 }
 
-static int64_t nightly_began_ms(const struct night *night)
+int64_t nightly_began_ms(const struct night *night)
 {
 	struct tm tm = {0};
 
@@ -338,21 +328,40 @@ static int64_t nightly_began_ms(const struct night *night)
 								    : 0;
 }
 
+/* A run that was killed has left a backup without a place. It has at least the changes before. */
 static int nightly_sum_up(const struct nightly *nightly)
 {
 	struct kept kept = kept_read(nightly->summary);
+	uint64_t position = 0;
 
 	kept.oldest_ms = kept.newest_ms = nightly_began_ms(&nightly->nights[nightly->n - 1]);
-	for (size_t i = 0; i < nightly->n; i++) {
-		if (nightly->nights[i].stays)
-			kept.oldest_ms = MIN(kept.oldest_ms, nightly_began_ms(&nightly->nights[i]));
+	kept.position = UINT64_MAX;
+	for (const struct night *night = nightly->nights; night < nightly->nights + nightly->n;
+	     night++) {
+		if (*night->end.name)
+			position = night->end.place.sequence;
+		if (!night->stays)
+			continue;
+		kept.oldest_ms = MIN(kept.oldest_ms, nightly_began_ms(night));
+		kept.position = MIN(kept.position, position);
 	}
 	return kept_write(nightly->summary, &kept);
 }
 
-int nightly_add(struct nightly *nightly, const struct backup_file *file, bool is_salvaged)
+static int nightly_add_place(struct nightly *nightly, const struct kept_place *place)
 {
-	int error = nightly_read_records(nightly);
+	struct night *night = &nightly->nights[nightly->n - 1];
+
+	memcpy(night->end.name, night->record.file.name, sizeof(night->end.name));
+	night->end.place = *place;
+	return nightly_write_records(nightly, PATH_IN(nightly->rules.dir, NIGHTLY_PLACES),
+				     NIGHTLY_FIELD(end));
+}
+
+int nightly_add(struct nightly *nightly, const struct backup_file *file,
+		const struct kept_place *place, bool is_salvaged)
+{
+	int error = nightly_recall(nightly);
 
 	if (error)
 		return error;
@@ -360,7 +369,8 @@ int nightly_add(struct nightly *nightly, const struct backup_file *file, bool is
 	nightly->nights[nightly->n++] =
 		(struct night){.record = {*file, is_salvaged}, .state = NIGHT_INTACT};
 	/* The store's disk may be full, and the backups' disk must not follow. */
-	if (nightly_write_records(nightly))
+	if ((place && nightly_add_place(nightly, place)) ||
+	    nightly_write_records(nightly, nightly->records, NIGHTLY_FIELD(record)))
 		log_warning("backup_not_noted", "error=%s", strerror(errno));
 	error = nightly_drop_indexes(nightly, file) ?: nightly_prune(nightly);
 	if (!error && nightly_sum_up(nightly))

@@ -12,7 +12,10 @@
 #ifndef STORE_BACKUP_NIGHTLY_H
 #define STORE_BACKUP_NIGHTLY_H
 
-#include "backup.h"
+#include "kept.h"
+
+/* A log that is cut cannot be read without the dated key, so that travels with the backups. */
+#define NIGHTLY_DATED_KEY "dated-key.sealed"
 
 struct nightly_rules {
 	const char *dir;
@@ -37,9 +40,24 @@ int nightly_name(const struct nightly *nightly, bool may_link,
 /*
  * Records the new backup, once, and prunes. These stay: the newest `keep` backups, the newest
  * `keep` that restore without --salvage, and the links that they need. A backup without a recorded
- * checksum counts as intact.
+ * checksum counts as intact. `place` is NULL unless the store follows a shared log.
  */
 int nightly_add(struct nightly *nightly, const struct backup_file *file,
-		bool is_salvaged) BM_MUST_CHECK;
+		const struct kept_place *place, bool is_salvaged) BM_MUST_CHECK;
+
+bool nightly_has_dated(const struct nightly *nightly);
+/* Replaces the directory's dated key by that of a node's file. Returns BM_EKEY if that has none. */
+int nightly_seal_dated(struct nightly *nightly, const char *key_file,
+		       const struct envelope_key *recipient) BM_MUST_CHECK;
+/* Makes a node's key file from a sealed one. Returns BM_EBACKUP if that cannot be opened. */
+int nightly_restore_dated(const char *sealed_file, const struct envelope_key *key,
+			  const char *key_file) BM_MUST_CHECK;
+
+/*
+ * Records that the newest backup is on another machine. `sums` is the output of sha256sum there.
+ * The message names the backup or, with BM_EBACKUP, the fault.
+ */
+int nightly_confirm(struct nightly *nightly, const char *sums, bool needs_dated_key,
+		    char message[BACKUP_MESSAGE_LEN]) BM_MUST_CHECK;
 
 #endif

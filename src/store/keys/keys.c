@@ -33,12 +33,6 @@ struct generation {
 	uint8_t fingerprint[16];
 };
 
-/* As its file has it. */
-struct dated_key {
-	uint8_t number[8]; /* big-endian */
-	uint8_t key[KEY_LEN];
-};
-
 /* One key for each use and end. */
 struct keys {
 	struct dated_key oldest, last; /* under dated_lock: the oldest, and the last one used */
@@ -413,16 +407,23 @@ int keys_reseal(const struct keys *keys, unsigned from, unsigned to, enum keys_u
 				    sealed);
 }
 
-int keys_open_dated(struct keys *keys, const char *path)
+int keys_read_dated(const char *path, struct dated_key *out)
 {
 	_Static_assert(sizeof(struct dated_key) == 8 + KEY_LEN, "no padding in the file");
-	if (file_read_secret(path, (uint8_t *)&keys->oldest, sizeof(keys->oldest))) {
-		if (file_read_secret(path, keys->oldest.key, KEY_LEN))
+	if (file_read_secret(path, (uint8_t *)out, sizeof(*out))) {
+		if (file_read_secret(path, out->key, KEY_LEN))
 			return BM_EKEY;
-		bytes_put_be64(keys->oldest.number, 1);
+		bytes_put_be64(out->number, 1);
 	}
+	return bytes_get_be64(out->number) ? 0 : BM_EKEY;
+}
+
+int keys_open_dated(struct keys *keys, const char *path)
+{
+	const int error = keys_read_dated(path, &keys->oldest);
+
 	keys->last = keys->oldest;
-	return keys_oldest_dated(keys) ? 0 : BM_EKEY;
+	return error;
 }
 
 uint64_t keys_oldest_dated(const struct keys *keys)

@@ -101,7 +101,12 @@ int keys_reseal(const struct keys *keys, unsigned from, unsigned to, enum keys_u
  *
  * Thread: any, after keys_open_dated.
  */
-/* A file of 32 bytes has the first one. */
+struct dated_key {
+	uint8_t number[8]; /* big-endian */
+	uint8_t key[KEYS_MASTER_LEN];
+};
+/* A file has that struct, or the 32 bytes of the first key. The caller wipes *out. */
+int keys_read_dated(const char *path, struct dated_key *out) BM_MUST_CHECK;
 int keys_open_dated(struct keys *keys, const char *path) BM_MUST_CHECK;
 /* The number of the oldest one; 0 where none was opened. */
 uint64_t keys_oldest_dated(const struct keys *keys);

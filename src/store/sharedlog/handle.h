@@ -70,6 +70,7 @@ struct sharedlog {
 	int64_t vouched_ns; /* when this node last sent its time */
 	pthread_mutex_t dated_lock;
 	struct sharedlog_dated dated; /* of the last reading, for the thread that renews */
+	_Atomic uint64_t dated_copy;  /* see cut_note_dated_copy */
 	/* By this time, the oldest dated key here has to be forgotten; 0 if it is not known. */
 	_Atomic int64_t final_ms;
 	bool is_late; /* as last logged */

@@ -105,12 +105,14 @@ int64_t sharedlog_overdue_ms(const struct sharedlog *log)
 /* The first erasure under a key was promised to be final a whole period after the key began. */
 static void renew_watch(struct sharedlog *log, const struct sharedlog_dated *dated, int64_t age_ms)
 {
+	const uint64_t copy = log->dated_copy, own = keys_oldest_dated(log->options.keys);
+	const uint64_t held = copy ? MIN(copy, own) : own;
 	int64_t overdue_ms;
 
-	if (keys_oldest_dated(log->options.keys) >= dated->number)
+	if (held >= dated->number)
 		log->final_ms = dated->since_ms + age_ms + age_ms / 3;
 	else if (!log->final_ms)
-		log->final_ms = dated->since_ms + age_ms / 3;
+		log->final_ms = dated->since_ms + (held + 1 == dated->number ? age_ms / 3 : 0);
 	overdue_ms = sharedlog_overdue_ms(log);
 	if (overdue_ms && !log->is_late)
 		log_error("final_at_missed", "late_s=%lld", (long long)(overdue_ms / 1000));

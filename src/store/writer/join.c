@@ -141,14 +141,9 @@ static int join_begin(struct joining *joining, const struct changes_place *place
 	return sharedlog_begin(joining->log, place, joining->deadline_ns);
 }
 
-/* An empty store can follow from the beginning, where the log has one. */
-static int join_from_base(struct joining *joining, const struct sharedlog_view *view,
-			  char message[WRITER_MESSAGE_MAX])
+/* An empty store follows from the beginning. */
+static int join_from_base(struct joining *joining, const struct sharedlog_view *view)
 {
-	if (view->base.sequence)
-		return join_fail(message, BM_EPRUNED,
-				 "the shared log does not reach back to an empty store; restore a "
-				 "backup of another node first");
 	joining->base = view->base;
 	joining->task = (struct writer_task){.run = join_adopt};
 	writer_send(joining->writer, &joining->task);
@@ -167,10 +162,16 @@ static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 		if (!error)
 			error = join_look(joining, &place, &audit, &view);
 	}
+	if (!error && place.sequence < view->base.sequence)
+		return join_fail(
+			message, place.sequence ? BM_ELOGDIVERGED : BM_EPRUNED,
+			"%s; restore a recent backup, or copy a running node with biomatchd --join",
+			place.sequence ? "the shared log begins after this store ends"
+				       : "the shared log does not reach back to an empty store");
 	if (error || join_was_here(view, &place))
 		return error;
 	if (!place.sequence)
-		return join_from_base(joining, view, message);
+		return join_from_base(joining, view);
 	return join_fail(message, BM_ELOGDIVERGED,
 			 "this store holds change %llu, which the shared log does not have there; "
 			 "keep this store, and see docs/cluster.md#when-something-fails",

@@ -235,7 +235,8 @@ static bool log_thread_fits(struct log_thread *sharing, const struct sharedlog_v
 	else if (view->head.sequence == place->sequence &&
 		 memcmp(&view->head, place, sizeof(*place)) != 0)
 		why = "the log has another change at the place that this node has come to";
-	else if (view->head.sequence > place->sequence && !view->n)
+	else if (view->base.sequence > place->sequence ||
+		 (view->head.sequence > place->sequence && !view->n))
 		why = "changes are missing in the log";
 	atomic_store(&sharing->knows_head, !why);
 	if (why)

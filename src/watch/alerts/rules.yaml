@@ -257,6 +257,14 @@ BiomatchNodesDiffer:
   test: above 0
   for: 20s
 
+BiomatchLogNotCut:
+  summary: A node or a missing backup keeps the shared log from being cut.
+  severity: warning
+  what: biomatch_log_cut_held
+  by: [peer, cause]
+  test: above 0
+  for: 15m
+
 BiomatchLogAuditWaits:
   summary: Decisions of this node are in its own audit log only.
   severity: warning
