@@ -11,8 +11,6 @@
 #define SWEEP_RANGE   512
 #define SWEEP_RETURNS 16
 #define SWEEP_WAIT_NS (2 * CLOCK_NS_PER_SEC)
-/* An outage has alerts of its own, so the first failures in a row raise none. */
-#define SWEEP_PATIENCE 5
 /* No node has an empty name. */
 #define SWEEP_NODE   ""
 #define SWEEP_NOTICE "swept"
@@ -239,8 +237,7 @@ int sweep_step(struct sharedlog *log, const struct sweep_rules *rules, bool *mor
 		sweep->n_waiting = 0;
 	}
 	sweep->has_caught_up = !error && sweep->read >= rules->last;
-	sweep->failures = error ? sweep->failures + 1 : 0;
-	return error == BM_ELOG && sweep->failures > SWEEP_PATIENCE ? BM_EIO : error;
+	return error;
 }
 
 bool sweep_is_due(const struct sharedlog *log, uint64_t last)

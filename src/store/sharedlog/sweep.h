@@ -7,7 +7,7 @@
  * loses the later posts of that notice, so those entries are read again.
  *
  * Thread: one at a time for the steps, which no write waits for; any for the rest.
- * Errors: BM_ELOG, BM_ENOMEM, BM_EIO if the steps keep failing, and those of the callbacks.
+ * Errors: BM_ELOG, BM_ENOMEM, and those of the callbacks.
  * Owns: nothing.
  */
 #ifndef STORE_SHAREDLOG_SWEEP_H
@@ -38,7 +38,6 @@ struct sweep {
 	_Atomic uint64_t read; /* the last entry that was read */
 	atomic_bool has_caught_up;
 	uint64_t posted;
-	unsigned failures;
 	atomic_size_t n_waiting;
 	struct sweep_item {
 		uint64_t sequence;
