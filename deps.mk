@@ -139,9 +139,7 @@ ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq
-HEADERS_sharedlog := sharedlog.h chains.h notices.h sweep.h
-HEADERS_sharedlog := sharedlog.h chains.h notices.h probe.h
-HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h
+HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h probe.h sweep.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
 HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h

@@ -9,6 +9,7 @@ import re
 import unittest
 from pathlib import Path
 
+from daemons import Site
 from harness import ROOT
 from upkept import FIRST_SCHEMA, SCHEMA, Upkept
 
@@ -33,11 +34,11 @@ class PagesTest(Upkept):
     def logged(self):
         return [found for found in LOGGED.findall(Path(self.postgres.dir, "primary.log").read_text(encoding="utf-8")) if "biomatch." in found[0]]
 
-    def unsent(self):
+    def unsent(self, statements):
         """Returns the functions, and the pieces of SQL in the sources, that no node has sent."""
         sources = "".join(path.read_text(encoding="utf-8") for path in Path(ROOT, "src/store/sharedlog").glob("*.[ch]"))
         pieces = [text for text in re.findall(r'"([^"\n]*)"', sources) if "biomatch." in text]
-        sent = "\n".join({text for text, _ in self.logged()})
+        sent = "\n".join({text for text, _ in statements})
         return [text for text in pieces + re.findall(r"FUNCTION (biomatch\.\w+\()", SCHEMA) if text not in sent]
 
     def play(self):
@@ -53,6 +54,8 @@ class PagesTest(Upkept):
         position = self.back_up(a)
         self.confirm(a)
         self.await_cut(position)
+        self.assertIn("operation backup", Site(self, "new").share().biomatchd(
+            "--join=localhost:%d" % a.port, "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key")).stderr)
         a.offline("--log-upgrade")
         a.stop()
 
@@ -78,9 +81,11 @@ class PagesTest(Upkept):
         self.maxDiff = None
         self.psql("ALTER DATABASE postgres SET log_statement = 'all'")
         self.play()
-        self.assertEqual(self.unsent(), [])
         statements = self.logged()
-        statements.append((next(text for text, _ in statements if "prune_audit" in text), "1, 3"))  # This call has rows to delete.
+        # The nodes had no audit entries to prune, and no face of an earlier version to sweep.
+        statements += [(next(text for text, _ in statements if "prune_audit" in text), "1, 3"),
+                       ("SELECT biomatch.erase($1::bigint[], $2::bytea[], '{}', '{}')", "'{-1}', '{proof}'")]
+        self.assertEqual(self.unsent(statements), [])
         self.postgres.set("autovacuum", "off")
         for name, rows in ("small", SMALL), ("large", 100 * SMALL):
             self.psql("CREATE DATABASE " + name)

@@ -9,7 +9,7 @@ static const char probe_select_dated[] =
 	"(SELECT hash, sealed, wrap, dated FROM biomatch.entry WHERE dated IS NOT NULL "
 	"ORDER BY dated LIMIT 1) UNION ALL "
 	"(SELECT request, sealed, wrap, dated FROM biomatch.request WHERE dated IS NOT NULL "
-	"LIMIT 1) LIMIT 1) s ON true";
+	"ORDER BY dated LIMIT 1) LIMIT 1) s ON true";
 
 static const char *probe_judge_dated(struct sharedlog *log, const PGresult *rows)
 {
