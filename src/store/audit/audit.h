@@ -185,6 +185,9 @@ struct audit_trust {
 };
 /* Reads a public key in PEM. BM_EINVAL for anything but an Ed25519 key. */
 int audit_read_key(const char *path, uint8_t out[AUDIT_KEY_LEN]) BM_MUST_CHECK;
+/* The same for the first max keys of a file, which must have at least one. */
+int audit_read_keys(const char *path, uint8_t (*out)[AUDIT_KEY_LEN], size_t max,
+		    size_t *n) BM_MUST_CHECK;
 
 /* A walk along the chain, entry by entry. */
 struct audit_chain {

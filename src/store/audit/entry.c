@@ -1,5 +1,6 @@
 #include "entry.h"
 
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 #include "base/pem.h"
 #include "net/wire/wire.h"
 
-#define PEM_MAX 4096
+#define PEM_MAX 65536
 
 int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN])
 {
@@ -157,24 +158,42 @@ bool entry_is_signed_by(struct bytes packed, const struct audit_trust *trust)
 	return false;
 }
 
-int audit_read_key(const char *path, uint8_t out[AUDIT_KEY_LEN])
+static int entry_add_key(const EVP_PKEY *key, uint8_t (*out)[AUDIT_KEY_LEN], size_t *n)
 {
-	size_t len, n = AUDIT_KEY_LEN;
-	EVP_PKEY *key = NULL;
+	size_t len = AUDIT_KEY_LEN;
+
+	return EVP_PKEY_get_id(key) == EVP_PKEY_ED25519 &&
+			       EVP_PKEY_get_raw_public_key(key, out[(*n)++], &len) == 1
+		       ? 0
+		       : BM_EINVAL;
+}
+
+int audit_read_keys(const char *path, uint8_t (*out)[AUDIT_KEY_LEN], size_t max, size_t *n)
+{
+	EVP_PKEY *key;
 	uint8_t *data;
+	size_t len;
 	BIO *bio;
 	int error = file_read(path, PEM_MAX, &data, &len);
 
+	*n = 0;
 	if (error)
 		return error;
 	bio = BIO_new_mem_buf(data, (int)len);
-	if (bio)
-		key = PEM_read_bio_PUBKEY(bio, NULL, pem_no_pass_phrase, NULL);
-	if (!key || EVP_PKEY_get_id(key) != EVP_PKEY_ED25519 ||
-	    EVP_PKEY_get_raw_public_key(key, out, &n) != 1)
-		error = BM_EINVAL;
-	EVP_PKEY_free(key);
+	while (!error && bio && *n < max && !BIO_eof(bio) &&
+	       (key = PEM_read_bio_PUBKEY(bio, NULL, pem_no_pass_phrase, NULL))) {
+		error = entry_add_key(key, out, n);
+		EVP_PKEY_free(key);
+	}
+	ERR_clear_error();
 	BIO_free(bio);
 	free(data);
-	return error;
+	return *n ? error : BM_EINVAL;
+}
+
+int audit_read_key(const char *path, uint8_t out[AUDIT_KEY_LEN])
+{
+	size_t n;
+
+	return audit_read_keys(path, (uint8_t(*)[AUDIT_KEY_LEN])out, 1, &n);
 }

@@ -90,13 +90,12 @@ int backup_chain_restore(struct backup_chain *chain, struct db *db) BM_MUST_CHEC
 void backup_chain_close(struct backup_chain *chain);
 
 /*
- * The outcome of a store's backups. Small files in its directory record it, since the program
+ * The outcome of a store's backups. Two small files in its directory record it, since the program
  * that makes a backup cannot write to the store.
  */
 struct backup_status {
-	int64_t good_ms;   /* when the last good backup ended; 0 if there was none */
-	bool failed;       /* a later backup has failed, was killed, or holds damage */
-	int64_t oldest_ms; /* when the oldest backup that the timer keeps began; 0 for none */
+	int64_t good_ms; /* when the last good backup ended; 0 if there was none */
+	bool failed;     /* a later backup has failed, was killed, or holds damage */
 };
 
 /* Returns a descriptor for backup_status_end. Failures to write the files are logged. */

@@ -15,7 +15,6 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "kept.h"
 
 #define GOOD_FILE  "backup.good"
 #define BEGUN_FILE "backup.begun"
@@ -51,7 +50,7 @@ void backup_status_end(const char *dir, int begun, bool is_good)
 
 struct backup_status backup_status_read(const char *dir)
 {
-	struct backup_status status = {.oldest_ms = kept_of_store(dir).oldest_ms};
+	struct backup_status status = {0};
 	char path[PATH_MAX], text[24] = "";
 	int fd = open(status_path(dir, BEGUN_FILE, path), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
