@@ -13,12 +13,12 @@ extern const struct feature standing_feature, admission_feature, decide_feature,
  * writes when it drains comes before the standby, which then ends the streams of changes.
  */
 const struct feature *const service_features[] = {
-	&standing_feature,      &decide_feature,      &admission_feature,  &evidence_feature,
-	&admin_feature,         &policy_feature,      &strictness_feature, &notices_feature,
-	&log_upkeep_feature,    &register_feature,    &rates_feature,      &officers_feature,
-	&cases_feature,         &models_feature,      &nodes_feature,      &agreement_feature,
-	&commissioning_feature, &standby_feature,     &expected_feature,   &renewals_feature,
-	&cameras_feature,       &rehearsal_feature,   &walk_feature,       &next_feature,
-	&travellers_feature,    &revocations_feature, &roll_feature,       &feeds_feature,
-	&events_feature,        &recovery_feature,    &outage_feature,     NULL,
+	&standing_feature,      &decide_feature,      &admission_feature, &notices_feature,
+	&evidence_feature,      &admin_feature,       &policy_feature,    &strictness_feature,
+	&log_upkeep_feature,    &register_feature,    &rates_feature,     &officers_feature,
+	&cases_feature,         &models_feature,      &nodes_feature,     &agreement_feature,
+	&commissioning_feature, &standby_feature,     &expected_feature,  &renewals_feature,
+	&cameras_feature,       &rehearsal_feature,   &walk_feature,      &next_feature,
+	&travellers_feature,    &revocations_feature, &roll_feature,      &feeds_feature,
+	&events_feature,        &recovery_feature,    &outage_feature,    NULL,
 };

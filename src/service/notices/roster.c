@@ -48,11 +48,11 @@ void roster_describe(struct service *service, struct roster_state *state)
 
 struct roster_backups roster_own_backups(const struct service *service)
 {
-	const uint64_t keep_ms = service->options.cluster.keep_ms;
-	const struct kept kept =
-		keep_ms ? kept_of_store(db_path(service->options.db)) : (struct kept){0};
+	const struct kept kept = kept_of_store(db_path(service->options.db));
 
-	return (struct roster_backups){keep_ms, kept.position, kept.newest_ms, kept.copy};
+	return (struct roster_backups){service->options.cluster.keep_ms,
+				       kept.oldest_ms ?: INT64_MAX, kept.position, kept.newest_ms,
+				       kept.copy};
 }
 
 static void roster_take(const struct sharedlog_member *from, int64_t now_us,

@@ -27,8 +27,8 @@ struct roster_state {
 	uint8_t models[2][PACK_SHA256_LEN];            /* the digests of the configured packs */
 	uint8_t keys[KEYS_GENERATIONS][16];            /* fingerprints */
 	struct roster_backups {
-		uint64_t keep_ms;  /* 0 unless the node lets the log be cut; then the rest is 0, too
-				    */
+		uint64_t keep_ms;  /* 0 unless the node lets the log be cut */
+		int64_t oldest_ms; /* INT64_MAX if it keeps no backup, and 0 before 1.5.0 */
 		uint64_t position; /* these three are as in struct kept */
 		int64_t newest_ms;
 		struct kept_copy copy;
@@ -52,6 +52,7 @@ struct roster {
 
 /* Sets what this node uses now: its policy, packs, models and keys. */
 void roster_describe(struct service *service, struct roster_state *state);
+/* This also works without a shared log. It reads files. */
 struct roster_backups roster_own_backups(const struct service *service);
 int roster_read(struct service *service, int64_t deadline_ns, struct arena *arena,
 		struct roster *out) BM_MUST_CHECK;
