@@ -71,6 +71,8 @@
 # advice to renew it.
 version: hongkong-1
 deployment: hongkong
+# Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
+# `keep_audit: for ever`. A timer moves older ones into an archive (docs/audit.md#every-night).
 
 # These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
 # After DIFFERENT at a gate, one SAME frees the holder of the document, but not the refused face (findings_about).
@@ -477,6 +479,13 @@ purposes:
     operations: [audit, report]
     priority: bulk
 
+  # The timer that archives the audit log. It can do nothing until keep_audit states an age.
+  - name: archive
+    legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principle 2
+    classes: [archiver]
+    operations: [archive]
+    priority: bulk
+
   # Data that a court or an investigation needs is not erased.
   - name: legal-hold
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), section 26, legal proceedings and prevention of crime
@@ -586,6 +595,7 @@ estate:
   - {site: immigration-headquarters, class: admin, count: 4}
   - {site: immigration-headquarters, class: officer, count: 500, any_site: true}
   - {site: immigration-headquarters, class: auditor, count: 2}
+  - {site: immigration-headquarters, class: archiver, count: 2}
   - {site: immigration-headquarters, class: standby, count: 2}
   - {site: immigration-headquarters, class: promoter, count: 2}
   - {site: immigration-headquarters, class: registrar, count: 20}

@@ -30,7 +30,7 @@
 #                    extract          make a sealed template
 #                    admin            create, list, show and delete galleries; prune the audit log; includes export and
 #                                     promote
-#                    audit            sign and export the audit log
+#                    audit            sign and export the audit log; suspend its pruning
 #                    follow           the change log, for a standby (docs/standby.md)
 #                    verify_document  is this the person of this passport chip, and is its signature valid?
 #                    hold             legal holds, which keep a subject from being erased
@@ -58,6 +58,8 @@
 #                    history          why was this person refused? One subject's decisions, failed calls and verdicts
 #                                     (docs/audit.md#history)
 #                    promote          make a standby the leader (docs/standby.md)
+#                    archive          read and prune only those audit entries that are older than keep_audit
+#                                     (docs/audit.md#every-night)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
 #                    walk, export and history.
@@ -329,6 +331,9 @@
 #
 # staff/ID gives the rank to one person, as for a smart card without a title, which otherwise has rank 0.
 #
+# Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
+# `keep_audit: for ever`. A timer moves older ones into an archive. See docs/audit.md#every-night.
+#
 # The calibration of the model pack limits the targets. A target that its sample cannot support is refused, with the smallest
 # one that it can. The calibration of faceplugin, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one
 # wrong answer in twenty searches over 20,000 references. A national gallery needs a pack that was calibrated on more.
@@ -547,6 +552,13 @@ purposes:
     legal_basis: Personal Data (Privacy) Ordinance, accountability
     classes: [auditor]
     operations: [audit, report]
+    priority: bulk
+
+  # The timer that archives the audit log. It can do nothing until keep_audit states an age.
+  - name: archive
+    legal_basis: Personal Data (Privacy) Ordinance, retention
+    classes: [archiver]
+    operations: [archive]
     priority: bulk
 
   # Officers looking into a case: exact scores. Add `officers: authenticated` once they have personal certificates.

@@ -68,6 +68,8 @@ type AnyRequest = { [Name in
   | keyof exact.QueryAuditRequest
   | keyof exact.FollowAuditRequest
   | keyof exact.PruneAuditRequest
+  | keyof exact.SuspendPruningRequest
+  | keyof exact.ResumePruningRequest
   | keyof exact.RetireNodeRequest
   | keyof exact.GetErrorRatesRequest
   | keyof exact.BackupRequest
@@ -1765,6 +1767,12 @@ export type CreateAuditCheckpointResponse = Answer<{
   get nodes(): List<string>; set nodes(value: any);
   /** True if the named node has not signed in time. The checkpoint is then its latest, or empty if it has none. */
   get is_earlier(): boolean; set is_earlier(value: any);
+  /**
+   * Set under the operation `archive`, for which nothing is signed. The checkpoint is then the newest up to which
+   * the caller may prune, or empty. This field says what keeps the later entries: "age", "for_ever", "backups",
+   * "suspension", "cut_off" or "old_node".
+   */
+  get limited_by(): string; set limited_by(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -1949,6 +1957,8 @@ export type ExportSubjectResponse = Answer<{
   get next_image(): string; set next_image(value: any);
   /** As in SubjectExport. */
   entries_moved: any;
+  /** If entries were moved: the export is complete from this time on. */
+  entries_moved_before: any;
   /** Set if entries may be missing. */
   get coverage(): Coverage; set coverage(value: any);
   /** The entry that this call left in the audit log. */
@@ -2018,6 +2028,8 @@ export type QueryAuditResponse = Answer<{
   get coverage(): Coverage; set coverage(value: any);
   /** In a cluster: for each entry, the node whose log has it. */
   get nodes(): List<string>; set nodes(value: any);
+  /** If entries were moved: the answer is complete from this time on. */
+  entries_moved_before: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2152,6 +2164,16 @@ export type RetireNodeResponse = Answer<{
   head: any;
   /** True if the node did not stop in order, so that its last decisions may be lost. */
   get entries_lost(): boolean; set entries_lost(value: any);
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
+export type SuspendPruningResponse = Answer<{
+  /** The entry that this call left in the audit log. */
+  receipt: any;
+}>;
+
+export type ResumePruningResponse = Answer<{
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2633,6 +2655,8 @@ export interface Answers {
   QueryAudit: ByLevel<never, QueryAuditResponse, any>;
   FollowAudit: ByLevel<never, FollowAuditResponse, any>;
   PruneAudit: ByLevel<never, PruneAuditResponse, any>;
+  SuspendPruning: ByLevel<never, SuspendPruningResponse, any>;
+  ResumePruning: ByLevel<never, ResumePruningResponse, any>;
   RetireNode: ByLevel<never, RetireNodeResponse, any>;
   GetErrorRates: ByLevel<never, GetErrorRatesResponse, any>;
   Backup: ByLevel<never, BackupResponse, any>;
@@ -3017,6 +3041,14 @@ export interface Methods {
   PruneAudit<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PruneAuditRequest, Extra>, options?: exact.CallOptions): Promise<Answers['PruneAudit'] & Own>;
   PruneAudit<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   PruneAudit<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PruneAuditRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /** Stops all pruning of the audit log, by the timer and by administrators, on every node and standby. */
+  SuspendPruning<Own = unknown, Extra extends never[] = any>(request: Fields<exact.SuspendPruningRequest, Extra>, options?: exact.CallOptions): Promise<Answers['SuspendPruning'] & Own>;
+  SuspendPruning<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  SuspendPruning<Own = unknown, Extra extends never[] = any>(request: Fields<exact.SuspendPruningRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /** Ends that suspension. */
+  ResumePruning<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ResumePruningRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ResumePruning'] & Own>;
+  ResumePruning<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  ResumePruning<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ResumePruningRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /** Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept. */
   RetireNode<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RetireNodeRequest, Extra>, options?: exact.CallOptions): Promise<Answers['RetireNode'] & Own>;
   RetireNode<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

@@ -2177,6 +2177,24 @@ export interface RetireNodeRequest {
   node?: string | null | undefined;
 }
 
+/** Asks to stop all pruning of the audit log. */
+export interface SuspendPruningRequest {
+  /** The purpose under which the caller asks; it must allow `audit`. */
+  purpose?: string | null | undefined;
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
+  request_id?: string | null | undefined;
+  requestId?: string | null | undefined;
+}
+
+/** Asks to allow pruning again. */
+export interface ResumePruningRequest {
+  /** The purpose under which the caller asks; it must allow `audit`. */
+  purpose?: string | null | undefined;
+  /** Names this write, up to 64 bytes. Without it, a repeated call writes again. */
+  request_id?: string | null | undefined;
+  requestId?: string | null | undefined;
+}
+
 /** Asks what is in a picture. */
 export interface AnalyseRequest {
   /** The purpose under which the endpoint asks. It may be left out if only one fits. */
@@ -4264,6 +4282,12 @@ export interface CreateAuditCheckpointResponse {
   nodes: string[];
   /** True if the named node has not signed in time. The checkpoint is then its latest, or empty if it has none. */
   is_earlier: boolean;
+  /**
+   * Set under the operation `archive`, for which nothing is signed. The checkpoint is then the newest up to which
+   * the caller may prune, or empty. This field says what keeps the later entries: "age", "for_ever", "backups",
+   * "suspension", "cut_off" or "old_node".
+   */
+  limited_by: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4465,6 +4489,8 @@ export interface ExportSubjectResponse {
   next_image: string;
   /** As in SubjectExport. */
   entries_moved: string;
+  /** If entries were moved: the export is complete from this time on. */
+  entries_moved_before: Timestamp | null;
   /** Set if entries may be missing. */
   coverage: Coverage | null;
   /** The entry that this call left in the audit log. */
@@ -4541,6 +4567,8 @@ export interface QueryAuditResponse {
   coverage: Coverage | null;
   /** In a cluster: for each entry, the node whose log has it. */
   nodes: string[];
+  /** If entries were moved: the answer is complete from this time on. */
+  entries_moved_before: Timestamp | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4687,6 +4715,18 @@ export interface RetireNodeResponse {
   head: Receipt | null;
   /** True if the node did not stop in order, so that its last decisions may be lost. */
   entries_lost: boolean;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** Pruning is suspended. */
+export interface SuspendPruningResponse {
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** Pruning is allowed. */
+export interface ResumePruningResponse {
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5352,6 +5392,10 @@ export interface Calls {
   FollowAudit(request: FollowAuditRequest, options?: CallOptions): Promise<FollowAuditResponse>;
   /** Deletes the oldest entries of the audit log, after they were exported. */
   PruneAudit(request: PruneAuditRequest, options?: CallOptions): Promise<PruneAuditResponse>;
+  /** Stops all pruning of the audit log, by the timer and by administrators, on every node and standby. */
+  SuspendPruning(request: SuspendPruningRequest, options?: CallOptions): Promise<SuspendPruningResponse>;
+  /** Ends that suspension. */
+  ResumePruning(request: ResumePruningRequest, options?: CallOptions): Promise<ResumePruningResponse>;
   /** Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept. */
   RetireNode(request: RetireNodeRequest, options?: CallOptions): Promise<RetireNodeResponse>;
   /**

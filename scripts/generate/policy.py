@@ -21,7 +21,7 @@ def select(words: str | list[str], operations: Row) -> list[str]:
 
 
 def mask(words: str | list[str], operations: Row) -> str:
-    return "~0u" if words == "all" else " | ".join(f"BIT({name.upper()})" for name in select(words, operations)) or "0"
+    return "UINT64_MAX" if words == "all" else " | ".join(f"BIT({name.upper()})" for name in select(words, operations)) or "0"
 
 
 def value(option: Row, text: str) -> str:
@@ -50,7 +50,7 @@ def table_row(key: str, option: Row, operations: Row) -> str:
 
 def table(options: Row, operations: Row) -> Iterator[str]:
     yield from ('#include "option.h"', "", "#define AT(field) offsetof(struct policy_purpose, field)",
-                "#define SIZE(field) sizeof(policy_purpose_default.field)", "#define BIT(operation) (1u << POLICY_##operation)")
+                "#define SIZE(field) sizeof(policy_purpose_default.field)", "#define BIT(operation) (UINT64_C(1) << POLICY_##operation)")
     yield from c_block("const struct policy_purpose policy_purpose_default =",
                        (f".{option.get('field', key)} = {value(option, option['default'])}" for key, option in options.items() if "default" in option))
     yield from c_block("const struct policy_option policy_options[] =",
@@ -127,7 +127,7 @@ def generate(files: Files) -> None:
     files.put_c("src/policy/operations.gen.h", OPERATIONS,
                 c_block("enum policy_operation", ("POLICY_" + name.upper() for name in [*operations, "operations"])))
     files.put_c("src/policy/operations.gen.c", OPERATIONS,
-                ['#include "loaded.h"', "", '_Static_assert(POLICY_OPERATIONS <= 32, "a set of operations is a uint32_t");',
+                ['#include "loaded.h"', "", '_Static_assert(POLICY_OPERATIONS <= 64, "a set of operations is a uint64_t");',
                  *c_block("const char *const policy_operation_names[POLICY_OPERATIONS] =", map(c_text, operations))])
     files.put_c("src/policy/replay.gen.c", OPERATIONS,
                 ['#include "replay.h"', *c_block("const struct policy_replay policy_replays[] =", replay_rows(operations)),

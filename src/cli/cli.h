@@ -85,7 +85,7 @@ struct options {
 	uint64_t first, entries, with_subjects;
 	const char *cursor, *sent, *store_key, *prune_profile, *prune_purpose;
 	uint32_t interval_ms;
-	bool once, no_prune, salvage, all_nodes;
+	bool once, no_prune, salvage, all_nodes, nightly;
 	const char *node;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
@@ -151,6 +151,9 @@ int cli_fail_file(const struct cli *cli, const char *what, int error);
 const char *connection_hint(int error);
 /* Says on standard error what a page may lack, unless the page before has. NULL lacks nothing. */
 void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage);
+/* Says there from when an answer is complete, after older entries were pruned. NULL says nothing.
+ */
+void print_complete_from(const char *answer, const Google__Protobuf__Timestamp *from);
 /* True for a reason that speaks of the face in the picture. */
 bool reason_is_finding(const char *reason);
 

@@ -18,6 +18,8 @@ extern const struct call model_stage;
 extern const struct call model_status;
 extern const struct call model_roll_back;
 extern const struct call model_drop;
+extern const struct call audit_suspend;
+extern const struct call audit_resume;
 extern const struct call key_rotate;
 
 enum {
@@ -96,6 +98,7 @@ enum {
 	KEY_ENTRIES,
 	KEY_NODE,
 	KEY_ALL_NODES,
+	KEY_NIGHTLY,
 	KEY_NO_PRUNE,
 	KEY_SALVAGE,
 	KEY_PRUNE_PROFILE,
@@ -768,6 +771,7 @@ const struct command commands[] = {
 		{"prune-purpose", KEY_PRUNE_PURPOSE, "NAME", 0, "Prune under this purpose [that of --prune-profile, or --purpose]", 0},
 		{"node", KEY_NODE, "NAME", 0, "The log of this node of a cluster [that of --target]", 0},
 		{"all-nodes", KEY_ALL_NODES, NULL, 0, "The logs of all nodes of a cluster, in one folder", 0},
+		{"nightly", KEY_NIGHTLY, NULL, 0, "As the timer, take the entries of all nodes that are due under the policy's keep_audit", 0},
 		{0}},
 	 run_audit_archive, NULL, "audit archive /mnt/archive --public-key=audit.pem --before=-90d\naudit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration", "", "Audit log"},
 	{"audit find", "ARCHIVE PSEUDONYM [PSEUDONYM]\nARCHIVE GALLERY SUBJECT", "List the entries of a subject in an archive",
@@ -806,6 +810,16 @@ const struct command commands[] = {
 		{"node", KEY_NODE, "NAME", 0, "The log of this node of a cluster [that of --target]", 0},
 		{0}},
 	 run_audit_prune, NULL, "audit prune HEAD", "", "Audit log"},
+	{"audit suspend", "", "Stop all pruning of the audit log, as an auditor",
+	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
+		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
+		{0}},
+	 run_call, &audit_suspend, "audit suspend", "", "Audit log"},
+	{"audit resume", "", "Allow pruning of the audit log again, as an auditor",
+	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
+		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
+		{0}},
+	 run_call, &audit_resume, "audit resume", "", "Audit log"},
 	{"cert ca", "OUT", "Make a CA: OUT.pem and OUT.key",
 	 1, 1, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},

@@ -270,6 +270,8 @@ options:
     help: The log of this node of a cluster [that of --target]
   all-nodes:
     help: The logs of all nodes of a cluster, in one folder
+  nightly:
+    help: As the timer, take the entries of all nodes that are due under the policy's keep_audit
   no-prune:
     help: Write the files, and leave the log as it is
   salvage:
@@ -301,7 +303,7 @@ options:
     value: FILE
     field: public_keys
     help: Public key of the log, PEM; repeatable if the key was changed
-    manual: Required.
+    manual: Required. A file may have several keys.
   month:
     value: MONTH
     kind: month
@@ -1427,6 +1429,7 @@ commands:
       - prune-purpose
       - node
       - all-nodes
+      - nightly
     examples:
       - audit archive /mnt/archive --public-key=audit.pem --before=-90d
       - audit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration
@@ -1436,6 +1439,9 @@ commands:
       a folder NAME.node inside FOLDER, and the exit status is 3 if a node does not sign its newest entries.
       Files whose entries are pruned may be moved elsewhere. A damaged entry stops it; with `--salvage` it is listed, and
       archived as a signed substitute.
+
+      With `--nightly`, FOLDER must exist, and the purpose must have the operation `archive` in place of `audit` and
+      `admin`. The service then decides which entries are due, and the line `kept` says why the others stay.
 
   audit find:
     usage:
@@ -1529,6 +1535,22 @@ commands:
     manual: >-
       Deletes the entries of the audit log before a checkpoint. HEAD is what `audit verify` printed for an export that
       holds these entries.
+
+  audit suspend:
+    summary: Stop all pruning of the audit log, as an auditor
+    call: audit_suspend
+    options: [request-id]
+    examples: audit suspend
+    manual: >-
+      Neither the nightly timer nor an administrator can prune any node's or standby's log until `audit resume`. Needs
+      the operation `audit`.
+
+  audit resume:
+    summary: Allow pruning of the audit log again, as an auditor
+    call: audit_resume
+    options: [request-id]
+    examples: audit resume
+    manual: Ends a suspension, whichever auditor has begun it. Needs the operation `audit`.
 
   report:
     usage: "[HOST:PORT...]"

@@ -78,6 +78,7 @@ const struct option_field option_fields[] = {
 	{"entries", OPTION_KIND_OF(entries), offsetof(struct options, entries), ~0u},
 	{"node", OPTION_KIND_OF(node), offsetof(struct options, node), ~0u},
 	{"all-nodes", OPTION_KIND_OF(all_nodes), offsetof(struct options, all_nodes), ~0u},
+	{"nightly", OPTION_KIND_OF(nightly), offsetof(struct options, nightly), ~0u},
 	{"no-prune", OPTION_KIND_OF(no_prune), offsetof(struct options, no_prune), ~0u},
 	{"salvage", OPTION_KIND_OF(salvage), offsetof(struct options, salvage), ~0u},
 	{"prune-profile", OPTION_KIND_OF(prune_profile), offsetof(struct options, prune_profile), ~0u},

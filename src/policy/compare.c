@@ -150,6 +150,25 @@ void policy_describe(const struct policy_purpose *purpose, FILE *out)
 	}
 }
 
+static void compare_put_audit_age(const struct policy *policy, FILE *out)
+{
+	if (policy_archives(policy))
+		policy_put_ms(policy->keep_audit_ms, out);
+	else
+		fputs(policy->keep_audit_ms ? "for ever" : "not stated", out);
+}
+
+static void compare_audit_ages(const struct policy *from, const struct policy *to, FILE *out)
+{
+	if (from->keep_audit_ms == to->keep_audit_ms)
+		return;
+	fputs("keep_audit ", out);
+	compare_put_audit_age(from, out);
+	fputs(" -> ", out);
+	compare_put_audit_age(to, out);
+	fputc('\n', out);
+}
+
 int policy_compare(const struct policy *from, const struct policy *to, FILE *out)
 {
 	if (strcmp(from->version, to->version) != 0)
@@ -160,6 +179,7 @@ int policy_compare(const struct policy *from, const struct policy *to, FILE *out
 		fprintf(out, "estate: %s\n",
 			to->n_groups ? "only listed endpoints are accepted"
 				     : "every endpoint of the deployment is accepted");
+	compare_audit_ages(from, to, out);
 	ranks_compare(from, to, out);
 	hours_compare(&from->opening, &to->opening, out);
 	compare_groups(from, to, "removed", out);

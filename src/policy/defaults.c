@@ -6,7 +6,7 @@
 #define DEFAULTS_CANDIDATES 10
 #define DEFAULTS_PAD_BPCER  0.01
 
-static enum batch_priority defaults_priority(uint32_t operations)
+static enum batch_priority defaults_priority(uint64_t operations)
 {
 	/* At a lower priority, Identify names a subject whom the gates have to refer. */
 	if (operations & BIT(IDENTIFY))

@@ -15,7 +15,7 @@
 
 bool estate_serves(const struct policy *policy, const struct estate_group *group)
 {
-	uint32_t urgent = 0, bulk = 0;
+	uint64_t urgent = 0, bulk = 0;
 
 	for (size_t i = 0; i < policy->n_purposes; i++) {
 		const struct policy_purpose *p = &policy->purposes[i];

@@ -7,7 +7,7 @@
 #include "members.h"
 #include "option.h"
 
-#define BIT(operation) (1u << POLICY_##operation)
+#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
 
 void policy_advise(const struct policy_adviser *to, const char *fix, const char *format, ...)
 {
@@ -49,9 +49,9 @@ static bool guards_is_stated(const struct policy *policy, const struct policy_pu
 }
 
 /* Returns the operations that ignore a guard under this purpose. */
-static uint32_t guards_ignoring(const struct policy_purpose *p, const struct policy_lapse *lapse)
+static uint64_t guards_ignoring(const struct policy_purpose *p, const struct policy_lapse *lapse)
 {
-	uint32_t ignoring = lapse->ignored_by;
+	uint64_t ignoring = lapse->ignored_by;
 
 	if (!strcmp(lapse->key, "officers"))
 		return policy_is_personal(p) ? 0 : ignoring;
@@ -65,7 +65,7 @@ static uint32_t guards_ignoring(const struct policy_purpose *p, const struct pol
 }
 
 static void guards_report(const struct policy_adviser *to, const struct policy_purpose *p,
-			  const char *key, uint32_t ignoring, const char *fix)
+			  const char *key, uint64_t ignoring, const char *fix)
 {
 	char names[YAML_MESSAGE_LEN];
 	size_t len = 0;

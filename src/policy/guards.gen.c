@@ -2,9 +2,9 @@
 /* clang-format off */
 #include "guards.h"
 
-#define BIT(operation) (1u << POLICY_##operation)
+#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
 
-const uint32_t policy_desk_operations = BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(PROPOSE_POLICY) | BIT(APPROVE_POLICY) | BIT(CASES) | BIT(CALIBRATE) | BIT(EXPORT) | BIT(HISTORY);
+const uint64_t policy_desk_operations = BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(PROPOSE_POLICY) | BIT(APPROVE_POLICY) | BIT(CASES) | BIT(CALIBRATE) | BIT(EXPORT) | BIT(HISTORY);
 
 const struct policy_lapse policy_lapses[] = {
 	{.key = "one_face", .ignored_by = BIT(WALK)},

@@ -7,12 +7,12 @@
 /* An option, and the operations that ignore it. The table ends with a row without a key. */
 struct policy_lapse {
 	const char *key;
-	uint32_t ignored_by;
+	uint64_t ignored_by;
 };
 extern const struct policy_lapse policy_lapses[];
 
 /* The operations with the trait `desk` (operations.yaml). */
-extern const uint32_t policy_desk_operations;
+extern const uint64_t policy_desk_operations;
 
 void policy_advise(const struct policy_adviser *to, const char *fix, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

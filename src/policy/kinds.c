@@ -134,7 +134,7 @@ int policy_read_time(struct policy_loader *l, const struct yaml_value *v, uint64
 			   v->key, kinds_format_ms(min_ms, least), kinds_format_ms(max_ms, most));
 }
 
-void policy_put_set(uint32_t set, const char *const *names, FILE *out)
+void policy_put_set(uint64_t set, const char *const *names, FILE *out)
 {
 	for (; set; set >>= 1, names++) {
 		if (set & 1)

@@ -3,12 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/parse.h"
 #include "galleries.h"
 #include "option.h"
 
-#define MAX_MEMORY ((size_t)16 << 20)
+#define MAX_MEMORY       ((size_t)16 << 20)
+#define MAX_AUDIT_AGE_MS (UINT64_C(36525) * 24 * 3600 * 1000)
 
-#define BIT(operation) (1u << (operation))
+#define BIT(operation) (UINT64_C(1) << (operation))
 
 /* What is there must have a use, and what is needed must be there. */
 static int check_options(struct policy_loader *l, const struct yaml_value *map,
@@ -95,7 +97,7 @@ static int check_captures(struct policy_loader *l, const struct yaml_value *map,
 }
 
 /* Those that have a use for an option. */
-static uint32_t operations_of(const char *key)
+static uint64_t operations_of(const char *key)
 {
 	const struct policy_option *option = policy_find_option(key);
 
@@ -106,7 +108,7 @@ static uint32_t operations_of(const char *key)
 static int check_better_fit(struct policy_loader *l, const struct yaml_value *map,
 			    const struct policy_purpose *p)
 {
-	const uint32_t others = operations_of("target_fpir") & ~BIT(POLICY_VERIFY);
+	const uint64_t others = operations_of("target_fpir") & ~BIT(POLICY_VERIFY);
 
 	if (p->target_fpir && !p->better_fit && !(p->operations & others))
 		return POLICY_FAIL(l, yaml_find(map, "target_fpir"),
@@ -133,13 +135,13 @@ static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map
 			   const struct policy_purpose *p)
 {
 	const struct yaml_value *at = yaml_find(map, "rehearsal");
-	const uint32_t others = p->operations & ~operations_of("rehearsal");
+	const uint64_t others = p->operations & ~operations_of("rehearsal");
 
 	if (!p->rehearsal)
 		return 0;
 	if (others)
 		return POLICY_FAIL(l, at, "%s cannot be rehearsed; give it another purpose",
-				   policy_operation_names[__builtin_ctz(others)]);
+				   policy_operation_names[__builtin_ctzll(others)]);
 	if (!strcmp(p->classes[0], "*"))
 		return POLICY_FAIL(l, at,
 				   "a rehearsal answers MATCH for anyone; name the classes that "
@@ -218,6 +220,19 @@ static int load_purposes(struct policy_loader *l, const struct yaml_value *list)
 	return error;
 }
 
+static int load_keep_audit(struct policy_loader *l, const struct yaml_value *v)
+{
+	const char *text = v->kind == YAML_SCALAR ? v->text : "";
+
+	if (!strcmp(text, "for ever") || !strcmp(text, "forever"))
+		l->policy->keep_audit_ms = POLICY_FOR_EVER;
+	else if (parse_duration_ms(text, 1000, MAX_AUDIT_AGE_MS, &l->policy->keep_audit_ms))
+		return POLICY_FAIL(l, v,
+				   "keep_audit needs \"for ever\", or a time of up to 100 years: a "
+				   "whole number, followed by days, weeks or years");
+	return 0;
+}
+
 /* policy_load reads galleries and opening later, because they refer to the other sections. */
 static int load_policy_section(struct policy_loader *l, const struct yaml_value *v)
 {
@@ -227,6 +242,8 @@ static int load_policy_section(struct policy_loader *l, const struct yaml_value 
 		return policy_read_name(l, v, &l->policy->deployment);
 	if (!strcmp(v->key, "purposes"))
 		return load_purposes(l, v);
+	if (!strcmp(v->key, "keep_audit"))
+		return load_keep_audit(l, v);
 	if (!strcmp(v->key, "ranks"))
 		return ranks_load(l->policy, v, l->message);
 	if (!strcmp(v->key, "estate"))
@@ -235,7 +252,7 @@ static int load_policy_section(struct policy_loader *l, const struct yaml_value 
 		return 0;
 	return POLICY_FAIL(l, v,
 			   "a policy has no option \"%s\"; it has version, deployment, purposes, "
-			   "galleries, ranks, estate and opening",
+			   "galleries, ranks, keep_audit, estate and opening",
 			   v->key);
 }
 

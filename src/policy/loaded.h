@@ -45,6 +45,7 @@ struct policy {
 	struct estate_group *groups; /* none: every site, class and number */
 	size_t n_groups;
 	struct opening opening;
+	uint64_t keep_audit_ms;
 	const struct yaml_value *ranks; /* the first entry of that mapping; NULL for none */
 };
 

@@ -4,7 +4,7 @@
 
 #include "loaded.h"
 
-#define BIT(operation)  (1u << POLICY_##operation)
+#define BIT(operation)  (UINT64_C(1) << POLICY_##operation)
 #define NEEDS_IMPORTING (BIT(ENROL) | BIT(READ) | BIT(LIST) | BIT(ANALYSE))
 
 struct policy_staff policy_needed_staff(const struct policy *policy)
@@ -34,7 +34,7 @@ const struct policy_purpose *policy_casework(const struct policy *policy, const 
 
 		if (p->operations & BIT(CASES) &&
 		    (!best ||
-		     __builtin_popcount(p->operations) < __builtin_popcount(best->operations)))
+		     __builtin_popcountll(p->operations) < __builtin_popcountll(best->operations)))
 			best = p;
 	}
 	return best;
@@ -69,6 +69,16 @@ const struct policy_purpose *policy_promotion(const struct policy *policy)
 			return &policy->purposes[i];
 	}
 	return NULL;
+}
+
+bool policy_lets_only(const struct policy *policy, const char *peer_uri,
+		      enum policy_operation operation)
+{
+	for (enum policy_operation one = 0; one < POLICY_OPERATIONS; one++) {
+		if (policy_lets(policy, peer_uri, one) != (one == operation))
+			return false;
+	}
+	return true;
 }
 
 static bool needs_share_gallery(const struct policy_purpose *a, const struct policy_purpose *b)

@@ -28,6 +28,9 @@ const struct policy_purpose *policy_first_user(const struct policy *policy,
 					       enum policy_operation operation);
 /* Returns the first purpose that has the operation promote and no other, or NULL. */
 const struct policy_purpose *policy_promotion(const struct policy *policy);
+/* Returns whether the endpoint has this operation and no other. */
+bool policy_lets_only(const struct policy *policy, const char *peer_uri,
+		      enum policy_operation operation);
 /*
  * Returns whether a purpose only enrols in bulk, without a search, into a gallery that endpoints
  * fill. If no endpoint does, the purpose is the regular way into its gallery.

@@ -2,7 +2,7 @@
 /* clang-format off */
 #include "loaded.h"
 
-_Static_assert(POLICY_OPERATIONS <= 32, "a set of operations is a uint32_t");
+_Static_assert(POLICY_OPERATIONS <= 64, "a set of operations is a uint64_t");
 
 const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"verify",
@@ -37,4 +37,5 @@ const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"export",
 	"history",
 	"promote",
+	"archive",
 };

@@ -83,13 +83,14 @@ admin:
       StageModel CutOverModel RollBackModel DropModel: repeat this step of the change of models
       mend: check the store with --fsck
 audit:
-  text: sign and export the audit log
+  text: sign and export the audit log; suspend its pruning
   one_node:
     CreateAuditCheckpoint ExportAudit: each node signs a chain of its own, and the request may name any node
     FollowAudit: the feed must go on while PostgreSQL is away
   replay:
     nothing: [CreateAuditCheckpoint, ExportAudit, FollowAudit, QueryAudit, checkpoint, denials, failures,
               withdrawn, damaged, retirement]
+    protections: [SuspendPruning, ResumePruning]
 follow:
   text: the change log, for a standby (docs/standby.md)
   one_node:
@@ -220,3 +221,7 @@ promote:
     PromoteStandby: it changes the role of that daemon
   replay:
     nothing: [PromoteStandby]
+archive:
+  text: read and prune only those audit entries that are older than keep_audit (docs/audit.md#every-night)
+  replay:
+    nothing: []

@@ -37,8 +37,8 @@ struct policy_option {
 	const char *choices[8];
 	const char *allowed;  /* the range or the choices, for messages */
 	const char *unset;    /* what an empty or zero value means */
-	uint32_t used_by;     /* refused without one of these operations */
-	uint32_t required_by; /* missing is refused with one of these */
+	uint64_t used_by;     /* refused without one of these operations */
+	uint64_t required_by; /* missing is refused with one of these */
 };
 
 struct policy_kind {
@@ -90,6 +90,6 @@ bool policy_put_choice(const struct policy_option *o, const struct policy_purpos
 /* As in "90m". */
 void policy_put_ms(uint64_t ms, FILE *out);
 /* The names of the bits that are set, with commas. */
-void policy_put_set(uint32_t set, const char *const *names, FILE *out);
+void policy_put_set(uint64_t set, const char *const *names, FILE *out);
 
 #endif

@@ -72,6 +72,16 @@ const char *policy_deployment(const struct policy *policy)
 	return policy->deployment;
 }
 
+uint64_t policy_keep_audit_ms(const struct policy *policy)
+{
+	return policy->keep_audit_ms;
+}
+
+bool policy_archives(const struct policy *policy)
+{
+	return policy->keep_audit_ms && policy->keep_audit_ms != POLICY_FOR_EVER;
+}
+
 double policy_search_fmr(double fpir, uint64_t n)
 {
 	return -expm1(log1p(-fpir) / (double)(n ? n : 1));
@@ -79,11 +89,12 @@ double policy_search_fmr(double fpir, uint64_t n)
 
 bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_operation operation)
 {
-	uint32_t limited = purpose->attempts.operations;
+	uint64_t limited = purpose->attempts.operations;
 
 	if (!limited)
-		limited = purpose->operations & 1u << POLICY_VERIFY ? 1u << POLICY_VERIFY : ~0u;
-	return purpose->attempts.limit && limited & 1u << operation;
+		limited = purpose->operations & 1u << POLICY_VERIFY ? 1u << POLICY_VERIFY
+								    : UINT64_MAX;
+	return purpose->attempts.limit && limited & UINT64_C(1) << operation;
 }
 
 bool policy_has_gallery(const struct policy_purpose *purpose, const char *gallery)
@@ -104,7 +115,7 @@ bool policy_has_operation(const struct policy_purpose *purpose, enum policy_oper
 {
 	const bool is_part_of_admin = operation == POLICY_EXPORT || operation == POLICY_PROMOTE;
 
-	return purpose->operations & 1u << operation ||
+	return purpose->operations & UINT64_C(1) << operation ||
 	       (is_part_of_admin && purpose->operations & 1u << POLICY_ADMIN);
 }
 

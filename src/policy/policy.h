@@ -142,7 +142,7 @@ struct policy_purpose {
 	size_t n_suppliers;
 	const char *const *galleries; /* "*" for every one */
 	size_t n_galleries;
-	uint32_t operations;   /* 1 << enum policy_operation */
+	uint64_t operations;   /* 1 << enum policy_operation */
 	double target_fmr;     /* of comparisons; the loosest one in a search for a name */
 	double refer_fmr;      /* scores between the two are referred; 0 for none */
 	double target_fpir;    /* Identify and its like and the duplicate check, over all references
@@ -163,7 +163,7 @@ struct policy_purpose {
 	struct {
 		unsigned limit;
 		uint64_t window_ms;
-		uint32_t operations; /* see policy_limits_attempts */
+		uint64_t operations; /* see policy_limits_attempts */
 		bool by_endpoint;    /* each counts for itself, also under a standing */
 	} attempts;
 	/* Searches for one face at one endpoint without a match; a limit of 0 is none. */
@@ -260,6 +260,11 @@ double policy_least_fmr(const struct policy_purpose *purpose);
 const char *policy_version(const struct policy *policy);
 /* The whole text. */
 const char *policy_yaml(const struct policy *policy);
+/* Returns the age from which audit entries may be archived, or 0 if the policy states none. */
+#define POLICY_FOR_EVER UINT64_MAX
+uint64_t policy_keep_audit_ms(const struct policy *policy);
+/* Returns whether the policy states an age, and not "for ever". */
+bool policy_archives(const struct policy *policy);
 /* The deployment whose endpoints it is for. */
 const char *policy_deployment(const struct policy *policy);
 /*

@@ -4,7 +4,7 @@
 
 #define AT(field) offsetof(struct policy_purpose, field)
 #define SIZE(field) sizeof(policy_purpose_default.field)
-#define BIT(operation) (1u << POLICY_##operation)
+#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
 
 const struct policy_purpose policy_purpose_default = {
 	.max_frames = 1,
@@ -17,11 +17,11 @@ const struct policy_purpose policy_purpose_default = {
 };
 
 const struct policy_option policy_options[] = {
-	{.key = "name", .words = NULL, .kind = &policy_kind_name, .at = AT(name), .size = SIZE(name), .unset = "none", .used_by = ~0u, .required_by = ~0u},
-	{.key = "legal_basis", .words = "legal basis", .kind = &policy_kind_text, .at = AT(legal_basis), .size = SIZE(legal_basis), .unset = "none", .used_by = ~0u, .required_by = ~0u},
-	{.key = "classes", .words = "endpoint classes", .kind = &policy_kind_names, .at = AT(classes), .size = SIZE(classes), .unset = "none", .used_by = ~0u, .required_by = ~0u, .count_at = AT(n_classes)},
-	{.key = "suppliers", .words = "suppliers", .kind = &policy_kind_names, .at = AT(suppliers), .size = SIZE(suppliers), .unset = "all", .used_by = ~0u, .required_by = 0, .count_at = AT(n_suppliers)},
-	{.key = "operations", .words = "operations", .kind = &policy_kind_operations, .at = AT(operations), .size = SIZE(operations), .unset = "none", .used_by = ~0u, .required_by = ~0u, .allowed = "verify, compare, identify, enrol, read, delete, analyse, extract, admin, audit, follow, verify_document, hold, image, update, list, identify_stored, template, duplicates, backup, read_policy, propose_policy, approve_policy, cases, share, calibrate, report, expect, walk, export, history and promote"},
+	{.key = "name", .words = NULL, .kind = &policy_kind_name, .at = AT(name), .size = SIZE(name), .unset = "none", .used_by = UINT64_MAX, .required_by = UINT64_MAX},
+	{.key = "legal_basis", .words = "legal basis", .kind = &policy_kind_text, .at = AT(legal_basis), .size = SIZE(legal_basis), .unset = "none", .used_by = UINT64_MAX, .required_by = UINT64_MAX},
+	{.key = "classes", .words = "endpoint classes", .kind = &policy_kind_names, .at = AT(classes), .size = SIZE(classes), .unset = "none", .used_by = UINT64_MAX, .required_by = UINT64_MAX, .count_at = AT(n_classes)},
+	{.key = "suppliers", .words = "suppliers", .kind = &policy_kind_names, .at = AT(suppliers), .size = SIZE(suppliers), .unset = "all", .used_by = UINT64_MAX, .required_by = 0, .count_at = AT(n_suppliers)},
+	{.key = "operations", .words = "operations", .kind = &policy_kind_operations, .at = AT(operations), .size = SIZE(operations), .unset = "none", .used_by = UINT64_MAX, .required_by = UINT64_MAX, .allowed = "verify, compare, identify, enrol, read, delete, analyse, extract, admin, audit, follow, verify_document, hold, image, update, list, identify_stored, template, duplicates, backup, read_policy, propose_policy, approve_policy, cases, share, calibrate, report, expect, walk, export, history, promote and archive"},
 	{.key = "galleries", .words = "galleries", .kind = &policy_kind_names, .at = AT(galleries), .size = SIZE(galleries), .unset = "none", .used_by = BIT(VERIFY) | BIT(IDENTIFY) | BIT(ENROL) | BIT(READ) | BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(LIST) | BIT(IDENTIFY_STORED) | BIT(TEMPLATE) | BIT(DUPLICATES) | BIT(CASES) | BIT(SHARE) | BIT(CALIBRATE) | BIT(EXPECT) | BIT(WALK) | BIT(EXPORT) | BIT(HISTORY), .required_by = BIT(VERIFY) | BIT(IDENTIFY) | BIT(ENROL) | BIT(READ) | BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(LIST) | BIT(IDENTIFY_STORED) | BIT(TEMPLATE) | BIT(DUPLICATES) | BIT(CASES) | BIT(SHARE) | BIT(CALIBRATE) | BIT(EXPECT) | BIT(WALK) | BIT(EXPORT) | BIT(HISTORY), .count_at = AT(n_galleries)},
 	{.key = "target_fmr", .words = "FMR", .kind = &policy_kind_rate, .at = AT(target_fmr), .size = SIZE(target_fmr), .unset = "none", .used_by = BIT(VERIFY) | BIT(COMPARE) | BIT(IDENTIFY) | BIT(VERIFY_DOCUMENT) | BIT(IDENTIFY_STORED) | BIT(WALK), .required_by = BIT(VERIFY) | BIT(COMPARE) | BIT(VERIFY_DOCUMENT), .least = 1e-12, .most = 0.1, .allowed = "1e-12 to 0.1"},
 	{.key = "refer_fmr", .words = "FMR for REFER", .kind = &policy_kind_rate, .at = AT(refer_fmr), .size = SIZE(refer_fmr), .unset = "none", .used_by = BIT(VERIFY) | BIT(COMPARE) | BIT(VERIFY_DOCUMENT), .required_by = 0, .least = 1e-12, .most = 0.1, .allowed = "1e-12 to 0.1"},
@@ -81,6 +81,6 @@ const struct policy_option policy_options[] = {
 	{.key = "languages", .words = "languages of hints", .kind = &policy_kind_languages, .at = AT(languages), .size = SIZE(languages), .unset = "en, zh-Hant, zh-Hans", .used_by = BIT(VERIFY) | BIT(COMPARE) | BIT(IDENTIFY) | BIT(ENROL) | BIT(ANALYSE) | BIT(EXTRACT) | BIT(VERIFY_DOCUMENT) | BIT(UPDATE) | BIT(WALK), .required_by = 0, .count_at = AT(n_languages), .is_quiet = true},
 	{.key = "audit_scope", .words = "scope of queries and histories", .kind = &policy_kind_choice, .at = AT(audits_one_node), .size = SIZE(audits_one_node), .unset = "none", .used_by = BIT(AUDIT) | BIT(HISTORY), .required_by = 0, .is_quiet = true, .choices = {"cluster", "node", NULL}, .allowed = "cluster or node"},
 	{.key = "rehearsal", .words = "rehearsal", .kind = &policy_kind_flag, .at = AT(rehearsal), .size = SIZE(rehearsal), .unset = "none", .used_by = BIT(VERIFY) | BIT(COMPARE) | BIT(IDENTIFY) | BIT(ENROL) | BIT(ANALYSE) | BIT(VERIFY_DOCUMENT) | BIT(WALK), .required_by = 0, .is_quiet = true},
-	{.key = "priority", .words = "priority", .kind = &policy_kind_choice, .at = AT(priority), .size = SIZE(priority), .unset = "none", .used_by = ~0u, .required_by = 0, .choices = {"lane", "kiosk", "bulk", NULL}, .allowed = "lane, kiosk or bulk"},
+	{.key = "priority", .words = "priority", .kind = &policy_kind_choice, .at = AT(priority), .size = SIZE(priority), .unset = "none", .used_by = UINT64_MAX, .required_by = 0, .choices = {"lane", "kiosk", "bulk", NULL}, .allowed = "lane, kiosk or bulk"},
 	{0},
 };

@@ -17,7 +17,7 @@ static int load_operations(struct policy_loader *l, const struct policy_option *
 		if (v->kind != YAML_SCALAR || policy_operation_parse(v->text, &operation))
 			return POLICY_FAIL(l, v, "%s may be %s, not \"%s\"", o->key, o->allowed,
 					   v->text ? v->text : "");
-		p->operations |= 1u << operation;
+		p->operations |= UINT64_C(1) << operation;
 	}
 	return 0;
 }
@@ -84,13 +84,13 @@ static int load_attempts_operations(struct policy_loader *l, const struct policy
 		enum policy_operation operation;
 
 		if (v->kind != YAML_SCALAR || policy_operation_parse(v->text, &operation) ||
-		    !(1u << operation & o->used_by))
+		    !(UINT64_C(1) << operation & o->used_by))
 			return POLICY_FAIL(
 				l, v,
 				"attempts can be limited for verify, compare, verify_document "
 				"and identify, not \"%s\"",
 				v->text ? v->text : "");
-		p->attempts.operations |= 1u << operation;
+		p->attempts.operations |= UINT64_C(1) << operation;
 	}
 	return p->attempts.operations && list->kind == YAML_LIST
 		       ? 0

@@ -323,4 +323,13 @@ void service_call_cancel(struct service_call *call);
 /* The transport's last touch; may come before or after the sink's finish. */
 void service_call_release(struct service_call *call);
 
+/* For how long this daemon's audit log has had entries that belong in the archive. Any thread. */
+struct service_overdue {
+	bool is_suspended;
+	int64_t timer_ms;  /* the timer could have pruned them */
+	const char *cause; /* static: what else keeps entries beyond their age; or NULL */
+	int64_t cause_ms;
+};
+int service_audit_overdue(struct service *service, struct service_overdue *out) BM_MUST_CHECK;
+
 #endif

@@ -126,6 +126,7 @@ class ArchiveTest(AuditPlace):
         self.good(self.online("subject", "approve-export", "people", "ada", self.path("ada.pub"), who="second"))
         told = self.good(self.online("subject", "export", "people", "ada", self.path("ada.pub"), self.path("ada.bin")))
         self.assertIn("entries up to %d were archived or pruned" % (checkpoint - 1), told)
+        self.assertRegex(told, r"complete +from 2\S+Z on")
         held = json.loads(self.good(run(BUILD + "/biomatch", "subject", "read-export", self.path("ada.bin"), self.path("ada.key"))))
         self.assertEqual((held["entries_moved"], len(held["audit_entries"])), (checkpoint - 1, 3))
         self.assertIn("Enrol", self.good(self.offline("find", self.path("archive"), held["pseudonym"])))

@@ -22,7 +22,7 @@ METHODS = methods("v1/liveness_service", "v1/recovery_service", "node/v1/node_se
 RPCS = {rpc: name for name, operation in OPERATIONS.items() for entries in operation["replay"].values() for entry in entries for rpc in entry.split()
         if rpc[0].isupper()}
 # These operations have no galleries by design, because they cover the whole store or log.
-WHOLE = "audit backup follow promote report read_policy propose_policy approve_policy".split()
+WHOLE = "audit archive backup follow promote report read_policy propose_policy approve_policy".split()
 UNBOUND = {
     "They judge the pictures of their request.": "Compare VerifyDocument Analyse Extract",
     "All galleries have one model.": "GetModels StageModel CutOverModel RollBackModel DropModel",

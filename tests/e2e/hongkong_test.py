@@ -28,7 +28,7 @@ ADA = [os.path.join(PEOPLE, "ada", name) for name in ("01.jpg", "02.jpg")]
 FAY = os.path.join(PEOPLE, "fay", "01.jpg")
 STRANGERS = [path for path in sorted(glob.glob(PEOPLE + "/*/01.jpg")) if "/ada/" not in path]
 DENIED, NO_PEER = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED
-OFFICES = {"admin": 4, "standby": 2, "promoter": 2, "auditor": 2, "officer": 500, "registrar": 20, "backup": 1, "node": 3}
+OFFICES = {"admin": 4, "standby": 2, "promoter": 2, "auditor": 2, "archiver": 2, "officer": 500, "registrar": 20, "backup": 1, "node": 3}
 EVERY_CLASS = {
     "echannel-departure": ("west-kowloon-high-speed-rail", "departure", "arrivals"),
     "arrival-counter": ("lo-wu", "arrival", "arrivals"),

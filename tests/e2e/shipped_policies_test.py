@@ -295,7 +295,7 @@ class Example(Place):
         manual = " ".join(word for page in pages for word in read(page).decode().split())
         self.assertCountEqual(re.findall(r"(?i)\b(?:no|neither) shipped (?:policy|purpose) ([^.:]+)", manual), promises)
         self.assertEqual([promise for promise, holds in promises.items() if not holds], [])
-        for operation, kind in ("backup", "backup"), ("follow", "standby"), ("promote", "promoter"), ("share", "node"):
+        for operation, kind in ("backup", "backup"), ("follow", "standby"), ("promote", "promoter"), ("share", "node"), ("archive", "archiver"):
             self.assertEqual(classes(operation), {kind})
             self.assertEqual([p["operations"] for p in self.purposes.values() if {kind, "*"} & set(p["classes"])], [[operation]])
         self.assertFalse(classes("audit") & classes("admin"))

@@ -38,7 +38,7 @@ static void ask(const struct policy *policy)
 		int error = policy_decide(policy, peers[i % 3], "gate", i / 3, "people", &purpose);
 
 		if (!error)
-			REQUIRE(purpose->operations & 1u << i / 3 && *peers[i % 3]);
+			REQUIRE(purpose->operations & UINT64_C(1) << i / 3 && *peers[i % 3]);
 		else
 			REQUIRE(error == BM_EPEER || error == BM_EPURPOSE || error == BM_EDENIED);
 	}

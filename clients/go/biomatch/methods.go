@@ -138,6 +138,17 @@ func (c *Client) PruneAudit(ctx context.Context, request *v1.PruneAuditRequest) 
 	return unary[v1.PruneAuditResponse](ctx, c, method{"biomatch.v1.AdminService", "PruneAudit"}, request)
 }
 
+// SuspendPruning is a call of AdminService. Stops all pruning of the audit log, by the timer and by administrators,
+// on every node and standby.
+func (c *Client) SuspendPruning(ctx context.Context, request *v1.SuspendPruningRequest) (*v1.SuspendPruningResponse, error) {
+	return unary[v1.SuspendPruningResponse](ctx, c, method{"biomatch.v1.AdminService", "SuspendPruning"}, request)
+}
+
+// ResumePruning is a call of AdminService. Ends that suspension.
+func (c *Client) ResumePruning(ctx context.Context, request *v1.ResumePruningRequest) (*v1.ResumePruningResponse, error) {
+	return unary[v1.ResumePruningResponse](ctx, c, method{"biomatch.v1.AdminService", "ResumePruning"}, request)
+}
+
 // RetireNode is a call of AdminService. Takes a stopped or lost node out of its cluster for good. Its audit log is
 // signed and kept.
 func (c *Client) RetireNode(ctx context.Context, request *v1.RetireNodeRequest) (*v1.RetireNodeResponse, error) {

@@ -887,6 +887,24 @@ class Calls:
     ) -> _admin_service.PruneAuditResponse:
         """Deletes the oldest entries of the audit log, after they were exported."""
 
+    def SuspendPruning(
+        self,
+        request: _checks.Lenient[_admin_service.SuspendPruningRequest | _types.SuspendPruningRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+    ) -> _admin_service.SuspendPruningResponse:
+        """Stops all pruning of the audit log, by the timer and by administrators, on every node and standby."""
+
+    def ResumePruning(
+        self,
+        request: _checks.Lenient[_admin_service.ResumePruningRequest | _types.ResumePruningRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+    ) -> _admin_service.ResumePruningResponse:
+        """Ends that suspension."""
+
     def RetireNode(
         self,
         request: _checks.Lenient[_admin_service.RetireNodeRequest | _types.RetireNodeRequestDict] | None = ...,
@@ -2046,6 +2064,24 @@ class AsyncCalls:
         node: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.PruneAuditResponse:
         """Deletes the oldest entries of the audit log, after they were exported."""
+
+    async def SuspendPruning(
+        self,
+        request: _checks.Lenient[_admin_service.SuspendPruningRequest | _types.SuspendPruningRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+    ) -> _admin_service.SuspendPruningResponse:
+        """Stops all pruning of the audit log, by the timer and by administrators, on every node and standby."""
+
+    async def ResumePruning(
+        self,
+        request: _checks.Lenient[_admin_service.ResumePruningRequest | _types.ResumePruningRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+    ) -> _admin_service.ResumePruningResponse:
+        """Ends that suspension."""
 
     async def RetireNode(
         self,

@@ -42,6 +42,10 @@ static int audit_fetch_head(struct cli *cli, FILE *file, struct range *range)
 
 	if (result)
 		return result;
+	if (head.limit)
+		return audit_failf(
+			cli, EXIT_USAGE, 0,
+			"this purpose has only the operation archive; an export needs audit");
 	range->last = head.sequence;
 	range->is_earlier = head.is_earlier;
 	range->is_partial = head.is_earlier || (!cli->options.node && head.n_nodes > 1);
@@ -49,9 +53,9 @@ static int audit_fetch_head(struct cli *cli, FILE *file, struct range *range)
 	return error ? cli_fail_file(cli, "write the export's head", error) : EXIT_DONE;
 }
 
-/* The number of a page's first entry. */
+/* Unpacks a page's first entry. */
 static int audit_page_first(struct cli *cli, const Biomatch__V1__ExportAuditResponse *page,
-			    uint64_t *out)
+			    const Biomatch__V1__AuditEntry **out)
 {
 	ProtobufCMessage *entry;
 	int error = page->n_entries
@@ -60,7 +64,7 @@ static int audit_page_first(struct cli *cli, const Biomatch__V1__ExportAuditResp
 			    : BM_EAUDIT;
 
 	if (!error)
-		*out = ((const Biomatch__V1__AuditEntry *)entry)->sequence;
+		*out = (const Biomatch__V1__AuditEntry *)entry;
 	return error;
 }
 
@@ -68,8 +72,8 @@ static int audit_page_first(struct cli *cli, const Biomatch__V1__ExportAuditResp
 static int audit_add_page(struct cli *cli, FILE *file,
 			  const Biomatch__V1__ExportAuditResponse *page, struct range *range)
 {
-	uint64_t sequence = 0;
-	int error = audit_page_first(cli, page, &sequence);
+	const Biomatch__V1__AuditEntry *first = NULL;
+	int error = audit_page_first(cli, page, &first);
 
 	if (range->next && range->next < page->oldest_entry)
 		return audit_failf(cli, EXIT_NO, BM_EAUDITPRUNED,
@@ -78,8 +82,10 @@ static int audit_add_page(struct cli *cli, FILE *file,
 	if (!error)
 		error = disk_check_room(fileno(file),
 					protobuf_c_message_get_packed_size(&page->base));
-	if (!error && !range->next)
-		range->first = range->next = sequence;
+	if (!error && !range->next) {
+		range->first = range->next = first->sequence;
+		print_complete_from("export", first->sequence > 1 ? first->time : NULL);
+	}
 	for (size_t i = 0; !error && i < page->n_entries && range->next <= range->last; i++) {
 		error = audit_export_add(file, audit_bytes_of(page->entries[i]));
 		if (audit_is_substitute(audit_bytes_of(page->entries[i])))
@@ -326,6 +332,7 @@ static void audit_tell_moved(const Biomatch__V1__QueryAuditResponse *page)
 
 	if (!page->entries_moved)
 		return;
+	print_complete_from("answer", page->entries_moved_before);
 	if (page->n_nodes)
 		fprintf(stderr, "biomatch: %" PRIu64 " entries were archived or pruned",
 			page->entries_moved);

@@ -16,8 +16,10 @@
 extern const struct method audit_export_method, audit_query_method;
 
 /* The keys of --public-key. */
+#define AUDIT_MAX_KEYS 256
 struct audit_keys {
-	uint8_t keys[CLI_MAX_LIST][AUDIT_KEY_LEN];
+	uint8_t keys[AUDIT_MAX_KEYS + 1]
+		    [AUDIT_KEY_LEN]; /* the last one shows that there are too many */
 	struct audit_trust trust;
 };
 int audit_read_trust(const struct cli *cli, struct audit_keys *out) BM_MUST_CHECK;
@@ -46,6 +48,11 @@ struct audit_signed {
 	bool is_earlier; /* the node has later entries, which it did not sign */
 	char *const *nodes;
 	size_t n_nodes;
+	/*
+	 * Under the operation archive: why later entries stay, as static text. The sequence is then
+	 * 0 if nothing is due. Otherwise it is NULL.
+	 */
+	const char *limit;
 };
 /* Asks the service to sign the log, and says if that is not the whole of a cluster's logs. */
 int audit_sign(struct cli *cli, struct audit_signed *out) BM_MUST_CHECK;

@@ -28,6 +28,7 @@ struct archiving {
 	uint64_t first;        /* the first entry that this run has archived */
 	bool is_earlier;       /* the node has not signed for this run */
 	unsigned files;
+	const char *limit;                                   /* as in struct audit_signed */
 	const Biomatch__V1__ExportAuditResponse *first_page; /* valid until the next is fetched */
 };
 
@@ -147,10 +148,13 @@ static int archiving_begin(struct archiving *a)
 		return result;
 	a->last = head.sequence;
 	a->is_earlier = head.is_earlier;
+	a->limit = head.limit;
 	if (mkdir(folder, 0700) ? errno != EEXIST : file_sync_directory(folder) != 0)
 		return cli_fail_file(a->cli, "make the folder", BM_EIO);
 	if (stat(folder, &there) || !S_ISDIR(there.st_mode))
 		return audit_failf(a->cli, EXIT_LOCAL, 0, "%s is not a folder", folder);
+	if (!a->last)
+		return EXIT_DONE;
 	result = archives_list(a->cli, folder, &archives);
 	if (!result)
 		result = archives.n ? archiving_continue(a, &archives)
@@ -326,17 +330,21 @@ static int archiving_print(const struct archiving *a, uint64_t pruned)
 
 	if (a->cli->options.json)
 		return json_tell(json_pack(
-			"{s:s*,s:o*,s:I,s:I,s:I,s:I}", "node", a->cli->options.node, "incomplete",
-			a->is_earlier ? json_true() : NULL, "files", (json_int_t)a->files, "first",
-			(json_int_t)first, "last", (json_int_t)last, "pruned", (json_int_t)pruned));
+			"{s:s*,s:o*,s:I,s:I,s:I,s:I,s:s*}", "node", a->cli->options.node,
+			"incomplete", a->is_earlier ? json_true() : NULL, "files",
+			(json_int_t)a->files, "first", (json_int_t)first, "last", (json_int_t)last,
+			"pruned", (json_int_t)pruned, "kept", a->limit));
 	if (a->files)
 		print_fact("archived", "entries %" PRIu64 " to %" PRIu64 ", which is signed", first,
 			   last);
 	else
-		print_fact("archived", "nothing: no further checkpoint is old enough");
+		print_fact("archived", "nothing%s",
+			   a->limit ? "" : ": no further checkpoint is old enough");
 	if (pruned)
 		print_fact("pruned", "%" PRIu64 " entries; the log begins with %" PRIu64, pruned,
 			   a->at.sequence);
+	if (a->limit)
+		print_fact("kept", "%s", a->limit);
 	return EXIT_DONE;
 }
 
@@ -363,7 +371,7 @@ static int archiving_run(struct cli *cli)
 }
 
 /* Readers of a folder with both kinds would overlook one of them. */
-int run_audit_archive(struct cli *cli)
+static int archiving_run_folder(struct cli *cli)
 {
 	const char *folder = cli->options.args[0];
 	struct archives plain = {0};
@@ -387,4 +395,27 @@ int run_audit_archive(struct cli *cli)
 	unfinished_end_on_signals();
 	return cli->options.all_nodes ? audit_nodes_run_all(cli, archiving_run)
 				      : archiving_run(cli);
+}
+
+/* A missing folder may be on a disk that is not mounted, so the timer does not make it. */
+static int archiving_plan_night(struct cli *cli)
+{
+	struct audit_signed head = {0};
+	int result;
+
+	if (!archives_is_folder(cli->options.args[0]))
+		return audit_failf(
+			cli, EXIT_LOCAL, 0,
+			"%s is not a folder; mount the archive's disk, or make the folder",
+			cli->options.args[0]);
+	result = audit_sign(cli, &head);
+	cli->options.all_nodes |= head.n_nodes && !cli->options.node;
+	return result;
+}
+
+int run_audit_archive(struct cli *cli)
+{
+	const int result = cli->options.nightly ? archiving_plan_night(cli) : EXIT_DONE;
+
+	return result ?: archiving_run_folder(cli);
 }

@@ -25,13 +25,15 @@ int audit_read_trust(const struct cli *cli, struct audit_keys *out)
 {
 	const struct list *files = &cli->options.public_keys;
 
-	out->trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])out->keys, files->n};
+	out->trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])out->keys, 0};
 	if (!files->n)
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){
 					.message = "name the public key of the log: --public-key"});
 	for (size_t i = 0; i < files->n; i++) {
-		int error = audit_read_key(files->items[i], out->keys[i]);
+		size_t n;
+		int error = audit_read_keys(files->items[i], out->keys + out->trust.n,
+					    AUDIT_MAX_KEYS + 1 - out->trust.n, &n);
 
 		if (error == BM_EINVAL)
 			return cli_fail(cli, EXIT_LOCAL,
@@ -39,6 +41,12 @@ int audit_read_trust(const struct cli *cli, struct audit_keys *out)
 								     "public key in PEM"});
 		if (error)
 			return cli_fail_file(cli, "read the public key", error);
+		out->trust.n += n;
+		if (out->trust.n > AUDIT_MAX_KEYS)
+			return audit_failf(cli, EXIT_USAGE, 0,
+					   "--public-key has more than %d keys; leave out those "
+					   "that these entries do not need",
+					   AUDIT_MAX_KEYS);
 	}
 	return EXIT_DONE;
 }

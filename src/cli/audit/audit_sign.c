@@ -6,16 +6,39 @@ static const struct method checkpoint_method = {
 	"/biomatch.v1.AdminService/CreateAuditCheckpoint",
 	&biomatch__v1__create_audit_checkpoint_response__descriptor, false};
 
+static const char *audit_explain_limit(const char *limited_by)
+{
+	static const char *const texts[][2] = {
+		{"age", "the entries that are younger than keep_audit"},
+		{"for_ever", "all entries: the policy has no age in keep_audit"},
+		{"backups", "the entries that a replay onto the oldest kept backup needs"},
+		{"suspension", "all entries: an auditor has suspended pruning"},
+		{"cut_off", "all entries: the daemon is cut off, and may have missed a suspension"},
+		{"old_node",
+		 "all entries: a node does not report its backups; upgrade or retire it"},
+	};
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		if (!strcmp(limited_by, texts[i][0]))
+			return texts[i][1];
+	}
+	return *limited_by ? "the entries that are not due" : NULL;
+}
+
 /* An earlier version would ignore the node, and answer with its own log. */
 static int audit_check_signed(const struct cli *cli, const struct audit_signed *head)
 {
 	const struct options *o = &cli->options;
 
+	if (o->nightly && !head->limit)
+		return audit_failf(cli, EXIT_USAGE, 0,
+				   "--nightly needs a purpose with the operation archive alone; "
+				   "this one would take entries of any age");
 	if ((o->node || o->all_nodes) && !head->n_nodes)
 		return audit_failf(cli, EXIT_SERVICE, 0,
 				   "--target is not a node of a cluster, or is too old to answer "
 				   "for the others");
-	if (!o->node && !o->all_nodes && head->n_nodes > 1)
+	if (!o->node && !o->all_nodes && !o->nightly && head->n_nodes > 1)
 		fprintf(stderr,
 			"biomatch: this is the log of one node of %zu; --all-nodes covers them "
 			"all\n",
@@ -24,9 +47,10 @@ static int audit_check_signed(const struct cli *cli, const struct audit_signed *
 		fputs("biomatch: this node has not signed its newest entries, so they are left "
 		      "out. Try again when it runs and is upgraded, or retire it\n",
 		      stderr);
-	return head->checkpoint.len ? EXIT_DONE
-				    : audit_failf(cli, EXIT_REFER, 0, "%s has no signed entry yet",
-						  audit_node(cli));
+	return head->checkpoint.len || head->limit
+		       ? EXIT_DONE
+		       : audit_failf(cli, EXIT_REFER, 0, "%s has no signed entry yet",
+				     audit_node(cli));
 }
 
 int audit_sign(struct cli *cli, struct audit_signed *out)
@@ -49,10 +73,11 @@ int audit_sign(struct cli *cli, struct audit_signed *out)
 	*out = (struct audit_signed){
 		.checkpoint = {response->checkpoint.data, response->checkpoint.len},
 		.is_earlier = response->is_earlier,
+		.limit = audit_explain_limit(response->limited_by),
 		.nodes = response->nodes,
 		.n_nodes = response->n_nodes};
 	result = audit_check_signed(cli, out);
-	if (result)
+	if (result || !out->checkpoint.len)
 		return result;
 	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &cli->arena, out->checkpoint,
 			    &head);

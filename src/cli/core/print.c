@@ -374,3 +374,13 @@ void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage)
 		fprintf(stderr, "biomatch: the answer may be incomplete. %s\n", text);
 	cli->told_coverage = sum;
 }
+
+void print_complete_from(const char *answer, const Google__Protobuf__Timestamp *from)
+{
+	char text[32];
+
+	if (!from)
+		return;
+	time_format(from, text);
+	fprintf(stderr, "biomatch: the %s is complete only from %s on\n", answer, text);
+}

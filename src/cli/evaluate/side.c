@@ -116,7 +116,7 @@ static int side_add_camera(struct side *side, const char *site, const char *uri)
 static int side_find_cameras(struct side *side)
 {
 	const enum policy_operation operation =
-		(enum policy_operation)__builtin_ctz(side->purpose->operations & SIDE_PLAYS);
+		(enum policy_operation)__builtin_ctzll(side->purpose->operations & SIDE_PLAYS);
 	const struct policy_purpose *allowed;
 	struct policy_member member = {0};
 	int error = 0;

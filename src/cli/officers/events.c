@@ -63,6 +63,8 @@ static int events_print_page(const struct cli *cli, const Biomatch__V1__ListHist
 
 		fprintf(stderr, "biomatch: %s\n",
 			events_gaps[gap < sizeof(events_gaps) / sizeof(*events_gaps) ? gap : 0]);
+		if (gap == EVENTS_GAP(ARCHIVED))
+			print_complete_from("history", page->log_begins_at);
 	}
 	return result;
 }

@@ -80,6 +80,9 @@ void doctor_adoption(struct doctor *d);
 void doctor_liveness(struct doctor *d, const struct policy *policy);
 void doctor_camera_faults(struct doctor *d, const struct reading *metrics);
 
+/* doctor_archive.c */
+void doctor_archive(struct doctor *d);
+
 /* doctor_feed.c */
 void doctor_feed(struct doctor *d, const struct reading *metrics);
 

@@ -344,6 +344,7 @@ void doctor_needs(struct doctor *d)
 {
 	doctor_issuers(d);
 	doctor_imports(d);
+	doctor_archive(d);
 	if (!d->metrics.n)
 		return;
 	doctor_measurements(d);

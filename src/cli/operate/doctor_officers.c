@@ -213,7 +213,7 @@ void doctor_administrator(struct doctor *d, const X509 *cert)
 	for (size_t i = 0; i < n; i++) {
 		if (!all[i].authenticates_officers ||
 		    policy_decide(d->policy, entry.name, all[i].name,
-				  (enum policy_operation)__builtin_ctz(all[i].operations), NULL,
+				  (enum policy_operation)__builtin_ctzll(all[i].operations), NULL,
 				  &found))
 			continue;
 		doctor_say(d, DOCTOR_WARN, "administrator",

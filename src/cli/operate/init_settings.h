@@ -11,7 +11,10 @@
 #define INIT_CSCA     "pki/csca"
 #define INIT_PROFILES "profiles.yaml"
 #define INIT_PROMOTER "pki/promote"
-#define INIT_CA_DAYS  3650
+/* The certificate of the timer that archives the audit log, and the audit keys that it trusts. */
+#define INIT_ARCHIVER     "pki/archive"
+#define INIT_ARCHIVE_KEYS "archive.pub"
+#define INIT_CA_DAYS      3650
 
 /*
  * Adds the options that the policy needs to the configuration, and changes none that is stated. If

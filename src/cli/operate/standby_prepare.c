@@ -17,7 +17,8 @@
 #include "policy/members.h"
 #include "policy/needs.h"
 
-#define TWIN_BY_HAND "standby.md of the manual has the single steps"
+#define TWIN_BY_HAND        "standby.md of the manual has the single steps"
+#define TWIN_MAX_KEYS_BYTES ((size_t)64 << 10)
 
 /* The endpoints of one purpose: the leader's first, and the standby's last. */
 struct twin_names {
@@ -31,7 +32,7 @@ struct twin {
 	char config[PATH_MAX], from[PATH_MAX]; /* the leader's configuration, and its folder */
 	char to[PATH_MAX];                     /* FOLDER/etc */
 	char purpose[128];
-	struct twin_names followers, promoters;
+	struct twin_names followers, promoters, archivers;
 	struct cert_entry leader; /* its server certificate */
 };
 
@@ -55,10 +56,8 @@ static void twin_find_names(const struct policy *policy, const struct policy_pur
 static bool twin_only_promote(const struct policy *policy, const struct twin_names *names)
 {
 	for (size_t i = 0; i < names->n; i++) {
-		for (enum policy_operation other = 0; other < POLICY_OPERATIONS; other++) {
-			if (other != POLICY_PROMOTE && policy_lets(policy, names->uris[i], other))
-				return false;
-		}
+		if (!policy_lets_only(policy, names->uris[i], POLICY_PROMOTE))
+			return false;
 	}
 	return true;
 }
@@ -78,6 +77,17 @@ static void twin_find_promoters(struct twin *t, const struct policy *policy)
 		      stderr);
 }
 
+static void twin_find_archivers(struct twin *t, const struct policy *policy)
+{
+	const struct policy_purpose *purpose = policy_first_user(policy, POLICY_ARCHIVE);
+	struct twin_names *names = &t->archivers;
+
+	if (purpose && !access(PATH_IN(t->from, INIT_ARCHIVE_KEYS), F_OK))
+		twin_find_names(policy, purpose, POLICY_ARCHIVE, "archiver", names);
+	if (names->n && !policy_lets_only(policy, names->uris[names->n - 1], POLICY_ARCHIVE))
+		names->n = 0;
+}
+
 static int twin_read_policy(struct twin *t)
 {
 	const struct policy_purpose *purpose;
@@ -90,6 +100,7 @@ static int twin_read_policy(struct twin *t)
 		snprintf(t->purpose, sizeof(t->purpose), "%s", purpose->name);
 		twin_find_names(policy, purpose, POLICY_FOLLOW, "standby", &t->followers);
 		twin_find_promoters(t, policy);
+		twin_find_archivers(t, policy);
 	}
 	policy_close(policy);
 	if (t->followers.n)
@@ -227,6 +238,41 @@ static int twin_certify_promoter(const struct twin *t, const char *ca, const cha
 			(const char *[]){ca, PATH_IN(folder, INIT_PROMOTER), uri}, 3);
 }
 
+/* The standby's log begins as a copy of the leader's, so its timer has to trust both keys. */
+static int twin_write_archive_keys(const struct twin *t)
+{
+	const char *to = PATH_IN(t->to, INIT_ARCHIVE_KEYS);
+	uint8_t *leaders = NULL, *own = NULL;
+	char *both;
+	size_t len;
+	int error =
+		file_read(PATH_IN(t->from, INIT_ARCHIVE_KEYS), TWIN_MAX_KEYS_BYTES, &leaders, &len)
+			?: file_read(PATH_IN(t->to, "audit.pem"), TWIN_MAX_KEYS_BYTES, &own, &len);
+
+	if (!error && asprintf(&both, "%s%s", (char *)own, (char *)leaders) < 0)
+		error = BM_ENOMEM;
+	if (!error) {
+		error = file_write_new(to, both, strlen(both), 0644);
+		free(both);
+	}
+	free(leaders);
+	free(own);
+	return error ? cert_fail_path(t->cli, "write", to, error) : EXIT_DONE;
+}
+
+static int twin_certify_archiver(const struct twin *t, const char *ca)
+{
+	struct cli cli = {.options = t->cli->options};
+
+	if (!cli.options.days)
+		cli.options.days = INIT_CA_DAYS;
+	return cert_run(&cli, run_cert_endpoint,
+			(const char *[]){ca, PATH_IN(t->to, INIT_ARCHIVER),
+					 t->archivers.uris[t->archivers.n - 1]},
+			3)
+		       ?: twin_write_archive_keys(t);
+}
+
 static int twin_make_keys(const struct twin *t)
 {
 	const char *ca = PATH_IN(t->from, "pki/ca");
@@ -250,6 +296,8 @@ static int twin_make_keys(const struct twin *t)
 		result = twin_certify_promoter(t, ca, t->to, t->promoters.uris[t->promoters.n - 1]);
 	if (!result && t->promoters.n > 1)
 		result = twin_certify_promoter(t, ca, t->from, t->promoters.uris[0]);
+	if (!result && t->archivers.n)
+		result = twin_certify_archiver(t, ca);
 	return result ? result : twin_make_copy_key(cli);
 }
 
@@ -269,6 +317,8 @@ static void twin_print_steps(const struct twin *t)
 	     "  chgrp -R biomatch /etc/biomatchd/pki && chmod -R g+rX /etc/biomatchd/pki");
 	if (t->promoters.n)
 		puts("  chmod 600 /etc/biomatchd/" INIT_PROMOTER ".key");
+	if (t->archivers.n)
+		puts("  chmod 600 /etc/biomatchd/" INIT_ARCHIVER ".key");
 	puts("  biomatchd --restore=standby/copy.backup --key=standby/copy.key\n"
 	     "  systemctl start biomatchd\n"
 	     "The folder has the store key. Delete it on both machines afterwards.\n"

@@ -89,7 +89,7 @@ int run_subject_export(struct cli *cli)
 	Biomatch__V1__ExportSubjectRequest request = BIOMATCH__V1__EXPORT_SUBJECT_REQUEST__INIT;
 	const Biomatch__V1__ExportSubjectResponse *response;
 	ProtobufCMessage *reply;
-	char image[ENCOUNTER_LEN];
+	char image[ENCOUNTER_LEN], from[32] = "";
 	uint64_t moved = 0;
 	unsigned part = 0;
 	int result = access_read_key(cli, cli->options.args[2], &request.recipient_key);
@@ -107,6 +107,8 @@ int run_subject_export(struct cli *cli)
 			result = access_write_part(cli, cli->options.args[3], ++part, response);
 		print_coverage(cli, response->coverage);
 		moved = response->entries_moved;
+		if (response->entries_moved_before)
+			time_format(response->entries_moved_before, from);
 		request.first_entry = response->next_entry;
 		snprintf(image, sizeof(image), "%s", response->next_image);
 		request.first_image = image;
@@ -114,14 +116,17 @@ int run_subject_export(struct cli *cli)
 	}
 	free(request.recipient_key.data);
 	if (!result && cli->options.json)
-		result = json_tell(json_pack("{s:o*,s:I,s:I}", "incomplete",
+		result = json_tell(json_pack("{s:o*,s:I,s:I,s:s*}", "incomplete",
 					     cli->told_coverage ? json_true() : NULL, "written",
-					     (json_int_t)part, "entries_moved", (json_int_t)moved));
+					     (json_int_t)part, "entries_moved", (json_int_t)moved,
+					     "complete_from", *from ? from : NULL));
 	else if (!result && moved)
 		print_fact("moved",
 			   "the audit entries up to %" PRIu64 " were archived or pruned, and "
 			   "are not included; `biomatch audit find` searches archives",
 			   moved);
+	if (!result && !cli->options.json && *from)
+		print_fact("complete", "from %s on", from);
 	return result;
 }
 

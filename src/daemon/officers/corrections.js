@@ -149,5 +149,6 @@ export const exportSubject = (subject) => withKey(subject, 'Export', async (reci
     if (part.sealed)
       files.push(new File([binary(part.sealed)], name, { type: 'application/octet-stream' }));
   } while (part.nextEntry || part.nextImage);
-  return { done: t('The export is ready. Save every file:'), files, warning: part.entriesMoved ? t('Archived audit entries are not in this export.') : '' };
+  const warning = part.entriesMoved ? t('Audit entries before {0} are archived, and are not in this export.', moment(part.entriesMovedBefore)) : '';
+  return { done: t('The export is ready. Save every file:'), files, warning };
 });

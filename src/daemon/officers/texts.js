@@ -291,7 +291,7 @@ export const TEXTS = {
   'This file is not a public key.': ['所選的並非公鑰。', '所选文件不是公钥。'],
   'Approved. Another officer can export until {0}.': ['已批准。另一名人員可在 {0} 前匯出。', '已批准。另一名人员可在 {0} 前导出。'],
   'The export is ready. Save every file:': ['匯出完成，請逐一儲存：', '导出完成，请保存每个文件：'],
-  'Archived audit entries are not in this export.': ['匯出的資料不包括已封存的審計紀錄。', '导出的数据不包括已归档的审计记录。'],
+  'Audit entries before {0} are archived, and are not in this export.': ['匯出的資料不包括 {0} 之前已封存的審計紀錄。', '导出的数据不包括 {0} 之前已归档的审计记录。'],
   'Another officer has to approve this export first, with the same key file.':
     ['須先由另一名人員以同一公鑰批准匯出。', '须先由另一名人员使用同一公钥批准导出。'],
   'The approval has expired. Ask for a new one.': ['批准已過期，請重新申請。', '批准已过期，请重新申请。'],

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "service/evidence/due.h"
 #include "service/evidence/evidence.h"
 #include "service/evidence/pruning.h"
 #include "store/audit/damage.h"
@@ -62,6 +63,17 @@ static int checkpoint_of_other(struct service_call *call, const char *node,
 	return error;
 }
 
+static int checkpoint_find_due(struct service_call *call, struct checkpoint *state)
+{
+	struct due due;
+	const int error = due_find(call, audit_other_node(call) ?: "", &due);
+
+	state->out.checkpoint = (ProtobufCBinaryData){due.checkpoint.len,
+						      (uint8_t *)(uintptr_t)due.checkpoint.data};
+	state->out.limited_by = (char *)(uintptr_t)due.limited_by;
+	return error;
+}
+
 /* The call is bulk work, so the pool keeps a thread free while it waits for a token or a node. */
 static int checkpoint_draft(struct service_call *call, struct outcome *outcome)
 {
@@ -72,6 +84,8 @@ static int checkpoint_draft(struct service_call *call, struct outcome *outcome)
 	state->out.nodes = state->nodes;
 	if (call->service->audit_copies)
 		state->out.n_nodes = copies_name_nodes(call->service->audit_copies, state->nodes);
+	if (due_limits(call))
+		return checkpoint_find_due(call, state);
 	if (audit_other_node(call))
 		return checkpoint_of_other(call, outcome->about_node, state);
 	if (!keys_sign_in_token(options->keys))
@@ -103,12 +117,14 @@ static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struc
 	struct checkpoint *state = call->state;
 
 	outcome->response = &state->out.base;
-	return audit_other_node(call) ? 0 : checkpoint_sign_own(call, txn, state);
+	return audit_other_node(call) || due_limits(call) ? 0
+							  : checkpoint_sign_own(call, txn, state);
 }
 
 const struct rpc create_audit_checkpoint_rpc = {
 	.path = "/biomatch.v1.AdminService/CreateAuditCheckpoint",
 	.operation = POLICY_AUDIT,
+	.serves_archive = true,
 	.request = &biomatch__v1__create_audit_checkpoint_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct checkpoint),
@@ -160,12 +176,12 @@ static int export_audit_page(struct service_call *call, struct db_txn *txn,
 {
 	const Biomatch__V1__ExportAuditRequest *request = (const void *)call->request.message;
 	int error = audit_first(txn, &out->oldest_entry);
+	const uint64_t first = request->first ?: out->oldest_entry;
+	size_t max = request->page_size ?: PAGE_MAX;
 
-	if (error)
-		return error;
-	return audit_read_page(call, txn, request->first ? request->first : out->oldest_entry,
-			       request->page_size ? request->page_size : PAGE_MAX, &out->entries,
-			       &out->n_entries);
+	if (!error && due_limits(call))
+		error = due_limit_page(call, txn, first, &max);
+	return error ?: audit_read_page(call, txn, first, max, &out->entries, &out->n_entries);
 }
 
 static int export_audit_of_node(struct service_call *call, Biomatch__V1__ExportAuditResponse *out)
@@ -255,6 +271,7 @@ static int export_audit(struct service_call *call, struct outcome *outcome)
 const struct rpc export_audit_rpc = {
 	.path = "/biomatch.v1.AdminService/ExportAudit",
 	.operation = POLICY_AUDIT,
+	.serves_archive = true,
 	.request = &biomatch__v1__export_audit_request__descriptor,
 	.audit = true,
 	.prepare = export_audit_prepare,
@@ -358,8 +375,8 @@ static int prune_prepare(struct service_call *call)
 	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
 	int error = call_allow(call, request->purpose, NULL);
 
-	if (*request->node)
-		call->item.priority = BATCH_BULK; /* it may wait for that node */
+	if (*request->node || (!error && due_limits(call)))
+		call->item.priority = BATCH_BULK; /* it may wait for other nodes */
 	if (!error && (!request->checkpoint || request->checkpoint->hash.len != AUDIT_HASH_LEN))
 		error = call_fail(call, BM_EMISSING, "checkpoint", NULL);
 	if (!error && request->page_size > PRUNE_MAX)
@@ -431,7 +448,12 @@ static int prune_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
 	struct prune *prune = call->state;
+	const int error = due_limits(call) ? due_check_pruning(call, request->node,
+							       request->checkpoint->sequence)
+					   : 0;
 
+	if (error)
+		return error;
 	biomatch__v1__prune_audit_response__init(&prune->out);
 	prune->checkpoint.sequence = request->checkpoint->sequence;
 	memcpy(prune->checkpoint.hash, request->checkpoint->hash.data, AUDIT_HASH_LEN);
@@ -457,9 +479,15 @@ static int prune_apply(struct service_call *call, struct db_txn *txn, struct out
 {
 	const char *node = call_text(call, "node");
 	struct prune *prune = call->state;
-	const int error = *node ? pruning_order(call->service, txn, node, &prune->checkpoint)
-				: prune_own(call, txn, prune);
+	int error;
 
+	if (pruning_is_suspended(txn))
+		return txn->error
+			       ?: call_fail(call, BM_EDENIED, NULL,
+					    "an auditor has suspended pruning, and can end that "
+					    "with `biomatch audit resume`");
+	error = *node ? pruning_order(call->service, txn, node, &prune->checkpoint)
+		      : prune_own(call, txn, prune);
 	outcome->about_node = audit_other_node(call);
 	outcome->erased = (uint32_t)prune->out.pruned;
 	outcome->response = &prune->out.base;
@@ -470,6 +498,7 @@ static int prune_apply(struct service_call *call, struct db_txn *txn, struct out
 const struct rpc prune_audit_rpc = {
 	.path = "/biomatch.v1.AdminService/PruneAudit",
 	.operation = POLICY_ADMIN,
+	.serves_archive = true,
 	.request = &biomatch__v1__prune_audit_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct prune),

@@ -216,6 +216,9 @@ static int query_page(struct service_call *call, Biomatch__V1__QueryAuditRespons
 	if (error)
 		return error;
 	out->entries_moved = query->evidence->pruned;
+	if (out->entries_moved &&
+	    !(out->entries_moved_before = time_to_wire(call, query->evidence->begins_ms)))
+		return BM_ENOMEM;
 	query->page = out;
 	query->max = request->page_size ? request->page_size : QUERY_PAGE_DEFAULT;
 	out->entries = call_alloc(call, query->max * sizeof(*out->entries));

@@ -58,13 +58,13 @@ static bool implied_fits(const struct service_call *call, const struct policy_pu
 {
 	const char *asked = call_text(call, "purpose");
 	void *const *rehearsal = call_field(call->request.message, "rehearsal");
-	enum policy_operation operation = call->rpc->operation, further;
+	enum policy_operation operation = rpc_operation(call->rpc, p), further;
 	const struct policy_purpose *found;
 
 	if (implied_awaits_case(call)) {
 		if (!p->cases.open)
 			return false;
-		operation = (enum policy_operation)__builtin_ctz(p->operations);
+		operation = (enum policy_operation)__builtin_ctzll(p->operations);
 	}
 	if (asked && *asked &&
 	    (policy_operation_parse(asked + strlen(IMPLIED_WITH), &further) ||

@@ -18,6 +18,7 @@ static const struct protection_kind protections_kinds[] = {
 	{"sign-out/", "ended sign-in", 0, true},
 	{"sign-in-ended/", "ended sign-in", 0, false},
 	{"crl/", "revocation list", 0, true},
+	{"audit-pruned/suspended", "suspension of pruning", 0, false},
 	{0},
 };
 

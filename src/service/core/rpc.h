@@ -49,7 +49,8 @@ struct rpc_stream {
 struct rpc {
 	const char *path;
 	enum rpc_access access;
-	enum policy_operation operation; /* that policy is asked for */
+	enum policy_operation operation; /* that policy is asked for; one of the first 32 */
+	bool serves_archive;             /* the operation archive allows it, too, for old entries */
 	enum rpc_officer officer;
 	const ProtobufCMessageDescriptor *request;
 	size_t state_size; /* of call->state */
@@ -103,5 +104,15 @@ struct rpc {
 	/* For a stream: what follows instead of the one response. */
 	const struct rpc_stream *stream;
 };
+
+/* Returns the operation under which a purpose would make the call. The purpose may be NULL. */
+static inline enum policy_operation rpc_operation(const struct rpc *rpc,
+						  const struct policy_purpose *purpose)
+{
+	return rpc->serves_archive && purpose && policy_has_operation(purpose, POLICY_ARCHIVE) &&
+			       !policy_has_operation(purpose, rpc->operation)
+		       ? POLICY_ARCHIVE
+		       : rpc->operation;
+}
 
 #endif

@@ -3,7 +3,8 @@
  * can answer for them, also for one that is lost or retired.
  *
  * Page: docs/cluster.md
- * Tests: audit/logs_test e2e/evidence_test e2e/one_answer_test
+ * Tests: audit/logs_test e2e/evidence_test e2e/one_answer_test e2e/audit_nightly_test
+ * e2e/audit_nightly_nodes_test
  */
 #include "copies.h"
 #include "pruning.h"
@@ -26,9 +27,10 @@ static void evidence_stop(struct service *service)
 	copies_close(service->audit_copies);
 }
 
-extern const struct rpc retire_node_rpc;
+extern const struct rpc retire_node_rpc, suspend_pruning_rpc, resume_pruning_rpc;
 
-static const struct rpc *const rpcs[] = {&retire_node_rpc, NULL};
+static const struct rpc *const rpcs[] = {&retire_node_rpc, &suspend_pruning_rpc,
+					 &resume_pruning_rpc, NULL};
 
 const struct feature evidence_feature = {
 	.rpcs = rpcs,

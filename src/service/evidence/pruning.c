@@ -39,7 +39,8 @@ static struct audit_receipt pruning_read(const struct service *service, struct d
 	struct arena arena = {0};
 	struct bytes value;
 
-	if (!gallery_item(service->options.store, txn, pruning_name(node, name), &arena, &value) &&
+	if (!pruning_is_suspended(txn) &&
+	    !gallery_item(service->options.store, txn, pruning_name(node, name), &arena, &value) &&
 	    value.len == sizeof(struct pruning_item)) {
 		const struct pruning_item *item = (const void *)value.data;
 

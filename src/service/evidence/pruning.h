@@ -14,6 +14,8 @@ int pruning_order(const struct service *service, struct db_txn *txn, const char 
 /* *out is all zeros if there is no order. */
 int pruning_find_order(const struct service *service, const char *node,
 		       struct audit_receipt *out) BM_MUST_CHECK;
+/* suspension.c: returns whether an auditor has stopped all pruning. Orders then wait, too. */
+bool pruning_is_suspended(struct db_txn *txn);
 /* Follows the order for this node's own log. */
 extern const struct job pruning_job;
 

@@ -80,11 +80,12 @@ static struct batch_pool *sign_in_pool(const struct service *service)
 static bool sign_in_allows(const struct service_call *call, const struct policy_purpose *purpose,
 			   uint32_t operations)
 {
-	const uint32_t common = purpose->operations & operations;
+	const uint64_t common = purpose->operations & operations;
 	const struct policy_purpose *found;
 
-	return common && !policy_decide(call->policy->policy, call->client.uri, purpose->name,
-					(enum policy_operation)__builtin_ctz(common), NULL, &found);
+	return common &&
+	       !policy_decide(call->policy->policy, call->client.uri, purpose->name,
+			      (enum policy_operation)__builtin_ctzll(common), NULL, &found);
 }
 
 /* Only endpoints at which a person may act can make the service call the provider. */

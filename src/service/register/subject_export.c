@@ -434,6 +434,7 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 	if (!error && (!request->paged || !request->first_entry || held->n_audit_entries))
 		error = export_seal(call, held, &out->sealed);
 	out->entries_moved = held->entries_moved;
+	out->entries_moved_before = held->entries_moved_before;
 	out->coverage = held->coverage;
 	out->next_image = (char *)(uintptr_t)next.image;
 	outcome->response = &out->base;

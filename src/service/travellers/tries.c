@@ -64,7 +64,7 @@ static bool tries_is_answer(const struct service_call *call, int error)
 
 static bool tries_allows(const struct service_call *call, enum policy_operation operation)
 {
-	return call->purpose->operations & 1u << operation;
+	return call->purpose->operations & UINT64_C(1) << operation;
 }
 
 /* Before an enrolment, a search is passed by finding nobody. */

@@ -661,6 +661,10 @@ static void assert_difference(const struct place *place, const char *from, const
 static void test_difference(void **state)
 {
 	assert_difference(*state, HEAD GATE WATCH, HEAD GATE WATCH, "");
+	assert_difference(*state, HEAD GATE, HEAD GATE "keep_audit: for ever\n",
+			  "keep_audit not stated -> for ever\n");
+	assert_difference(*state, HEAD GATE "keep_audit: 2 years\n", HEAD GATE "keep_audit: 1d\n",
+			  "keep_audit 730d -> 1d\n");
 	/* Neither the order nor how a time is written has an effect. */
 	assert_difference(*state, HEAD GATE WATCH, HEAD WATCH GATE, "");
 	assert_difference(*state, HEAD GATE "    attempts: {limit: 5, window: 600s}\n",

@@ -880,6 +880,7 @@ class CreateAuditCheckpointResponse(_protobuf.Message, _checks.Base):
     CHECKPOINT_FIELD_NUMBER: _t.ClassVar[int]
     NODES_FIELD_NUMBER: _t.ClassVar[int]
     IS_EARLIER_FIELD_NUMBER: _t.ClassVar[int]
+    LIMITED_BY_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     checkpoint: bytes
     """The packed AuditEntry, signed. The entry of this call comes after it."""
@@ -888,6 +889,10 @@ class CreateAuditCheckpointResponse(_protobuf.Message, _checks.Base):
         """In a cluster: all nodes, including retired ones. The first is the one that answers."""
     is_earlier: bool
     """True if the named node has not signed in time. The checkpoint is then its latest, or empty if it has none."""
+    limited_by: str
+    """Set under the operation `archive`, for which nothing is signed. The checkpoint is then the newest up to
+    which the caller may prune, or empty. This field says what keeps the later entries: "age", "for_ever",
+    "backups", "suspension", "cut_off" or "old_node"."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -897,10 +902,11 @@ class CreateAuditCheckpointResponse(_protobuf.Message, _checks.Base):
         checkpoint: _checks.Lenient[bytes | None] = ...,
         nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
         is_earlier: _checks.Lenient[bool | None] = ...,
+        limited_by: _checks.Lenient[str | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["checkpoint", "nodes", "is_earlier", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["checkpoint", "nodes", "is_earlier", "limited_by", "receipt"]]) -> None: ...
 
 class ExportAuditRequest(_protobuf.Message, _checks.Base):
     """Asks for entries."""
@@ -1562,6 +1568,7 @@ class ExportSubjectResponse(_protobuf.Message, _checks.Base):
     NEXT_ENTRY_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     ENTRIES_MOVED_FIELD_NUMBER: _t.ClassVar[int]
+    ENTRIES_MOVED_BEFORE_FIELD_NUMBER: _t.ClassVar[int]
     COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     sealed: bytes
@@ -1576,6 +1583,9 @@ class ExportSubjectResponse(_protobuf.Message, _checks.Base):
     entries_moved: int
     """As in SubjectExport."""
     @property
+    def entries_moved_before(self) -> _protobuf.Timestamp:
+        """If entries were moved: the export is complete from this time on."""
+    @property
     def coverage(self) -> _common.Coverage:
         """Set if entries may be missing."""
     @property
@@ -1588,11 +1598,12 @@ class ExportSubjectResponse(_protobuf.Message, _checks.Base):
         next_entry: _checks.Lenient[int | None] = ...,
         next_image: _checks.Lenient[str | None] = ...,
         entries_moved: _checks.Lenient[int | None] = ...,
+        entries_moved_before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sealed", "next_entry", "next_image", "entries_moved", "coverage", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["entries_moved_before", "coverage", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["sealed", "next_entry", "next_image", "entries_moved", "entries_moved_before", "coverage", "receipt"]]) -> None: ...
 
 class SubjectExport(_protobuf.Message, _checks.Base):
     """All data of a subject in the store."""
@@ -2019,6 +2030,7 @@ class QueryAuditResponse(_protobuf.Message, _checks.Base):
     PSEUDONYMS_FIELD_NUMBER: _t.ClassVar[int]
     COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     NODES_FIELD_NUMBER: _t.ClassVar[int]
+    ENTRIES_MOVED_BEFORE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def entries(self) -> _protobuf.Scalars[bytes]:
@@ -2039,6 +2051,9 @@ class QueryAuditResponse(_protobuf.Message, _checks.Base):
     def nodes(self) -> _protobuf.Scalars[str]:
         """In a cluster: for each entry, the node whose log has it."""
     @property
+    def entries_moved_before(self) -> _protobuf.Timestamp:
+        """If entries were moved: the answer is complete from this time on."""
+    @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
     def __init__(
@@ -2050,10 +2065,11 @@ class QueryAuditResponse(_protobuf.Message, _checks.Base):
         pseudonyms: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
         coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
         nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        entries_moved_before: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "entries_moved", "pseudonyms", "coverage", "nodes", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "entries_moved_before", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "entries_moved", "pseudonyms", "coverage", "nodes", "entries_moved_before", "receipt"]]) -> None: ...
 
 class RunRetentionRequest(_protobuf.Message, _checks.Base):
     """Asks to erase what has expired."""
@@ -2450,3 +2466,65 @@ class RetireNodeResponse(_protobuf.Message, _checks.Base):
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["head", "receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["head", "entries_lost", "receipt"]]) -> None: ...
+
+class SuspendPruningRequest(_protobuf.Message, _checks.Base):
+    """Asks to stop all pruning of the audit log."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks; it must allow `audit`."""
+    request_id: str
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id"]]) -> None: ...
+
+class SuspendPruningResponse(_protobuf.Message, _checks.Base):
+    """Pruning is suspended."""
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> None: ...
+
+class ResumePruningRequest(_protobuf.Message, _checks.Base):
+    """Asks to allow pruning again."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks; it must allow `audit`."""
+    request_id: str
+    """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        request_id: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id"]]) -> None: ...
+
+class ResumePruningResponse(_protobuf.Message, _checks.Base):
+    """Pruning is allowed."""
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> None: ...

@@ -1924,6 +1924,7 @@ CreateAuditCheckpointResponseDict = _t.TypedDict("CreateAuditCheckpointResponseD
     "checkpoint": "_checks.Lenient[bytes | None]",
     "nodes": "_checks.Lenient[_t.Iterable[str] | None]",
     "is_earlier": "_checks.Lenient[bool | None]",
+    "limited_by": "_checks.Lenient[str | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2098,6 +2099,7 @@ ExportSubjectResponseDict = _t.TypedDict("ExportSubjectResponseDict", {
     "next_entry": "_checks.Lenient[int | None]",
     "next_image": "_checks.Lenient[str | None]",
     "entries_moved": "_checks.Lenient[int | None]",
+    "entries_moved_before": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
@@ -2216,6 +2218,7 @@ QueryAuditResponseDict = _t.TypedDict("QueryAuditResponseDict", {
     "pseudonyms": "_checks.Lenient[_t.Iterable[bytes] | None]",
     "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
     "nodes": "_checks.Lenient[_t.Iterable[str] | None]",
+    "entries_moved_before": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2319,6 +2322,24 @@ RetireNodeRequestDict = _t.TypedDict("RetireNodeRequestDict", {
 RetireNodeResponseDict = _t.TypedDict("RetireNodeResponseDict", {
     "head": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
     "entries_lost": "_checks.Lenient[bool | None]",
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+SuspendPruningRequestDict = _t.TypedDict("SuspendPruningRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "request_id": "_checks.Lenient[str | None]",
+}, total=False)
+
+SuspendPruningResponseDict = _t.TypedDict("SuspendPruningResponseDict", {
+    "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+}, total=False)
+
+ResumePruningRequestDict = _t.TypedDict("ResumePruningRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "request_id": "_checks.Lenient[str | None]",
+}, total=False)
+
+ResumePruningResponseDict = _t.TypedDict("ResumePruningResponseDict", {
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

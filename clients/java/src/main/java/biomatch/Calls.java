@@ -50,6 +50,8 @@ import biomatch.v1.AdminServiceOuterClass.ReleaseLegalHoldRequest;
 import biomatch.v1.AdminServiceOuterClass.ReleaseLegalHoldResponse;
 import biomatch.v1.AdminServiceOuterClass.ReloadRequest;
 import biomatch.v1.AdminServiceOuterClass.ReloadResponse;
+import biomatch.v1.AdminServiceOuterClass.ResumePruningRequest;
+import biomatch.v1.AdminServiceOuterClass.ResumePruningResponse;
 import biomatch.v1.AdminServiceOuterClass.RetireNodeRequest;
 import biomatch.v1.AdminServiceOuterClass.RetireNodeResponse;
 import biomatch.v1.AdminServiceOuterClass.RollBackModelRequest;
@@ -64,6 +66,8 @@ import biomatch.v1.AdminServiceOuterClass.StageModelRequest;
 import biomatch.v1.AdminServiceOuterClass.StageModelResponse;
 import biomatch.v1.AdminServiceOuterClass.StreamChangesRequest;
 import biomatch.v1.AdminServiceOuterClass.StreamChangesResponse;
+import biomatch.v1.AdminServiceOuterClass.SuspendPruningRequest;
+import biomatch.v1.AdminServiceOuterClass.SuspendPruningResponse;
 import biomatch.v1.AnalysisServiceOuterClass.AnalyseRequest;
 import biomatch.v1.AnalysisServiceOuterClass.AnalyseResponse;
 import biomatch.v1.AnalysisServiceOuterClass.ExtractRequest;
@@ -1828,6 +1832,57 @@ public abstract sealed class Calls permits Client {
     var request = PruneAuditRequest.newBuilder();
     fields.accept(request);
     return pruneAuditAsync(request.build());
+  }
+
+  /**
+   * Stops all pruning of the audit log, by the timer and by administrators, on every node and
+   * standby.
+   */
+  public SuspendPruningResponse suspendPruning(SuspendPruningRequest request) {
+    return Tasks.await(suspendPruningAsync(request));
+  }
+
+  /** Calls {@link #suspendPruning(SuspendPruningRequest)} with the fields that a lambda sets. */
+  public SuspendPruningResponse suspendPruning(Consumer<SuspendPruningRequest.Builder> fields) {
+    var request = SuspendPruningRequest.newBuilder();
+    fields.accept(request);
+    return suspendPruning(request.build());
+  }
+
+  /** Begins {@link #suspendPruning(SuspendPruningRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<SuspendPruningResponse> suspendPruningAsync(SuspendPruningRequest request) {
+    return call("biomatch.v1.AdminService/SuspendPruning", request, SuspendPruningResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #suspendPruningAsync(SuspendPruningRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<SuspendPruningResponse> suspendPruningAsync(Consumer<SuspendPruningRequest.Builder> fields) {
+    var request = SuspendPruningRequest.newBuilder();
+    fields.accept(request);
+    return suspendPruningAsync(request.build());
+  }
+
+  /** Ends that suspension. */
+  public ResumePruningResponse resumePruning(ResumePruningRequest request) {
+    return Tasks.await(resumePruningAsync(request));
+  }
+
+  /** Calls {@link #resumePruning(ResumePruningRequest)} with the fields that a lambda sets. */
+  public ResumePruningResponse resumePruning(Consumer<ResumePruningRequest.Builder> fields) {
+    var request = ResumePruningRequest.newBuilder();
+    fields.accept(request);
+    return resumePruning(request.build());
+  }
+
+  /** Begins {@link #resumePruning(ResumePruningRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ResumePruningResponse> resumePruningAsync(ResumePruningRequest request) {
+    return call("biomatch.v1.AdminService/ResumePruning", request, ResumePruningResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #resumePruningAsync(ResumePruningRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ResumePruningResponse> resumePruningAsync(Consumer<ResumePruningRequest.Builder> fields) {
+    var request = ResumePruningRequest.newBuilder();
+    fields.accept(request);
+    return resumePruningAsync(request.build());
   }
 
   /** Takes a stopped or lost node out of its cluster for good. Its audit log is signed and kept. */
