@@ -283,6 +283,13 @@ groups:
           summary: "The audit log no longer reaches the SIEM."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchauditfeedstopped
 
+      - alert: BiomatchAuditNotArchived
+        expr: biomatch_audit_overdue_seconds > 691200
+        labels: {severity: warning}
+        annotations:
+          summary: "Old audit entries have waited more than eight days for the archive."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchauditnotarchived
+
       - alert: BiomatchTokenFails
         expr: biomatch_token_failing > 0
         labels: {severity: critical}

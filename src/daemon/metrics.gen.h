@@ -63,6 +63,8 @@ extern const struct metric metric_log_lag_changes;
 extern const struct metric metric_log_audit_waiting;
 extern const struct metric metric_audit_feed_age_seconds;
 extern const struct metric metric_audit_feed_stopped;
+extern const struct metric metric_audit_overdue_seconds;
+extern const struct metric metric_audit_pruning_suspended;
 extern const struct metric metric_token_failing;
 extern const struct metric metric_estate_expected;
 extern const struct metric metric_estate_certified;

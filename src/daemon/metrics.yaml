@@ -191,6 +191,13 @@ biomatch_audit_feed_stopped:
   kind: gauge
   labels: [endpoint, cause]
   help: 1 if its feed has stopped, because it is silent, refused or stuck, or its lines stay unsent.
+biomatch_audit_overdue_seconds:
+  kind: gauge
+  labels: [cause]
+  help: For how long the audit log has had entries that keep_audit sends to the archive, by what keeps them.
+biomatch_audit_pruning_suspended:
+  kind: gauge
+  help: 1 while an auditor has suspended the pruning of the audit log.
 biomatch_token_failing:
   kind: gauge
   labels: [key]

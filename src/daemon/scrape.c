@@ -252,6 +252,22 @@ static void scrape_write_feeds(const struct ops *ops, FILE *out)
 	}
 }
 
+static void scrape_write_overdue(const struct ops *ops, FILE *out)
+{
+	struct service_overdue overdue;
+
+	if (service_audit_overdue(ops->service, &overdue))
+		return;
+	metrics_write_value(out, &metric_audit_pruning_suspended, overdue.is_suspended);
+	metrics_write_head(out, &metric_audit_overdue_seconds);
+	metrics_write_sample(out, &metric_audit_overdue_seconds, (const char *[]){"timer"},
+			     (double)overdue.timer_ms / 1000);
+	if (overdue.cause)
+		metrics_write_sample(out, &metric_audit_overdue_seconds,
+				     (const char *[]){overdue.cause},
+				     (double)overdue.cause_ms / 1000);
+}
+
 static void scrape_write_changes(const struct ops *ops, FILE *out)
 {
 	struct changes_place head, base;
@@ -802,6 +818,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_backup(ops, out);
 	scrape_write_audit(ops, out);
 	scrape_write_feeds(ops, out);
+	scrape_write_overdue(ops, out);
 	scrape_write_changes(ops, out);
 	scrape_write_standby(ops, out);
 	scrape_write_log(ops, out);

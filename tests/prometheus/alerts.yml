@@ -797,6 +797,22 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchauditfeedstopped
       - {eval_time: 11m, alertname: BiomatchAuditFeedStopped, exp_alerts: []}
 
+  - name: BiomatchAuditNotArchived
+    interval: 1m
+    input_series:
+      - series: 'biomatch_audit_overdue_seconds{instance="a:8444",job="biomatchd",cause="timer"}'
+        values: '610000x4 700000x4 0x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchAuditNotArchived, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchAuditNotArchived
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, cause: timer}
+            exp_annotations:
+              summary: Old audit entries have waited more than eight days for the archive.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchauditnotarchived
+      - {eval_time: 11m, alertname: BiomatchAuditNotArchived, exp_alerts: []}
+
   - name: BiomatchTokenFails
     interval: 1m
     input_series:

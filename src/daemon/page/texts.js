@@ -83,6 +83,7 @@ export const ALERTS = {
   BackupOld: ['過去 36 小時沒有完好的備份。', '过去 36 小时没有完好的备份。'],
   BackupFailed: ['上一次備份失敗。', '上一次备份失败。'],
   AuditFeedStopped: ['審計日誌無法送達 SIEM。', '审计日志无法送达 SIEM。'],
+  AuditNotArchived: ['舊審計紀錄等候封存已超過八天。', '旧审计记录等待归档已超过八天。'],
   TokenFails: ['密鑰裝置無法簽署。', '密钥设备无法签名。'],
   CertificateExpires: ['有證書快將到期。', '有证书即将到期。'],
   CertificateExpired: ['有證書已經或馬上到期。', '有证书已经或马上到期。'],

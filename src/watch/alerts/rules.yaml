@@ -301,6 +301,13 @@ BiomatchAuditFeedStopped:
   by: [endpoint, cause]
   test: above 0
 
+BiomatchAuditNotArchived:
+  summary: Old audit entries have waited more than eight days for the archive.
+  severity: warning
+  what: biomatch_audit_overdue_seconds
+  by: [cause]
+  test: above 691200
+
 BiomatchTokenFails:
   summary: A key's token does not sign.
   severity: critical
