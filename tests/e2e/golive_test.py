@@ -28,6 +28,7 @@ face: {pack: %s, program: %s/biomatch-face, workers: 1, start: 5m, run: 1m}
 DOORS = """version: one
 deployment: d
 ranks: {Inspector: 4}
+keep_audit: for ever
 estate:
   - {site: north-hall, class: gate, count: 1}
   - {site: office, class: chief, count: 1}
@@ -55,14 +56,17 @@ BORDER = DOORS + """\
 # The packages' configuration is in another place here, and a loaded machine answers late.
 CLIENT = """#!/bin/sh
 case "$1 ${2:-}" in
+csca* | "cert endpoint") ;;
 init* | doctor* | renew* | "cert "* | "policy close" | "standby prepare") set -- "$@" --config=%s ;;
 estate*) set -- "$@" 127.0.0.1:%d ;;
-csca*) ;;
 *) set -- "$@" --timeout=%ds ;;
 esac
 exec %s/biomatch "$@"
 """
 BACKUP = '[ "$2" != biomatchd-backup ] || exec bin/biomatchd --backup=night.backup --key=backup.pub\n'
+ARCHIVE = """[ "$2" != biomatchd-archive ] || { mkdir home/archive; exec bin/biomatch audit archive home/archive --nightly \\
+    --public-key=archive.pub --cert=pki/archive.pem --key=pki/archive.key; }
+"""
 # A second portrait of the imported resident waits for its verdict, first in the queue and then at a desk.
 WAITING = """
 biomatch enrol residents A1234563 stranger.jpg --purpose=register-import >referred || true
@@ -92,7 +96,7 @@ class Machine(Folder):
     def pretend_packages(self) -> None:
         """An ordinary user's service has no group, and refuses a key that a group may read."""
         scripts = {"biomatch": CLIENT % (self.config, self.port + 1, WAIT, BUILD), "biomatchd": DAEMON % (BUILD, self.config),
-                   "systemctl": SYSTEMCTL.replace('[ "$1" = start ]', BACKUP + '[ "$1" = start ]'),
+                   "systemctl": SYSTEMCTL.replace('[ "$1" = start ]', BACKUP + ARCHIVE + '[ "$1" = start ]'),
                    **dict.fromkeys(("apt-get", "chgrp", "chmod", "scp"), "#!/bin/sh\n")}
         for name, text in scripts.items():
             self.write("bin/" + name, text)
@@ -176,10 +180,11 @@ class Page(unittest.TestCase):
         self.assertEqual(two.doctor()["go live"]["found"], "not yet; mend: backup")
         self.assertEqual(json.loads(one.biomatch("standby", "prepare", "third", "three.example", "--json").stdout), {"folder": "third"})
         self.check_that_it_can_only_promote(two)
+        self.assertEqual(Path(two.dir, "archive.pub").read_text(), "".join(Path(each.dir, "audit.pem").read_text() for each in (two, one)))
         return two
 
     def check_that_it_can_only_promote(self, standby: Machine) -> None:
-        self.assertEqual(sorted(key.stem for key in Path(standby.dir).glob("pki/*.key")), ["promote", "server", "standby"])
+        self.assertEqual(sorted(key.stem for key in Path(standby.dir).glob("pki/*.key")), ["archive", "promote", "server", "standby"])
         self.assertEqual(standby.doctor()["promotion"]["verdict"], "good")
         for refusal in standby.paste("! biomatch reload --purpose=promotion", "! biomatch gallery list --purpose=administration",
                                      "! biomatch standby promote --purpose=standby --cert=../pki/standby.pem --key=../pki/standby.key"):
@@ -242,6 +247,24 @@ class Doctor(unittest.TestCase):
         Daemon(one)
         self.assertEqual(one.doctor()["go live"]["verdict"], "good")
         self.assertEqual(Path(one.dir, "policy.yaml").read_text().replace("\n#", "\n").splitlines()[1:], BORDER.splitlines()[1:])
+
+    def test_it_asks_for_an_age_and_a_narrow_certificate(self) -> None:
+        def lacks(policy: str) -> list[dict[str, str]]:
+            one.write("policy.yaml", policy)
+            found = json.loads(one.biomatch("doctor", "--json", status=None).stdout)
+            return [each for each in found if each["part"] == "archive" and each["verdict"] != "good" and "archive" in found[-1]["found"]]
+
+        one = Machine(self)
+        one.write("policy.yaml", DOORS)
+        one.biomatch("init")
+        self.assertIn("keep_audit: for ever", lacks(DOORS.replace("keep_audit: for ever\n", ""))[0]["fix"])
+        aged = DOORS.replace("for ever", "1 year")
+        self.assertIn("no purpose", lacks(aged)[0]["found"])
+        aged += "  - {name: archive, legal_basis: law, classes: [guard], operations: [archive]}\n"
+        one.paste(lacks(aged)[0]["fix"])
+        self.assertEqual(lacks(aged), [])
+        one.write("archive.pub", "")
+        self.assertRegex(str(lacks(aged.replace("[archive]", "[archive, audit]"))), "and no other.*lacks this daemon's audit key")
 
     def test_a_purpose_is_closed_by_force_and_proposed(self) -> None:
         one = Machine(self)
