@@ -30,6 +30,12 @@ class Channel:
         self.is_new = True  # until its first call has ended
         self.close = self.plain.close
 
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
     def unary_unary(self, *arguments, **named):
         return Unary(self, self.plain.unary_unary(*arguments, **named))
 
