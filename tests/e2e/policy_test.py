@@ -3,7 +3,6 @@
 # Tier: quick
 """The policy changes by two persons at two endpoints, at its time, on paper, and whatever is killed."""
 import json
-import random
 import signal
 import unittest
 
@@ -152,13 +151,13 @@ class PolicyTest(Served):
             policy.POLICY_STATE_IN_FORCE, policy.POLICY_STATE_REPLACED, policy.POLICY_STATE_REPLACED])
 
     def test_killed_at_any_point(self):
-        chance, last = random.Random(5), "test"
+        last = "test"
         for i in range(6):
             name = "kill-%d" % i
             number = self.propose(self.text(name)).version.number
             call = self.second.method(SERVICE + "ApprovePolicy", policy.ApprovePolicyResponse).future(policy.ApprovePolicyRequest(
-                purpose="policy", request_id="kill%d" % i, officer="Wong Siu Ming", number=number), timeout=30)
-            if chance.random() < 0.5:
+                purpose="policy", request_id="kill%d" % i, officer="Wong Siu Ming", number=number), timeout=30, wait_for_ready=False)
+            if i % 2:
                 call.exception()
             self.restart()
             acknowledged = call.exception() is None
