@@ -76,6 +76,7 @@ class CutTest(Upkept):
 
         late = Site(self, "late").share()
         self.assertRaisesRegex(AssertionError, "does not reach back to an empty store", late.start)
+        late.empty_store()
         self.assertEqual(self.restore(late, outdated).returncode, 0)
         self.assertRaisesRegex(AssertionError, "begins after this store ends", late.start)
 

@@ -163,11 +163,12 @@ static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 			error = join_look(joining, &place, &audit, &view);
 	}
 	if (!error && place.sequence < view->base.sequence)
-		return join_fail(
-			message, place.sequence ? BM_ELOGDIVERGED : BM_EPRUNED,
-			"%s; restore a recent backup, or copy a running node with biomatchd --join",
-			place.sequence ? "the shared log begins after this store ends"
-				       : "the shared log does not reach back to an empty store");
+		return join_fail(message, place.sequence ? BM_ELOGDIVERGED : BM_EPRUNED,
+				 "%s; move data.mdb aside, and restore a recent backup, or copy a "
+				 "running node with biomatchd --join",
+				 place.sequence
+					 ? "the shared log begins after this store ends"
+					 : "the shared log does not reach back to an empty store");
 	if (error || join_was_here(view, &place))
 		return error;
 	if (!place.sequence)
