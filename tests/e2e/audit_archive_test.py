@@ -144,6 +144,7 @@ class ArchiveTest(AuditPlace):
     @needs("former")
     def test_a_released_store_gets_its_index(self):
         former = os.path.join(ROOT, "build/former/0a13809/build/release")
+        self.idle_workers = False
         self.end()
         os.remove(self.path("store/data.mdb"))
         self.pack = FACEPLUGIN.replace(ROOT + "/build", os.path.dirname(former))
