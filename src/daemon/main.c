@@ -514,7 +514,8 @@ int main(int argc, char **argv)
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
 	if (!a.copied)
 		process_drop_input();
-	error = (a.restore ? conf_open_for_restore : conf_open)(a.config, &conf, message);
+	error = a.restore ? conf_open_for_restore(a.config, &conf, message)
+			  : conf_open(a.config, &conf, message);
 	if (error)
 		return main_fail(error, message);
 	log_set_level(conf->log.level);
