@@ -42,12 +42,12 @@ $B/analyse/%.ok: % $(PATTERN_RULES) | $(GEN)/stamp
 # clang-tidy spends most of its time on headers, so the sources of a folder form one unit, unless they have flags of their own.
 # The unit has their text, and does not include them, because some checks look only at the main file.
 UNITED := $(foreach s,$(filter src/%.c,$(ANALYSED)),$(if $(value CFLAGS_$(basename $(notdir $s))),,$s))
-UNITS  := $(patsubst %/,$B/analyse/%.united.c,$(sort $(dir $(UNITED))))
-$(UNITS): $B/analyse/%.united.c: FORCE
+UNITED_SOURCES := $(patsubst %/,$B/analyse/%.united.c,$(sort $(dir $(UNITED))))
+$(UNITED_SOURCES): $B/analyse/%.united.c: FORCE
 	@mkdir -p $(@D)
 	@awk 'FNR == 1 { print "#line 1 \"" FILENAME "\"" } 1' $(foreach s,$(filter $*/%,$(UNITED)),$(if $(filter $*/,$(dir $s)),$s)) >$@.new
 	@$(call replace,$@.new,$@)
-$(UNITS:=.ok): $B/analyse/%.united.c.ok: $B/analyse/%.united.c $(PATTERN_RULES) | $(GEN)/stamp
+$(UNITED_SOURCES:=.ok): $B/analyse/%.united.c.ok: $B/analyse/%.united.c $(PATTERN_RULES) | $(GEN)/stamp
 	@echo '  ANALYSE $*/'
 	$(Q)$(call find_patterns,-iquote $*)
 
@@ -67,7 +67,7 @@ CPP_EXAMPLE := $(addprefix $B/analyse/docs/examples/cpp/gate.cc,.ok .paths.ok)
 $(CPP_EXAMPLE): $(GEN)/cpp/stamp
 $(CPP_EXAMPLE): private CPPFLAGS += -isystem $(GEN)/cpp
 
-analyse-patterns: $(UNITS:=.ok) $(patsubst %,$B/analyse/%.ok,$(filter-out $(UNITED),$(ANALYSED)))
+analyse-patterns: $(UNITED_SOURCES:=.ok) $(patsubst %,$B/analyse/%.ok,$(filter-out $(UNITED),$(ANALYSED)))
 analyse-paths: $(patsubst %,$B/analyse/%.paths.ok,$(filter-out $(OLDER),$(ANALYSED)))
 analyse: analyse-patterns analyse-paths
 
