@@ -87,8 +87,8 @@ class AdviceTest(Place):
         standby = "follow: {" + leader + ", certificate: pki/admin.pem, private_key: pki/admin.key, ca: pki/ca.pem, purpose: standby%s}\n"
         node = "  log: postgresql\n  postgresql: {conninfo: host=" + self.dir + ", node: one%s}\n"
         for store, more, expected in (("", standby % "", ["follow.max_age"]), ("", standby % ", max_age: 1h", []),
-                                      (node % "", "", ["store.postgresql.max_age"]),
-                                      (node % ", max_age: 1h", "audit: {unshipped: 100000}\n", ["audit.unshipped"])):
+                                      (node % "", "", ["store.postgresql.max_age", "store.postgresql.keep"]),
+                                      (node % ", max_age: 1h, keep: 30d", "audit: {unshipped: 100000}\n", ["audit.unshipped"])):
             self.write("biomatchd.yaml", self.configuration(more).replace("store:\n", "store:\n" + store))
             self.assertEqual(self.to_adopt(POLICY), expected)
 

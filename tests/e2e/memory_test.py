@@ -404,6 +404,7 @@ class LaneCallsTest(CallsTest):
             purpose="lanes", request_id="l%d" % n, gallery="people", subject_id="ada", other_id="twin", officer="Chan"), cases.SetLookAlikesResponse)
 
     def walk(self, client, _):
+        client.channel.is_new = False  # The daemon may refuse the connection, so the stream must not wait for one.
         walk = Walk(client, purpose="lanes", gallery="people", expected_list="coach")
         walk.send(self.ada[0])
         walk.requests.put(None)

@@ -197,7 +197,8 @@ static void stop_at_each_point(size_t entry_len)
 		assert_int_equal(ask("SELECT n FROM biomatch.attempt"), before + 1 + relay.commits);
 		assert_int_equal(ask(ENTRIES), entries + 1 + (entry_len && relay.commits));
 	}
-	assert_true(held >= 9);
+	/* Each statement has three points, and a sign of life has at least one statement less. */
+	assert_true(held >= (entry_len ? 9 : 6));
 }
 
 static void test_write(void **state)
