@@ -100,7 +100,7 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup
 
       - alert: BiomatchRoomEnds
-        expr: biomatch_room_days < 35
+        expr: biomatch_room_seconds < 3024000
         for: 5m
         labels: {severity: warning}
         annotations:

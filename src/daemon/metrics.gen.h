@@ -32,7 +32,7 @@ extern const struct metric metric_heads_bytes;
 extern const struct metric metric_store_map_bytes;
 extern const struct metric metric_store_used_bytes;
 extern const struct metric metric_store_data_bytes;
-extern const struct metric metric_room_days;
+extern const struct metric metric_room_seconds;
 extern const struct metric metric_store_grows;
 extern const struct metric metric_store_map_left_bytes;
 extern const struct metric metric_store_disk_left_bytes;

@@ -93,10 +93,10 @@ biomatch_store_used_bytes:
 biomatch_store_data_bytes:
   kind: gauge
   help: Bytes of the database file that hold data now.
-biomatch_room_days:
+biomatch_room_seconds:
   kind: gauge
   labels: [place]
-  help: Days of room left in the map, or on the disk of the store, the copies or the backups; 3650 if no end is in sight.
+  help: Time until the map, or the disk of the store, the copies or the backups is full; ten years if no end is in sight.
 biomatch_store_grows:
   kind: gauge
   help: 0 while enrolment is refused, to reserve space for decisions.

@@ -202,9 +202,10 @@ static void scrape_write_room(const struct ops *ops, FILE *out)
 
 	if (!db_usage(ops->db, &usage))
 		metrics_write_value(out, &metric_store_data_bytes, (double)usage.data_bytes);
-	metrics_write_head(out, &metric_room_days);
+	metrics_write_head(out, &metric_room_seconds);
 	for (size_t i = 0; i < n; i++)
-		metrics_write_sample(out, &metric_room_days, &places[i].place, places[i].days);
+		metrics_write_sample(out, &metric_room_seconds, &places[i].place,
+				     (double)(places[i].days * CLOCK_DAY_S));
 }
 
 static void scrape_write_backup(const struct ops *ops, FILE *out)

@@ -43,7 +43,8 @@ class DaysTest(Lasting):
         self.addCleanup(run, "umount", path)
 
     def days(self, place):
-        return self.site.daemon.metrics().get('biomatch_room_days{place="%s"}' % place)
+        seconds = self.site.daemon.metrics().get('biomatch_room_seconds{place="%s"}' % place)
+        return seconds and seconds / 86400
 
     def pass_days(self, n, work):
         self.days("map")

@@ -386,10 +386,10 @@ tests:
   - name: BiomatchRoomEnds
     interval: 1m
     input_series:
-      - series: 'biomatch_room_days{instance="a:8444",job="biomatchd",place="map"}'
-        values: '3650x20'
-      - series: 'biomatch_room_days{instance="a:8444",job="biomatchd",place="backups"}'
-        values: '35x9 34x10'
+      - series: 'biomatch_room_seconds{instance="a:8444",job="biomatchd",place="map"}'
+        values: '315360000x20'
+      - series: 'biomatch_room_seconds{instance="a:8444",job="biomatchd",place="backups"}'
+        values: '3024000x9 2937600x10'
     alert_rule_test:
       - {eval_time: 12m, alertname: BiomatchRoomEnds, exp_alerts: []}
       - eval_time: 16m

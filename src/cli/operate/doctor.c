@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "base/certname.h"
+#include "base/clock.h"
 #include "base/conf/conf.h"
 #include "base/conf/yaml.h"
 #include "base/file.h"
@@ -206,14 +207,15 @@ static void doctor_room(struct doctor *d, const struct reading *all)
 
 	for (size_t i = 0; i < all->n && len < sizeof(list); i++) {
 		const struct sample *sample = &all->samples[i];
+		const double days = sample->value / CLOCK_DAY_S;
 
-		if (strcmp(sample->name, "biomatch_room_days") != 0 ||
-		    sample->value >= FORECAST_MOST_DAYS)
+		if (strcmp(sample->name, "biomatch_room_seconds") != 0 ||
+		    days >= FORECAST_MOST_DAYS)
 			continue;
 		reading_label(sample, "place", place);
 		len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s %.0f",
-					len ? ", " : "", place, sample->value);
-		is_short |= sample->value < LEAST_DAYS;
+					len ? ", " : "", place, days);
+		is_short |= days < LEAST_DAYS;
 	}
 	if (len)
 		doctor_say(d, is_short ? DOCTOR_WARN : DOCTOR_GOOD, "room",

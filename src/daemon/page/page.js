@@ -315,8 +315,8 @@ function drawStore(now) {
     ['Connections', count(now.one('biomatch_connections'))],
     ['Writes', now.one('biomatch_store_read_only') ? 'refused until a restart' : now.one('biomatch_store_grows') === 0 ? 'no enrolments: full' : 'accepted'],
     [`Database, of ${bytes(map)}`, bytes(used)],
-    ...now.all('biomatch_room_days').filter(({ value }) => value < 365).map(({ labels, value }) => [
-      `Days of room, ${labels.place}`, count(value)]),
+    ...now.all('biomatch_room_seconds').filter(({ value }) => value < 365 * 86400).map(({ labels, value }) => [
+      `Days of room, ${labels.place}`, count(value / 86400)]),
     ['Commits', count(now.one('biomatch_writer_commits_total'))],
     ...now.all('biomatch_certificate_expiry_seconds').map(({ labels, value }) => [
       labels.certificate === 'server' ? 'Certificate ends in' : 'Client CA ends in', duration(value - now.time / 1000)]),

@@ -112,13 +112,13 @@ BiomatchStoreFillsUp:
   for: 5m
   follows: [BiomatchStoreFull]
 
-# Growth varies, so a notice of 30 days needs a few more. The limit is also in src/cli/operate/doctor.c.
+# Growth varies, so a notice of 30 days needs 35. The limit is also in src/cli/operate/doctor.c.
 BiomatchRoomEnds:
   summary: The store's map or a disk will be full in about a month, or sooner.
   severity: warning
-  what: biomatch_room_days
+  what: biomatch_room_seconds
   by: [place]
-  test: below 35
+  test: below 3024000
   for: 5m
   follows: [BiomatchStoreFull]
 
