@@ -65,8 +65,10 @@ char *grpc_message_encode(const char *s, size_t max)
 		return NULL;
 	for (; s < end; s++) {
 		unsigned char c = (unsigned char)*s;
+		/* HTTP/2 forbids a space at either end of a value, and the cut may leave one. */
+		const bool is_outer_space = c == ' ' && (p == out || s + 1 == end);
 
-		if (c >= 0x20 && c <= 0x7e && c != '%') {
+		if (c >= 0x20 && c <= 0x7e && c != '%' && !is_outer_space) {
 			*p++ = (char)c;
 		} else {
 			*p++ = '%';

@@ -70,6 +70,7 @@ static void check_encoded(const char *text, const char *expected)
 static void test_messages_are_percent_encoded(void **state)
 {
 	(void)state;
+	check_encoded(" the cut comes after it here", "%20the cut comes after it%20");
 	check_encoded("", "");
 	check_encoded("plain text, ~ and all", "plain text, ~ and all");
 	check_encoded("50% done", "50%25 done");
