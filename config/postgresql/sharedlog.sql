@@ -337,6 +337,9 @@ COMMIT;
 
 -- Step 3: the log can be cut behind the nodes' backups.
 BEGIN;
+-- A vacuum would lock the writers out while it gives the freed end of a file back.
+ALTER TABLE biomatch.entry SET (vacuum_truncate = off, toast.vacuum_truncate = off);
+
 -- Moves the base a little towards `upto`, past entries that every node has, and that are older than `keep_ms` by both clocks.
 CREATE OR REPLACE FUNCTION biomatch.move_base(upto bigint, keep_ms bigint, node_ms bigint) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off AS $$
@@ -356,14 +359,14 @@ BEGIN
 	END IF;
 END $$;
 
--- Deletes up to 1,000 entries or 8 MB before the base. In a transaction of its own, it leaves the head to the writers.
+-- Deletes up to 1,000 entries or 2 MB before the base. In a transaction of its own, it leaves the head to the writers.
 CREATE OR REPLACE FUNCTION biomatch.cut() RETURNS void
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog SET enable_seqscan = off AS $$
 	DELETE FROM biomatch.entry WHERE sequence = ANY (ARRAY(
 		SELECT sequence FROM (SELECT sequence, sum(len) OVER (ORDER BY sequence) - len AS before FROM (
 			SELECT sequence, coalesce(octet_length(sealed), 0) AS len FROM biomatch.entry
 			WHERE sequence <= (SELECT base_sequence FROM biomatch.head) ORDER BY sequence LIMIT 1000 FOR UPDATE SKIP LOCKED) e) e
-		WHERE before < 8000000)) $$;
+		WHERE before < 2000000)) $$;
 REVOKE ALL ON FUNCTION biomatch.move_base, biomatch.cut FROM public;
 GRANT EXECUTE ON FUNCTION biomatch.move_base, biomatch.cut TO biomatch_node;
 UPDATE biomatch.step SET number = 3 WHERE number = 2;
