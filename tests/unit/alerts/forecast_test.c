@@ -144,7 +144,7 @@ static double alert_limit(void)
 
 	while (strcmp(rule->name, "BiomatchRoomEnds") != 0)
 		rule++;
-	return rule->limit;
+	return rule->limit / CLOCK_DAY_S;
 }
 
 /* Returns how many days lie between the first warning and the full disk. */
