@@ -17,6 +17,8 @@ from messages import audit, common, officers
 from served import read
 
 MONTH = this_month()
+READERS = """SELECT count(*) FROM pg_stat_activity
+WHERE wait_event_type = 'Lock' AND query LIKE '%FROM biomatch.attempt WHERE%' AND query_start < now() - interval '1.2 s'"""
 ROWS = "SELECT min(sequence) FROM biomatch.audit JOIN biomatch.node USING (node) WHERE name = '%s'"
 
 
@@ -137,6 +139,14 @@ class EvidenceTest(Evidence):
         self.assertIn("give --all-nodes", self.ends(2, a.ask("audit", "archive", folder, *self.keys())))
         self.assertIn("no checkpoint", self.ends(4, a.ask("audit", "prune", receipts[1], "--node=hall-2")))
 
+    def freeze_before_commit(self, site, nodes):
+        """Holds up two readings of the log. The first makes a heartbeat due, which follows the second."""
+        with self.postgres.session() as send:
+            for begin in "BEGIN", "COMMIT AND CHAIN":
+                send(begin + "; LOCK TABLE biomatch.attempt")
+                wait_for(lambda: int(self.postgres.ask(READERS)) >= nodes, "the nodes to read")
+            site.daemon.process.send_signal(signal.SIGSTOP)
+
     def test_a_name_in_use_a_rebuilt_node_and_a_new_one(self):
         a, b = self.begin(2)
         for node in a, b:
@@ -154,7 +164,7 @@ class EvidenceTest(Evidence):
             events, gaps = self.history(node, subject_id="ada", page_size=1)
             self.assertEqual(([event.node for event in events], gaps), (["hall%3", "hall-2", "hall-1", "hall-1"], []))
 
-        b.daemon.process.send_signal(signal.SIGSTOP)
+        self.freeze_before_commit(b, nodes=3)
         self.serve(twin)
         b.daemon.process.send_signal(signal.SIGCONT)
         wait_for(lambda: "a running daemon has this node's name" in b.daemon.log() and not b.ready(), "the replaced node to be refused")

@@ -1,4 +1,5 @@
 """A real PostgreSQL for a test: a primary and its synchronous standby, as tests/support/postgres runs them."""
+import contextlib
 import os
 import shutil
 import signal
@@ -47,6 +48,15 @@ class Postgres:
         done = self.psql(sql, server, database)
         assert done.returncode == 0, done.stderr
         return done.stdout.strip()
+
+    @contextlib.contextmanager
+    def session(self):
+        """Yields a function that runs statements without output, all on one connection."""
+        with subprocess.Popen(["psql", "-qXAt", self.conninfo()], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as psql:
+            def send(sql):
+                print(sql + "; SELECT 'done';", file=psql.stdin, flush=True)
+                assert psql.stdout.readline() == "done\n"
+            yield send
 
     def set(self, name, value, server="primary"):
         self.ask("ALTER SYSTEM SET %s = '%s'" % (name, value), server)

@@ -12,6 +12,8 @@
 #define CHAINS_STOPPED_MS 3000
 #define CHAINS_LOOK_MS    50
 #define CHAINS_ANSWER_NS  (3 * CLOCK_NS_PER_SEC)
+/* A commit this soon after a node's claim is its own: a successor waits CHAINS_STOPPED_MS. */
+#define CHAINS_OWN_MS 2000
 
 #define CHAINS_BEAT "(extract(epoch FROM n.seen) * 1000000)::bigint"
 #define CHAINS_SELECT                                                                              \
@@ -213,22 +215,26 @@ int chains_refuse_name(struct sharedlog *log, const char *why)
  * Every session of a node holds a shared advisory lock on its name. Without such a lock the name is
  * free, so an ordinary start does not wait. But the session may be that of a daemon which has
  * crashed, and older versions take no lock. Then only the node's commits show whether it runs.
- * A node that returns checks this, too, if its name was used while it was away.
+ * A node that returns checks this, too, if its name was used while it was away. Its absence counts
+ * from the last call of this function, because a machine may freeze just before a commit.
  */
 int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns)
 {
+	int64_t now_ns = clock_monotonic_ns();
 	const int64_t away_ms =
-		log->node ? (clock_monotonic_ns() - log->beaten_ns) / CLOCK_NS_PER_MS : INT64_MAX;
+		log->node ? (now_ns - log->claimed_ns) / CLOCK_NS_PER_MS : INT64_MAX;
 	struct pg_params params = {0};
 	PGresult *found = NULL;
 	struct chain chain;
 	int error;
 
-	if (away_ms < CHAINS_STOPPED_MS)
+	if (away_ms < CHAINS_STOPPED_MS) {
+		log->claimed_ns = now_ns;
 		return 0;
+	}
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
-	pg_add_int(&params, (uint64_t)(away_ms - CHAINS_STOPPED_MS));
+	pg_add_int(&params, (uint64_t)(away_ms - CHAINS_OWN_MS));
 	error = pg_query(&log->pg,
 			 "SELECT FROM biomatch.node WHERE name = $1::text "
 			 "AND extract(epoch FROM now() - seen) * 1000 < $3::bigint AND CASE "
@@ -237,9 +243,12 @@ int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns)
 			 &params, *deadline_ns, &found);
 	if (PQntuples(found)) {
 		error = chains_watch(log, log->options.node, CHAINS_STOPPED_MS, &chain);
-		*deadline_ns = MAX(*deadline_ns, clock_monotonic_ns() + CHAINS_ANSWER_NS);
+		now_ns = clock_monotonic_ns();
+		*deadline_ns = MAX(*deadline_ns, now_ns + CHAINS_ANSWER_NS);
 	}
 	PQclear(found);
+	if (!error)
+		log->claimed_ns = now_ns;
 	if (error == BM_ELOCKED)
 		return chains_refuse_name(log,
 					  "a running daemon has this node's name; give this one "

@@ -250,7 +250,6 @@ static void commit_send_beat(struct sharedlog *log, uint64_t applied)
 {
 	struct pg_params params = {0};
 
-	log->beaten_ns = clock_monotonic_ns();
 	pg_add_int(&params, log->node);
 	pg_add_int(&params, applied);
 	pg_add_int(&params, (uint64_t)log->described.age_ms);

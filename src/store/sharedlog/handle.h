@@ -66,7 +66,7 @@ struct sharedlog {
 	enum sharedlog_state state;
 	_Atomic uint64_t node, audit_first, due_step;
 	char node_text[21]; /* as in notifications */
-	int64_t beaten_ns;  /* when this node last sent a change of its row */
+	int64_t claimed_ns; /* when the name was last known to be this daemon's alone */
 	int64_t vouched_ns; /* when this node last sent its time */
 	pthread_mutex_t dated_lock;
 	struct sharedlog_dated dated; /* of the last reading, for the thread that renews */

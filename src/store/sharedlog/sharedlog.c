@@ -175,7 +175,6 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	for (size_t i = 0; i < n; i++)
 		pg_send(pg, sharedlog_session[i], NULL);
 	pg_send(pg, "SELECT version, feature FROM biomatch.meta", NULL);
-	log->beaten_ns = clock_monotonic_ns();
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
 	pg_add_int(&params, SHAREDLOG_FEATURE);
