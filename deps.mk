@@ -101,7 +101,7 @@ HEADERS_client := client.h last_error.h
 LIBS_client := -lnghttp2 -lssl
 
 DEPS_alerts    := base
-HEADERS_alerts := alerts.h forecast.h reading.h
+HEADERS_alerts := alerts.h ends.h forecast.h reading.h
 LIBS_alerts    := -lm
 
 DEPS_console := base http1
@@ -139,7 +139,7 @@ ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq
-HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h probe.h sweep.h
+HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h probe.h servers.h sweep.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
 HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h
@@ -158,7 +158,7 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours backup fsck outbound step sharedlog
+                metrics quality client neighbours backup fsck outbound step sharedlog alerts
 HEADERS_service := service.h peer_state.h roll.h feeds.h cluster.h joining.h
 LIBS_service := -ljansson
 

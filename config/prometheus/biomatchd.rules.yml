@@ -297,6 +297,22 @@ groups:
           summary: "A key's token does not sign."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtokenfails
 
+      - alert: BiomatchEndsSoon
+        expr: biomatch_ends_due > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate, a list, a measurement or a group of the estate ends soon, and needs a person."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendssoon
+
+      - alert: BiomatchEndIsNear
+        expr: biomatch_ends_urgent > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of a working gate or of PostgreSQL ends within a week."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendisnear
+
       - alert: BiomatchCertificateExpires
         expr: biomatch_certificate_expiry_seconds - time() < 1814400 unless biomatch_certificate_expiry_seconds - time() >= 0.2 * biomatch_certificate_lifetime_seconds
         for: 5m

@@ -102,7 +102,7 @@ def generate(files: Files) -> None:
     for name, rule in rules.items():
         if rule["severity"] not in ("critical", "warning"):
             raise SourceError(f"{SOURCE}: {name} needs the severity critical or warning")
-        if unknown := set(rule.get("follows", ())) - set(own):
+        if unknown := {cause.split(" for ")[0] for cause in rule.get("follows", ())} - set(own):
             raise SourceError(f"{SOURCE}: {name} follows {', '.join(sorted(unknown))}, which the daemon does not have")
     files.put_c("src/watch/alerts/rules.gen.c", SOURCE,
                 ['#include "rules.h"', *c_block("const struct rule rules[] =", map(table_row, own, own.values())),

@@ -355,8 +355,10 @@ struct crls_of_ca crls_describe(struct crls *crls, const X509 *ca)
 			continue;
 		out.has_list = true;
 		out.has_file |= entry->files != 0;
-		if (ends_ms && (!out.ends_ms || ends_ms < out.ends_ms))
+		if (ends_ms && (!out.ends_ms || ends_ms < out.ends_ms)) {
 			out.ends_ms = ends_ms;
+			out.lifetime_ms = ends_ms - entry->crl.made_ms;
+		}
 	}
 	pthread_mutex_unlock(&crls->lock);
 	return out;

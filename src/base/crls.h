@@ -50,7 +50,8 @@ bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms);
 
 struct crls_of_ca {
 	bool has_list, has_file;
-	int64_t ends_ms; /* the first next update among the lists in files; 0 for none */
+	int64_t ends_ms;     /* the first next update among the lists in files; 0 for none */
+	int64_t lifetime_ms; /* of that list */
 };
 struct crls_of_ca crls_describe(struct crls *crls, const X509 *ca);
 

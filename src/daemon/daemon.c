@@ -420,6 +420,7 @@ static int daemon_open_console(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 	int error;
 
 	d->ops = (struct ops){
+		.conf = d->conf,
 		.db = d->db,
 		.store = d->store,
 		.writer = d->writer,

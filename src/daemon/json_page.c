@@ -10,6 +10,11 @@ json_t *json_page_number(double value)
 							   : json_real(value);
 }
 
+json_t *json_page_text(const char *text)
+{
+	return json_string(text) ?: json_string("?");
+}
+
 json_t *json_page_add(json_t *to, json_t *more)
 {
 	if (!(json_is_array(to) ? json_array_append_new(to, more)

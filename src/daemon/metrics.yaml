@@ -290,6 +290,18 @@ biomatch_crl_next_update_seconds:
 biomatch_crl_missing:
   kind: gauge
   help: Client CAs without a revocation list, where others have one; their endpoints are refused.
+biomatch_end_seconds:
+  kind: gauge
+  labels: [what]
+  help: The date of a kind's first line in the list of all that ends, Unix time.
+biomatch_ends_due:
+  kind: gauge
+  labels: [what]
+  help: Certificates, lists, measurements and groups of the estate that end soon, and need a person.
+biomatch_ends_urgent:
+  kind: gauge
+  labels: [what]
+  help: Those of them that end within a week, and then stop travellers.
 biomatch_csca_end_seconds:
   kind: gauge
   labels: [country]

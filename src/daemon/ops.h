@@ -23,6 +23,7 @@
 
 /* The parts that the pages look at; borrowed until the console is closed. */
 struct ops {
+	const struct conf *conf;
 	struct db *db;
 	struct gallery_store *store;
 	struct writer *writer;

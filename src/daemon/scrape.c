@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/steady.h"
 #include "base/version.h"
+#include "calendar.h"
 #include "days_left.h"
 #include "match/score/score.h"
 #include "metrics.gen.h"
@@ -827,6 +828,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_cut(ops, out);
 	scrape_write_net(ops, out);
 	scrape_write_trust(ops, out);
+	calendar_write_metrics(ops, out);
 	scrape_write_galleries(ops, out);
 	scrape_write_samples(ops, out);
 	scrape_write_cases(ops, out);

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memstream.h"
 #include "base/utc.h"
+#include "calendar.h"
 #include "ops.h"
 #include "roll_pages.h"
 #include "service/cluster.h"
@@ -128,14 +129,6 @@ void status_close(struct status *status)
 	free(status);
 }
 
-/* A name that is no UTF-8 must not fail the page. */
-static json_t *status_text(const char *text)
-{
-	json_t *value = json_string(text);
-
-	return value ? value : json_string("?");
-}
-
 static json_t *status_identity(const struct status *status)
 {
 	static const char *const roles[] = {WRITER_ROLES};
@@ -144,10 +137,10 @@ static json_t *status_identity(const struct status *status)
 
 	service_policy(status->ops->service, &policy);
 	(void)gethostname(host, sizeof(host) - 1);
-	return json_pack("{s:o,s:o,s:s,s:o,s:s}", "host", status_text(host), "deployment",
-			 status_text(policy.deployment), "role",
+	return json_pack("{s:o,s:o,s:s,s:o,s:s}", "host", json_page_text(host), "deployment",
+			 json_page_text(policy.deployment), "role",
 			 roles[writer_role(status->ops->writer)], "policy",
-			 status_text(policy.version), "time",
+			 json_page_text(policy.version), "time",
 			 utc_format_time(clock_wall_ms() / 1000, now));
 }
 
@@ -162,7 +155,7 @@ static json_t *status_alert(const struct alert *alert)
 	return json_pack("{s:s,s:s,s:I,s:o,s:s}", "alert", alert->name, "severity",
 			 alert->critical ? "critical" : "warning", "since",
 			 (json_int_t)alert->since_ms / 1000, "about",
-			 about ? about : status_text(alert->about), "summary", alert->summary);
+			 about ? about : json_page_text(alert->about), "summary", alert->summary);
 }
 
 /* The verdict: the alerts name the cause of every reason for which the daemon is not ready. */
@@ -215,8 +208,8 @@ static const char *status_node_state(const struct sharedlog_node *node)
 
 static json_t *status_node(const struct sharedlog_node *node, uint64_t head)
 {
-	return json_pack("{s:o,s:o,s:s,s:b,s:I,s:I,s:I,s:o}", "name", status_text(node->name),
-			 "version", status_text(node->version), "state", status_node_state(node),
+	return json_pack("{s:o,s:o,s:s,s:b,s:I,s:I,s:I,s:o}", "name", json_page_text(node->name),
+			 "version", json_page_text(node->version), "state", status_node_state(node),
 			 "here", node->is_own, "position", (json_int_t)node->applied, "lag",
 			 (json_int_t)(head > node->applied ? head - node->applied : 0),
 			 "audit_waiting", (json_int_t)node->audit_waiting, "age",
@@ -259,5 +252,6 @@ int status_render(void *ops, FILE *out)
 	page = json_page_add(page, status_hour(status->alerts));
 	page = json_page_add(page, status_nodes(status->ops));
 	page = json_page_add(page, json_pack("{s:o?}", "estate", roll_json(ops, false)));
+	page = json_page_add(page, json_pack("{s:o}", "ends", calendar_json(ops)));
 	return json_page_write(page, 200, out);
 }

@@ -54,8 +54,10 @@ static void transport_note_connection(void *ctx, const struct net_peer *peer, bo
 	if (!policy_endpoint_parse(peer->uri, &endpoint))
 		metrics_move(((const struct transport *)ctx)->metrics, METRICS_ESTATE_CONNECTIONS,
 			     (const char *[]){endpoint.site, endpoint.class}, began ? 1 : -1);
-	service_note_connection(((const struct transport *)ctx)->service, peer->uri,
-				peer->not_after_ms, began);
+	service_note_connection(
+		((const struct transport *)ctx)->service, peer->uri,
+		&(struct sighted){peer->not_after_ms, peer->lifetime_ms, *peer->person != 0},
+		began);
 }
 
 static bool transport_keeps(void *ctx, const struct net_peer *peer)

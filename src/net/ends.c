@@ -47,16 +47,18 @@ void tls_client_cas_end_ms(SSL_CTX *tls, int64_t *first, int64_t *last)
 	}
 }
 
-int64_t revocation_ends_ms(X509_STORE *store)
+int64_t revocation_ends_ms(X509_STORE *store, int64_t *lifetime_ms)
 {
 	int64_t first = 0;
 	const X509 *ca;
 
 	for (int at = 0; (ca = tls_next_ca(store, &at));) {
-		const int64_t ms = crls_describe(crls_attached(store), ca).ends_ms;
+		const struct crls_of_ca lists = crls_describe(crls_attached(store), ca);
 
-		if (ms && (!first || ms < first))
-			first = ms;
+		if (lists.ends_ms && (!first || lists.ends_ms < first)) {
+			first = lists.ends_ms;
+			*lifetime_ms = lists.lifetime_ms;
+		}
 	}
 	return first;
 }

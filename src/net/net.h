@@ -228,6 +228,7 @@ struct net_stat {
 	int64_t certificate_ends_ms, client_ca_ends_ms, client_cas_end_ms;
 	/* The second lifetime is that of the client CA that expires first. */
 	int64_t certificate_lifetime_ms, client_ca_lifetime_ms;
+	int64_t crl_lifetime_ms;
 	int64_t crl_ends_ms;   /* when the first revocation list ought to be replaced; 0 without */
 	unsigned cas_unlisted; /* client CAs without a revocation list, where others have one */
 	uint32_t late_ms;      /* of the slowest loop, behind its next sweep */

@@ -218,10 +218,10 @@ void net_server_stat(struct net_server *server, struct net_stat *out)
 			tls_time_ms(X509_get0_notAfter(SSL_CTX_get0_certificate(tls))),
 		.certificate_lifetime_ms = tls_lifetime_ms(SSL_CTX_get0_certificate(tls)),
 		.client_ca_lifetime_ms = tls_client_ca_lifetime_ms(tls),
-		.crl_ends_ms = revocation_ends_ms(SSL_CTX_get_cert_store(tls)),
 		.cas_unlisted = revocation_count_unlisted(SSL_CTX_get_cert_store(tls)),
 		.late_ms = server_late_ms(server),
 	};
+	out->crl_ends_ms = revocation_ends_ms(SSL_CTX_get_cert_store(tls), &out->crl_lifetime_ms);
 	tls_client_cas_end_ms(tls, &out->client_ca_ends_ms, &out->client_cas_end_ms);
 	SSL_CTX_free(tls);
 }

@@ -57,6 +57,6 @@ int64_t tls_client_ca_lifetime_ms(SSL_CTX *tls);
 /* When the first of the client CAs ends, and the last. */
 void tls_client_cas_end_ms(SSL_CTX *tls, int64_t *first, int64_t *last);
 /* When the first of the lists ought to have been replaced; 0 without a list. */
-int64_t revocation_ends_ms(X509_STORE *store);
+int64_t revocation_ends_ms(X509_STORE *store, int64_t *lifetime_ms);
 
 #endif

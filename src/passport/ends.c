@@ -40,7 +40,11 @@ int trust_measure(struct passive_trust *trust)
 		if (!trust->lists[i].held)
 			continue;
 		end = trust_end_of(trust, X509_CRL_get_issuer(crl));
-		end->list_s = at > end->list_s ? at : end->list_s;
+		end->checks_lists = rules_for(&trust->revocation, end->country) != TRUST_OFF;
+		if (at > end->list_s) {
+			end->list_s = at;
+			end->list_lifetime_s = at - utc_from_asn1(X509_CRL_get0_lastUpdate(crl));
+		}
 	}
 	return 0;
 }

@@ -89,6 +89,8 @@ void passive_close(struct passive_trust *trust);
 struct passive_end {
 	char country[3];
 	int64_t csca_s, list_s; /* Unix time; 0 for none */
+	int64_t list_lifetime_s;
+	bool checks_lists; /* its rule of revocation is not "off" */
 };
 /* By country; the array lives as long as the trust. */
 size_t passive_ends(const struct passive_trust *trust, const struct passive_end **out);

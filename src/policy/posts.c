@@ -18,6 +18,7 @@ bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 					    .count = group->count,
 					    .retired = group->retired,
 					    .n_retired = group->n_retired,
+					    .until_ms = group->until_ms,
 					    .any_site = group->any_site,
 					    .duty = POLICY_OFFICE};
 		if (estate_serves(policy, group))

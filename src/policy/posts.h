@@ -22,7 +22,8 @@ struct policy_post {
 	uint64_t first, count; /* of its numbers, the retired ones included */
 	const uint64_t *retired;
 	size_t n_retired;
-	bool any_site; /* its endpoints may name any site of the estate */
+	int64_t until_ms; /* INT64_MAX if it does not end */
+	bool any_site;    /* its endpoints may name any site of the estate */
 	enum policy_duty duty;
 };
 

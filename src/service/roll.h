@@ -72,8 +72,14 @@ struct roll_table {
 int service_roll(struct service *service, struct arena *arena,
 		 struct roll_table *out) BM_MUST_CHECK;
 
-/* The transport reports that a connection has begun or ended, and when its certificate expires. */
-void service_note_connection(struct service *service, const char *uri, int64_t until_ms,
+/* What the roll knows of a certificate. All is 0 for none. */
+struct sighted {
+	int64_t until_ms, lifetime_ms;
+	bool is_personal;
+};
+
+/* The transport reports that a connection has begun or ended, and with which certificate. */
+void service_note_connection(struct service *service, const char *uri, const struct sighted *shown,
 			     bool began);
 /* Returns whether an idle connection has to stay, because its endpoint would count as missing. */
 bool service_keeps_connection(struct service *service, const char *uri);

@@ -243,6 +243,11 @@ void service_tick(struct service *service)
 	service_end_idle_streams(service);
 }
 
+void service_list_ends(struct service *service, struct ends *list)
+{
+	FEATURES_CALL(service, list_ends, service, list);
+}
+
 void service_stat(struct service *service, struct service_stat *out)
 {
 	struct batch_stat share;

@@ -206,6 +206,9 @@ struct service_stat {
 	double lag_seconds; /* since the standby was in step; INFINITY if it never was */
 };
 void service_stat(struct service *service, struct service_stat *out);
+/* Adds what the features know to the list of all that ends (watch/alerts/ends.h). */
+struct ends;
+void service_list_ends(struct service *service, struct ends *list);
 
 /* Cases that officers have to decide, of the calls of one purpose. */
 struct service_cases {

@@ -70,6 +70,8 @@ class CscaTest(Served):
         self.assertRegex(page, r'biomatch_csca_end_seconds\{country="UT"\} \d')
         self.assertRegex(page, r'biomatch_csca_list_end_seconds\{country="UT"\} \d')
         self.assertRegex(page, r'biomatch_csca_first_end_seconds \d')
+        ends = {(end["what"], end["name"]) for end in json.loads(self.daemon.page("/status")[1])["ends"]}
+        self.assertLessEqual({("passport_ca", "UT"), ("passport_list", "UT")}, ends)
         # A list that is overwritten in place leaves its directory unchanged.
         self.country.list_revoked("signer")
         shutil.copyfile(self.country.path("crl.pem"), glob.glob(self.path("trust/*-crl.pem"))[0])

@@ -86,7 +86,7 @@ class DaysTest(Lasting):
             self.go(leap)
             self.assertLess(self.days("map"), 35)
         site.write("doctor.yaml", read(site.path("biomatchd.yaml")).decode().replace(":0\n", ":%d\n" % site.daemon.ops_port()))
-        self.assertRegex(run(BUILD + "/biomatch", "doctor", "--config=" + site.path("doctor.yaml")).stdout, r"warn\w* +room .*map \d\d\b")
+        self.assertRegex(run(BUILD + "/biomatch", "doctor", "--config=" + site.path("doctor.yaml")).stdout, r"warn +ends +the room for the map .* in \d\d days")
         before = self.days("map")
         site.desk.does("Enrolment.DeleteSubject", subject_id="fay")
         self.assertGreaterEqual(self.days("map"), before + 4)

@@ -28,7 +28,7 @@ from harness import BUILD, ROOT, WAIT, Place, needs, own_port, run, wait_for
 from mosip import Gateway, Share, person, seal
 from osia import Issuer, Osia, Receiver
 from postgres import Postgres
-from served import POLICY
+from served import POLICY, read
 
 KINDS = {"server": "server", "admin": "admin", "osia": "register", "mosip": "abis"}
 
@@ -181,6 +181,31 @@ class SharedLogTest(Place):
         wait_for(lambda: not self.ask(daemon, "gallery", "create", "before", "--purpose=office", "--request-id=1"), "a write")
         self.move_log(postgres)
         wait_for(lambda: not self.ask(daemon, "gallery", "create", "after", "--purpose=office", "--request-id=2"), "a write with the new files")
+
+    def test_the_end_of_a_standbys_certificate_is_listed(self) -> None:
+        postgres, ca, ports = Postgres(self), Holder(days=300), {"primary": self.port, "standby": own_port(self)}
+        self.write("log-ca.pem", ca.pem)
+        Holder(ca, "node", 101).save(self.path("log"))
+        postgres.set("wal_retrieve_retry_interval", "100ms", "standby")
+        postgres.set("primary_conninfo", "host=%s port=%d user=postgres application_name=standby" % (postgres.dir, self.port), "standby")
+        for server, days in ("primary", 400), ("standby", 21):
+            data = os.path.join(postgres.dir, server)
+            Holder(ca, "server", days).save(data + "/server")
+            for name in "/server.pem", "/server.key":
+                os.chown(data + name, os.stat(data).st_uid, -1)
+            for setting in "ssl = on", "ssl_cert_file = 'server.pem'", "listen_addresses = '127.0.0.1'", "port = %d" % ports[server]:
+                postgres.ask("ALTER SYSTEM SET " + setting, server)
+            postgres.kill(server)
+            postgres.start(server)
+        one, both = "host=127.0.0.1 port=%d" % self.port, "host=127.0.0.1,127.0.0.1 port=%(primary)d,%(standby)d" % ports
+        self.write("biomatchd.yaml", read(self.path("biomatchd.yaml")).decode().replace(one, both))
+        wait_for(lambda: not run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--log-init").returncode, "the log")
+        daemon = self.start()
+
+        def listed() -> dict[str, int]:
+            return {end["name"]: round(end["days"], -1) for end in json.loads(daemon.page("/status")[1])["ends"] if end["what"] == "postgresql"}
+        wait_for(lambda: len(listed()) == 3, "all certificates")
+        self.assertEqual(listed(), {"at 127.0.0.1:%(primary)d" % ports: 300, "at 127.0.0.1:%(standby)d" % ports: 20, "for this node (sslcert)": 100})
 
 
 class OsiaTest(Osia):

@@ -173,7 +173,7 @@ static void load(enum which which)
 	}
 	REQUIRE(which == CLIENT_CA);
 	tls_client_cas_end_ms(tls, &first_ms, &last_ms);
-	(void)revocation_ends_ms(SSL_CTX_get_cert_store(tls));
+	(void)revocation_ends_ms(SSL_CTX_get_cert_store(tls), &last_ms);
 	SSL_CTX_free(tls);
 }
 

@@ -589,6 +589,36 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupfailed
       - {eval_time: 20m, alertname: BiomatchBackupFailed, exp_alerts: []}
 
+  - name: BiomatchEndsSoon
+    interval: 1m
+    input_series:
+      - series: 'biomatch_ends_due{instance="a:8444",job="biomatchd",what="endpoint"}'
+        values: '0x30 12x30'
+    alert_rule_test:
+      - {eval_time: 33m, alertname: BiomatchEndsSoon, exp_alerts: []}
+      - eval_time: 40m
+        alertname: BiomatchEndsSoon
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, what: endpoint}
+            exp_annotations:
+              summary: A certificate, a list, a measurement or a group of the estate ends soon, and needs a person.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendssoon
+
+  - name: BiomatchEndIsNear
+    interval: 1m
+    input_series:
+      - series: 'biomatch_ends_urgent{instance="a:8444",job="biomatchd",what="endpoint"}'
+        values: '0x30 12x30'
+    alert_rule_test:
+      - {eval_time: 33m, alertname: BiomatchEndIsNear, exp_alerts: []}
+      - eval_time: 40m
+        alertname: BiomatchEndIsNear
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, what: endpoint}
+            exp_annotations:
+              summary: The certificate of a working gate or of PostgreSQL ends within a week.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendisnear
+
   - name: BiomatchCertificateExpires
     interval: 1m
     input_series:

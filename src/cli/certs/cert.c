@@ -18,7 +18,7 @@
 
 #define SERIAL_LEN   16
 #define DEFAULT_DAYS 365
-#define SOON_S       (30 * 86400)
+#define SOON_S       (45 * 86400) /* as in the service's list of ends */
 #define URI_PREFIX   CERTNAME_SCHEME
 
 unsigned cert_days(const struct options *options)

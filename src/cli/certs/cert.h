@@ -54,7 +54,7 @@ const struct failure *cert_judge_request(X509_REQ *request);
 /* Returns the days of validity that the options ask for, or the default. */
 unsigned cert_days(const struct options *options);
 /*
- * Returns whether it is time to renew: in the last fifth of the lifetime, and the last 30 days at
+ * Returns whether it is time to renew: in the last fifth of the lifetime, and the last 45 days at
  * most.
  */
 bool cert_ends_soon(int64_t left_s, int64_t lifetime_s);

@@ -34,12 +34,10 @@
 #include "init_settings.h"
 #include "policy/members.h"
 #include "roll.h"
-#include "watch/alerts/forecast.h"
 
 #define URI_PREFIX         "biomatch://"
 #define ALERTS_LISTED      8   /* more of one name share a line */
 #define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
-#define LEAST_DAYS         35  /* as in the alert BiomatchRoomEnds */
 #define WAIT_MS            3000
 #define LEAST_SPACE        ((uint64_t)1 << 30)
 #define CONNECTION_FILES   64 /* what the daemon has open beside its connections */
@@ -198,32 +196,6 @@ static void doctor_disk(struct doctor *d)
 			   d->conf->store.path, ldexp((double)left, -30));
 }
 
-/* Says nothing unless the service sees an end of its room. */
-static void doctor_room(struct doctor *d, const struct reading *all)
-{
-	char place[READING_LABEL_MAX], list[256] = "";
-	bool is_short = false;
-	size_t len = 0;
-
-	for (size_t i = 0; i < all->n && len < sizeof(list); i++) {
-		const struct sample *sample = &all->samples[i];
-		const double days = sample->value / CLOCK_DAY_S;
-
-		if (strcmp(sample->name, "biomatch_room_seconds") != 0 ||
-		    days >= FORECAST_MOST_DAYS)
-			continue;
-		reading_label(sample, "place", place);
-		len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s %.0f",
-					len ? ", " : "", place, days);
-		is_short |= days < LEAST_DAYS;
-	}
-	if (len)
-		doctor_say(d, is_short ? DOCTOR_WARN : DOCTOR_GOOD, "room",
-			   "raise store.map_size or enlarge the disk; see BiomatchRoomEnds in the "
-			   "runbook",
-			   "days left: %s", list);
-}
-
 /* The limit of open files of the daemon that runs; 0 where none runs. */
 static unsigned long doctor_daemon_files(void)
 {
@@ -306,11 +278,12 @@ static size_t doctor_count_alerts(const json_t *alerts, const char *name, size_t
 	return count;
 }
 
-/* A new installation has no gates or officers yet, and nothing on its machine is wrong. */
+/* These are about other machines, or about people. Nothing on this machine is wrong. */
 static bool doctor_is_fault(const char *name, const char *severity)
 {
 	return !strcmp(severity, "critical") && strcmp(name, "BiomatchSiteAway") != 0 &&
-	       strcmp(name, "BiomatchTravellersWait") != 0;
+	       strcmp(name, "BiomatchTravellersWait") != 0 &&
+	       strcmp(name, "BiomatchEndIsNear") != 0;
 }
 
 /* What the service itself finds wrong: the verdict of its live page. */
@@ -340,6 +313,7 @@ static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 		doctor_say(d, doctor_is_fault(name, severity) ? DOCTOR_WRONG : DOCTOR_WARN, "alert",
 			   fix, "%s %s%s", summary, about, alike > ALERTS_LISTED ? more : "");
 	}
+	doctor_ends(d, json_object_get(status, "ends"));
 	doctor_nodes(d, json_object_get(status, "nodes"));
 	doctor_estate(d, json_object_get(status, "estate"));
 	json_decref(status);
@@ -499,7 +473,6 @@ static void doctor_reading(struct doctor *d, const char *metrics)
 
 	if (!text || reading_parse(text, &d->metrics))
 		return;
-	doctor_room(d, &d->metrics);
 	doctor_jobs(d, &d->metrics);
 	doctor_log(d, &d->metrics);
 	doctor_galleries(d, &d->metrics);

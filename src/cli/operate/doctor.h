@@ -61,6 +61,9 @@ void doctor_galleries(struct doctor *d, const struct reading *metrics);
 void doctor_officers(struct doctor *d);
 void doctor_administrator(struct doctor *d, const X509 *cert);
 
+/* doctor_ends.c. ends is that field of /status, or NULL. */
+void doctor_ends(struct doctor *d, const json_t *ends);
+
 /* doctor_nodes.c. nodes is that field of /status, or NULL. */
 void doctor_nodes(struct doctor *d, const json_t *nodes);
 

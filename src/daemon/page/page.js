@@ -93,6 +93,14 @@ function drawNodes({ nodes }) {
   'The log has not been reached since the start.'));
 }
 
+function drawEnds({ ends = [] }) {
+  $('ends').replaceChildren(table([['Date', ''], ['What', ''], ['Then', ''], ['Command', '']],
+    ends.map(({ date, due, title, name, more, then, command }) => [
+      element('span', due ? 'badge warn' : '', date.slice(0, 10)), `${title} ${name}${more ? `, and ${count(more)} more` : ''}`, then,
+      element('code', '', command)]),
+    'Nothing has a date.'));
+}
+
 // Says whose travellers and calls the tables have.
 function drawScope({ nodes }) {
   const missing = nodes && (nodes.length ? nodes.filter(({ reports }) => !reports).map(({ name }) => name).join(', ') : 'the other nodes');
@@ -408,6 +416,7 @@ function drawDetails(status, now) {
   drawWorkers(now);
   drawGalleries(now);
   drawStore(now);
+  drawEnds(status);
 }
 
 // The metrics are large, so a telephone gets them only if its reader asks.

@@ -85,6 +85,8 @@ export const ALERTS = {
   AuditFeedStopped: ['審計日誌無法送達 SIEM。', '审计日志无法送达 SIEM。'],
   AuditNotArchived: ['舊審計紀錄等候封存已超過八天。', '旧审计记录等待归档已超过八天。'],
   TokenFails: ['密鑰裝置無法簽署。', '密钥设备无法签名。'],
+  EndsSoon: ['有證書、名單、校準或終端機組別快將到期，需要處理。', '有证书、名单、校准或终端组即将到期，需要处理。'],
+  EndIsNear: ['使用中的閘機或 PostgreSQL 的證書將於一星期內到期。', '使用中的闸机或 PostgreSQL 的证书将在一周内到期。'],
   CertificateExpires: ['有證書快將到期。', '有证书即将到期。'],
   CertificateExpired: ['有證書已經或馬上到期。', '有证书已经或马上到期。'],
   EndpointCertificateExpires: ['有終端機的證書快將到期。', '有终端的证书即将到期。'],

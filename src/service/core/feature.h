@@ -118,6 +118,8 @@ struct feature {
 	/* Adds what the feature has found in a month to a GetErrorRatesResponse. */
 	int (*month_report)(struct service_call *call, struct db_txn *txn, const char *month,
 			    ProtobufCMessage *report);
+	/* Adds whatever of the feature ends on a known date. */
+	void (*list_ends)(struct service *service, struct ends *list);
 };
 
 #define FEATURE_JOBS(...) ((const struct job *const[]){__VA_ARGS__, NULL})

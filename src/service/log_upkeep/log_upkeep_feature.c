@@ -9,6 +9,8 @@
 #include "service/core/feature.h"
 #include "service/notices/roster.h"
 #include "store/sharedlog/cut.h"
+#include "store/sharedlog/servers.h"
+#include "watch/alerts/ends.h"
 
 /* Before the schema's first step, a statement may lock the log for this long. */
 #define LOG_UPKEEP_WAIT_NS (2 * CLOCK_NS_PER_SEC)
@@ -37,6 +39,7 @@ static int log_upkeep_tidy(struct job_step *step)
 
 	if (!roster_is_joined(service))
 		return BM_ELOG;
+	servers_greet(service->options.cluster.log, log_upkeep_deadline());
 	return sharedlog_tidy(service->options.cluster.log, log_upkeep_deadline());
 }
 
@@ -54,10 +57,25 @@ static int log_upkeep_open(struct service *service)
 	return cutting_open(service);
 }
 
+static void log_upkeep_list_ends(struct service *service, struct ends *list)
+{
+	struct sharedlog *log = service->options.cluster.log;
+	struct servers_certificate all[SERVERS_MAX];
+
+	for (size_t i = log ? servers_list(log, all) : 0; i--;)
+		ends_add(list, &(struct ends_thing){.what = ENDS_POSTGRESQL,
+						    .group = all[i].name,
+						    .name = all[i].name,
+						    .ends_ms = all[i].ends_ms,
+						    .lifetime_ms = all[i].lifetime_ms,
+						    .stops_travellers = true});
+}
+
 static const struct rpc *const rpcs[] = {NULL};
 
 const struct feature log_upkeep_feature = {
 	.rpcs = rpcs,
 	.open = log_upkeep_open,
 	.close = cutting_close,
+	.list_ends = log_upkeep_list_ends,
 };

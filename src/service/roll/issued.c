@@ -17,7 +17,8 @@
 /* Both are JSON objects that serve as hash tables. */
 struct issued_record {
 	json_t *cas;       /* has the hash of each trusted CA's key */
-	json_t *endpoints; /* URI -> serial number -> [lines, end, whether it is revoked] */
+	json_t *endpoints; /* URI -> serial number -> [lines, the last line, whether it is revoked]
+			    */
 };
 
 static int issued_add_ca(struct issued_record *record, const X509 *ca)
@@ -53,21 +54,21 @@ static int issued_read_cas(struct issued_record *record, const char *path)
 static int issued_add_line(struct issued_record *record, json_t *line)
 {
 	struct policy_endpoint endpoint;
-	json_int_t until, revoked, lines;
+	json_int_t from = 0, until, revoked, lines;
 	const char *serial, *name, *ca;
 	json_t *own, *entry;
 
-	if (json_unpack(line, "{s:s,s:s,s:s,s:I,s:I}", "serial", &serial, "name", &name, "ca", &ca,
-			"until", &until, "revoked", &revoked) ||
-	    policy_endpoint_parse(name, &endpoint) || until < 0 || until > INT64_MAX / 1000)
+	if (json_unpack(line, "{s:s,s:s,s:s,s?I,s:I,s:I}", "serial", &serial, "name", &name, "ca",
+			&ca, "from", &from, "until", &until, "revoked", &revoked) ||
+	    policy_endpoint_parse(name, &endpoint) || from < 0 || until < 0 ||
+	    from > INT64_MAX / 1000 || until > INT64_MAX / 1000)
 		return 0;
 	if (!json_object_get(record->endpoints, name) &&
 	    json_object_set_new(record->endpoints, name, json_object()))
 		return BM_ENOMEM;
 	own = json_object_get(record->endpoints, name);
 	lines = json_integer_value(json_array_get(json_object_get(own, serial), 0));
-	entry = json_pack("[I,I,b]", lines + 1, until * 1000,
-			  revoked || !json_object_get(record->cas, ca));
+	entry = json_pack("[I,O,b]", lines + 1, line, revoked || !json_object_get(record->cas, ca));
 	return json_object_set_new(own, serial, entry) ? BM_ENOMEM : 0;
 }
 
@@ -95,20 +96,31 @@ static int issued_read_lines(struct issued_record *record, const char *path)
 	return error;
 }
 
+static int64_t issued_time_s(const json_t *line, const char *name)
+{
+	return json_integer_value(json_object_get(line, name));
+}
+
 static struct issued issued_sum(json_t *own)
 {
 	struct issued sum = {0};
+	int64_t event_s = 0;
 
 	for (void *at = json_object_iter(own); at; at = json_object_iter_next(own, at)) {
-		const json_t *entry = json_object_iter_value(at);
-		const int64_t until_ms = json_integer_value(json_array_get(entry, 1));
+		const json_t *entry = json_object_iter_value(at), *line = json_array_get(entry, 1);
+		const int64_t from_s = issued_time_s(line, "from");
+		const int64_t until_ms = 1000 * issued_time_s(line, "until");
 
-		sum.lines += (uint32_t)json_integer_value(json_array_get(entry, 0));
+		sum.version += (uint32_t)json_integer_value(json_array_get(entry, 0));
+		event_s = MAX(event_s, MAX(from_s, issued_time_s(line, "revoked")));
 		if (json_is_true(json_array_get(entry, 2)))
 			sum.revoked_until_ms = MAX(sum.revoked_until_ms, until_ms);
-		else
-			sum.until_ms = MAX(sum.until_ms, until_ms);
+		else if (until_ms > sum.last.until_ms)
+			sum.last = (struct sighted){
+				until_ms, until_ms - 1000 * from_s,
+				json_string_length(json_object_get(line, "officer")) > 0};
 	}
+	sum.version += (uint32_t)event_s;
 	return sum;
 }
 

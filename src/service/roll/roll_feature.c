@@ -12,12 +12,13 @@
 
 static const struct rpc *const rpcs[] = {&exchange_as_node_rpc, &exchange_as_standby_rpc, NULL};
 
-void service_note_connection(struct service *service, const char *uri, int64_t until_ms, bool began)
+void service_note_connection(struct service *service, const char *uri, const struct sighted *shown,
+			     bool began)
 {
 	struct policy_endpoint endpoint;
 
 	if (!policy_endpoint_parse(uri, &endpoint) &&
-	    sightings_connect(service->roll->sightings, uri, until_ms, began))
+	    sightings_connect(service->roll->sightings, uri, shown, began))
 		log_warning("connection_not_noted", "endpoint=%s", uri);
 }
 
@@ -54,4 +55,9 @@ static void roll_close(struct service *service)
 	free(roll);
 }
 
-const struct feature roll_feature = {.rpcs = rpcs, .open = roll_open, .close = roll_close};
+const struct feature roll_feature = {
+	.rpcs = rpcs,
+	.open = roll_open,
+	.close = roll_close,
+	.list_ends = roll_list_ends,
+};

@@ -16,6 +16,9 @@ struct roll {
 /* issued.c: reads the record of `biomatch cert` if it has changed, and logs a failure. */
 void issued_refresh(struct service *service);
 
+/* roll_ends.c */
+void roll_list_ends(struct service *service, struct ends *list);
+
 /* exchange.c: the daemons of a pair or a cluster tell each other what they know. */
 extern const struct rpc exchange_as_node_rpc, exchange_as_standby_rpc;
 int exchange_start(struct service *service) BM_MUST_CHECK;

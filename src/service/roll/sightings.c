@@ -13,9 +13,9 @@
 struct sighting {
 	struct sighting *next; /* in its bucket */
 	unsigned connections;
-	int64_t lease_ns;       /* until then it counts as connected to another daemon */
-	int64_t seen_ms;        /* when it was last known to be connected */
-	int64_t shown_until_ms; /* the last end of a certificate with which it has connected */
+	int64_t lease_ns;     /* until then it counts as connected to another daemon */
+	int64_t seen_ms;      /* when it was last known to be connected */
+	struct sighted shown; /* of the certificates with which it has connected, the last to end */
 	struct issued issued;
 	char uri[];
 };
@@ -73,7 +73,16 @@ static struct sighting *sightings_get(struct sightings *all, const char *uri)
 	return *at;
 }
 
-int sightings_connect(struct sightings *all, const char *uri, int64_t until_ms, bool began)
+/* A daemon of 1.4.0 repeats an end without its lifetime. */
+static void sightings_show(struct sighting *one, const struct sighted *shown)
+{
+	if (shown->until_ms > one->shown.until_ms ||
+	    (shown->until_ms == one->shown.until_ms && shown->lifetime_ms))
+		one->shown = *shown;
+}
+
+int sightings_connect(struct sightings *all, const char *uri, const struct sighted *shown,
+		      bool began)
 {
 	struct sighting *one;
 
@@ -85,7 +94,7 @@ int sightings_connect(struct sightings *all, const char *uri, int64_t until_ms, 
 		else if (one->connections)
 			one->connections--;
 		one->seen_ms = clock_wall_ms();
-		one->shown_until_ms = MAX(one->shown_until_ms, until_ms);
+		sightings_show(one, shown);
 	}
 	pthread_mutex_unlock(&all->lock);
 	return one ? 0 : BM_ENOMEM;
@@ -97,7 +106,7 @@ int sightings_issue(struct sightings *all, const char *uri, const struct issued 
 
 	pthread_mutex_lock(&all->lock);
 	one = sightings_get(all, uri);
-	if (one && issued->lines >= one->issued.lines)
+	if (one && issued->version >= one->issued.version)
 		one->issued = *issued;
 	pthread_mutex_unlock(&all->lock);
 	return one ? 0 : BM_ENOMEM;
@@ -116,12 +125,22 @@ unsigned sightings_connections(struct sightings *all, const char *uri)
 }
 
 /* A certificate that was shown counts, so that other CAs need no record here. */
+static struct sightings_holder sightings_hold(const struct sighting *one)
+{
+	struct sightings_holder holder = {.uri = one->uri, .issued = one->issued.last};
+
+	holder.is_connected = one->connections || one->lease_ns > clock_monotonic_ns();
+	if (holder.is_connected || one->shown.until_ms > one->issued.revoked_until_ms)
+		holder.shown = one->shown;
+	return holder;
+}
+
 static void sightings_judge(const struct sighting *one, int64_t now_ms, struct roll_endpoint *out)
 {
-	const bool shown_counts =
-		out->is_connected || one->shown_until_ms > one->issued.revoked_until_ms;
+	const struct sightings_holder holder = sightings_hold(one);
 
-	out->certified_until_ms = MAX(one->issued.until_ms, shown_counts ? one->shown_until_ms : 0);
+	out->is_connected = holder.is_connected;
+	out->certified_until_ms = MAX(holder.issued.until_ms, holder.shown.until_ms);
 	if (out->certified_until_ms > now_ms)
 		out->certificate = ROLL_VALID;
 	else if (one->issued.revoked_until_ms > out->certified_until_ms)
@@ -132,15 +151,28 @@ static void sightings_judge(const struct sighting *one, int64_t now_ms, struct r
 
 void sightings_describe(struct sightings *all, const char *uri, struct roll_endpoint *out)
 {
-	const int64_t now_ms = clock_wall_ms(), now_ns = clock_monotonic_ns();
+	const int64_t now_ms = clock_wall_ms();
 	const struct sighting *one;
 
 	pthread_mutex_lock(&all->lock);
 	one = *sightings_link(all, uri);
 	if (one) {
-		out->is_connected = one->connections || one->lease_ns > now_ns;
 		out->seen_ms = one->connections ? now_ms : one->seen_ms;
 		sightings_judge(one, now_ms, out);
+	}
+	pthread_mutex_unlock(&all->lock);
+}
+
+void sightings_each(struct sightings *all,
+		    void (*visit)(void *ctx, const struct sightings_holder *holder), void *ctx)
+{
+	pthread_mutex_lock(&all->lock);
+	for (size_t i = 0; i < all->n; i++) {
+		const struct sightings_holder holder = sightings_hold(all->list[i]);
+
+		pthread_mutex_unlock(&all->lock);
+		visit(ctx, &holder);
+		pthread_mutex_lock(&all->lock);
 	}
 	pthread_mutex_unlock(&all->lock);
 }
@@ -154,9 +186,13 @@ static void sightings_to_wire(struct sighting *one, Biomatch__Node__V1__Sighting
 	out->endpoint = one->uri;
 	out->lease_ms = one->connections ? SIGHTINGS_LEASE_MS : (uint32_t)MAX(left_ms, 0);
 	out->seen_ms = one->connections ? clock_wall_ms() : one->seen_ms;
-	out->shown_until_ms = one->shown_until_ms;
-	out->record_lines = one->issued.lines;
-	out->issued_until_ms = one->issued.until_ms;
+	out->shown_until_ms = one->shown.until_ms;
+	out->shown_lifetime_ms = one->shown.lifetime_ms;
+	out->shown_personal = one->shown.is_personal;
+	out->record_lines = one->issued.version;
+	out->issued_until_ms = one->issued.last.until_ms;
+	out->issued_lifetime_ms = one->issued.last.lifetime_ms;
+	out->issued_personal = one->issued.last.is_personal;
 	out->revoked_until_ms = one->issued.revoked_until_ms;
 }
 
@@ -205,10 +241,15 @@ static void sightings_from_wire(const Biomatch__Node__V1__Sighting *from, struct
 
 	one->lease_ns = MAX(one->lease_ns, lease_ns);
 	one->seen_ms = MAX(one->seen_ms, from->seen_ms);
-	one->shown_until_ms = MAX(one->shown_until_ms, from->shown_until_ms);
-	if (from->record_lines > one->issued.lines)
-		one->issued = (struct issued){from->record_lines, from->issued_until_ms,
-					      from->revoked_until_ms};
+	sightings_show(one, &(struct sighted){from->shown_until_ms, from->shown_lifetime_ms,
+					      from->shown_personal});
+	if (from->record_lines > one->issued.version ||
+	    (from->record_lines == one->issued.version && one->issued.last.until_ms &&
+	     !one->issued.last.lifetime_ms))
+		one->issued = (struct issued){
+			from->record_lines,
+			{from->issued_until_ms, from->issued_lifetime_ms, from->issued_personal},
+			from->revoked_until_ms};
 }
 
 int sightings_merge(struct sightings *all, Biomatch__Node__V1__Sighting *const *list, size_t n)

@@ -13,18 +13,25 @@
 /* A message with this many stays within WIRE_MAX_FIELDS. */
 #define SIGHTINGS_PAGE 1000
 
-/* What the CA's record says about an endpoint. The record only grows, so more lines are newer. */
+/* What the CA's record says about an endpoint. */
 struct issued {
-	uint32_t lines;
-	int64_t until_ms;         /* the last end of a certificate that is not revoked */
-	int64_t revoked_until_ms; /* the same of those that are */
+	/* Old lines are dropped, so this is the last event's Unix time plus the number of lines. */
+	uint32_t version;
+	struct sighted last;      /* of the certificates that are not revoked, the last to end */
+	int64_t revoked_until_ms; /* the last end of those that are */
+};
+
+struct sightings_holder {
+	const char *uri;
+	bool is_connected;
+	struct sighted shown, issued; /* the last of each to end, unless it is revoked */
 };
 
 /* Returns NULL if memory is out. */
 struct sightings *sightings_new(void);
 void sightings_free(struct sightings *all);
 
-int sightings_connect(struct sightings *all, const char *uri, int64_t until_ms,
+int sightings_connect(struct sightings *all, const char *uri, const struct sighted *shown,
 		      bool began) BM_MUST_CHECK;
 int sightings_issue(struct sightings *all, const char *uri,
 		    const struct issued *issued) BM_MUST_CHECK;
@@ -32,6 +39,9 @@ int sightings_issue(struct sightings *all, const char *uri,
 unsigned sightings_connections(struct sightings *all, const char *uri);
 /* Sets all but the number, in a struct that was zeroed. */
 void sightings_describe(struct sightings *all, const char *uri, struct roll_endpoint *out);
+/* Visits every endpoint, without holding the lock. */
+void sightings_each(struct sightings *all,
+		    void (*visit)(void *ctx, const struct sightings_holder *holder), void *ctx);
 
 /* Lists up to SIGHTINGS_PAGE endpoints for another daemon, after skipping some. */
 int sightings_list(struct sightings *all, size_t skip, struct arena *arena,

@@ -6,6 +6,7 @@
 
 #include "base/timed_lock.h"
 #include "pg.h"
+#include "servers.h"
 #include "sharedlog.h"
 #include "sweep.h"
 
@@ -58,10 +59,20 @@ struct side {
 	int64_t quiet_ns; /* until then, no further failure is logged */
 };
 
+struct servers {
+	pthread_mutex_t lock; /* of the list */
+	struct servers_certificate list[SERVERS_MAX];
+	size_t n;
+	int64_t greeted_ms;
+};
+/* For pg.on_dial, with a struct servers. */
+void servers_note(void *ctx, PGconn *conn);
+
 struct sharedlog {
 	struct sharedlog_options options;
 	struct pg pg;
 	struct side side;
+	struct servers servers;
 	struct sweep sweep;
 	enum sharedlog_state state;
 	_Atomic uint64_t node, audit_first, due_step;

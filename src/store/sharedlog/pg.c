@@ -126,6 +126,8 @@ static int pg_dial(struct pg *pg, int64_t deadline_ns)
 		if (!pg_wait(pg, next == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline_ns))
 			return pg_fail(pg, "the server did not accept the connection in time");
 		next = PQconnectPoll(pg->conn);
+		if (pg->on_dial)
+			pg->on_dial(pg->dial_ctx, pg->conn);
 	}
 	return 0;
 }

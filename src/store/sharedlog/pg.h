@@ -30,6 +30,9 @@ struct pg {
 	bool is_read;      /* the result of the command under way; a NULL follows */
 	char error[PG_ERROR_MAX];
 	struct pg_silence silence;
+	void (*on_dial)(void *ctx,
+			PGconn *conn); /* if set, it sees each step of a new connection */
+	void *dial_ctx;
 	atomic_uint prompts;            /* a bit for each that was heard; any thread may clear it */
 	bool was_late;                  /* the last wait for a result reached its deadline */
 	const struct pollfd *yields_to; /* if set, waits end as soon as this socket is ready */

@@ -18,6 +18,9 @@ int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **o
 	log->reading = &log->readings[0];
 	timed_lock_init(&log->side.lock);
 	pthread_mutex_init(&log->dated_lock, NULL);
+	pthread_mutex_init(&log->servers.lock, NULL);
+	log->pg.on_dial = servers_note;
+	log->pg.dial_ctx = &log->servers;
 	stalled_watch(log);
 	sharedlog_clear(log);
 	if (options->dated_key && keys_open_dated(options->keys, options->dated_key)) {
@@ -97,6 +100,7 @@ void sharedlog_close(struct sharedlog *log)
 	pg_close(&log->side.pg);
 	timed_lock_deinit(&log->side.lock);
 	pthread_mutex_destroy(&log->dated_lock);
+	pthread_mutex_destroy(&log->servers.lock);
 	for (size_t i = 0; (array = sharedlog_array(log, i)); i++)
 		pg_array_free(array);
 	free(log);

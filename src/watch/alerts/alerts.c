@@ -295,8 +295,12 @@ static bool alerts_follows(const struct alert *alert, const struct alert *list, 
 	const struct rule *rule = alerts_find_rule(alert->name);
 
 	for (size_t i = 0; rule->follows && i < n; i++) {
-		if (history_is_one_of(list[i].name, rule->follows) &&
-		    alerts_is_part(alert->about, list[i].about))
+		char for_this[2 * ALERTS_ABOUT_MAX];
+
+		snprintf(for_this, sizeof(for_this), "%s for %s", list[i].name, alert->about);
+		if (history_is_one_of(for_this, rule->follows) ||
+		    (history_is_one_of(list[i].name, rule->follows) &&
+		     alerts_is_part(alert->about, list[i].about)))
 			return true;
 	}
 	return false;

@@ -13,7 +13,7 @@
 #   nodes       for Prometheus: max, where all nodes of a job report the same, min if all have to agree, or sum.
 #               Otherwise each has its own alert
 #   reasons     those of /readyz whose cause it names; with one of them, the daemon reports the alert at once
-#   follows     alerts that cause it; the daemon reports only the cause
+#   follows     alerts that cause it; the daemon reports only the cause. "NAME for LABEL VALUE" causes only that one
 #   expr        PromQL in place of the test, for what a daemon cannot say of itself
 
 BiomatchDown:
@@ -315,6 +315,30 @@ BiomatchTokenFails:
   by: [key]
   test: above 0
   reasons: [TOKEN_UNAVAILABLE]
+
+BiomatchEndsSoon:
+  summary: A certificate, a list, a measurement or a group of the estate ends soon, and needs a person.
+  severity: warning
+  what: biomatch_ends_due
+  by: [what]
+  test: above 0
+  for: 5m
+  follows:
+    - BiomatchEndIsNear
+    - BiomatchCertificateExpires for what server
+    - BiomatchCertificateExpired for what server
+    - BiomatchEndpointCertificateExpires for what endpoint
+    - BiomatchEndpointCertificateExpired for what endpoint
+    - BiomatchRevocationListOld for what revocations
+    - BiomatchTrustEnds for what passport_ca
+
+BiomatchEndIsNear:
+  summary: The certificate of a working gate or of PostgreSQL ends within a week.
+  severity: critical
+  what: biomatch_ends_urgent
+  by: [what]
+  test: above 0
+  for: 5m
 
 BiomatchCertificateExpires:
   summary: A certificate ends soon.
