@@ -128,7 +128,7 @@ HEADERS_changes := changes.h mend.h requests.h
 
 DEPS_gallery    := base db changes product score keys pack wire
 HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
-                   gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h stowed.h suspicions.h unowned.h
+                   gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h misdated.h stowed.h suspicions.h unowned.h
 ROOM_store/gallery/records   :=
 ROOM_store/gallery/segments  := records
 ROOM_store/gallery/templates := records segments

@@ -1327,6 +1327,8 @@ export type CheckedSubject = Answer<{
   get breaks_id_rule(): boolean; set breaks_id_rule(value: any);
   /** With breaks_id_rule: its normal form, if that matches the pattern. */
   get normal_id(): string; set normal_id(value: any);
+  /** The encounters whose capture is in the future. A wrong clock has dated them, so they expire too late. */
+  get misdated_encounter_ids(): List<string>; set misdated_encounter_ids(value: any);
 }>;
 
 export type CheckSubjectsResponse = Answer<{
@@ -3016,7 +3018,8 @@ export interface Methods {
   ListLegalHolds<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListLegalHoldsRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever has
-   * to show that nothing is left.
+   * to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records that may
+   * have expired.
    */
   RunRetention<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RunRetentionRequest, Extra>, options?: exact.CallOptions): Promise<Answers['RunRetention'] & Own>;
   RunRetention<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

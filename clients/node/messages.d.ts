@@ -135,6 +135,7 @@ export type ErrorReason =
   | 'PACK_INVALID'
   | 'TLS'
   | 'NETWORK'
+  | 'CLOCK_DOUBTED'
   | 'INTERNAL';
 
 /** What was decided about two faces. A fault is never a NO_MATCH: it is a gRPC error status instead. */
@@ -3797,6 +3798,8 @@ export interface CheckedSubject {
   breaks_id_rule: boolean;
   /** With breaks_id_rule: its normal form, if that matches the pattern. */
   normal_id: string;
+  /** The encounters whose capture is in the future. A wrong clock has dated them, so they expire too late. */
+  misdated_encounter_ids: string[];
 }
 
 /** What was found in a part of the gallery. */
@@ -5379,7 +5382,8 @@ export interface Calls {
   ListLegalHolds(request: ListLegalHoldsRequest, options?: CallOptions): Promise<ListLegalHoldsResponse>;
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever has
-   * to show that nothing is left.
+   * to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records that may
+   * have expired.
    */
   RunRetention(request: RunRetentionRequest, options?: CallOptions): Promise<RunRetentionResponse>;
   /** Appends a signed entry to the audit log, which covers everything before it. */

@@ -192,6 +192,13 @@ groups:
           summary: "This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchclockdoubted
 
+      - alert: BiomatchRecordsMisdated
+        expr: biomatch_misdated_encounters > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A wrong clock has dated encounters too late. Find them with biomatch gallery check."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsmisdated
+
       - alert: BiomatchErasureLate
         expr: biomatch_dated_key_overdue_seconds > 0
         labels: {severity: warning}

@@ -288,6 +288,8 @@ enum grpc_status {
 	  "the model pack is missing or damaged; run the set-up again")                            \
 	X(ETLS, "TLS", UNAVAILABLE, "the TLS connection could not be made")                        \
 	X(ENET, "NETWORK", UNAVAILABLE, "the service cannot be reached")                           \
+	X(ECLOCK, "CLOCK_DOUBTED", FAILED_PRECONDITION,                                            \
+	  "the clock is doubted; correct it, or run biomatchd --confirm-clock=YYYY-MM-DD")         \
 	X(EINTERNAL, "INTERNAL", INTERNAL, "a fault in the service; see its log")
 
 enum bm_error {

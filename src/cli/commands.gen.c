@@ -515,7 +515,7 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_gallery_ids, NULL, "gallery ids residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '", "", "Galleries"},
-	{"gallery check", "NAME", "Find subjects who have the faces of several people, or an id that breaks the rule",
+	{"gallery check", "NAME", "Find subjects who have the faces of several people, a wrong id, or a wrong date",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"after", KEY_AFTER, "SUBJECT", 0, "Go on after this subject", 0},
 		{0}},

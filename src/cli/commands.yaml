@@ -989,14 +989,15 @@ commands:
 
   gallery check:
     usage: NAME
-    summary: Find subjects who have the faces of several people, or an id that breaks the rule
+    summary: Find subjects who have the faces of several people, a wrong id, or a wrong date
     run: run_gallery_check
     options: [after]
     examples: gallery check residents >findings.csv
     manual: >-
       Checks every subject of a gallery, and prints each finding as a line of CSV. FACES_DIFFER names an encounter that
       shows another person than the subject's first one, also if an officer has accepted it. ID_PATTERN names the normal
-      form of an id, if it has one. An interrupted check goes on with `--after` and the last subject that was printed.
+      form of an id, if it has one. MISDATED names an encounter whose capture is in the future.
+      An interrupted check goes on with `--after` and the last subject that was printed.
       The exit status is 3 if something was found. The purpose needs the operation `list`.
 
   gallery list:
@@ -1628,7 +1629,9 @@ commands:
     call: retention_run
     options: [request-id]
     examples: retention run
-    manual: Erases encounters that have expired, and reports how many. The service does this by itself every second.
+    manual: >-
+      Erases encounters that have expired, and reports how many. The service does this by itself every second. The
+      command fails with CLOCK_DOUBTED if a doubt about the clock keeps records that may have expired.
 
   backup:
     usage: KEY [FILE]

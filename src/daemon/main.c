@@ -425,7 +425,7 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 	disk_name_store(conf->store.path);
 	/* Backups are kept in the order of their times. */
 	if (a->backup || a->nightly.dir)
-		(void)timekeeper_recall(conf->store.path);
+		timekeeper_recall(conf->store.path);
 	/* All kernels compute the same bits, so match.kernel need not suit this machine. */
 	error = score_init(NULL);
 	if (error)

@@ -48,6 +48,7 @@ const struct metric metric_standby_leaderless = {"biomatch_standby_leaderless", 
 const struct metric metric_standby_connected = {"biomatch_standby_connected", "gauge", "1 while the leader's changes arrive.", {NULL}};
 const struct metric metric_standby_lag_changes = {"biomatch_standby_lag_changes", "gauge", "Changes that the leader has and the standby lacks; NaN while the leader is not heard.", {NULL}};
 const struct metric metric_standby_lag_seconds = {"biomatch_standby_lag_seconds", "gauge", "Time since the standby last had all of the leader's changes; +Inf if it never had.", {NULL}};
+const struct metric metric_misdated_encounters = {"biomatch_misdated_encounters", "gauge", "Encounters whose capture is in the future, because a wrong clock has dated them.", {NULL}};
 const struct metric metric_clock_leap_seconds = {"biomatch_clock_leap_seconds", "gauge", "How far the machine's clock is from the daemon's steady time; 0 within five minutes.", {NULL}};
 const struct metric metric_dated_key_overdue_seconds = {"biomatch_dated_key_overdue_seconds", "gauge", "For how long this node has kept a dated key beyond the time that erasures were promised.", {NULL}};
 const struct metric metric_records_differ = {"biomatch_records_differ", "gauge", "1 while cases, lists or look-alikes differ from those of the leader, or of another node.", {NULL}};

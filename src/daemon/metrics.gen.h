@@ -51,6 +51,7 @@ extern const struct metric metric_standby_leaderless;
 extern const struct metric metric_standby_connected;
 extern const struct metric metric_standby_lag_changes;
 extern const struct metric metric_standby_lag_seconds;
+extern const struct metric metric_misdated_encounters;
 extern const struct metric metric_clock_leap_seconds;
 extern const struct metric metric_dated_key_overdue_seconds;
 extern const struct metric metric_records_differ;

@@ -152,6 +152,9 @@ biomatch_standby_lag_changes:
 biomatch_standby_lag_seconds:
   kind: gauge
   help: Time since the standby last had all of the leader's changes; +Inf if it never had.
+biomatch_misdated_encounters:
+  kind: gauge
+  help: Encounters whose capture is in the future, because a wrong clock has dated them.
 biomatch_clock_leap_seconds:
   kind: gauge
   help: How far the machine's clock is from the daemon's steady time; 0 within five minutes.

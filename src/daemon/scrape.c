@@ -26,6 +26,7 @@
 #include "store/changes/changes.h"
 #include "store/db/damage.h"
 #include "store/db/usage.h"
+#include "store/gallery/misdated.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 
@@ -808,6 +809,8 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_process(out);
 	metrics_write_value(out, &metric_clock_leap_seconds,
 			    fabs((double)steady_read().leap_ms) / 1000);
+	metrics_write_value(out, &metric_misdated_encounters,
+			    (double)gallery_count_misdated(ops->store));
 	scrape_write_parts(ops, out);
 	scrape_write_ready(ops, out);
 	scrape_write_reloads(ops, out);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -19,33 +20,58 @@
 #define TIMEKEEPER_FILE      "clock"
 #define TIMEKEEPER_CONFIRMED "clock.confirmed"
 #define TIMEKEEPER_TICK_MS   250
+/* Peers get this long to contradict a stop, which is enough for a standby to connect. */
+#define TIMEKEEPER_AWAIT_MS 15000
 /* The search for the last call looks at this number of audit entries. */
 #define TIMEKEEPER_ENTRIES 1024
 /* No time zone is further from UTC. */
 #define TIMEKEEPER_ZONE_S (INT64_C(14) * 3600)
 
-/* Both files have this content. */
+/* Both files have this content. Release 1.4.0 reads and writes only the first line. */
 struct timekeeper_record {
-	struct steady steady;
-	uint64_t checksum;
+	int64_t ms, believed_ms, first_checksum;
+	int64_t machine_ms, witnessed_ms, has_peers, checksum;
 };
 
-static struct timekeeper_record timekeeper_record_of(struct steady steady)
+#define TIMEKEEPER_SUM(record, field)                                                              \
+	((int64_t)bytes_checksum(record, offsetof(struct timekeeper_record, field)))
+
+static struct timekeeper_record timekeeper_record_of(struct steady steady, bool has_peers)
 {
-	return (struct timekeeper_record){steady, bytes_checksum(&steady, sizeof(steady))};
+	struct timekeeper_record record = {.ms = steady.ms,
+					   .believed_ms = steady.believed_ms,
+					   .machine_ms = steady.machine_ms,
+					   .witnessed_ms = steady.witnessed_ms,
+					   .has_peers = has_peers};
+
+	record.first_checksum = TIMEKEEPER_SUM(&record, first_checksum);
+	record.checksum = TIMEKEEPER_SUM(&record, checksum);
+	return record;
 }
 
-static bool timekeeper_read(const char *path, struct steady *out)
+static struct steady timekeeper_steady_of(const struct timekeeper_record *record)
 {
-	struct timekeeper_record record;
-	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	const bool is_read = fd >= 0 && !file_read_full(fd, &record, sizeof(record)) &&
-			     record.checksum == timekeeper_record_of(record.steady).checksum;
+	return (struct steady){record->ms, record->believed_ms, record->machine_ms,
+			       record->witnessed_ms};
+}
 
-	if (fd >= 0)
-		close(fd);
-	if (is_read)
-		*out = record.steady;
+static bool timekeeper_read(const char *path, struct timekeeper_record *out)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	bool is_read;
+
+	if (fd < 0)
+		return false;
+	*out = (struct timekeeper_record){0};
+	is_read = read(fd, out, sizeof(*out)) > 0 &&
+		  out->first_checksum == TIMEKEEPER_SUM(out, first_checksum);
+	close(fd);
+	/* Release 1.4.0 has believed time only during a doubt, which must outlast the upgrade. */
+	if (is_read && out->checksum != TIMEKEEPER_SUM(out, checksum))
+		*out = (struct timekeeper_record){
+			.ms = out->ms,
+			.believed_ms = out->believed_ms,
+			.machine_ms = out->believed_ms ? clock_machine_ms() : out->ms};
 	return is_read;
 }
 
@@ -55,7 +81,8 @@ static bool timekeeper_read(const char *path, struct steady *out)
  */
 static void timekeeper_save(struct timekeeper *keeper, struct steady steady)
 {
-	const struct timekeeper_record record = timekeeper_record_of(steady);
+	const struct timekeeper_record record =
+		timekeeper_record_of(steady, keeper->awaited_ms > 0 || steady_has_peers());
 	const int fd = open(PATH_IN(keeper->dir, TIMEKEEPER_FILE),
 			    O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	const bool fails = fd < 0 || file_write_full(fd, &record, sizeof(record));
@@ -67,14 +94,15 @@ static void timekeeper_save(struct timekeeper *keeper, struct steady steady)
 		close(fd);
 }
 
-bool timekeeper_recall(const char *dir)
+void timekeeper_recall(const char *dir)
 {
-	struct steady steady;
+	struct timekeeper_record record;
 
-	if (!timekeeper_read(PATH_IN(dir, TIMEKEEPER_FILE), &steady))
-		return false;
-	steady_begin(steady);
-	return true;
+	if (!timekeeper_read(PATH_IN(dir, TIMEKEEPER_FILE), &record))
+		return;
+	/* A backup from the far future would count as the newest one for that long. */
+	record.witnessed_ms = 0;
+	steady_begin(timekeeper_steady_of(&record), false);
 }
 
 /* Entries without an endpoint prove nothing: a restore has written some by this machine's clock. */
@@ -117,13 +145,13 @@ int64_t timekeeper_last_served_ms(const char *dir)
  * Without a file, the steady time begins when the store was last used. A store without people has
  * nothing to lose, and begins with the machine's clock, unless people may still come from a log.
  */
-static void timekeeper_begin_by_store(struct db *db, int64_t former_ms, bool with_calls,
-				      bool is_whole)
+static void timekeeper_begin_by_store(const struct timekeeper *keeper, int64_t former_ms,
+				      bool with_calls, bool is_whole)
 {
-	int64_t change_ms = 0, call_ms = 0;
+	int64_t change_ms = 0, call_ms = 0, used_ms;
 	struct db_txn txn;
 
-	if (db_begin_read(db, &txn))
+	if (db_begin_read(keeper->db, &txn))
 		return;
 	if (db_count(&txn, DB_SUBJECTS) || db_count(&txn, DB_ITEM_OWNERS)) {
 		change_ms = timekeeper_last_change_ms(&txn);
@@ -132,16 +160,18 @@ static void timekeeper_begin_by_store(struct db *db, int64_t former_ms, bool wit
 		call_ms = MAX(call_ms, former_ms);
 	}
 	db_abort(&txn);
+	used_ms = MAX(change_ms, call_ms) ?: clock_machine_ms();
 	if (change_ms || call_ms || is_whole)
-		steady_begin((struct steady){.ms = MAX(change_ms, call_ms) ?: clock_machine_ms()});
+		steady_begin((struct steady){.ms = used_ms, .machine_ms = used_ms},
+			     keeper->awaited_ms > 0);
 }
 
 static void timekeeper_take_confirmation(const struct timekeeper *keeper)
 {
 	const char *path = PATH_IN(keeper->dir, TIMEKEEPER_CONFIRMED);
-	struct steady steady;
+	struct timekeeper_record record;
 
-	if (!timekeeper_read(path, &steady) || unlink(path))
+	if (!timekeeper_read(path, &record) || unlink(path))
 		return;
 	if (steady_is_outvoted()) {
 		log_error("clock_not_confirmed", "message=%s",
@@ -149,13 +179,19 @@ static void timekeeper_take_confirmation(const struct timekeeper *keeper)
 		return;
 	}
 	log_notice("clock_confirmed", "leap_s=%" PRId64, steady_read().leap_ms / 1000);
-	steady_begin(steady);
+	steady_confirm(record.ms);
 }
 
 static void timekeeper_report(struct timekeeper *keeper)
 {
-	const int64_t leap_ms = steady_read().leap_ms;
+	const struct steady_times times = steady_read();
+	const int64_t leap_ms = times.leap_ms, back_ms = keeper->dated_ms - times.likely_ms;
 
+	if (back_ms > 2 * STEADY_SLACK_MS)
+		log_warning("clock_went_back", "by_s=%" PRId64 " message=%s", back_ms / 1000,
+			    "the latest records may be dated too late; biomatch audit query "
+			    "--from=+10m lists them");
+	keeper->dated_ms = times.likely_ms;
 	if (leap_ms && !keeper->is_doubted)
 		log_error(
 			"clock_doubted", "leap_s=%" PRId64 " message=%s", leap_ms / 1000,
@@ -169,14 +205,19 @@ static void timekeeper_report(struct timekeeper *keeper)
 static void timekeeper_tick(void *ctx)
 {
 	struct timekeeper *keeper = ctx;
+	const bool serves = keeper->writer && !writer_may_read(keeper->writer);
 	struct steady steady;
 
 	timekeeper_take_confirmation(keeper);
 	steady = steady_tick();
 	if (steady.ms)
 		timekeeper_save(keeper, steady);
-	else if (keeper->writer && !writer_may_read(keeper->writer))
-		timekeeper_begin_by_store(keeper->db, 0, false, true);
+	else if (serves)
+		timekeeper_begin_by_store(keeper, 0, false, true);
+	if (keeper->awaited_ms <= 0)
+		steady_settle();
+	else if (serves)
+		keeper->awaited_ms -= TIMEKEEPER_TICK_MS;
 	timekeeper_report(keeper);
 }
 
@@ -184,11 +225,20 @@ void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct 
 		     int64_t former_ms)
 {
 	const bool follows = conf->follow.leader || !strcmp(conf->store.log, "postgresql");
+	struct timekeeper_record record;
+	const bool is_saved = timekeeper_read(PATH_IN(conf->store.path, TIMEKEEPER_FILE), &record);
+	const bool has_peers = follows || (is_saved && record.has_peers);
 
-	*keeper = (struct timekeeper){.dir = conf->store.path, .db = db};
-	if (!timekeeper_recall(keeper->dir)) {
-		steady_begin((struct steady){0});
-		timekeeper_begin_by_store(db, former_ms, true, !follows);
+	*keeper = (struct timekeeper){.dir = conf->store.path,
+				      .db = db,
+				      .awaited_ms = has_peers ? TIMEKEEPER_AWAIT_MS : 0};
+	if (is_saved) {
+		keeper->dated_ms =
+			steady_judge(record.ms + record.witnessed_ms, record.machine_ms).likely_ms;
+		steady_begin(timekeeper_steady_of(&record), has_peers);
+	} else {
+		steady_begin((struct steady){0}, has_peers);
+		timekeeper_begin_by_store(keeper, former_ms, true, !follows);
 	}
 	timekeeper_tick(keeper);
 }
@@ -206,13 +256,16 @@ int timekeeper_start(struct timekeeper *keeper, struct writer *writer)
 void timekeeper_stop(struct timekeeper *keeper)
 {
 	ticker_stop(&keeper->ticker);
+	/* A leap since the last tick must not count as a part of the stop. */
+	if (keeper->writer)
+		timekeeper_tick(keeper);
 }
 
 int timekeeper_confirm(const char *dir, const char *day, char message[DAEMON_MESSAGE_LEN])
 {
 	const struct timekeeper_record record =
-		timekeeper_record_of((struct steady){.ms = clock_machine_ms()});
-	const int64_t now_s = record.steady.ms / 1000;
+		timekeeper_record_of((struct steady){.ms = clock_machine_ms()}, false);
+	const int64_t now_s = record.ms / 1000;
 	char now[UTC_SIZE];
 	int64_t day_s;
 

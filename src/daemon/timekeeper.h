@@ -16,6 +16,8 @@ struct timekeeper {
 	struct db *db;
 	struct writer *writer;
 	struct ticker ticker;
+	int64_t dated_ms;             /* by which records were dated at the last tick */
+	int awaited_ms;               /* how much longer the daemon waits for a peer's time */
 	bool is_doubted, cannot_save; /* as last logged */
 };
 
@@ -33,8 +35,8 @@ void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct 
 int timekeeper_start(struct timekeeper *keeper, struct writer *writer) BM_MUST_CHECK;
 void timekeeper_stop(struct timekeeper *keeper);
 
-/* Gives an offline command the daemon's steady time. Returns false if there is none. */
-bool timekeeper_recall(const char *dir);
+/* Gives a backup the daemon's steady time, if there is one. */
+void timekeeper_recall(const char *dir);
 /* --confirm-clock: leaves word for the daemon that the machine's clock is right. */
 int timekeeper_confirm(const char *dir, const char *day,
 		       char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;

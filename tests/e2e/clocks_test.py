@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Build: release
-"""A wrong clock erases and releases nobody, at a single daemon, a standby or a node. A machine that was off catches up."""
+"""A wrong clock erases and releases nobody, at a single daemon, a standby or a node. An ordinary stop needs nobody."""
 import json
 import os
 import shutil
@@ -11,6 +11,7 @@ from daemons import Site, follow
 from harness import BUILD, ROOT, moved_clock, needs, wait_for
 from lasting import GALLERIES, LASTING, Lasting, attack, encounters, face, gate, level, said
 from postgres import Postgres
+from served import read
 
 DAY = 86400
 JOBS = "retention", "old_cases"
@@ -30,7 +31,7 @@ def days_left(site, subject):
 
 class Clocks(Lasting):
     idle_workers = True
-    policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,")
+    policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,").replace("hold, cases,", "hold, list, cases,")
 
     def cert(self, kind, *more):
         """The certificates outlast every clock here."""
@@ -56,14 +57,15 @@ class Clocks(Lasting):
         self.assertEqual([gate(site, subject) for subject in ("fay", "june")], ["MATCH", "EARLIER_FINDING"])
         self.assertEqual(site.desk.case(self.attack), ["june"])
 
-    def erases_nothing(self, site):
-        self.assertEqual(site.desk.does("Admin.RunRetention", purpose="office").erased, 0)
+    def erases_nothing(self, site, is_refused=True):
+        answer = site.desk("Admin.RunRetention", purpose="office")
+        self.assertEqual(getattr(answer, "erased", answer), "CLOCK_DOUBTED" if is_refused else 0)
         site.daemon.wait_until_idle(*JOBS)
 
-    def test_a_wrong_clock_leaves_nothing_wrong(self):
+    def test_a_wrong_clock_loses_nothing_and_its_dates_are_reported(self):
         site = self.fill(Site(self, "one"))
         for days, newcomer in (1500, "iris"), (-1500, "lena"):
-            self.erases_nothing(self.move(site, days))
+            self.erases_nothing(self.move(site, days), is_refused=days > 0)
             self.assertEqual(leap(site), abs(days))
             self.assertIn("BiomatchClockDoubted", alerts(site))
             self.assertEqual(gate(site, "june"), "EARLIER_FINDING")
@@ -73,7 +75,14 @@ class Clocks(Lasting):
             self.arrive(site, newcomer)
             site.offline("--nightly=" + self.dir, "--nights=2", "--key=" + self.path("backup.pub"))
         self.is_unharmed(self.move(site, 0))
-        self.assertEqual((leap(site), days_left(site, "iris"), days_left(site, "lena")), (0, 7, 7))
+        self.assertEqual((leap(site), days_left(site, "iris"), days_left(site, "lena")), (0, 1507, 7))
+        wait_for(lambda: "BiomatchRecordsMisdated" in alerts(site), "the report")
+        (subject, finding, encounter, _), = (line.split(",") for line in site.ask_as("admin", "desk", "gallery", "check", "people").stdout.split()[1:])
+        self.assertEqual((subject, finding), ("iris", "MISDATED"))
+        self.assertIn("Enrol", site.ask("audit", "query", "--from=+10m").stdout)
+        done = site.ask_as("admin", "desk", "encounter", "update", "people", subject, encounter, "--captured=-1m", "--expires=+7d")
+        self.assertEqual((done.returncode, days_left(site, "iris")), (0, 7), done.stderr)
+        wait_for(lambda: "BiomatchRecordsMisdated" not in alerts(site), "the end of the report")
         self.assertEqual(site.desk.enrol("gwen", face("gwen"), request_id="once").receipt, self.first.receipt)
         self.assertEqual([abs(int(name[:4]) - time.gmtime().tm_year) <= 1 for name in os.listdir(self.dir) if name.endswith("Z.backup")], [True] * 2)
 
@@ -90,13 +99,69 @@ class Clocks(Lasting):
         restored, late, lock = Site(self, "restored").copy_from(site), Site(self, "late"), site.path("store/daemon.lock")
         os.utime(lock, (0, 0))
         site.stop()
-        os.utime(lock, (0, os.stat(lock).st_mtime + 2 * DAY))  # It was idle for two days before it stopped.
+        os.utime(lock, (0, os.stat(lock).st_mtime + 5 * DAY))  # It was idle for five days before it stopped.
         shutil.copytree(site.path("store"), late.path("store"), dirs_exist_ok=True)
         shutil.copy(site.path("audit.key"), late.dir)
-        for one, days, doubted in (site, 2, 0), (restored, 2, 2), (late, 200, 198):
+        for one, days, doubted in (site, 5, 0), (restored, 5, 5), (late, 200, 195):
             one.environment = {**moved_clock("+%dd" % days), "NO_FAKE_STAT": "1"}
             one.serve(BUILD)
             self.assertEqual((leap(one), "BiomatchClockDoubted" in alerts(one)), (doubted, bool(doubted)), one.name)
+
+    def test_ordinary_stops_need_nobody(self):
+        site = self.fill(Site(self, "one"))
+        for days in 4, 8, 8, 5:
+            self.move(site, days).desk.does("Admin.RunRetention", purpose="office")
+            self.assertEqual((leap(site), encounters(site, "fay"), site.daemon.events("clock_doubted")), (0, days == 4, 0))
+        self.assertTrue(site.daemon.events("clock_went_back"))
+        copy = Site(self, "copy").copy_from(site)
+        self.assertEqual(leap(self.move(copy, 8)), 0)
+
+    def test_a_leap_stays_doubted_until_it_is_corrected(self):
+        def set_clock(days):
+            self.write("offset.new", "%+dd" % days)
+            os.rename(self.path("offset.new"), self.path("offset"))
+        site = Site(self, "one")
+        site.environment = {**moved_clock(""), "FAKETIME_TIMESTAMP_FILE": self.path("offset"), "FAKETIME_NO_CACHE": "1"}
+        del site.environment["FAKETIME"]
+        set_clock(0)
+        self.fill(site)
+        set_clock(2)
+        site.stop()
+        self.assertEqual(leap(self.serve(site)), 2)
+        self.is_unharmed(site)
+        self.arrive(site, "iris")
+        wait_for(lambda: site.daemon.metrics()['biomatch_job_last_success_seconds{name="misdated"}'], "the first count")
+        set_clock(0)
+        wait_for(lambda: site.daemon.metrics()["biomatch_misdated_encounters"] == 1, "the report")
+        self.assertEqual((leap(site), days_left(site, "iris")), (0, 9))
+
+    @needs("former")
+    def test_an_upgrade_keeps_a_doubt_and_believes_a_stop(self):
+        for doubted in 0, 2:
+            site = Site(self, "after%d" % doubted, build=ROOT + "/build/former/3132311/build/release")
+            self.move(self.serve(site), doubted)
+            saved = read(site.path("store/clock"))
+            wait_for(lambda: read(site.path("store/clock")) != saved, "a tick")
+            site.stop()
+            site.environment = moved_clock("+2d")
+            site.serve(BUILD)
+            self.assertEqual(leap(site), doubted)
+
+    def test_a_confirmation_spares_all_that_came_after_a_long_stop(self):
+        site = self.move(self.fill(Site(self, "one")), 190)
+        facts = {"request_id": "late", "encounter": {"captured_at": {"seconds": int(time.time()) + 190 * DAY}}}
+        first = site.desk.enrol("iris", face("iris"), **facts)
+        self.arrive(site, "lena")
+        case = attack(site, "lena").case_id
+        self.assertEqual((said(first), gate(site, "iris")), ("CREATED", "MATCH"))
+        done = site.ask("retention", "run")
+        self.assertTrue(done.returncode and "--confirm-clock" in done.stderr, done)
+        site.confirm_clock()
+        wait_for(lambda: not encounters(site, "fay"), "the erasures")
+        site.daemon.wait_until_idle(*JOBS)
+        self.assertEqual((days_left(site, "iris"), days_left(site, "lena")), (197, 197))
+        self.assertEqual((gate(site, "lena"), site.desk.case(case)), ("EARLIER_FINDING", ["lena"]))
+        self.assertEqual(site.desk.enrol("iris", face("iris"), **facts).receipt, first.receipt)
 
     def test_a_month_off(self):
         site = self.fill(Site(self, "one"))
@@ -134,6 +199,8 @@ class Clocks(Lasting):
         self.assertEqual((leap(leader), leap(standby)), (0, 200))
         self.move(standby, 0)
         self.is_outvoted(leader, 200)
+        self.move(leader, 0)
+        self.is_outvoted(leader, 3)
 
     def cluster(self):
         self.postgres = Postgres(self)
@@ -150,11 +217,28 @@ class Clocks(Lasting):
         self.erases_nothing(two)
         self.serve(one)
         self.is_outvoted(two, 31)
-        self.erases_nothing(two)
+        self.erases_nothing(two, is_refused=False)
         self.arrive(two, "iris")
         level(one, two)
         self.is_unharmed(one)
         self.assertEqual((leap(one), days_left(one, "iris"), self.postgres.ask("SELECT dated FROM biomatch.meta").strip()), (0, 7, "1"))
+
+    @needs("postgres")
+    def test_nodes_check_each_others_stops(self):
+        one, two = self.cluster()
+        self.is_outvoted(self.serve(two), 3)
+        self.assertEqual(leap(one), 0)
+        self.move(two, 0).stop()
+        self.assertEqual([leap(self.move(site, 2)) for site in (one, two)], [0, 0])
+        wait_for(lambda: gate(one, "june") == "MATCH", "the end of the referral")
+        two.stop()
+        one.stop()
+        one.environment = moved_clock("+4d")
+        one.confirm_clock()
+        self.serve(one)
+        self.move(two, 3)
+        wait_for(lambda: leap(two) == 1, "the doubt of a clock that is behind")
+        self.assertEqual(leap(one), 0)
 
     @needs("postgres")
     def test_a_cluster_that_was_off_is_confirmed_once(self):

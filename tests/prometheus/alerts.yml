@@ -302,6 +302,21 @@ tests:
               summary: This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchclockdoubted
 
+  - name: BiomatchRecordsMisdated
+    interval: 1m
+    input_series:
+      - series: 'biomatch_misdated_encounters{instance="b:8444",job="biomatchd"}'
+        values: '0x4 3x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchRecordsMisdated, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchRecordsMisdated
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "b:8444", job: biomatchd}
+            exp_annotations:
+              summary: A wrong clock has dated encounters too late. Find them with biomatch gallery check.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsmisdated
+
   - name: BiomatchErasureLate
     interval: 1m
     input_series:

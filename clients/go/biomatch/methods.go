@@ -106,7 +106,8 @@ func (c *Client) ListLegalHolds(ctx context.Context, request *v1.ListLegalHoldsR
 }
 
 // RunRetention is a call of AdminService. Erases encounters that have expired. The daemon does so by itself every
-// second; this call is for whoever has to show that nothing is left.
+// second; this call is for whoever has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about
+// the clock keeps records that may have expired.
 func (c *Client) RunRetention(ctx context.Context, request *v1.RunRetentionRequest) (*v1.RunRetentionResponse, error) {
 	return unary[v1.RunRetentionResponse](ctx, c, method{"biomatch.v1.AdminService", "RunRetention"}, request)
 }

@@ -306,6 +306,9 @@ const (
 	ReasonTLS Reason = "TLS"
 	// ReasonNetwork (UNAVAILABLE): the service cannot be reached.
 	ReasonNetwork Reason = "NETWORK"
+	// ReasonClockDoubted (FAILED_PRECONDITION): the clock is doubted; correct it, or run biomatchd
+	// --confirm-clock=YYYY-MM-DD.
+	ReasonClockDoubted Reason = "CLOCK_DOUBTED"
 	// ReasonInternal (INTERNAL): a fault in the service; see its log.
 	ReasonInternal Reason = "INTERNAL"
 )

@@ -821,7 +821,8 @@ class Calls:
         request_id: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.RunRetentionResponse:
         """Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever
-        has to show that nothing is left."""
+        has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records
+        that may have expired."""
 
     def CreateAuditCheckpoint(
         self,
@@ -1999,7 +2000,8 @@ class AsyncCalls:
         request_id: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.RunRetentionResponse:
         """Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever
-        has to show that nothing is left."""
+        has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records
+        that may have expired."""
 
     async def CreateAuditCheckpoint(
         self,

@@ -11,13 +11,13 @@ static const struct method check_method = {"/biomatch.v1.EnrolmentService/CheckS
 					   &biomatch__v1__check_subjects_response__descriptor,
 					   true};
 
-static void check_print_line(const char *subject, int finding, const char *encounter,
+static void check_print_line(const char *subject, const char *finding, const char *encounter,
 			     const char *normal)
 {
 	char id[TEXT_ID_LEN];
 
 	csv_write_text(stdout, text_id(subject, id), ',');
-	printf("%s,", bm_error_reason(finding));
+	printf("%s,", finding);
 	csv_write_text(stdout, *encounter ? text_id(encounter, id) : "", ',');
 	csv_write_text(stdout, normal, '\n');
 }
@@ -34,10 +34,14 @@ static int check_print(const struct cli *cli, const Biomatch__V1__CheckedSubject
 		return result;
 	}
 	for (size_t i = 0; i < found->n_differing_encounter_ids; i++)
-		check_print_line(found->subject_id, BM_EFACESDIFFER,
+		check_print_line(found->subject_id, bm_error_reason(BM_EFACESDIFFER),
 				 found->differing_encounter_ids[i], "");
+	for (size_t i = 0; i < found->n_misdated_encounter_ids; i++)
+		check_print_line(found->subject_id, "MISDATED", found->misdated_encounter_ids[i],
+				 "");
 	if (found->breaks_id_rule)
-		check_print_line(found->subject_id, BM_EIDPATTERN, "", found->normal_id);
+		check_print_line(found->subject_id, bm_error_reason(BM_EIDPATTERN), "",
+				 found->normal_id);
 	return EXIT_DONE;
 }
 

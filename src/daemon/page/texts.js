@@ -72,6 +72,7 @@ export const ALERTS = {
   NoLeader: ['兩個節點都是後備節點，無法寫入。', '两个节点都是备用节点，无法写入。'],
   Superseded: ['主節點已被取代，或其資料已倒退。', '主节点已被取代，或其数据已回退。'],
   ClockDoubted: ['這部機器的時鐘跳動過，或服務曾經停止。請校正或確認時鐘。', '这台机器的时钟跳变过，或服务曾经停止。请校正或确认时钟。'],
+  RecordsMisdated: ['時鐘曾經出錯，部分記錄的日期過遲。請用 biomatch gallery check 找出這些記錄。', '时钟曾经出错，部分记录的日期过晚。请用 biomatch gallery check 找出这些记录。'],
   ErasureLate: ['已刪除的資料在承諾日期後仍可從 PostgreSQL 復原。', '已删除的数据在承诺日期后仍可从 PostgreSQL 恢复。'],
   RecordsDiffer: ['有節點的記錄不一致，須重新複製資料庫。', '有节点的记录不一致，须重新复制数据库。'],
   LogBehind: ['本節點跟不上共用日誌。', '本节点跟不上共享日志。'],

@@ -1,13 +1,13 @@
 #include "newest.h"
 
-#include "base/steady.h"
+#include "base/clock.h"
 #include "checks.h"
+#include "store/gallery/misdated.h"
 
 /* A capture in the future was dated by a wrong clock, and must not keep true ones out. */
 static bool newest_counts(const struct gallery_encounter *one, int64_t now_ms)
 {
-	return one->expires_ms > now_ms &&
-	       one->captured_ms <= clock_latest_ms() + 2 * STEADY_SLACK_MS;
+	return one->expires_ms > now_ms && one->captured_ms <= gallery_misdated_after_ms();
 }
 
 /* Whether another encounter of the same type wins. One that has expired wins over none. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/steady.h"
 #include "ending.h"
 #include "feature.h"
 #include "ids.h"
@@ -67,6 +68,8 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 
 	switch (call->stage) {
 	case ROUTE_PREPARE:
+		if (rpc->audit && !rpc->for_node && rpc->operation != POLICY_FOLLOW)
+			steady_witness();
 		error = call_unpack(call);
 		if (!error)
 			error = implied_fill(call);

@@ -7,6 +7,7 @@
 #include "retention.h"
 #include "service/core/feature.h"
 #include "store/gallery/maintain.h"
+#include "store/gallery/misdated.h"
 
 extern const struct rpc bulk_enrol_rpc, enrol_rpc, create_gallery_rpc, delete_gallery_rpc,
 	rotate_gallery_rpc, get_gallery_rpc, list_galleries_rpc, place_legal_hold_rpc,
@@ -51,6 +52,7 @@ static const struct rpc *const rpcs[] = {
 static int register_open(struct service *service)
 {
 	jobs_add(service->jobs, &gallery_shared_erasure_job, service->options.store);
+	jobs_add(service->jobs, &gallery_misdated_job, service->options.store);
 	return 0;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/steady.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
 #include "store/db/pages.h"
@@ -151,10 +152,27 @@ static int run_retention_prepare(struct service_call *call)
 	return error ? error : call_check_request_id(call, request->request_id);
 }
 
+/* This is an error and not `more`, because callers repeat the call while that is set. */
+static int retention_check_doubt(struct service_call *call, struct db_txn *txn,
+				 const struct steady_times *times)
+{
+	if (times->earliest_ms == times->latest_ms ||
+	    !gallery_has_expired(call->service->options.store, txn, times->latest_ms))
+		return 0;
+	return call_fail(
+		call, BM_ECLOCK, NULL,
+		times->leap_ms
+			? "records that may have expired are kept, because the clock is doubted; "
+			  "correct it, or if it is right, run biomatchd --confirm-clock=YYYY-MM-DD"
+			: "expired records are kept while this daemon waits for the time of the "
+			  "others; repeat the call in a minute");
+}
+
 static int run_retention(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	Biomatch__V1__RunRetentionResponse *out =
 		call_message(call, &biomatch__v1__run_retention_response__descriptor);
+	const struct steady_times times = steady_read();
 	bool more;
 	int error;
 
@@ -164,7 +182,7 @@ static int run_retention(struct service_call *call, struct db_txn *txn, struct o
 	/* Each has an entry of its own. */
 	error = retention_erase_due(call->service, txn, ERASED_BY_CALL, &out->erased, &more);
 	out->more = more;
-	return error;
+	return error || more ? error : retention_check_doubt(call, txn, &times);
 }
 
 const struct rpc run_retention_rpc = {

@@ -1,8 +1,9 @@
-/* Subjects of a gallery that have the faces of several people, or an id that breaks its rule. */
+/* Subjects of a gallery that have the faces of several people, a wrong id, or a wrong date. */
 #include "base/clock.h"
 #include "mixed.h"
 #include "service/core/ids.h"
 #include "service/decide/match.h"
+#include "store/gallery/misdated.h"
 #include "subject.h"
 
 /* A page ends with the first of these: subjects checked, subjects found, time. */
@@ -17,6 +18,7 @@ struct check {
 	struct gallery_info gallery;
 	char after[GALLERY_SUBJECT_MAX + 1];
 	bool at_end;
+	int64_t misdated_ms;
 	Biomatch__V1__CheckSubjectsResponse *out;
 };
 
@@ -44,20 +46,25 @@ static int check_copy(struct service_call *call, const char *text, char **out)
 static int check_add(struct service_call *call, const char *subject,
 		     const struct gallery_faces *faces, uint64_t differing, const char *normal)
 {
-	Biomatch__V1__CheckSubjectsResponse *out = ((struct check *)call->state)->out;
+	const struct check *check = call->state;
+	Biomatch__V1__CheckSubjectsResponse *out = check->out;
 	Biomatch__V1__CheckedSubject *found =
 		call_message(call, &biomatch__v1__checked_subject__descriptor);
-	char **ids = call_alloc(call, (faces->n + 1) * sizeof(*ids));
+	char **ids = call_alloc(call, (2 * faces->n + 1) * sizeof(*ids));
 	int error = found && ids ? check_copy(call, subject, &found->subject_id) : BM_ENOMEM;
 
 	if (error)
 		return error;
 	out->subjects[out->n_subjects++] = found;
 	found->differing_encounter_ids = ids;
+	found->misdated_encounter_ids = ids + faces->n;
 	for (size_t i = 0; !error && i < faces->n; i++) {
 		if (differing >> i & 1)
 			error = check_copy(call, faces->encounters[i].id,
 					   &ids[found->n_differing_encounter_ids++]);
+		if (!error && faces->encounters[i].captured_ms > check->misdated_ms)
+			error = check_copy(call, faces->encounters[i].id,
+					   &ids[faces->n + found->n_misdated_encounter_ids++]);
 	}
 	found->breaks_id_rule = normal != NULL;
 	return error || !normal ? error : check_copy(call, normal, &found->normal_id);
@@ -71,6 +78,7 @@ static int check_next(struct service_call *call, struct arena *arena)
 	struct gallery_faces faces = {0};
 	struct gallery_listed next;
 	uint64_t differing;
+	bool is_misdated;
 	size_t n = 0;
 	int error = normal ? gallery_list_subjects(check->snapshot, &check->gallery, check->after,
 						   arena, &next, 1, &n)
@@ -81,7 +89,8 @@ static int check_next(struct service_call *call, struct arena *arena)
 		return error;
 	strcpy(check->after, next.id);
 	check->out->checked++;
-	if (next.n > 1)
+	is_misdated = next.newest_ms > check->misdated_ms;
+	if (next.n > 1 || is_misdated)
 		error = gallery_faces(call->service->options.store,
 				      gallery_snapshot_txn(check->snapshot), check->gallery.name,
 				      next.id, arena, &faces);
@@ -97,7 +106,9 @@ static int check_next(struct service_call *call, struct arena *arena)
 	if (!has_rule || !strcmp(normal, next.id))
 		normal = NULL;
 	differing = mixed_faces(&faces);
-	return differing || normal ? check_add(call, next.id, &faces, differing, normal) : 0;
+	return differing || normal || (is_misdated && faces.n)
+		       ? check_add(call, next.id, &faces, differing, normal)
+		       : 0;
 }
 
 static int check_page(struct service_call *call, uint32_t max)
@@ -129,6 +140,7 @@ static int check_subjects_read(struct service_call *call, struct outcome *outcom
 	if (!out)
 		return BM_ENOMEM;
 	check->out = out;
+	check->misdated_ms = gallery_misdated_after_ms();
 	strcpy(check->after, request->page_token);
 	out->subjects = call_alloc(call, CHECK_FOUND_MAX * sizeof(*out->subjects));
 	error = out->subjects

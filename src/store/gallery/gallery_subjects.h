@@ -66,6 +66,7 @@ int gallery_subject(struct gallery_snapshot *snapshot, const struct gallery_info
 struct gallery_listed {
 	char *id, **encounters; /* oldest first */
 	size_t n;
+	int64_t newest_ms; /* the latest capture among them */
 };
 /*
  * Up to max subjects that come after the given one ("" for the first), whether that is still there

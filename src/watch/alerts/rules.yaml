@@ -215,6 +215,12 @@ BiomatchClockDoubted:
   what: biomatch_clock_leap_seconds
   test: above 0
 
+BiomatchRecordsMisdated:
+  summary: A wrong clock has dated encounters too late. Find them with biomatch gallery check.
+  severity: warning
+  what: biomatch_misdated_encounters
+  test: above 0
+
 BiomatchErasureLate:
   summary: Erased data can still be recovered from PostgreSQL after the promised date.
   severity: warning

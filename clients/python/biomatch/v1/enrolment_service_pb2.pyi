@@ -1081,6 +1081,7 @@ class CheckedSubject(_protobuf.Message, _checks.Base):
     DIFFERING_ENCOUNTER_IDS_FIELD_NUMBER: _t.ClassVar[int]
     BREAKS_ID_RULE_FIELD_NUMBER: _t.ClassVar[int]
     NORMAL_ID_FIELD_NUMBER: _t.ClassVar[int]
+    MISDATED_ENCOUNTER_IDS_FIELD_NUMBER: _t.ClassVar[int]
     subject_id: str
     """The subject."""
     @property
@@ -1090,6 +1091,9 @@ class CheckedSubject(_protobuf.Message, _checks.Base):
     """True if the id is not in the normal form of the gallery's rule, or does not match its pattern."""
     normal_id: str
     """With breaks_id_rule: its normal form, if that matches the pattern."""
+    @property
+    def misdated_encounter_ids(self) -> _protobuf.Scalars[str]:
+        """The encounters whose capture is in the future. A wrong clock has dated them, so they expire too late."""
     def __init__(
         self,
         *,
@@ -1097,9 +1101,10 @@ class CheckedSubject(_protobuf.Message, _checks.Base):
         differing_encounter_ids: _checks.Lenient[_t.Iterable[str] | None] = ...,
         breaks_id_rule: _checks.Lenient[bool | None] = ...,
         normal_id: _checks.Lenient[str | None] = ...,
+        misdated_encounter_ids: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "differing_encounter_ids", "breaks_id_rule", "normal_id"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "differing_encounter_ids", "breaks_id_rule", "normal_id", "misdated_encounter_ids"]]) -> None: ...
 
 class CheckSubjectsResponse(_protobuf.Message, _checks.Base):
     """What was found in a part of the gallery."""

@@ -153,6 +153,7 @@ ErrorReason = _t.Literal[
     "PACK_INVALID",
     "TLS",
     "NETWORK",
+    "CLOCK_DOUBTED",
     "INTERNAL",
 ]
 
@@ -1536,6 +1537,7 @@ CheckedSubjectDict = _t.TypedDict("CheckedSubjectDict", {
     "differing_encounter_ids": "_checks.Lenient[_t.Iterable[str] | None]",
     "breaks_id_rule": "_checks.Lenient[bool | None]",
     "normal_id": "_checks.Lenient[str | None]",
+    "misdated_encounter_ids": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 CheckSubjectsResponseDict = _t.TypedDict("CheckSubjectsResponseDict", {

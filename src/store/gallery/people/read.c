@@ -43,9 +43,13 @@ static int read_listed(struct gallery_snapshot *snapshot, uint32_t gallery,
 	out->encounters = arena_alloc(arena, subject->n * sizeof(*out->encounters));
 	if (!out->id || !out->encounters)
 		return BM_ENOMEM;
+	out->newest_ms = INT64_MIN;
 	for (out->n = 0; out->n < subject->n; out->n++) {
 		const char *from = subject->encounters[out->n].id;
+		const int64_t captured_ms = capture_ms(subject->encounters[out->n].capture);
 
+		if (captured_ms > out->newest_ms)
+			out->newest_ms = captured_ms;
 		out->encounters[out->n] =
 			arena_strndup(arena, from, strnlen(from, GALLERY_ENCOUNTER_MAX));
 		if (!out->encounters[out->n])

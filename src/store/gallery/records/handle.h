@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "record.h"
+#include "store/gallery/misdated.h"
 #include "store/gallery/patrol.h"
 
 struct heads;
@@ -39,6 +40,7 @@ struct gallery_store {
 		uint8_t owner[REQUESTS_OWNER_LEN];
 		uint64_t move; /* stands for the encounter and the change's time */
 	} last_put;
+	struct gallery_misdated misdated;
 };
 
 struct gallery_snapshot {

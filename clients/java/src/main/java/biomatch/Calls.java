@@ -1689,7 +1689,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call
-   * is for whoever has to show that nothing is left.
+   * is for whoever has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt
+   * about the clock keeps records that may have expired.
    */
   public RunRetentionResponse runRetention(RunRetentionRequest request) {
     return Tasks.await(runRetentionAsync(request));

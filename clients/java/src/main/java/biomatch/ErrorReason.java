@@ -386,6 +386,11 @@ public enum ErrorReason {
   TLS,
   /** UNAVAILABLE: the service cannot be reached. */
   NETWORK,
+  /**
+   * FAILED_PRECONDITION: the clock is doubted; correct it, or run biomatchd --confirm-
+   * clock=YYYY-MM-DD.
+   */
+  CLOCK_DOUBTED,
   /** INTERNAL: a fault in the service; see its log. */
   INTERNAL,
   /** The error has no reason: it comes from the network or from gRPC. */
