@@ -31,7 +31,8 @@ def days_left(site, subject):
 
 class Clocks(Lasting):
     idle_workers = True
-    policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,").replace("hold, cases,", "hold, list, cases,")
+    policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,")
+    policy = policy.replace("hold, cases,", "hold, list, cases,")
 
     def cert(self, kind, *more):
         """The certificates outlast every clock here."""
