@@ -17,8 +17,8 @@
 # officer enrols, one in twenty or twenty-five. docs/accuracy.md#journeys says who gets through, and what these budgets miss.
 #
 # Size. The register has eight million people, and a pack's calibration supports searches of some thousands. So measure each
-# gallery after its import, yearly, and before it doubles; `biomatch doctor` and the alert BiomatchGalleryOutgrows say when.
-# Until then a search of a large gallery is refused (TARGET_UNSUPPORTED); its target is never relaxed.
+# gallery after its import; `biomatch doctor` and the alert BiomatchGalleryOutgrows say when. The daemon repeats that in time.
+# Without it, a search of a large gallery is refused (TARGET_UNSUPPORTED); its target is never relaxed.
 #
 #   biomatch calibrate --gallery=residents --purpose=calibration
 #

@@ -451,6 +451,13 @@ groups:
           summary: "The liveness of a camera's pictures cannot be judged."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlivenessnotjudged
 
+      - alert: BiomatchCalibrationNotRenewed
+        expr: max by (job, gallery, reason) (biomatch_gallery_calibration_overdue) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationnotrenewed
+
       - alert: BiomatchCalibrationEnds
         expr: max by (job, gallery, limit) (biomatch_gallery_calibration_used_ratio) > 0.9
         labels: {severity: warning}

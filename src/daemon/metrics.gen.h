@@ -95,6 +95,8 @@ extern const struct metric metric_csca_end_seconds;
 extern const struct metric metric_csca_list_end_seconds;
 extern const struct metric metric_csca_first_end_seconds;
 extern const struct metric metric_gallery_calibration_used_ratio;
+extern const struct metric metric_gallery_calibration_end_seconds;
+extern const struct metric metric_gallery_calibration_overdue;
 extern const struct metric metric_gallery_size_used_ratio;
 extern const struct metric metric_sample_people;
 extern const struct metric metric_sample_too_small;

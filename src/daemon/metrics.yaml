@@ -305,6 +305,14 @@ biomatch_gallery_calibration_used_ratio:
   kind: gauge
   labels: [gallery, limit]
   help: How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.
+biomatch_gallery_calibration_end_seconds:
+  kind: gauge
+  labels: [gallery]
+  help: When a gallery's calibration becomes too old, Unix time. Only galleries that a purpose searches by it are listed.
+biomatch_gallery_calibration_overdue:
+  kind: gauge
+  labels: [gallery, reason]
+  help: 1 while a person has to measure a gallery, because the daemon has not renewed its calibration.
 biomatch_gallery_size_used_ratio:
   kind: gauge
   labels: [gallery, purpose, limit]

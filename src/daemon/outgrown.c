@@ -76,6 +76,26 @@ static void outgrown_write(const struct gallery_info *gallery, const struct serv
 			     outgrown_used(gallery, limit));
 }
 
+/* Writes one of the two metrics about the ends of calibrations. */
+static int outgrown_write_ends(const struct ops *ops, struct gallery_snapshot *snapshot,
+			       const struct metric *metric, FILE *out)
+{
+	const bool is_date = metric == &metric_gallery_calibration_end_seconds;
+	struct gallery_info gallery = {0};
+	struct service_calibration_end end;
+	int error = 0, unread = 0;
+
+	metrics_write_head(out, metric);
+	while (outgrown_next(snapshot, &gallery, &error)) {
+		unread = service_calibration_end(ops->service, &gallery, &end) ?: unread;
+		if (end.ms && (is_date || *end.overdue))
+			metrics_write_sample(out, metric,
+					     (const char *[]){gallery.name, end.overdue},
+					     is_date ? (double)end.ms / 1000 : 1);
+	}
+	return error ?: unread;
+}
+
 int outgrown_scrape(const struct ops *ops, FILE *out)
 {
 	struct gallery_snapshot *snapshot;
@@ -99,6 +119,10 @@ int outgrown_scrape(const struct ops *ops, FILE *out)
 		outgrown_write(&gallery, &limits.calibrated, "calibration", out);
 		n++;
 	}
+	error = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_end_seconds, out)
+			?: error;
+	error = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_overdue, out)
+			?: error;
 	gallery_snapshot_close(snapshot);
 	return error;
 }

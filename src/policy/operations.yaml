@@ -186,6 +186,7 @@ calibrate:
     protections: [AcceptLiveness, WithdrawLiveness]
     listed:
       KeepCalibration: calibrate the gallery again
+      calibration: the daemon measures the gallery again
 report:
   text: the error rates of each month (docs/accuracy.md#report)
   replay:

@@ -104,6 +104,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "biomatch.v1.RecoveryService/FindPseudonyms", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "biomatch.v1.RecoveryService/ListRestores", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "biomatch.v1.RecoveryService/RepeatErasures", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
+	{.operation = "calibration", .how = POLICY_REPLAY_LISTED, .under = POLICY_CALIBRATE, .advice = "the daemon measures the gallery again"},
 	{.operation = "camera", .how = POLICY_REPLAY_LISTED, .under = POLICY_VERIFY, .advice = "the daemon compares the cameras again"},
 	{.operation = "checkpoint", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},
 	{.operation = "closing", .how = POLICY_REPLAY_LISTED, .under = POLICY_CASES, .advice = "these cases may be in the queue again"},

@@ -270,6 +270,14 @@ struct service_calibration {
 int service_calibration(struct service *service, const struct gallery_info *gallery,
 			struct service_calibration *out) BM_MUST_CHECK;
 
+/* The end of a calibration that the daemon renews. */
+struct service_calibration_end {
+	int64_t ms;       /* 0 if the gallery has no calibration, or if no purpose uses it */
+	char overdue[24]; /* why a person has to measure the gallery, or "" */
+};
+int service_calibration_end(struct service *service, const struct gallery_info *gallery,
+			    struct service_calibration_end *out) BM_MUST_CHECK;
+
 /* A gallery's maximum number of references, under the strictest purpose. */
 struct service_limit {
 	char purpose[65]; /* "" if no purpose searches the gallery */

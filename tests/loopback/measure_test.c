@@ -10,6 +10,7 @@
 #include "biomatch/node/v1/measurement.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "store/writer/jobs.h"
 
 #define MEASURE "/biomatch.v1.MatchingService/MeasureGallery"
 #define KEEP    "/biomatch.v1.AdminService/KeepCalibration"
@@ -455,6 +456,19 @@ static struct service_calibration calibration_of(struct loopback *l, const char 
 	return used;
 }
 
+static uint64_t galleries_due(struct loopback *l)
+{
+	static struct jobs_report report;
+
+	assert_int_equal(jobs_report(writer_jobs(l->writer), &report), 0);
+	for (size_t i = 0; i < report.n; i++) {
+		if (!strcmp(report.states[i].job->name, "measure"))
+			return report.states[i].backlog;
+	}
+	fail_msg("no job measures galleries");
+	return 0;
+}
+
 static void test_ends_at_its_bounds(void **state)
 {
 	struct loopback *l = *state;
@@ -621,6 +635,7 @@ static void test_pairs_name_nobody_who_was_erased(void **state)
 
 	people_make(&p, 0, RENAMED, 0, 1);
 	all = measure_around(l, &x, "people", 0, &suspects, erase_even_second_names);
+	assert_int_equal(all->references, 2 * RENAMED - RENAMED / 2);
 	assert_true(all->n_threshold_pairs > 1);
 	for (size_t i = 0; i < all->n_threshold_pairs; i++) {
 		const Biomatch__V1__ThresholdPair *pair = all->threshold_pairs[i];
@@ -635,6 +650,39 @@ static void test_pairs_name_nobody_who_was_erased(void **state)
 	exchange_close(&x);
 }
 
+static void check_renewed(Biomatch__Node__V1__Measurement *measurement)
+{
+	check_names_nobody(measurement);
+	assert_string_equal(measurement->declined, "");
+	/* The purpose "stricter" needs more people than a person has asked for. */
+	assert_int_equal(measurement->wanted, 5990);
+	assert_int_equal(measurement->baseline->wanted, 3000);
+	assert_null(measurement->baseline->baseline);
+}
+
+static void test_the_job_renews_only_within_one_model(void **state)
+{
+	struct loopback *l = *state;
+	struct people p = {l, "people", l->pack->dim, 20};
+	struct exchange x;
+	size_t suspects;
+	char id[96];
+
+	people_make(&p, 0, 100, 0, 0);
+	keep(l, "people", measure(l, &x, "people", 0, &suspects)->measurement, id);
+	exchange_close(&x);
+	for (int year = 0; year < 2; year++) {
+		alter(l, make_old);
+		while (galleries_due(l))
+			loopback_tick(l);
+		assert_true(calibration_of(l, "people").age < 0.5);
+		alter(l, check_renewed);
+	}
+	alter(l, make_other);
+	alter(l, make_old);
+	assert_int_equal(galleries_due(l), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -643,6 +691,7 @@ int main(void)
 		LOOPBACK_TEST(test_names_who_is_there_twice),
 		LOOPBACK_TEST(test_pairs_name_nobody_who_was_erased),
 		LOOPBACK_TEST(test_ends_at_its_bounds),
+		LOOPBACK_TEST(test_the_job_renews_only_within_one_model),
 		LOOPBACK_TEST(test_refuses_what_it_did_not_measure),
 		LOOPBACK_TEST(test_goes_with_its_gallery),
 	};

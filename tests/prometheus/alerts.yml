@@ -1012,6 +1012,22 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlivenessnotjudged
       - {eval_time: 16m, alertname: BiomatchLivenessNotJudged, exp_alerts: []}
 
+  - name: BiomatchCalibrationNotRenewed
+    interval: 1m
+    input_series:
+      - series: 'biomatch_gallery_calibration_overdue{instance="a:8444",job="biomatchd",gallery="people",reason="stricter"}'
+        values: '0x4 1x4 0x5'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: BiomatchCalibrationNotRenewed, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BiomatchCalibrationNotRenewed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, gallery: people, reason: stricter}
+            exp_annotations:
+              summary: "The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends."
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationnotrenewed
+      - {eval_time: 12m, alertname: BiomatchCalibrationNotRenewed, exp_alerts: []}
+
   - name: BiomatchCalibrationEnds
     interval: 1m
     input_series:

@@ -201,6 +201,12 @@ static void doctor_measurement(struct doctor *d, const char *gallery, bool is_em
 		doctor_say(d, DOCTOR_LACKS, "measurement", fix,
 			   "gallery %s %s, so searches of it are refused", gallery,
 			   is_measured ? "is beyond its measurement" : "is not measured");
+	else if (doctor_count_samples(d, "biomatch_gallery_calibration_overdue", gallery))
+		doctor_say(
+			d, DOCTOR_WARN, "measurement", fix,
+			"the daemon has not renewed the measurement of gallery %s; searches of it "
+			"are refused once that ends",
+			gallery);
 	else if (is_empty && !is_measured)
 		doctor_say(d, DOCTOR_WARN, "measurement", fix,
 			   "gallery %s is empty and not measured; purpose %s searches it", gallery,

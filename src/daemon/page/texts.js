@@ -106,6 +106,7 @@ export const ALERTS = {
   NotCommissioned: ['有鏡頭未設定專用的活體檢測門檻，清晰的打印相片大多能通過。', '有摄像头未设定专用的活体检测阈值，清晰的打印照片大多能通过。'],
   LivenessDrifts: ['活體檢測的轉交比例與預期不符。', '活体检测的转交比例与预期不符。'],
   LivenessNotJudged: ['有鏡頭的影像無法進行活體檢測。', '有摄像头的图像无法进行活体检测。'],
+  CalibrationNotRenewed: ['圖庫的校準未能自動更新，請在失效前執行 biomatch calibrate --gallery。', '图库的校准未能自动更新，请在失效前运行 biomatch calibrate --gallery。'],
   CalibrationEnds: ['圖庫的校準將會或已經失效，搜尋會被拒絕。', '图库的校准即将或已经失效，搜索会被拒绝。'],
   GalleryOutgrows: ['圖庫將會或已經超出某用途的規模上限。', '图库即将或已经超出某用途的规模上限。'],
   StrangersMatch: ['圖庫中不同的人互相誤配的比率高於目標。', '图库中不同的人相互误配的比率高于目标。'],

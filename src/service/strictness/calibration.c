@@ -10,7 +10,6 @@
 #include "measurement.h"
 #include "service/core/times.h"
 
-#define CALIBRATION_AGE_MS (366 * CLOCK_DAY_MS)
 /* With so much of its time or of its references used up, the log says so, as the alert does. */
 #define CALIBRATION_WARN      0.9
 #define CALIBRATION_REPEAT_NS (3600 * CLOCK_NS_PER_SEC)
@@ -130,18 +129,24 @@ static float calibration_beyond(const Biomatch__Node__V1__Measurement *measureme
 	return threshold;
 }
 
+bool calibration_threshold(const Biomatch__Node__V1__Measurement *measurement,
+			   const struct policy_purpose *purpose, double fpir, float *out)
+{
+	const struct accuracy_strangers strangers = measurement_strangers(measurement);
+
+	if (!accuracy_search_threshold(&strangers, fpir, out))
+		return true;
+	*out = purpose->calibration == POLICY_CALIBRATION_EXTRAPOLATED
+		       ? calibration_beyond(measurement, fpir)
+		       : 0;
+	return *out > 0;
+}
+
 static int calibration_apply(struct service_call *call,
 			     const Biomatch__Node__V1__Measurement *measurement, double fpir,
 			     float *threshold)
 {
-	const struct accuracy_strangers strangers = measurement_strangers(measurement);
-
-	if (!accuracy_search_threshold(&strangers, fpir, threshold))
-		return 0;
-	*threshold = call->purpose->calibration == POLICY_CALIBRATION_EXTRAPOLATED
-			     ? calibration_beyond(measurement, fpir)
-			     : 0;
-	if (*threshold > 0)
+	if (calibration_threshold(measurement, call->purpose, fpir, threshold))
 		return 0;
 	return call_failf(
 		call, BM_ETARGET, NULL,

@@ -2,6 +2,7 @@
 #ifndef SERVICE_STRICTNESS_CALIBRATION_H
 #define SERVICE_STRICTNESS_CALIBRATION_H
 
+#include "base/clock.h"
 #include "biomatch/node/v1/measurement.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/decide/match.h"
@@ -9,6 +10,11 @@
 
 /* References that a gallery may grow to, in those that were there when it was measured. */
 #define CALIBRATION_GROWTH 2
+#define CALIBRATION_AGE_MS (366 * CLOCK_DAY_MS)
+
+/* Finds a purpose's threshold for a rate. Returns false if the measurement does not support it. */
+bool calibration_threshold(const Biomatch__Node__V1__Measurement *measurement,
+			   const struct policy_purpose *purpose, double fpir, float *out);
 
 /*
  * Sets the threshold of a search of galleries. One that was never measured is searched by the

@@ -1,12 +1,34 @@
-/* How close galleries are to the sizes at which their purposes can no longer search them. */
+#include "growth.h"
+
 #include <math.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "calibration.h"
 #include "measurement.h"
 #include "population.h"
 
 #define GROWTH_MEMORY ((size_t)1 << 20)
+
+/* Returns how many times smaller a purpose's rate may be than the least that probes support. */
+static double growth_reach(const struct policy_purpose *purpose)
+{
+	return purpose->calibration == POLICY_CALIBRATION_EXTRAPOLATED
+		       ? pow(10, (double)MEASUREMENT_BEYOND / MEASUREMENT_STEPS)
+		       : 1;
+}
+
+/* The rate of a search is divided into shares, and by the growth since the measurement. */
+static uint64_t growth_measured(const struct policy_purpose *purpose, unsigned shares,
+				const Biomatch__Node__V1__Measurement *measurement)
+{
+	const double least = accuracy_least_fpir(measurement->probes) / growth_reach(purpose);
+	const double times = purpose->target_fpir / shares / least;
+
+	return times < 1 ? 0
+			 : (uint64_t)(fmin(times, CALIBRATION_GROWTH) *
+				      (double)measurement->references);
+}
 
 /*
  * Returns the most references that a purpose can search; measurement is NULL if the gallery has
@@ -15,19 +37,9 @@
 static uint64_t growth_calibrated(const struct policy_purpose *purpose, const struct pack *pack,
 				  const Biomatch__Node__V1__Measurement *measurement)
 {
-	double least, times;
-
 	if (!measurement || !policy_goes_by_gallery(purpose))
 		return strictness_room(pack, purpose->target_fpir, purpose->max_frames);
-	least = accuracy_least_fpir(measurement->probes);
-	if (purpose->calibration == POLICY_CALIBRATION_EXTRAPOLATED)
-		least /= pow(10, (double)MEASUREMENT_BEYOND / MEASUREMENT_STEPS);
-	/* The rate of a search is divided by its frames, and by the growth since the measurement.
-	 */
-	times = purpose->target_fpir / purpose->max_frames / least;
-	return times < 1 ? 0
-			 : (uint64_t)(fmin(times, CALIBRATION_GROWTH) *
-				      (double)measurement->references);
+	return growth_measured(purpose, purpose->max_frames, measurement);
 }
 
 static void growth_tighten(struct service_limit *limit, const struct policy_purpose *purpose,
@@ -45,6 +57,46 @@ static bool growth_searches(const struct policy_purpose *purpose, const char *ga
 {
 	return purpose->target_fpir && !purpose->expected_only && !purpose->rehearsal &&
 	       policy_has_gallery(purpose, gallery);
+}
+
+const struct policy_purpose *growth_next_user(const struct policy *policy, const char *gallery,
+					      const struct policy_purpose *after)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(policy, &n);
+
+	for (size_t i = after ? (size_t)(after - purposes) + 1 : 0; i < n; i++) {
+		if (policy_goes_by_gallery(&purposes[i]) &&
+		    (!gallery || growth_searches(&purposes[i], gallery)))
+			return &purposes[i];
+	}
+	return NULL;
+}
+
+unsigned growth_shares(const struct policy_purpose *purpose)
+{
+	return purpose->max_frames * (unsigned)MIN(purpose->n_galleries, CALL_MAX_GALLERIES);
+}
+
+struct growth_plan growth_plan(const struct policy *policy,
+			       const Biomatch__Node__V1__Measurement *measurement)
+{
+	struct growth_plan plan = {.references = UINT64_MAX, .probes = measurement->wanted};
+	const struct policy_purpose *purpose = NULL;
+
+	while ((purpose = growth_next_user(policy, measurement->gallery, purpose))) {
+		const unsigned shares = growth_shares(purpose);
+		const uint64_t references = growth_measured(purpose, shares, measurement);
+		const double fpir = purpose->target_fpir / shares / CALIBRATION_GROWTH;
+		const double plain = log(1 - ACCURACY_CONFIDENCE) / log1p(-fpir);
+		/* An extrapolation needs fewer people, but has a minimum of its own. */
+		const double probes =
+			fmin(plain, fmax(plain / growth_reach(purpose), ACCURACY_TAIL_PROBES));
+
+		plan.references = MIN(plan.references, references);
+		plan.probes = (uint32_t)fmin(fmax(plan.probes, ceil(probes)), MEASUREMENT_MAX);
+	}
+	return plan;
 }
 
 int service_limits_under(const struct policy *policy, const struct pack *pack,

@@ -3,9 +3,11 @@
  *
  * Page: docs/accuracy.md
  * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test e2e/neighbours_test
+ *        e2e/remeasure_test
  */
 #include "calibration.h"
 #include "populations.h"
+#include "remeasure.h"
 #include "saved_survey.h"
 #include "service/core/feature.h"
 
@@ -17,11 +19,22 @@ static const struct rpc *const rpcs[] = {
 	NULL,
 };
 
+static int strictness_open(struct service *service)
+{
+	return remeasure_open(service) ?: populations_open(service);
+}
+
+static void strictness_close(struct service *service)
+{
+	populations_close(service);
+	remeasure_close(service);
+}
+
 const struct feature strictness_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&populations_job, &saved_survey_job),
-	.open = populations_open,
-	.close = populations_close,
+	.jobs = FEATURE_JOBS(&populations_job, &saved_survey_job, &remeasure_job),
+	.open = strictness_open,
+	.close = strictness_close,
 	.claim_settled = populations_note,
 	.comparison_calibrate = populations_calibrate,
 	.search_calibrate = calibration_of_search,

@@ -496,6 +496,14 @@ BiomatchLivenessNotJudged:
   test: above 0
   nodes: max
 
+BiomatchCalibrationNotRenewed:
+  summary: The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends.
+  severity: warning
+  what: biomatch_gallery_calibration_overdue
+  by: [gallery, reason]
+  test: above 0
+  nodes: max
+
 BiomatchCalibrationEnds:
   summary: "Searches of a gallery will be refused, or already are: its calibration ends."
   severity: warning

@@ -232,8 +232,9 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     accepted or withdrawn (reasons says which), "restore" for a store that was made from a backup, "erasure"
     for one that was repeated after that (the input is the lost entry's hash), "deactivation" likewise,
     "protection" for a change of a protecting record (reasons has its kind, and "set" or "ended"), "damaged"
-    for a signed substitute of a damaged entry, "retirement" at the end of a retired node's log, or "policy"
-    for a version of the policy that came into force, which policy_version names."""
+    for a signed substitute of a damaged entry, "calibration" for a gallery that the daemon has measured again
+    (reasons has "renewed", or "declined" and why), "retirement" at the end of a retired node's log, or
+    "policy" for a version of the policy that came into force, which policy_version names."""
     policy_version: str
     """The version of the policy that allowed or denied it."""
     @property

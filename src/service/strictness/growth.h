@@ -1,0 +1,23 @@
+/* How close galleries are to the sizes at which their purposes can no longer search them. */
+#ifndef SERVICE_STRICTNESS_GROWTH_H
+#define SERVICE_STRICTNESS_GROWTH_H
+
+#include "measurement.h"
+
+/*
+ * Returns the next purpose that searches a gallery by its measurement, or NULL. `after` is NULL for
+ * the first one. If gallery is NULL, every purpose that goes by measurements counts.
+ */
+const struct policy_purpose *growth_next_user(const struct policy *policy, const char *gallery,
+					      const struct policy_purpose *after);
+/* Returns how many frames and galleries may share the rate of one search. "*" counts as one. */
+unsigned growth_shares(const struct policy_purpose *purpose);
+
+struct growth_plan {
+	uint64_t references; /* the most that all purposes can search by this measurement */
+	uint32_t probes;     /* that the next one needs, to hold until the gallery doubles */
+};
+struct growth_plan growth_plan(const struct policy *policy,
+			       const Biomatch__Node__V1__Measurement *measurement);
+
+#endif

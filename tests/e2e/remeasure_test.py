@@ -1,0 +1,221 @@
+#!/usr/bin/python3 -B
+# Needs: modules
+# Pack: faceplugin
+"""The daemon measures a gallery again before its calibration ends, or tells a person why it has not."""
+from __future__ import annotations
+
+import json
+import os
+import re
+import time
+import unittest
+from typing import Any
+
+from daemons import Site, follow
+from drawn import DIM, Crowd, Seal, unit
+from harness import BUILD, ROOT, Place, digests, moved_clock, needs, run, wait_for
+from messages import audit
+from persons import STANDBY
+from postgres import Postgres
+from served import POLICY, pack_with, read
+
+FORMER = ROOT + "/build/former/3132311/build/release"
+DAY = 86400
+PURPOSES = """  - {name: desk, legal_basis: test, classes: [admin], operations: [enrol, delete, calibrate], galleries: ["*"], priority: bulk}
+  - {name: strict, legal_basis: test, classes: [admin], operations: [identify], galleries: [people], target_fpir: 0.35,
+     gallery_size: 8000000, calibration: gallery, max_candidates: 1, raw_scores: true, priority: bulk}
+  - {name: other, legal_basis: test, classes: [admin], operations: [identify], galleries: [staff], target_fpir: 0.35,
+     gallery_size: 8000000, calibration: gallery, max_candidates: 1, priority: bulk}
+"""
+END = 'biomatch_gallery_calibration_end_seconds{gallery="%s"}'
+RENEWED = ["renewed"]
+
+
+class Remeasure(Place):
+    """A gallery consists of pairs with one cosine, so that cosine is its threshold."""
+
+    idle_workers = True
+    policy = POLICY + STANDBY + PURPOSES
+
+    def cert(self, kind: str, *arguments: str) -> None:
+        days = {"ca": 3650, "server": 3600, "endpoint": 3600}
+        super().cert(kind, *(["--days=%d" % days[kind]] if kind in days else []), *arguments)
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.pack = pack_with(self)
+        for name in "lane", "standby":
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/hall/%s/1" % name)
+        self.seal, self.crowd = Seal(self.path("store.key")), Crowd(0)
+        self.faces, self.towards = unit(self.crowd.chance.normal(size=(2, 100, DIM)))
+        self.go(0)
+
+    def site(self, name: str, more: str = "") -> Site:
+        site = Site(self, name, more)
+        site.environment = {**moved_clock(""), "FAKETIME_TIMESTAMP_FILE": self.path("now"), "FAKETIME_NO_CACHE": "1", "NO_FAKE_STAT": "1"}
+        del site.environment["FAKETIME"]
+        return site
+
+    def go(self, day: int, *sites: Site, waits: bool = True) -> None:
+        """Sets all clocks to a day of the test, and confirms that to these daemons."""
+        self.write("next", "+%dd" % day)
+        os.rename(self.path("next"), self.path("now"))
+        for site in sites:
+            site.confirm_clock()
+        wait_for(lambda: not any(os.path.exists(site.path("store/clock.confirmed")) for site in sites), "the clocks to be believed")
+        for site in sites if waits else ():
+            site.daemon.wait_until_idle("measure")
+
+    def pairs(self, site: Site, numbers: range, cosine: float, gallery: str = "people") -> None:
+        for n in numbers:
+            for name, face in ("a%d" % n, self.faces[n]), ("b%d" % n, self.crowd.like(self.faces[n], cosine, self.towards[n])):
+                site.desk("Enrolment.DeleteSubject", gallery=gallery, subject_id=name)
+                site.desk.enrol(name, self.seal.probe(face), gallery=gallery, encounter={"encounter_id": "%s-%s-visit" % (gallery, name)})
+
+    def calibrate(self, site: Site, gallery: str = "people") -> None:
+        done = site.ask_as("admin", "desk", "calibrate", "--gallery=" + gallery)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def fill(self, site: Site, gallery: str = "people") -> None:
+        site.desk.does("Admin.CreateGallery", purpose="office", name=gallery)
+        self.pairs(site, range(32), 0.5, gallery)
+        self.calibrate(site, gallery)
+
+    def begin(self) -> Site:
+        site = self.site("one")
+        site.serve(BUILD)
+        self.fill(site)
+        return site
+
+    def threshold(self, site: Site) -> float:
+        found = site.desk.does("Matching.Identify", purpose="strict", probe=self.seal.probe(self.faces[0]))
+        return round(float(found.candidates[0].raw.threshold), 3)
+
+    def state(self, site: Site, gallery: str = "people") -> tuple[int, list[str]]:
+        """Returns the day of the measurement in force, and why a person is needed."""
+        reasons = re.findall('calibration_overdue{gallery="%s",reason="(.*)"} 1' % gallery, site.daemon.page("/metrics")[1])
+        return round((site.daemon.metrics()[END % gallery] - time.time()) / DAY) - 366, reasons
+
+    def entries(self, site: Site) -> list[Any]:
+        page = site.desk.does("Admin.QueryAudit", purpose="office", operations=["calibration"])
+        return [audit.AuditEntry.FromString(entry) for entry in page.entries]
+
+    def results(self, site: Site) -> list[list[str]]:
+        return [list(entry.reasons) for entry in self.entries(site)]
+
+    def alerts(self, site: Site) -> list[str]:
+        status = json.loads(run(BUILD + "/biomatch", "top", "--json", "127.0.0.1:%d" % site.daemon.ops_port()).stdout)
+        return [one["alert"] for one in status["alerts"] if re.search("Calibration|Outgrows", one["alert"])]
+
+    def doctor(self, site: Site) -> Any:
+        site.write("doctor.yaml", read(site.path("biomatchd.yaml")).decode().replace("127.0.0.1:0", "127.0.0.1:%d" % site.daemon.ops_port()))
+        said = run(BUILD + "/biomatch", "doctor", "--json", "--config=" + site.path("doctor.yaml")).stdout
+        return next(one for one in json.loads(said) if one["part"] == "measurement" and "people" in one["found"])
+
+    def test_years_a_rotation_and_wrong_clocks(self) -> None:
+        site = self.begin()
+        self.fill(site, "unused")
+        self.go(305, site)
+        self.assertEqual(self.state(site), (0, []))
+        self.assertEqual(run(BUILD + "/biomatch", "key", "add", site.path("store.key")).returncode, 0)
+        site.serve(BUILD)
+        site.desk.does("Admin.RotateGallery", purpose="office", name="people")
+        self.go(306, site)
+        self.assertEqual((self.state(site), self.alerts(site)), ((306, []), []))
+        self.assertEqual(self.doctor(site)["found"], "gallery people is measured")
+        self.assertNotIn(END % "unused", site.daemon.metrics())
+        entry, = self.entries(site)
+        self.assertEqual((entry.reasons, entry.listed, entry.target_rate, round(entry.threshold, 3)), (RENEWED, 64, 0.35, 0.5))
+        # Nobody confirms this leap.
+        self.go(1000)
+        site.daemon.wait_until_idle("measure")
+        self.assertEqual((self.state(site), self.threshold(site)), ((306, []), 0.5))
+        # Somebody does, and then corrects the date.
+        for day in 1000, 400:
+            self.go(day, site)
+            self.assertEqual((self.state(site), self.threshold(site)), ((day, []), 0.5))
+
+    def test_small_moves_do_not_add_up(self) -> None:
+        site = self.begin()
+        for day, cosine in (306, 0.51), (613, 0.525), (920, 0.54):
+            self.pairs(site, range(10), cosine)
+            self.go(day, site)
+        site.serve(BUILD)
+        self.go(926, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((613, ["stricter"]), 0.525))
+        self.assertEqual(self.results(site), [RENEWED, RENEWED, ["declined", "stricter"]])
+        wait_for(lambda: self.alerts(site) == ["BiomatchCalibrationNotRenewed"], "the alert")
+        self.assertIn("calibrate --gallery=people --purpose=desk", self.doctor(site)["fix"])
+        self.calibrate(site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((926, []), 0.54))
+        self.pairs(site, range(10), 0.5)
+        self.go(1233, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((926, ["laxer"]), 0.54))
+        self.pairs(site, range(10), 0.55)
+        self.go(1241, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((1241, []), 0.55))
+
+    def test_growth_explains_a_move_and_a_few_people_do_not_suffice(self) -> None:
+        site = self.begin()
+        for numbers, cosine in (range(32, 45), 0.535), (range(45, 63), 0.55):
+            self.pairs(site, numbers, cosine)
+            site.daemon.wait_until_idle("measure")
+            self.assertEqual((self.state(site), self.threshold(site)), ((0, []), cosine))
+        self.assertEqual([entry.listed for entry in self.entries(site)], [90, 126])
+        for n in range(29, 63):
+            for name in "ab":
+                site.desk.does("Enrolment.DeleteSubject", subject_id=name + str(n))
+        self.go(307, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["too_few_people"]), 0.55))
+
+    def test_a_failure_is_reported_in_time_and_stops_no_other_gallery(self) -> None:
+        site = self.begin()
+        self.fill(site, "staff")
+        site.stop()
+        damaged = read(site.path("store/data.mdb")).replace(b"people-a7-visit", b"people-a7-VISIT")
+        with open(site.path("store/data.mdb"), "r+b") as file:
+            file.write(damaged)
+        site.serve(BUILD)
+        self.go(317, site, waits=False)
+        wait_for(lambda: 'biomatch_job_failing{name="measure",gallery="people",reason="STORE_CORRUPT"}' in site.daemon.metrics(), "the failure")
+        wait_for(lambda: self.state(site, "staff") == (317, []), "the other gallery")
+        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["late"]), 0.5))
+        site.desk.does("Enrolment.DeleteSubject", subject_id="a7")
+        site.daemon.wait_until_idle("measure")
+        self.assertEqual(self.state(site), (317, []))
+
+    @needs("former")
+    def test_a_pair_that_comes_from_1_4_0(self) -> None:
+        leader = self.site("leader")
+        leader.serve(FORMER)
+        self.fill(leader)
+        standby = self.site("standby", follow(leader)).install(FORMER).copy_from(leader)
+        standby.serve(FORMER)
+        leader.serve(BUILD)
+        self.pairs(leader, range(32, 45), 0.52)
+        wait_for(lambda: self.threshold(standby) == 0.52, "the former release to use the new measurement")
+        standby.serve(BUILD)
+        self.go(307, leader, standby)
+        wait_for(lambda: self.state(standby) == (307, []), "the standby")
+        self.assertEqual([self.results(site) for site in (leader, standby)], [[RENEWED] * 2, []])
+        self.assertEqual(*digests(leader, standby)[1])
+
+    @needs("postgres")
+    def test_three_nodes_store_one_result(self) -> None:
+        self.postgres = Postgres(self)
+        nodes = [self.site(name).share() for name in "abc"]
+        nodes[0].offline("--log-init")
+        for node in nodes:
+            node.serve(BUILD)
+        self.fill(nodes[0])
+        for day, cosine, reasons in (307, 0.51, []), (614, 0.6, ["stricter"]):
+            self.pairs(nodes[0], range(10), cosine)
+            wait_for(lambda: len({node.daemon.metrics()["biomatch_changes_total"] for node in nodes}) == 1, "one place in the log")
+            self.go(day, *nodes)
+            wait_for(lambda: [self.state(node) for node in nodes] == [(307, reasons)] * 3, "one result")
+            self.assertEqual([self.threshold(node) for node in nodes], [0.51] * 3)
+        self.assertEqual([sum(node.daemon.events("calibration_" + end) for node in nodes) for end in ("renewed", "declined")], [1, 1])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
