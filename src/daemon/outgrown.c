@@ -87,8 +87,11 @@ static int outgrown_write_ends(const struct ops *ops, struct gallery_snapshot *s
 
 	metrics_write_head(out, metric);
 	while (outgrown_next(snapshot, &gallery, &error)) {
-		unread = service_calibration_end(ops->service, &gallery, &end) ?: unread;
-		if (end.ms && (is_date || *end.overdue))
+		const int failed = service_calibration_end(ops->service, &gallery, &end);
+
+		if (failed)
+			unread = failed;
+		else if (end.ms && (is_date || *end.overdue))
 			metrics_write_sample(out, metric,
 					     (const char *[]){gallery.name, end.overdue},
 					     is_date ? (double)end.ms / 1000 : 1);
@@ -101,7 +104,7 @@ int outgrown_scrape(const struct ops *ops, FILE *out)
 	struct gallery_snapshot *snapshot;
 	struct gallery_info gallery = {0};
 	struct service_limits limits;
-	int error = gallery_snapshot_open(ops->store, &snapshot);
+	int error = gallery_snapshot_open(ops->store, &snapshot), dates, overdue;
 	size_t n = 0;
 
 	if (error)
@@ -119,10 +122,8 @@ int outgrown_scrape(const struct ops *ops, FILE *out)
 		outgrown_write(&gallery, &limits.calibrated, "calibration", out);
 		n++;
 	}
-	error = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_end_seconds, out)
-			?: error;
-	error = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_overdue, out)
-			?: error;
+	dates = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_end_seconds, out);
+	overdue = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_overdue, out);
 	gallery_snapshot_close(snapshot);
-	return error;
+	return error ?: dates ?: overdue;
 }

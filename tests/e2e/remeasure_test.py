@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Build: release
 # Needs: modules
 # Pack: faceplugin
 """The daemon measures a gallery again before its calibration ends, or tells a person why it has not."""
@@ -28,6 +29,7 @@ PURPOSES = """  - {name: desk, legal_basis: test, classes: [admin], operations: 
      gallery_size: 8000000, calibration: gallery, max_candidates: 1, priority: bulk}
 """
 END = 'biomatch_gallery_calibration_end_seconds{gallery="%s"}'
+USED = 'biomatch_gallery_calibration_used_ratio{gallery="people",limit="references"}'
 RENEWED = ["renewed"]
 
 
@@ -48,6 +50,7 @@ class Remeasure(Place):
             self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/hall/%s/1" % name)
         self.seal, self.crowd = Seal(self.path("store.key")), Crowd(0)
         self.faces, self.towards = unit(self.crowd.chance.normal(size=(2, 100, DIM)))
+        self.enrolled: set[tuple[str, str]] = set()
         self.go(0)
 
     def site(self, name: str, more: str = "") -> Site:
@@ -66,10 +69,21 @@ class Remeasure(Place):
         for site in sites if waits else ():
             site.daemon.wait_until_idle("measure")
 
+    def restart_on(self, day: int, *sites: Site) -> None:
+        """Daemons that run together would contradict each other's leaps."""
+        for site in sites:
+            site.stop()
+        self.go(day)
+        for site in sites:
+            site.install(BUILD).confirm_clock()
+            site.start()
+
     def pairs(self, site: Site, numbers: range, cosine: float, gallery: str = "people") -> None:
         for n in numbers:
             for name, face in ("a%d" % n, self.faces[n]), ("b%d" % n, self.crowd.like(self.faces[n], cosine, self.towards[n])):
-                site.desk("Enrolment.DeleteSubject", gallery=gallery, subject_id=name)
+                if (gallery, name) in self.enrolled:
+                    site.desk.does("Enrolment.DeleteSubject", gallery=gallery, subject_id=name)
+                self.enrolled.add((gallery, name))
                 site.desk.enrol(name, self.seal.probe(face), gallery=gallery, encounter={"encounter_id": "%s-%s-visit" % (gallery, name)})
 
     def calibrate(self, site: Site, gallery: str = "people") -> None:
@@ -126,14 +140,14 @@ class Remeasure(Place):
         self.assertNotIn(END % "unused", site.daemon.metrics())
         entry, = self.entries(site)
         self.assertEqual((entry.reasons, entry.listed, entry.target_rate, round(entry.threshold, 3)), (RENEWED, 64, 0.35, 0.5))
-        # Nobody confirms this leap.
-        self.go(1000)
+        self.go(600, site)
+        # Nobody confirms this leap beyond the end.
+        self.go(690)
         site.daemon.wait_until_idle("measure")
-        self.assertEqual((self.state(site), self.threshold(site)), ((306, []), 0.5))
-        # Somebody does, and then corrects the date.
-        for day in 1000, 400:
-            self.go(day, site)
-            self.assertEqual((self.state(site), self.threshold(site)), ((day, []), 0.5))
+        self.assertEqual((self.state(site), self.threshold(site)), ((690, []), 0.5))
+        # The clock is corrected, and the measurement must not last longer for its wrong date.
+        self.go(600, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((600, []), 0.5))
 
     def test_small_moves_do_not_add_up(self) -> None:
         site = self.begin()
@@ -194,8 +208,7 @@ class Remeasure(Place):
         leader.serve(BUILD)
         self.pairs(leader, range(32, 45), 0.52)
         wait_for(lambda: self.threshold(standby) == 0.52, "the former release to use the new measurement")
-        standby.serve(BUILD)
-        self.go(307, leader, standby)
+        self.restart_on(307, leader, standby)
         wait_for(lambda: self.state(standby) == (307, []), "the standby")
         self.assertEqual([self.results(site) for site in (leader, standby)], [[RENEWED] * 2, []])
         self.assertEqual(*digests(leader, standby)[1])
@@ -203,18 +216,20 @@ class Remeasure(Place):
     @needs("postgres")
     def test_three_nodes_store_one_result(self) -> None:
         self.postgres = Postgres(self)
-        nodes = [self.site(name).share() for name in "abc"]
+        nodes = [Site(self, name).share() for name in "abc"]
         nodes[0].offline("--log-init")
         for node in nodes:
             node.serve(BUILD)
         self.fill(nodes[0])
-        for day, cosine, reasons in (307, 0.51, []), (614, 0.6, ["stricter"]):
-            self.pairs(nodes[0], range(10), cosine)
-            wait_for(lambda: len({node.daemon.metrics()["biomatch_changes_total"] for node in nodes}) == 1, "one place in the log")
-            self.go(day, *nodes)
-            wait_for(lambda: [self.state(node) for node in nodes] == [(307, reasons)] * 3, "one result")
-            self.assertEqual([self.threshold(node) for node in nodes], [0.51] * 3)
-        self.assertEqual([sum(node.daemon.events("calibration_" + end) for node in nodes) for end in ("renewed", "declined")], [1, 1])
+        self.pairs(nodes[0], range(32, 45), 0.52)
+        wait_for(lambda: all(node.daemon.metrics().get(USED) == 0.5 and self.threshold(node) == 0.52 for node in nodes), "the result")
+        self.pairs(nodes[0], range(45, 63), 0.6)
+        wait_for(lambda: [self.state(node) for node in nodes] == [(0, ["stricter"])] * 3, "the alert on each node")
+        self.assertEqual([self.threshold(node) for node in nodes], [0.52] * 3)
+        daemons = [node.daemon for node in nodes]
+        for node in nodes:
+            node.stop()
+        self.assertEqual([sum(daemon.events("calibration_" + end) for daemon in daemons) for end in ("renewed", "declined")], [1, 1])
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@
 #include "biomatch/node/v1/measurement.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "store/writer/jobs.h"
+#include "service/strictness/successor.h"
 
 #define MEASURE "/biomatch.v1.MatchingService/MeasureGallery"
 #define KEEP    "/biomatch.v1.AdminService/KeepCalibration"
@@ -650,6 +650,17 @@ static void test_pairs_name_nobody_who_was_erased(void **state)
 	exchange_close(&x);
 }
 
+static void people_measured(struct people *p, size_t n, uint32_t probes)
+{
+	struct exchange x;
+	size_t suspects;
+	char id[96];
+
+	people_make(p, 0, n, 0, 0);
+	keep(p->l, p->gallery, measure(p->l, &x, p->gallery, probes, &suspects)->measurement, id);
+	exchange_close(&x);
+}
+
 static void check_renewed(Biomatch__Node__V1__Measurement *measurement)
 {
 	check_names_nobody(measurement);
@@ -664,13 +675,8 @@ static void test_the_job_renews_only_within_one_model(void **state)
 {
 	struct loopback *l = *state;
 	struct people p = {l, "people", l->pack->dim, 20};
-	struct exchange x;
-	size_t suspects;
-	char id[96];
 
-	people_make(&p, 0, 100, 0, 0);
-	keep(l, "people", measure(l, &x, "people", 0, &suspects)->measurement, id);
-	exchange_close(&x);
+	people_measured(&p, 100, 0);
 	for (int year = 0; year < 2; year++) {
 		alter(l, make_old);
 		while (galleries_due(l))
@@ -683,6 +689,75 @@ static void test_the_job_renews_only_within_one_model(void **state)
 	assert_int_equal(galleries_due(l), 0);
 }
 
+/* These 61 people support an FPIR of 0.05 among at most 63 references. */
+static void test_the_job_is_in_time_with_little_headroom(void **state)
+{
+	struct loopback *l = *state;
+	struct people p = {l, "people", l->pack->dim, 21};
+
+	people_measured(&p, 61, 0);
+	assert_int_equal(galleries_due(l), 0);
+	people_make(&p, 61, 62, 0, 0);
+	assert_int_equal(galleries_due(l), 1);
+}
+
+static void erase_next(struct db_txn *txn, void *ctx)
+{
+	struct people_range *range = ctx;
+	struct gallery_outcome outcome;
+	char subject[32];
+	const struct gallery_change change = {.kind = GALLERY_DELETE_SUBJECT,
+					      .now_ms = clock_wall_ms(),
+					      .gallery = "people",
+					      .subject = subject};
+
+	snprintf(subject, sizeof(subject), "s%zu", range->from++);
+	assert_int_equal(gallery_apply(range->people->l->store, txn, &change, &outcome), 0);
+}
+
+static void test_the_job_continues_through_erasures(void **state)
+{
+	struct loopback *l = *state;
+	struct people p = {l, "people", l->pack->dim, 22};
+	struct people_range erased = {.people = &p, .to = 100};
+
+	people_measured(&p, 2500, 300);
+	alter(l, make_old);
+	while (galleries_due(l)) {
+		loopback_tick(l);
+		if (erased.from < erased.to)
+			loopback_write(l, erase_next, &erased);
+	}
+	assert_true(calibration_of(l, "people").age < 0.5);
+	alter(l, check_names_nobody);
+}
+
+/* Two nodes have begun from the same stored measurement. */
+static void test_only_the_first_result_is_stored(void **state)
+{
+	struct loopback *l = *state;
+	struct people p = {l, "people", l->pack->dim, 23};
+	struct policy_ref *policy = service_ref_policy(l->service);
+	Biomatch__Node__V1__Measurement *stored, fresh;
+	struct probing run = {.all = &fresh};
+	struct gallery_snapshot *snapshot;
+	struct arena arena;
+
+	people_measured(&p, 100, 0);
+	arena_init(&arena, 1 << 20);
+	assert_int_equal(gallery_snapshot_open(l->store, &snapshot), 0);
+	assert_int_equal(gallery_find(snapshot, "people", &run.gallery), 0);
+	gallery_snapshot_close(snapshot);
+	assert_int_equal(measurement_read(l->service, &run.gallery, &arena, &stored), 0);
+	fresh = *stored;
+	for (fresh.references = 101; fresh.references <= 102; fresh.references++)
+		assert_int_equal(successor_offer(l->service, policy->policy, &run, stored), 0);
+	assert_int_equal(measurement_read(l->service, &run.gallery, &arena, &stored), 0);
+	assert_int_equal(stored->references, 101);
+	arena_deinit(&arena);
+	policy_unref(policy);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -692,6 +767,9 @@ int main(void)
 		LOOPBACK_TEST(test_pairs_name_nobody_who_was_erased),
 		LOOPBACK_TEST(test_ends_at_its_bounds),
 		LOOPBACK_TEST(test_the_job_renews_only_within_one_model),
+		LOOPBACK_TEST(test_the_job_is_in_time_with_little_headroom),
+		LOOPBACK_TEST(test_the_job_continues_through_erasures),
+		LOOPBACK_TEST(test_only_the_first_result_is_stored),
 		LOOPBACK_TEST(test_refuses_what_it_did_not_measure),
 		LOOPBACK_TEST(test_goes_with_its_gallery),
 	};

@@ -81,19 +81,24 @@ unsigned growth_shares(const struct policy_purpose *purpose)
 struct growth_plan growth_plan(const struct policy *policy,
 			       const Biomatch__Node__V1__Measurement *measurement)
 {
-	struct growth_plan plan = {.references = UINT64_MAX, .probes = measurement->wanted};
+	struct growth_plan plan = {.references = CALIBRATION_GROWTH * measurement->references,
+				   .probes = measurement->wanted};
 	const struct policy_purpose *purpose = NULL;
 
 	while ((purpose = growth_next_user(policy, measurement->gallery, purpose))) {
 		const unsigned shares = growth_shares(purpose);
-		const uint64_t references = growth_measured(purpose, shares, measurement);
 		const double fpir = purpose->target_fpir / shares / CALIBRATION_GROWTH;
 		const double plain = log(1 - ACCURACY_CONFIDENCE) / log1p(-fpir);
 		/* An extrapolation needs fewer people, but has a minimum of its own. */
 		const double probes =
 			fmin(plain, fmax(plain / growth_reach(purpose), ACCURACY_TAIL_PROBES));
 
-		plan.references = MIN(plan.references, references);
+		for (unsigned n = 1; n <= shares; n++) {
+			const uint64_t references = growth_measured(purpose, n, measurement);
+
+			if (references)
+				plan.references = MIN(plan.references, references);
+		}
 		plan.probes = (uint32_t)fmin(fmax(plan.probes, ceil(probes)), MEASUREMENT_MAX);
 	}
 	return plan;

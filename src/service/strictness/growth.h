@@ -14,7 +14,7 @@ const struct policy_purpose *growth_next_user(const struct policy *policy, const
 unsigned growth_shares(const struct policy_purpose *purpose);
 
 struct growth_plan {
-	uint64_t references; /* the most that all purposes can search by this measurement */
+	uint64_t references; /* beyond these, a search that the measurement supports is refused */
 	uint32_t probes;     /* that the next one needs, to hold until the gallery doubles */
 };
 struct growth_plan growth_plan(const struct policy *policy,

@@ -13,8 +13,8 @@
 #define SCHEDULE_RETRY_MS (7 * CLOCK_DAY_MS)
 /* A gallery is due at this share of its limit. BiomatchGalleryOutgrows fires at 0.8. */
 #define SCHEDULE_FULL 0.7
-/* A small gallery can be that full right after its measurement, so it must have grown, too. */
-#define SCHEDULE_GROWN  1.05
+/* A small gallery can be that full from the start. It waits for this share of its headroom. */
+#define SCHEDULE_GROWN  0.25
 #define SCHEDULE_MEMORY ((size_t)1 << 20)
 
 bool schedule_is_needed(struct service *service)
@@ -36,13 +36,21 @@ static int schedule_read_used(const struct service *service, const struct policy
 		       : 0;
 }
 
+static bool schedule_has_grown(const struct policy *policy, const struct gallery_info *gallery,
+			       const Biomatch__Node__V1__Measurement *stored)
+{
+	const double limit = (double)growth_plan(policy, stored).references;
+	const double then = (double)stored->references, now = (double)gallery->encounters;
+
+	return now >= SCHEDULE_FULL * limit && now - then > SCHEDULE_GROWN * (limit - then);
+}
+
 /* Searches end by the likely time, so the job goes by that, also while the clock is doubted. */
 static bool schedule_is_due(const struct policy *policy, const struct gallery_info *gallery,
 			    const Biomatch__Node__V1__Measurement *stored)
 {
 	const int64_t last_ms = *stored->declined ? stored->declined_ms : stored->measured_ms;
 	const int64_t since_ms = clock_wall_ms() - last_ms;
-	const double references = (double)gallery->encounters;
 
 	/* A wrong clock has dated it ahead, and it would last too long; or this clock is wrong. */
 	if (since_ms < -CLOCK_DAY_MS)
@@ -51,8 +59,7 @@ static bool schedule_is_due(const struct policy *policy, const struct gallery_in
 	if (*stored->declined)
 		return since_ms >= SCHEDULE_RETRY_MS;
 	return since_ms >= CALIBRATION_AGE_MS - SCHEDULE_DUE_MS ||
-	       (references >= SCHEDULE_GROWN * (double)stored->references &&
-		references >= SCHEDULE_FULL * (double)growth_plan(policy, stored).references);
+	       schedule_has_grown(policy, gallery, stored);
 }
 
 int schedule_read_due(const struct service *service, const struct policy *policy,
