@@ -76,12 +76,35 @@ static void outgrown_write(const struct gallery_info *gallery, const struct serv
 			     outgrown_used(gallery, limit));
 }
 
+/* Writes one of the two metrics about the ends of calibrations. */
+static int outgrown_write_ends(const struct ops *ops, struct gallery_snapshot *snapshot,
+			       const struct metric *metric, FILE *out)
+{
+	const bool is_date = metric == &metric_gallery_calibration_end_seconds;
+	struct gallery_info gallery = {0};
+	struct service_calibration_end end;
+	int error = 0, unread = 0;
+
+	metrics_write_head(out, metric);
+	while (outgrown_next(snapshot, &gallery, &error)) {
+		const int failed = service_calibration_end(ops->service, &gallery, &end);
+
+		if (failed)
+			unread = failed;
+		else if (end.ms && (is_date || *end.overdue))
+			metrics_write_sample(out, metric,
+					     (const char *[]){gallery.name, end.overdue},
+					     is_date ? (double)end.ms / 1000 : 1);
+	}
+	return error ?: unread;
+}
+
 int outgrown_scrape(const struct ops *ops, FILE *out)
 {
 	struct gallery_snapshot *snapshot;
 	struct gallery_info gallery = {0};
 	struct service_limits limits;
-	int error = gallery_snapshot_open(ops->store, &snapshot);
+	int error = gallery_snapshot_open(ops->store, &snapshot), dates, overdue;
 	size_t n = 0;
 
 	if (error)
@@ -99,6 +122,8 @@ int outgrown_scrape(const struct ops *ops, FILE *out)
 		outgrown_write(&gallery, &limits.calibrated, "calibration", out);
 		n++;
 	}
+	dates = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_end_seconds, out);
+	overdue = outgrown_write_ends(ops, snapshot, &metric_gallery_calibration_overdue, out);
 	gallery_snapshot_close(snapshot);
-	return error;
+	return error ?: dates ?: overdue;
 }
