@@ -159,7 +159,7 @@ HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup fsck outbound step sharedlog
-HEADERS_service := service.h peer_state.h roll.h feeds.h cluster.h joining.h
+HEADERS_service := service.h certificates.h peer_state.h roll.h feeds.h cluster.h joining.h
 LIBS_service := -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
@@ -174,6 +174,7 @@ ROOM_cli/core     :=
 ROOM_cli/audit    := core
 ROOM_cli/certs    := core
 ROOM_cli/issuing  := core certs
+ROOM_cli/renewing := core certs issuing
 ROOM_cli/faces    := core
 ROOM_cli/import   := core
 ROOM_cli/lane     := core

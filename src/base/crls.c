@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lineage.h"
+
 /* The number of dropped lists that are remembered. A forgotten one is only verified again. */
 #define CRLS_DROPPED 256
 
@@ -311,12 +313,33 @@ static bool crls_name(const struct crls *crls, const X509 *issuer, X509 *certifi
 	return false;
 }
 
+/*
+ * A CA and its successor have the same name, and certify the same keys, so the list of either one
+ * counts. If memory is out, the key counts as revoked.
+ */
+static bool crls_name_key(const struct crls *crls, const X509 *certificate)
+{
+	char hex[LINEAGE_HEX];
+	ASN1_INTEGER *serial =
+		lineage_key_serial(certificate, hex) ? lineage_parse_serial(hex) : NULL;
+	bool is_named = !serial;
+	X509_REVOKED *found;
+
+	for (const struct crls_entry *at = crls->first; !is_named && at; at = at->next)
+		is_named = !X509_NAME_cmp(X509_get_subject_name(at->crl.ca),
+					  X509_get_issuer_name(certificate)) &&
+			   X509_CRL_get0_by_serial(at->crl.parsed, &found, serial) == 1;
+	ASN1_INTEGER_free(serial);
+	return is_named;
+}
+
 bool crls_revoke(struct crls *crls, const STACK_OF(X509) * chain)
 {
 	const int n = sk_X509_num(chain);
-	bool is_revoked = false;
+	bool is_revoked;
 
 	pthread_mutex_lock(&crls->lock);
+	is_revoked = n > 0 && crls->first && crls_name_key(crls, sk_X509_value(chain, 0));
 	for (int i = 0; !is_revoked && i < n; i++)
 		is_revoked = crls_name(crls, sk_X509_value(chain, i + 1 < n ? i + 1 : i),
 				       sk_X509_value(chain, i));
@@ -326,8 +349,7 @@ bool crls_revoke(struct crls *crls, const STACK_OF(X509) * chain)
 
 bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms)
 {
-	BIGNUM *number = NULL;
-	ASN1_INTEGER *wanted = BN_hex2bn(&number, serial) ? BN_to_ASN1_INTEGER(number, NULL) : NULL;
+	ASN1_INTEGER *wanted = lineage_parse_serial(serial);
 	bool is_revoked = false;
 	X509_REVOKED *found;
 
@@ -339,7 +361,6 @@ bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms)
 	}
 	pthread_mutex_unlock(&crls->lock);
 	ASN1_INTEGER_free(wanted);
-	BN_free(number);
 	return is_revoked;
 }
 

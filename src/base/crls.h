@@ -43,7 +43,7 @@ bool crls_next_shared(struct crls *crls, struct crl_id *id);
 /* Returns a list in DER, which the caller frees. Returns BM_EINVAL if it is gone. */
 int crls_copy(struct crls *crls, const struct crl_id *id, uint8_t **out, size_t *len) BM_MUST_CHECK;
 
-/* Returns whether a list names any certificate of a verified chain. */
+/* Returns whether a list names any certificate of a verified chain, or the first one's key. */
 bool crls_revoke(struct crls *crls, const STACK_OF(X509) * chain);
 /* Returns whether a list of any CA had revoked a serial number, in hexadecimal, by that time. */
 bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms);

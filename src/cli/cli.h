@@ -70,9 +70,9 @@ struct options {
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw, enrol_erased, wide;
 	const char *config; /* of the service on this machine */
 	const char *use_key;
-	const char *policy, *requests;
+	const char *policy, *requests, *seen;
 	struct list classes;
-	bool renew, update;
+	bool renew, update, all;
 	bool is_step; /* of another command, which prints the one JSON object */
 	const char *pack, *source, *into, *liveness;
 	bool is_default, no_browser;
@@ -353,6 +353,8 @@ int run_cert_estate(struct cli *cli);
 int run_cert_officers(struct cli *cli);
 int run_cert_sign(struct cli *cli);
 int run_cert_revoke(struct cli *cli);
+int run_cert_renew(struct cli *cli);
+int run_cert_fetch(struct cli *cli);
 int run_cert_list(struct cli *cli);
 int run_cert_ca(struct cli *cli);
 int run_cert_server(struct cli *cli);

@@ -369,6 +369,11 @@ options:
   policy:
     value: FILE
     help: The policy [policy.file of the configuration]
+  seen:
+    value: FILE
+    help: A saved copy of a daemon's page /certificates, for a CA without a network
+  all:
+    help: All certificates of this machine's daemon, gateways, doors and profiles
   requests:
     value: DIR
     help: Sign the devices' own requests in this folder, and make no keys
@@ -420,7 +425,7 @@ groups:
   standby: The standby daemon
   node: "The nodes of a cluster: retire"
   outage: "Gates without the log or the leader: extend, passes"
-  cert: "Keys and certificates: make, sign, list, revoke"
+  cert: "Keys and certificates: make, sign, renew, fetch, list, revoke"
   encounter: "One encounter of a subject: update, place, move"
   model: "A second model: stage, cut over, roll back, drop"
   liveness: "Thresholds of cameras: show, accept, withdraw"
@@ -1851,9 +1856,15 @@ commands:
     summary: "Make a CA: OUT.pem and OUT.key"
     run: run_cert_ca
     needs: nothing
-    options: [days, ed25519, use-key]
+    options:
+      - days: Days of validity, or a time such as 5y [30 years]
+      - ed25519
+      - use-key
+      - signer: The CA that the new one will replace, CA.pem and CA.key
     examples: cert ca test-ca
-    manual: "Makes a certification authority: `OUT.pem` and `OUT.key`. It records all that it signs in `OUT.issued`."
+    manual: >-
+      Makes a certification authority: `OUT.pem` and `OUT.key`. It records all that it signs in `OUT.issued`. With
+      `--signer`, that CA endorses the new one as its successor. `cert fetch` trusts no other new CA.
 
   cert server:
     usage: CA OUT NAME...
@@ -1969,6 +1980,45 @@ commands:
       weak, revoked or unable to connect. It also names earlier certificates that the estate does not list or that are
       there twice. The exit status is then 3; the other endpoints have their certificates. A file may have several
       requests. Files without a request are listed as skipped.
+
+  cert renew:
+    summary: Renew the machines' certificates that are due, for them to fetch
+    run: run_cert_renew
+    needs: nothing
+    options:
+      - config
+      - signer
+      - policy
+      - seen
+      - dry-run: List what would be renewed, and write nothing
+    examples:
+      - cert renew --dry-run
+      - cert renew --signer=/media/offline/ca
+    manual: >-
+      Asks the daemon on this machine which certificates are in use at any node, and renews those that have passed about
+      two thirds of their life. It writes them to `ca.renewed` beside `server.client_ca`, where the daemon finds them.
+      With `--seen`, that file is beside the CA. `biomatchd-cert-renew.timer` runs this command every day.
+
+      It renews no certificate that is personal, revoked, issued for less than a year, or no longer in the estate. It
+      lists machines that have been silent for 90 days or do not fetch their renewals; the exit status is then 3. The
+      status is also 3 while the daemon doubts its clock, and then nothing is renewed.
+
+  cert fetch:
+    usage: "[FILE...]"
+    summary: Replace this endpoint's certificate by its renewal, if there is one
+    run: run_cert_fetch
+    needs: connection
+    options: [all, config]
+    examples:
+      - cert fetch --cert=gate.pem --key=gate.key
+      - cert fetch --all
+    manual: >-
+      Asks the service for the renewal of `--cert`, connects with it, and only then replaces the file. Its owner and mode
+      stay. `--ca` gets a new CA in the same way, if the present one has endorsed it. `--target` may list several
+      addresses, with commas. Each FILE is a server's certificate, whose renewal is checked against `--ca`.
+
+      `biomatch-cert-fetch.timer` runs this command every day with `--all`. That finds the files of the daemon, and of
+      the gateways, doors and profiles in the folders beside the daemon's. It restarts a door whose files have changed.
 
   cert revoke:
     usage: CA ENDPOINT...

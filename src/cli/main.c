@@ -63,7 +63,7 @@ int main(int argc, char **argv)
 	options_parse(command, argc - words, argv + words, &cli.options);
 	cli.call = command->call;
 	result = outputs_check(command, &cli);
-	if (!result && command->needs & NEEDS_CONNECTION)
+	if (!result && command->needs & NEEDS_CONNECTION && command->run != run_cert_fetch)
 		result = cli_open(&cli);
 	if (result == EXIT_DONE)
 		result = command->run(&cli);

@@ -110,6 +110,8 @@ const struct option_field option_fields[] = {
 	{"days", OPTION_KIND_DAYS, offsetof(struct options, days), 36500},
 	{"signer", OPTION_KIND_OF(signers), offsetof(struct options, signers), ~0u},
 	{"policy", OPTION_KIND_OF(policy), offsetof(struct options, policy), ~0u},
+	{"seen", OPTION_KIND_OF(seen), offsetof(struct options, seen), ~0u},
+	{"all", OPTION_KIND_OF(all), offsetof(struct options, all), ~0u},
 	{"requests", OPTION_KIND_OF(requests), offsetof(struct options, requests), ~0u},
 	{"class", OPTION_KIND_OF(classes), offsetof(struct options, classes), ~0u},
 	{"renew", OPTION_KIND_OF(renew), offsetof(struct options, renew), ~0u},

@@ -217,7 +217,9 @@ static const char *options_option_missing(const struct command *command, const s
 		return "--signer is given twice; give the one CA that signs";
 	if (o->first && o->resume)
 		return "give --first or --resume, not both";
-	if (command->needs & NEEDS_CONNECTION) {
+	if (o->all && o->n_args)
+		return "--all finds this machine's files itself; leave out FILE";
+	if (command->needs & NEEDS_CONNECTION && !o->all) {
 		if (!o->target)
 			return "where is the service? Give --target=HOST:PORT, BIOMATCH_TARGET or "
 			       "a "
@@ -367,7 +369,7 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 		options_fail_arguments(command, name, "an argument is missing");
 	if (o->n_args > command->max_args)
 		options_fail_arguments(command, name, "there are too many arguments");
-	if (connection && profile_read(o, message))
+	if (connection && !o->all && profile_read(o, message))
 		options_fail_usage(name, message);
 	if (purpose && !o->purpose)
 		o->purpose = command->purpose;

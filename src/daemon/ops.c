@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/version.h"
+#include "certificates_page.h"
 #include "roll_pages.h"
 #include "service/cluster.h"
 
@@ -50,6 +51,7 @@ static const struct console_page facts[OPS_FACTS] = {
 	 .type = "application/json",
 	 .render = ops_render_ready,
 	 .any_host = true},
+	{.path = "/certificates", .type = "application/json", .render = certificates_render},
 	{.path = "/status", .type = "application/json", .render = status_render},
 	{.path = "/estate", .type = "application/json", .render = roll_render},
 	{.path = "/live", .type = "text/plain; charset=utf-8", .render = ops_render_live},

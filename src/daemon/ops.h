@@ -19,7 +19,7 @@
 #include "watch/metrics/metrics.h"
 
 /* Pages that are rendered: metrics, liveness, readiness, status, estate and live figures. */
-#define OPS_FACTS 6
+#define OPS_FACTS 7
 
 /* The parts that the pages look at; borrowed until the console is closed. */
 struct ops {

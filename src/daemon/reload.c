@@ -17,6 +17,7 @@
 #include "lockout.h"
 #include "policy/policy.h"
 #include "policy/review.h"
+#include "service/certificates.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
 #include "store/writer/writer.h"
@@ -278,7 +279,8 @@ void daemon_watch_crl(struct daemon *daemon)
 	char message[DAEMON_MESSAGE_LEN] = "";
 
 	daemon_apply_lists(daemon);
-	if (crls_stamp(&files) != daemon->crl || (daemon->crl_retry && !--daemon->crl_retry))
+	if (service_certificate_was_fetched(daemon->service) || crls_stamp(&files) != daemon->crl ||
+	    (daemon->crl_retry && !--daemon->crl_retry))
 		(void)daemon_reload_certificates(daemon, message);
 }
 

@@ -5,6 +5,7 @@
 #include "daemon.h"
 #include "officers.h"
 #include "policy/policy.h"
+#include "service/certificates.h"
 #include "service/roll.h"
 #include "watch/metrics/metrics.h"
 
@@ -56,6 +57,9 @@ static void transport_note_connection(void *ctx, const struct net_peer *peer, bo
 			     (const char *[]){endpoint.site, endpoint.class}, began ? 1 : -1);
 	service_note_connection(((const struct transport *)ctx)->service, peer->uri,
 				peer->not_after_ms, began);
+	if (!*peer->person)
+		service_note_certificate(((const struct transport *)ctx)->service,
+					 peer->certificate, began);
 }
 
 static bool transport_keeps(void *ctx, const struct net_peer *peer)

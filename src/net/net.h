@@ -45,7 +45,8 @@ struct net_peer {
 	int64_t not_after_ms;   /* end of the certificate's validity */
 	/* person is "" unless the certificate is personal. */
 	char person[NET_PEER_MAX], title[NET_PEER_MAX], staff_id[NET_PEER_MAX];
-	const char *impersonal; /* static: the field at fault; NULL if none is */
+	const char *impersonal;            /* static: the field at fault; NULL if none is */
+	const struct x509_st *certificate; /* the connection's, so a call must not use it */
 };
 
 #define NET_STATUS_MESSAGE_MAX 1024

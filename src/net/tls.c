@@ -249,7 +249,8 @@ static int tls_read_peer(const SSL *ssl, const X509 *certificate, struct net_pee
 {
 	int error;
 
-	*out = (struct net_peer){.lifetime_ms = tls_lifetime_ms(certificate)};
+	*out = (struct net_peer){.lifetime_ms = tls_lifetime_ms(certificate),
+				 .certificate = certificate};
 	error = certname_endpoint(certificate, SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)),
 				  out->uri);
 	if (!error)

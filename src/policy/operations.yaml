@@ -96,7 +96,8 @@ follow:
   one_node:
     StreamChanges ExchangeAsStandby: a standby follows one daemon
   replay:
-    nothing: [StreamChanges, ExchangeAsStandby, GetRevocations, OfferRevocations, OfferSuspicions]
+    nothing: [StreamChanges, ExchangeAsStandby, GetRevocations, OfferRevocations, OfferSuspicions,
+              FetchCertificate, OfferCertificates]
 verify_document:
   traits: [captures, compares]
   text: is this the person of this passport chip, and is its signature valid?

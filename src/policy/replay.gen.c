@@ -3,6 +3,8 @@
 #include "replay.h"
 
 const struct policy_replay policy_replays[] = {
+	{.operation = "biomatch.node.v1.CertificateService/FetchCertificate", .how = POLICY_REPLAY_NOTHING, .under = POLICY_FOLLOW, .advice = NULL},
+	{.operation = "biomatch.node.v1.CertificateService/OfferCertificates", .how = POLICY_REPLAY_NOTHING, .under = POLICY_FOLLOW, .advice = NULL},
 	{.operation = "biomatch.node.v1.NodeService/ExchangeAsNode", .how = POLICY_REPLAY_NOTHING, .under = POLICY_SHARE, .advice = NULL},
 	{.operation = "biomatch.node.v1.NodeService/ExchangeAsStandby", .how = POLICY_REPLAY_NOTHING, .under = POLICY_FOLLOW, .advice = NULL},
 	{.operation = "biomatch.node.v1.NodeService/Greet", .how = POLICY_REPLAY_NOTHING, .under = POLICY_SHARE, .advice = NULL},

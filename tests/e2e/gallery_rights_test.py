@@ -18,7 +18,7 @@ from messages import cases, methods
 from served import PEOPLE, Client, read, told
 
 OPERATIONS = yaml.safe_load(read(ROOT + "/src/policy/operations.yaml"))
-METHODS = methods("v1/liveness_service", "v1/recovery_service", "node/v1/node_service", "node/v1/revocation_service")
+METHODS = methods("v1/liveness_service", "v1/recovery_service", "node/v1/node_service", "node/v1/revocation_service", "node/v1/certificate_service")
 RPCS = {rpc: name for name, operation in OPERATIONS.items() for entries in operation["replay"].values() for entry in entries for rpc in entry.split()
         if rpc[0].isupper()}
 # These operations have no galleries by design, because they cover the whole store or log.

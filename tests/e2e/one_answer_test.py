@@ -28,7 +28,7 @@ SUBJECTS = ["s%d" % n for n in range(8)]
 OPERATIONS = yaml.safe_load(read(ROOT + "/src/policy/operations.yaml"))
 ONE_NODE = {name for operation in OPERATIONS.values() for names in operation.get("one_node", ()) for name in names.split()}
 WRITES = {name for name, (_, request, _) in METHODS.items() if "request_id" in request.DESCRIPTOR.fields_by_name} | {
-    "RenewClaim", "SignOut", "RetireNode", "RepeatErasures", "OfferRevocations", "OfferSuspicions"}
+    "RenewClaim", "SignOut", "RetireNode", "RepeatErasures", "OfferRevocations", "OfferSuspicions", "OfferCertificates"}
 # These answer from the request and the daemon's files alone.
 STATELESS = {"Analyse", "Extract", "VerifyDocument", "BeginSignIn", "FinishSignIn"}
 PLAYED = ["Enrol", "Verify", "Identify", "DeleteSubject", "MergeSubjects", "DecideCase", "PlaceLegalHold"]
@@ -142,7 +142,8 @@ class OneAnswerTest(Halls):
             "FindPseudonyms": {"prefixes": self.call(site, "QueryAudit", **ada).pseudonyms[0][:8]},
             "MeasureGallery": {"gallery": "crowd"}, "ListRights": {"purposes": ["office"]},
             **dict.fromkeys(("ListGalleries", "GetModels", "ListExpected", "ListDoubtfulPasses", "GetOfficer", "GetPolicy", "ListPolicies", "ListReferrals",
-                             "MeasureLiveness", "FindDuplicates", "ListSubjects", "CheckSubjects", "ListRenewals", "GetRevocations"), {}),
+                             "MeasureLiveness", "FindDuplicates", "ListSubjects", "CheckSubjects", "ListRenewals", "GetRevocations",
+                             "FetchCertificate"), {}),
             "IdentifySubject": old, "IdentifyEncounter": {**old, "encounter_id": "old"}, "Walk": lambda: self.walk(site),
             "Verify": {"subject_id": "new", "probe": self.faces[-1]}, "Identify": {"galleries": ["people"], "probe": self.faces[-1]},
             "Compare": {"probe": self.faces[0], "reference": self.faces[1]},

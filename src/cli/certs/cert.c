@@ -11,10 +11,15 @@
 #include <unistd.h>
 
 #include "base/keysource.h"
+#include "base/lineage.h"
 #include "base/pem.h"
+#include "base/utc.h"
 #include "cert.h"
 #include "cert_files.h"
 #include "cert_ledger.h"
+
+/* Thirty years, so that the CA outlasts an installation. */
+#define CA_DAYS 10958
 
 #define SERIAL_LEN   16
 #define DEFAULT_DAYS 365
@@ -161,6 +166,7 @@ struct request {
 	char *const *names;
 	size_t n_names;
 	unsigned days;
+	EVP_PKEY *endorser; /* the key of the CA that a new CA will replace; or NULL */
 };
 
 static bool cert_fill_in(X509 *cert, EVP_PKEY *key, const struct issuer *by,
@@ -198,12 +204,24 @@ static void cert_drop_extension(X509 *cert, int nid)
 		X509_EXTENSION_free(X509_delete_ext(cert, place));
 }
 
+/* The beginning tells which of a key's certificates is the newest, also within one second. */
+static int64_t cert_next_beginning(const X509 *cert)
+{
+	const int64_t now_s = time(NULL), former_s = utc_from_asn1(X509_get0_notBefore(cert));
+
+	return former_s >= now_s + CERT_BACKDATE_S && former_s < now_s + CERT_BACKDATE_S / 2
+		       ? former_s + 1
+		       : now_s + CERT_BACKDATE_S;
+}
+
 bool cert_sign_again(X509 *cert, const struct issuer *by, long seconds)
 {
+	const int64_t from_s = cert_next_beginning(cert);
+
 	cert_drop_extension(cert, NID_subject_key_identifier);
 	cert_drop_extension(cert, NID_authority_key_identifier);
 	return cert_set_random_serial(cert) &&
-	       X509_gmtime_adj(X509_getm_notBefore(cert), CERT_BACKDATE_S) &&
+	       ASN1_TIME_set(X509_getm_notBefore(cert), (time_t)from_s) &&
 	       (!seconds || X509_gmtime_adj(X509_getm_notAfter(cert), seconds)) &&
 	       X509_set_issuer_name(cert, X509_get_subject_name(by->cert)) == 1 &&
 	       cert_add_extension(cert, by->cert, NID_subject_key_identifier, "hash") &&
@@ -219,6 +237,7 @@ static X509 *cert_make_cert(EVP_PKEY *key, const struct issuer *by, const struct
 	const struct issuer *issuer = by ? by : &self;
 
 	if (cert && cert_fill_in(cert, key, issuer, r) &&
+	    (!r->endorser || lineage_endorse(cert, r->endorser)) &&
 	    X509_sign(cert, issuer->key, cert_digest(issuer->key)) > 0)
 		return cert;
 	X509_free(cert);
@@ -414,11 +433,18 @@ int cert_run(const struct cli *cli, int (*run)(struct cli *), const char *const 
 
 int run_cert_ca(struct cli *cli)
 {
+	const struct options *o = &cli->options;
+	struct issuer former = {0};
+	int result = o->signer ? cert_read_issuer(cli, o->signer, &former) : EXIT_DONE;
 	const struct request request = {.purpose = &ca_purpose,
 					.common_name = "biomatch CA",
-					.days = cert_days(&cli->options)};
+					.days = o->days ? o->days : CA_DAYS,
+					.endorser = former.key};
 
-	return cert_issue(cli, cli->options.args[0], NULL, &request, NULL);
+	if (!result)
+		result = cert_issue(cli, o->args[0], NULL, &request, NULL);
+	cert_close_issuer(&former);
+	return result;
 }
 
 static bool cert_request_fill(X509_REQ *request, EVP_PKEY *key, char *const *texts, size_t n)

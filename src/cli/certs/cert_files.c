@@ -79,7 +79,9 @@ int cert_replace(const struct cli *cli, const char *path, BIO *from)
 				 is_there ? st.st_mode & 0777 : 0644);
 
 	umask(mask);
-	if (!error && is_there && !geteuid() && chown(target, st.st_uid, st.st_gid))
+	/* The timer may not call chown. That is harmless if everybody can still read the file. */
+	if (!error && is_there && !geteuid() && chown(target, st.st_uid, st.st_gid) &&
+	    (st.st_uid || (st.st_gid != getegid() && !(st.st_mode & S_IROTH))))
 		error = BM_EIO;
 	return error ? cert_fail_path(cli, "write", path, error) : EXIT_DONE;
 }

@@ -11,13 +11,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/certs.h"
 #include "base/file.h"
+#include "base/lineage.h"
 #include "base/pem.h"
 #include "base/text/spelling.h"
 #include "base/utc.h"
 
 #define RECORD_FIELDS "{s:s,s:s,s:I,s:I,s:I,s:s,s:s}"
 #define RECORD_PERSON "{s:s,s:s,s:s}"
+#define RECORD_KEPT_S (30 * CLOCK_DAY_S)
 
 bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX])
 {
@@ -34,6 +37,25 @@ bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX])
 static bool record_hash_key(const X509 *cert, char out[CERT_HEX_MAX])
 {
 	return cert_hash_key(X509_get_X509_PUBKEY(cert), out);
+}
+
+STACK_OF(X509) * cert_read_cas(const char *base)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%.4000s.pem", base);
+	return certs_read(path);
+}
+
+X509 *cert_find_ca(const STACK_OF(X509) * cas, const char *key)
+{
+	char own[CERT_HEX_MAX];
+
+	for (int i = 0; i < sk_X509_num(cas); i++) {
+		if (record_hash_key(sk_X509_value(cas, i), own) && !strcmp(own, key))
+			return sk_X509_value(cas, i);
+	}
+	return NULL;
 }
 
 /*
@@ -123,16 +145,6 @@ bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca)
 	OPENSSL_free(hex);
 	BN_free(number);
 	return done;
-}
-
-ASN1_INTEGER *cert_entry_serial(const struct cert_entry *entry)
-{
-	BIGNUM *number = NULL;
-	ASN1_INTEGER *serial =
-		BN_hex2bn(&number, entry->serial) ? BN_to_ASN1_INTEGER(number, NULL) : NULL;
-
-	BN_free(number);
-	return serial;
 }
 
 static bool record_parse_person(json_t *object, struct cert_person *out)
@@ -230,20 +242,36 @@ static int record_load(const struct cli *cli, struct cert_record *record, FILE *
 	return ferror(file) ? cert_fail_path(cli, "read", record->path, BM_EIO) : EXIT_DONE;
 }
 
+/* While this waits for the lock, cert_record_prune may replace the file. */
+static int record_open_locked(const char *path, struct stat *own)
+{
+	for (;;) {
+		const int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
+		struct stat named;
+		const bool is_locked =
+			fd >= 0 && !flock(fd, LOCK_EX) && !fstat(fd, own) && !stat(path, &named);
+
+		if (is_locked && named.st_ino == own->st_ino)
+			return fd;
+		if (fd >= 0)
+			close(fd);
+		if (!is_locked)
+			return -1;
+	}
+}
+
 /* Under sudo, a new record gets the owner of the CA, who has to append to it later. */
 static FILE *record_lock(const char *path, const char *base)
 {
-	const int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
 	char ca[PATH_MAX + 8];
 	struct stat own, owner;
+	const int fd = record_open_locked(path, &own);
 	FILE *file = NULL;
 
 	if (fd < 0)
 		return NULL;
 	snprintf(ca, sizeof(ca), "%s.pem", base);
-	if (!flock(fd, LOCK_EX) && !fstat(fd, &own) &&
-	    (geteuid() || own.st_size || stat(ca, &owner) ||
-	     !fchown(fd, owner.st_uid, owner.st_gid)))
+	if (geteuid() || own.st_size || stat(ca, &owner) || !fchown(fd, owner.st_uid, owner.st_gid))
 		file = fdopen(fd, "r");
 	if (!file)
 		close(fd);
@@ -368,6 +396,51 @@ int cert_record_add(const struct cli *cli, struct cert_record *record, const X50
 	return cert_record_append(cli, record, &entry);
 }
 
+static bool record_is_needless(const struct cert_record *record, const struct cert_entry *entry)
+{
+	if (entry->revoked_s || entry->until_s + RECORD_KEPT_S > clock_wall_ms() / 1000)
+		return false;
+	for (size_t i = 0; i < record->n; i++) {
+		const struct cert_entry *later = &record->entries[i];
+
+		if (later->from_s > entry->from_s && !strcmp(later->name, entry->name) &&
+		    (!strcmp(later->key, entry->key) ||
+		     cert_same_person(&later->person, &entry->person)))
+			return true;
+	}
+	return false;
+}
+
+/* Copies the lines that are still needed, in their order. */
+static bool record_copy_needed(const struct cert_record *record, BIO *to, size_t *dropped)
+{
+	bool done = !fseek(record->file, 0, SEEK_SET);
+	struct cert_entry entry;
+	char line[2048];
+
+	while (done && fgets(line, sizeof(line), record->file)) {
+		if (record_parse(line, &entry) && record_is_needless(record, &entry))
+			++*dropped;
+		else
+			done = BIO_puts(to, line) > 0;
+	}
+	return done && !ferror(record->file);
+}
+
+int cert_record_prune(const struct cli *cli, const struct cert_record *record)
+{
+	BIO *kept = BIO_new(BIO_s_mem());
+	int result = EXIT_DONE;
+	size_t dropped = 0;
+
+	if (!kept || !record_copy_needed(record, kept, &dropped))
+		result = cert_fail_path(cli, "read", record->path, BM_EIO);
+	else if (dropped)
+		result = cert_replace(cli, record->path, kept);
+	BIO_free(kept);
+	return result;
+}
+
 static bool record_lists_serial(const struct cert_record *record, const X509_NAME *issuer,
 				const ASN1_INTEGER *serial)
 {
@@ -382,14 +455,30 @@ static bool record_lists_serial(const struct cert_record *record, const X509_NAM
 	return false;
 }
 
-bool cert_record_lists(const struct cert_record *record, const X509_NAME *issuer,
-		       const struct cert_entry *entry)
+static bool record_lists_hex(const struct cert_record *record, const X509_NAME *issuer,
+			     const char *hex)
 {
-	ASN1_INTEGER *serial = cert_entry_serial(entry);
+	ASN1_INTEGER *serial = lineage_parse_serial(hex);
 	const bool is_listed = serial && record_lists_serial(record, issuer, serial);
 
 	ASN1_INTEGER_free(serial);
 	return is_listed;
+}
+
+static bool record_lists_key(const struct cert_record *record, const X509_NAME *issuer,
+			     const char *key)
+{
+	char serial[LINEAGE_HEX];
+
+	lineage_serial_of_hash(key, serial);
+	return record_lists_hex(record, issuer, serial);
+}
+
+bool cert_record_lists(const struct cert_record *record, const X509_NAME *issuer,
+		       const struct cert_entry *entry)
+{
+	return record_lists_hex(record, issuer, entry->serial) ||
+	       record_lists_key(record, issuer, entry->key);
 }
 
 bool cert_record_revokes(const struct cert_record *record, const X509 *cert)
@@ -397,7 +486,7 @@ bool cert_record_revokes(const struct cert_record *record, const X509 *cert)
 	const X509_NAME *issuer = X509_get_issuer_name(cert);
 	char key[CERT_HEX_MAX];
 
-	if (!record_hash_key(cert, key))
+	if (!record_hash_key(cert, key) || record_lists_key(record, issuer, key))
 		return true;
 	for (size_t i = 0; i < record->n; i++) {
 		const struct cert_entry *entry = &record->entries[i];

@@ -1,6 +1,6 @@
 /*
- * What a CA has issued and revoked. CA.issued has a line of JSON for each certificate, and only
- * grows: a later line of the same serial number replaces the earlier one. CA.crl is the signed
+ * What a CA has issued and revoked. CA.issued has a line of JSON for each certificate. A
+ * later line of the same serial number replaces the earlier one. CA.crl is the signed
  * revocation list. Both outlive a CA that is replaced under the same name.
  *
  * Functions that take a struct cli print what failed, and return an exit code.
@@ -41,6 +41,11 @@ void cert_record_close(struct cert_record *record);
 int cert_record_read_lists(const struct cli *cli, struct cert_record *record, const char *path,
 			   bool is_required) BM_MUST_CHECK;
 
+/* Returns the certificates of base.pem for certs_free, or NULL. */
+STACK_OF(X509) * cert_read_cas(const char *base);
+/* Returns the CA whose key has this hash, or NULL. */
+X509 *cert_find_ca(const STACK_OF(X509) * cas, const char *key);
+
 /* These two return false if OpenSSL fails. */
 bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX]) BM_MUST_CHECK;
 bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca) BM_MUST_CHECK;
@@ -50,8 +55,13 @@ int cert_record_append(const struct cli *cli, struct cert_record *record,
 /* Appends a line for a certificate, unless the record already has it. */
 int cert_record_add(const struct cli *cli, struct cert_record *record, const X509 *cert,
 		    const X509 *ca) BM_MUST_CHECK;
+/*
+ * Drops the certificates that ended over 30 days ago, are not revoked, and have a successor. It
+ * replaces the file, so close the record next.
+ */
+int cert_record_prune(const struct cli *cli, const struct cert_record *record) BM_MUST_CHECK;
 
-/* Returns whether a revocation list of this issuer has the entry. */
+/* Returns whether a revocation list of this issuer has the entry or its key. */
 bool cert_record_lists(const struct cert_record *record, const X509_NAME *issuer,
 		       const struct cert_entry *entry);
 /* Returns whether the certificate is revoked, or another one with the same key. */
@@ -61,7 +71,5 @@ bool cert_entry_is_revoked(const struct cert_record *record, const X509 *ca,
 			   const struct cert_entry *entry);
 /* Returns whether two holders are one person: by staff id if both have one, or else by name. */
 bool cert_same_person(const struct cert_person *a, const struct cert_person *b);
-/* Returns NULL if memory is out. */
-ASN1_INTEGER *cert_entry_serial(const struct cert_entry *entry);
 
 #endif

@@ -31,7 +31,7 @@ static const char *doctor_fix_archiver(struct doctor *d, const struct policy_pur
 			  "(cd %s && biomatch cert endpoint pki/ca " INIT_ARCHIVER
 			  " %s --days=%d && cat audit.pem >>" INIT_ARCHIVE_KEYS
 			  ")  # first read " DOCTOR_ARCHIVE_PAGE,
-			  QUOTED(d->folder), member.uri, INIT_CA_DAYS);
+			  QUOTED(d->folder), member.uri, INIT_LONG_DAYS);
 }
 
 static void doctor_archiver(struct doctor *d)

@@ -85,12 +85,12 @@ static int init_server(const struct cli *cli, int (*run)(struct cli *), const ch
 	return cert_run(cli, run, args, n);
 }
 
-/* The CA outlives what it signs. */
+/* --days is about the certificates. The CA gets its own default, and outlives them. */
 static int init_ca(const struct cli *cli)
 {
 	struct cli one = {.options = cli->options};
 
-	one.options.days = INIT_CA_DAYS;
+	one.options.days = 0;
 	return cert_run(&one, run_cert_ca, (const char *[]){"pki/ca"}, 1);
 }
 

@@ -14,7 +14,8 @@
 /* The certificate of the timer that archives the audit log, and the audit keys that it trusts. */
 #define INIT_ARCHIVER     "pki/archive"
 #define INIT_ARCHIVE_KEYS "archive.pub"
-#define INIT_CA_DAYS      3650
+/* The lifetime of the promoter's and the archiver's certificates. */
+#define INIT_LONG_DAYS 3650
 
 /*
  * Adds the options that the policy needs to the configuration, and changes none that is stated. If

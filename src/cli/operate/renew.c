@@ -22,12 +22,8 @@
 #include "base/utc.h"
 #include "cli/certs/cert.h"
 #include "cli/certs/cert_record.h"
-#include "cli/core/fetch.h"
+#include "cli/certs/cert_served.h"
 #include "cli/core/local.h"
-
-#define WAIT_MS   3000
-#define LOADED_NS (10 * CLOCK_NS_PER_SEC)
-#define LOOK_US   100000
 
 /* State that all renewals of one command share. */
 struct renewals {
@@ -281,24 +277,8 @@ static int renew_sign(struct renewal *r, const struct issuer *ca)
 	return cert_record_add(r->cli, &r->all->signer, r->cert, ca->cert);
 }
 
-/* Whether the service has the new certificate by now. */
-static bool renew_is_used(const char *host, uint16_t port, const X509 *cert, bool *runs)
-{
-	static const char *const server[] = {"certificate", "server", NULL};
-	struct reading reading;
-	double ends;
-
-	*runs = !fetch_reading(host, port, WAIT_MS, &reading);
-	if (!*runs)
-		return false;
-	ends = reading_sum(&reading, "biomatch_certificate_expiry_seconds", server);
-	reading_deinit(&reading);
-	return (int64_t)ends == utc_from_asn1(X509_get0_notAfter(cert));
-}
-
 static int renew_reload(const struct renewal *r)
 {
-	const int64_t limit = clock_monotonic_ns() + LOADED_NS;
 	pid_t daemon = local_daemon(r->conf->store.path);
 	char host[PARSE_HOST_MAX + 1];
 	uint16_t port;
@@ -311,13 +291,8 @@ static int renew_reload(const struct renewal *r)
 	}
 	if (kill(daemon, SIGHUP))
 		return renew_fail(r, "the service", strerror(errno), "systemctl reload biomatchd");
-	while (!renew_is_used(*host ? host : "localhost", port, r->cert, &runs)) {
-		if (clock_monotonic_ns() > limit)
-			return renew_fail(r, r->path, "the service does not use it",
-					  "'journalctl -u biomatchd EVENT=certificates_refused' "
-					  "says why");
-		usleep(LOOK_US);
-	}
+	if (!cert_await_served(host, port, r->cert))
+		return renew_fail(r, r->path, "the service does not use it", CERT_NOT_SERVED);
 	if (!r->cli->options.json)
 		puts("The service uses it. Open connections stayed.");
 	return EXIT_DONE;

@@ -233,7 +233,7 @@ static int twin_certify_promoter(const struct twin *t, const char *ca, const cha
 	if (keyfile_exists(PATH_IN(folder, INIT_PROMOTER ".key")))
 		return EXIT_DONE;
 	if (!cli.options.days)
-		cli.options.days = INIT_CA_DAYS;
+		cli.options.days = INIT_LONG_DAYS;
 	return cert_run(&cli, run_cert_endpoint,
 			(const char *[]){ca, PATH_IN(folder, INIT_PROMOTER), uri}, 3);
 }
@@ -265,7 +265,7 @@ static int twin_certify_archiver(const struct twin *t, const char *ca)
 	struct cli cli = {.options = t->cli->options};
 
 	if (!cli.options.days)
-		cli.options.days = INIT_CA_DAYS;
+		cli.options.days = INIT_LONG_DAYS;
 	return cert_run(&cli, run_cert_endpoint,
 			(const char *[]){ca, PATH_IN(t->to, INIT_ARCHIVER),
 					 t->archivers.uris[t->archivers.n - 1]},

@@ -1,3 +1,4 @@
+#include "biomatch/node/v1/certificate_service.pb-c.h"
 #include "biomatch/node/v1/node_service.pb-c.h"
 #include "biomatch/node/v1/revocation_service.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
@@ -24,6 +25,7 @@ const ProtobufCServiceDescriptor *const protojson_services[] = {
 	&biomatch__v1__officer_service__descriptor,
 	&biomatch__v1__policy_service__descriptor,
 	&biomatch__v1__recovery_service__descriptor,
+	&biomatch__node__v1__certificate_service__descriptor,
 	&biomatch__node__v1__node_service__descriptor,
 	&biomatch__node__v1__revocation_service__descriptor,
 	&grpc__health__v1__health__descriptor,

@@ -102,6 +102,8 @@ static const struct kind kinds[] = {
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      YES,      YES,   STAYS),
 	ITEM("revocation list", "crl/", NULL, NULL,
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      YES,      YES,   STAYS),
+	ITEM("machine's certificate", "certificate/", NULL, NULL,
+	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	ITEM("order to prune a node's audit log", "audit-pruned/", NULL, NULL,
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	ITEM("endpoint's liveness scores", "liveness-scores/", NULL, NULL,

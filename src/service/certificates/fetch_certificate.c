@@ -1,0 +1,88 @@
+/* FetchCertificate: a machine asks for its renewal. */
+#include <openssl/x509v3.h>
+
+#include "base/certs.h"
+#include "base/utc.h"
+#include "machines.h"
+#include "service/core/call.h"
+
+#define FETCH_CERTIFICATE_MAX 16384
+
+static int fetch_certificate_prepare(struct service_call *call)
+{
+	call->item.priority = BATCH_BULK;
+	return call_check_text(call, "certificate", call_text(call, "certificate"), 0,
+			       FETCH_CERTIFICATE_MAX);
+}
+
+static int fetch_certificate_after(struct service_call *call, const char *id, int64_t from_s,
+				   char **out)
+{
+	Biomatch__Node__V1__MachineCertificate newest;
+	const int error = machines_find(call->service, id, &call->arena, &newest);
+
+	if (!error && newest.from_s > from_s && !machines_is_revoked(call->service, &newest))
+		*out = newest.certificate;
+	return error;
+}
+
+static int fetch_certificate_of_caller(struct service_call *call, char **out)
+{
+	struct machine *own;
+	const int error = machines_copy_caller(call->service->certificates, call->client.uri,
+					       call->client.serial, &call->arena, &own);
+
+	return error || !own ? error
+			     : fetch_certificate_after(call, own->id, own->facts.from_s, out);
+}
+
+/* A server cannot connect, so the question counts as its use. Nobody can do that for a gate. */
+static int fetch_certificate_of_server(struct service_call *call, const char *text, char **out)
+{
+	struct certificates *all = call->service->certificates;
+	X509 *cert = certs_parse_first(text);
+	char id[LINEAGE_HEX];
+	int error;
+
+	if (!cert)
+		return call_fail(call, BM_EINVAL, "certificate", "it is not a certificate in PEM");
+	error = lineage_id(cert, id) ? 0 : BM_ENOMEM;
+	if (!error && machines_is_signed(all, cert) &&
+	    !(X509_get_extended_key_usage(cert) & XKU_SSL_CLIENT))
+		error = machines_note_use(all, cert, 0);
+	if (!error)
+		error = fetch_certificate_after(call, id, utc_from_asn1(X509_get0_notBefore(cert)),
+						out);
+	X509_free(cert);
+	return error;
+}
+
+static int fetch_certificate_read(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__Node__V1__FetchCertificateResponse *out =
+		call_message(call, &biomatch__node__v1__fetch_certificate_response__descriptor);
+	struct certificates *all = call->service->certificates;
+	const char *named = call_text(call, "certificate");
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	machines_read_files(call->service);
+	pthread_mutex_lock(&all->reading);
+	if (all->authorities)
+		out->authorities =
+			arena_strndup(&call->arena, all->authorities, strlen(all->authorities));
+	pthread_mutex_unlock(&all->reading);
+	if (!out->authorities)
+		return BM_ENOMEM;
+	return *named ? fetch_certificate_of_server(call, named, &out->certificate)
+		      : fetch_certificate_of_caller(call, &out->certificate);
+}
+
+const struct rpc fetch_certificate_rpc = {
+	.path = "/biomatch.node.v1.CertificateService/FetchCertificate",
+	.access = ACCESS_ALL,
+	.request = &biomatch__node__v1__fetch_certificate_request__descriptor,
+	.prepare = fetch_certificate_prepare,
+	.read = fetch_certificate_read,
+};
