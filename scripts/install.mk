@@ -63,7 +63,8 @@ install: all install-dev
 	$(if $(DESTDIR),,scripts/activate $(PREFIX) $(NEW))
 
 uninstall:
-	$(if $(DESTDIR),,systemctl --quiet disable --now biomatchd biomatchd-backup.timer biomatchd-archive.timer biomatch-osia biomatch-mosip)
+	$(if $(DESTDIR),,systemctl --quiet disable --now biomatchd biomatchd-backup.timer biomatchd-archive.timer biomatchd-cert-renew.timer \
+		biomatch-cert-fetch.timer biomatch-osia biomatch-mosip)
 	$(if $(DESTDIR),,systemctl stop 'biomatch-door@*.service' && systemctl --quiet disable biomatch-door@.service || true)
 	cd $(DESTDIR)$(PREFIX) && rm -rf bin/biomatch sbin/biomatchd sbin/biomatch-* libexec/biomatch* lib/biomatch \
 		lib/systemd/system/biomatch* lib/sysusers.d/biomatch* lib/tmpfiles.d/biomatch* include/biomatch-1 \
