@@ -11,7 +11,7 @@ from shipped import Shipped
 from turned import make_pack
 
 # Each goes on with what the ones before have left.
-PAGES = ("operate.md#administrators", "operate.md#certificates", "operate.md#store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
+PAGES = ("operate.md#administrators", "certificates.md", "operate.md#store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
          "operate.md#policy", "models.md")
 
 
