@@ -230,7 +230,7 @@ class RenewalTest(Estate):
 
     def test_next_ca(self) -> None:
         site = self.single()
-        for number in (1, 2):
+        for number in (1, 2, 3):
             self.command("cert", "endpoint", "pki/ca", "gate%d" % number, lane(number))
         self.renew(site)
         self.fetch_all(site)
@@ -242,15 +242,18 @@ class RenewalTest(Estate):
         self.assertEqual([self.fetch(site, name) for name in ("gate1", "gate2", "pki/lane")], [["trusted.pem"], [], []])
         self.assertEqual(Path(self.path("trusted.pem")).read_text(), former + successor)
         shutil.copy(self.path("pki/next.key"), self.path("pki/ca.key"))
-        self.assertEqual(self.renew(site), [lane(1), lane(2), lane(40)])
+        self.assertEqual(self.renew(site, status=3), [lane(1), lane(2), lane(40)])
         # The daemon has not been reloaded, so it refuses the new CA's certificate.
         before = Path(self.path("gate1.pem")).read_text()
         self.assertEqual(self.fetch(site, "gate1", status=5), [])
         self.assertEqual([path.read_text() for path in Path(self.dir).glob("gate1.pem*")], [before])
         self.taken(site, "cert", "revoke", "pki/ca", lane(2))
         self.call(site, "gate2", "health", status=5)
-        self.assertEqual((self.fetch(site, "gate1"), self.renew(site)), (["gate1.pem"], []))
-        self.assertEqual((self.fetch(site, "pki/lane"), self.renew(site)), (["pki/lane.pem"], [SERVER]))
+        self.assertEqual(self.fetch(site, "gate1") + self.fetch(site, "pki/lane"), ["gate1.pem", "pki/lane.pem"])
+        # The server waits for the third gate, which has been switched off.
+        self.assertEqual(self.renew(site, status=3), [])
+        self.assertEqual((self.fetch(site, "gate3"), self.renew(site), self.renew(site)), ([], [lane(3)], []))
+        self.assertEqual((self.fetch(site, "gate3"), self.renew(site)), (["gate3.pem"], [SERVER]))
         self.assertEqual(self.fetch_all(site), ["one/pki/server.pem"])
         self.taken(site, "cert", "revoke", "pki/next", "pki/lane.pem")
         self.call(site, "pki/lane", "health", status=5)

@@ -24,7 +24,7 @@ struct renewing {
 	struct seen seen;
 	char path[PATH_MAX];  /* of ca.renewed */
 	STACK_OF(X509) * cas; /* CA.pem, which has two while the CA is being replaced */
-	json_t *met;          /* the set of keys that are not silent */
+	json_t *met;          /* the set of keys that are in use, or out of service */
 	int64_t now_s;
 	bool endpoints_move; /* one of them may not have connected under the present CA yet */
 };
@@ -209,21 +209,41 @@ static int renewing_judge(struct renewing *r, struct seen_machine *machine,
 	return result ? result : renewing_keep_valid(r, machine, entry);
 }
 
+static bool renewing_is_heard(const struct renewing *r, const struct seen_machine *machine)
+{
+	return machine->seen_s >= r->now_s - LINEAGE_SILENT_S;
+}
+
+static int renewing_note_met(struct renewing *r)
+{
+	char key[CERT_HEX_MAX];
+
+	for (size_t i = 0; i < r->seen.n; i++) {
+		const struct seen_machine *machine = &r->seen.machines[i];
+
+		if (!renewing_is_heard(r, machine) && !machine->is_revoked && machine->is_listed)
+			continue;
+		if (!cert_hash_key(X509_get_X509_PUBKEY(machine->cert), key) ||
+		    json_object_set_new(r->met, key, json_true()))
+			return renewing_fail_memory(r);
+	}
+	return EXIT_DONE;
+}
+
+/* An older copy of the CA must not take machines back from its successor. */
 static int renewing_visit(struct renewing *r, struct seen_machine *machine)
 {
 	const X509 *signer = certs_find_signer(r->cas, machine->cert);
-	const bool is_out = machine->is_revoked || !machine->is_listed;
 	struct cert_entry entry;
 
-	if (!signer || X509_check_ca(machine->cert) || lineage_endorses(r->run.ca.cert, signer) ||
-	    (!is_out && machine->seen_s < r->now_s - LINEAGE_SILENT_S))
+	if (!signer || machine->is_revoked || !machine->is_listed ||
+	    !renewing_is_heard(r, machine) || X509_check_ca(machine->cert) ||
+	    lineage_endorses(r->run.ca.cert, signer))
 		return EXIT_DONE;
-	if (!cert_entry_init(&entry, machine->cert, signer) ||
-	    json_object_set_new(r->met, entry.key, json_true()))
+	if (!cert_entry_init(&entry, machine->cert, signer))
 		return renewing_fail_memory(r);
-	if (is_out || !schedule_covers(&entry, r->cas))
-		return EXIT_DONE;
-	return renewing_judge(r, machine, &entry, signer);
+	return schedule_covers(&entry, r->cas) ? renewing_judge(r, machine, &entry, signer)
+					       : EXIT_DONE;
 }
 
 static int renewing_visit_all(struct renewing *r, bool servers)
@@ -262,6 +282,8 @@ static int renewing_list_silent(struct renewing *r)
 
 		if (!renewing_is_silent(r, entry))
 			continue;
+		r->endpoints_move |=
+			renewing_is_former(r, entry) && certname_is_endpoint(entry->name);
 		utc_format_day(entry->until_s, day);
 		snprintf(
 			why, sizeof(why),
@@ -319,9 +341,9 @@ static int renewing_work(struct renewing *r)
 	if (!r->cas)
 		return renewing_fail_memory(r);
 	renewing_recall(r);
-	result = renewing_visit_all(r, false) ?: renewing_visit_all(r, true);
+	result = renewing_note_met(r) ?: renewing_list_silent(r);
 	if (!result)
-		result = renewing_list_silent(r);
+		result = renewing_visit_all(r, false) ?: renewing_visit_all(r, true);
 	if (result || run->cli->options.dry_run)
 		return result;
 	result = renewing_publish(r) ?: cert_crl_refresh(run->cli, &run->ca, &run->record);
