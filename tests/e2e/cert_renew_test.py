@@ -212,6 +212,17 @@ class RenewalTest(Estate):
             self.assertIn("clock differs", self.command("cert", "renew", "--seen=seen.json", *offline, days=day, status=3))
         self.assertIn("save it again", self.command("cert", "renew", "--seen=policy.yaml", *offline, status=6))
 
+    def test_list_lasts_as_long_as_its_ca(self) -> None:
+        self.command("cert", "revoke", "pki/ca", lane(40))
+        self.command("cert", "ca", "longer", "--use-key=pki/ca.key", "--days=40y")
+        shutil.copy(self.path("longer.pem"), self.path("pki/ca.pem"))
+        self.write("seen.json", json.dumps({"time": int(time.time()), "clock_doubted": False, "machines": []}))
+        lists = []
+        for _ in range(2):
+            self.command("cert", "renew", "--seen=seen.json", "--config=biomatchd.yaml")
+            lists.append(x509.load_pem_x509_crl(Path(self.path("pki/ca.crl")).read_bytes()))
+        self.assertEqual((lists[0], len(lists[0]), lists[0].next_update), (lists[1], 2, load(self.path("longer.pem")).not_valid_after))
+
     def test_older_copy_of_the_ca(self) -> None:
         site, gates = self.single(), [self.gate(1), self.gate(2)]
         record = Path(self.path("pki/ca.issued")).read_text()
