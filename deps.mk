@@ -97,7 +97,7 @@ HEADERS_wire := wire.h metadata.h
 LIBS_wire := -lprotobuf-c
 
 DEPS_client := base wire
-HEADERS_client := client.h last_error.h
+HEADERS_client := client.h last_error.h lasting.h
 LIBS_client := -lnghttp2 -lssl
 
 DEPS_alerts    := base

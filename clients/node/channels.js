@@ -18,6 +18,8 @@ const OPTIONS = {
 // The age in milliseconds at which a channel without an answer is replaced. A slow handshake gets time to finish.
 const REPLACED_AT = new Map([['UNAVAILABLE', 200], ['DEADLINE_EXCEEDED', 4000]]);
 
+/** @typedef {{ key: Buffer, cert: Buffer }} Pair */
+
 /**
  * A channel. Each running call is a user, and so is Channels until it replaces the channel.
  * A failed channel would recover too late, because gRPC and TCP pause ever longer.
@@ -27,9 +29,12 @@ class Link {
   firstUsed = Infinity;
   expires = Infinity;
   wasReady = false;
+  refused = false;
 
-  /** @param {string} target @param {import('@grpc/grpc-js').ChannelCredentials} credentials */
-  constructor(target, credentials) {
+  /** @param {string} target @param {Buffer} ca @param {Pair} pair */
+  constructor(target, ca, pair) {
+    const credentials = grpc.credentials.createSsl(ca, pair.key, pair.cert);
+    this.pair = pair;
     // An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
     this.channel = new grpc.Client(target, credentials, { ...OPTIONS, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 });
   }
@@ -37,6 +42,7 @@ class Link {
   /** @param {{ code: string, reason: string }} [error] */
   note(error) {
     this.wasReady ||= !error || this.#isReady();
+    this.refused ||= error?.reason ? error.reason === 'PEER_IDENTITY' : error?.code === 'UNAVAILABLE';
     this.expires = error && !error.reason ? this.firstUsed + (REPLACED_AT.get(error.code) ?? Infinity) : Infinity;
   }
 
@@ -55,10 +61,17 @@ class Link {
   }
 }
 
+/** TLS would skip a last CA that is only half written. @param {Buffer} ca */
+const isWhole = (ca) => new X509Certificate(ca).raw.length && ca.lastIndexOf('-----BEGIN CERTIFICATE') <= ca.lastIndexOf('-----END CERTIFICATE-----');
+
 class Channels {
   #files;
   #stamp;
-  #credentials;
+  #ca;
+  /** @type {Pair} */
+  #newest;
+  /** @type {Pair} the last one that worked */
+  #accepted;
   /** @type {Map<string, Link>} */
   #open = new Map();
 
@@ -67,19 +80,35 @@ class Channels {
     this.#files = files;
     this.#stamp = this.#stampFiles();
     const [ca, key, cert] = files.map((file) => readFileSync(file));
-    this.#credentials = grpc.credentials.createSsl(ca, key, cert);
-    targets.forEach((target) => this.#connect(target));
+    this.#ca = ca;
+    this.#accepted = this.#newest = { key, cert };
+    targets.forEach((target) => this.#connect(target, this.#newest));
   }
 
   /** @param {string} target @returns {Link} a channel with the newest files, which stays open until its release() */
   use(target) {
-    this.#renew();
-    let link = this.#open.get(target);
-    if (!link || link.hasFailed())
-      link = this.#connect(target);
+    const link = this.#refresh(target);
     link.users++;
     link.firstUsed = Math.min(link.firstUsed, performance.now());
     return link;
+  }
+
+  /**
+   * Returns the address's pair if no service has accepted it yet. A refused pair gets further trials.
+   * @param {string} target @param {number} returnAfter
+   */
+  pairOnTrial(target, returnAfter) {
+    const link = this.#open.get(target);
+    if (link && link.pair !== this.#newest && (link.refused || link.hasFailed() || performance.now() - link.firstUsed >= returnAfter))
+      this.#connect(target, this.#newest);
+    const { pair } = this.#refresh(target);
+    return pair === this.#newest && pair !== this.#accepted ? pair : undefined;
+  }
+
+  /** @param {Pair} pair */
+  accept(pair) {
+    if (pair === this.#newest)
+      this.#accepted = pair;
   }
 
   close() {
@@ -87,8 +116,17 @@ class Channels {
   }
 
   /** @param {string} target */
-  #connect(target) {
-    const link = new Link(target, this.#credentials);
+  #refresh(target) {
+    this.#renew();
+    const link = this.#open.get(target);
+    if (!link || (link.refused && link.pair !== this.#accepted))
+      return this.#connect(target, this.#accepted);
+    return link.hasFailed() ? this.#connect(target, link.pair) : link;
+  }
+
+  /** @param {string} target @param {Pair} pair */
+  #connect(target, pair) {
+    const link = new Link(target, this.#ca, pair);
     this.#open.get(target)?.release();
     this.#open.set(target, link);
     return link;
@@ -101,14 +139,16 @@ class Channels {
       if (stamp === this.#stamp)
         return;
       const [ca, key, cert] = this.#files.map((file) => readFileSync(file));
-      if (!(new X509Certificate(ca).raw.length && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))))
+      if (!(isWhole(ca) && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))))
         return;
-      this.#credentials = grpc.credentials.createSsl(ca, key, cert);
+      grpc.credentials.createSsl(ca, key, cert); // it throws if TLS cannot use them
+      this.#ca = ca;
+      this.#newest = { key, cert };
       this.#stamp = stamp;
     } catch {
       return; // a renewal is half done
     }
-    this.#open.forEach((_, target) => this.#connect(target));
+    this.#open.forEach((_, target) => this.#connect(target, this.#newest));
   }
 
   #stampFiles() {

@@ -116,6 +116,7 @@ class Client {
   #seen = new Seen();
   #oneTry;
   #allTries;
+  #returnAfter;
 
   // targets: "host:port", the nearest first, as a list or with commas; ca, cert, key: paths of PEM files, which are
   // read again when they change.
@@ -123,11 +124,12 @@ class Client {
     checkOptions({ ca, cert, key }, { oneTry, allTries, returnAfter }, others);
     this.#oneTry = Number(oneTry);
     this.#allTries = Number(allTries);
+    this.#returnAfter = Number(returnAfter);
     this.#targets = [targets].flat().join().split(',').map((target) => target.trim()).filter(Boolean);
     if (!this.#targets.length)
       throw new TypeError('targets has no address; name one as "host:port"');
     this.#channels = new Channels(this.#targets, [ca, key, cert]);
-    this.#choices = new Choices(this.#targets, Number(returnAfter));
+    this.#choices = new Choices(this.#targets, this.#returnAfter);
   }
 
   close() {
@@ -319,12 +321,25 @@ class Client {
 
   // The address for a call that has so many milliseconds left.
   async #choose(service, left, signal) {
-    const candidates = this.#choices.candidates(service);
+    const candidates = this.#choices.candidates(service), end = performance.now() + left;
+    for (const candidate of candidates) {
+      const pair = this.#channels.pairOnTrial(candidate, this.#returnAfter);
+      if (pair)
+        await this.#tryPair(candidate, pair, Math.min(1000, left / candidates.length / 2), signal);
+    }
     if (candidates.length === 1)
       return candidates[0];
-    const target = await this.#firstServing(candidates, service, Math.min(1000, left / candidates.length), signal);
+    const target = await this.#firstServing(candidates, service, Math.min(1000, (end - performance.now()) / candidates.length), signal);
     this.#choices.keep(service, target);
     return target;
+  }
+
+  // Unlike a health check, this call fails if the certificate names no endpoint.
+  async #tryPair(target, pair, timeout, signal) {
+    const method = services.OfficerService.ListRights;
+    const { error } = await this.#send(target, method, pack(method.requestType, { purposes: ['any'] }), new grpc.Metadata(), timeout, signal);
+    if (!error || error.code === 'UNIMPLEMENTED')
+      this.#channels.accept(pair);
   }
 
   // The first address that serves and is no last resort, or else the best last resort.

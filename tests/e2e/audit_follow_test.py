@@ -163,6 +163,11 @@ class FollowTest(Following):
             os.rename(self.path("pki/next" + ending), self.path("pki/auditor" + ending))
             self.catch_up()
         wait_for(lambda: "test/auditor/2" in self.followers(), "a call with the new certificate")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/refused"), "biomatch://other/test/auditor/2")
+        for ending in (".pem", ".key"):
+            os.rename(self.path("pki/refused" + ending), self.path("pki/auditor" + ending))
+        wait_for(lambda: self.daemon.events("peer_turned_away"), "the trial of the refused certificate")
+        self.catch_up()
 
     def test_mistakes(self):
         self.fails(self.once(who="lane", purpose="gate"), 4, "PERMISSION_DENIED")

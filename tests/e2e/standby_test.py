@@ -323,6 +323,17 @@ class StandbyTest(Pair):
         wait_for(lambda: "biomatch://example/hall/standby/2" in self.a.ask("audit", "query", "--json").stdout, "the standby under its new name")
         self.in_step()
 
+    def test_the_last_certificate_that_worked_is_kept(self):
+        self.in_step()
+        self.cert("ca", self.path("pki/foreign"))
+        self.cert("endpoint", self.path("pki/foreign"), self.path("pki/refused"), "biomatch://example/hall/standby/1")
+        for end in ("key", "pem"):
+            os.replace(self.path("pki/refused." + end), self.path("pki/standby." + end))
+            self.a.stop()
+            self.a.start()
+            wait_for(lambda: self.a.daemon.metrics()["biomatch_followers"], "the standby after its new " + end)
+            self.in_step()
+
     def test_writes_of_two_leaders_are_not_mixed(self):
         self.in_step()
         self.b.kill()

@@ -68,12 +68,13 @@ class Programs:
 
 
 class Office:
-    """The endpoints `lane` and `renewed` have the same rights. The CA `foreign` has signed nothing."""
+    """The endpoints `lane` and `renewed` have the same rights. The service refuses `untrusted` and `misnamed`."""
 
     def __init__(self, programs: Programs, folder: Path) -> None:
         self.programs, self.folder = programs, folder
         for words in ("ca ca", "ca foreign", "server ca server localhost 127.0.0.1", "key store.key", "audit audit",
-                      "endpoint ca lane biomatch://example/hall/lane/1", "endpoint ca renewed biomatch://example/hall/lane/1"):
+                      "endpoint ca lane biomatch://example/hall/lane/1", "endpoint ca renewed biomatch://example/hall/lane/1",
+                      "endpoint foreign untrusted biomatch://example/hall/lane/1", "endpoint ca misnamed biomatch://other/hall/lane/1"):
             self._run("cert", *words.split())
         (folder / "policy.yaml").write_text(POLICY)
         (folder / "policy.yaml").chmod(0o600)

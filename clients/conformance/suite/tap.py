@@ -16,6 +16,7 @@ from .messages import DETAILS, Fault
 from .office import UNLIMITED, Office
 
 HEALTH = "/grpc.health.v1.Health/Check"
+TRIAL = "/biomatch.v1.OfficerService/ListRights"
 NOT_SERVING = 2
 
 
@@ -52,6 +53,7 @@ class Tap(grpc.GenericRpcHandler):
         self.asked: list[str] = []  # the services whose health was asked
         self.not_serving: set[str] = set()
         self.frozen = False
+        self.strangers: dict[bytes, Fault] = {}  # the calls with these certificates fail so, and are not recorded
         self.last_resort = ""  # the reason in the trailer of every answer
         # This socket keeps the port from other programs while the tap is stopped.
         self._holder = socket.socket()
@@ -61,11 +63,11 @@ class Tap(grpc.GenericRpcHandler):
         self.address = f"127.0.0.1:{self.port}"
         self.start()
 
-    def start(self) -> None:
+    def start(self, client_ca: str = "ca.pem") -> None:
         read = self._office.read
         self._server = grpc.server(ThreadPoolExecutor(16), [self], options=[*UNLIMITED, ("grpc.http2.max_ping_strikes", 0)])
         self._server.add_secure_port(self.address, grpc.ssl_server_credentials(
-            [(read("server.key"), read("server.pem"))], read("ca.pem"), require_client_auth=True))
+            [(read("server.key"), read("server.pem"))], read(client_ca), require_client_auth=True))
         self._server.start()
 
     def stop(self) -> None:
@@ -106,11 +108,13 @@ class Tap(grpc.GenericRpcHandler):
             context.abort(fault.code, fault.text)
 
     def _plan(self, path: str, record: Record) -> Plan:
-        if path != HEALTH:
+        if path != HEALTH and record.certificate in self.strangers:
+            return Plan(self.strangers[record.certificate])
+        if path not in (HEALTH, TRIAL):
             self.calls.append(record)
             if self.plans:
                 return self.plans.pop(0)
-        else:
+        elif path == HEALTH:
             service = HealthRequest.FromString(record.requests[0]).service
             self.asked.append(service)
             if service in self.not_serving:

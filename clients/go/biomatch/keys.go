@@ -14,6 +14,7 @@ import (
 
 // Keys names the files with the service's CAs, and with this endpoint's certificate and private key.
 // The client uses changed files from its next call on, once key and certificate fit each other.
+// While the service refuses them, it continues with the last pair that worked.
 type Keys struct {
 	files []string // The file of the CAs is the first; parse gets the contents of the others.
 	parse func(contents [][]byte) (tls.Certificate, error)
@@ -83,19 +84,25 @@ func (k Keys) read() ([][]byte, error) {
 	return contents, nil
 }
 
-func (k Keys) tlsConfig(contents [][]byte) (*tls.Config, error) {
+func (k Keys) load(contents [][]byte) (*x509.CertPool, *tls.Certificate, error) {
 	authorities := x509.NewCertPool()
 	if !authorities.AppendCertsFromPEM(contents[0]) {
-		return nil, fmt.Errorf("%s has no certificate in PEM; name the file with the service's CAs", k.files[0])
+		return nil, nil, fmt.Errorf("%s has no certificate in PEM; name the file with the service's CAs", k.files[0])
 	}
-	identity, err := k.parse(contents[1:])
-	if err != nil {
-		return nil, err
-	}
+	pair, err := k.parse(contents[1:])
+	return authorities, &pair, err
+}
+
+// isCut reports whether the last certificate of a file is only half written. TLS would skip it.
+func isCut(file []byte) bool {
+	return bytes.LastIndex(file, []byte("-----BEGIN CERTIFICATE")) > bytes.LastIndex(file, []byte("-----END CERTIFICATE-----"))
+}
+
+func tlsConfig(authorities *x509.CertPool, pair *tls.Certificate) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		RootCAs:    authorities,
 		// The certificate is sent even if the service names other CAs, so that its log says why it was refused.
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &identity, nil },
-	}, nil
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair, nil },
+	}
 }

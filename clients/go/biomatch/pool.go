@@ -1,6 +1,8 @@
 package biomatch
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net/url"
 	"reflect"
@@ -25,6 +27,8 @@ var replacedAt = map[codes.Code]time.Duration{
 // link is a connection to one address. A failed one would recover too late, because gRPC and TCP pause ever longer.
 type link struct {
 	conn      *grpc.ClientConn
+	pair      *tls.Certificate
+	isRefused bool
 	firstUsed time.Time
 	lifetime  time.Duration // It is 0, which means no limit, while the address answers.
 }
@@ -38,9 +42,11 @@ type pool struct {
 	config   Config
 	mu       sync.Mutex
 	contents [][]byte // The files of the keys as they were read last, whether valid or not.
-	keys     credentials.TransportCredentials
-	current  []*link       // It has a link for each address, and is nil once the pool is closed.
-	users    map[*link]int // The running calls of every open link, and one more while the link is current.
+	cas      *x509.CertPool
+	newest   *tls.Certificate
+	accepted *tls.Certificate // The last pair that worked.
+	current  []*link          // It has a link for each address, and is nil once the pool is closed.
+	users    map[*link]int    // The running calls of every open link, and one more while the link is current.
 }
 
 func newPool(config Config) (*pool, error) {
@@ -49,6 +55,7 @@ func newPool(config Config) (*pool, error) {
 	if err != nil {
 		p.close()
 	}
+	p.accepted = p.newest
 	return p, err
 }
 
@@ -65,21 +72,60 @@ func (p *pool) use(address int, run func(*grpc.ClientConn) error) (err error) {
 func (p *pool) acquire(address int) (*link, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if err := p.refresh(address); err != nil {
+		return nil, err
+	}
+	return p.hold(address), nil
+}
+
+func (p *pool) refresh(address int) error {
 	if p.current == nil {
-		return nil, ErrClosed
+		return ErrClosed
 	}
 	_ = p.renew() // While a renewal is half done, the former keys stay in use.
-	if former := p.current[address]; former.lifetime > 0 && time.Since(former.firstUsed) >= former.lifetime {
-		if err := p.connect(address); err != nil {
-			return nil, err
-		}
+	switch former := p.current[address]; {
+	case former.isRefused && former.pair != p.accepted:
+		return p.connect(address, p.accepted)
+	case former.lifetime > 0 && time.Since(former.firstUsed) >= former.lifetime:
+		return p.connect(address, former.pair)
 	}
+	return nil
+}
+
+func (p *pool) hold(address int) *link {
 	used := p.current[address]
 	if used.firstUsed.IsZero() {
 		used.firstUsed = time.Now()
 	}
 	p.users[used]++
-	return used, nil
+	return used
+}
+
+// acquireTrial returns the address's link if no service has accepted its pair yet, or else nil.
+// A refused pair gets further trials. Errors are left to the try that follows.
+func (p *pool) acquireTrial(address int, returnAfter time.Duration) *link {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.current == nil {
+		return nil
+	}
+	former := p.current[address]
+	isDue := former.isRefused || !former.firstUsed.IsZero() && time.Since(former.firstUsed) >= returnAfter
+	if former.pair != p.newest && isDue && p.connect(address, p.newest) != nil {
+		return nil
+	}
+	if p.refresh(address) != nil || p.current[address].pair != p.newest || p.newest == p.accepted {
+		return nil
+	}
+	return p.hold(address)
+}
+
+func (p *pool) accept(tried *link) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if tried.pair == p.newest {
+		p.accepted = tried.pair
+	}
 }
 
 func (p *pool) release(used *link, err error) {
@@ -89,6 +135,9 @@ func (p *pool) release(used *link, err error) {
 	var failure *Error
 	if errors.As(err, &failure) && failure.Reason == "" {
 		used.lifetime = replacedAt[failure.Code]
+	}
+	if failure != nil && (failure.Reason == ReasonPeerIdentity || failure.Reason == "" && failure.Code == codes.Unavailable) {
+		used.isRefused = true
 	}
 	p.drop(used)
 }
@@ -111,32 +160,32 @@ func (p *pool) isClosed() bool {
 // renew replaces all connections if the files have changed. It compares their contents, since a copy may keep a file's time.
 func (p *pool) renew() error {
 	contents, err := p.config.Keys.read()
-	if err != nil || reflect.DeepEqual(contents, p.contents) {
+	if err != nil || reflect.DeepEqual(contents, p.contents) || p.cas != nil && isCut(contents[0]) {
 		return err
 	}
 	p.contents = contents
-	settings, err := p.config.Keys.tlsConfig(contents)
+	cas, pair, err := p.config.Keys.load(contents)
 	if err != nil {
 		return err
 	}
-	p.keys = credentials.NewTLS(settings)
+	p.cas, p.newest = cas, pair
 	for address := range p.current {
-		if err := p.connect(address); err != nil {
+		if err := p.connect(address, pair); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *pool) connect(address int) error {
-	conn, err := dial(p.config, address, p.keys)
+func (p *pool) connect(address int, pair *tls.Certificate) error {
+	conn, err := dial(p.config, address, credentials.NewTLS(tlsConfig(p.cas, pair)))
 	if err != nil {
 		return err
 	}
 	if former := p.current[address]; former != nil {
 		p.drop(former)
 	}
-	next := &link{conn: conn}
+	next := &link{conn: conn, pair: pair}
 	p.current[address], p.users[next] = next, 1
 	return nil
 }

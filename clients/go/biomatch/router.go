@@ -11,9 +11,12 @@ import (
 	"sync"
 	"time"
 
+	v1 "git.example.org/biomatchd.git/clients/go/biomatch/v1"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	health "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 )
 
 const (
@@ -48,16 +51,36 @@ type choice struct {
 
 // choose returns the index of the address to call.
 func (r *router) choose(ctx context.Context, service string) int {
-	if len(r.pool.config.Addresses) == 1 {
-		return 0
-	}
+	count := len(r.pool.config.Addresses)
 	address, isChosen := r.recall(service)
-	if !isChosen {
-		if address = r.firstServing(ctx, service, address); ctx.Err() == nil {
-			r.remember(service, address)
-		}
+	if isChosen || count == 1 {
+		r.tryPair(ctx, address, healthTimeout(ctx, 2))
+		return address
+	}
+	for i := 0; i < count; i++ {
+		r.tryPair(ctx, (address+i)%count, healthTimeout(ctx, 2*count))
+	}
+	if address = r.firstServing(ctx, service, address); ctx.Err() == nil {
+		r.remember(service, address)
 	}
 	return address
+}
+
+// tryPair finds out whether the service accepts a new pair, if there is one.
+// Unlike a health check, its call fails if the certificate names no endpoint.
+func (r *router) tryPair(ctx context.Context, address int, timeout time.Duration) {
+	tried := r.pool.acquireTrial(address, r.returnAfter)
+	if tried == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	question := &v1.ListRightsRequest{Purposes: []string{"any"}}
+	err := tried.conn.Invoke(ctx, "/biomatch.v1.OfficerService/ListRights", question, new(v1.ListRightsResponse))
+	if err == nil || status.Code(err) == codes.Unimplemented {
+		r.pool.accept(tried)
+	}
+	r.pool.release(tried, errorOf(err))
 }
 
 // firstServing returns the first address that serves and is no last resort, or else the best last resort.

@@ -25,12 +25,14 @@ from .errors import Error, Unavailable, error_of
 from .requests import build, class_of, pack, path_of
 from .streams import Stream
 from .v1.case_service_pb2 import CASE_STATE_CLAIMED, CASE_STATE_OPEN, WRITE_STATE_REFERRED, AwaitCaseRequest, AwaitCaseResponse
+from .v1.officer_service_pb2 import ListRightsRequest, ListRightsResponse
 
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
 LAST_RESORT = "biomatch-last-resort"
 FIRST_PAUSE, LONGEST_PAUSE = 0.2, 1.0
 AWAIT_CASE = "/biomatch.v1.CaseService/AwaitCase"
+LIST_RIGHTS = "/biomatch.v1.OfficerService/ListRights"
 UNDECIDED = "the case has no verdict yet"
 
 File = Union[str, "os.PathLike[str]"]
@@ -47,7 +49,7 @@ class Router(abc.ABC):
             _check_seconds(name, seconds)
         self.channels = Channels(self._targets, (os.fspath(ca), os.fspath(key), os.fspath(cert)))
         self._choices = Choices(self._targets, return_after)
-        self._one_try, self._all_tries = one_try, all_tries
+        self._one_try, self._all_tries, self._return_after = one_try, all_tries, return_after
         self._lock, self._position = threading.Lock(), 0  # the last change that an answer may have shown
 
     @abc.abstractmethod
@@ -190,10 +192,13 @@ class Router(abc.ABC):
 
     async def _choose(self, path: str, left: float) -> str:
         """Returns the address for a call that has so many seconds left."""
-        candidates = self._choices.candidates(_service(path))
+        candidates, end = self._choices.candidates(_service(path)), time.monotonic() + left
+        for target in candidates:
+            if self.channels._needs_trial(target, self._return_after):
+                await self._try_pair(target, min(1, left / len(candidates) / 2))
         if len(candidates) == 1:
             return candidates[0]
-        target = await self._first_serving(candidates, path, min(1, left / len(candidates)))
+        target = await self._first_serving(candidates, path, min(1, (end - time.monotonic()) / len(candidates)))
         self._choices.keep(_service(path), target)
         return target
 
@@ -212,20 +217,34 @@ class Router(abc.ABC):
     async def _ask_health(self, target: str, path: str, timeout: float) -> tuple[bool, bool]:
         """Returns whether the address serves, and whether it is a last resort."""
         with self.channels._link(target) as link:
-            check = link.channel.unary_unary(HEALTH, response_deserializer=HealthResponse.FromString)
-            call = check.future(pack(HealthRequest(service=_service(path))), timeout, [])
+            call = await self._check(link, HEALTH, HealthRequest(service=_service(path)), HealthResponse, timeout)
+        return call.result().status == SERVING, LAST_RESORT in _trailers(call)
+
+    async def _try_pair(self, target: str, timeout: float) -> None:
+        """Unlike a health check, this call fails if the certificate names no endpoint."""
+        with self.channels._link(target) as link:
             try:
-                # Behind a picture that a lost machine does not accept, a call of grpcio outlasts its deadline.
-                if not await self._ends(call, timeout):
-                    raise Unavailable(f"{target} answers no health check", grpc.StatusCode.DEADLINE_EXCEEDED)
-                health = call.result()
-            except (grpc.RpcError, Error) as failure:
-                link.note(error := failure if isinstance(failure, Error) else error_of(failure))
-                raise error from None
-            finally:
-                call.cancel()
-            link.note(None)
-        return health.status == SERVING, LAST_RESORT in _trailers(call)
+                await self._check(link, LIST_RIGHTS, ListRightsRequest(purposes=["any"]), ListRightsResponse, timeout)
+            except Error as error:
+                if error.code is not grpc.StatusCode.UNIMPLEMENTED:
+                    return
+            self.channels._accept(link)
+
+    async def _check(self, link: _Link, path: str, request: Message, response: type[Message], timeout: float) -> grpc.Future:
+        """Makes one of the client's own calls. Returns it once it has succeeded, or raises Error."""
+        call = link.channel.unary_unary(path, response_deserializer=response.FromString).future(pack(request), timeout, [])
+        try:
+            # Behind a picture that a lost machine does not accept, a call of grpcio outlasts its deadline.
+            if not await self._ends(call, timeout):
+                raise Unavailable(f"{path} got no answer", grpc.StatusCode.DEADLINE_EXCEEDED)
+            call.result()
+        except (grpc.RpcError, Error) as failure:
+            link.note(error := failure if isinstance(failure, Error) else error_of(failure))
+            raise error from None
+        finally:
+            call.cancel()
+        link.note(None)
+        return call
 
 
 def _replaces(failure: Error, earlier: Error, paused: bool) -> bool:

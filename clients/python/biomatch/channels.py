@@ -38,12 +38,15 @@ class _Link:
     every five seconds if no call waits for it.
     """
 
-    def __init__(self, channel: grpc.Channel) -> None:
-        self.channel, self.users = channel, 1
+    def __init__(self, channel: grpc.Channel, pair: list[bytes]) -> None:
+        self.channel, self.pair, self.users = channel, pair, 1
+        self.refused = False
         self.first_used = self.expires = math.inf
 
     def note(self, error: Error | None) -> None:
         self.expires = self.first_used + _REPLACED_AT.get(error.code, math.inf) if error and not error.reason else math.inf
+        if error and (error.reason == "PEER_IDENTITY" or not error.reason and error.code is grpc.StatusCode.UNAVAILABLE):
+            self.refused = True
 
 
 class Channels:
@@ -51,8 +54,10 @@ class Channels:
 
     def __init__(self, targets: Iterable[str], files: tuple[str, str, str]) -> None:
         self._files, self._lock, self._closed = [pathlib.Path(os.fsdecode(file)) for file in files], threading.RLock(), False
-        self._stamp, self._credentials = self._stamp_files(), self._read_files()
-        self._open = {target: self._connect(target) for target in targets}
+        self._stamp = self._stamp_files()
+        self._ca, *self._newest = self._read_files()
+        self._accepted = self._newest  # the last key and certificate that worked
+        self._open = {target: self._connect(target, self._newest) for target in targets}
         self._former: set[_Link] = set()
 
     def __getitem__(self, target: str) -> grpc.Channel:
@@ -67,17 +72,36 @@ class Channels:
     @contextlib.contextmanager
     def _link(self, target: str) -> Iterator[_Link]:
         """The channel to one address, which stays open until the block ends."""
-        self.renew(0)
         with self._lock:
-            if time.monotonic() >= self._open[target].expires and not self._closed:
-                self._replace(target, 0)
-            link = self._open[target]
+            link = self._refresh(target)
             link.users += 1
             link.first_used = min(link.first_used, time.monotonic())
         try:
             yield link
         finally:
             self._release(link)
+
+    def _needs_trial(self, target: str, return_after: float) -> bool:
+        """Whether the address has a new pair that no service has accepted yet. A refused pair gets further trials."""
+        with self._lock:
+            link = self._open[target]
+            if link.pair != self._newest and (link.refused or time.monotonic() - link.first_used >= return_after):
+                self._replace(target, self._newest)
+            return self._refresh(target).pair == self._newest != self._accepted
+
+    def _accept(self, link: _Link) -> None:
+        with self._lock:
+            if link.pair == self._newest:
+                self._accepted = link.pair
+
+    def _refresh(self, target: str) -> _Link:
+        self.renew(0)
+        link = self._open[target]
+        if link.refused and link.pair != self._accepted:
+            self._replace(target, self._accepted)
+        elif time.monotonic() >= link.expires:
+            self._replace(target, link.pair)
+        return self._open[target]
 
     def renew(self, grace: float) -> None:
         """Uses changed files once they fit each other. Former channels stay for grace seconds, and while they are in use."""
@@ -86,13 +110,15 @@ class Channels:
                 stamp = self._stamp_files()
                 if self._closed or stamp == self._stamp:
                     return
-                ca, key, cert = self._files
+                (ca, key, cert), contents = self._files, self._read_files()
                 ssl.create_default_context(cafile=ca).load_cert_chain(cert, key, password="")
-                self._stamp, self._credentials = stamp, self._read_files()
+                if stamp != self._stamp_files():
+                    return  # the check may have seen other contents
             except OSError:
                 return  # a renewal is half done
+            self._stamp, self._ca, self._newest = stamp, contents[0], contents[1:]
             for target in self._open:
-                self._replace(target, grace)
+                self._replace(target, self._newest, grace)
 
     def close(self) -> None:
         with self._lock:
@@ -101,8 +127,10 @@ class Channels:
         for link in links:
             link.channel.close()
 
-    def _replace(self, target: str, grace: float) -> None:
-        former, self._open[target] = self._open[target], self._connect(target)
+    def _replace(self, target: str, pair: list[bytes], grace: float = 0) -> None:
+        if self._closed:
+            return
+        former, self._open[target] = self._open[target], self._connect(target, pair)
         self._former.add(former)
         timer = threading.Timer(grace, self._release, [former])
         timer.daemon = True
@@ -119,10 +147,10 @@ class Channels:
     def _stamp_files(self) -> list[tuple[int, int, int]]:
         return [(status.st_ino, status.st_size, status.st_ctime_ns) for status in map(os.stat, self._files)]
 
-    def _read_files(self) -> grpc.ChannelCredentials:
-        return grpc.ssl_channel_credentials(*(file.read_bytes() for file in self._files))
+    def _read_files(self) -> list[bytes]:
+        return [file.read_bytes() for file in self._files]
 
-    def _connect(self, target: str) -> _Link:
+    def _connect(self, target: str, pair: list[bytes]) -> _Link:
         # An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
         options = OPTIONS + [("grpc.enable_http_proxy", int(bool(os.environ.get("grpc_proxy"))))]
-        return _Link(grpc.secure_channel(target, self._credentials, options))
+        return _Link(grpc.secure_channel(target, grpc.ssl_channel_credentials(self._ca, *pair), options), pair)

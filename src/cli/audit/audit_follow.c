@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/memstream.h"
-#include "base/stamp.h"
+#include "net/client/lasting.h"
 #include "net/wire/wire.h"
 
 #define DEFAULT_INTERVAL_MS 1000
@@ -49,7 +49,6 @@ struct follower {
 	char *begun;
 	size_t begun_len;
 	unsigned retry_ms; /* 0 while the service answers */
-	uint64_t stamp;    /* of the certificate that the client has read */
 	/* The time of --sent at the last look, and since when lines have waited for it to change.
 	 */
 	int64_t sent_ms, unsent_since_ms;
@@ -334,25 +333,9 @@ static bool follow_is_passing(int error, const struct biomatch_status *status)
 	       status->code == GRPC_CANCELLED;
 }
 
-/* Replaces the client, unless its files cannot be used, as in the middle of a renewal. */
-static void follow_reopen(struct follower *f)
-{
-	const struct biomatch_options options = cli_client_options(&f->cli->options);
-	const uint64_t stamp = stamp_of_path(options.certificate);
-	char message[BIOMATCH_MESSAGE_MAX];
-	struct biomatch_client *client;
-
-	if (biomatch_client_open(&options, &client, message))
-		return;
-	biomatch_client_close(f->cli->client);
-	f->cli->client = client;
-	f->stamp = stamp;
-}
-
 /*
- * Says once that the service is away, and doubles the wait. The next try has a new client, which
- * reads a renewed certificate, and does not wait for a change that a restored store will never
- * have.
+ * Says once that the service is away, and doubles the wait. The next try does not wait for a change
+ * that a restored store will never have.
  */
 static int follow_note_outage(struct follower *f, const char *why)
 {
@@ -364,7 +347,7 @@ static int follow_note_outage(struct follower *f, const char *why)
 	f->retry_ms = f->retry_ms ? 2 * f->retry_ms : RETRY_FIRST_MS;
 	if (f->retry_ms > RETRY_MOST_MS)
 		f->retry_ms = RETRY_MOST_MS;
-	follow_reopen(f);
+	client_reset(f->cli->client);
 	return FOLLOW_AGAIN;
 }
 
@@ -512,8 +495,6 @@ static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 	if (!request.after)
 		request.first = f->has_cursor ? 1 : f->first;
 	follow_describe(f, &request);
-	if (stamp_of_path(cli->options.certificate) != f->stamp)
-		follow_reopen(f);
 	arena_reset(&cli->arena);
 	biomatch_client_set_wake(cli->client, follow_stop_fd);
 	error = biomatch_client_call(cli->client, follow_method.path, &request.base,
@@ -576,7 +557,6 @@ int run_audit_follow(struct cli *cli)
 
 	/* Standard output has the entries alone, so errors are text on standard error. */
 	cli->options.json = false;
-	f.stamp = stamp_of_path(cli->options.certificate);
 	arena_init(&f.entry, 64 * AUDIT_ENTRY_MAX);
 	if (!result && cli->options.cursor)
 		result = follow_open_cursor(&f, cli->options.cursor);

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "call.h"
 #include "grpc/health/v1/health.pb-c.h"
-#include "handle.h"
+#include "trial.h"
 
 #define HEALTH_MS      1000
 #define LAST_RESORT_MS 3000U
@@ -23,10 +23,13 @@ static int addresses_add(struct addresses *a, const struct biomatch_options *opt
 			 BIOMATCH_ADDRESSES_MAX);
 		return BM_EINVAL;
 	}
-	error = biomatch_client_open(options, &a->clients[a->n], message);
-	if (!error)
-		a->clients[a->n++]->in_service = true;
-	return error;
+	error = client_open_sharing(options, a->n ? a->clients[0]->credentials : NULL,
+				    &a->clients[a->n], message);
+	if (error)
+		return error;
+	a->clients[a->n]->return_after_ms = a->return_after_ms;
+	a->clients[a->n++]->in_service = true;
+	return 0;
 }
 
 int addresses_init(struct addresses *a, const struct biomatch_options *options,
@@ -112,10 +115,8 @@ static struct address_choice *addresses_find_choice(struct addresses *a, const c
 /* Closes the connections of a former certificate, also at addresses that are not in use. */
 static void addresses_renew(struct addresses *a)
 {
-	for (size_t i = 0; i < a->n; i++) {
-		if (credentials_renew(&a->clients[i]->credentials))
-			connection_close(&a->clients[i]->connection);
-	}
+	for (size_t i = 0; i < a->n; i++)
+		trial_close_outdated(a->clients[i]);
 }
 
 /* Returns the first address that serves and is no last resort, else the best last resort, or 0. */

@@ -14,6 +14,7 @@
 #include "handle.h"
 #include "last_error.h"
 #include "net/wire/wire.h"
+#include "trial.h"
 
 /* The pause before a new connection, after one that failed. */
 #define CLIENT_PAUSE_FIRST_MS   50
@@ -21,8 +22,8 @@
 /* Requests of BulkEnrol that may be unanswered before its first response. */
 #define CLIENT_FIRST_WINDOW 8
 
-int biomatch_client_open(const struct biomatch_options *options, struct biomatch_client **out,
-			 char message[BIOMATCH_MESSAGE_MAX])
+int client_open_sharing(const struct biomatch_options *options, struct credentials *shared,
+			struct biomatch_client **out, char message[BIOMATCH_MESSAGE_MAX])
 {
 	struct biomatch_client *client = calloc(1, sizeof(*client));
 	int error;
@@ -34,12 +35,16 @@ int biomatch_client_open(const struct biomatch_options *options, struct biomatch
 	client->connection.fd = -1;
 	client->ready_fd = -1;
 	client->connect_ms = options->connect_ms;
+	client->return_after_ms = RETURN_AFTER_MS;
+	client->credentials = shared ? credentials_ref(shared) : credentials_new(options);
 	error = target_parse(options->target, options->server_name, &client->target);
 	if (error)
 		fault_set(&client->fault, error, "the target is not host:port: %.128s",
 			  options->target);
+	else if (!client->credentials)
+		error = fault_set(&client->fault, BM_ENOMEM, "out of memory");
 	else
-		error = credentials_init(&client->credentials, options, &client->fault);
+		error = credentials_read(client->credentials, &client->fault);
 	if (!error) {
 		client->callbacks = call_callbacks_new();
 		if (!client->callbacks)
@@ -54,13 +59,31 @@ int biomatch_client_open(const struct biomatch_options *options, struct biomatch
 	return 0;
 }
 
+int biomatch_client_open(const struct biomatch_options *options, struct biomatch_client **out,
+			 char message[BIOMATCH_MESSAGE_MAX])
+{
+	return client_open_sharing(options, NULL, out, message);
+}
+
+void client_reset(struct biomatch_client *client)
+{
+	struct fault ignored;
+
+	connection_close(&client->connection);
+	client->position = 0;
+	client->failures = 0;
+	client->retry_ns = 0;
+	/* Only the first reading can fail. */
+	(void)!credentials_read(client->credentials, &ignored);
+}
+
 void biomatch_client_close(struct biomatch_client *client)
 {
 	if (!client)
 		return;
 	connection_close(&client->connection);
 	nghttp2_session_callbacks_del(client->callbacks);
-	credentials_deinit(&client->credentials);
+	credentials_unref(client->credentials);
 	free(client);
 }
 
@@ -121,18 +144,15 @@ static int connect_client(struct biomatch_client *client, int64_t deadline_ns)
 	int64_t limit;
 	int error;
 
-	if (!credentials_renew(&client->credentials) && connection_usable(&client->connection))
+	trial_close_outdated(client);
+	if (connection_usable(&client->connection))
 		return 0;
 	connection_close(&client->connection);
 	error = client_back_off(client, deadline_ns);
 	if (error)
 		return error;
 	limit = clock_monotonic_ns() + client->connect_ms * CLOCK_NS_PER_MS;
-	client->connection.has_wake = client->has_wake;
-	client->connection.wake_fd = client->wake_fd;
-	return connection_open(&client->connection, client->credentials.tls, &client->target,
-			       client->callbacks, limit < deadline_ns ? limit : deadline_ns,
-			       &client->fault);
+	return trial_connect(client, limit < deadline_ns ? limit : deadline_ns);
 }
 
 static int attempt(struct biomatch_client *client, struct call *call, const char *path,

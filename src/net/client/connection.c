@@ -139,9 +139,9 @@ static int start_session(struct connection *c, const nghttp2_session_callbacks *
 	return 0;
 }
 
-int connection_open(struct connection *c, SSL_CTX *tls, const struct target *target,
-		    const nghttp2_session_callbacks *callbacks, int64_t deadline_ns,
-		    struct fault *fault)
+int connection_open(struct connection *c, SSL_CTX *tls, X509_STORE *cas,
+		    const struct target *target, const nghttp2_session_callbacks *callbacks,
+		    int64_t deadline_ns, struct fault *fault)
 {
 	int error = target_dial(target, deadline_ns, fault, &c->fd);
 
@@ -150,6 +150,7 @@ int connection_open(struct connection *c, SSL_CTX *tls, const struct target *tar
 	error = fault_set(fault, BM_ENOMEM, "out of memory");
 	c->ssl = SSL_new(tls);
 	if (!c->ssl || SSL_set_app_data(c->ssl, c) != 1 || SSL_set_fd(c->ssl, c->fd) != 1 ||
+	    SSL_set1_verify_cert_store(c->ssl, cas) != 1 ||
 	    !set_server_name(c->ssl, target->server_name))
 		goto out;
 	error = handshake(c, deadline_ns, fault);

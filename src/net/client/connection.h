@@ -61,9 +61,9 @@ struct connection {
 };
 
 /* The callbacks get the connection as their user data, and have to set got_goaway. */
-int connection_open(struct connection *c, SSL_CTX *tls, const struct target *target,
-		    const nghttp2_session_callbacks *callbacks, int64_t deadline_ns,
-		    struct fault *fault) BM_MUST_CHECK;
+int connection_open(struct connection *c, SSL_CTX *tls, X509_STORE *cas,
+		    const struct target *target, const nghttp2_session_callbacks *callbacks,
+		    int64_t deadline_ns, struct fault *fault) BM_MUST_CHECK;
 void connection_close(struct connection *c);
 /* Takes in what arrived meanwhile; true where a new call may still be sent. */
 bool connection_usable(struct connection *c);

@@ -14,7 +14,6 @@
 
 #define ONE_TRY_MS       5000
 #define ALL_TRIES_MS     15000
-#define RETURN_AFTER_MS  10000
 #define PAUSE_FIRST_MS   200
 #define PAUSE_LONGEST_MS 1000
 

@@ -5,10 +5,15 @@
 #include "connection.h"
 #include "credentials.h"
 
+#define RETURN_AFTER_MS 10000
+
 struct biomatch_client {
 	struct target target;
 	uint32_t connect_ms;
-	struct credentials credentials;
+	uint32_t return_after_ms;
+	struct credentials *credentials;
+	uint64_t stamp;   /* of the files when the connection was opened */
+	int64_t trial_ns; /* when files that were not accepted are tried again */
 	nghttp2_session_callbacks *callbacks;
 	struct connection connection;
 	uint64_t position; /* the last change that an answer may have shown */

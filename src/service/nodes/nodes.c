@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/priority.h"
-#include "biomatch/client.h"
+#include "net/client/lasting.h"
 
 #define NODES_GREET_MS  1000
 #define NODES_SEARCH_MS 30000
@@ -75,16 +75,7 @@ static int node_connect(struct node *node, char message[BIOMATCH_MESSAGE_MAX])
 	return error;
 }
 
-static void node_disconnect(struct node *node)
-{
-	biomatch_client_close(node->client);
-	node->client = NULL;
-}
-
-/*
- * The answer, in the node's arena; NULL with what is wrong in message. After a failure the
- * certificate is read again, which may have been renewed meanwhile.
- */
+/* The answer, in the node's arena; NULL with what is wrong in message. */
 static ProtobufCMessage *node_call(struct node *node, const char *path,
 				   const ProtobufCMessage *request,
 				   const ProtobufCMessageDescriptor *type, uint32_t timeout_ms,
@@ -102,7 +93,7 @@ static ProtobufCMessage *node_call(struct node *node, const char *path,
 		snprintf(message, BIOMATCH_MESSAGE_MAX, "%s",
 			 error ? biomatch_client_error(node->client) : status.message);
 	if (error)
-		node_disconnect(node);
+		client_reset(node->client);
 	return reply;
 }
 

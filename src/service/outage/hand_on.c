@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "biomatch/node/v1/node_service.pb-c.h"
 #include "outage.h"
-#include "service/standby/link.h"
+#include "service/standby/pair.h"
 #include "service/standing/unshared.h"
 
 #define HAND_ON_PATH       "/biomatch.node.v1.NodeService/OfferSuspicions"
@@ -124,7 +124,7 @@ static int hand_on_send(struct job_step *step, struct link *link, const struct h
 /* A leader that cannot be reached is no fault of this job; the standby's stream reports it. */
 static int hand_on_step(struct job_step *step)
 {
-	struct link link = {.service = step->ctx, .wake_fd = -1};
+	struct link link = pair_link(step->ctx);
 	struct hand_on offer;
 	struct db_txn txn;
 	int error = db_begin_read(link.service->options.db, &txn);

@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "biomatch/node/v1/revocation_service.pb-c.h"
-#include "service/standby/link.h"
+#include "service/standby/pair.h"
 #include "stored_lists.h"
 
 #define OFFER_PATH       "/biomatch.node.v1.RevocationService/OfferRevocations"
@@ -103,7 +103,7 @@ static int offer_lists_send(struct job_step *step, struct link *link, const stru
 /* A leader that cannot be reached is no fault of this job; the standby's stream reports it. */
 static int offer_lists_step(struct job_step *step)
 {
-	struct link link = {.service = step->ctx, .wake_fd = -1};
+	struct link link = pair_link(step->ctx);
 	struct crl_id id = {{0}};
 	int error = link_open(&link);
 

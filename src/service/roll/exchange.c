@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/steady.h"
-#include "biomatch/client.h"
+#include "net/client/lasting.h"
 #include "roll_state.h"
 #include "service/notices/notices.h"
 
@@ -27,7 +27,7 @@ struct roll_peer {
 	atomic_bool is_heard;
 
 	/* The thread's own. */
-	struct biomatch_client *client; /* NULL after a failure, so that renewed files are read */
+	struct biomatch_client *client; /* NULL until its files could be read */
 	struct arena arena;
 	bool has_complained;
 	char why[BIOMATCH_MESSAGE_MAX];
@@ -144,10 +144,8 @@ static int exchange_turn(struct roll_peer *peer)
 		log_notice("estate_not_exchanged", "target=%s reason=%s", peer->options.target,
 			   *peer->why ? peer->why : bm_error_text(error));
 	peer->has_complained = error != 0;
-	if (error) {
-		biomatch_client_close(peer->client);
-		peer->client = NULL;
-	}
+	if (error && peer->client)
+		client_reset(peer->client);
 	return error == BM_EDENIED ? EXCHANGE_DENIED_MS : EXCHANGE_EVERY_MS;
 }
 

@@ -28,17 +28,21 @@ bool link_ended_with(const struct link *link, int error)
 	return !strcmp(link->end.reason, bm_error_reason(error));
 }
 
+struct credentials *link_new_credentials(const struct service_leader *peer)
+{
+	return credentials_new(&(struct biomatch_options){.certificate = peer->certificate,
+							  .private_key = peer->private_key,
+							  .ca = peer->ca});
+}
+
 int link_open(struct link *link)
 {
 	const struct service_leader *peer = &link->service->options.leader;
 	const struct biomatch_options options = {.target = peer->target,
-						 .certificate = peer->certificate,
-						 .private_key = peer->private_key,
-						 .ca = peer->ca,
 						 .server_name = peer->server_name,
 						 .connect_ms = LINK_WAIT_MS};
 	char message[BIOMATCH_MESSAGE_MAX] = "";
-	const int error = biomatch_client_open(&options, &link->client, message);
+	const int error = client_open_sharing(&options, link->credentials, &link->client, message);
 
 	if (error) {
 		link->client = NULL;

@@ -6,6 +6,7 @@
 
 #include "biomatch/client.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "net/client/lasting.h"
 #include "rank.h"
 #include "service/core/call.h"
 
@@ -18,8 +19,9 @@ struct link_end {
 
 struct link {
 	const struct service *service;
-	int wake_fd;                    /* ends a call with CANCELLED once it can be read */
-	struct biomatch_client *client; /* NULL while it is closed */
+	struct credentials *credentials; /* all links of a daemon share them */
+	int wake_fd;                     /* ends a call with CANCELLED once it can be read */
+	struct biomatch_client *client;  /* NULL while it is closed */
 	struct arena arena;
 	struct link_end end;
 };
@@ -32,6 +34,8 @@ struct link_question {
 	void *ctx;
 };
 
+/* Returns NULL if memory is out. */
+struct credentials *link_new_credentials(const struct service_leader *peer);
 /* Reads the certificate again, so a renewed one is used. If it fails, link->end says why. */
 int link_open(struct link *link) BM_MUST_CHECK;
 void link_close(struct link *link);

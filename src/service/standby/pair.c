@@ -52,7 +52,7 @@ struct pair {
 	pthread_mutex_t lock; /* of the comparison */
 	struct rank compared; /* the last one; the peer's epoch is 0 if there is nothing to show */
 
-	/* The thread's own, but for the descriptor that wakes it. */
+	/* The thread's own, but for the credentials and the descriptor that wakes it. */
 	struct link link;
 	uint32_t retry_ms;
 	struct link_end logged;
@@ -425,6 +425,12 @@ struct follow_state pair_look(struct pair *pair)
 	return follow_look(pair->follow);
 }
 
+struct link pair_link(const struct service *service)
+{
+	return (struct link){
+		.service = service, .credentials = service->pair->link.credentials, .wake_fd = -1};
+}
+
 uint64_t pair_identity(const struct pair *pair)
 {
 	const char *peer = pair->service->options.leader.target;
@@ -498,7 +504,8 @@ int pair_open(struct service *service, struct pair **out)
 	pair->retry_ms = PAIR_RETRY_MS;
 	pair->link.service = service;
 	pair->link.wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	error = pair->link.wake_fd < 0 ? BM_ENOMEM : pair_recall(pair);
+	pair->link.credentials = link_new_credentials(&service->options.leader);
+	error = pair->link.wake_fd < 0 || !pair->link.credentials ? BM_ENOMEM : pair_recall(pair);
 	if (!error && service->options.leader.target) {
 		pair->has_thread = !pthread_create(&pair->thread, NULL, pair_run, pair);
 		error = pair->has_thread ? 0 : BM_ENOMEM;
@@ -521,6 +528,7 @@ void pair_close(struct pair *pair)
 	}
 	if (pair->link.wake_fd >= 0)
 		close(pair->link.wake_fd);
+	credentials_unref(pair->link.credentials);
 	follow_free(pair->follow);
 	pthread_mutex_destroy(&pair->lock);
 	free(pair);

@@ -19,6 +19,8 @@ void pair_listening(struct pair *pair);
 /* Gives up a wait for the peer that has taken too long. */
 void pair_tick(struct pair *pair);
 struct follow_state pair_look(struct pair *pair);
+/* Returns a closed link to the peer, for another thread. */
+struct link pair_link(const struct service *service);
 /* Since when this daemon claims the lead; 0 if it does not. */
 int64_t pair_leads_since_ms(struct pair *pair);
 

@@ -51,6 +51,19 @@ final class Failover {
   /** Returns the address to call. If none fits, it is the first, whose error then says why. */
   CompletableFuture<String> choose(String service, Duration left) {
     List<String> candidates = candidates(service);
+    long began = System.nanoTime();
+    Duration limit =
+        Collections.min(List.of(HEALTH_DEADLINE, left.dividedBy(2L * candidates.size())));
+    CompletableFuture<Void> trials = CompletableFuture.completedFuture(null);
+    for (String address : candidates) {
+      trials = trials.thenCompose(done -> channels.tryPair(address, limit, returnAfter));
+    }
+    return trials.thenCompose(
+        done -> chooseAmong(candidates, service, left.minusNanos(System.nanoTime() - began)));
+  }
+
+  private CompletableFuture<String> chooseAmong(
+      List<String> candidates, String service, Duration left) {
     if (candidates.size() == 1) {
       return CompletableFuture.completedFuture(candidates.get(0));
     }
