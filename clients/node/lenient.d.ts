@@ -1912,7 +1912,7 @@ export type DoubtfulPass = Answer<{
   get endpoint(): string; set endpoint(value: any);
   /** The subject's gallery. */
   get gallery(): string; set gallery(value: any);
-  /** Empty if the subject is no longer enrolled, or the purpose lacks the gallery. */
+  /** Empty if the subject is not enrolled, or the purpose lacks the gallery. */
   get subject_id(): string; set subject_id(value: any);
   /** Why it is listed. */
   get doubt(): exact.PassDoubt; set doubt(value: any);
@@ -3096,7 +3096,10 @@ export interface Methods {
   ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtendOutageRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ExtendOutage'] & Own>;
   ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtendOutageRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  /**
+   * After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that are
+   * still missing.
+   */
   ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListDoubtfulPassesRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListDoubtfulPasses'] & Own>;
   ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListDoubtfulPassesRequest, Extra>, options?: exact.CallOptions): Promise<any>;

@@ -429,7 +429,8 @@ export type PassDoubt =
   | 'PASS_DOUBT_ERASED'
   | 'PASS_DOUBT_INACTIVE'
   | 'PASS_DOUBT_REVOKED'
-  | 'PASS_DOUBT_DENIED';
+  | 'PASS_DOUBT_DENIED'
+  | 'PASS_DOUBT_NOT_STORED';
 
 /** What kind of thing happened. */
 export type HistoryKind =
@@ -4431,7 +4432,7 @@ export interface ExtendOutageResponse {
   receipt: Receipt | null;
 }
 
-/** A match that the daemon answered while it was cut off. */
+/** A match or an arrival that the daemon answered while it was cut off. */
 export interface DoubtfulPass {
   /** The number of its audit entry, as in the endpoint's receipt. */
   sequence: string;
@@ -4441,7 +4442,7 @@ export interface DoubtfulPass {
   endpoint: string;
   /** The subject's gallery. */
   gallery: string;
-  /** Empty if the subject is no longer enrolled, or the purpose lacks the gallery. */
+  /** Empty if the subject is not enrolled, or the purpose lacks the gallery. */
   subject_id: string;
   /** Why it is listed. */
   doubt: PassDoubt;
@@ -5418,7 +5419,10 @@ export interface Calls {
    * outage.
    */
   ExtendOutage(request: ExtendOutageRequest, options?: CallOptions): Promise<ExtendOutageResponse>;
-  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  /**
+   * After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that are
+   * still missing.
+   */
   ListDoubtfulPasses(request: ListDoubtfulPassesRequest, options?: CallOptions): Promise<ListDoubtfulPassesResponse>;
   /** What is in this picture? For photo kiosks and capture guidance. */
   Analyse(request: AnalyseRequest, options?: CallOptions): Promise<AnalyseResponse>;

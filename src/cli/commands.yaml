@@ -1620,8 +1620,9 @@ commands:
     examples: outage passes --target=hall-1.example:8443
     manual: >-
       Checks the matches that were answered while a daemon was cut off. Prints a line for each doubtful one, with its
-      time, audit entry, cause, endpoint, gallery and subject. Run it soon after all daemons have caught up: at any one
-      node of a cluster, or at both daemons of a pair.
+      time, audit entry, cause, endpoint, gallery and subject. Arrivals that their counters have not sent again have the
+      cause NOT_STORED. Run it soon after all daemons have caught up: at any one node of a cluster, or at both daemons
+      of a pair.
 
   retention run:
     summary: Erase what has expired now, and report how much that was

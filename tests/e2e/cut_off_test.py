@@ -4,25 +4,30 @@
 """A node without its shared log, and a standby without its leader (docs/outage.md)."""
 from __future__ import annotations
 
+import base64
 import math
 import os
 import shutil
 import socket
+import sys
 import time
 import unittest
+from pathlib import Path
 from typing import Any
 
 import grpc
 
 from daemons import Site, follow
-from harness import BUILD, WAIT, digests, moved_clock, run, wait_for
+from harness import BUILD, ROOT, WAIT, digests, moved_clock, run, stopped, wait_for
 from lasting import LASTING, PURPOSE, SEARCH, Lasting, attack, encounters, face, gate, level, said
 from messages import admin, audit, common, enrolment
 from postgres import PORTS, Postgres
 from seeded.line import Line
-from served import ADMIN, PEOPLE, picture, read, told
+from served import ADMIN, PEOPLE, picture, read, retaken, told
 
+ENROL = "/biomatch.v1.EnrolmentService/Enrol"
 COUNTER = PURPOSE % ("counter", SEARCH + "operations: [compare, enrol], fresh_captures: true, capture_lifetime: 1s, retry_within: 1s")
+BORDER = PURPOSE % ("arrival", SEARCH + "operations: [compare, enrol], supersede: true, attempts: {limit: 3, window: 1h}")
 ELSEWHERE = "  - {name: elsewhere, legal_basis: test, classes: [admin], galleries: [others], priority: bulk, operations: [admin]}\n"
 
 
@@ -45,11 +50,24 @@ def arrival(subject: str, person: str = "ada", **more: Any) -> Any:
                                   **{"can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time())}}, **more})
 
 
+def visit(name: str, subject: str = "ada", person: str = "ada") -> Any:
+    """Returns an arrival with a capture of its own, which replaces the subject's older ones."""
+    request = arrival(subject, person)
+    request.purpose, request.request_id = "arrival", name
+    request.reference.image.data = retaken(request.reference.image.data)
+    request.encounter.captured_at.GetCurrentTime()
+    return request
+
+
+def total(site: Site, name: str, label: str = "") -> float:
+    return sum(value for series, value in site.daemon.metrics().items() if series.startswith("biomatch_" + name) and label in series)
+
+
 class CutOff(Lasting):
     """`far` reaches its log or its leader through a line that a test can cut. `near` always accepts writes."""
 
     idle_workers = True
-    policy = LASTING + COUNTER + ELSEWHERE
+    policy = LASTING + COUNTER + BORDER + ELSEWHERE
     near: Site
     far: Site
     line: Line
@@ -79,7 +97,7 @@ class CutOff(Lasting):
         return once(self.far.lane.verify, "fay", face("fay"))
 
     def send(self, request: Any) -> Any:
-        return self.far.office.call("/biomatch.v1.EnrolmentService/Enrol", request, enrolment.EnrolResponse)
+        return self.far.office.call(ENROL, request, enrolment.EnrolResponse)
 
     def extend(self, hours: int) -> str:
         return self.far.ask("outage", "extend", str(hours)).stderr
@@ -179,6 +197,50 @@ class CutOff(Lasting):
     def accept_writes(self) -> None:
         self.mend()
 
+    def missing(self) -> list[int]:
+        """Returns the receipts of the arrivals that have not come."""
+        done = self.far.ask("outage", "passes")
+        self.assertIn("0 of 0 passes during outages are doubtful\n", done.stderr)
+        return [int(line.split("\t")[1]) for line in done.stdout.splitlines() if "\tNOT_STORED\t" in line]
+
+    def test_a_backlog_is_compared_and_counted_once(self) -> None:
+        def gist(answer: Any) -> tuple[Any, ...]:
+            return answer.outcome, answer.not_stored, answer.reason, answer.hint, answer.next, answer.receipt, answer.comparison.decision
+
+        def through() -> float:
+            return sum(total(site, "travellers_total", "_TRY") for site in (near, far))
+        near, far = self.near, self.far
+        self.cut()
+        before = through()
+        older, newer, lost, stranger = requests = [visit("older"), visit("newer"), visit("lost", "lost"), visit("stranger", "other", "iris")]
+        newer.encounter.captured_at.FromMilliseconds(older.encounter.captured_at.ToMilliseconds() + 1)
+        self.assertEqual(once(self.send, older), self.refusal)
+        answers = [self.send(request) for request in requests]
+        self.assertEqual([answer.next.step for answer in answers], [common.STEP_GO_ON] * 3 + [common.STEP_CAPTURE_AGAIN])
+        with stopped(far.daemon.workers()):
+            for _ in range(5):
+                self.assertEqual([gist(self.send(request)) for request in requests], list(map(gist, answers)))
+        self.assertEqual((through() - before, total(far, "decisions_total"), len(entries(far, outcomes=["NOT_STORED", "REFER"]))), (3, 4, 4))
+        stranger.request_id = "again"
+        self.assertEqual(self.send(stranger).next.attempts_left, answers[3].next.attempts_left - 1, "another id is another try")
+        for change in {"reference": face("iris")}, {"document": {"picture": face("iris")}}:
+            changed = enrolment.EnrolRequest.FromString(lost.SerializeToString())
+            changed.MergeFrom(enrolment.EnrolRequest(**change))
+            self.assertEqual(once(self.send, changed), "PHOTOGRAPH_DIFFERS")
+        wait_for(lambda: time.time() > lost.encounter.captured_at.seconds + 3, "captures that are clearly older than the next start")
+        self.serve(near)
+        self.crash()
+        self.assertEqual([once(self.send, lost) for _ in range(2)], [self.refusal, "REFER"])
+        self.mend()
+        receipts = [answer.receipt.sequence for answer in answers]
+        self.assertEqual(self.missing(), receipts[:3])
+        for request, expected in (newer, "CREATED"), (older, "NEWER_CAPTURE"):
+            self.assertEqual(once(near.office.call, ENROL, request, enrolment.EnrolResponse), expected)
+        level(near, far)
+        self.assertEqual((self.missing(), encounters(far, "ada"), through()), (receipts[2:3], 1, 0))
+        self.assertEqual(once(near.office.call, ENROL, lost, enrolment.EnrolResponse), "DUPLICATE")
+        self.assertEqual(self.missing(), [] if isinstance(self, Node) else receipts[2:3], "a standby lacks its leader's audit log")
+
 
 class Standby(CutOff):
     stale, refusal = "STANDBY_STALE", "FOLLOWS_ANOTHER"
@@ -195,6 +257,40 @@ class Standby(CutOff):
     def accept_writes(self) -> None:
         self.assertEqual(once(self.send, arrival("ada", can_resend=False)), self.refusal)
         self.assertEqual(self.far.ask("standby", "promote").returncode, 0)
+
+    def test_the_backlog_yields_to_a_gate(self) -> None:
+        far = self.far
+        self.cut()
+        requests = [visit(str(n), "visitor-%d" % n) for n in range(8)]
+        self.assertEqual([once(self.send, request) for request in requests[:1] + requests[:4]], [self.refusal] + ["REFER"] * 4)
+        for request in requests[4:]:  # Another daemon has compared these.
+            request.encounter.captured_at.seconds -= 60
+        self.accept_writes()
+        with stopped(far.daemon.workers()):
+            calls = [far.office.method(ENROL, enrolment.EnrolResponse).future(request, timeout=WAIT) for request in requests]
+            wait_for(lambda: total(far, "pool_waiting", "face") == len(calls) - 1, "the backlog")
+            self.assertEqual(self.lane(), "MATCH")
+            self.assertEqual([call for call in calls if call.done()], [])
+        self.assertEqual(sorted(said(call.result()) for call in calls), ["CREATED"] + ["DUPLICATE"] * 7)
+
+    def test_the_example_of_a_counter(self) -> None:
+        def counter(*traveller: str, officer: str = "") -> Any:
+            return run(sys.executable, "-B", ROOT + "/docs/examples/python/counter.py", "localhost:%d" % self.far.port, self.path("pki/ca.pem"),
+                       self.path("pki/admin"), str(folder), str(key), *traveller, input=officer, env=os.environ | {"PYTHONPATH": ROOT + "/clients/python"})
+        folder, key = Path(self.path("kept")), Path(self.path("kept.key"))
+        key.write_bytes(base64.b64encode(os.urandom(32)) + b"\n")
+        self.cut()
+        for subject, person, officer, status in ("first-visitor", "ada", "", 0), ("refused", "iris", "n", 3), ("admitted", "iris", "y", 3):
+            done = counter("arrival", "people", subject, "1990-05-17", PEOPLE + "/ada/02.jpg", "%s/%s/01.jpg" % (PEOPLE, person), officer=officer)
+            self.assertEqual(done.returncode, status, done.stderr)
+        for path in folder.iterdir():
+            self.assertNotIn(b"first-visitor", bytes(path) + base64.urlsafe_b64decode(path.read_bytes()))
+        (folder / "0.arrival").write_bytes(b"torn")
+        before = total(self.far, "rpcs_total", "Enrol")
+        self.assertEqual((counter().stdout, total(self.far, "rpcs_total", "Enrol") - before), ("3 waiting\n", 1))
+        self.accept_writes()
+        self.assertRegex(counter().stdout, "^receipt .*\nsent\nreceipt .*\nreferred.*\n1 waiting\n$")
+        self.assertEqual((os.listdir(folder), encounters(self.far, "first-visitor")), (["0.arrival"], 1))
 
 
 class Node(CutOff):

@@ -194,7 +194,7 @@ func (c *Client) ExtendOutage(ctx context.Context, request *v1.ExtendOutageReque
 }
 
 // ListDoubtfulPasses is a call of AdminService. After an outage: lists this daemon's matches that a missed change
-// may have stopped.
+// may have stopped, and the arrivals that are still missing.
 func (c *Client) ListDoubtfulPasses(ctx context.Context, request *v1.ListDoubtfulPassesRequest) (*v1.ListDoubtfulPassesResponse, error) {
 	return unary[v1.ListDoubtfulPassesResponse](ctx, c, method{"biomatch.v1.AdminService", "ListDoubtfulPasses"}, request)
 }

@@ -992,7 +992,8 @@ class Calls:
         since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         first: _checks.Lenient[int | None] = ...,
     ) -> _admin_service.ListDoubtfulPassesResponse:
-        """After an outage: lists this daemon's matches that a missed change may have stopped."""
+        """After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that
+        are still missing."""
 
     def Analyse(
         self,
@@ -2170,7 +2171,8 @@ class AsyncCalls:
         since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         first: _checks.Lenient[int | None] = ...,
     ) -> _admin_service.ListDoubtfulPassesResponse:
-        """After an outage: lists this daemon's matches that a missed change may have stopped."""
+        """After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that
+        are still missing."""
 
     async def Analyse(
         self,

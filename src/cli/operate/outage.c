@@ -75,7 +75,7 @@ int run_outage_passes(struct cli *cli)
 		BIOMATCH__V1__LIST_DOUBTFUL_PASSES_REQUEST__INIT;
 	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	const Biomatch__V1__ListDoubtfulPassesResponse *page;
-	uint64_t checked = 0, listed = 0;
+	uint64_t checked = 0, listed = 0, missing = 0;
 	bool is_incomplete = false;
 	ProtobufCMessage *reply;
 
@@ -92,13 +92,21 @@ int run_outage_passes(struct cli *cli)
 		print_coverage(cli, page->coverage);
 		checked += page->checked;
 		listed += page->n_passes;
+		for (size_t i = 0; i < page->n_passes; i++)
+			missing += page->passes[i]->doubt ==
+				   BIOMATCH__V1__PASS_DOUBT__PASS_DOUBT_NOT_STORED;
 		is_incomplete |= page->incomplete;
 		request.first = page->next;
 		arena_reset(&cli->arena);
 	} while (request.first);
 	fprintf(stderr,
 		"biomatch: %" PRIu64 " of %" PRIu64 " passes during outages are doubtful%s\n",
-		listed, checked,
+		listed - missing, checked,
 		is_incomplete ? "; pruned or damaged records were not checked" : "");
+	if (missing)
+		fprintf(stderr,
+			"biomatch: arrivals that are still not stored: %" PRIu64
+			"; have their counters send them\n",
+			missing);
 	return EXIT_DONE;
 }

@@ -92,8 +92,7 @@ static bool health_reads_served(struct service *service)
 	       health_pool_moves(service->scan) && !writer_may_read(service->options.writer);
 }
 
-/* Whether galleries can be changed here. */
-static bool health_changes_served(struct service *service)
+bool health_changes_served(struct service *service)
 {
 	struct writer_log_stat log;
 

@@ -12,5 +12,7 @@ void health_notify(struct service *service, bool end);
 /* Whether some face thread has its worker, and whether the store takes writes. */
 bool health_faces_work(struct service *service);
 bool health_writes_work(struct service *service);
+/* Whether galleries can be changed here. */
+bool health_changes_served(struct service *service);
 
 #endif

@@ -33,7 +33,7 @@ static void cameras_note_call(struct service_call *call)
 	if (probe && probe->role == PROBE_GIVEN && probe->next)
 		probe = probe->next;
 	if (call->purpose && call->purpose->compare_cameras && probe && probe->report &&
-	    !call->job.repeated)
+	    !call->job.repeated && !call->is_late)
 		cameras_count(call, "", probe,
 			      probe->finding || call->outcome.reason == BM_EUNCERTAIN);
 }

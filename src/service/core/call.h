@@ -103,6 +103,7 @@ struct service_call {
 	struct call_client client;
 	struct writer_contact contact; /* when the call began */
 	bool stays_local;              /* its RPC changes galleries, but this call does not */
+	bool is_late;                  /* its traveller has left (register/late.h) */
 	struct policy_ref *policy;
 	const struct policy_purpose *purpose; /* once policy allows it */
 	struct call_request request;

@@ -95,6 +95,7 @@ struct service {
 	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
 	struct audit_receipt checkpoint;    /* that the step under way has made */
 	unsigned expired; /* encounters that the step under way has erased; the writer's thread */
+	struct late *late;
 };
 
 /* Returns the policy in force, for policy_unref. */

@@ -200,6 +200,23 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 		       : compare_conclude(call, compare, &judged, outcome, out);
 }
 
+struct compare_summary compare_summarise(const Biomatch__V1__CompareResponse *from)
+{
+	return (struct compare_summary){(uint8_t)from->decision, (uint8_t)from->reason,
+					(uint8_t)from->band, from->reason_is_reference};
+}
+
+Biomatch__V1__CompareResponse compare_repeat(struct compare_summary from)
+{
+	Biomatch__V1__CompareResponse out = BIOMATCH__V1__COMPARE_RESPONSE__INIT;
+
+	out.decision = from.decision;
+	out.reason = from.reason;
+	out.band = from.band;
+	out.reason_is_reference = from.reason_is_reference;
+	return out;
+}
+
 static int compare_return_templates(struct service_call *call, const struct compare *compare,
 				    Biomatch__V1__CompareResponse *out)
 {

@@ -28,4 +28,13 @@ int compare_run(struct service_call *call, struct faceworker *worker, struct com
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
 		   Biomatch__V1__CompareResponse **response);
 
+/* The result of an answer, without its score and its reports about the pictures. */
+struct compare_summary {
+	uint8_t decision, reason, band;
+	bool reason_is_reference;
+};
+struct compare_summary compare_summarise(const Biomatch__V1__CompareResponse *from);
+/* Returns the answer for the same two pictures again. */
+Biomatch__V1__CompareResponse compare_repeat(struct compare_summary from);
+
 #endif

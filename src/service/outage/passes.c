@@ -1,13 +1,14 @@
 /*
  * ListDoubtfulPasses: judges the matches of an outage again, by what the store has since learnt.
  * An entry's pseudonym does not lead to the subject's record. So the entry of such a match has the
- * key of that record, sealed.
+ * key of that record, sealed. So has the entry of an arrival that was not stored.
  */
 #include "base/clock.h"
 #include "base/crls.h"
 #include "biomatch/node/v1/node_service.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "outage.h"
+#include "service/admission/admission.h"
 #include "service/core/times.h"
 #include "service/evidence/evidence.h"
 #include "service/standing/history.h"
@@ -15,7 +16,7 @@
 #include "store/gallery/suspicions.h"
 
 #define PASSES_CONTEXT "pass"
-/* A page ends after this many matches of an outage, or after this time. */
+/* A page ends after this many matches and arrivals of an outage, or after this time. */
 #define PASSES_PAGE 500
 #define PASSES_NS   CLOCK_NS_PER_SEC
 
@@ -23,6 +24,7 @@
 
 struct passes {
 	int64_t from_ms;
+	unsigned arrivals; /* that this page has checked */
 	struct evidence *evidence;
 	struct arena arena; /* of one entry */
 	Biomatch__V1__ListDoubtfulPassesResponse out;
@@ -42,32 +44,48 @@ static const enum policy_operation *passes_find_operation(const char *name)
 	return NULL;
 }
 
-int passes_mark(struct service_call *call, struct db_txn *txn)
+static int passes_mark_time(struct service_call *call)
 {
-	Biomatch__Node__V1__UncheckedPass pass = BIOMATCH__NODE__V1__UNCHECKED_PASS__INIT;
-	const struct outcome_score *best = call->outcome.scores;
-	uint8_t owner[REQUESTS_OWNER_LEN] = {0};
-	int error;
-
-	if (!call->contact.is_cut_off || !call->contact.is_known ||
-	    strcmp(call->entry->outcome, "MATCH") != 0 || !call->outcome.n_scores || !best->subject)
-		return 0;
-	pass.operation = (char *)(uintptr_t)policy_operation_name(call->rpc->operation);
-	if (!passes_find_operation(pass.operation))
-		return 0;
-	error = gallery_owner(call->service->options.store, txn, best->gallery, best->subject,
-			      owner);
-	if (error && error != BM_ENOGALLERY)
-		return error;
-	pass.gallery = (char *)(uintptr_t)best->gallery;
-	pass.owner = (ProtobufCBinaryData){sizeof(owner), owner};
-	pass.serial = call->client.serial;
 	call->entry->cut_off_since =
 		time_to_wire(call, clock_wall_ms() - (clock_monotonic_ns() - call->contact.at_ns) /
 							     CLOCK_NS_PER_MS);
-	if (!call->entry->cut_off_since)
-		return BM_ENOMEM;
-	return call_seal(call, PASSES_CONTEXT, &pass.base, &call->entry->recheck);
+	return call->entry->cut_off_since ? 0 : BM_ENOMEM;
+}
+
+static int passes_mark_person(struct service_call *call, struct db_txn *txn, const char *gallery,
+			      const char *subject)
+{
+	Biomatch__Node__V1__UncheckedPass pass = BIOMATCH__NODE__V1__UNCHECKED_PASS__INIT;
+	uint8_t owner[REQUESTS_OWNER_LEN] = {0};
+	const int error = gallery_owner(call->service->options.store, txn, gallery, subject, owner);
+
+	if (error && error != BM_ENOGALLERY)
+		return error;
+	pass.operation = (char *)(uintptr_t)policy_operation_name(call->rpc->operation);
+	pass.gallery = (char *)(uintptr_t)gallery;
+	pass.owner = (ProtobufCBinaryData){sizeof(owner), owner};
+	pass.serial = call->client.serial;
+	pass.captured_ms = call->admission ? call->admission->encounter.captured_ms : 0;
+	return passes_mark_time(call)
+		       ?: call_seal(call, PASSES_CONTEXT, &pass.base, &call->entry->recheck);
+}
+
+int passes_mark(struct service_call *call, struct db_txn *txn)
+{
+	const struct outcome_score *best = call->outcome.scores;
+
+	if (!call->contact.is_cut_off || !call->contact.is_known)
+		return 0;
+	if (!strcmp(call->entry->outcome, OUTAGE_NOT_STORED))
+		return passes_mark_person(call, txn, call->request.galleries[0],
+					  call->request.subject);
+	/* A referral during the outage must not look like the arrival's last answer. */
+	if (call->stays_local)
+		return passes_mark_time(call);
+	if (strcmp(call->entry->outcome, "MATCH") != 0 || !call->outcome.n_scores ||
+	    !best->subject || !passes_find_operation(policy_operation_name(call->rpc->operation)))
+		return 0;
+	return passes_mark_person(call, txn, best->gallery, best->subject);
 }
 
 static int passes_prepare(struct service_call *call)
@@ -133,6 +151,20 @@ static int passes_add(struct service_call *call, const char *endpoint, const cha
 	return found->endpoint && found->subject_id ? 0 : BM_ENOMEM;
 }
 
+static int passes_judge_arrival(struct service_call *call, const Biomatch__V1__AuditEntry *entry,
+				const char *subject, int64_t captured_ms,
+				Biomatch__V1__DoubtfulPass *out)
+{
+	const struct passes *passes = call->state;
+	const struct arrival arrival = {entry, passes->evidence, passes->from_ms, subject,
+					captured_ms};
+	bool is_missing;
+	const int error = arrivals_is_missing(&arrival, &is_missing);
+
+	out->doubt = is_missing ? DOUBT(NOT_STORED) : DOUBT(UNSPECIFIED);
+	return error;
+}
+
 static int passes_judge(struct service_call *call, const Biomatch__V1__AuditEntry *entry,
 			const Biomatch__Node__V1__UncheckedPass *pass)
 {
@@ -153,20 +185,42 @@ static int passes_judge(struct service_call *call, const Biomatch__V1__AuditEntr
 	error = gallery_find_person(call->service->options.store, passes->evidence->txn,
 				    pass->gallery, pass->owner.data, &person);
 	if (!error)
-		error = passes_judge_person(call, &person, found);
+		error = !strcmp(entry->outcome, OUTAGE_NOT_STORED)
+				? passes_judge_arrival(call, entry, person.id, pass->captured_ms,
+						       found)
+				: passes_judge_person(call, &person, found);
 	if (!error && found->doubt)
 		error = passes_add(call, entry->endpoint, person.id, found);
 	bytes_wipe(&person, sizeof(person));
 	return error;
 }
 
+/* Release 1.4.0 sealed nothing for an arrival. Only a cluster has all logs to judge it by. */
+static int passes_judge_unmarked(struct service_call *call, const Biomatch__V1__AuditEntry *entry)
+{
+	Biomatch__Node__V1__UncheckedPass pass = BIOMATCH__NODE__V1__UNCHECKED_PASS__INIT;
+	uint8_t nobody[REQUESTS_OWNER_LEN] = {0};
+
+	if (!call->service->audit_copies)
+		return 0;
+	pass.owner = (ProtobufCBinaryData){sizeof(nobody), nobody};
+	pass.gallery =
+		arena_strndup(&call->arena, entry->galleries[0], strlen(entry->galleries[0]));
+	return pass.gallery ? passes_judge(call, entry, &pass) : BM_ENOMEM;
+}
+
 static int passes_check(struct service_call *call, const Biomatch__V1__AuditEntry *entry)
 {
+	const bool is_arrival = !strcmp(entry->outcome, OUTAGE_NOT_STORED);
+	struct passes *passes = call->state;
 	ProtobufCMessage *pass = NULL;
 
+	if (is_arrival && !entry->n_galleries)
+		return BM_ECORRUPT;
+	passes->arrivals += is_arrival;
 	if (!entry->recheck.len)
-		return 0;
-	((struct passes *)call->state)->out.checked++;
+		return is_arrival ? passes_judge_unmarked(call, entry) : 0;
+	passes->out.checked += !is_arrival;
 	return call_unseal(call, PASSES_CONTEXT, entry->recheck,
 			   &biomatch__node__v1__unchecked_pass__descriptor, &pass)
 		       ?: passes_judge(call, entry, (const void *)pass);
@@ -180,7 +234,7 @@ static int passes_take(void *ctx, struct bytes packed)
 	ProtobufCMessage *entry;
 	int error;
 
-	if (passes->out.checked == PASSES_PAGE)
+	if (passes->out.checked + passes->arrivals == PASSES_PAGE)
 		return AUDIT_PAGE_FULL;
 	arena_reset(&passes->arena);
 	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &passes->arena, packed, &entry);
@@ -193,11 +247,12 @@ static int passes_take(void *ctx, struct bytes packed)
 static int passes_search(struct service_call *call, struct passes *passes)
 {
 	struct evidence *evidence = passes->evidence;
-	char *const outcomes[] = {(char *)(uintptr_t) "MATCH"};
+	char *const outcomes[] = {(char *)(uintptr_t) "MATCH",
+				  (char *)(uintptr_t)OUTAGE_NOT_STORED};
 	const struct audit_filter filter = {.from_ms = passes->from_ms,
 					    .before_ms = INT64_MAX,
 					    .outcomes = outcomes,
-					    .n_outcomes = 1};
+					    .n_outcomes = 2};
 	struct audit_search search = {.filter = &filter,
 				      .take = passes_take,
 				      .ctx = call,
@@ -217,7 +272,7 @@ static int passes_read(struct service_call *call, struct outcome *outcome)
 
 	biomatch__v1__list_doubtful_passes_response__init(&passes->out);
 	passes->out.passes = passes->list;
-	arena_init(&passes->arena, 16 * AUDIT_ENTRY_MAX);
+	arena_init(&passes->arena, OUTAGE_ENTRY_MEMORY);
 	error = evidence_open_page(call, EVIDENCE_ALL, "first", &passes->evidence)
 			?: passes_search(call, passes);
 	arena_deinit(&passes->arena);

@@ -4,6 +4,7 @@
  * Page: docs/data.md
  * Tests: loopback/register_test loopback/retention_test e2e/register_test e2e/captures_test
  */
+#include "late.h"
 #include "retention.h"
 #include "service/core/feature.h"
 #include "store/gallery/maintain.h"
@@ -51,11 +52,15 @@ static const struct rpc *const rpcs[] = {
 static int register_open(struct service *service)
 {
 	jobs_add(service->jobs, &gallery_shared_erasure_job, service->options.store);
-	return 0;
+	return late_open(service);
 }
 
 const struct feature register_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&retention_job),
 	.open = register_open,
+	.tick = late_tick,
+	.close = late_close,
+	.call_diverted = late_divert,
+	.call_ends = late_note_answer,
 };

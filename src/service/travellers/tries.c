@@ -108,7 +108,8 @@ static const char *tries_stop(const struct service_call *call, enum traveller_st
 		return bm_error_reason(call->outcome.reason);
 	if (tries_seeks_duplicates(call, step))
 		return tries_has_verdict(call, "MATCH") ? "DUPLICATE" : NULL;
-	if (tries_has_verdict(call, "MATCH") || tries_has_verdict(call, "CREATED"))
+	if (tries_has_verdict(call, "MATCH") || tries_has_verdict(call, "CREATED") ||
+	    tries_has_verdict(call, "NOT_STORED"))
 		return NULL;
 	return call->outcome.verdict;
 }
@@ -195,7 +196,7 @@ bool tries_read(const struct service_call *call, int error, struct traveller_try
 	struct policy_endpoint endpoint;
 	enum traveller_step step;
 
-	if (!purpose || purpose->rehearsal || purpose->priority == BATCH_BULK ||
+	if (!purpose || purpose->rehearsal || purpose->priority == BATCH_BULK || call->is_late ||
 	    !tries_find_step(call, &step) || !tries_is_answer(call, error) ||
 	    policy_endpoint_parse(call->client.uri, &endpoint))
 		return false;

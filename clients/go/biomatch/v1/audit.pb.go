@@ -580,11 +580,12 @@ type AuditEntry struct {
 	Hint string `protobuf:"bytes,80,opt,name=hint,proto3" json:"hint,omitempty"`
 	// Of "failures": failed calls of the endpoint within a minute or so, beyond those that have an entry.
 	Failures uint64 `protobuf:"varint,81,opt,name=failures,proto3" json:"failures,omitempty"`
-	// Of ExtendOutage, and of a match while the daemon was cut off: its last contact with its log or leader.
+	// Of ExtendOutage, and of a match or an Enrol while the daemon was cut off: its last contact with its log
+	// or leader.
 	CutOffSince *timestamppb.Timestamp `protobuf:"bytes,90,opt,name=cut_off_since,json=cutOffSince,proto3" json:"cut_off_since,omitempty"`
 	// Of ExtendOutage: until when the daemon answers.
 	AnswersUntil *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=answers_until,json=answersUntil,proto3" json:"answers_until,omitempty"`
-	// Of such a match: what ListDoubtfulPasses needs, sealed. It holds no subject id.
+	// Of such a match, and of NOT_STORED: what ListDoubtfulPasses needs, sealed. It holds no subject id.
 	Recheck []byte `protobuf:"bytes,92,opt,name=recheck,proto3" json:"recheck,omitempty"`
 	// The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage
 	// to an entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it.

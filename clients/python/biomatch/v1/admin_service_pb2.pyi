@@ -56,6 +56,7 @@ class PassDoubt(_protobuf.Enum[_types.PassDoubtName]):
     PASS_DOUBT_INACTIVE: _t.ClassVar[PassDoubt]
     PASS_DOUBT_REVOKED: _t.ClassVar[PassDoubt]
     PASS_DOUBT_DENIED: _t.ClassVar[PassDoubt]
+    PASS_DOUBT_NOT_STORED: _t.ClassVar[PassDoubt]
 
 PASS_DOUBT_UNSPECIFIED: PassDoubt
 PASS_DOUBT_REFERRED: PassDoubt
@@ -68,6 +69,8 @@ PASS_DOUBT_REVOKED: PassDoubt
 """The endpoint's certificate had been revoked before the pass."""
 PASS_DOUBT_DENIED: PassDoubt
 """The present policy does not allow the endpoint that call."""
+PASS_DOUBT_NOT_STORED: PassDoubt
+"""An arrival got GO_ON with not_stored, and its counter has not sent it since the outage."""
 
 class Gallery(_protobuf.Message, _checks.Base):
     """A gallery and how full it is."""
@@ -1394,7 +1397,7 @@ class ListDoubtfulPassesRequest(_protobuf.Message, _checks.Base):
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "since", "first"]]) -> None: ...
 
 class DoubtfulPass(_protobuf.Message, _checks.Base):
-    """A match that the daemon answered while it was cut off."""
+    """A match or an arrival that the daemon answered while it was cut off."""
     SEQUENCE_FIELD_NUMBER: _t.ClassVar[int]
     TIME_FIELD_NUMBER: _t.ClassVar[int]
     ENDPOINT_FIELD_NUMBER: _t.ClassVar[int]
@@ -1412,7 +1415,7 @@ class DoubtfulPass(_protobuf.Message, _checks.Base):
     gallery: str
     """The subject's gallery."""
     subject_id: str
-    """Empty if the subject is no longer enrolled, or the purpose lacks the gallery."""
+    """Empty if the subject is not enrolled, or the purpose lacks the gallery."""
     doubt: PassDoubt
     """Why it is listed."""
     node: str

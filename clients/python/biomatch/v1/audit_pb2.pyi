@@ -349,12 +349,13 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     """Of "failures": failed calls of the endpoint within a minute or so, beyond those that have an entry."""
     @property
     def cut_off_since(self) -> _protobuf.Timestamp:
-        """Of ExtendOutage, and of a match while the daemon was cut off: its last contact with its log or leader."""
+        """Of ExtendOutage, and of a match or an Enrol while the daemon was cut off: its last contact with its log or
+        leader."""
     @property
     def answers_until(self) -> _protobuf.Timestamp:
         """Of ExtendOutage: until when the daemon answers."""
     recheck: bytes
-    """Of such a match: what ListDoubtfulPasses needs, sealed. It holds no subject id."""
+    """Of such a match, and of NOT_STORED: what ListDoubtfulPasses needs, sealed. It holds no subject id."""
     checksum: bytes
     """The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage to an
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""

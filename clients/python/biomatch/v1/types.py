@@ -429,6 +429,7 @@ PassDoubtName = _t.Literal[
     "PASS_DOUBT_INACTIVE",
     "PASS_DOUBT_REVOKED",
     "PASS_DOUBT_DENIED",
+    "PASS_DOUBT_NOT_STORED",
 ]
 
 HistoryKindName = _t.Literal[

@@ -2049,7 +2049,10 @@ public abstract sealed class Calls permits Client {
     return extendOutageAsync(request.build());
   }
 
-  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  /**
+   * After an outage: lists this daemon's matches that a missed change may have stopped, and the
+   * arrivals that are still missing.
+   */
   public ListDoubtfulPassesResponse listDoubtfulPasses(ListDoubtfulPassesRequest request) {
     return Tasks.await(listDoubtfulPassesAsync(request));
   }

@@ -739,6 +739,9 @@ public final class Constants {
   /** The present policy does not allow the endpoint that call. */
   public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_DENIED =
       biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_DENIED;
+  /** An arrival got GO_ON with not_stored, and its counter has not sent it since the outage. */
+  public static final biomatch.v1.AdminServiceOuterClass.PassDoubt PASS_DOUBT_NOT_STORED =
+      biomatch.v1.AdminServiceOuterClass.PassDoubt.PASS_DOUBT_NOT_STORED;
   /**
    */
   public static final biomatch.v1.OfficerServiceOuterClass.HistoryKind HISTORY_KIND_UNSPECIFIED =
