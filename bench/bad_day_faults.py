@@ -13,7 +13,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from bad_day_hall import Hall, Result
+from bad_day_backlog import Backlog
+from bad_day_hall import ARRIVALS, Hall, Result
 from bad_day_site import Prometheus, Site
 from harness import BUILD, moved_clock, preloaded, stopped, wait_for
 from lmdb_file import RUN, LmdbFile
@@ -90,11 +91,27 @@ def lose_machine(day: Day, machine: Machine) -> None:
     machine.join()
 
 
-def lose_postgresql(day: Day, machine: Machine) -> None:
+def kill_postgresql(day: Day) -> None:
     kill([pid for each in day.site.machines for name in ("bin/patroni", "postgres") for pid in each.pause(name)])
+
+
+def lose_postgresql(day: Day, machine: Machine) -> None:
+    kill_postgresql(day)
     day.endure(machine)
     for each in day.site.machines:
         restart(each)
+
+
+def pile_up_arrivals(day: Day, machine: Machine) -> None:
+    kill_postgresql(day)
+    day.endure(machine)
+    with contextlib.closing(Backlog(day.hall)) as backlog:
+        backlog.fill(60 * day.options.backlog, day.options.rate * ARRIVALS)
+        with backlog.repeating(2 * day.options.seconds):
+            for _ in range(2):
+                day.endure(machine)
+            wait_for(day.site.repair, "PostgreSQL")
+            backlog.wait_until_sent()
 
 
 def lose_etcd(day: Day, machine: Machine) -> None:
@@ -218,6 +235,7 @@ FAULTS = {
     "frozen": Fault(freeze, both("Down"), ("pair",)),
     "machine": Fault(lose_machine, both("Down"), ("cluster", "pair")),
     "postgresql": Fault(lose_postgresql, {"cluster": "LogBehind"}, ("cluster",)),
+    "backlog": Fault(pile_up_arrivals, {"cluster": "LogBehind"}, ("cluster",)),
     "etcd": Fault(lose_etcd, {"cluster": "EtcdAway"}),
     "link": Fault(break_link, {"cluster": "LogBehind", "pair": "StandbyBehind"}),
     "overload": Fault(overload, both("CallsTurnedAway")),

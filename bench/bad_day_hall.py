@@ -18,6 +18,7 @@ from crossing_site import outcome, probe
 from harness import WAIT
 
 GATES, COUNTERS, ATTACKERS = 9, 3, 3
+ARRIVALS = 1 / 6  # for each departure
 PATIENT = {"one_try": WAIT, "all_tries": WAIT}  # for the calls that are not measured
 LATE, RESEND = 5, 10  # seconds
 
@@ -60,11 +61,15 @@ class Hall:
         self.counters = [self.client("lo-wu", "arrival-counter", n + 1, **times) for n in range(COUNTERS)]
         self.desk = self.client(OFFICE, "officer", 1, **times)
 
+    def make_request(self, face: tuple[bytes, bytes, bytes], age: float = 0) -> dict[str, Any]:
+        subject = "V%08d" % next(self.numbers)
+        return {"purpose": "arrival", "gallery": "arrivals", "subject_id": subject, "request_id": subject, "reference": probe([retake(face[0])]),
+                "document": {"picture": probe([face[2]])}, "can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time() - age)}}}
+
     def enrol(self, face: tuple[bytes, bytes, bytes], into: Any) -> str:
-        """The counter keeps its request, as docs/integrate.md#when-nothing-can-be-stored says."""
-        subject, counter = "V%08d" % next(self.numbers), self.draw.choice(self.counters)
-        request = {"purpose": "arrival", "gallery": "arrivals", "subject_id": subject, "request_id": subject, "reference": probe([retake(face[0])]),
-                   "document": {"picture": probe([face[2]])}, "can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time())}}}
+        """The counter keeps its request, as docs/enrol.md#when-nothing-can-be-stored says."""
+        request, counter = self.make_request(face), self.draw.choice(self.counters)
+        subject = request["subject_id"]
         if (answer := counter.Enrol(**request)).not_stored:
             time.sleep(RESEND)
             answer = counter.Enrol(**request)
@@ -173,7 +178,7 @@ class Hall:
     @contextlib.contextmanager
     def at_work(self, rate: float) -> Iterator[None]:
         """The departures end first, so that none is counted while the last arrivals wait."""
-        with self.flow(rate / 32, self.verdict), self.flow(rate / 6, self.arrival), self.flow(rate / 8, self.referred), self.flow(rate, self.departure):
+        with self.flow(rate / 32, self.verdict), self.flow(rate * ARRIVALS, self.arrival), self.flow(rate / 8, self.referred), self.flow(rate, self.departure):
             yield
 
     def missing_at(self, name: str) -> set[str]:
