@@ -97,6 +97,7 @@ struct service {
 	struct audit_receipt checkpoint;    /* that the step under way has made */
 	unsigned expired; /* encounters that the step under way has erased; the writer's thread */
 	struct certificates *certificates;
+	struct late *late;
 };
 
 /* Returns the policy in force, for policy_unref. */
