@@ -142,7 +142,7 @@ LIBS_sharedlog := -lpq
 HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h probe.h sweep.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
-HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h
+HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h trouble.h
 
 DEPS_fsck := base audit changes db gallery wire
 

@@ -166,7 +166,7 @@ biomatch_log_connected:
   help: 1 while the shared log can be reached.
 biomatch_log_diverged:
   kind: gauge
-  help: 1 where this node holds what the shared log does not, and has stopped.
+  help: 1 if this node holds what the shared log does not. It is then cut off, or has stopped.
 biomatch_log_cut_held:
   kind: gauge
   labels: [peer, cause]

@@ -22,12 +22,17 @@
 #define SEED_ENTRIES 512
 #define SEED_BYTES   ((size_t)16 << 20)
 
+#define SEED_PAGE "docs/cluster.md#if-postgresql-went-back"
+
 struct seed {
 	struct db *db;
 	struct keys *keys;
 	struct sharedlog *log;
 	struct db_txn txn;
+	/* Each commit reports the store's head, so no node writes before the log has reached it. */
+	struct changes_place head;
 	uint64_t changes, requests;
+	bool continues; /* the log had entries already */
 	char *message;
 };
 
@@ -166,48 +171,70 @@ static int seed_add_changes(struct seed *seed, uint64_t after, uint64_t last)
 	return error;
 }
 
-/* The log grows from where it is, so that a seeding that was interrupted can be repeated. */
-static int seed_changes(struct seed *seed)
+static int seed_commit(struct seed *seed)
+{
+	const int error = sharedlog_commit(seed->log, seed->head.sequence, seed_deadline());
+
+	sharedlog_clear(seed->log);
+	return error;
+}
+
+/* Returns BM_EPRUNED if the log is too old for this store to continue it. */
+static int seed_lock(struct seed *seed, const struct sharedlog_view **view)
+{
+	const int error =
+		sharedlog_lock(seed->log, seed->head.sequence, NULL, 0, seed_deadline(), view)
+			?: changes_find(&seed->txn, &(*view)->head);
+
+	return !error && (*view)->needs_forgotten_key ? BM_EPRUNED : error;
+}
+
+/*
+ * The log grows from where it is, so that a seeding that was interrupted can be repeated. Running
+ * nodes may write as soon as it has the last change, so nothing is read after that.
+ */
+static int seed_changes(struct seed *seed, uint64_t after)
 {
 	const struct sharedlog_view *view;
-	struct changes_place head;
-	int error = changes_head(&seed->txn, &head);
+	int error = 0;
 
-	while (!error) {
-		error = sharedlog_lock(seed->log, head.sequence, NULL, 0, seed_deadline(), &view);
-		if (!error)
-			error = changes_find(&seed->txn, &view->head);
-		if (error || view->head.sequence == head.sequence)
+	while (!error && after < seed->head.sequence) {
+		const uint64_t before = seed->changes;
+
+		error = seed_lock(seed, &view);
+		if (error)
 			break;
-		error = seed_add_changes(seed, view->head.sequence, head.sequence);
-		if (!error)
-			error = sharedlog_commit(seed->log, 0, seed_deadline());
+		error = seed_add_changes(seed, view->head.sequence, seed->head.sequence)
+				?: seed_commit(seed);
+		after = view->head.sequence + seed->changes - before;
 	}
-	sharedlog_clear(seed->log);
-	return error ? error : sharedlog_commit(seed->log, 0, seed_deadline());
+	return error;
 }
 
 static int seed_add_request(void *ctx, const struct requests_record *record,
 			    const struct requests_owner *owners, size_t n_owners)
 {
 	struct seed *seed = ctx;
-	int error = 0;
 
 	sharedlog_add_request(seed->log, record, owners, n_owners);
-	if (++seed->requests % SEED_ENTRIES == 0 || sharedlog_added(seed->log) >= SEED_BYTES) {
-		error = sharedlog_commit(seed->log, 0, seed_deadline());
-		sharedlog_clear(seed->log);
-	}
-	return error;
+	if (++seed->requests % SEED_ENTRIES && sharedlog_added(seed->log) < SEED_BYTES)
+		return 0;
+	return seed_commit(seed);
 }
 
-static int seed_requests(struct seed *seed)
+/* The answers come first, because the nodes need them from their first write on. */
+static int seed_fill(struct seed *seed)
 {
-	int error;
+	const struct sharedlog_view *view;
+	int error = changes_head(&seed->txn, &seed->head);
 
-	sharedlog_clear(seed->log);
-	error = requests_each(&seed->txn, seed_add_request, seed);
-	return error ? error : sharedlog_commit(seed->log, 0, seed_deadline());
+	if (!error)
+		error = seed_lock(seed, &view);
+	if (error)
+		return error;
+	seed->continues = view->head.sequence > view->base.sequence;
+	error = seed_commit(seed) ?: requests_each(&seed->txn, seed_add_request, seed);
+	return error ?: seed_commit(seed) ?: seed_changes(seed, view->head.sequence);
 }
 
 static int seed_run(struct seed *seed)
@@ -218,9 +245,7 @@ static int seed_run(struct seed *seed)
 		return error;
 	error = changes_exist(&seed->txn) ? seed_begin(seed) : BM_ESTOREVER;
 	if (!error)
-		error = seed_changes(seed);
-	if (!error)
-		error = seed_requests(seed);
+		error = seed_fill(seed);
 	db_abort(&seed->txn);
 	return error;
 }
@@ -246,7 +271,11 @@ int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	error = seed_open(&seed, conf);
 	if (!error) {
 		error = seed_run(&seed) ?: seed_name_audit(&seed, conf->store.postgresql.node);
-		if (error == BM_EDIVERGED || error == BM_EPRUNED)
+		if (error == BM_EPRUNED)
+			snprintf(message, DAEMON_MESSAGE_LEN,
+				 "LOG_DIVERGED: the log is older than the changes or the dated key "
+				 "that this node keeps; empty it first, as in " SEED_PAGE);
+		else if (error == BM_EDIVERGED)
 			snprintf(message, DAEMON_MESSAGE_LEN,
 				 "LOG_DIVERGED: the log holds changes that this store does not "
 				 "have; "
@@ -260,5 +289,9 @@ int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!error)
 		printf("%s: the log has %" PRIu64 " changes and %" PRIu64 " answers more\n",
 		       conf->store.path, seed.changes, seed.requests);
+	if (!error && seed.continues && seed.changes)
+		fputs("biomatchd: the log was not empty; if it was restored, it still holds the "
+		      "data that these changes have erased; see " SEED_PAGE "\n",
+		      stderr);
 	return error;
 }

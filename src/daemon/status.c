@@ -14,6 +14,7 @@
 #include "roll_pages.h"
 #include "service/cluster.h"
 #include "store/sharedlog/sharedlog.h"
+#include "store/writer/trouble.h"
 #include "store/writer/writer.h"
 #include "watch/alerts/alerts.h"
 
@@ -238,6 +239,7 @@ static json_t *status_nodes(const struct ops *ops)
 	struct sharedlog_node *nodes = calloc(SHAREDLOG_MAX_NODES, sizeof(*nodes));
 	struct writer_log_stat log;
 	size_t n = nodes ? writer_nodes(writer, nodes) : 0;
+	char trouble[SHAREDLOG_ERROR_MAX];
 	json_t *list;
 
 	writer_log_stat(writer, &log);
@@ -246,7 +248,8 @@ static json_t *status_nodes(const struct ops *ops)
 		list = json_page_add(list, json_page_add(status_node(&nodes[i], log.head),
 							 status_notices(ops, nodes[i].name)));
 	free(nodes);
-	return json_pack("{s:o*}", "nodes", list);
+	return json_pack("{s:o*,s:o*}", "nodes", list, "log_trouble",
+			 trouble_read(writer, trouble) ? status_text(trouble) : NULL);
 }
 
 int status_render(void *ops, FILE *out)

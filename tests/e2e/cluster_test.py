@@ -766,9 +766,10 @@ class ClusterTest(Replicated):
         self.postgres.promote()
         self.assertEqual(self.postgres.ask(entries, "standby"), "2")
         for node in (a, b):
-            wait_for(lambda node=node: node.daemon.events("log_diverged"), "a node to notice")
-            refused(self, grpc.StatusCode.UNAVAILABLE, "LOG_DIVERGED", "", node.lane.verify, "kept", self.template("kept"))
-            self.assertFalse(node.serving("biomatch.v1.MatchingService"))
+            wait_for(lambda node=node: node.daemon.events("log_went_back"), "a node to notice")
+            self.assertEqual(node.daemon.metrics()["biomatch_log_diverged"], 1)
+            self.assertTrue(self.holds(node, "lost"))
+            self.assertFalse(node.serving("biomatch.v1.EnrolmentService"))
 
     def test_without_the_log(self):
         """Verify goes on until what a node holds is too old; writes end with an answer that says to repeat them."""

@@ -85,6 +85,8 @@ class PagesTest(Upkept):
         # The nodes had no audit entries to prune, and no face of an earlier version to sweep.
         statements += [(next(text for text, _ in statements if "prune_audit" in text), "1, 3"),
                        ("SELECT biomatch.erase($1::bigint[], $2::bytea[], '{}', '{}')", "'{-1}', '{proof}'")]
+        # Only a node that is far ahead of a restored log asks this.
+        statements += [("SELECT at_ms FROM biomatch.entry WHERE sequence = $1::bigint", "-1")]
         self.assertEqual(self.unsent(statements), [])
         self.postgres.set("autovacuum", "off")
         for name, rows in ("small", SMALL), ("large", 100 * SMALL):

@@ -189,9 +189,9 @@ class Machine(Folder):
         return status == 200 or status == 503 and json.loads(text)["reasons"] == ["NO_FACE_WORKER"]
 
     def diverged(self):
-        """Whether the node has what the log lost. Such a node stops answering, and does not start again."""
+        """Whether the node has what the log lost. Beside another history, it does not start again."""
         if self.daemon.process.poll() is None:
-            return "LOG_DIVERGED" in self.page("/readyz")[1]
+            return "\nbiomatch_log_diverged 1" in self.page("/metrics")[1]
         return "which the shared log does not have" in self.daemon.log()[-200:]
 
     def metrics(self):
@@ -359,7 +359,7 @@ class Cluster:
         """The last machine's has one name for all servers, and leaves it to the daemon to find the primary."""
         options = {"node": machine.name, **self.options, **options}
         conninfo = ("host=%s dbname=biomatch user=biomatch target_session_attrs=read-write sslmode=verify-full sslrootcert=%s "
-                    "passfile=%s connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
+                    "passfile=%s tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
                     % (",".join(NAMES), self.path("pki/ca.pem"), machine.path("pgpass")))
         if machine is self.machines[-1]:
             conninfo = conninfo.replace(",".join(NAMES), "servers").replace("target_session_attrs=read-write ", "")

@@ -341,7 +341,7 @@ class MachinesTest(unittest.TestCase):
             for machine in self.cluster.machines:
                 machine.repair()
             return all(machine.diverged() or machine.serves() and machine.metrics()["biomatch_log_connected"]
-                       for machine in self.cluster.machines)
+                       or "the log ends at change" in machine.page("/status")[1] for machine in self.cluster.machines)
         wait_for(repaired, "all daemons to serve")
         self.cluster.wait_for_standbys()
 

@@ -340,6 +340,7 @@ static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 		doctor_say(d, doctor_is_fault(name, severity) ? DOCTOR_WRONG : DOCTOR_WARN, "alert",
 			   fix, "%s %s%s", summary, about, alike > ALERTS_LISTED ? more : "");
 	}
+	doctor_log_trouble(d, json_string_value(json_object_get(status, "log_trouble")));
 	doctor_nodes(d, json_object_get(status, "nodes"));
 	doctor_estate(d, json_object_get(status, "estate"));
 	json_decref(status);

@@ -66,6 +66,8 @@ void doctor_nodes(struct doctor *d, const json_t *nodes);
 
 /* doctor_log.c */
 void doctor_log(struct doctor *d, const struct reading *metrics);
+/* trouble is the field "log_trouble" of /status, or NULL. */
+void doctor_log_trouble(struct doctor *d, const char *trouble);
 
 /* doctor_needs.c */
 void doctor_needs(struct doctor *d);

@@ -1,4 +1,4 @@
-/* doctor: the upkeep of a shared log. */
+/* doctor: the connection to a shared log, and its upkeep. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -47,6 +47,13 @@ static void doctor_cut(struct doctor *d, const struct reading *metrics)
 			   "store.postgresql.erase_within is below %d days, so the dated key in "
 			   "the backups may outlive it",
 			   DOCTOR_LEAST_ERASE_DAYS);
+}
+
+void doctor_log_trouble(struct doctor *d, const char *trouble)
+{
+	if (trouble)
+		doctor_say(d, DOCTOR_WARN, "log", "see BiomatchLogBehind in the runbook",
+			   "this node cannot use PostgreSQL: %s", trouble);
 }
 
 void doctor_log(struct doctor *d, const struct reading *metrics)

@@ -138,7 +138,11 @@ static int copy_look(struct copy_step *step, bool *has_end)
 		   (audit_get(&txn, chain->last, &packed) && !audit_hash(packed, hash) &&
 		    !memcmp(hash, chain->hash, sizeof(hash)));
 	db_abort(&txn);
-	return error ?: chain->last && chain->last < first ? BM_EAUDITOTHER : 0;
+	if (error || !chain->last || chain->last >= first)
+		return error;
+	/* After a restore of PostgreSQL, the node has yet to ship the copy's entries again. */
+	*has_end = chain->written >= step->last;
+	return *has_end ? 0 : BM_EAUDITOTHER;
 }
 
 int copy_fill(struct copy_step *step)

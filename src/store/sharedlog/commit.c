@@ -77,6 +77,11 @@ void sharedlog_add_audit(struct sharedlog *log, uint64_t sequence, struct bytes 
 	memcpy(log->added.audit.hash, hash, sizeof(log->added.audit.hash));
 }
 
+void sharedlog_skip_audit(struct sharedlog *log)
+{
+	log->added.audit.skips = true;
+}
+
 void sharedlog_add_attempts(struct sharedlog *log, const struct sharedlog_attempts *more)
 {
 	const struct bytes name = {more->name, sizeof(more->name)};
@@ -209,25 +214,42 @@ static void commit_send_requests(struct sharedlog *log)
 	log->results++;
 }
 
-static void commit_send_audit(struct sharedlog *log)
+static void commit_send_rows(struct sharedlog *log, struct bytes after_hash, uint64_t first,
+			     struct bytes end_hash, struct pg_array *rows)
 {
-	const struct sharedlog_audit *after = &log->reading->view.audit;
-	struct additions *a = &log->added;
 	struct pg_params params = {0};
 
-	if (!a->audit.bodies.n)
-		return;
 	pg_add_int(&params, log->node);
-	pg_add_int(&params, after->sequence);
-	pg_add_bytes(&params, after->hash);
-	pg_add_int(&params, a->audit.first);
-	pg_add_bytes(&params, (struct bytes){a->audit.hash, CHANGES_HASH_LEN});
-	pg_add_array(&params, &a->audit.bodies);
+	pg_add_int(&params, log->reading->view.audit.sequence);
+	pg_add_bytes(&params, after_hash);
+	pg_add_int(&params, first);
+	pg_add_bytes(&params, end_hash);
+	pg_add_array(&params, rows);
 	pg_send(&log->pg,
 		"SELECT biomatch.append_audit($1::bigint::int, $2::bigint, $3::bytea, $4::bigint, "
 		"$5::bytea, $6::bytea[])",
 		&params);
 	log->results++;
+}
+
+static void commit_send_audit(struct sharedlog *log)
+{
+	struct sharedlog_audit after = log->reading->view.audit;
+	struct additions *a = &log->added;
+
+	if (!a->audit.bodies.n)
+		return;
+	/* A chain whose end has no hash may continue with any number. */
+	if (a->audit.skips) {
+		struct pg_array none;
+
+		pg_array_init(&none, PG_BYTEA);
+		commit_send_rows(log, after.hash, after.sequence + 1, (struct bytes){0}, &none);
+		pg_array_free(&none);
+		after.hash.len = 0;
+	}
+	commit_send_rows(log, after.hash, a->audit.first,
+			 (struct bytes){a->audit.hash, CHANGES_HASH_LEN}, &a->audit.bodies);
 }
 
 /* The server only carries the time. Its own clock may be that of a node's machine. */

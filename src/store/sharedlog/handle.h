@@ -42,6 +42,7 @@ struct additions {
 	struct {
 		struct pg_array bodies;
 		uint64_t first;
+		bool skips;
 		uint8_t hash[CHANGES_HASH_LEN]; /* of the last one */
 	} audit;
 };

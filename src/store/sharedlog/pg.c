@@ -20,9 +20,6 @@ int pg_fail(struct pg *pg, const char *what)
 	char text[PG_ERROR_MAX];
 
 	snprintf(text, sizeof(text), "%s", what && *what ? what : "the connection was lost");
-	/* Before version 14, libpq names the server only in indented lines. */
-	for (char *at = text; PQlibVersion() < 140000 && (at = strstr(at, "\n\t"));)
-		at[0] = at[1] = ' ';
 	/* One line: the server adds its own ends of lines and hints. */
 	text[strcspn(text, "\r\n")] = '\0';
 	memcpy(pg->error, text, sizeof(pg->error));
@@ -116,13 +113,41 @@ static bool pg_wait_for_result(const struct pg *pg, short events, int64_t deadli
 	return pg_wait(pg, events, deadline_ns);
 }
 
+/* Adds a part to a text, unless the text has it already. */
+static void pg_join(char text[PG_ERROR_MAX], const char *separator, const char *part, size_t len)
+{
+	const size_t used = strlen(text);
+
+	if (!memmem(text, used, part, len))
+		snprintf(text + used, PG_ERROR_MAX - used, "%s%.*s", used ? separator : "",
+			 (int)len, part);
+}
+
+/* libpq writes a line for each address and each attempt, and indents its hints. */
+static int pg_fail_dial(struct pg *pg)
+{
+	static const char begins[] = "connection to server ", ends[] = " failed: ";
+	char reasons[PG_ERROR_MAX] = "";
+
+	for (const char *line = PQerrorMessage(pg->conn); *line;) {
+		const char *end = strchrnul(line, '\n'), *mark = strstr(line, ends);
+
+		if (mark && mark < end && !strncmp(line, begins, strlen(begins)))
+			line = mark + strlen(ends);
+		if (*line != '\t')
+			pg_join(reasons, ", ", line, (size_t)(end - line));
+		line = *end ? end + 1 : end;
+	}
+	return pg_fail(pg, reasons);
+}
+
 static int pg_dial(struct pg *pg, int64_t deadline_ns)
 {
 	PostgresPollingStatusType next = PGRES_POLLING_WRITING;
 
 	while (next != PGRES_POLLING_OK) {
 		if (next == PGRES_POLLING_FAILED)
-			return pg_fail(pg, PQerrorMessage(pg->conn));
+			return pg_fail_dial(pg);
 		if (!pg_wait(pg, next == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline_ns))
 			return pg_fail(pg, "the server did not accept the connection in time");
 		next = PQconnectPoll(pg->conn);
@@ -234,24 +259,39 @@ static void pg_aim(const PQconninfoOption *options, unsigned server, unsigned ad
 	}
 }
 
+/* Puts the server's name in front of its error. */
+static void pg_name_server(struct pg *pg, const struct pg_target *target)
+{
+	const char *host = target->picked[0] ?: target->picked[1], *port = target->picked[2];
+	char text[PG_ERROR_MAX];
+
+	snprintf(text, sizeof(text), "%.255s%s%.8s: %.300s", host ?: "the default server",
+		 port ? " port " : "", port ?: "", pg->error);
+	memcpy(pg->error, text, sizeof(pg->error));
+}
+
 static int pg_dial_server(struct pg *pg, const PQconninfoOption *options, unsigned server,
 			  unsigned address, int64_t deadline_ns)
 {
 	struct pg_target target;
+	int error = BM_ENOMEM;
 
 	pg_aim(options, server, address, &target);
 	pg->conn = PQconnectStartParams(target.names, target.values, 0);
+	if (pg->conn)
+		error = PQstatus(pg->conn) == CONNECTION_BAD ? pg_fail_dial(pg)
+							     : pg_dial(pg, deadline_ns);
+	if (error == BM_ELOG)
+		pg_name_server(pg, &target);
 	for (size_t i = 0; i < sizeof(target.picked) / sizeof(target.picked[0]); i++)
 		free(target.picked[i]);
-	if (!pg->conn)
-		return BM_ENOMEM;
-	return PQstatus(pg->conn) == CONNECTION_BAD ? pg_fail(pg, PQerrorMessage(pg->conn))
-						    : pg_dial(pg, deadline_ns);
+	return error;
 }
 
 /* Each server gets its part of the time, the one that served last first. */
 static int pg_dial_any(struct pg *pg, const PQconninfoOption *options, int64_t deadline_ns)
 {
+	char reasons[PG_ERROR_MAX] = "";
 	unsigned servers = 1;
 	int error = BM_ELOG;
 
@@ -266,8 +306,10 @@ static int pg_dial_any(struct pg *pg, const PQconninfoOption *options, int64_t d
 		error = pg_dial_server(pg, options, pg->server % servers, pg->server / servers,
 				       now + (deadline_ns - now) / left);
 		pg->server += error != 0;
+		pg_join(reasons, "; ", pg->error, strlen(pg->error));
+		pg->error[0] = '\0';
 	}
-	return error;
+	return error == BM_ELOG ? pg_fail(pg, reasons) : error;
 }
 
 /* libpq reads a key from a file alone, so it gets a copy of a credential or of a wrapped key. */

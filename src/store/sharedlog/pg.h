@@ -12,8 +12,9 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "sharedlog.h"
 
-#define PG_ERROR_MAX 256
+#define PG_ERROR_MAX SHAREDLOG_ERROR_MAX
 
 /* Called whenever a wait for a result has been silent for `ns`. Never called if that is 0. */
 struct pg_silence {

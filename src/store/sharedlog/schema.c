@@ -43,7 +43,7 @@ static int schema_run(const char *conninfo, const char *script, int64_t deadline
 	if (!error)
 		error = pg_run_script(&pg, script, deadline_ns);
 	if (error)
-		snprintf(message, 256, "%s", pg.error);
+		snprintf(message, 256, "%.255s", pg.error);
 	pg_close(&pg);
 	return error;
 }
@@ -85,7 +85,7 @@ static int schema_inspect(const char *conninfo, int64_t deadline_ns, char messag
 	if (!error && pg_int(found, 0, 0))
 		error = pg_query(&pg, schema_select_step, NULL, deadline_ns, &step);
 	if (error) {
-		snprintf(message, 256, "%s", pg.error);
+		snprintf(message, 256, "%.255s", pg.error);
 	} else {
 		out->first = (step ? pg_int(step, 0, 0) : 0) + 1;
 		out->is_owner = pg_int(found, 0, 1);
@@ -142,7 +142,7 @@ int sharedlog_upgrade(const char *conninfo, int64_t deadline_ns, char message[25
 	if (error == BM_EBUSY)
 		error = pg_fail(&pg, "the server did not answer in time");
 	if (error)
-		snprintf(message, 256, "%s", pg.error);
+		snprintf(message, 256, "%.255s", pg.error);
 	else if (*behind)
 		snprintf(message, 256, "upgrade these nodes first: %.220s", behind);
 	pg_close(&pg);

@@ -35,7 +35,7 @@ static void reading_clear(struct reading *reading)
 	PQclear(reading->requests);
 	PQclear(reading->attempts);
 	reading->head = reading->entries = reading->requests = reading->attempts = NULL;
-	reading->view.is_begun = false;
+	reading->view.is_begun = reading->view.needs_forgotten_key = false;
 	reading->view.n = reading->view.n_nodes = 0;
 }
 
@@ -77,6 +77,7 @@ void sharedlog_clear(struct sharedlog *log)
 		pg_array_free(array);
 		pg_array_init(array, counts ? PG_INT8 : PG_BYTEA);
 	}
+	a->audit.skips = false;
 }
 
 size_t sharedlog_added(const struct sharedlog *log)
@@ -110,7 +111,9 @@ void sharedlog_disconnect(struct sharedlog *log)
 
 const char *sharedlog_error(const struct sharedlog *log)
 {
-	return log->pg.error;
+	/* A commit that is still awaited has no error of its own. */
+	return !*log->pg.error && log->pg.was_late ? "the server did not answer in time"
+						   : log->pg.error;
 }
 
 /* The schema must be the one that this software knows, and so must be all kinds of changes. */
@@ -283,6 +286,8 @@ static int sharedlog_take_dated(struct sharedlog *log)
 	dated->oldest = pg_int(log->reading->head, 0, 18);
 	dated->age_ms = (int64_t)pg_int(log->reading->head, 0, 19);
 	dated->since_ms = (int64_t)pg_int(log->reading->head, 0, 22);
+	log->reading->view.needs_forgotten_key =
+		dated->oldest < keys_oldest_dated(log->options.keys);
 	pthread_mutex_lock(&log->dated_lock);
 	log->dated = *dated;
 	pthread_mutex_unlock(&log->dated_lock);
@@ -476,6 +481,22 @@ int sharedlog_lock(struct sharedlog *log, uint64_t after, const struct requests_
 	*out = &log->reading->view;
 	log->state = LOCKED;
 	return sharedlog_end_reading(log, error);
+}
+
+int sharedlog_read_time(struct sharedlog *log, uint64_t sequence, int64_t deadline_ns,
+			int64_t *time_ms)
+{
+	struct pg_params params = {0};
+	PGresult *found = NULL;
+	int error;
+
+	assert(log->state == IDLE);
+	pg_add_int(&params, sequence);
+	error = pg_query(&log->pg, "SELECT at_ms FROM biomatch.entry WHERE sequence = $1::bigint",
+			 &params, deadline_ns, &found);
+	*time_ms = PQntuples(found) ? (int64_t)pg_int(found, 0, 0) : 0;
+	PQclear(found);
+	return error;
 }
 
 bool sharedlog_find_request(const struct sharedlog *log, const struct requests_id *id,

@@ -60,7 +60,8 @@ void sharedlog_close(struct sharedlog *log);
 int sharedlog_connect(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
 /* Ends the connection, and with it a transaction that is not committed. */
 void sharedlog_disconnect(struct sharedlog *log);
-/* Why the connection was closed or refused, in one line. */
+/* Why the connection was closed, or why each server refused it, in one line. */
+#define SHAREDLOG_ERROR_MAX 1024
 const char *sharedlog_error(const struct sharedlog *log);
 
 /* Failed attempts under a name, which the daemons count together (docs/accuracy.md#attempts). */
@@ -113,7 +114,8 @@ struct sharedlog_view {
 	size_t n;
 	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* this one first, the others by name */
 	size_t n_nodes;
-	uint64_t common_feature; /* the highest feature level that every node knows */
+	uint64_t common_feature;  /* the highest feature level that every node knows */
+	bool needs_forgotten_key; /* it is from before this node replaced its dated key */
 };
 /* Reads what follows a place, at most max. It is durable once a commit after this has succeeded. */
 int sharedlog_read(struct sharedlog *log, uint64_t after, size_t max, int64_t deadline_ns,
@@ -121,6 +123,9 @@ int sharedlog_read(struct sharedlog *log, uint64_t after, size_t max, int64_t de
 /* The same in a transaction that keeps others from writing; and whether requests were answered. */
 int sharedlog_lock(struct sharedlog *log, uint64_t after, const struct requests_id *const *ids,
 		   size_t n, int64_t deadline_ns, const struct sharedlog_view **out) BM_MUST_CHECK;
+/* Reads when a change was written. The time is 0 if the log does not have that change. */
+int sharedlog_read_time(struct sharedlog *log, uint64_t sequence, int64_t deadline_ns,
+			int64_t *time_ms) BM_MUST_CHECK;
 /* An answer that the last lock found; false for none. */
 bool sharedlog_find_request(const struct sharedlog *log, const struct requests_id *id,
 			    struct requests_record *out);
@@ -171,6 +176,8 @@ void sharedlog_add_attempts(struct sharedlog *log, const struct sharedlog_attemp
 /* The next entry of this node's audit log, as it is stored, and its hash. */
 void sharedlog_add_audit(struct sharedlog *log, uint64_t sequence, struct bytes packed,
 			 const uint8_t hash[]);
+/* Allows a gap between the log's last audit entry of this node and the first that is added. */
+void sharedlog_skip_audit(struct sharedlog *log);
 /* This node's audit log begins with this entry now: sharedlog_tidy deletes those before. */
 void sharedlog_prune_audit(struct sharedlog *log, uint64_t first);
 /* Bytes added so far. */

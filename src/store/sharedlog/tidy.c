@@ -12,13 +12,15 @@ int sharedlog_tidy(struct sharedlog *log, int64_t deadline_ns)
 {
 	const struct chain own = {.id = log->node};
 	struct pg_params params = {0};
-	int error;
+	int error, unpruned, unforgotten;
 
 	pg_add_int(&params, (uint64_t)(clock_earliest_ms() - REQUESTS_REMEMBERED_MS));
 	pg_add_int(&params, (uint64_t)clock_earliest_ms());
 	error = schema_watch(log, deadline_ns);
-	if (!error)
-		error = side_query(log, "SELECT biomatch.forget($1::bigint, $2::bigint)", &params,
-				   deadline_ns, NULL);
-	return error ?: chains_prune(log, &own, log->audit_first, deadline_ns);
+	/* Each deletion runs even if the other fails. The pruning leaves half of the time. */
+	unpruned = chains_prune(log, &own, log->audit_first,
+				clock_monotonic_ns() / 2 + deadline_ns / 2);
+	unforgotten = side_query(log, "SELECT biomatch.forget($1::bigint, $2::bigint)", &params,
+				 deadline_ns, NULL);
+	return error ?: unpruned ?: unforgotten;
 }

@@ -150,6 +150,14 @@ static int join_from_base(struct joining *joining, const struct sharedlog_view *
 	return joining->error;
 }
 
+static int join_refuse_history(uint64_t position, char message[WRITER_MESSAGE_MAX])
+{
+	return join_fail(message, BM_ELOGDIVERGED,
+			 "this store holds change %llu, which the shared log does not have there; "
+			 "keep this store, and see docs/cluster.md#when-something-fails",
+			 (unsigned long long)position);
+}
+
 static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 {
 	const struct sharedlog_view *view;
@@ -173,10 +181,7 @@ static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 		return error;
 	if (!place.sequence)
 		return join_from_base(joining, view);
-	return join_fail(message, BM_ELOGDIVERGED,
-			 "this store holds change %llu, which the shared log does not have there; "
-			 "keep this store, and see docs/cluster.md#when-something-fails",
-			 (unsigned long long)place.sequence);
+	return join_refuse_history(place.sequence, message);
 }
 
 static void join_drop_audit(struct writer_task *task)
@@ -267,6 +272,10 @@ int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]
 	};
 
 	message[0] = '\0';
+	if (!error)
+		error = went_back_check(sharing, joining.deadline_ns);
+	if (error == BM_EDIVERGED)
+		return join_refuse_history(writer_position(sharing->writer), message);
 	if (error == BM_ELOGDIVERGED)
 		return join_fail(message, error, "%s", sharedlog_error(sharing->log));
 	if (!error)

@@ -92,7 +92,7 @@ static int64_t log_thread_in_ms(uint32_t ms)
 	return clock_monotonic_ns() + ms * CLOCK_NS_PER_MS;
 }
 
-static int log_thread_place(struct log_thread *sharing, struct changes_place *out)
+int log_thread_place(struct log_thread *sharing, struct changes_place *out)
 {
 	struct db_txn txn;
 	int error = db_begin_read(sharing->writer->db, &txn);
@@ -171,25 +171,31 @@ static void log_thread_disconnect(struct log_thread *sharing)
 	atomic_store(&sharing->knows_head, false);
 }
 
-/* This node holds what the log does not: it must not answer any more. */
+/* This node can never follow the log again: it must not answer any more. */
 static void log_thread_diverged(struct log_thread *sharing, const char *why)
 {
 	if (!atomic_exchange(&sharing->fault, BM_ELOGDIVERGED))
 		log_error("log_diverged", "applied=%llu head=%llu reason=%s",
 			  (unsigned long long)writer_position(sharing->writer),
 			  (unsigned long long)atomic_load(&sharing->head_sequence), why);
+	trouble_set(sharing, why);
 	contact_void(sharing->writer);
+	log_thread_disconnect(sharing);
+}
+
+static void log_thread_lost_for(struct log_thread *sharing, const char *why)
+{
+	if (trouble_note(sharing, why))
+		log_error("log_lost", "reason=%s", why);
+	/* A working node first tries a new connection. */
+	if (!atomic_load(&sharing->connected) || writer_age_ms(sharing->writer) < 0)
+		writer_set_lost(sharing->writer);
 	log_thread_disconnect(sharing);
 }
 
 static void log_thread_lost(struct log_thread *sharing)
 {
-	if (atomic_load(&sharing->connected))
-		log_error("log_lost", "reason=%s", sharedlog_error(sharing->log));
-	/* A working node first tries a new connection. */
-	if (!atomic_load(&sharing->connected) || writer_age_ms(sharing->writer) < 0)
-		writer_set_lost(sharing->writer);
-	log_thread_disconnect(sharing);
+	log_thread_lost_for(sharing, sharedlog_error(sharing->log));
 }
 
 /* Until when the oldest job waits for the log; without jobs as long as one that came now. */
@@ -227,10 +233,15 @@ static bool log_thread_fits(struct log_thread *sharing, const struct sharedlog_v
 {
 	const char *why = NULL;
 
+	/* That also frees the log's lock. The next connection finds out more. */
+	if (went_back_shows(view, place)) {
+		log_thread_disconnect(sharing);
+		return false;
+	}
 	log_thread_note_nodes(sharing, view);
 	atomic_store(&sharing->head_sequence, view->head.sequence);
 	atomic_store(&sharing->audit_sequence, view->audit.sequence);
-	if (!view->is_begun || view->head.sequence < place->sequence)
+	if (!view->is_begun)
 		why = "the log ends before the place that this node has come to";
 	else if (view->head.sequence == place->sequence &&
 		 memcmp(&view->head, place, sizeof(*place)) != 0)
@@ -249,6 +260,7 @@ static void log_thread_note_place(struct log_thread *sharing, const struct share
 {
 	sharing->is_behind = place->sequence < view->head.sequence;
 	sharing->error = 0;
+	trouble_set(sharing, "");
 	if (!sharing->is_behind)
 		contact_make(sharing->writer, asked_ns);
 }
@@ -601,8 +613,35 @@ static bool log_thread_rejoin(struct log_thread *sharing)
 		log_thread_lost(sharing);
 	else if (error && *message)
 		log_thread_diverged(sharing, message);
+	else if (error == BM_EWENTBACK)
+		log_thread_disconnect(sharing);
 	else if (error)
 		log_thread_stuck(sharing, error);
+	return !error;
+}
+
+/* A log that went back counts as unreached, but its connection stays for the next report. */
+static bool log_thread_reach(struct log_thread *sharing, struct changes_place *place)
+{
+	int error;
+
+	log_thread_pause(sharing);
+	error = log_thread_resume(sharing,
+				  sharedlog_connect(sharing->log, log_thread_in_ms(CONNECT_MS)));
+	if (!error && !atomic_load(&sharing->connected))
+		error = log_thread_resume(sharing,
+					  went_back_check(sharing, log_thread_pause(sharing)));
+	if (!error)
+		error = log_thread_place(sharing, place);
+	if (error == BM_ELOGDIVERGED)
+		log_thread_diverged(sharing, sharedlog_error(sharing->log));
+	else if (error == BM_EDIVERGED)
+		log_thread_diverged(sharing, "the log went back, and has got other changes since");
+	else if (error == BM_EWENTBACK)
+		writer_set_lost(sharing->writer);
+	else if (error)
+		log_thread_lost_for(sharing, error == BM_ELOG ? sharedlog_error(sharing->log)
+							      : bm_error_text(error));
 	return !error;
 }
 
@@ -610,23 +649,16 @@ static bool log_thread_rejoin(struct log_thread *sharing)
 static bool log_thread_step(struct log_thread *sharing)
 {
 	struct changes_place place;
-	int error;
 
-	log_thread_pause(sharing);
-	error = log_thread_resume(sharing,
-				  sharedlog_connect(sharing->log, log_thread_in_ms(CONNECT_MS)));
-	if (error == BM_ELOGDIVERGED)
-		log_thread_diverged(sharing, sharedlog_error(sharing->log));
-	if (error || log_thread_place(sharing, &place)) {
-		log_thread_lost(sharing);
+	if (!log_thread_reach(sharing, &place))
 		return false;
-	}
 	if (!atomic_exchange(&sharing->connected, true)) {
 		/* While changes cannot be applied, each attempt has a connection of its own. */
 		if (!sharing->error)
 			log_notice("log_connected", "applied=%llu",
 				   (unsigned long long)place.sequence);
 		sharing->is_behind = true;
+		sharing->told.n = 0;
 	}
 	/* It may have moved the place that was read above. */
 	if (!atomic_load(&sharing->joined))
@@ -721,11 +753,11 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	sharing->known = calloc(options->max_group, sizeof(*sharing->known));
 	if (sharing->group && sharing->known && sharing->wake_fd >= 0)
 		error = log_thread_join(sharing, message);
-	is_lost = error == BM_ELOG;
-	if (is_lost) {
+	if (error == BM_ELOG && trouble_note(sharing, sharedlog_error(log)))
 		log_error("log_lost", "reason=%s", sharedlog_error(log));
+	is_lost = error == BM_ELOG || error == BM_EWENTBACK;
+	if (is_lost)
 		error = 0;
-	}
 	writer->sharing = sharing;
 	if (!error && pthread_create(&sharing->thread, NULL, log_thread_run, sharing))
 		error = BM_ENOMEM;

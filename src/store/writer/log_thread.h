@@ -35,6 +35,7 @@ struct log_thread {
 	struct job_queue queue;
 	bool closing;
 	struct counts waiting_counts;
+	char trouble[SHAREDLOG_ERROR_MAX];
 	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* as they were read at nodes_ns */
 	size_t n_nodes;
 	int64_t nodes_ns;
@@ -43,7 +44,8 @@ struct log_thread {
 	atomic_bool joined; /* store and log were compared since the start */
 	atomic_int fault;   /* 0, or why this node can never follow again */
 	atomic_bool connected, knows_head;
-	atomic_bool ready; /* by the daemon's own word */
+	atomic_bool is_ahead; /* of a log that went back */
+	atomic_bool ready;    /* by the daemon's own word */
 	_Atomic uint64_t head_sequence, audit_sequence;
 
 	/* The thread holds this lock, except while it waits for the server or for work. */
@@ -66,11 +68,30 @@ struct log_thread {
 	unsigned thread_first;
 	int64_t beat_ns; /* the last */
 	int error;       /* that kept this node from following, logged once */
+	struct {
+		unsigned n; /* since the node was last connected */
+		uint64_t sum;
+		int64_t ns;
+	} told; /* the troubles that were logged, and the last of them */
 };
+
+int log_thread_place(struct log_thread *sharing, struct changes_place *out) BM_MUST_CHECK;
+
+/* Returns whether the log lacks changes that any node has, or this node's dated key. */
+bool went_back_shows(const struct sharedlog_view *view, const struct changes_place *place);
+/*
+ * Checks that before a connection is used. Returns BM_EWENTBACK if the node is now cut off, and
+ * BM_EDIVERGED if the shorter log has another history.
+ */
+int went_back_check(struct log_thread *sharing, int64_t deadline_ns) BM_MUST_CHECK;
+
+/* Both set the text of trouble.h. The second returns whether the caller should log it. */
+void trouble_set(struct log_thread *sharing, const char *why);
+bool trouble_note(struct log_thread *sharing, const char *why);
 
 /*
  * Brings the store and the log together, before this node writes anything. BM_ELOG where the log
- * cannot be reached; any other error is for a person to mend.
+ * cannot be reached, and BM_EWENTBACK as above; any other error is for a person to mend.
  */
 int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]) BM_MUST_CHECK;
 

@@ -11,7 +11,7 @@ void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 		return;
 	out->connected = atomic_load(&sharing->connected);
 	out->knows_head = atomic_load(&sharing->knows_head);
-	out->diverged = atomic_load(&sharing->fault) != 0;
+	out->diverged = atomic_load(&sharing->fault) || atomic_load(&sharing->is_ahead);
 	out->overdue_ms = sharedlog_overdue_ms(sharing->log);
 	out->due_step = sharedlog_due_step(sharing->log);
 	out->applied = writer_position(sharing->writer);

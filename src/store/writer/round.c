@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "store/audit/audit.h"
+#include "store/audit/fork.h"
 
 /*
  * How long the writer's thread waits for a commit of the shared log, and how long where a decision
@@ -142,6 +143,22 @@ static int round_add_requests(const struct round *round, struct db_txn *txn)
 	return 0;
 }
 
+/* A restored log may lack entries that this node has shipped, and has archived since. */
+static int round_skip_archived(struct sharedlog *log, const struct sharedlog_view *view,
+			       struct db_txn *txn, uint64_t *next)
+{
+	char node[AUDIT_NODE_LEN];
+	uint64_t first;
+	const int error = audit_first(txn, &first);
+
+	if (!error && first > *next && audit_get_node(txn, node) &&
+	    !strcmp(node, view->nodes[0].name)) {
+		*next = first;
+		sharedlog_skip_audit(log);
+	}
+	return error;
+}
+
 int round_add_audit(struct sharedlog *log, const struct sharedlog_view *view, struct db_txn *txn,
 		    uint64_t max)
 {
@@ -160,6 +177,8 @@ int round_add_audit(struct sharedlog *log, const struct sharedlog_view *view, st
 		if (!error && (there->hash.len != sizeof(hash) ||
 			       memcmp(hash, there->hash.data, sizeof(hash)) != 0))
 			error = BM_EAUDIT;
+	} else if (!error && there->hash.len) {
+		error = round_skip_archived(log, view, txn, &next);
 	}
 	if (error || head.sequence < next || !next)
 		return error;

@@ -769,7 +769,7 @@ static void test_strangers(void **state)
 	test_store_deinit(&twin.store);
 }
 
-/* The log has lost what a node had been told is durable: the node stops. */
+/* The log has lost what a node had been told is durable. Only another history stops the node. */
 static void test_diverged(void **state)
 {
 	struct fixture *f = fixture_of(state);
@@ -781,6 +781,11 @@ static void test_diverged(void **state)
 	postgres_run(f->database,
 		     "DELETE FROM biomatch.entry WHERE sequence = 2; UPDATE biomatch.head h SET "
 		     "sequence = 1, hash = e.hash FROM biomatch.entry e WHERE e.sequence = 1");
+	for (stat.diverged = false; !stat.diverged; usleep(10000))
+		writer_log_stat(f->a.writer, &stat);
+	assert_int_equal(writer_may_read(f->a.writer), 0);
+	assert_int_equal(decide(&f->a), 0);
+	postgres_run(f->database, "UPDATE biomatch.head SET hash = sha256(hash)");
 	while (writer_may_read(f->a.writer) != BM_ELOGDIVERGED)
 		usleep(10000);
 	assert_int_equal(job_run(&f->a, &job, GALLERY_PUT, "bea", 2), BM_ELOGDIVERGED);
