@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/version.h"
 #include "offline.h"
+#include "store/audit/audit.h"
 #include "store/audit/fork.h"
 #include "store/changes/changes.h"
 #include "store/changes/requests.h"
@@ -226,8 +227,13 @@ static int seed_add_request(void *ctx, const struct requests_record *record,
 static int seed_fill(struct seed *seed)
 {
 	const struct sharedlog_view *view;
-	int error = changes_head(&seed->txn, &seed->head);
+	struct sharedlog_description node = {0};
+	uint64_t first;
+	int error = changes_head(&seed->txn, &seed->head)
+			    ?: audit_range(&seed->txn, &first, &node.audit_end);
 
+	/* The other nodes keep their copies of an audit log whose entries are still to come. */
+	sharedlog_describe(seed->log, &node);
 	if (!error)
 		error = seed_lock(seed, &view);
 	if (error)

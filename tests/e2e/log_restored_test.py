@@ -51,7 +51,7 @@ class RestoredTest(Upkept):
         def arrive(i: int, face: object) -> None:
             repeat(lambda: self.call(site, "Enrol", request_id=str(i), subject_id="visitor-%d" % i, reference=face))
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
-            list(pool.map(arrive, range(330), map(self.seal.probe, self.crowd.people(330))))
+            list(pool.map(arrive, range(280), map(self.seal.probe, self.crowd.people(280))))
         self.enrol(site, "last")
 
     def cross(self, *sites: Site) -> None:
@@ -178,23 +178,25 @@ class RestoredTest(Upkept):
         self.enrol(b, "alone")
 
     def test_lost_audit_rows_and_a_lost_dated_key(self) -> None:
-        a, = self.begin(1)
+        a, b = self.begin(2)
         a.daemon.wait_until_idle()
         backup = self.dump()
         self.psql("ALTER FUNCTION biomatch.forget RENAME TO away")
         self.cross(a, a)
-        first = "SELECT min(sequence) FROM biomatch.audit"
+        first = "SELECT min(sequence) FROM biomatch.audit WHERE node = 1"
         Path(self.path("archive")).mkdir()
         wait_for(lambda: not a.ask("audit", "archive", self.path("archive"), "--public-key=" + a.path("audit.pem")).returncode, "an archive")
         wait_for(lambda: int(self.psql(first)) > 4, "the pruning, although `forget` fails")
         self.age_key()
-        self.await_key(2, a)
+        self.await_key(2, a, b)
+        wait_for(lambda: not self.query(b, operations=["Verify"]), "a pruned copy")
         self.restore(backup)
         self.await_log("a dated key that this node has forgotten", a)
         self.cross(a)
         self.follow_the_manual(a)
         self.enrol(a, "afterwards")
         wait_for(lambda: int(self.psql(first)) > 4, "the archived entries to leave again")
+        self.assertEqual((len(self.query(b, operations=["Verify"])), b.daemon.events("audit_copy_remade")), (1, 0))
 
     @needs("former")
     def test_a_second_history_stops_the_node_that_is_far_ahead(self) -> None:

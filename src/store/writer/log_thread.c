@@ -92,18 +92,6 @@ static int64_t log_thread_in_ms(uint32_t ms)
 	return clock_monotonic_ns() + ms * CLOCK_NS_PER_MS;
 }
 
-int log_thread_place(struct log_thread *sharing, struct changes_place *out)
-{
-	struct db_txn txn;
-	int error = db_begin_read(sharing->writer->db, &txn);
-
-	if (error)
-		return error;
-	error = changes_head(&txn, out);
-	db_abort(&txn);
-	return error;
-}
-
 /* Jobs of the group that end with an error, on the writer's thread. */
 struct refusal {
 	struct writer_task task;

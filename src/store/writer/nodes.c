@@ -20,6 +20,18 @@ void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 	out->age_ms = writer_contact(writer).age_ms;
 }
 
+int log_thread_place(struct log_thread *sharing, struct changes_place *out)
+{
+	struct db_txn txn;
+	int error = db_begin_read(sharing->writer->db, &txn);
+
+	if (error)
+		return error;
+	error = changes_head(&txn, out);
+	db_abort(&txn);
+	return error;
+}
+
 void writer_set_ready(struct writer *writer, bool is_ready)
 {
 	if (writer->sharing)
