@@ -283,6 +283,34 @@
 #                    rehearsal; lane with identify; bulk with admin; lane with verify, compare, verify_document, walk or
 #                    share; kiosk with enrol, analyse, extract or expect; bulk.
 #
+# The options of a gallery:
+#
+#   pattern          The form of its ids, as in '[A-Z][0-9]{7}'. A gallery that exists keeps its pattern, case and
+#                    ignore. Default: none.
+#   case             The case into which the letters of an id are changed. One of as_written, upper, lower. Default:
+#                    as_written.
+#   ignore           Characters that are removed from an id, as in '() '. Default: none.
+#   standing         A name. A refusal then holds at every endpoint, and in all galleries with that name. See
+#                    docs/guards.md. Default: none.
+#   erase_rank       Erasing a subject under an adverse finding needs this rank. From 1 to 99. Default: any.
+#   reserve_ids      For this time, another face gets a merged id only by a verdict. From 1s to 36525d. Needs a
+#                    standing. Default: no time.
+#   findings_about   face: one SAME frees the holder of a document after DIFFERENT, and TURNED_AWAY refers nobody. One
+#                    of id, face. Needs a standing. Default: id.
+#   new_documents    true: officers may find that a duplicate is the same person with a new document. See docs/cases.md.
+#                    Needs a standing. Default: false.
+#   wrong_pictures   true: two officers may find that the picture on file is wrong. See docs/cases.md. Needs a standing.
+#                    Default: false.
+#   target_fmr       The rate at which a further face has to match its subject, unless the writing purpose is stricter.
+#                    From 1e-12 to 0.1. Default: none.
+#   faces_differ     It holds for every purpose that writes to the gallery, unless that purpose is stricter. One of
+#                    store, refer. Default: store.
+#   duplicate_check  It holds for every purpose that writes to the gallery and has target_fpir, unless that purpose is
+#                    stricter. One of on_request, new_subjects, always. Default: on_request.
+#   retention        It holds for every purpose that writes to the gallery, unless that purpose has a shorter one. From
+#                    1s to 36525d. Default: for ever.
+#   supersede        true: it holds for every purpose that enrols in the gallery. Default: false.
+#
 # An estate can be listed beside the purposes: groups of a site, a class and a count, as in
 #
 #     estate:
@@ -311,19 +339,10 @@
 # deployment is accepted. hongkong.yaml is a whole deployment with its estate.
 #
 # `biomatch init --policy` and `biomatch gallery create --policy` create the galleries that the purposes name. `galleries` adds
-# others, and rules for ids, as the options of `gallery create` do. A gallery that exists keeps its rule.
+# others, and gives each the options of a gallery that are listed above.
 #
 #     galleries:
 #       residents: {pattern: '[A-Z][0-9]{7}', case: upper, ignore: '() '}
-#
-# A gallery may also have target_fmr, faces_differ, duplicate_check and retention. They hold for every purpose that writes to it.
-# Its supersede holds for every purpose that enrols there.
-# With `standing: NAME`, a refusal holds at every endpoint, and in all galleries with that NAME. See docs/guards.md.
-# With `erase_rank: 3`, erasing a subject under an adverse finding needs that rank. With a standing and `reserve_ids: 10y`, another
-# face gets a merged id only by a verdict, for that time. With a standing and `findings_about: face`, one SAME frees the
-# holder of a document after DIFFERENT, and TURNED_AWAY refers nobody.
-# With a standing and `new_documents: true`, officers may find that a duplicate is the same person with a new document. With
-# `wrong_pictures: true`, two officers may find that the picture on file is wrong. See docs/cases.md.
 #
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
 #

@@ -2007,6 +2007,8 @@ export type ReloadedPart = Answer<{
   get taken(): boolean; set taken(value: any);
   /** Why it was refused, with file and line where possible. */
   get message(): string; set message(value: any);
+  /** What is doubtful and what changes, in words, one setting a line, the gravest first. */
+  get review(): string; set review(value: any);
 }>;
 
 export type QueryAuditResponse = Answer<{
@@ -2484,6 +2486,8 @@ export type PolicyVersion = Answer<{
   get proposer_id(): string; set proposer_id(value: any);
   /** For the service alone: the ids by which it recognises the proposer. */
   get proposer_key(): string; set proposer_key(value: any);
+  /** True if it has doubtful settings, and a proposer has confirmed them. */
+  get confirmed(): boolean; set confirmed(value: any);
 }>;
 
 export type PolicyPurpose = Answer<{
@@ -2498,7 +2502,10 @@ export type PolicyPurpose = Answer<{
 export type ProposePolicyResponse = Answer<{
   /** As proposed. */
   get version(): PolicyVersion; set version(value: any);
-  /** What it changes, in words, one setting a line, as in "departure: FMR 0.0005 -> 0.001". */
+  /**
+   * What is doubtful and what changes, in words, one setting a line, the gravest first, as in "arrival: retention
+   * 90 days, was 180 days".
+   */
   get difference(): string; set difference(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;

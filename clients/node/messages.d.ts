@@ -2084,6 +2084,11 @@ export interface ReloadRequest {
   purpose?: string | null | undefined;
   /** Loads the policy even if it leaves the caller without the operation `admin`. */
   force?: boolean | null | undefined;
+  /**
+   * Confirms that the doubtful settings of the policy are meant, and that the server's certificate may drop a
+   * name.
+   */
+  confirm?: boolean | null | undefined;
 }
 
 /** Asks for entries of the audit log. An entry has to match every field that is set. */
@@ -2358,6 +2363,8 @@ export interface ProposePolicyRequest {
   /** When it is to come into force, at most a year ahead; unset for as soon as it is approved. */
   active_from?: TimestampInput | null | undefined;
   activeFrom?: TimestampInput | null | undefined;
+  /** Confirms that its doubtful settings are meant. Another person still has to approve it. */
+  confirm?: boolean | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -4545,6 +4552,8 @@ export interface ReloadedPart {
   taken: boolean;
   /** Why it was refused, with file and line where possible. */
   message: string;
+  /** What is doubtful and what changes, in words, one setting a line, the gravest first. */
+  review: string;
 }
 
 /** Entries that match. */
@@ -5061,6 +5070,8 @@ export interface PolicyVersion {
   proposer_id: string;
   /** For the service alone: the ids by which it recognises the proposer. */
   proposer_key: string;
+  /** True if it has doubtful settings, and a proposer has confirmed them. */
+  confirmed: boolean;
 }
 
 /** What a purpose allows. */
@@ -5077,7 +5088,10 @@ export interface PolicyPurpose {
 export interface ProposePolicyResponse {
   /** As proposed. */
   version: PolicyVersion | null;
-  /** What it changes, in words, one setting a line, as in "departure: FMR 0.0005 -> 0.001". */
+  /**
+   * What is doubtful and what changes, in words, one setting a line, the gravest first, as in "arrival: retention
+   * 90 days, was 180 days".
+   */
   difference: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;

@@ -351,6 +351,14 @@ groups:
           summary: "A new policy or certificate was refused and the old one is in use."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
 
+      - alert: BiomatchPolicyDoubtful
+        expr: biomatch_policy_doubts > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The policy in force has a setting that may be a mistake."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchpolicydoubtful
+
       - alert: BiomatchHandshakesFail
         expr: increase(biomatch_tls_handshake_failures_total[10m]) / increase(biomatch_tls_handshakes_total[10m]) > 1 and increase(biomatch_tls_handshake_failures_total[10m]) > 60
         for: 10m

@@ -1,4 +1,4 @@
-"""Operations and the options of a purpose: their tables, and their list in the shipped policy."""
+"""Operations, and the options of a purpose and of a gallery: their tables, and their list in the shipped policy."""
 import pathlib
 import re
 from collections.abc import Iterator
@@ -7,6 +7,8 @@ from text import Files, Row, SourceError, c_block, c_struct, c_text, c_texts, ch
 
 OPERATIONS = "src/policy/operations.yaml"
 PURPOSE = "src/policy/purpose.yaml"
+GALLERY = "src/policy/gallery.yaml"
+KINDS_WITH_TIMES = ("time", "attempts", "searches", "cases", "reference_ages")
 REPLAYS = ("nothing", "repeated", "tasks", "protections", "case", "listed")
 # Finds the operation of an entry that the daemon writes by itself.
 OWN_ENTRY = re.compile(r'(?:entry\.operation = |_entry_leave\(|_leave_entry\()[^;"{]*"([a-z_]+)"')
@@ -29,6 +31,38 @@ def value(option: Row, text: str) -> str:
     return str(seconds(text) * 1000) if option["kind"] == "time" else text
 
 
+def doubt_rule(part: str | None, rule: str) -> str:
+    match rule.split():
+        case ["above", rate]:
+            test, limit = "RATE", rate
+        case ["below", time]:
+            test, limit = "TIME", str(seconds(time) * 1000)
+        case ["months"]:
+            test, limit = "TIME", "0"
+        case ["replaced" | "gallery"]:
+            test, limit = rule.upper(), "0"
+        case _:
+            raise SourceError(f"{rule} is no doubt; the head of {PURPOSE} lists them")
+    return c_struct({"test": "POLICY_DOUBT_" + test, "part": c_text(part), "limit": limit})
+
+
+def review_cells(key: str, option: Row) -> Row:
+    """The cells of a row that only a review reads."""
+    if key != "name" and "words" not in option:
+        raise SourceError(f"the option {key} needs words, or an approver would not see that it changes")
+    if option["kind"] in ("rate", "number", *KINDS_WITH_TIMES) and "doubt" not in option:
+        raise SourceError(f"the option {key} needs doubt, because its unit can be mistaken; see the head of {PURPOSE}")
+    row: Row = {}
+    if (doubt := option.get("doubt", "never")) != "never":
+        rules = [doubt_rule(None, doubt)] if isinstance(doubt, str) else [doubt_rule(part, rule) for part, rule in doubt.items()]
+        row["doubts"] = "{" + ", ".join(rules) + "}"
+    if row or option.get("grave"):
+        row["is_grave"] = "true"
+    if option["kind"] in KINDS_WITH_TIMES:
+        row["has_times"] = "true"
+    return row
+
+
 def table_row(key: str, option: Row, operations: Row) -> str:
     field, kind = option.get("field", key), option["kind"]
     row: Row = {"key": c_text(key), "words": c_text(option.get("words")), "kind": "&policy_kind_" + kind, "at": f"AT({field})",
@@ -45,7 +79,8 @@ def table_row(key: str, option: Row, operations: Row) -> str:
     if "range" in option:
         row["least"], row["most"] = (value(option, bound) for bound in option["range"])
         row["allowed"] = c_text(" to ".join(option["range"]))
-    return c_struct(row)
+    row |= {column: c_text(option[column]) for column in ("needs", "share_of") if column in option}
+    return c_struct(row | review_cells(key, option))
 
 
 def table(options: Row, operations: Row) -> Iterator[str]:
@@ -57,6 +92,25 @@ def table(options: Row, operations: Row) -> Iterator[str]:
                        [*(table_row(key, option, operations) for key, option in options.items()), "{0}"])
 
 
+def gallery_options() -> Row:
+    """The rows of gallery.yaml, completed by those of purpose.yaml."""
+    options, of_purposes = load(GALLERY), load(PURPOSE)
+    for key, option in options.items():
+        if option.pop("of_purpose", False):
+            shared = {column: cell for column, cell in of_purposes[key].items() if column not in ("for", "required", "quiet")}
+            options[key] = shared | option | {"field": "rules." + shared.get("field", key)}
+    check(GALLERY, options, "words kind text", "field range choices unset needs share_of doubt grave")
+    return options
+
+
+def gallery_table(options: Row, operations: Row) -> Iterator[str]:
+    yield from ('#include "option.h"', "", "#define AT(field) offsetof(struct gallery_rules, field)",
+                "#define SIZE(field) sizeof(((struct gallery_rules *)0)->field)", "",
+                f"const char policy_gallery_keys[] = {c_text(series(options, 'and'))};")
+    yield from c_block("const struct policy_option policy_gallery_options[] =",
+                       [*(table_row(key, option, operations) for key, option in options.items()), "{0}"])
+
+
 def facts(option: Row, operations: Row) -> Iterator[str]:
     """What the table knows of an option, as sentences."""
     required = option.get("required")
@@ -64,6 +118,8 @@ def facts(option: Row, operations: Row) -> Iterator[str]:
         yield f"From {' to '.join(option['range'])}."
     if "choices" in option:
         yield f"One of {', '.join(option['choices'])}."
+    if "needs" in option:
+        yield f"Needs a {option['needs']}."
     if not required:
         unset = "false" if option["kind"] in ("flag", "keep") else option.get("unset", "none")
         yield f"Default: {option.get('implied') or option.get('default', option.get('choices', [unset])[0])}."
@@ -120,10 +176,7 @@ def replay_rows(operations: Row) -> list[str]:
 def generate(files: Files) -> None:
     operations, options = load(OPERATIONS), load(PURPOSE)
     check(OPERATIONS, operations, "text replay", "traits one_node")
-    check(PURPOSE, options, "kind text", "words quiet field range choices default implied unset constants for required")
-    for key, option in options.items():
-        if key != "name" and "words" not in option:
-            raise SourceError(f"{PURPOSE}: {key} needs words, or an approver would not see that it changes")
+    check(PURPOSE, options, "kind text", "words quiet field range choices default implied unset constants for required share_of doubt grave")
     files.put_c("src/policy/operations.gen.h", OPERATIONS,
                 c_block("enum policy_operation", ("POLICY_" + name.upper() for name in [*operations, "operations"])))
     files.put_c("src/policy/operations.gen.c", OPERATIONS,
@@ -136,4 +189,7 @@ def generate(files: Files) -> None:
                 ["", *(f"#define {name} {option['range'][1] if which == 'most' else option[which]}"
                        for option in options.values() for which, name in option.get("constants", {}).items())])
     files.put_c("src/policy/purpose.gen.c", PURPOSE, table(options, operations))
-    files.put_between("config/policy.yaml", "# The options of a purpose:", "# An estate ", comments(options, operations))
+    files.put_between("config/policy.yaml", "# The options of a purpose:", "# The options of a gallery:", comments(options, operations))
+    of_galleries = gallery_options()
+    files.put_c("src/policy/gallery.gen.c", GALLERY, gallery_table(of_galleries, operations))
+    files.put_between("config/policy.yaml", "# The options of a gallery:", "# An estate ", comments(of_galleries, operations))

@@ -77,7 +77,7 @@ def configuration_page() -> Iterator[str]:
 
 
 def policy_outside_purposes() -> Iterator[str]:
-    """The estate, the galleries and the ranks have no table. A comment in the shipped policy describes them."""
+    """The estate and the ranks have no table. A comment in the shipped policy describes them."""
     comment = re.search(r"^# An estate .*\n(#.*\n)*", Files()["config/policy.yaml"], re.M)
     if not comment:
         raise SourceError('config/policy.yaml needs a comment that begins with "An estate"')
@@ -96,6 +96,9 @@ def policy_page() -> Iterator[str]:
         yield from ("### " + key, prose(option["text"]), prose(" ".join(policy.facts(option, operations))))
         if key == "operations":
             yield from (f"`{name}`\n:   {prose(operation['text'])}" for name, operation in operations.items())
+    yield "## Options of a gallery"
+    for key, option in policy.gallery_options().items():
+        yield from (f"### {key} of a gallery", prose(option["text"]), prose(" ".join(policy.facts(option, operations))))
     yield from ("## Estate, galleries and ranks", *policy_outside_purposes())
 
 

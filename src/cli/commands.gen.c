@@ -58,6 +58,7 @@ enum {
 	KEY_CAPTURE,
 	KEY_ENCOUNTER,
 	KEY_FORCE,
+	KEY_CONFIRM,
 	KEY_REQUEST_ID,
 	KEY_REPORT,
 	KEY_LIST,
@@ -710,6 +711,7 @@ const struct command commands[] = {
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"from", KEY_FROM, "TIME", 0, "When it comes into force [once it is approved]", 0},
+		{"confirm", KEY_CONFIRM, NULL, 0, "Confirm that the doubtful settings are meant; another person still has to approve", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_policy_propose, NULL, "policy propose policy.yaml", "", "Policy"},
@@ -724,6 +726,7 @@ const struct command commands[] = {
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"from", KEY_FROM, "TIME", 0, "When it comes into force [once it is approved]", 0},
+		{"confirm", KEY_CONFIRM, NULL, 0, "Confirm that the doubtful settings are meant; another person still has to approve", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_policy_rollback, NULL, "policy rollback 7", "", "Policy"},
@@ -947,6 +950,7 @@ const struct command commands[] = {
 	{"reload", "", "Make the service read its policy, certificates and lists again",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"force", KEY_FORCE, NULL, 0, "Load the policy even if it locks you out", 0},
+		{"confirm", KEY_CONFIRM, NULL, 0, "Confirm that the doubtful changes are meant", 0},
 		{0}},
 	 run_reload, NULL, "reload", "", "Running the service"},
 	{"backup", "KEY [FILE]", "Write the whole store, sealed to a public KEY, to a new file or to the output",

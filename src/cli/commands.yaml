@@ -136,6 +136,8 @@ options:
     help: Id of the encounter (one file only)
   force:
     help: Promote a standby that is stale, pruned or diverged; what it lacks is lost
+  confirm:
+    help: Confirm that the doubtful settings are meant; another person still has to approve
   request-id:
     value: ID
     help: Id under which the write can be repeated [random]
@@ -1319,6 +1321,7 @@ commands:
     options:
       - officer
       - from: When it comes into force [once it is approved]
+      - confirm
       - request-id
     examples: policy propose policy.yaml
     manual: >-
@@ -1347,6 +1350,7 @@ commands:
     options:
       - officer
       - from: When it comes into force [once it is approved]
+      - confirm
       - request-id
     examples: policy rollback 7
 
@@ -1648,11 +1652,13 @@ commands:
     run: run_reload
     options:
       - force: Load the policy even if it locks you out
+      - confirm: Confirm that the doubtful changes are meant
     examples: reload
     manual: >-
       Makes the service read its keys, configuration, policy, certificates and lists again, like SIGHUP, and reports
       which were loaded, which were refused, and why. A policy that would leave the caller without the operation `admin`
-      is refused without `--force`.
+      is refused without `--force`. The command prints what changes, the gravest first. With `policy.confirm_doubts`, a
+      newly doubtful policy, or a server certificate that drops a name, is refused without `--confirm`.
 
   try:
     usage: "[FOLDER]"

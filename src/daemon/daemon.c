@@ -325,6 +325,7 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		.version = bm_version,
 		.reload = daemon_ask_reload,
 		.reload_ctx = d,
+		.needs_confirming = conf->policy.confirm_doubts,
 	};
 	int error;
 
@@ -335,7 +336,10 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		return daemon_fail(message, error, "the face workers did not start");
 	d->policy = NULL;
 	d->trust = NULL;
-	return options.two_persons ? daemon_load_policy(d, message) : 0;
+	error = options.two_persons ? daemon_load_policy(d, message) : 0;
+	if (!error)
+		daemon_log_doubts(d);
+	return error;
 }
 
 static struct net_options daemon_net_options_of(const struct conf *conf, const char *listen)
@@ -502,6 +506,7 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 		keys_close(d->keys);
 	if (d->metrics)
 		metrics_close(d->metrics);
+	daemon_forget_reload(&d->reloads);
 	pthread_cond_destroy(&d->reloads.done);
 	pthread_mutex_destroy(&d->reloads.lock);
 	free(d);
@@ -725,19 +730,20 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
 	struct daemon *d = daemon_new_daemon(conf);
 	char warning[256] = "";
+	size_t doubts = 0;
 	int error;
 
 	if (!d)
 		return daemon_fail(message, BM_ENOMEM, "biomatchd");
 	error = daemon_open_inputs(d, true, message);
 	if (!error)
-		error = policy_review(d->policy, message);
+		error = policy_check_possible(d->policy, message);
 	if (!error)
 		policy_review_cases(d->policy, stdout);
 	if (!error)
 		error = daemon_check_certificates(conf, warning, message);
 	if (!error)
-		error = offline_check_models(conf, d->policy, message);
+		error = offline_check_models(conf, d->policy, &doubts, message);
 	if (!error)
 		error = daemon_check_first_pack(d, message) ?: daemon_check_workers(d, message);
 	if (!error)
@@ -746,6 +752,9 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s", warning);
 	if (!error && !*message)
 		(void)!lockout_check_local(conf, d->policy, message);
+	if (!error && !*message && doubts)
+		snprintf(message, DAEMON_MESSAGE_LEN, "the policy has %zu doubtful setting%s",
+			 doubts, doubts == 1 ? "" : "s");
 	daemon_close_parts(d, 0);
 	return error;
 }

@@ -1,9 +1,11 @@
 #include "lockout.h"
 
+#include <arpa/inet.h>
 #include <libgen.h>
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 #include <string.h>
 
 #include "base/certname.h"
@@ -36,15 +38,22 @@ int lockout_check_sender(const struct policy *policy, const char *uri,
 	return BM_ECONF;
 }
 
-static bool lockout_read_name(const struct conf *conf, const char *path, char out[CERTNAME_MAX])
+static X509 *lockout_read_certificate(const char *path)
 {
 	FILE *file = fopen(path, "re");
-	X509 *cert = file ? PEM_read_X509(file, NULL, pem_no_pass_phrase, NULL) : NULL;
-	const bool is_read =
-		cert && !certname_endpoint(cert, conf->server.endpoint_names, out) && *out;
+	X509 *cert = file ? PEM_read_X509_AUX(file, NULL, pem_no_pass_phrase, NULL) : NULL;
 
 	if (file)
 		fclose(file);
+	return cert;
+}
+
+static bool lockout_read_name(const struct conf *conf, const char *path, char out[CERTNAME_MAX])
+{
+	X509 *cert = lockout_read_certificate(path);
+	const bool is_read =
+		cert && !certname_endpoint(cert, conf->server.endpoint_names, out) && *out;
+
 	X509_free(cert);
 	ERR_clear_error();
 	return is_read;
@@ -67,5 +76,62 @@ int lockout_check_local(const struct conf *conf, const struct policy *policy,
 		 path, lockout_cause(policy, uri),
 		 has_other ? ", or replace that certificate with one for " : "",
 		 has_other ? other : "");
+	return BM_ECONF;
+}
+
+/* A wildcard may cover a host. The common name does not count, because many clients ignore it. */
+static bool lockout_has_name(X509 *cert, GENERAL_NAME *name)
+{
+	GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+	bool has = name->type == GEN_DNS &&
+		   X509_check_host(cert, (const char *)name->d.dNSName->data,
+				   (size_t)name->d.dNSName->length,
+				   X509_CHECK_FLAG_NEVER_CHECK_SUBJECT |
+					   X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
+				   NULL) == 1;
+
+	for (int i = 0; !has && i < sk_GENERAL_NAME_num(names); i++)
+		has = !GENERAL_NAME_cmp(sk_GENERAL_NAME_value(names, i), name);
+	GENERAL_NAMES_free(names);
+	return has;
+}
+
+/* Returns false unless it is a host, an address or the URI by which other nodes know this one. */
+static bool lockout_write_name(const GENERAL_NAME *name, char out[CERTNAME_MAX])
+{
+	if (name->type == GEN_DNS || name->type == GEN_URI)
+		return snprintf(out, CERTNAME_MAX, "%.*s", name->d.ia5->length, name->d.ia5->data) >
+		       0;
+	if (name->type != GEN_IPADD)
+		return false;
+	if (name->d.ip->length == sizeof(struct in_addr))
+		return inet_ntop(AF_INET, name->d.ip->data, out, CERTNAME_MAX);
+	return name->d.ip->length == sizeof(struct in6_addr) &&
+	       inet_ntop(AF_INET6, name->d.ip->data, out, CERTNAME_MAX);
+}
+
+int lockout_check_names(X509 *in_use, const char *path, char message[DAEMON_MESSAGE_LEN])
+{
+	GENERAL_NAMES *names = X509_get_ext_d2i(in_use, NID_subject_alt_name, NULL, NULL);
+	/* The server reports a file that cannot be read. */
+	X509 *next = lockout_read_certificate(path);
+	char lost[2 * CERTNAME_MAX] = "", text[CERTNAME_MAX];
+
+	for (int i = 0; next && i < sk_GENERAL_NAME_num(names); i++) {
+		GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+		const size_t len = strlen(lost);
+
+		if (lockout_write_name(name, text) && !lockout_has_name(next, name))
+			snprintf(lost + len, sizeof(lost) - len, "%s%s", len ? ", " : "", text);
+	}
+	GENERAL_NAMES_free(names);
+	X509_free(next);
+	ERR_clear_error();
+	if (!*lost)
+		return 0;
+	snprintf(message, DAEMON_MESSAGE_LEN,
+		 "newly doubtful: the server's certificate drops %s; endpoints that use such a "
+		 "name cannot connect again",
+		 lost);
 	return BM_ECONF;
 }

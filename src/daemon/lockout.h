@@ -1,11 +1,13 @@
 /*
- * Whether a policy would leave an administrator without the operation admin. Both functions return
- * BM_ECONF if it would, and say why.
+ * Whether a policy would leave an administrator without the operation admin, or a certificate would
+ * turn endpoints away. The functions return BM_ECONF if it would, and say why.
  *
  * Thread: any.
  */
 #ifndef DAEMON_LOCKOUT_H
 #define DAEMON_LOCKOUT_H
+
+#include <openssl/types.h>
 
 #include "daemon.h"
 #include "policy/policy.h"
@@ -15,6 +17,9 @@ int lockout_check_sender(const struct policy *policy, const char *uri,
 			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Checks the administrator whom `biomatch init` has made, if admin.pem is beside the CA. */
 int lockout_check_local(const struct conf *conf, const struct policy *policy,
+			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Checks that the server's certificate in a file has every name of the one in use. */
+int lockout_check_names(X509 *in_use, const char *path,
 			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
 #endif

@@ -15,6 +15,9 @@ biomatch_reload_refused:
   kind: gauge
   labels: [what]
   help: 1 while the newest file is refused and the former one is in use.
+biomatch_policy_doubts:
+  kind: gauge
+  help: Doubtful settings of the policy in force, unless they were confirmed since the start.
 biomatch_late_seconds:
   kind: gauge
   labels: [part]
@@ -373,6 +376,9 @@ biomatch_endpoint_stale_captures:
   kind: gauge
   labels: [endpoint, cause]
   help: Captures of an endpoint that were not fresh. The series ends 15 minutes after the last one.
+biomatch_liveness_networks:
+  kind: gauge
+  help: Liveness networks of the pack in use.
 biomatch_liveness_unjudged_captures:
   kind: gauge
   labels: [camera, cause]

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -9,7 +10,9 @@
 #include "face/pack/pack.h"
 #include "offline_store.h"
 #include "outgrown.h"
+#include "policy/review.h"
 #include "process.h"
+#include "service/service.h"
 #include "store/changes/changes.h"
 #include "store/dump/dump.h"
 #include "store/fsck/fsck.h"
@@ -100,7 +103,20 @@ int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
 	return error;
 }
 
-int offline_check_models(const struct conf *conf, const struct policy *policy,
+static int offline_print_doubts(struct gallery_store *store, const struct policy *policy, size_t *n)
+{
+	struct policy_review review;
+	const int error = service_review_under(store, policy, NULL, &review);
+
+	if (error)
+		return error;
+	fputs(review.text, stdout);
+	free(review.text);
+	*n = review.doubts;
+	return 0;
+}
+
+int offline_check_models(const struct conf *conf, const struct policy *policy, size_t *doubts,
 			 char message[DAEMON_MESSAGE_LEN])
 {
 	struct offline_store offline = {.message = message};
@@ -120,6 +136,9 @@ int offline_check_models(const struct conf *conf, const struct policy *policy,
 	if (!error && there)
 		error = offline_fail(&offline, outgrown_print(policy, offline.pack, offline.store),
 				     conf->store.path);
+	if (!error)
+		error = offline_fail(&offline, offline_print_doubts(offline.store, policy, doubts),
+				     conf->policy.file);
 	if (!error && there && offline.staged) {
 		error = offline_judge_policy(offline.store, offline.pack, offline.staged, policy,
 					     message);

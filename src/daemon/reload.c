@@ -3,9 +3,11 @@
 #include <assert.h>
 #include <errno.h>
 #include <openssl/evp.h>
+#include <openssl/x509.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -29,6 +31,10 @@
 /* From one look at whether a call that waits for a reload is still wanted to the next. */
 #define LOOK_NS 100000000
 
+#define RELOAD_UNCONFIRMED                                                                         \
+	"the file is doubtful, so none of it is in force; correct it, or run biomatch reload "     \
+	"--confirm if you mean it"
+
 /* Main's, until the end of daemon_reload. */
 static void daemon_tell_reloaded(struct daemon *daemon, const char *part, int error,
 				 const char *message)
@@ -40,6 +46,32 @@ static void daemon_tell_reloaded(struct daemon *daemon, const char *part, int er
 	if (error)
 		snprintf(out->message, sizeof(out->message), "%s",
 			 *message ? message : bm_error_text(error));
+}
+
+/* Gives the last part its review, which may be NULL, and which is freed before the next reload. */
+static void daemon_attach_review(struct daemon *daemon, char *review)
+{
+	daemon->reloads.parts[daemon->reloads.n - 1].review = review;
+}
+
+void daemon_forget_reload(struct reloads *reloads)
+{
+	while (reloads->n)
+		free(reloads->parts[--reloads->n].review);
+}
+
+static int daemon_copy_parts(const struct reloads *reloads, struct arena *arena,
+			     struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n)
+{
+	for (*n = 0; *n < reloads->n; ++*n) {
+		const char *review = reloads->parts[*n].review ?: "";
+
+		out[*n] = reloads->parts[*n];
+		out[*n].review = arena_strndup(arena, review, strlen(review));
+		if (!out[*n].review)
+			return BM_ENOMEM;
+	}
+	return 0;
 }
 
 int daemon_open_trust(struct daemon *d, struct passive_trust **out,
@@ -86,21 +118,23 @@ static bool daemon_note_sender(struct reloads *reloads, const char *sender)
 	return true;
 }
 
-int daemon_ask_reload(void *ctx, const char *sender, bool (*stop)(void *), void *stop_ctx,
+int daemon_ask_reload(void *ctx, const struct service_reload *asked,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n)
 {
 	struct reloads *reloads = &((struct daemon *)ctx)->reloads;
 	uint64_t wish;
+	int error;
 
 	pthread_mutex_lock(&reloads->lock);
-	wish = !sender || daemon_note_sender(reloads, sender) ? ++reloads->asked : 0;
+	wish = !asked->sender || daemon_note_sender(reloads, asked->sender) ? ++reloads->asked : 0;
+	reloads->confirms |= wish && asked->confirms;
 	pthread_mutex_unlock(&reloads->lock);
 	if (!wish)
 		return BM_EBUSY;
 	if (kill(getpid(), SIGHUP))
 		return BM_EINTERNAL;
 	pthread_mutex_lock(&reloads->lock);
-	while (reloads->made < wish && !stop(stop_ctx)) {
+	while (reloads->made < wish && !asked->stop(asked->stop_ctx)) {
 		struct timespec soon;
 
 		clock_gettime(CLOCK_MONOTONIC, &soon);
@@ -109,10 +143,10 @@ int daemon_ask_reload(void *ctx, const char *sender, bool (*stop)(void *), void 
 		soon.tv_nsec %= 1000000000;
 		pthread_cond_timedwait(&reloads->done, &reloads->lock, &soon);
 	}
-	*n = reloads->made < wish ? 0 : reloads->n;
-	memcpy(out, reloads->parts, *n * sizeof(*out));
+	error = reloads->made < wish ? BM_ECANCELLED
+				     : daemon_copy_parts(reloads, asked->arena, out, n);
 	pthread_mutex_unlock(&reloads->lock);
-	return *n ? 0 : BM_ECANCELLED;
+	return error;
 }
 
 bool daemon_reload_is_asked(struct daemon *daemon)
@@ -125,10 +159,28 @@ bool daemon_reload_is_asked(struct daemon *daemon)
 	return is_asked;
 }
 
+/* Returns all zeros if memory is out. */
+static struct policy_review daemon_review_in_force(struct daemon *daemon)
+{
+	struct policy_review review;
+	const int error = service_review_policy(daemon->service, NULL, &review);
+
+	if (error)
+		log_warning("policy_not_reviewed", "reason=%s", bm_error_reason(error));
+	policy_log_doubts(&review);
+	return review;
+}
+
+void daemon_log_doubts(struct daemon *daemon)
+{
+	free(daemon_review_in_force(daemon).text);
+}
+
 /* Warns after a reload that the policy file was changed, but that two persons decide about it. */
 static void daemon_ignore_policy(struct daemon *daemon)
 {
 	const uint64_t now = stamp_of_path(daemon->conf->policy.file);
+	const struct policy_review review = daemon_review_in_force(daemon);
 	bool changed = now != daemon->policy_file;
 
 	if (changed)
@@ -136,6 +188,9 @@ static void daemon_ignore_policy(struct daemon *daemon)
 	daemon_tell_reloaded(daemon, "policy", changed ? BM_ECONF : 0,
 			     "two persons decide about the policy (policy.activation); use "
 			     "biomatch policy propose");
+	daemon_attach_review(daemon, review.text);
+	if (review.doubts && daemon->reloads.confirms)
+		service_confirm_policy(daemon->service);
 }
 
 /* A signal has no sender to lock out: the same user can undo it with the next signal. */
@@ -153,23 +208,51 @@ static int daemon_check_senders(struct daemon *daemon, const struct policy *poli
 	return 0;
 }
 
+static int daemon_review_change(struct daemon *daemon, const struct policy *policy,
+				struct policy_review *review, char message[DAEMON_MESSAGE_LEN])
+{
+	const int error = service_review_policy(daemon->service, policy, review)
+				  ?: daemon_check_senders(daemon, policy, message);
+
+	policy_log_doubts(review);
+	if (error || !review->new_doubts || daemon->reloads.confirms ||
+	    !daemon->conf->policy.confirm_doubts)
+		return error;
+	snprintf(message, DAEMON_MESSAGE_LEN, RELOAD_UNCONFIRMED);
+	return BM_ECONF;
+}
+
+/* A confirmation lasts through later changes that add no doubt. */
+static void daemon_take_policy(struct daemon *daemon, struct policy *policy,
+			       const struct policy_review *review)
+{
+	const bool is_confirmed =
+		daemon->reloads.confirms ||
+		(!review->new_doubts && service_policy_is_confirmed(daemon->service));
+
+	log_notice("policy_taken", "version=%s", policy_version(policy));
+	service_set_policy(daemon->service, policy);
+	if (review->doubts && is_confirmed)
+		service_confirm_policy(daemon->service);
+}
+
 static void daemon_reload_policy(struct daemon *daemon)
 {
 	char message[DAEMON_MESSAGE_LEN] = "";
+	struct policy_review review = {0};
 	struct policy *policy;
 	int error = policy_open(daemon->conf->policy.file, service_pack(daemon->service), &policy,
 				message);
 
-	if (!error && (error = daemon_check_senders(daemon, policy, message)))
+	if (!error && (error = daemon_review_change(daemon, policy, &review, message)))
 		policy_close(policy);
-	if (error) {
-		policy_log_refusal(message);
-	} else {
-		log_notice("policy_taken", "version=%s", policy_version(policy));
-		service_set_policy(daemon->service, policy);
-	}
+	if (error)
+		policy_log_refusal(*message ? message : bm_error_text(error));
+	else
+		daemon_take_policy(daemon, policy, &review);
 	atomic_store(&daemon->ops.policy_refused, error != 0);
 	daemon_tell_reloaded(daemon, "policy", error, message);
+	daemon_attach_review(daemon, review.text);
 }
 
 /* Which of these files the service may not read, and whose it is: root, who looks at it, can. */
@@ -225,12 +308,35 @@ void daemon_read_lists(struct daemon *daemon)
 	daemon_apply_lists(daemon);
 }
 
-static int daemon_reload_certificates(struct daemon *daemon, char message[DAEMON_MESSAGE_LEN])
+/* Nobody can connect to a certificate that has ended, so its successor is never held up. */
+static int daemon_check_names(struct daemon *daemon, bool confirms, char doubt[DAEMON_MESSAGE_LEN],
+			      char message[DAEMON_MESSAGE_LEN])
+{
+	X509 *in_use = net_server_certificate(daemon->net);
+	const bool drops =
+		in_use && lockout_check_names(in_use, daemon->conf->server.certificate, doubt);
+	const bool waits = drops && !confirms && daemon->conf->policy.confirm_doubts &&
+			   X509_cmp_current_time(X509_get0_notAfter(in_use)) > 0;
+
+	X509_free(in_use);
+	if (drops)
+		log_warning("certificate_doubtful", "message=%s", doubt);
+	if (waits)
+		snprintf(message, DAEMON_MESSAGE_LEN, RELOAD_UNCONFIRMED);
+	return waits ? BM_ECONF : 0;
+}
+
+/* The revocation lists come first, and are in force even if the certificate is refused. */
+static int daemon_reload_certificates(struct daemon *daemon, bool confirms,
+				      char doubt[DAEMON_MESSAGE_LEN],
+				      char message[DAEMON_MESSAGE_LEN])
 {
 	int error;
 
 	daemon_read_lists(daemon);
 	error = daemon_check_readable(daemon->conf, message);
+	if (!error)
+		error = daemon_check_names(daemon, confirms, doubt, message);
 	if (!error)
 		error = net_server_reload(daemon->net, &daemon->net_options, message);
 	if (!error && daemon->officers)
@@ -275,11 +381,11 @@ void daemon_watch_documents(struct daemon *daemon)
 void daemon_watch_crl(struct daemon *daemon)
 {
 	const struct crls_files files = daemon_list_files(daemon->conf);
-	char message[DAEMON_MESSAGE_LEN] = "";
+	char message[DAEMON_MESSAGE_LEN] = "", doubt[DAEMON_MESSAGE_LEN] = "";
 
 	daemon_apply_lists(daemon);
 	if (crls_stamp(&files) != daemon->crl || (daemon->crl_retry && !--daemon->crl_retry))
-		(void)daemon_reload_certificates(daemon, message);
+		(void)daemon_reload_certificates(daemon, false, doubt, message);
 }
 
 static int daemon_reload_map_size(struct daemon *daemon, uint64_t bytes)
@@ -347,26 +453,28 @@ static void daemon_reload_keys(struct daemon *daemon, const char *config)
 void daemon_reload(struct daemon *daemon, const char *config)
 {
 	struct reloads *reloads = &daemon->reloads;
-	char message[DAEMON_MESSAGE_LEN] = "";
+	char message[DAEMON_MESSAGE_LEN] = "", doubt[DAEMON_MESSAGE_LEN] = "";
 	uint64_t met;
 	int error;
 
 	pthread_mutex_lock(&reloads->lock);
 	met = reloads->asked;
-	reloads->n = 0;
+	daemon_forget_reload(reloads);
 	daemon_reload_keys(daemon, config);
 	daemon_reload_configuration(daemon, config);
 	if (daemon_has_two_persons(daemon->conf))
 		daemon_ignore_policy(daemon);
 	else
 		daemon_reload_policy(daemon);
-	error = daemon_reload_certificates(daemon, message);
+	error = daemon_reload_certificates(daemon, reloads->confirms, doubt, message);
 	daemon_tell_reloaded(daemon, "certificates", error, message);
+	daemon_attach_review(daemon, strdup(doubt));
 	message[0] = '\0';
 	error = daemon_reload_documents(daemon, message);
 	daemon_tell_reloaded(daemon, "documents", error, message);
 	reloads->made = met;
 	reloads->n_senders = 0;
+	reloads->confirms = false;
 	pthread_cond_broadcast(&reloads->done);
 	pthread_mutex_unlock(&reloads->lock);
 }

@@ -59,6 +59,7 @@ struct daemon {
 		size_t n;
 		char senders[RELOAD_SENDERS][POLICY_URI_LEN]; /* whom the next policy must keep */
 		size_t n_senders;
+		bool confirms; /* the next reload accepts what is doubtful */
 	} reloads;
 };
 
@@ -72,10 +73,15 @@ bool daemon_has_two_persons(const struct conf *conf);
  * A reload that a call asks for, on its thread; ctx is the daemon. The main thread makes it, as
  * after the signal.
  */
-int daemon_ask_reload(void *ctx, const char *sender, bool (*stop)(void *), void *stop_ctx,
+int daemon_ask_reload(void *ctx, const struct service_reload *asked,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n) BM_MUST_CHECK;
 /* Returns whether a call has asked for a reload since the last one. */
 bool daemon_reload_is_asked(struct daemon *daemon);
+
+/* Frees the reviews of the last reload. */
+void daemon_forget_reload(struct reloads *reloads);
+/* Logs the doubts of the policy in force, with which the daemon serves all the same. */
+void daemon_log_doubts(struct daemon *daemon);
 
 /* Lists of revoked document signers come from elsewhere, at their own times. */
 void daemon_watch_documents(struct daemon *daemon);

@@ -17,6 +17,7 @@
 #include "passport/passive.h"
 #include "roll_pages.h"
 #include "scrape_jobs.h"
+#include "scrape_policy.h"
 #include "service/cluster.h"
 #include "service/feeds.h"
 #include "service/peer_state.h"
@@ -69,6 +70,7 @@ static void scrape_write_reloads(const struct ops *ops, FILE *out)
 			     atomic_load(&ops->certificates_refused));
 	metrics_write_sample(out, &metric_reload_refused, (const char *[]){"documents"},
 			     atomic_load(&ops->documents_refused));
+	scrape_policy(ops, out);
 }
 
 static void scrape_write_tokens(const struct ops *ops, FILE *out)

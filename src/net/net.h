@@ -162,6 +162,8 @@ int net_server_reload(struct net_server *server, const struct net_options *optio
 		      char message[256]) BM_MUST_CHECK;
 /* Closes the connections that a list in options.crls has revoked meanwhile. */
 void net_server_recheck(struct net_server *server);
+/* Returns the certificate in use, for X509_free, or NULL. */
+struct x509_st *net_server_certificate(struct net_server *server);
 /* If the server's key is in a token, signs with it. Any thread; the errors are those of pkcs11.h.
  */
 int net_server_try_key(struct net_server *server) BM_MUST_CHECK;

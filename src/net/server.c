@@ -136,6 +136,17 @@ void net_server_recheck(struct net_server *server)
 		conns_recheck(server->conns[i]);
 }
 
+struct x509_st *net_server_certificate(struct net_server *server)
+{
+	SSL_CTX *tls = core_tls(&server->core);
+	X509 *certificate = SSL_CTX_get0_certificate(tls);
+
+	if (certificate && !X509_up_ref(certificate))
+		certificate = NULL;
+	SSL_CTX_free(tls);
+	return certificate;
+}
+
 int net_server_try_key(struct net_server *server)
 {
 	SSL_CTX *tls = core_tls(&server->core);

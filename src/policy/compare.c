@@ -1,72 +1,193 @@
-/* What one policy changes of another, in words: every option that has an effect, defaults too. */
+/* The review: a line for each setting that is doubtful or whose effect changes, defaults too. */
 #include <inttypes.h>
-#include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/memstream.h"
 #include "base/utc.h"
-#include "galleries.h"
-#include "option.h"
+#include "doubts.h"
+#include "words.h"
 
-static void compare_put(const struct policy_option *o, const struct policy_purpose *p, FILE *out)
+enum compare_gravity {
+	COMPARE_NEW_DOUBT,
+	COMPARE_DOUBT,
+	COMPARE_GRAVE,
+	COMPARE_PLAIN,
+	COMPARE_GRAVITIES
+};
+
+struct comparing {
+	struct doubts_scope scope;
+	FILE *lines[COMPARE_GRAVITIES];
+	struct policy_review *review;
+};
+
+/* A purpose or a gallery in both policies. A map is NULL if that policy lacks it. */
+struct compared {
+	const char *name;
+	bool is_gallery;
+	const struct policy_purpose *now, *before;
+	const struct yaml_value *map, *former_map;
+};
+
+/* Begins a line among those of its gravity. */
+static FILE *compare_begin(struct comparing *c, const struct doubts *doubts, bool is_grave)
 {
-	if (!o->kind->put(o, p, out))
-		fputs(o->unset, out);
+	const bool is_new = doubts->is_new && c->scope.former;
+	FILE *out = c->lines[is_new ? COMPARE_NEW_DOUBT : COMPARE_DOUBT];
+
+	if (!*doubts->why)
+		return c->lines[is_grave ? COMPARE_GRAVE : COMPARE_PLAIN];
+	c->review->doubts++;
+	c->review->new_doubts += is_new;
+	fputs(is_new ? "newly doubtful: " : "doubtful: ", out);
+	return out;
 }
 
-/* A setting as text, to be freed; NULL when memory is out. */
-static char *compare_text(const struct policy_option *setting, const struct policy_purpose *purpose)
+static const struct yaml_value *compare_find(const struct yaml_value *map, const char *key)
 {
-	char *text = NULL;
-	size_t len;
-	FILE *out = memstream_open(&text, &len);
-
-	if (!out)
-		return NULL;
-	compare_put(setting, purpose, out);
-	if (!fclose(out))
-		return text;
-	free(text);
-	return NULL;
+	return map ? yaml_find(map, key) : NULL;
 }
 
-static int compare_purpose(const struct policy_purpose *from, const struct policy_purpose *to,
-			   FILE *out)
+static const struct yaml_value *compare_section(const struct policy *policy, const char *key)
 {
-	int error = 0;
+	return policy ? yaml_find(yaml_tree_root(policy->tree), key) : NULL;
+}
 
-	for (const struct policy_option *o = policy_options; !error && o->key; o++) {
-		char *before = compare_text(o, from);
-		char *after = compare_text(o, to);
+/* before is NULL unless the line has to show a former value. */
+static void compare_put_option(struct comparing *c, const struct compared *of,
+			       const struct policy_option *o, const struct doubts *doubts,
+			       const char *now, const char *before)
+{
+	const bool is_grave = o->is_grave && before;
+	FILE *out = compare_begin(c, doubts, is_grave);
 
-		if (!before || !after)
-			error = BM_ENOMEM;
-		else if (o->words && strcmp(before, after) != 0)
-			fprintf(out, "%s: %s %s -> %s\n", to->name, o->words, before, after);
-		free(before);
-		free(after);
+	fprintf(out, "%s%s: %s ", of->is_gallery ? "gallery " : "", of->name, o->words);
+	words_put_value(o, now, out);
+	if (before) {
+		fputs(", was ", out);
+		words_put_value(o, before, out);
 	}
+	fputs(doubts->why, out);
+	if (!of->is_gallery && (is_grave || *doubts->why))
+		words_put_users(c->scope.policy, before ? of->before : of->now, out);
+	fputc('\n', out);
+}
+
+static int compare_option(struct comparing *c, const struct compared *of,
+			  const struct policy_option *o)
+{
+	struct doubts doubts = {0};
+	char *now, *before;
+	bool differs;
+	int error;
+
+	for (size_t i = 0; i < POLICY_MAX_DOUBTS && o->doubts[i].test; i++)
+		doubts_of_value(&c->scope, &o->doubts[i], of->now, compare_find(of->map, o->key),
+				compare_find(of->former_map, o->key), &doubts);
+	if (!o->words || (!c->scope.former && !*doubts.why))
+		return 0;
+	now = words_of_option(o, of->now);
+	before = words_of_option(o, of->before);
+	error = now && before ? 0 : BM_ENOMEM;
+	differs = !error && strcmp(now, before) != 0;
+	if (differs || (!error && *doubts.why))
+		compare_put_option(c, of, o, &doubts, now,
+				   differs && (of->former_map || of->is_gallery) ? before : NULL);
+	free(now);
+	free(before);
 	return error;
 }
 
-static int compare_purposes(const struct policy *from, const struct policy *to, FILE *out)
+static int compare_options(struct comparing *c, const struct compared *of)
 {
+	const struct policy_option *o = of->is_gallery ? policy_gallery_options : policy_options;
 	int error = 0;
 
-	for (size_t i = 0; !error && i < to->n_purposes; i++) {
-		const struct policy_purpose *purpose = &to->purposes[i];
-		const struct policy_purpose *former = policy_find(from, purpose->name);
+	for (; !error && o->key; o++)
+		error = compare_option(c, of, o);
+	return error;
+}
 
-		if (!former)
-			fprintf(out, "%s: added\n", purpose->name);
-		error = compare_purpose(former ? former : &policy_purpose_default, purpose, out);
+static const struct yaml_value *compare_find_purpose(const struct policy *policy, const char *name)
+{
+	const struct yaml_value *list = compare_section(policy, "purposes");
+	const struct yaml_value *map = list ? list->first : NULL;
+
+	while (map && strcmp(yaml_find_text(map, "name"), name) != 0)
+		map = map->next;
+	return map;
+}
+
+static int compare_purpose(struct comparing *c, const struct policy_purpose *now)
+{
+	const struct policy *former = c->scope.former;
+	const struct policy_purpose *before = former ? policy_find(former, now->name) : now;
+	const struct compared of = {.name = now->name,
+				    .now = now,
+				    .before = before ?: &policy_purpose_default,
+				    .map = compare_find_purpose(c->scope.policy, now->name),
+				    .former_map = compare_find_purpose(former, now->name)};
+
+	if (!before)
+		fprintf(c->lines[COMPARE_GRAVE], "%s: added\n", now->name);
+	return compare_options(c, &of);
+}
+
+static void compare_lost_purpose(struct comparing *c, const struct policy_purpose *lost)
+{
+	const struct doubts doubts = doubts_of_lost_purpose(&c->scope, lost);
+	FILE *out = compare_begin(c, &doubts, true);
+
+	fprintf(out, "%s: removed%s", lost->name, doubts.why);
+	words_put_users(c->scope.policy, lost, out);
+	fputc('\n', out);
+}
+
+static int compare_purposes(struct comparing *c)
+{
+	const struct policy *policy = c->scope.policy, *former = c->scope.former;
+	int error = 0;
+
+	for (size_t i = 0; former && i < former->n_purposes; i++) {
+		if (!policy_find(policy, former->purposes[i].name))
+			compare_lost_purpose(c, &former->purposes[i]);
 	}
-	for (size_t i = 0; !error && i < from->n_purposes; i++) {
-		if (!policy_find(to, from->purposes[i].name))
-			fprintf(out, "%s: removed\n", from->purposes[i].name);
+	for (size_t i = 0; !error && i < policy->n_purposes; i++)
+		error = compare_purpose(c, &policy->purposes[i]);
+	return error;
+}
+
+static int compare_gallery(struct comparing *c, const char *name)
+{
+	const struct policy *policy = c->scope.policy, *former = c->scope.former;
+	const struct doubts doubts = doubts_of_rules(&c->scope, name);
+	const struct compared of = {
+		.name = name,
+		.is_gallery = true,
+		.now = &policy_gallery_rules(policy, name)->rules,
+		.before = &policy_gallery_rules(former ?: policy, name)->rules,
+		.map = compare_find(compare_section(policy, "galleries"), name),
+		.former_map = compare_find(compare_section(former, "galleries"), name)};
+
+	if (*doubts.why)
+		fprintf(compare_begin(c, &doubts, true), "gallery %s: %s%s\n", name,
+			of.map ? "its rules have no effect" : "loses all its rules", doubts.why);
+	return compare_options(c, &of);
+}
+
+static int compare_galleries(struct comparing *c)
+{
+	const struct policy *policy = c->scope.policy, *former = c->scope.former;
+	int error = 0;
+
+	for (size_t i = 0; !error && former && i < former->n_galleries; i++) {
+		if (!policy_gallery_rules(policy, former->galleries[i].name)->name)
+			error = compare_gallery(c, former->galleries[i].name);
 	}
+	for (size_t i = 0; !error && i < policy->n_galleries; i++)
+		error = compare_gallery(c, policy->galleries[i].name);
 	return error;
 }
 
@@ -103,87 +224,137 @@ static void compare_put_day(const char *name, int64_t ms, FILE *out)
 		fprintf(out, ", %s %s", name, utc_format_day(ms / 1000, day));
 }
 
-static void compare_groups(const struct policy *policy, const struct policy *other,
-			   const char *what, FILE *out)
+static void compare_put_group(struct comparing *c, const struct estate_group *g, const char *what,
+			      struct doubts doubts)
 {
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *g = &policy->groups[i];
+	FILE *out = compare_begin(c, &doubts, true);
 
-		if (compare_has_group(other, g))
-			continue;
-		fprintf(out, "estate: %s %s %s %" PRIu64 " to %" PRIu64, what, g->site, g->class,
-			g->first, g->first + g->count - 1);
-		if (*g->supplier)
-			fprintf(out, ", supplier %s", g->supplier);
-		if (*g->camera)
-			fprintf(out, ", camera %s", g->camera);
-		if (g->any_site)
-			fputs(", at any site", out);
-		if (g->judges_liveness)
-			fputs(", judges liveness", out);
-		if (g->region.right > 0)
-			fprintf(out, ", region %g to %g across and %g to %g down",
-				(double)g->region.left, (double)g->region.right,
-				(double)g->region.top, (double)g->region.bottom);
-		compare_put_day("from", g->from_ms, out);
-		compare_put_day("until", g->until_ms, out);
-		for (size_t j = 0; j < g->n_retired; j++)
-			fprintf(out, "%s%" PRIu64, j ? " " : ", retired ", g->retired[j]);
-		fputc('\n', out);
-	}
+	fprintf(out, "estate: %s %s %s %" PRIu64 " to %" PRIu64, what, g->site, g->class, g->first,
+		g->first + g->count - 1);
+	if (*g->supplier)
+		fprintf(out, ", supplier %s", g->supplier);
+	if (*g->camera)
+		fprintf(out, ", camera %s", g->camera);
+	if (g->any_site)
+		fputs(", at any site", out);
+	if (g->judges_liveness)
+		fputs(", judges liveness", out);
+	if (g->region.right > 0)
+		fprintf(out, ", region %g to %g across and %g to %g down", (double)g->region.left,
+			(double)g->region.right, (double)g->region.top, (double)g->region.bottom);
+	compare_put_day("from", g->from_ms, out);
+	compare_put_day("until", g->until_ms, out);
+	for (size_t j = 0; j < g->n_retired; j++)
+		fprintf(out, "%s%" PRIu64, j ? " " : ", retired ", g->retired[j]);
+	fprintf(out, "%s\n", doubts.why);
 }
 
-static bool compare_is_default(const struct policy_option *o, const struct policy_purpose *purpose)
+static void compare_estates(struct comparing *c, const struct policy *from, const struct policy *to)
 {
-	return !memcmp((const char *)purpose + o->at, (const char *)&policy_purpose_default + o->at,
-		       o->size);
-}
-
-void policy_describe(const struct policy_purpose *purpose, FILE *out)
-{
-	for (const struct policy_option *o = policy_options; o->key; o++) {
-		if (!o->words || (o->is_quiet && compare_is_default(o, purpose)))
-			continue;
-		fprintf(out, "%s ", o->words);
-		compare_put(o, purpose, out);
-		fputc('\n', out);
-	}
-}
-
-static void compare_put_audit_age(const struct policy *policy, FILE *out)
-{
-	if (policy_archives(policy))
-		policy_put_ms(policy->keep_audit_ms, out);
-	else
-		fputs(policy->keep_audit_ms ? "for ever" : "not stated", out);
-}
-
-static void compare_audit_ages(const struct policy *from, const struct policy *to, FILE *out)
-{
-	if (from->keep_audit_ms == to->keep_audit_ms)
-		return;
-	fputs("keep_audit ", out);
-	compare_put_audit_age(from, out);
-	fputs(" -> ", out);
-	compare_put_audit_age(to, out);
-	fputc('\n', out);
-}
-
-int policy_compare(const struct policy *from, const struct policy *to, FILE *out)
-{
-	if (strcmp(from->version, to->version) != 0)
-		fprintf(out, "version %s -> %s\n", from->version, to->version);
-	if (strcmp(from->deployment, to->deployment) != 0)
-		fprintf(out, "deployment %s -> %s\n", from->deployment, to->deployment);
 	if (!from->n_groups != !to->n_groups)
-		fprintf(out, "estate: %s\n",
+		fprintf(c->lines[COMPARE_GRAVE], "estate: %s\n",
 			to->n_groups ? "only listed endpoints are accepted"
 				     : "every endpoint of the deployment is accepted");
-	compare_audit_ages(from, to, out);
-	ranks_compare(from, to, out);
-	hours_compare(&from->opening, &to->opening, out);
-	compare_groups(from, to, "removed", out);
-	compare_groups(to, from, "added", out);
-	policy_compare_galleries(from, to, out);
-	return compare_purposes(from, to, out);
+	for (size_t i = 0; i < from->n_groups; i++) {
+		if (!compare_has_group(to, &from->groups[i]))
+			compare_put_group(c, &from->groups[i], "removed",
+					  doubts_of_lost_group(&c->scope, &from->groups[i]));
+	}
+	for (size_t i = 0; i < to->n_groups; i++) {
+		if (!compare_has_group(from, &to->groups[i]))
+			compare_put_group(c, &to->groups[i], "added", (struct doubts){0});
+	}
+}
+
+static void compare_audit_ages(struct comparing *c)
+{
+	static const struct policy_doubt rule = {.test = POLICY_DOUBT_TIME, .limit = CLOCK_DAY_MS};
+	const struct policy *policy = c->scope.policy, *former = c->scope.former;
+	const struct yaml_value *now = compare_section(policy, "keep_audit");
+	const struct yaml_value *before = compare_section(former, "keep_audit");
+	const bool differs = former && former->keep_audit_ms != policy->keep_audit_ms;
+	struct doubts doubts = {0};
+	FILE *out;
+
+	doubts_of_value(&c->scope, &rule, NULL, now, before, &doubts);
+	if (!differs && !*doubts.why)
+		return;
+	out = compare_begin(c, &doubts, true);
+	fputs("keep_audit ", out);
+	words_put_times(now ? now->text : "not stated", out);
+	if (differs) {
+		fputs(", was ", out);
+		words_put_times(before ? before->text : "not stated", out);
+	}
+	fprintf(out, "%s\n", doubts.why);
+}
+
+static void compare_names(struct comparing *c, const struct policy *from, const struct policy *to)
+{
+	static const struct doubts doubts = {"; the former one's certificates are refused", true};
+
+	if (strcmp(from->version, to->version) != 0)
+		fprintf(c->lines[COMPARE_PLAIN], "version %s, was %s\n", to->version,
+			from->version);
+	if (strcmp(from->deployment, to->deployment) != 0)
+		fprintf(compare_begin(c, &doubts, true), "deployment %s, was %s%s\n",
+			to->deployment, from->deployment, doubts.why);
+}
+
+/* These hold no reload up, because a wrong number may be beside that of a stolen endpoint. */
+static void compare_impossible(struct comparing *c)
+{
+	static const struct doubts doubts = {"; this has no effect", false};
+	char message[POLICY_MESSAGE_LEN], *rest = message;
+
+	if (!policy_check_possible(c->scope.policy, message))
+		return;
+	for (const char *line; (line = strsep(&rest, "\n"));)
+		fprintf(compare_begin(c, &doubts, true), "%s%s\n", line + strspn(line, " "),
+			doubts.why);
+}
+
+static int compare_all(struct comparing *c)
+{
+	const struct policy *policy = c->scope.policy, *former = c->scope.former;
+	int error;
+
+	if (former)
+		compare_names(c, former, policy);
+	error = compare_purposes(c) ?: compare_galleries(c);
+	compare_audit_ages(c);
+	compare_impossible(c);
+	if (former) {
+		compare_estates(c, former, policy);
+		ranks_compare(former, policy, c->lines[COMPARE_GRAVE]);
+		hours_compare(&former->opening, &policy->opening, c->lines[COMPARE_PLAIN]);
+	}
+	return error;
+}
+
+int policy_review(const struct policy *policy, const struct policy *former,
+		  const struct policy_facts *facts, struct policy_review *out)
+{
+	struct comparing c = {.scope = {policy, former, facts}, .review = out};
+	char *texts[COMPARE_GRAVITIES] = {0};
+	size_t lens[COMPARE_GRAVITIES], n = 0;
+	int error;
+
+	*out = (struct policy_review){0};
+	while (n < COMPARE_GRAVITIES && (c.lines[n] = memstream_open(&texts[n], &lens[n])))
+		n++;
+	error = n < COMPARE_GRAVITIES ? BM_ENOMEM : compare_all(&c);
+	for (size_t i = 0; i < n; i++) {
+		if (fclose(c.lines[i]))
+			error = BM_ENOMEM;
+	}
+	if (!error &&
+	    asprintf(&out->text, "%s%s%s%s", texts[COMPARE_NEW_DOUBT], texts[COMPARE_DOUBT],
+		     texts[COMPARE_GRAVE], texts[COMPARE_PLAIN]) < 0)
+		error = BM_ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		free(texts[i]);
+	if (error)
+		*out = (struct policy_review){0};
+	return error;
 }

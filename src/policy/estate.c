@@ -426,3 +426,37 @@ const struct estate_group *estate_find(const struct policy *policy,
 	}
 	return NULL;
 }
+
+static bool estate_administers(const struct policy *policy, const struct estate_group *group)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *p = &policy->purposes[i];
+
+		if (p->operations & 1u << POLICY_ADMIN &&
+		    policy_is_for(p, group->class, group->supplier))
+			return true;
+	}
+	return false;
+}
+
+struct estate_users estate_count_users(const struct policy *policy,
+				       const struct policy_purpose *purpose)
+{
+	const int64_t now_ms = clock_wall_ms();
+	struct estate_users users = {0};
+
+	for (size_t i = 0; i < policy->n_groups; i++) {
+		const struct estate_group *g = &policy->groups[i];
+		uint64_t n = 0;
+
+		if (!policy_is_for(purpose, g->class, g->supplier))
+			continue;
+		for (uint64_t number = g->first; estate_covers(g, g->class, number, now_ms);
+		     number++)
+			n += !estate_is_retired(g, number);
+		users.all += n;
+		if (purpose->operations & ESTATE_DECISIONS && !estate_administers(policy, g))
+			users.serving += n;
+	}
+	return users;
+}

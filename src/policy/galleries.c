@@ -5,77 +5,129 @@
 #include "base/names.h"
 #include "option.h"
 
-#define RULES_USAGE                                                                                \
-	"a gallery may have pattern, case (upper or lower) and ignore, as in {case: upper}, "      \
-	"and standing, erase_rank, reserve_ids, findings_about, target_fmr, faces_differ, "        \
-	"duplicate_check, retention, supersede, new_documents and wrong_pictures"
+_Static_assert(offsetof(struct gallery_rules, rules) == 0, "the kinds get the address of rules");
+_Static_assert(ID_RULE_AS_WRITTEN == 0 && ID_RULE_UPPER == 1 && ID_RULE_LOWER == 2,
+	       "gallery.yaml lists the choices of case in this order");
 
-static const char *const rules_cases[] = {"as written", "upper", "lower"};
-
-static const struct yaml_value *rules_of(const struct policy *policy)
+const struct gallery_rules *policy_gallery_rules(const struct policy *policy, const char *name)
 {
-	static const struct yaml_value none = {.kind = YAML_MAP};
+	static const struct gallery_rules none;
 
-	return yaml_find(yaml_tree_root(policy->tree), "galleries") ?: &none;
-}
-
-/* Returns NULL, or a sentence about what is wrong. *at is then the value that it is about. */
-static const char *rules_read(const struct yaml_value *map, const struct yaml_value **at,
-			      struct id_rule *out)
-{
-	const char *pattern = "", *ignored = "";
-	unsigned letter_case = ID_RULE_AS_WRITTEN;
-
-	if (map->kind != YAML_MAP)
-		return RULES_USAGE;
-	for (const struct yaml_value *v = map->first; v; v = v->next) {
-		*at = v;
-		if (!v->text)
-			return RULES_USAGE;
-		if (!strcmp(v->key, "pattern"))
-			pattern = v->text;
-		else if (!strcmp(v->key, "ignore"))
-			ignored = v->text;
-		else if (!strcmp(v->key, "case") && !strcmp(v->text, rules_cases[ID_RULE_UPPER]))
-			letter_case = ID_RULE_UPPER;
-		else if (!strcmp(v->key, "case") && !strcmp(v->text, rules_cases[ID_RULE_LOWER]))
-			letter_case = ID_RULE_LOWER;
-		else if (!policy_is_admission_key(v->key))
-			return RULES_USAGE;
+	for (size_t i = 0; name && i < policy->n_galleries; i++) {
+		if (!strcmp(policy->galleries[i].name, name))
+			return &policy->galleries[i];
 	}
-	*at = yaml_find(map, id_rule_init(out, "", letter_case, ignored) ? "ignore" : "pattern")
-		      ?: map;
-	return id_rule_init(out, pattern, letter_case, ignored);
+	return &none;
 }
 
-int policy_check_galleries(const struct policy *policy, char *message)
+static int rules_list_options(struct policy_loader *l, const struct yaml_value *at,
+			      const char *name)
 {
-	const struct yaml_value *map = rules_of(policy);
-	struct id_rule rule;
+	return POLICY_FAIL(
+		l, at,
+		"gallery \"%s\": a gallery may have %s, each with one value, as in {case: upper}",
+		name, policy_gallery_keys);
+}
+
+static int rules_load_option(struct policy_loader *l, const struct yaml_value *map,
+			     const struct yaml_value *v, struct gallery_rules *out)
+{
+	const struct policy_option *o = policy_gallery_options;
+	int error;
+
+	while (o->key && strcmp(o->key, v->key) != 0)
+		o++;
+	if (!o->key || !v->text)
+		return rules_list_options(l, v, out->name);
+	error = o->kind->load(l, o, v, &out->rules);
+	if (error || !o->needs || yaml_find(map, o->needs))
+		return error;
+	/* A flag that is off needs nothing. */
+	if (o->kind == &policy_kind_flag && !((const char *)out)[o->at])
+		return 0;
+	return POLICY_FAIL(l, v, "%s needs a %s; add one to this gallery", v->key, o->needs);
+}
+
+static int rules_make_id_rule(struct policy_loader *l, const struct yaml_value *map,
+			      struct gallery_rules *out)
+{
+	const char *ignored = out->ignore ?: "";
+	const char *key =
+		id_rule_init(&out->id_rule, "", out->letter_case, ignored) ? "ignore" : "pattern";
+	const char *fault =
+		id_rule_init(&out->id_rule, out->pattern ?: "", out->letter_case, ignored);
+
+	if (!fault)
+		return 0;
+	return POLICY_FAIL(l, yaml_find(map, key) ?: map, "gallery \"%s\": %s", out->name, fault);
+}
+
+static int rules_check_rate(struct policy_loader *l, const struct yaml_value *map,
+			    const struct gallery_rules *out)
+{
+	double smallest;
+	float score;
+
+	if (!l->pack || !out->rules.target_fmr ||
+	    !pack_threshold(l->pack,
+			    policy_search_fmr(out->rules.target_fmr, POLICY_DEFAULT_REFERENCES),
+			    &score, &smallest))
+		return 0;
+	return POLICY_FAIL(l, map,
+			   "gallery \"%s\": target_fmr %g is beyond what calibration %s supports "
+			   "for %d references; if you raise it above %g, more strangers match",
+			   out->name, out->rules.target_fmr, l->pack->calibration_id,
+			   POLICY_DEFAULT_REFERENCES, smallest * POLICY_DEFAULT_REFERENCES);
+}
+
+static void rules_mark_purposes(struct policy *policy, const char *gallery)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		struct policy_purpose *p = &policy->purposes[i];
+
+		p->has_standing |= policy_has_gallery(p, gallery) ||
+				   (p->morphs.gallery && !strcmp(p->morphs.gallery, gallery));
+	}
+}
+
+static int rules_load(struct policy_loader *l, const struct yaml_value *map,
+		      struct gallery_rules *out)
+{
 	int error = 0;
 
+	out->name = map->key;
+	if (!name_is_of_gallery(out->name))
+		return POLICY_FAIL(l, map, "gallery \"%.64s\": " NAME_OF_GALLERY_RULE, out->name);
 	if (map->kind != YAML_MAP)
-		return policy_fail(
-			policy, map, message,
-			"galleries needs a rule for each name, as in {staff: {case: upper}}");
-	for (const struct yaml_value *v = map->first; v; v = v->next) {
-		const struct yaml_value *at = v;
-		const char *fault = name_is_of_gallery(v->key) ? rules_read(v, &at, &rule)
-							       : NAME_OF_GALLERY_RULE;
-
-		if (fault)
-			error = policy_fail(policy, at, message, "gallery \"%.64s\": %s", v->key,
-					    fault);
-	}
-	return error;
+		return rules_list_options(l, map, out->name);
+	for (const struct yaml_value *v = map->first; v; v = v->next)
+		error = policy_worse(error, rules_load_option(l, map, v, out));
+	if (out->standing)
+		rules_mark_purposes(l->policy, out->name);
+	return error ?: rules_make_id_rule(l, map, out) ?: rules_check_rate(l, map, out);
 }
 
-static struct id_rule rules_find(const struct policy *policy, const char *name)
+int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map)
 {
-	const struct yaml_value *map = yaml_find(rules_of(policy), name), *at;
-	struct id_rule rule = {0};
+	struct policy *policy = l->policy;
+	size_t n = 0;
+	int error = 0;
 
-	return map && !rules_read(map, &at, &rule) ? rule : (struct id_rule){0};
+	if (!map)
+		return 0;
+	if (map->kind != YAML_MAP)
+		return POLICY_FAIL(
+			l, map,
+			"galleries needs a rule for each name, as in {staff: {case: upper}}");
+	for (const struct yaml_value *v = map->first; v; v = v->next)
+		n++;
+	policy->galleries = arena_alloc(&policy->arena, (n + 1) * sizeof(*policy->galleries));
+	if (!policy->galleries)
+		return BM_ENOMEM;
+	for (const struct yaml_value *v = map->first; v; v = v->next)
+		error = policy_worse(error,
+				     rules_load(l, v, &policy->galleries[policy->n_galleries++]));
+	return error;
 }
 
 /* Keeps the first name that sorts behind `after`. */
@@ -90,8 +142,8 @@ bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gal
 {
 	const char *after = gallery->name ?: "", *next = NULL;
 
-	for (const struct yaml_value *v = rules_of(policy)->first; v; v = v->next)
-		rules_consider(v->key, after, &next);
+	for (size_t i = 0; i < policy->n_galleries; i++)
+		rules_consider(policy->galleries[i].name, after, &next);
 	for (size_t i = 0; i < policy->n_purposes; i++) {
 		const struct policy_purpose *purpose = &policy->purposes[i];
 
@@ -101,23 +153,7 @@ bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gal
 		rules_consider(purpose->morphs.gallery, after, &next);
 	}
 	if (next)
-		*gallery = (struct policy_gallery){next, rules_find(policy, next)};
+		*gallery =
+			(struct policy_gallery){next, policy_gallery_rules(policy, next)->id_rule};
 	return next;
-}
-
-void policy_compare_galleries(const struct policy *from, const struct policy *to, FILE *out)
-{
-	struct policy_gallery gallery = {0};
-
-	while (policy_next_gallery(to, &gallery)) {
-		const struct id_rule before = rules_find(from, gallery.name), *rule = &gallery.rule;
-
-		if (memcmp(&before, rule, sizeof(before)) != 0)
-			fprintf(out,
-				"gallery %s, if it is created: pattern '%s', case %s, ignored "
-				"'%s'\n",
-				gallery.name, rule->pattern, rules_cases[rule->letter_case],
-				rule->ignored);
-	}
-	policy_compare_admission(from, to, out);
 }

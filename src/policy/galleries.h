@@ -2,7 +2,7 @@
  * The galleries that a policy names, the rules for ids with which they are created, and their
  * rules for standing and admission.
  *
- * Thread: any.  Errors: BM_ECONF with "file:line: reason".  Owns: nothing.
+ * Thread: any.  Errors: none.  Owns: nothing.
  */
 #ifndef POLICY_GALLERIES_H
 #define POLICY_GALLERIES_H
@@ -37,10 +37,5 @@ const char *policy_next_sharing(const struct policy *policy, const char *gallery
  */
 struct policy_purpose policy_admission(const struct policy *policy,
 				       const struct policy_purpose *purpose, const char *gallery);
-
-/* Checks the policy's option `galleries`, while it is loaded. */
-int policy_check_galleries(const struct policy *policy, char *message) BM_MUST_CHECK;
-/* Writes a line for each gallery whose rule differs. */
-void policy_compare_galleries(const struct policy *from, const struct policy *to, FILE *out);
 
 #endif

@@ -269,3 +269,27 @@ void policy_review_unattended(const struct policy *policy, const struct policy_a
 			gaps_review_captures(map, to);
 	}
 }
+
+bool policy_trusts_networks(const struct policy *policy, const struct policy_purpose *purpose)
+{
+	struct policy_cameras cameras;
+
+	if (!gaps_judges_liveness(purpose))
+		return false;
+	for (size_t at = 0; policy_next_cameras(policy, purpose, &at, &cameras);) {
+		if (!cameras.judge_liveness)
+			return true;
+	}
+	return !policy_has_estate(policy);
+}
+
+const char *policy_find_trusting(const struct policy *policy)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *p = &policy->purposes[i];
+
+		if (gaps_judges_alone(p) && policy_trusts_networks(policy, p))
+			return p->name;
+	}
+	return NULL;
+}

@@ -164,6 +164,22 @@ static bool kinds_put_text(const struct policy_option *o, const struct policy_pu
 	return *text != NULL;
 }
 
+static int kinds_load_characters(struct policy_loader *l, const struct policy_option *o,
+				 const struct yaml_value *v, struct policy_purpose *p)
+{
+	return v->kind == YAML_SCALAR && !*v->text ? 0 : kinds_load_text(l, o, v, p);
+}
+
+/* The quotes show a space at either end. */
+static bool kinds_put_characters(const struct policy_option *o, const struct policy_purpose *p,
+				 FILE *out)
+{
+	fputc('\'', out);
+	(void)kinds_put_text(o, p, out);
+	fputc('\'', out);
+	return true;
+}
+
 static int kinds_load_names(struct policy_loader *l, const struct policy_option *o,
 			    const struct yaml_value *v, struct policy_purpose *p)
 {
@@ -311,3 +327,4 @@ const struct policy_kind policy_kind_time = {kinds_load_time, kinds_put_time};
 const struct policy_kind policy_kind_flag = {kinds_load_flag, kinds_put_flag};
 const struct policy_kind policy_kind_keep = {kinds_load_keep, kinds_put_keep};
 const struct policy_kind policy_kind_choice = {kinds_load_choice, policy_put_choice};
+const struct policy_kind policy_kind_characters = {kinds_load_characters, kinds_put_characters};

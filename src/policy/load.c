@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/parse.h"
-#include "galleries.h"
 #include "option.h"
 
 #define MAX_MEMORY       ((size_t)16 << 20)
@@ -268,8 +267,7 @@ int policy_load(struct policy_loader *l)
 		error = policy_worse(error, load_policy_section(l, v));
 	if (!error && (!policy->version || !policy->deployment || !policy->purposes))
 		error = POLICY_FAIL(l, root, "a policy needs version, deployment and purposes");
-	of_galleries = policy_check_galleries(policy, l->message)
-			       ?: policy_load_admission(l, yaml_find(root, "galleries"));
+	of_galleries = policy_load_galleries(l, yaml_find(root, "galleries"));
 	/* These checks need every purpose and every group. */
 	if (!error) {
 		error = hours_load(policy, yaml_find(root, "opening"), l->message);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/conf/yaml.h"
+#include "base/id_rule.h"
 #include "biomatch/arena.h"
 #include "hours.h"
 #include "policy.h"
@@ -25,13 +26,17 @@ struct estate_group {
 	bool any_site; /* its numbers also hold at the other sites of the estate */
 };
 
-/* An entry of the option `galleries`. Its rules are options that a purpose can have, too. */
+/* An entry of the option `galleries` (gallery.yaml). */
 struct gallery_rules {
+	/* The options that a purpose can have, too. The kinds find all fields from this address. */
+	struct policy_purpose rules;
 	const char *name, *standing; /* the latter is NULL for none */
+	const char *pattern, *ignore;
+	unsigned letter_case;
+	struct id_rule id_rule; /* made of these three */
 	uint64_t erase_rank, reserve_ms;
 	bool findings_about_face;
 	bool new_documents, wrong_pictures;
-	struct policy_purpose rules;
 };
 
 struct policy {
@@ -81,6 +86,13 @@ int estate_check(const struct policy *policy, char *message) BM_MUST_CHECK;
 const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer);
 /* Returns whether people wait for the group's decisions, and it does not run the service. */
 bool estate_serves(const struct policy *policy, const struct estate_group *group);
+/* Counts the endpoints in service that a purpose is for. It may be another policy's purpose. */
+struct estate_users {
+	uint64_t all;
+	uint64_t serving; /* those of them that get decisions under it, and are no administrators */
+};
+struct estate_users estate_count_users(const struct policy *policy,
+				       const struct policy_purpose *purpose);
 /* The group of an endpoint that is in service now; NULL where there is none. */
 const struct estate_group *estate_find(const struct policy *policy,
 				       const struct policy_endpoint *peer);

@@ -1,6 +1,6 @@
 /*
- * The options of a purpose: one table, from purpose.yaml, by which they are loaded, described and
- * compared.
+ * The options of a purpose and of a gallery: the tables from purpose.yaml and gallery.yaml, by
+ * which they are loaded, described and reviewed.
  */
 #ifndef POLICY_OPTION_H
 #define POLICY_OPTION_H
@@ -17,7 +17,7 @@ struct policy_loader {
 
 /* load.c: reads the policy's tree. The caller releases the policy's arena, also after a failure. */
 int policy_load(struct policy_loader *l) BM_MUST_CHECK;
-/* review.c: appends the faults of policy_review. The policy may be loaded in part. */
+/* review.c: appends the faults of policy_check_possible. The policy may be loaded in part. */
 int policy_review_further(const struct policy *policy, char *message) BM_MUST_CHECK;
 /* defaults.c */
 void policy_fill_defaults(const struct yaml_value *map, struct policy_purpose *p);
@@ -26,12 +26,28 @@ void policy_fill_defaults(const struct yaml_value *map, struct policy_purpose *p
 int policy_check_targets(struct policy_loader *l, const struct yaml_value *map,
 			 const struct policy_purpose *p) BM_MUST_CHECK;
 
+/* The column `doubt` of the tables. */
+#define POLICY_MAX_DOUBTS 2
+struct policy_doubt {
+	enum {
+		POLICY_DOUBT_NONE,
+		POLICY_DOUBT_RATE,
+		POLICY_DOUBT_TIME,
+		POLICY_DOUBT_REPLACED,
+		POLICY_DOUBT_GALLERY,
+	} test;
+	const char *part; /* a key inside the option, or NULL */
+	double limit;     /* the highest usual rate, or the shortest usual time in ms */
+};
+
 struct policy_option {
 	const char *key;
 	const char *words; /* NULL: it is not described */
 	bool is_quiet;     /* not described at its default */
+	bool is_grave;     /* a review lists its change before others */
+	bool has_times;
 	const struct policy_kind *kind;
-	size_t at, size;    /* of its field in struct policy_purpose */
+	size_t at, size;    /* of its field in struct policy_purpose or gallery_rules */
 	size_t count_at;    /* of a list's length */
 	double least, most; /* a time in ms */
 	const char *choices[8];
@@ -39,6 +55,9 @@ struct policy_option {
 	const char *unset;    /* what an empty or zero value means */
 	uint64_t used_by;     /* refused without one of these operations */
 	uint64_t required_by; /* missing is refused with one of these */
+	const char *needs;    /* another option of a gallery, or NULL */
+	const char *share_of; /* what a rate counts, as in "stranger"; or NULL */
+	struct policy_doubt doubts[POLICY_MAX_DOUBTS];
 };
 
 struct policy_kind {
@@ -48,14 +67,16 @@ struct policy_kind {
 	bool (*put)(const struct policy_option *o, const struct policy_purpose *p, FILE *out);
 };
 
-/* Ends with a row without a key. */
-extern const struct policy_option policy_options[];
+/* Each ends with a row without a key. */
+extern const struct policy_option policy_options[], policy_gallery_options[];
+/* The keys of the latter, for messages. */
+extern const char policy_gallery_keys[];
 extern const struct policy_purpose policy_purpose_default;
 
 /* kinds.c: for any field of their type. */
 extern const struct policy_kind policy_kind_name, policy_kind_text, policy_kind_names,
 	policy_kind_rate, policy_kind_number, policy_kind_count, policy_kind_time, policy_kind_flag,
-	policy_kind_keep, policy_kind_choice;
+	policy_kind_keep, policy_kind_choice, policy_kind_characters;
 /* special.c, cases.c, pad_thresholds.c and reference_ages.c: for one option each. */
 extern const struct policy_kind policy_kind_operations, policy_kind_types, policy_kind_attempts,
 	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages,
@@ -66,10 +87,10 @@ const struct policy_option *policy_find_option(const char *key);
 /* Returns the only option of which this key is a misspelling, or NULL. */
 const struct policy_option *policy_find_misspelt(const char *key);
 
-/* admission.c: the galleries' rules, which are loaded after the purposes. */
-bool policy_is_admission_key(const char *key);
-int policy_load_admission(struct policy_loader *l, const struct yaml_value *map) BM_MUST_CHECK;
-void policy_compare_admission(const struct policy *from, const struct policy *to, FILE *out);
+/* galleries.c: the galleries' rules, which are loaded after the purposes. map may be NULL. */
+int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map) BM_MUST_CHECK;
+/* Returns all zeros, with no name, if the gallery has no entry. */
+const struct gallery_rules *policy_gallery_rules(const struct policy *policy, const char *name);
 
 /* morphs.c: the option, and what it needs of the others once all are loaded. */
 extern const struct policy_kind policy_kind_morphs;

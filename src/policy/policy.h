@@ -334,11 +334,6 @@ const struct policy_purpose *policy_find(const struct policy *policy, const char
 const struct policy_purpose *policy_purposes(const struct policy *policy, size_t *n);
 /* Writes what a purpose allows: a line for each setting, defaults included. */
 void policy_describe(const struct policy_purpose *purpose, FILE *out);
-/*
- * Writes what changes from one policy to another, in words, a line for each setting whose effect
- * differs: "departure: FMR 0.0005 -> 0.001". Nothing where there is no difference.
- */
-int policy_compare(const struct policy *from, const struct policy *to, FILE *out) BM_MUST_CHECK;
 
 #define POLICY_MAX_RANK 99
 /* Looks up the rank that the policy's `ranks` give a title, role or group. */

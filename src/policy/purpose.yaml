@@ -12,6 +12,16 @@
 #   constants  names in C for its `most` and its `default`
 #   for        operations, or traits of them (operations.yaml): a purpose without one cannot have it. All by default
 #   required   the same: a purpose with one must have it
+#   share_of   what a rate counts, for "one stranger in 20"
+#   doubt      when a review asks whether a value is meant (doubts.c). Every rate, number and time must say so:
+#                above N    a rate above N, or ten times the former one
+#                months     a time in `m`, or a tenth of the former one
+#                below T    the same, and any time below T
+#                replaced   a name goes, and another one comes
+#                gallery    the same, and a gallery that does not exist
+#                never
+#              An option with parts has a mapping, as in {keep: months}
+#   grave      true: a review lists its change before others. A doubt implies this
 
 name:
   kind: name
@@ -26,22 +36,26 @@ classes:
   words: endpoint classes
   kind: names
   required: all
+  doubt: replaced
   text: Endpoint classes that may use it; ["*"] for every class.
 suppliers:
   words: suppliers
   kind: names
   unset: all
+  grave: true
   text: Only endpoints of these suppliers, as the estate names them.
 operations:
   words: operations
   kind: operations
   required: all
+  grave: true
   text: A list of the following.
 galleries:
   words: galleries
   kind: names
   for: gallery
   required: gallery
+  doubt: gallery
   text: Galleries that it may use; ["*"] for all.
 target_fmr:
   words: FMR
@@ -49,6 +63,8 @@ target_fmr:
   range: [1e-12, 0.1]
   for: [compares, identify, identify_stored, walk]
   required: compares
+  share_of: stranger
+  doubt: above 0.002
   text: >-
     The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each subject beside
     target_fpir, so that a short list is no weaker than a verification.
@@ -57,6 +73,8 @@ refer_fmr:
   kind: rate
   range: [1e-12, 0.1]
   for: compares
+  share_of: stranger
+  doubt: above 0.02
   text: >-
     A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores between the two are
     REFER (UNCERTAIN), for lanes with an officer.
@@ -66,6 +84,8 @@ target_fpir:
   range: [1e-12, 0.5]
   for: [searches, verify]
   required: identifies
+  share_of: stranger
+  doubt: above 0.1
   text: >-
     The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the duplicate check,
     verify with better_fit.
@@ -84,6 +104,7 @@ calibration:
   kind: choice
   choices: [pack, gallery, extrapolated]
   for: [compares, searches]
+  grave: true
   text: >-
     What turns the targets into thresholds. pack: the model pack's calibration, for searches of some 20,000
     references. gallery: the service's own people. Comparisons become as much stricter as the strangers of the
@@ -97,6 +118,7 @@ neighbours:
   choices: [on, off]
   field: without_neighbours
   for: [compares, searches]
+  grave: true
   text: >-
     on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the targets hold on your
     own people. A purpose without galleries keeps a sample of the references that it has compared, in memory. A purpose
@@ -153,6 +175,7 @@ reference_types:
   kind: types
   unset: all
   for: verify
+  doubt: replaced
   text: Encounter types that are compared with, as in [arrival].
 min_age:
   words: least age
@@ -161,6 +184,7 @@ min_age:
   range: [1, 150]
   constants: {most: POLICY_MAX_AGE}
   for: compares
+  grave: true
   text: >-
     In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/lanes.md#age.
 max_reference_age:
@@ -168,6 +192,8 @@ max_reference_age:
   quiet: true
   kind: reference_ages
   for: compares
+  doubt: never
+  grave: true
   text: >-
     {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states no
     age, the longest limit applies. Older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
@@ -177,6 +203,8 @@ attempts:
   kind: attempts
   unset: no limit
   for: [compares, identify]
+  doubt: never
+  grave: true
   text: >-
     {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one subject or
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
@@ -189,6 +217,8 @@ searches:
   kind: searches
   unset: no limit
   for: [identify, walk]
+  doubt: never
+  grave: true
   text: >-
     {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a match within the
     window, in all its calls and streams. Further searches are referred (ATTEMPTS_EXCEEDED). See
@@ -209,6 +239,7 @@ retention:
   field: retention_ms
   unset: for ever
   for: stores
+  doubt: below 1d
   text: >-
     An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon erases it. A caller may ask for less. See
     docs/data.md#retention.
@@ -216,6 +247,7 @@ supersede:
   words: replaces former encounters
   kind: flag
   for: stores
+  grave: true
   text: >-
     true: a subject keeps only the newest capture of each encounter_type, and one that comes late is not stored
     (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those that count. See
@@ -226,6 +258,7 @@ duplicate_check:
   kind: choice
   choices: [on_request, new_subjects, always]
   for: stores
+  grave: true
   text: >-
     When a write searches the gallery, and stores nothing if it finds another subject. on_request: if the caller sets
     refuse_duplicates. new_subjects: also if the subject has no reference in use. always: for every encounter. Needs
@@ -237,6 +270,7 @@ enrols:
   choices: [any, matched]
   field: enrols_matched
   for: enrol
+  grave: true
   text: >-
     matched: for kiosks that nobody attends. Enrol stores only a face that matches the document in its request, or that
     has matched in Compare or VerifyDocument at this endpoint in the last 15 minutes. Its template is stored for that
@@ -248,6 +282,7 @@ faces_differ:
   choices: [store, refer]
   field: refers_other_face
   for: stores
+  grave: true
   text: >-
     What happens to a further face of a subject that Verify would not match. store: it is stored, and the answer says if
     it is clearly another. refer: it waits for an officer (FACES_DIFFER). The gallery's rule applies if it is stricter. See docs/integrate.md#one-subject-one-person.
@@ -282,6 +317,7 @@ raw_scores:
   words: exact scores
   kind: flag
   for: [compares, searches, history, cases]
+  grave: true
   text: >-
     true: exact scores are returned, not only the decision and a coarse band. Keep it false for endpoints: with exact
     scores a caller can approach an enrolled face step by step.
@@ -290,6 +326,7 @@ pad:
   kind: pad
   choices: [off, refer, reject, record]
   for: captures
+  grave: true
   text: >-
     What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER, reject fails the
     call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record changes no decision: the result
@@ -304,6 +341,8 @@ pad_bpcer:
   range: [0.001, 0.2]
   implied: 0.01, unless pad is off or the purpose has pad_threshold
   for: captures
+  share_of: capture
+  doubt: above 0.05
   text: >-
     The share of honest captures that may count as attacks. It guides the threshold that `biomatch liveness` proposes
     for each endpoint (docs/commissioning.md). Until that is accepted, the pack's default applies. Good prints, good
@@ -313,12 +352,15 @@ pad_threshold:
   kind: number
   range: [0.001, 0.999]
   for: captures
+  doubt: never
+  grave: true
   text: "The minimum that counts as live: 0 looks presented, 1 looks live."
 pad_thresholds:
   words: least liveness by endpoint
   quiet: true
   kind: pad_thresholds
   for: captures
+  grave: true
   text: >-
     [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: the threshold of some
     endpoints. An entry with both class and supplier comes first, then one with the supplier, then one with the class.
@@ -329,6 +371,7 @@ pad_room:
   range: [1, 8]
   default: 1.6
   for: captures
+  doubt: never
   text: >-
     The picture must be this many times as wide and as high as the face's box. Otherwise liveness is not judged, and
     refer and reject answer REFER (LIVENESS_NOT_JUDGED) with the hint to step back. 1 judges every face.
@@ -337,6 +380,7 @@ fresh_captures:
   quiet: true
   kind: flag
   for: captures
+  grave: true
   text: >-
     true: a copy of the reference, a picture that was sent before and a frozen camera are answered REFER
     (CAPTURE_NOT_FRESH). Templates are refused as captures, and attempts also count by the live face. See
@@ -349,6 +393,7 @@ capture_lifetime:
   default: 5m
   field: capture_lifetime_ms
   for: captures
+  doubt: never
   text: "With fresh_captures: how long an endpoint may use one capture, as for Analyse and then Compare."
 retry_within:
   words: matches repeated within
@@ -358,6 +403,7 @@ retry_within:
   default: 15s
   field: retry_within_ms
   for: captures
+  doubt: never
   text: "With fresh_captures: how long after a match the endpoint may repeat the call, three times at most. A
     repeated call also gets its case for this long after the verdict."
 min_quality:
@@ -392,6 +438,7 @@ cases:
   words: cases
   kind: cases
   for: [compares, stores]
+  doubt: {keep: months, refer_for: months}
   text: >-
     {open: [refer, uncertain, duplicate, faces_differ, dead_end], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true or
     portrait, refer_for: 7d, second_officer: [duplicate]}:
@@ -405,6 +452,7 @@ morphs:
   quiet: true
   kind: morphs
   for: [compare, verify_document]
+  doubt: {gallery: gallery, bpcer: above 0.05}
   text: >-
     {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person in a photograph
     that an applicant brings, also one for Enrol with a capture. A hit is REFER (UNCERTAIN) and opens a case
@@ -429,6 +477,7 @@ expected_only:
   quiet: true
   kind: flag
   for: [identify, walk]
+  grave: true
   text: >-
     true: a search has to name subjects or a list of expected travellers, and never covers a whole gallery. gallery_size
     is then the size of such a list. See docs/lanes.md#expected-travellers.
@@ -440,6 +489,7 @@ list_retention:
   default: 7d
   field: list_retention_ms
   for: expect
+  doubt: months
   text: How far ahead the end of a list may be.
 list_owner:
   words: lists belong to
@@ -466,6 +516,7 @@ decide_within:
   default: 3s
   field: decide_within_ms
   for: walk
+  doubt: never
   text: >-
     A passage that is not certain this long after its first frame is decided by what was seen. If it begins with
     unusable faces, the time starts again at the first usable one. See docs/lanes.md#walk-through.
@@ -486,6 +537,7 @@ officers:
   choices: [stated, authenticated]
   field: authenticates_officers
   for: [desk, captures, identifies, read, list, template]
+  grave: true
   text: >-
     authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a hold and changes
     of the policy need a personal certificate or a sign-in,
@@ -513,6 +565,7 @@ office_of_one:
   quiet: true
   kind: flag
   for: cases
+  grave: true
   text: >-
     Declares that one person does all casework. Under this purpose no case needs a second officer, and every officer
     counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
@@ -573,6 +626,7 @@ rehearsal:
   quiet: true
   kind: flag
   for: [compares, identify, enrol, analyse, walk]
+  grave: true
   text: >-
     true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of its own: a gate
     would open for anyone. See docs/lanes.md#rehearsal.

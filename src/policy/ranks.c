@@ -72,6 +72,6 @@ void ranks_compare(const struct policy *from, const struct policy *to, FILE *out
 		if (!policy_find_rank(from, v->key, &before))
 			fprintf(out, "ranks: %s added as %s\n", v->key, v->text);
 		else if (ranks_parse(v->text, &after) && before != after)
-			fprintf(out, "ranks: %s %u -> %u\n", v->key, before, after);
+			fprintf(out, "ranks: %s %u, was %u\n", v->key, after, before);
 	}
 }

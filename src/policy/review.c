@@ -54,7 +54,7 @@ int policy_review_further(const struct policy *policy, char *message)
 	return error;
 }
 
-int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
+int policy_check_possible(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
 {
 	*message = '\0';
 	return policy_review_further(policy, message);
@@ -69,25 +69,39 @@ static void review_log_guard(void *ctx, const char *found, const char *fix)
 void policy_warn(const struct policy *policy)
 {
 	const struct yaml_value *map = review_list(yaml_tree_root(policy->tree), "purposes");
-	char message[POLICY_MESSAGE_LEN];
 
-	if (policy_review(policy, message)) {
-		message[strcspn(message, "\n")] = '\0';
-		log_warning("policy_doubtful", "message=%s", message);
-	}
 	policy_review_guards(policy, &(struct policy_adviser){.say = review_log_guard});
 	for (size_t i = 0; i < policy->n_purposes; i++, map = map->next) {
 		const struct policy_purpose *p = &policy->purposes[i];
 
 		if (p->retention_ms && p->retention_ms < CLOCK_DAY_MS)
 			log_warning("retention_short", "purpose=%s hint=%s", p->name,
-				    "references are erased within a day; m is minutes, and six "
-				    "months are 180d");
+				    "references are erased within a day; m is minutes, not months");
 		if (p->without_neighbours && !yaml_find(map, "neighbours"))
 			log_warning("neighbours_off", "purpose=%s hint=%s", p->name,
 				    "`calibration: pack` switches the correction by neighbours "
 				    "off, so strangers may match far above the target; add "
 				    "`neighbours: on`, or `neighbours: off` if you mean it");
+	}
+}
+
+const char *policy_review_line(const char **at, char out[POLICY_LINE_LEN])
+{
+	const size_t len = strcspn(*at, "\n");
+
+	snprintf(out, POLICY_LINE_LEN, "%.*s", (int)len, *at);
+	*at += len + ((*at)[len] == '\n');
+	return out;
+}
+
+void policy_log_doubts(const struct policy_review *review)
+{
+	const char *at = review->text;
+	char line[POLICY_LINE_LEN];
+
+	for (size_t i = 0; i < review->doubts; i++) {
+		policy_review_line(&at, line);
+		log_warning("policy_doubtful", "message=%s", line);
 	}
 }
 

@@ -166,6 +166,7 @@ int service_open(const struct service_options *options, struct service **out)
 		service->options.staged_worker.dim = options->staged->dim;
 	policy->policy = options->policy;
 	atomic_init(&policy->refs, 1);
+	atomic_init(&policy->is_confirmed, false);
 	service->policy = policy;
 	service->trust = options->trust;
 	pthread_mutex_init(&service->lock, NULL);

@@ -31,6 +31,7 @@ struct keys;
 struct metrics;
 struct pack;
 struct passive_trust;
+struct policy_review;
 struct writer;
 
 struct service;
@@ -41,8 +42,17 @@ struct service_reloaded {
 	const char *part;
 	bool taken;
 	char message[POLICY_MESSAGE_LEN];
+	char *review; /* lines about its doubts and changes, or NULL */
 };
 #define SERVICE_RELOADED_MAX 8
+
+struct service_reload {
+	const char *sender; /* the endpoint that the policy must not lock out, or NULL */
+	bool confirms;      /* doubtful changes are meant */
+	bool (*stop)(void *stop_ctx);
+	void *stop_ctx;
+	struct arena *arena; /* for the reviews */
+};
 
 struct sharedlog;
 
@@ -104,12 +114,12 @@ struct service_options {
 	const char *version;
 	/*
 	 * Has everything read again by whoever may, and waits until that is done or nobody
-	 * waits any more (BM_ECANCELLED); from any thread. The policy must not lock out the
-	 * endpoint `sender`, unless that is NULL.
+	 * waits any more (BM_ECANCELLED); from any thread.
 	 */
-	int (*reload)(void *ctx, const char *sender, bool (*stop)(void *), void *stop_ctx,
+	int (*reload)(void *ctx, const struct service_reload *wish,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n);
 	void *reload_ctx;
+	bool needs_confirming; /* a newly doubtful proposal is refused unless it is confirmed */
 };
 
 /* How answers go back. */
@@ -166,6 +176,16 @@ bool service_admits(struct service *service, const char *uri);
 
 /* Takes a new policy for calls opened from here on. Not where two persons decide about it. */
 void service_set_policy(struct service *service, struct policy *policy);
+/* Reviews a policy with the galleries of a store, which may be NULL (policy/review.h). */
+int service_review_under(struct gallery_store *store, const struct policy *policy,
+			 const struct policy *former, struct policy_review *out) BM_MUST_CHECK;
+/* Reviews the change from the policy in force to `next`. With NULL, it reviews that policy alone.
+ */
+int service_review_policy(struct service *service, const struct policy *next,
+			  struct policy_review *out) BM_MUST_CHECK;
+/* The doubts of the policy in force raise no alert once they are confirmed. This is not stored. */
+void service_confirm_policy(struct service *service);
+bool service_policy_is_confirmed(struct service *service);
 /*
  * Where they do: takes the version that the store has in force, before there are calls; later ones
  * are taken at their time. On failure message says what is wrong with it, or is empty.

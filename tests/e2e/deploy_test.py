@@ -121,7 +121,9 @@ class Init(Deployment):
         self.ask("gallery", "create", "visitors", "--pattern=[0-9]+")
         self.estate("--policy=small.yaml", "--class=chief", status=3)
         self.write("policy.yaml", SMALL)
-        self.ask("reload", "--force")
+        self.assertIn("deployment d, was example", self.ask("reload", "--force", status=4))
+        self.assertIn("also yours", self.ask("reload", "--confirm", status=4))
+        self.ask("reload", "--force", "--confirm")
         for suffix in (".pem", ".key"):
             shutil.copy(self.path("out/office/chief/2" + suffix), self.path("pki/admin" + suffix))
         self.assertEqual(json.loads(self.ask("gallery", "create", "--policy=small.yaml", "--json")), {"created": {"staff": True, "visitors": False}})

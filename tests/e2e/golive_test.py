@@ -89,9 +89,22 @@ class Machine(Folder):
         self.port, self.home, self.config = ports[-3], Path(self.dir, "home"), Path(self.dir, "biomatchd.yaml")
         for name in ("store", "bin", "home"):
             os.mkdir(self.path(name))
-        os.symlink(PACK, self.path("mine"))
+        self.bring_pack()
         self.config.write_text(CONFIGURATION % (self.port, self.port + 1, "mine", BUILD))
         self.environment = {**os.environ, "PATH": "%s:%s:%s" % (self.path("bin"), BUILD, os.environ["PATH"])}
+
+    def bring_pack(self) -> None:
+        """One liveness network holds up "go live". Without Minivision's weights, a second entry for it stands in for theirs."""
+        shutil.copytree(PACK, self.path("mine"), copy_function=os.symlink)
+        file = Path(self.dir, "mine/liveness.yaml")
+        if file.exists():
+            liveness = yaml.safe_load(file.read_text())
+        else:
+            network = yaml.load(Path(PACK, "manifest.yaml").read_text(), yaml.CSafeLoader)["liveness"]
+            liveness = {"cut": "box", "light": "unchanged", "lenient": 0.01, "networks": [network]}
+        if len(liveness["networks"]) == 1:
+            file.unlink(missing_ok=True)
+            file.write_text(json.dumps(liveness | {"networks": liveness["networks"] * 2}))
 
     def pretend_packages(self) -> None:
         """An ordinary user's service has no group, and refuses a key that a group may read."""

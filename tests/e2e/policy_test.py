@@ -19,6 +19,8 @@ RIGHTS = """  - name: policy
     operations: [read_policy, propose_policy, approve_policy]
     priority: bulk
 """
+LOOSER = "newly doubtful: gate: FMR 0.01 (one stranger in 100), was 0.001 (one stranger in 1000); target_fmr is a share, so this is 1 %\n"
+STRICTER = "gate: FMR 0.001 (one stranger in 1000), was 0.01 (one stranger in 100)\n"
 DENIED, REFUSED = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PRECONDITION
 
 
@@ -80,7 +82,7 @@ class PolicyTest(Served):
     def test_two_persons(self):
         self.assertEqual([(v.number, v.version, v.state) for v in self.versions()], [(1, "test", policy.POLICY_STATE_IN_FORCE)])
         proposed = self.propose(self.text("looser", target_fmr="0.01"))
-        self.assertEqual(proposed.difference, "version test -> looser\ngate: FMR 0.001 -> 0.01\n")
+        self.assertEqual(proposed.difference, LOOSER + "version looser, was test\n")
         number = proposed.version.number
         self.refused(REFUSED, "POLICY_OWN", "", self.approve, number, self.office)
         self.refused(REFUSED, "POLICY_OWN", "", self.approve, number, officer="chan tai-man")
@@ -106,7 +108,7 @@ class PolicyTest(Served):
         self.assertEqual(self.get().version.version, "looser")
         # Back to the first version, by two persons again.
         back = self.propose(earlier=1)
-        self.assertEqual(back.difference, "version looser -> test\ngate: FMR 0.01 -> 0.001\n")
+        self.assertEqual(back.difference, STRICTER + "version test, was looser\n")
         self.approve(back.version.number)
         self.in_force("test")
         self.assertEqual([v.state for v in self.versions()], [
@@ -144,7 +146,7 @@ class PolicyTest(Served):
         later = self.propose(self.text("later"), active_from={"seconds": self.get().version.active_from.seconds + 86400})
         self.assertEqual(self.approve(later.version.number).version.state, policy.POLICY_STATE_SCHEDULED)
         sooner = self.propose(self.text("sooner"))
-        self.assertEqual(sooner.difference, "version later -> sooner\n")
+        self.assertEqual(sooner.difference, "version sooner, was later\n")
         self.approve(sooner.version.number)
         self.in_force("sooner")
         self.assertEqual([v.state for v in self.versions()], [
@@ -176,7 +178,7 @@ class PolicyTest(Served):
         self.write("new.yaml", self.text("by-hand", target_fmr="0.01"))
         done = self.cli("admin", "propose", self.path("new.yaml"), "--officer=Chan Tai Man")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("gate: FMR 0.001 -> 0.01\n", done.stdout)
+        self.assertIn(LOOSER, done.stdout)
         self.assertEqual(self.cli("second", "approve", "2").returncode, 2)
         done = self.cli("second", "approve", "2", "--officer=Wong Siu Ming")
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -185,7 +187,7 @@ class PolicyTest(Served):
         self.assertIn("  FMR 0.01\n", self.cli("admin", "show").stdout)
         self.assertIn("  FMR 0.001\n", self.cli("admin", "show", "1").stdout)
         done = self.cli("admin", "rollback", "1", "--officer=Chan Tai Man")
-        self.assertIn("gate: FMR 0.01 -> 0.001\n", done.stdout)
+        self.assertIn(STRICTER, done.stdout)
 
 
 if __name__ == "__main__":

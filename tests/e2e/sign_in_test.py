@@ -66,7 +66,7 @@ class CertificateTest(Office):
                              for i, name in enumerate(("Chan Tai Man", "CHAN, Tai-man", "Wong"), 2))
         self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.propose, self.office, officer="Chan")
         proposed = self.propose(chan)
-        self.assertIn("ranks: Immigration Officer 1 -> 2", proposed.difference)
+        self.assertIn("ranks: Immigration Officer 2, was 1", proposed.difference)
         self.refused(REFUSED, "POLICY_OWN", "", self.approve, again, proposed.version.number)
         self.refused(DENIED, "OFFICER_STATED", "", self.approve, again, proposed.version.number, officer="Wong")
         approved = self.approve(wong, proposed.version.number)

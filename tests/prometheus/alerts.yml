@@ -728,6 +728,22 @@ tests:
               summary: A new policy or certificate was refused and the old one is in use.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
 
+  - name: BiomatchPolicyDoubtful
+    interval: 1m
+    input_series:
+      - series: 'biomatch_policy_doubts{instance="a:8444",job="biomatchd"}'
+        values: '0x9 2x9'
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BiomatchPolicyDoubtful, exp_alerts: []}
+      - {eval_time: 11m, alertname: BiomatchPolicyDoubtful, exp_alerts: []}
+      - eval_time: 14m
+        alertname: BiomatchPolicyDoubtful
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: The policy in force has a setting that may be a mistake.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchpolicydoubtful
+
   - name: BiomatchHandshakesFail
     interval: 1m
     input_series:

@@ -944,6 +944,7 @@ class Calls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.ReloadResponse:
         """Reads policy, certificates, revocation lists, keys and other reloadable files again, like SIGHUP, and
         reports the result of each. Invalid files are refused."""
@@ -1127,6 +1128,7 @@ class Calls:
         policy: _checks.Lenient[str | None] = ...,
         earlier: _checks.Lenient[int | None] = ...,
         active_from: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _policy_service.ProposePolicyResponse:
         """Proposes a version of the policy. It is checked whole, and nothing changes yet."""
@@ -2122,6 +2124,7 @@ class AsyncCalls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.ReloadResponse:
         """Reads policy, certificates, revocation lists, keys and other reloadable files again, like SIGHUP, and
         reports the result of each. Invalid files are refused."""
@@ -2305,6 +2308,7 @@ class AsyncCalls:
         policy: _checks.Lenient[str | None] = ...,
         earlier: _checks.Lenient[int | None] = ...,
         active_from: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _policy_service.ProposePolicyResponse:
         """Proposes a version of the policy. It is checked whole, and nothing changes yet."""

@@ -77,6 +77,7 @@ const struct conf_option conf_rows[] = {
 	{"match", "kernel", CONF_TEXT, offsetof(struct conf, match.kernel), "auto", NULL, NULL, NULL},
 	{"policy", "file", CONF_FILE_PATH, offsetof(struct conf, policy.file), "policy.yaml", NULL, NULL, NULL},
 	{"policy", "activation", CONF_TEXT, offsetof(struct conf, policy.activation), "file", NULL, NULL, (const char *const[]){"file", "two_persons", NULL}},
+	{"policy", "confirm_doubts", CONF_BOOL, offsetof(struct conf, policy.confirm_doubts), "false", NULL, NULL, NULL},
 	{"documents", "csca", CONF_PATH_MAYBE, offsetof(struct conf, documents.csca), NULL, NULL, NULL, NULL},
 	{"documents", "crl", CONF_PATH_MAYBE, offsetof(struct conf, documents.crl), NULL, NULL, NULL, NULL},
 	{"documents", "revocation", CONF_RULES, offsetof(struct conf, documents.revocation), NULL, NULL, NULL, NULL},

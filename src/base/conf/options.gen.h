@@ -101,6 +101,7 @@
 	struct { \
 		char *file; \
 		char *activation; \
+		bool confirm_doubts; \
 	} policy; \
 	struct { \
 		char *csca; /* NULL if not set */ \

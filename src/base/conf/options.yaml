@@ -530,6 +530,12 @@ policy:
         How the policy changes: file, whenever the file is read again, or two_persons. Then the file is only the first
         version; one person proposes each later one, and another approves it at another endpoint. The same on all nodes
         of a shared log.
+    confirm_doubts:
+      kind: bool
+      default: false
+      text: >-
+        With true, a reload or proposal that makes the policy newly doubtful is refused without `--confirm`. So is a
+        server certificate that drops a name. With false, both only cause warnings. `biomatch init` sets it to true.
 
 documents:
   title: trust in passports

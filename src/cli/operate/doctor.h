@@ -55,6 +55,7 @@ X509 *doctor_certificate(struct doctor *d, const char *part, const char *path, c
 
 /* doctor_estate.c. table is the field "estate" of /status, or NULL. */
 void doctor_estate(struct doctor *d, const json_t *table);
+bool doctor_may_have_gallery(const struct reading *metrics, const char *name);
 void doctor_galleries(struct doctor *d, const struct reading *metrics);
 
 /* doctor_officers.c. cert is pki/admin.pem. */
@@ -72,12 +73,14 @@ void doctor_needs(struct doctor *d);
 
 /* doctor_policy.c. It opens d->policy. */
 void doctor_policy(struct doctor *d);
+void doctor_doubts(struct doctor *d);
 
 /* doctor_adoption.c */
 void doctor_adoption(struct doctor *d);
 
 /* doctor_cameras.c */
 void doctor_liveness(struct doctor *d, const struct policy *policy);
+void doctor_networks(struct doctor *d);
 void doctor_camera_faults(struct doctor *d, const struct reading *metrics);
 
 /* doctor_archive.c */

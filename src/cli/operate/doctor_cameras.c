@@ -1,27 +1,15 @@
-/* The doctor's advice on cameras. It only warns. */
+/* The doctor's advice on cameras and liveness. */
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "doctor.h"
+#include "packs.h"
+#include "policy/review.h"
 
 /* Earlier releases installed three networks with this threshold. */
 #define DOCTOR_FORMER_LENIENT "0.05"
-
-/* Returns whether the networks decide on the liveness of some endpoint's captures. */
-static bool doctor_trusts_colour(const struct policy *policy, const struct policy_purpose *purpose)
-{
-	struct policy_cameras cameras;
-
-	if (purpose->pad != POLICY_PAD_REFER && purpose->pad != POLICY_PAD_REJECT)
-		return false;
-	for (size_t at = 0; policy_next_cameras(policy, purpose, &at, &cameras);) {
-		if (!cameras.judge_liveness)
-			return true;
-	}
-	return !policy_has_estate(policy);
-}
 
 static void doctor_check_lenient(struct doctor *d, const char *file)
 {
@@ -62,7 +50,7 @@ void doctor_liveness(struct doctor *d, const struct policy *policy)
 	bool trusts_colour = false, uses_default = false;
 
 	for (size_t i = 0; i < n; i++) {
-		if (!doctor_trusts_colour(policy, &purposes[i]))
+		if (!policy_trusts_networks(policy, &purposes[i]))
 			continue;
 		trusts_colour = true;
 		uses_default |= purposes[i].pad_bpcer > 0;
@@ -75,6 +63,65 @@ void doctor_liveness(struct doctor *d, const struct policy *policy)
 			   "after commissioning");
 	if (uses_default)
 		doctor_check_packs(d);
+}
+
+static bool doctor_is_in_use(const struct doctor *d, const char *dir)
+{
+	char message[PACK_MESSAGE_LEN];
+	struct pack *pack;
+	bool is_in_use;
+
+	if (!dir || pack_open(dir, false, &pack, message))
+		return false;
+	is_in_use = reading_sum(&d->metrics, "biomatch_build_info",
+				(const char *[]){"model", pack->model, NULL}) > 0;
+	pack_close(pack);
+	return is_in_use;
+}
+
+/* The store's model may be that of the staged pack, or of a pack in or beside face.pack. */
+static void doctor_find_pack(const struct doctor *d, char out[PATH_MAX])
+{
+	const char *dir = d->conf->face.pack;
+	char pattern[PATH_MAX];
+	glob_t found = {0};
+
+	snprintf(pattern, sizeof(pattern), "%s/{,../}*/", dir);
+	if (doctor_is_in_use(d, d->conf->face.staged)) {
+		dir = d->conf->face.staged;
+	} else if (d->metrics.n && !doctor_is_in_use(d, dir) &&
+		   !glob(pattern, GLOB_BRACE, NULL, &found)) {
+		for (size_t i = found.gl_pathc; i--;)
+			dir = doctor_is_in_use(d, found.gl_pathv[i]) ? found.gl_pathv[i] : dir;
+	}
+	snprintf(out, PATH_MAX, "%s", dir);
+	globfree(&found);
+}
+
+void doctor_networks(struct doctor *d)
+{
+	const char *purpose = policy_find_trusting(d->policy);
+	enum packs_liveness liveness;
+	char dir[PATH_MAX];
+
+	if (!purpose)
+		return;
+	doctor_find_pack(d, dir);
+	liveness = packs_judge_liveness(dir);
+	if (liveness == PACKS_WEAK_NETWORK)
+		doctor_say(d, DOCTOR_LACKS, "liveness",
+			   doctor_fix(d,
+				      "biomatch packs --liveness=%s%s  # behind a firewall, copy "
+				      "Minivision's two .pth files into a folder, and add "
+				      "--source=FOLDER (docs/liveness.md#the-networks)",
+				      QUOTED(dir), doctor_then_restart(d)),
+			   PACKS_WEAK_LIVENESS, purpose);
+	else if (liveness != PACKS_OWN_NETWORK &&
+		 reading_sum(&d->metrics, "biomatch_liveness_networks", NULL) == 1)
+		doctor_say(d, DOCTOR_LACKS, "liveness",
+			   "systemctl restart biomatchd  # once its pack has three "
+			   "(docs/liveness.md#the-networks)",
+			   "the running service has loaded only one liveness network");
 }
 
 static void doctor_camera_fault(struct doctor *d, const struct reading *metrics, const char *cause,

@@ -68,7 +68,7 @@ void doctor_estate(struct doctor *d, const json_t *table)
 }
 
 /* The metrics name only the first galleries, and add up the rest as "other". */
-static bool doctor_may_have_gallery(const struct reading *metrics, const char *name)
+bool doctor_may_have_gallery(const struct reading *metrics, const char *name)
 {
 	char label[READING_LABEL_MAX];
 

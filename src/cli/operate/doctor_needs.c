@@ -342,6 +342,8 @@ static void doctor_orphans(struct doctor *d)
 
 void doctor_needs(struct doctor *d)
 {
+	doctor_doubts(d);
+	doctor_networks(d);
 	doctor_issuers(d);
 	doctor_imports(d);
 	doctor_archive(d);

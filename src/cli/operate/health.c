@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "cli/cli.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "policy/review.h"
 
 static const struct method check_method = {"/grpc.health.v1.Health/Check",
 					   &grpc__health__v1__health_check_response__descriptor,
@@ -38,12 +39,17 @@ int run_health(struct cli *cli)
 static void health_print_part(const Biomatch__V1__ReloadedPart *part)
 {
 	const size_t first = strcspn(part->message, "\n");
+	char line[POLICY_LINE_LEN], clean[4 * POLICY_LINE_LEN];
 
 	print_fact(part->part, "%s%.*s", part->taken ? "taken" : "refused: ", (int)first,
 		   part->message);
 	if (part->message[first]) {
 		print_lines(part->message + first + 1, stdout);
 		putchar('\n');
+	}
+	for (const char *at = part->review; *at;) {
+		text_clean(policy_review_line(&at, line), clean, sizeof(clean));
+		printf("  %s\n", clean);
 	}
 }
 
@@ -57,6 +63,7 @@ int run_reload(struct cli *cli)
 
 	request.purpose = (char *)cli->options.purpose;
 	request.force = cli->options.force;
+	request.confirm = cli->options.confirm;
 	result = cli_call(cli, &reload_method, &request.base, &reply);
 	if (result)
 		return result;

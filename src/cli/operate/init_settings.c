@@ -8,7 +8,9 @@
 #include "base/parse.h"
 #include "cli/certs/cert.h"
 #include "cli/core/local.h"
+#include "packs.h"
 #include "policy/needs.h"
+#include "policy/review.h"
 
 #define SETTINGS_SERVER      "0.0.0.0:8443" /* the default of server.listen */
 #define SETTINGS_ADDRESS_LEN (PARSE_HOST_MAX + 16)
@@ -162,6 +164,21 @@ static void settings_add_page(struct settings *s, const struct policy_purpose *c
 		settings_add(s, "officers", "purpose", casework->name);
 }
 
+/* An existing service does not get the guard, because its scripts expect their reloads to pass. */
+static void settings_guard_new_service(struct settings *s, const struct policy *policy)
+{
+	const char *purpose = policy_find_trusting(policy);
+	const struct yaml_value *pack;
+
+	settings_add(s, "policy", "confirm_doubts", "true");
+	pack = local_option(s->tree, "face", "pack");
+	if (purpose && pack && packs_judge_liveness(pack->text) == PACKS_WEAK_NETWORK)
+		fprintf(s->cli->options.json ? stderr : stdout,
+			"warning: " PACKS_WEAK_LIVENESS
+			"; 'biomatch doctor' says how to add them\n",
+			purpose);
+}
+
 static int settings_open(const struct cli *cli, const char *config, struct yaml_tree **out)
 {
 	char message[YAML_MESSAGE_LEN];
@@ -186,6 +203,8 @@ int init_switch_on(const struct cli *cli, const char *config, const struct polic
 		settings_add_page(&s, casework);
 	if (text && policy_first_user(policy, POLICY_VERIFY_DOCUMENT) && !access(INIT_CSCA, F_OK))
 		settings_add(&s, "documents", "csca", INIT_CSCA);
+	if (text && !cli->options.update)
+		settings_guard_new_service(&s, policy);
 	yaml_tree_close(s.tree);
 	if (!text)
 		return cert_fail_path(cli, "read", config, BM_ENOMEM);

@@ -11,11 +11,13 @@
 #include "base/conf/yaml.h"
 #include "base/memstream.h"
 #include "cli/core/local.h"
+#include "face/pack/pack.h"
 #include "packs.h"
 
 #define PACKS_PROGRAM "biomatch-packs"
 /* The shipped configuration names this pack, so that an upgrade never changes a service's model. */
 #define PACKS_SHIPPED "faceplugin-0.0.1"
+#define PACKS_NETWORK "fr_liveness.onnx"
 #define PACKS_PLAIN   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-+/"
 
 int run_packs(struct cli *cli)
@@ -202,4 +204,19 @@ void packs_undo(const char *path, const char *before)
 {
 	if (before && local_rewrite(path, before))
 		fprintf(stderr, "%s cannot be restored: %m; check face.pack\n", path);
+}
+
+enum packs_liveness packs_judge_liveness(const char *dir)
+{
+	enum packs_liveness liveness = PACKS_OTHER;
+	char message[PACK_MESSAGE_LEN];
+	struct pack *pack;
+
+	if (pack_open(dir, false, &pack, message))
+		return liveness;
+	if (pack->n_liveness == 1)
+		liveness = strstr(pack->liveness[0].model.file, PACKS_NETWORK) ? PACKS_WEAK_NETWORK
+									       : PACKS_OWN_NETWORK;
+	pack_close(pack);
+	return liveness;
 }

@@ -14,4 +14,15 @@ int packs_choose(const struct cli *cli, const char *path, char **before) BM_MUST
 /* Restores the configuration from the text that packs_choose returned in *before. */
 void packs_undo(const char *path, const char *before);
 
+enum packs_liveness {
+	PACKS_WEAK_NETWORK, /* only the packaged network */
+	PACKS_OWN_NETWORK,  /* one network that the operator has chosen */
+	PACKS_OTHER,        /* several networks, none, or a pack that cannot be read */
+};
+enum packs_liveness packs_judge_liveness(const char *dir);
+/* A format for the name of a purpose. */
+#define PACKS_WEAK_LIVENESS                                                                        \
+	"purpose %s is unattended, and the pack has only one liveness network, which lets far "    \
+	"more attacks pass than three"
+
 #endif

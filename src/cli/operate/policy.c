@@ -92,6 +92,7 @@ static int policy_propose(struct cli *cli, Biomatch__V1__ProposePolicyRequest re
 	int result = cli_request_id(cli, id, &request.request_id);
 
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.confirm = cli->options.confirm;
 	from.seconds = cli->options.from_s;
 	if (from.seconds)
 		request.active_from = &from;

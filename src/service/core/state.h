@@ -20,6 +20,7 @@ struct policy_ref {
 	struct policy *policy;
 	uint64_t number; /* of the version that two persons approved; 0 for that of the file */
 	atomic_uint refs;
+	atomic_bool is_confirmed; /* its doubts raise no alert */
 };
 
 /* See packs.h. */

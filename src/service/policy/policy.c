@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/memstream.h"
-#include "policy/review.h"
+#include "reviews.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "store/db/db.h"
@@ -20,6 +20,8 @@ struct decision {
 	uint64_t base; /* the last approved version */
 	const char *text, *version, *difference;
 	int64_t active_ms;
+	size_t doubts, new_doubts; /* as in struct policy_review */
+	bool is_confirmed;
 };
 
 static int policy_prepare_change(struct service_call *call, const char *purpose,
@@ -96,19 +98,38 @@ static int policy_check_name(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
-static int policy_write_difference(struct service_call *call, const struct policy *from,
-				   const struct policy *to, const char **out)
+static int policy_write_difference(struct service_call *call, struct db_txn *txn,
+				   const struct policy *from, const struct policy *to,
+				   struct decision *decision)
 {
-	char *text = NULL;
-	size_t len;
-	FILE *file = memstream_open(&text, &len);
-	int error = file ? policy_compare(from, to, file) : BM_ENOMEM;
+	struct policy_review review;
+	struct gallery_snapshot *view =
+		gallery_snapshot_of(call->service->options.store, txn, &call->arena);
+	const int error = view ? reviews_make(view, to, from, &review) : BM_ENOMEM;
 
-	if (file && fclose(file))
-		error = BM_ENOMEM;
-	*out = error ? NULL : arena_strndup(&call->arena, text, len);
-	free(text);
-	return *out ? 0 : BM_ENOMEM;
+	if (error)
+		return error;
+	decision->doubts = review.doubts;
+	decision->new_doubts = review.new_doubts;
+	decision->difference = arena_strndup(&call->arena, review.text, strlen(review.text));
+	free(review.text);
+	return decision->difference ? 0 : BM_ENOMEM;
+}
+
+static int policy_ask_to_confirm(struct service_call *call, const struct decision *decision)
+{
+	char message[POLICY_MESSAGE_LEN] =
+		"nothing was proposed; correct these settings, or add --confirm if you mean them";
+	const char *at = decision->difference;
+	char line[POLICY_LINE_LEN];
+
+	for (size_t i = 0; i < decision->new_doubts; i++) {
+		const size_t len = strlen(message);
+
+		snprintf(message + len, sizeof(message) - len, POLICY_NEXT_FAULT "%s",
+			 policy_review_line(&at, line));
+	}
+	return call_fail_policy(call, BM_EINVAL, "confirm", message);
 }
 
 /* An earlier version can always come back. */
@@ -116,12 +137,12 @@ static int policy_review_proposal(struct service_call *call, const struct policy
 {
 	char message[POLICY_MESSAGE_LEN];
 
-	if (*call_text(call, "policy") && policy_review(proposed, message))
+	if (*call_text(call, "policy") && policy_check_possible(proposed, message))
 		return call_fail_policy(call, BM_EINVAL, "policy", message);
 	return 0;
 }
 
-static int policy_compare_texts(struct service_call *call, const char *base,
+static int policy_compare_texts(struct service_call *call, struct db_txn *txn, const char *base,
 				struct decision *decision)
 {
 	struct policy *from, *to;
@@ -134,7 +155,7 @@ static int policy_compare_texts(struct service_call *call, const char *base,
 	decision->version = arena_strndup(&call->arena, version, strlen(version));
 	error = decision->version ? policy_parse_text(call, base, &from) : BM_ENOMEM;
 	if (!error) {
-		error = policy_write_difference(call, from, to, &decision->difference);
+		error = policy_write_difference(call, txn, from, to, decision);
 		policy_close(from);
 	}
 	if (!error)
@@ -168,8 +189,15 @@ static int policy_examine(struct service_call *call, struct db_txn *txn,
 	if (error)
 		return error;
 	call->request.input = bytes_of_text(decision->text);
-	error = policy_compare_texts(call, base->policy, decision);
-	return error ? error : policy_check_name(call, txn, history, decision);
+	error = policy_compare_texts(call, txn, base->policy, decision);
+	if (!error)
+		error = policy_check_name(call, txn, history, decision);
+	if (!error && decision->new_doubts && call->service->options.needs_confirming &&
+	    !request->confirm)
+		return policy_ask_to_confirm(call, decision);
+	decision->is_confirmed = decision->doubts &&
+				 (request->confirm || (last->confirmed && !decision->new_doubts));
+	return error;
 }
 
 static int policy_read_proposal(struct service_call *call, struct outcome *outcome)
@@ -244,6 +272,7 @@ static int policy_apply_proposal(struct service_call *call, struct db_txn *txn,
 		return BM_ENOMEM;
 	version->proposed_at = time_to_wire(call, clock_wall_ms());
 	version->compared_with = decision->base;
+	version->confirmed = decision->is_confirmed;
 	if (decision->active_ms)
 		version->active_from = time_to_wire(call, decision->active_ms);
 	if (!version->proposed_at || (decision->active_ms && !version->active_from))

@@ -23,6 +23,7 @@ static int reload_report(struct service_call *call, struct service_reloaded *fro
 		part->part = (char *)(uintptr_t)from[out->n_parts].part;
 		part->taken = from[out->n_parts].taken;
 		part->message = from[out->n_parts].message;
+		part->review = from[out->n_parts].review ?: part->review;
 		out->parts[out->n_parts] = part;
 	}
 	return 0;
@@ -35,6 +36,11 @@ static int reload_read(struct service_call *call, struct outcome *outcome)
 	Biomatch__V1__ReloadResponse *out =
 		call_message(call, &biomatch__v1__reload_response__descriptor);
 	struct service_reloaded *parts = call_alloc(call, SERVICE_RELOADED_MAX * sizeof(*parts));
+	const struct service_reload wish = {.sender = request->force ? NULL : call->client.uri,
+					    .confirms = request->confirm,
+					    .stop = call_should_stop,
+					    .stop_ctx = call,
+					    .arena = &call->arena};
 	size_t n = 0;
 	int error;
 
@@ -43,8 +49,7 @@ static int reload_read(struct service_call *call, struct outcome *outcome)
 	if (!options->reload)
 		return BM_EUNIMPL;
 	outcome->response = &out->base;
-	error = options->reload(options->reload_ctx, request->force ? NULL : call->client.uri,
-				call_should_stop, call, parts, &n);
+	error = options->reload(options->reload_ctx, &wish, parts, &n);
 	return error ? error : reload_report(call, parts, n, out);
 }
 

@@ -269,15 +269,17 @@ static void versions_used(struct service *service, uint64_t *in_force, uint64_t 
 }
 
 static int versions_use(struct service *service, struct db_txn *txn, struct arena *arena,
-			const Biomatch__V1__PolicyVersion *version, int64_t now_ms,
-			char message[POLICY_MESSAGE_LEN])
+			const Biomatch__V1__PolicyVersion *version, bool is_confirmed,
+			int64_t now_ms, char message[POLICY_MESSAGE_LEN])
 {
 	struct policy_ref *ref;
 	int error = versions_load(service, txn, arena, version->number, &ref, message);
 
-	if (!error)
-		versions_set(service, ref, versions_active_ms(version), now_ms);
-	return error;
+	if (error)
+		return error;
+	atomic_init(&ref->is_confirmed, is_confirmed);
+	versions_set(service, ref, versions_active_ms(version), now_ms);
+	return 0;
 }
 
 static void versions_refuse(struct service *service, uint64_t number)
@@ -304,7 +306,8 @@ static void versions_follow(struct service *service, struct db_txn *txn, struct 
 		if (!wanted[i] || wanted[i]->number == used[i] ||
 		    wanted[i]->number == policies->refused)
 			continue;
-		if (versions_use(service, txn, arena, wanted[i], now_ms, message)) {
+		if (versions_use(service, txn, arena, wanted[i], wanted[i]->confirmed, now_ms,
+				 message)) {
 			log_error("policy_refused", "number=%" PRIu64 " message=%s",
 				  wanted[i]->number, message);
 			versions_refuse(service, wanted[i]->number);
@@ -444,7 +447,8 @@ int service_load_policy(struct service *service, char message[POLICY_MESSAGE_LEN
 	error = versions_read(service, &txn, &arena, &history);
 	version = error ? NULL : versions_in_force(history, clock_wall_ms());
 	if (version)
-		error = versions_use(service, &txn, &arena, version, clock_wall_ms(), message);
+		error = versions_use(service, &txn, &arena, version, false, clock_wall_ms(),
+				     message);
 	db_abort(&txn);
 	arena_deinit(&arena);
 	return error;

@@ -377,6 +377,13 @@ BiomatchReloadRefused:
   test: above 0
   for: 2m
 
+BiomatchPolicyDoubtful:
+  summary: The policy in force has a setting that may be a mistake.
+  severity: warning
+  what: biomatch_policy_doubts
+  test: above 0
+  for: 2m
+
 BiomatchHandshakesFail:
   summary: More TLS handshakes fail than succeed.
   severity: warning

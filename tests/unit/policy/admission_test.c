@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -143,12 +144,11 @@ static void test_mistakes_are_named(void **state)
 static void check_change(const char *before, const char *after, const char *expected)
 {
 	struct policy *from = load(before, IMPORT), *to = load(after, IMPORT);
-	char text[512] = "";
-	FILE *out = fmemopen(text, sizeof(text), "w");
+	struct policy_review review;
 
-	assert_int_equal(policy_compare(from, to, out), 0);
-	fclose(out);
-	assert_string_equal(text, expected);
+	assert_int_equal(policy_review(to, from, NULL, &review), 0);
+	assert_string_equal(review.text, expected);
+	free(review.text);
 	policy_close(from);
 	policy_close(to);
 }
@@ -159,23 +159,24 @@ static void test_an_approver_sees_every_change(void **state)
 	check_change("a: {retention: 1d}", "a: {retention: 24h, faces_differ: store}", "");
 	check_change("a: {standing: x, findings_about: id}",
 		     "a: {standing: x, findings_about: face}",
-		     "gallery a: findings at gates are about the id -> face\n");
-	check_change("", "a: {standing: x}", "gallery a: standing none -> x\n");
+		     "gallery a: findings at gates are about the face, was id\n");
+	check_change("", "a: {standing: x}", "gallery a: standing x, was none\n");
 	check_change("a: {standing: x, erase_rank: 3, reserve_ids: 2d}", "a: {standing: x}",
-		     "gallery a: erasure under a finding from rank 3 -> 0\n"
-		     "gallery a: merged ids reserved for 2d -> 0d\n");
+		     "gallery a: erasure under a finding from rank any, was 3\n"
+		     "gallery a: merged ids reserved for no time, was 2 days\n");
 	check_change("a: {standing: x, wrong_pictures: true}",
 		     "a: {standing: x, new_documents: true}",
-		     "gallery a: officers accept new documents no -> yes\n"
-		     "gallery a: officers set wrong pictures aside yes -> no\n");
+		     "gallery a: officers accept new documents yes, was no\n"
+		     "gallery a: officers set wrong pictures aside no, was yes\n");
 	check_change("a: {target_fmr: 0.001}", "a: {target_fmr: 0.01}",
-		     "gallery a: FMR 0.001 -> 0.01\n");
+		     "newly doubtful: gallery a: FMR 0.01 (one stranger in 100), was 0.001 (one "
+		     "stranger in 1000); target_fmr is a share, so this is 1 %\n");
 	check_change(
 		"b: {standing: x, faces_differ: refer, duplicate_check: always, retention: 2d}", "",
-		"gallery b: standing x -> none\n"
-		"gallery b: another person's face refer -> store\n"
-		"gallery b: duplicate check always -> on_request\n"
-		"gallery b: retention 2d -> for ever\n");
+		"gallery b: standing none, was x\n"
+		"gallery b: another person's face store, was refer\n"
+		"gallery b: duplicate check on_request, was always\n"
+		"gallery b: retention for ever, was 2 days\n");
 }
 
 static void collect(void *out, const char *found, const char *fix)

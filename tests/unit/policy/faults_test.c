@@ -35,7 +35,7 @@ static struct policy *load(const char *text)
 	struct policy *policy = NULL;
 
 	if (policy_parse(bytes_of_text(text), &pack, &policy, message) ||
-	    policy_review(policy, message))
+	    policy_check_possible(policy, message))
 		fail_msg("%s\n%s", text, message);
 	return policy;
 }

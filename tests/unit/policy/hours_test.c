@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "policy/posts.h"
+#include "policy/review.h"
 
 static const struct pack pack = {.calibration = {{0.1, 0.1f}, {0.000001, 0.4f}},
 				 .calibration_len = 2};
@@ -24,7 +25,7 @@ static struct policy *with_opening(const char *opening)
 	snprintf(text, sizeof(text),
 		 "version: v\ndeployment: d\nopening: {%s}\npurposes:\n"
 		 "  - {name: p, legal_basis: l, classes: [gate], operations: [verify],\n"
-		 "     galleries: [g], target_fmr: 0.01, priority: lane}\n"
+		 "     galleries: [g], target_fmr: 0.001, priority: lane}\n"
 		 "estate: [{site: hall, class: gate, count: 2}]\n",
 		 opening);
 	return policy_parse(bytes_of_text(text), &pack, &policy, message) ? NULL : policy;
@@ -113,14 +114,14 @@ static void test_an_approver_sees_changes(void **state)
 	struct policy *from = with_opening(EAST);
 	struct policy *to =
 		with_opening("utc_offset: '+08:00', max_wait: 5m, hours: {hall: closed}");
-	char text[256] = "";
-	FILE *out = fmemopen(text, sizeof(text), "w");
+	struct policy_review review;
 
 	(void)state;
-	assert_int_equal(policy_compare(from, to, out), 0);
-	assert_int_equal(fclose(out), 0);
-	assert_string_equal(text, "opening: added max_wait 5m\nopening: removed hall 06:30-24:00\n"
-				  "opening: added hall closed\n");
+	assert_int_equal(policy_review(to, from, NULL, &review), 0);
+	assert_string_equal(review.text,
+			    "opening: added max_wait 5m\nopening: removed hall 06:30-24:00\n"
+			    "opening: added hall closed\n");
+	free(review.text);
 	policy_close(from);
 	policy_close(to);
 }

@@ -15,6 +15,7 @@
 #include "place.h"
 #include "policy/loaded.h"
 #include "policy/policy.h"
+#include "policy/review.h"
 
 /* Tells who is live; a calibration that supports rates down to 0.0001. */
 static struct pack pack = {
@@ -637,16 +638,12 @@ static void test_priority(void **state)
 static char *difference(const struct place *place, const char *from_text, const char *to_text)
 {
 	struct policy *from = open_good(place, from_text), *to = open_good(place, to_text);
-	char *text;
-	size_t len;
-	FILE *out = open_memstream(&text, &len);
+	struct policy_review review;
 
-	assert_non_null(out);
-	assert_int_equal(policy_compare(from, to, out), 0);
-	assert_int_equal(fclose(out), 0);
+	assert_int_equal(policy_review(to, from, NULL, &review), 0);
 	policy_close(from);
 	policy_close(to);
-	return text;
+	return review.text;
 }
 
 static void assert_difference(const struct place *place, const char *from, const char *to,
@@ -662,22 +659,24 @@ static void test_difference(void **state)
 {
 	assert_difference(*state, HEAD GATE WATCH, HEAD GATE WATCH, "");
 	assert_difference(*state, HEAD GATE, HEAD GATE "keep_audit: for ever\n",
-			  "keep_audit not stated -> for ever\n");
+			  "keep_audit for ever, was not stated\n");
 	assert_difference(*state, HEAD GATE "keep_audit: 2 years\n", HEAD GATE "keep_audit: 1d\n",
-			  "keep_audit 730d -> 1d\n");
+			  "newly doubtful: keep_audit 1 day, was 2 years; keep_audit was 730 times "
+			  "as long\n");
 	/* Neither the order nor how a time is written has an effect. */
 	assert_difference(*state, HEAD GATE WATCH, HEAD WATCH GATE, "");
 	assert_difference(*state, HEAD GATE "    attempts: {limit: 5, window: 600s}\n",
 			  HEAD GATE "    attempts: {limit: 5, window: 10m}\n", "");
 	assert_difference(*state, HEAD GATE, HEAD GATE "    attempts: {limit: 5, window: 600s}\n",
-			  "gate: attempts no limit -> 5 in 10m\n");
-	assert_difference(*state, HEAD GATE "    attempts: {limit: 5, window: 10m}\n",
-			  HEAD GATE "    attempts: {limit: 5, window: 10m, operations: [verify, "
-				    "compare]}\n",
-			  "gate: attempts 5 in 10m -> 5 in 10m by verify, compare\n");
+			  "gate: attempts 5 in 10 minutes, was no limit\n");
+	assert_difference(
+		*state, HEAD GATE "    attempts: {limit: 5, window: 10m}\n",
+		HEAD GATE "    attempts: {limit: 5, window: 10m, operations: [verify, "
+			  "compare]}\n",
+		"gate: attempts 5 in 10 minutes by verify, compare, was 5 in 10 minutes\n");
 	assert_difference(*state, HEAD GATE WATCH, HEAD GATE, "watch: removed\n");
 	assert_difference(*state, HEAD GATE, "version: v-8\ndeployment: hk\npurposes:\n" GATE,
-			  "version v-7 -> v-8\n");
+			  "version v-8, was v-7\n");
 	assert_difference(*state, HEAD GATE,
 			  HEAD GATE
 			  "estate:\n  - {site: a, class: lane, count: 3, until: 2030-12-31}\n"
@@ -694,8 +693,9 @@ static void test_difference(void **state)
 			       "    galleries: [people]\n"
 			       "    target_fmr: 0.01\n"
 			       "    priority: lane\n",
-			  "gate: legal basis Ordinance 1 -> a watch: removed\n"
-			  "gate: FMR 0.001 -> 0.01\n");
+			  "newly doubtful: gate: FMR 0.01 (one stranger in 100), was 0.001 (one "
+			  "stranger in 1000); target_fmr is a share, so this is 1 %\n"
+			  "gate: legal basis a watch: removed, was Ordinance 1\n");
 }
 
 #define ALL                                                                                        \
@@ -739,7 +739,7 @@ static void test_every_option_is_compared(void **state)
 
 		snprintf(with, sizeof(with), HEAD ALL "    %s\n", more[i]);
 		text = difference(*state, HEAD ALL, with);
-		if (!strstr(text, "all: "))
+		if (!strstr(text, ", was "))
 			fail_msg("%s is compared as: %s", more[i], text);
 		free(text);
 	}

@@ -1914,18 +1914,23 @@ class ReloadRequest(_protobuf.Message, _checks.Base):
     """Asks for files to be read again."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     FORCE_FIELD_NUMBER: _t.ClassVar[int]
+    CONFIRM_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     force: bool
     """Loads the policy even if it leaves the caller without the operation `admin`."""
+    confirm: bool
+    """Confirms that the doubtful settings of the policy are meant, and that the server's certificate may drop a
+    name."""
     def __init__(
         self,
         *,
         purpose: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "force"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "force", "confirm"]]) -> None: ...
 
 class ReloadResponse(_protobuf.Message, _checks.Base):
     """The result."""
@@ -1951,21 +1956,25 @@ class ReloadedPart(_protobuf.Message, _checks.Base):
     PART_FIELD_NUMBER: _t.ClassVar[int]
     TAKEN_FIELD_NUMBER: _t.ClassVar[int]
     MESSAGE_FIELD_NUMBER: _t.ClassVar[int]
+    REVIEW_FIELD_NUMBER: _t.ClassVar[int]
     part: str
     """"keys", "configuration", "policy", "certificates" or "documents"."""
     taken: bool
     """False if it was refused and the former one stays in force."""
     message: str
     """Why it was refused, with file and line where possible."""
+    review: str
+    """What is doubtful and what changes, in words, one setting a line, the gravest first."""
     def __init__(
         self,
         *,
         part: _checks.Lenient[str | None] = ...,
         taken: _checks.Lenient[bool | None] = ...,
         message: _checks.Lenient[str | None] = ...,
+        review: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["part", "taken", "message"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["part", "taken", "message", "review"]]) -> None: ...
 
 class QueryAuditRequest(_protobuf.Message, _checks.Base):
     """Asks for entries of the audit log. An entry has to match every field that is set."""

@@ -15,7 +15,7 @@ from biomatch.v1 import common_pb2 as biomatch_dot_v1_dot_common__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n biomatch/v1/policy_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfc\x02\n\rPolicyVersion\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07version\x18\x02 \x01(\t\x12\'\n\x05state\x18\x03 \x01(\x0e\x32\x18.biomatch.v1.PolicyState\x12\x13\n\x0bproposed_by\x18\x04 \x01(\t\x12\x10\n\x08proposer\x18\x05 \x01(\t\x12/\n\x0bproposed_at\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x13\n\x0b\x61pproved_by\x18\x07 \x01(\t\x12\x10\n\x08\x61pprover\x18\x08 \x01(\t\x12/\n\x0b\x61pproved_at\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12/\n\x0b\x61\x63tive_from\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x15\n\rcompared_with\x18\x0b \x01(\x04\x12\x13\n\x0bproposer_id\x18\x0c \x01(\t\x12\x14\n\x0cproposer_key\x18\r \x01(\t\"D\n\rPolicyPurpose\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x13\n\x0blegal_basis\x18\x02 \x01(\t\x12\x10\n\x08settings\x18\x03 \x01(\t\"\xaf\x01\n\x14ProposePolicyRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07officer\x18\x03 \x01(\t\x12\x0e\n\x06policy\x18\x04 \x01(\t\x12\x0f\n\x07\x65\x61rlier\x18\x05 \x01(\x04\x12/\n\x0b\x61\x63tive_from\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07session\x18\x0e \x01(\t\"\x7f\n\x15ProposePolicyResponse\x12+\n\x07version\x18\x01 \x01(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12\x12\n\ndifference\x18\x02 \x01(\t\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"m\n\x14\x41pprovePolicyRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07officer\x18\x03 \x01(\t\x12\x0e\n\x06number\x18\x04 \x01(\x04\x12\x0f\n\x07session\x18\x0e \x01(\t\"k\n\x15\x41pprovePolicyResponse\x12+\n\x07version\x18\x01 \x01(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"3\n\x10GetPolicyRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\"\xb9\x01\n\x11GetPolicyResponse\x12+\n\x07version\x18\x01 \x01(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12\x0e\n\x06policy\x18\x02 \x01(\t\x12\x12\n\ndifference\x18\x03 \x01(\t\x12,\n\x08purposes\x18\x04 \x03(\x0b\x32\x1a.biomatch.v1.PolicyPurpose\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"&\n\x13ListPoliciesRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\"k\n\x14ListPoliciesResponse\x12,\n\x08versions\x18\x01 \x03(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt*\xb4\x01\n\x0bPolicyState\x12\x1c\n\x18POLICY_STATE_UNSPECIFIED\x10\x00\x12\x19\n\x15POLICY_STATE_PROPOSED\x10\x01\x12\x1a\n\x16POLICY_STATE_SCHEDULED\x10\x02\x12\x19\n\x15POLICY_STATE_IN_FORCE\x10\x03\x12\x19\n\x15POLICY_STATE_REPLACED\x10\x04\x12\x1a\n\x16POLICY_STATE_OVERTAKEN\x10\x05\x32\xe0\x02\n\rPolicyService\x12V\n\rProposePolicy\x12!.biomatch.v1.ProposePolicyRequest\x1a\".biomatch.v1.ProposePolicyResponse\x12V\n\rApprovePolicy\x12!.biomatch.v1.ApprovePolicyRequest\x1a\".biomatch.v1.ApprovePolicyResponse\x12J\n\tGetPolicy\x12\x1d.biomatch.v1.GetPolicyRequest\x1a\x1e.biomatch.v1.GetPolicyResponse\x12S\n\x0cListPolicies\x12 .biomatch.v1.ListPoliciesRequest\x1a!.biomatch.v1.ListPoliciesResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n biomatch/v1/policy_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8f\x03\n\rPolicyVersion\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07version\x18\x02 \x01(\t\x12\'\n\x05state\x18\x03 \x01(\x0e\x32\x18.biomatch.v1.PolicyState\x12\x13\n\x0bproposed_by\x18\x04 \x01(\t\x12\x10\n\x08proposer\x18\x05 \x01(\t\x12/\n\x0bproposed_at\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x13\n\x0b\x61pproved_by\x18\x07 \x01(\t\x12\x10\n\x08\x61pprover\x18\x08 \x01(\t\x12/\n\x0b\x61pproved_at\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12/\n\x0b\x61\x63tive_from\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x15\n\rcompared_with\x18\x0b \x01(\x04\x12\x13\n\x0bproposer_id\x18\x0c \x01(\t\x12\x14\n\x0cproposer_key\x18\r \x01(\t\x12\x11\n\tconfirmed\x18\x0e \x01(\x08\"D\n\rPolicyPurpose\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x13\n\x0blegal_basis\x18\x02 \x01(\t\x12\x10\n\x08settings\x18\x03 \x01(\t\"\xc0\x01\n\x14ProposePolicyRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07officer\x18\x03 \x01(\t\x12\x0e\n\x06policy\x18\x04 \x01(\t\x12\x0f\n\x07\x65\x61rlier\x18\x05 \x01(\x04\x12/\n\x0b\x61\x63tive_from\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07\x63onfirm\x18\x07 \x01(\x08\x12\x0f\n\x07session\x18\x0e \x01(\t\"\x7f\n\x15ProposePolicyResponse\x12+\n\x07version\x18\x01 \x01(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12\x12\n\ndifference\x18\x02 \x01(\t\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"m\n\x14\x41pprovePolicyRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07officer\x18\x03 \x01(\t\x12\x0e\n\x06number\x18\x04 \x01(\x04\x12\x0f\n\x07session\x18\x0e \x01(\t\"k\n\x15\x41pprovePolicyResponse\x12+\n\x07version\x18\x01 \x01(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"3\n\x10GetPolicyRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\"\xb9\x01\n\x11GetPolicyResponse\x12+\n\x07version\x18\x01 \x01(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12\x0e\n\x06policy\x18\x02 \x01(\t\x12\x12\n\ndifference\x18\x03 \x01(\t\x12,\n\x08purposes\x18\x04 \x03(\x0b\x32\x1a.biomatch.v1.PolicyPurpose\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"&\n\x13ListPoliciesRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\"k\n\x14ListPoliciesResponse\x12,\n\x08versions\x18\x01 \x03(\x0b\x32\x1a.biomatch.v1.PolicyVersion\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt*\xb4\x01\n\x0bPolicyState\x12\x1c\n\x18POLICY_STATE_UNSPECIFIED\x10\x00\x12\x19\n\x15POLICY_STATE_PROPOSED\x10\x01\x12\x1a\n\x16POLICY_STATE_SCHEDULED\x10\x02\x12\x19\n\x15POLICY_STATE_IN_FORCE\x10\x03\x12\x19\n\x15POLICY_STATE_REPLACED\x10\x04\x12\x1a\n\x16POLICY_STATE_OVERTAKEN\x10\x05\x32\xe0\x02\n\rPolicyService\x12V\n\rProposePolicy\x12!.biomatch.v1.ProposePolicyRequest\x1a\".biomatch.v1.ProposePolicyResponse\x12V\n\rApprovePolicy\x12!.biomatch.v1.ApprovePolicyRequest\x1a\".biomatch.v1.ApprovePolicyResponse\x12J\n\tGetPolicy\x12\x1d.biomatch.v1.GetPolicyRequest\x1a\x1e.biomatch.v1.GetPolicyResponse\x12S\n\x0cListPolicies\x12 .biomatch.v1.ListPoliciesRequest\x1a!.biomatch.v1.ListPoliciesResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.policy_service_pb2', globals())
@@ -23,28 +23,28 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z4git.example.org/biomatchd.git/clients/go/biomatch/v1'
-  _POLICYSTATE._serialized_start=1479
-  _POLICYSTATE._serialized_end=1659
+  _POLICYSTATE._serialized_start=1515
+  _POLICYSTATE._serialized_end=1695
   _POLICYVERSION._serialized_start=109
-  _POLICYVERSION._serialized_end=489
-  _POLICYPURPOSE._serialized_start=491
-  _POLICYPURPOSE._serialized_end=559
-  _PROPOSEPOLICYREQUEST._serialized_start=562
-  _PROPOSEPOLICYREQUEST._serialized_end=737
-  _PROPOSEPOLICYRESPONSE._serialized_start=739
-  _PROPOSEPOLICYRESPONSE._serialized_end=866
-  _APPROVEPOLICYREQUEST._serialized_start=868
-  _APPROVEPOLICYREQUEST._serialized_end=977
-  _APPROVEPOLICYRESPONSE._serialized_start=979
-  _APPROVEPOLICYRESPONSE._serialized_end=1086
-  _GETPOLICYREQUEST._serialized_start=1088
-  _GETPOLICYREQUEST._serialized_end=1139
-  _GETPOLICYRESPONSE._serialized_start=1142
-  _GETPOLICYRESPONSE._serialized_end=1327
-  _LISTPOLICIESREQUEST._serialized_start=1329
-  _LISTPOLICIESREQUEST._serialized_end=1367
-  _LISTPOLICIESRESPONSE._serialized_start=1369
-  _LISTPOLICIESRESPONSE._serialized_end=1476
-  _POLICYSERVICE._serialized_start=1662
-  _POLICYSERVICE._serialized_end=2014
+  _POLICYVERSION._serialized_end=508
+  _POLICYPURPOSE._serialized_start=510
+  _POLICYPURPOSE._serialized_end=578
+  _PROPOSEPOLICYREQUEST._serialized_start=581
+  _PROPOSEPOLICYREQUEST._serialized_end=773
+  _PROPOSEPOLICYRESPONSE._serialized_start=775
+  _PROPOSEPOLICYRESPONSE._serialized_end=902
+  _APPROVEPOLICYREQUEST._serialized_start=904
+  _APPROVEPOLICYREQUEST._serialized_end=1013
+  _APPROVEPOLICYRESPONSE._serialized_start=1015
+  _APPROVEPOLICYRESPONSE._serialized_end=1122
+  _GETPOLICYREQUEST._serialized_start=1124
+  _GETPOLICYREQUEST._serialized_end=1175
+  _GETPOLICYRESPONSE._serialized_start=1178
+  _GETPOLICYRESPONSE._serialized_end=1363
+  _LISTPOLICIESREQUEST._serialized_start=1365
+  _LISTPOLICIESREQUEST._serialized_end=1403
+  _LISTPOLICIESRESPONSE._serialized_start=1405
+  _LISTPOLICIESRESPONSE._serialized_end=1512
+  _POLICYSERVICE._serialized_start=1698
+  _POLICYSERVICE._serialized_end=2050
 # @@protoc_insertion_point(module_scope)

@@ -43,6 +43,7 @@ class PolicyVersion(_protobuf.Message, _checks.Base):
     COMPARED_WITH_FIELD_NUMBER: _t.ClassVar[int]
     PROPOSER_ID_FIELD_NUMBER: _t.ClassVar[int]
     PROPOSER_KEY_FIELD_NUMBER: _t.ClassVar[int]
+    CONFIRMED_FIELD_NUMBER: _t.ClassVar[int]
     number: int
     """Its number, from 1; 0 for a policy that is read from a file."""
     version: str
@@ -72,6 +73,8 @@ class PolicyVersion(_protobuf.Message, _checks.Base):
     """The id of the proposer, as in Officer; empty if the name was only stated."""
     proposer_key: str
     """For the service alone: the ids by which it recognises the proposer."""
+    confirmed: bool
+    """True if it has doubtful settings, and a proposer has confirmed them."""
     def __init__(
         self,
         *,
@@ -88,9 +91,10 @@ class PolicyVersion(_protobuf.Message, _checks.Base):
         compared_with: _checks.Lenient[int | None] = ...,
         proposer_id: _checks.Lenient[str | None] = ...,
         proposer_key: _checks.Lenient[str | None] = ...,
+        confirmed: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["proposed_at", "approved_at", "active_from"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["number", "version", "state", "proposed_by", "proposer", "proposed_at", "approved_by", "approver", "approved_at", "active_from", "compared_with", "proposer_id", "proposer_key"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["number", "version", "state", "proposed_by", "proposer", "proposed_at", "approved_by", "approver", "approved_at", "active_from", "compared_with", "proposer_id", "proposer_key", "confirmed"]]) -> None: ...
 
 class PolicyPurpose(_protobuf.Message, _checks.Base):
     """What a purpose allows."""
@@ -121,6 +125,7 @@ class ProposePolicyRequest(_protobuf.Message, _checks.Base):
     POLICY_FIELD_NUMBER: _t.ClassVar[int]
     EARLIER_FIELD_NUMBER: _t.ClassVar[int]
     ACTIVE_FROM_FIELD_NUMBER: _t.ClassVar[int]
+    CONFIRM_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `propose_policy`."""
@@ -136,6 +141,8 @@ class ProposePolicyRequest(_protobuf.Message, _checks.Base):
     @property
     def active_from(self) -> _protobuf.Timestamp:
         """When it is to come into force, at most a year ahead; unset for as soon as it is approved."""
+    confirm: bool
+    """Confirms that its doubtful settings are meant. Another person still has to approve it."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -147,10 +154,11 @@ class ProposePolicyRequest(_protobuf.Message, _checks.Base):
         policy: _checks.Lenient[str | None] = ...,
         earlier: _checks.Lenient[int | None] = ...,
         active_from: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["active_from"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "officer", "policy", "earlier", "active_from", "session"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "officer", "policy", "earlier", "active_from", "confirm", "session"]]) -> None: ...
 
 class ProposePolicyResponse(_protobuf.Message, _checks.Base):
     """The version is proposed."""
@@ -161,7 +169,8 @@ class ProposePolicyResponse(_protobuf.Message, _checks.Base):
     def version(self) -> PolicyVersion:
         """As proposed."""
     difference: str
-    """What it changes, in words, one setting a line, as in "departure: FMR 0.0005 -> 0.001"."""
+    """What is doubtful and what changes, in words, one setting a line, the gravest first, as in "arrival:
+    retention 90 days, was 180 days"."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""

@@ -2184,6 +2184,7 @@ LegalHoldDict = _t.TypedDict("LegalHoldDict", {
 ReloadRequestDict = _t.TypedDict("ReloadRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "force": "_checks.Lenient[bool | None]",
+    "confirm": "_checks.Lenient[bool | None]",
 }, total=False)
 
 ReloadResponseDict = _t.TypedDict("ReloadResponseDict", {
@@ -2195,6 +2196,7 @@ ReloadedPartDict = _t.TypedDict("ReloadedPartDict", {
     "part": "_checks.Lenient[str | None]",
     "taken": "_checks.Lenient[bool | None]",
     "message": "_checks.Lenient[str | None]",
+    "review": "_checks.Lenient[str | None]",
 }, total=False)
 
 QueryAuditRequestDict = _t.TypedDict("QueryAuditRequestDict", {
@@ -2781,6 +2783,7 @@ PolicyVersionDict = _t.TypedDict("PolicyVersionDict", {
     "compared_with": "_checks.Lenient[int | None]",
     "proposer_id": "_checks.Lenient[str | None]",
     "proposer_key": "_checks.Lenient[str | None]",
+    "confirmed": "_checks.Lenient[bool | None]",
 }, total=False)
 
 PolicyPurposeDict = _t.TypedDict("PolicyPurposeDict", {
@@ -2796,6 +2799,7 @@ ProposePolicyRequestDict = _t.TypedDict("ProposePolicyRequestDict", {
     "policy": "_checks.Lenient[str | None]",
     "earlier": "_checks.Lenient[int | None]",
     "active_from": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "confirm": "_checks.Lenient[bool | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 

@@ -1,0 +1,142 @@
+#!/usr/bin/python3 -B
+# Tier: quick
+"""A slip in the policy or the server's certificate is named everywhere, and waits until somebody confirms it."""
+import json
+import os
+import shutil
+import signal
+import unittest
+
+from harness import BUILD, FACEPLUGIN, MINIVISION, Place, needs, own_port, run, wait_for
+
+POLICY = """version: one
+deployment: example
+galleries:
+  people: {retention: 180d}
+purposes:
+  - {name: office, legal_basis: law, classes: [admin], operations: [admin, read_policy, propose_policy, approve_policy], galleries: ["*"]}
+  - {name: gate, legal_basis: law, classes: [gate], operations: [verify], galleries: [people], target_fmr: 0.0005, pad: refer}
+estate:
+  - {site: test, class: admin, count: 2}
+  - {site: hall, class: gate, count: 9}
+"""
+SLIP = POLICY.replace("180d", "6m").replace("version: one", "version: two")
+SAID = "newly doubtful: gallery people: retention 6 minutes, was 180 days"
+REFUSED = 4
+
+
+class Slips(Place):
+    idle_workers = True
+    policy = POLICY
+
+    def serve(self, options: str = "confirm_doubts: true") -> None:
+        text = self.configuration("policy: {%s}\n" % options)
+        self.write("biomatchd.yaml", text.replace("ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % own_port(self)))
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        self.daemon = self.start()
+        self.say("gallery", "create", "people")
+
+    def say(self, *words: str, status: int = 0, who: str = "admin") -> str:
+        done = run(BUILD + "/biomatch", *words, *self.client_options(self.daemon.port, who))
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return str(done.stdout + done.stderr)
+
+    def restart(self) -> None:
+        self.daemon.stop()
+        self.daemon = self.start()
+
+    def state(self) -> tuple[str, float]:
+        """Returns the version in force, and the number of doubts that raise the alert."""
+        return json.loads(self.say("policy", "show", "--json"))["version"]["version"], self.daemon.metrics()["biomatch_policy_doubts"]
+
+    def doctor(self) -> str:
+        return str(run(BUILD + "/biomatch", "doctor", "--config", self.path("biomatchd.yaml")).stdout)
+
+    def certify(self, *names: str) -> None:
+        self.cert("server", self.path("pki/ca"), self.path("pki/next"), *names)
+        for kind in ("key", "pem"):
+            os.rename(self.path("pki/next." + kind), self.path("pki/server." + kind))
+
+    def test_a_reload_waits_and_a_restart_serves(self) -> None:
+        self.serve()
+        self.write("policy.yaml", SLIP)
+        self.assertRegex(self.say("reload", "--force", status=REFUSED), "--confirm.*\n  %s.*\n  version two, was one\n" % SAID)
+        self.assertEqual(self.state(), ("one", 0))
+        self.assertIn(SAID, self.say("reload", "--confirm"))
+        self.write("policy.yaml", SLIP.replace("count: 9", "count: 9, retired: [3]"))
+        self.assertIn("retired 3", self.say("reload"))
+        self.assertEqual(self.state(), ("two", 0))
+
+        self.write("policy.yaml", SLIP.replace("[people]", "[peple]"))
+        self.say("reload", status=REFUSED)
+        self.restart()
+        self.assertEqual((self.state(), self.daemon.events("policy_doubtful") >= 2), (("two", 2), True))
+        checked = self.biomatchd("--check-config")
+        self.assertEqual(checked.returncode, 0)
+        for said in (checked.stdout, self.doctor()):
+            self.assertRegex(said, "peple does not exist; 9 gates use this purpose(?s:.*)retention 6 minutes")
+            self.assertIn("usable, but the policy has 2 doubtful settings", said)
+
+    def test_a_released_installation_is_only_warned(self) -> None:
+        self.serve("activation: file")
+        self.write("policy.yaml", SLIP)
+        self.certify("127.0.0.1")
+        self.assertRegex(self.say("reload"), SAID + "(?s:.*)drops localhost;")
+        self.assertEqual(self.state(), ("two", 1))
+
+    def test_renewals_and_revocations_pass_what_waits(self) -> None:
+        self.serve()
+        self.write("policy.yaml", SLIP)
+        self.certify("127.0.0.1", "LOCALHOST", "gates.example.org")
+        self.daemon.process.send_signal(signal.SIGHUP)
+        wait_for(lambda: self.daemon.events("certificates_taken"), "the renewed certificate")
+        self.certify("localhost", "*.example.org")
+        self.assertRegex(self.say("reload", status=REFUSED), r"certificates +refused.*\n.*drops 127\.0\.0\.1;")
+
+        self.say("health", who="second")
+        self.cert("revoke", self.path("pki/ca"), self.path("pki/second.pem"))
+        wait_for(lambda: run(BUILD + "/biomatch", "health", *self.client_options(self.daemon.port, "second")).returncode, "the revocation")
+        self.assertEqual((self.state(), self.daemon.events("certificates_taken")), (("one", 0), 1))
+        self.assertRegex(self.say("reload", "--confirm"), "certificates +taken")
+
+    def test_confirming_does_not_replace_the_second_person(self) -> None:
+        self.serve("confirm_doubts: true, activation: two_persons")
+        wait_for(lambda: self.daemon.events("policy_taken"), "the first version")
+        self.write("policy.yaml", SLIP)
+        propose = ("policy", "propose", self.path("policy.yaml"), "--officer=Chan")
+        self.assertRegex(self.say(*propose, status=REFUSED), "--confirm.*\n  " + SAID)
+        self.assertIn(SAID, self.say(*propose, "--confirm"))
+        self.assertIn("two persons decide", self.say("reload", "--confirm", status=REFUSED))
+        self.assertIn("POLICY_OWN", self.say("policy", "approve", "2", "--officer=Chan", status=REFUSED))
+        self.assertEqual(self.state(), ("one", 0))
+        self.assertIn(SAID, self.say("policy", "show", "2", who="second"))
+        self.say("policy", "approve", "2", "--officer=Wong", who="second")
+        wait_for(lambda: self.state() == ("two", 0), "the approved version")
+        self.restart()
+        self.assertEqual(self.state(), ("two", 1))
+        self.say("reload", "--confirm")
+        self.assertEqual(self.state(), ("two", 0))
+
+    def serve_with_one_network(self) -> None:
+        self.pack = self.path("pack")
+        shutil.copytree(FACEPLUGIN, self.pack)
+        self.serve()
+
+    def test_one_liveness_network_holds_up_going_live(self) -> None:
+        self.serve_with_one_network()
+        self.assertRegex(self.doctor(), "only one liveness network.*\n.* packs --liveness=.*/pack .*--source(?s:.*)mend: .*liveness")
+        self.write("policy.yaml", POLICY.replace("count: 9", "count: 9, judges_liveness: true"))
+        self.assertNotRegex(self.doctor(), "mend: .*liveness")
+
+    @needs("data")
+    def test_three_networks_count_after_a_restart(self) -> None:
+        self.serve_with_one_network()
+        done = run(BUILD + "/biomatch", "packs", "--liveness=" + self.pack, "--source=" + MINIVISION)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(self.doctor(), "has loaded only one(?s:.*)mend: .*liveness")
+        self.restart()
+        self.assertNotRegex(self.doctor(), "mend: .*liveness")
+
+
+if __name__ == "__main__":
+    unittest.main()
