@@ -90,8 +90,8 @@ static void rules_mark_purposes(struct policy *policy, const char *gallery)
 	}
 }
 
-static int rules_load(struct policy_loader *l, const struct yaml_value *map,
-		      struct gallery_rules *out)
+static int rules_load_gallery(struct policy_loader *l, const struct yaml_value *map,
+			      struct gallery_rules *out)
 {
 	int error = 0;
 
@@ -125,8 +125,8 @@ int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map)
 	if (!policy->galleries)
 		return BM_ENOMEM;
 	for (const struct yaml_value *v = map->first; v; v = v->next)
-		error = policy_worse(error,
-				     rules_load(l, v, &policy->galleries[policy->n_galleries++]));
+		error = policy_worse(
+			error, rules_load_gallery(l, v, &policy->galleries[policy->n_galleries++]));
 	return error;
 }
 

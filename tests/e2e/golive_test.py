@@ -321,7 +321,9 @@ class Stopped(unittest.TestCase):
             one.write("policy.yaml", BORDER)
             one.config.write_text(text)
             one.biomatch("init", "--request")
-            self.assertEqual(yaml.safe_load(one.config.read_text()), {**yaml.safe_load(text), "officers": {"listen": listen, "purpose": "desk"}})
+            before = yaml.safe_load(text)
+            self.assertEqual(yaml.safe_load(one.config.read_text()), {**before, "officers": {"listen": listen, "purpose": "desk"},
+                                                                      "policy": {**before.get("policy", {}), "confirm_doubts": "true"}})
 
     def test_a_bare_init_says_what_it_lacks_and_that_of_the_readme_lacks_nothing(self) -> None:
         shutil.copy(ROOT + "/config/policy.yaml", self.one.dir)
