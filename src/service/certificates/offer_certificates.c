@@ -9,6 +9,7 @@
 #include "base/utc.h"
 #include "machines.h"
 #include "service/standby/link.h"
+#include "service/standby/pair.h"
 
 #define OFFER_PATH     "/biomatch.node.v1.CertificateService/OfferCertificates"
 #define OFFER_CALL_MS  5000
@@ -98,7 +99,7 @@ static int offer_certificates_send(struct job_step *step, struct link *link, str
 /* A leader that cannot be reached is no fault of this job; the standby's stream reports it. */
 static int offer_certificates_step(struct job_step *step)
 {
-	struct link link = {.service = step->ctx, .wake_fd = -1};
+	struct link link = pair_link(step->ctx);
 	struct machine *news = NULL;
 	int error = link_open(&link) ?: machines_list_news(step->ctx, &link.arena, &news);
 
