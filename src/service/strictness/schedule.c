@@ -5,6 +5,7 @@
 #include "base/steady.h"
 #include "calibration.h"
 #include "growth.h"
+#include "watch/alerts/ends.h"
 
 /* These two are counted back from the end of a measurement. */
 #define SCHEDULE_DUE_MS  (60 * CLOCK_DAY_MS)
@@ -119,4 +120,25 @@ int service_calibration_end(struct service *service, const struct gallery_info *
 	arena_deinit(&arena);
 	policy_unref(policy);
 	return error;
+}
+
+/* The job's step reports the records that cannot be read. */
+void schedule_list_ends(struct service *service, struct ends *list)
+{
+	struct gallery_snapshot *snapshot;
+	struct service_calibration_end end;
+	struct gallery_info gallery = {0};
+	size_t n;
+
+	if (!schedule_is_needed(service) ||
+	    gallery_snapshot_open(service->options.store, &snapshot))
+		return;
+	while (!gallery_list(snapshot, gallery.name, &gallery, 1, &n) && n) {
+		if (!service_calibration_end(service, &gallery, &end))
+			ends_add(list, &(struct ends_thing){.what = ENDS_MEASUREMENT,
+							    .group = gallery.name,
+							    .name = gallery.name,
+							    .ends_ms = end.ms});
+	}
+	gallery_snapshot_close(snapshot);
 }

@@ -15,5 +15,7 @@ int schedule_read_due(const struct service *service, const struct policy *policy
 		      Biomatch__Node__V1__Measurement **out) BM_MUST_CHECK;
 /* Returns how many galleries are due. */
 uint64_t schedule_count_due(struct service *service);
+/* Adds the measurements that a purpose uses. */
+void schedule_list_ends(struct service *service, struct ends *list);
 
 #endif

@@ -9,6 +9,7 @@
 #include "populations.h"
 #include "remeasure.h"
 #include "saved_survey.h"
+#include "schedule.h"
 #include "service/core/feature.h"
 
 extern const struct rpc keep_calibration_rpc, measure_gallery_rpc;
@@ -40,4 +41,5 @@ const struct feature strictness_feature = {
 	.search_calibrate = calibration_of_search,
 	.neighbourhoods_find = populations_find_neighbourhoods,
 	.reference_compared = populations_see,
+	.list_ends = schedule_list_ends,
 };

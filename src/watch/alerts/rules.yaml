@@ -336,6 +336,7 @@ BiomatchEndsSoon:
     - BiomatchEndpointCertificateExpires for what endpoint
     - BiomatchEndpointCertificateExpired for what endpoint
     - BiomatchRevocationListOld for what revocations
+    - BiomatchCalibrationNotRenewed for what measurement
     - BiomatchTrustEnds for what passport_ca
 
 BiomatchEndIsNear:
