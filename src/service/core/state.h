@@ -74,6 +74,7 @@ struct service {
 	struct feeder *feeder;
 	struct feeds *feeds;
 	struct groups *groups;
+	struct late *late;
 	struct ledger *ledger; /* NULL without a shared log */
 	struct live_people *live_people;
 	struct nodes *nodes;     /* NULL where no searches are shared */
@@ -95,7 +96,6 @@ struct service {
 	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
 	struct audit_receipt checkpoint;    /* that the step under way has made */
 	unsigned expired; /* encounters that the step under way has erased; the writer's thread */
-	struct late *late;
 };
 
 /* Returns the policy in force, for policy_unref. */
