@@ -15,6 +15,7 @@
 #ifndef PASSPORT_PASSIVE_H
 #define PASSPORT_PASSIVE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

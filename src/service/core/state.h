@@ -72,9 +72,11 @@ struct service {
 	struct backlog *closing, *renewals, *camera_findings;
 	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
+	struct certificates *certificates;
 	struct feeder *feeder;
 	struct feeds *feeds;
 	struct groups *groups;
+	struct late *late;
 	struct ledger *ledger; /* NULL without a shared log */
 	struct live_people *live_people;
 	struct nodes *nodes;     /* NULL where no searches are shared */
@@ -97,8 +99,6 @@ struct service {
 	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
 	struct audit_receipt checkpoint;    /* that the step under way has made */
 	unsigned expired; /* encounters that the step under way has erased; the writer's thread */
-	struct certificates *certificates;
-	struct late *late;
 };
 
 /* Returns the policy in force, for policy_unref. */
