@@ -81,9 +81,10 @@ static struct machine_note **machines_link(struct certificates *all, const char 
 	return at;
 }
 
+/* A clock that is wrongly ahead must not hide a later silence. */
 static void machines_mark_used(struct machine_note *note)
 {
-	note->facts.seen_s = clock_wall_ms() / 1000;
+	note->facts.seen_s = clock_earliest_ms() / 1000;
 	note->facts.used_from_s = note->facts.from_s;
 	note->facts.used_until_s = note->facts.until_s;
 }
