@@ -68,11 +68,16 @@ def tables(source: Row) -> Iterator[str]:
     for name, uses in source["shared"].items():
         heading = ['{NULL, 0, NULL, 0, "Connection (environment variable):", 0}'] if name == "connect" else []
         yield from c_block(f"const struct argp_option {name}_options[] =", heading + argp_rows(resolve(uses, options)))
+    yield from c_block("const struct command commands[] =", [*map(command_row, commands, commands.values()), "{0}"])
+
+
+def first_words(source: Row) -> Iterator[str]:
+    commands = source["commands"]
+    yield '#include "command.h"'
     yield from c_block("const struct command_group command_groups[] =",
                        [*(f"{{{c_text(name)}, {c_text(summary)}}}" for name, summary in source["groups"].items()), "{0}"])
     yield from c_block("const char *const command_first_words[] =",
                        map(c_text, [*dict.fromkeys(name.split()[0] for name in commands), None]))
-    yield from c_block("const struct command commands[] =", [*map(command_row, commands, commands.values()), "{0}"])
 
 
 def sentence(text: str) -> str:
@@ -161,6 +166,7 @@ def generate(files: Files) -> None:
     source = read()
     options, commands = source["options"], source["commands"]
     files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
+    files.put_c("src/cli/command_groups.gen.c", SOURCE, first_words(source))
     files.put_c("src/cli/option_fields.gen.c", SOURCE, fields(options))
     files.put_section("biomatch.1", "SYNOPSIS", SOURCE,
                       (f".Nm\n.{mdoc_form(name, form)}" for name, command in commands.items() for form in descriptions(command)))

@@ -5,13 +5,14 @@
 #include "doctor.h"
 #include "roll.h"
 
-static bool doctor_is_first_of_kind(const json_t *ends, size_t i)
+/* The first line of each kind is always shown. The server and the CA have lines of their own. */
+static bool doctor_always_shows(const json_t *ends, size_t i)
 {
 	const char *what = roll_text(json_array_get(ends, i), "what");
 
 	while (i && strcmp(roll_text(json_array_get(ends, i - 1), "what"), what) != 0)
 		i--;
-	return !i;
+	return !i && strcmp(what, "server") != 0 && strcmp(what, "ca") != 0;
 }
 
 static void doctor_end(struct doctor *d, const json_t *end, bool is_due)
@@ -36,7 +37,7 @@ void doctor_ends(struct doctor *d, const json_t *ends)
 		const json_t *end = json_array_get(ends, i);
 		const bool is_due = json_is_true(json_object_get(end, "due"));
 
-		if (is_due || doctor_is_first_of_kind(ends, i))
+		if (is_due || doctor_always_shows(ends, i))
 			doctor_end(d, end, is_due);
 	}
 }

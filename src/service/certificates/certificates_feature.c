@@ -18,6 +18,16 @@ extern const struct job offer_certificates_job;
 
 static const struct rpc *const rpcs[] = {&fetch_certificate_rpc, &offer_certificates_rpc, NULL};
 
+int service_certificates(struct service *service,
+			 int (*visit)(void *ctx,
+				      const Biomatch__Node__V1__MachineCertificate *machine,
+				      bool is_revoked),
+			 void *ctx)
+{
+	machines_read_files(service);
+	return machines_each(service, visit, ctx);
+}
+
 void service_note_certificate(struct service *service, const X509 *certificate, bool began)
 {
 	if (machines_note_use(service->certificates, certificate, began ? 1 : -1))

@@ -256,18 +256,16 @@ static int machines_list_ids(struct service *service, struct arena *arena, json_
 	return error;
 }
 
-int service_certificates(struct service *service,
-			 int (*visit)(void *ctx,
-				      const Biomatch__Node__V1__MachineCertificate *machine,
-				      bool is_revoked),
-			 void *ctx)
+int machines_each(struct service *service,
+		  int (*visit)(void *ctx, const Biomatch__Node__V1__MachineCertificate *machine,
+			       bool is_revoked),
+		  void *ctx)
 {
 	Biomatch__Node__V1__MachineCertificate machine;
 	json_t *ids = json_object();
 	struct arena arena;
 	int error;
 
-	machines_read_files(service);
 	arena_init(&arena, MACHINES_MEMORY);
 	error = ids ? machines_list_ids(service, &arena, ids) : BM_ENOMEM;
 	for (void *at = json_object_iter(ids); !error && at; at = json_object_iter_next(ids, at)) {

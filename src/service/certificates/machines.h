@@ -78,6 +78,10 @@ int machines_find(struct service *service, const char *id, struct arena *arena,
 		  Biomatch__Node__V1__MachineCertificate *out) BM_MUST_CHECK;
 bool machines_is_revoked(const struct service *service,
 			 const Biomatch__Node__V1__MachineCertificate *machine);
+int machines_each(struct service *service,
+		  int (*visit)(void *ctx, const Biomatch__Node__V1__MachineCertificate *machine,
+			       bool is_revoked),
+		  void *ctx) BM_MUST_CHECK;
 /* Lists up to MACHINES_AT_ONCE notes that the store lacks, and settles those that it has. */
 int machines_list_news(struct service *service, struct arena *arena,
 		       struct machine **out) BM_MUST_CHECK;

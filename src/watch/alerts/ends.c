@@ -129,6 +129,8 @@ static int ends_compare(const void *one, const void *other)
 
 	if (!a->due != !b->due)
 		return a->due ? -1 : 1;
+	if (a->what != b->what && a->ends_ms / CLOCK_DAY_MS == b->ends_ms / CLOCK_DAY_MS)
+		return a->what < b->what ? -1 : 1;
 	return (a->ends_ms > b->ends_ms) - (a->ends_ms < b->ends_ms) ?: strcmp(a->name, b->name);
 }
 

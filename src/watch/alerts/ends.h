@@ -67,7 +67,7 @@ struct ends {
 };
 
 void ends_add(struct ends *list, const struct ends_thing *thing);
-/* Puts the due lines first, and sorts both parts by date. */
+/* Puts the due lines first, and sorts both parts by day and kind. */
 void ends_sort(struct ends *list);
 
 #endif
