@@ -1,17 +1,14 @@
 /* Keeps the items in step with the notes, and reads both together. */
-#include <jansson.h>
 #include <stdio.h>
 #include <sys/param.h>
 
 #include "base/crls.h"
 #include "machines.h"
 
-#define MACHINES_PREFIX "certificate/"
 /* The time of the last connection is stored again after this long. */
 #define MACHINES_SEEN_STEP_S (14 * CLOCK_DAY_S)
 #define MACHINES_LEAST_AGE_S (30 * CLOCK_DAY_S)
 #define MACHINES_HOUR_MS     (CLOCK_DAY_MS / 24)
-#define MACHINES_MEMORY      ((size_t)256 << 20)
 /* A revocation counts whatever its date is. */
 #define MACHINES_ANY_DATE_MS (100000 * CLOCK_DAY_MS)
 
@@ -234,48 +231,3 @@ const struct job machines_job = {
 	.is_due = machines_is_due,
 	.step = machines_step,
 };
-
-/* `ids` is a JSON object that serves as a set. */
-static int machines_list_ids(struct service *service, struct arena *arena, json_t *ids)
-{
-	char name[ITEM_NAME_LEN] = MACHINES_PREFIX;
-	struct machine *note;
-	struct db_txn txn;
-	int error = machines_copy(service->certificates, NULL, arena, &note);
-
-	for (; !error && note; note = note->next)
-		error = json_object_set_new(ids, note->id, json_true()) ? BM_ENOMEM : 0;
-	if (error || (error = db_begin_read(service->options.db, &txn)))
-		return error;
-	while (!error && items_next(&txn, MACHINES_PREFIX, name)) {
-		if (json_object_set_new(ids, name + strlen(MACHINES_PREFIX), json_true()))
-			error = BM_ENOMEM;
-	}
-	error = error ? error : txn.error;
-	db_abort(&txn);
-	return error;
-}
-
-int service_certificates(struct service *service,
-			 int (*visit)(void *ctx,
-				      const Biomatch__Node__V1__MachineCertificate *machine,
-				      bool is_revoked),
-			 void *ctx)
-{
-	Biomatch__Node__V1__MachineCertificate machine;
-	json_t *ids = json_object();
-	struct arena arena;
-	int error;
-
-	machines_read_files(service);
-	arena_init(&arena, MACHINES_MEMORY);
-	error = ids ? machines_list_ids(service, &arena, ids) : BM_ENOMEM;
-	for (void *at = json_object_iter(ids); !error && at; at = json_object_iter_next(ids, at)) {
-		error = machines_find(service, json_object_iter_key(at), &arena, &machine);
-		if (!error && *machine.certificate)
-			error = visit(ctx, &machine, machines_is_revoked(service, &machine));
-	}
-	arena_deinit(&arena);
-	json_decref(ids);
-	return error;
-}

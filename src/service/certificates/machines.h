@@ -11,6 +11,8 @@
 #include "service/certificates.h"
 #include "service/core/items.h"
 
+#define MACHINES_PREFIX  "certificate/"
+#define MACHINES_MEMORY  ((size_t)256 << 20)
 #define MACHINES_BUCKETS 256
 /* This many are stored in one step, or offered in one call. */
 #define MACHINES_AT_ONCE 64
