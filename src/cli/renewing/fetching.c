@@ -1,4 +1,4 @@
-/* cert fetch: asks for an endpoint's renewal, tries it, and replaces the file. */
+/* Asks for an endpoint's renewal, tries it, and replaces the file. */
 #include "fetching.h"
 
 #include <errno.h>

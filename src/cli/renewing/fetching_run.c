@@ -1,6 +1,4 @@
-/* cert fetch: the command, for one endpoint or for all of this machine. */
-#include <stdio.h>
-
+/* cert fetch: the command and its report. */
 #include "fetching.h"
 
 static int fetching_report(const struct fetching *run)
