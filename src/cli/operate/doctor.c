@@ -650,13 +650,13 @@ static void doctor_configuration(struct doctor *d)
 	cert = doctor_certificate(d, "server", d->conf->server.certificate, "biomatch renew");
 	X509_free(cert);
 	cert = doctor_certificate(d, "CA", d->conf->server.client_ca,
-				  "add the next CA's certificate to the file, then systemctl "
-				  "reload biomatchd");
+				  "follow 'Replace the CA' in the runbook");
 	X509_free(cert);
 	doctor_policy(d);
 	doctor_disk(d);
 	doctor_descriptors(d);
 	doctor_boot(d);
+	doctor_renewal(d);
 	doctor_address(d, "server.listen", d->conf->server.listen);
 	doctor_address(d, "ops.listen", d->conf->ops.listen);
 	doctor_address(d, "officers.listen", d->conf->officers.listen);

@@ -64,6 +64,7 @@ void doctor_administrator(struct doctor *d, const X509 *cert);
 
 /* doctor_ends.c. ends is that field of /status, or NULL. */
 void doctor_ends(struct doctor *d, const json_t *ends);
+void doctor_renewal(struct doctor *d);
 
 /* doctor_nodes.c. nodes is that field of /status, or NULL. */
 void doctor_nodes(struct doctor *d, const json_t *nodes);

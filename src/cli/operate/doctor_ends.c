@@ -1,7 +1,9 @@
-/* doctor: the service's list of all that ends. */
+/* doctor: the service's list of all that ends, and the timers that renew certificates. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "doctor.h"
 #include "roll.h"
 
@@ -40,4 +42,22 @@ void doctor_ends(struct doctor *d, const json_t *ends)
 		if (is_due || doctor_always_shows(ends, i))
 			doctor_end(d, end, is_due);
 	}
+}
+
+static void doctor_timer(struct doctor *d, const char *timer, const char *consequence)
+{
+	if (!local_run((const char *[]){"systemctl", "--quiet", "is-enabled", timer, NULL}))
+		doctor_say(d, DOCTOR_WARN, "renewal",
+			   doctor_fix(d, "systemctl enable --now %s", timer), "%s is off, so %s",
+			   timer, consequence);
+}
+
+void doctor_renewal(struct doctor *d)
+{
+	if (!doctor_has_units(d))
+		return;
+	if (!access(PATH_IN(d->folder, "pki/ca.key"), F_OK) ||
+	    !access(PATH_IN(d->folder, "pki/ca.key.cred"), F_OK))
+		doctor_timer(d, "biomatchd-cert-renew.timer", "no certificate renews itself");
+	doctor_timer(d, "biomatch-cert-fetch.timer", "this machine fetches no renewal");
 }
