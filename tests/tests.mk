@@ -81,7 +81,7 @@ $B/biomatch-face-idle: tests/e2e/idle_worker.c src/face/worker/faceworker.h
 
 include tests/e2e/seeded/seeded.mk
 
-SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
+SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so $B/tests/e2e/leaps.so \
                  $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-idle $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
@@ -140,6 +140,10 @@ test-cluster: all $(SHIMS)
 test-seeded: all $(SHIMS)
 	./scripts/setup tests
 	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/seeded_test.py $B
+
+test-decade: all $(SHIMS)
+	./scripts/setup tests
+	printf '%s\n' PairTest ClusterTest | YEARS=$(or $(YEARS),10) xargs -n 1 -P 2 tests/e2e/outages_decade_test.py $B
 
 test-unmended: all $(SHIMS)
 	./scripts/setup tests

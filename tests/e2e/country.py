@@ -16,8 +16,8 @@ EXTENSIONS = {"csca": "basicConstraints=critical,CA:TRUE,pathlen:0\nkeyUsage=cri
 class Country:
     """A CSCA with its document signers, below a directory."""
 
-    def __init__(self, directory, code="UT"):
-        self.dir, self.code = directory, code
+    def __init__(self, directory, code="UT", days=30):
+        self.dir, self.code, self.days = directory, code, days
         os.mkdir(directory)
         self.make("csca", "csca")
         self.make("signer", "signer", "-CA", self.path("csca.pem"), "-CAkey", self.path("csca.key"), "-CAcreateserial")
@@ -34,7 +34,7 @@ class Country:
             file.write(EXTENSIONS[kind])
         self.openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", self.path(name + ".key"))
         self.openssl("req", "-new", "-key", self.path(name + ".key"), "-subj", "/C=%s/CN=%s" % (self.code, name), "-out", self.path(name + ".csr"))
-        self.openssl("x509", "-req", "-in", self.path(name + ".csr"), "-days", "30", "-extfile", self.path("extensions"),
+        self.openssl("x509", "-req", "-in", self.path(name + ".csr"), "-days", str(self.days), "-extfile", self.path("extensions"),
                      "-out", self.path(name + ".pem"), *(issuer or ("-signkey", self.path(name + ".key"))))
 
     def sign(self, data_group, signer="signer", dg1=b""):
@@ -58,10 +58,10 @@ class Country:
              "-signer", self.path(signer + ".pem"), "-inkey", self.path(signer + ".key")],
             input=data, stdout=subprocess.PIPE, check=True).stdout
 
-    def list_revoked(self, *names):
+    def list_revoked(self, *names, days=30):
         """crl.pem, with these signers in it."""
         with open(self.path("ca.cnf"), "w", encoding="utf-8") as file:
-            file.write("[ca]\ndefault_ca=this\n[this]\ndatabase=%s\ndefault_md=sha256\ndefault_crl_days=30\n" % self.path("index"))
+            file.write("[ca]\ndefault_ca=this\n[this]\ndatabase=%s\ndefault_md=sha256\ndefault_crl_days=%d\n" % (self.path("index"), days))
         open(self.path("index"), "a", encoding="ascii").close()
         ca = ("ca", "-config", self.path("ca.cnf"), "-cert", self.path("csca.pem"), "-keyfile", self.path("csca.key"))
         for name in names:

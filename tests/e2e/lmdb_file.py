@@ -21,6 +21,9 @@ class LmdbFile:
     def number(self, at: int) -> int:
         return struct.unpack_from("<q", self.data, at)[0]
 
+    def rows(self) -> dict[str, int]:
+        return {self.data[key:value].decode(): self.number(value + 32) for key, value, _, _ in self.nodes(self.roots["main"])}
+
     def nodes(self, page: int) -> Iterator[tuple[int, int, int, int]]:
         """Yields the offsets of key and value, the length or child, and the flags."""
         at = page * self.size

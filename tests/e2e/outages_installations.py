@@ -1,0 +1,245 @@
+"""The pair of docs/deploy.md and the three nodes of docs/cluster.md, with the shipped policy and one endpoint of each kind."""
+from __future__ import annotations
+
+import itertools
+import os
+import re
+import shutil
+import tempfile
+import unittest
+import unittest.mock
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from country import Country
+from drawn import Crowd, Seal
+from harness import ROOT, own_port, wait_for
+from lmdb_file import LmdbFile
+from messages import enrolment
+from outages_hosts import Clock, Host, Server
+from postgres import Postgres
+from served import ENROLMENT, Client
+
+CA, OFFICE = "/etc/biomatchd/pki/ca", "biomatch://hongkong/immigration-headquarters/"
+DEVICES = {"gate": "echannel-departure", "counter": "arrival-counter", "registry": "id-registration-counter"}
+RESIDENTS = 620  # the policy's FPIR of 1 % needs 600
+# The residents are drawn templates. The endpoints connect only for their calls, so their site has no opening hours.
+OWN_POLICY = """
+  - {name: drawn-import, legal_basis: test, classes: [admin], operations: [enrol], galleries: [residents], priority: bulk}
+keep_audit: 3 years
+opening: {hours: {lo-wu: irregular}}
+estate:
+"""
+
+
+def small_policy() -> str:
+    """Returns the shipped policy for one site without kiosks and vehicles."""
+    shipped = Path(ROOT, "config/hongkong.yaml").read_text(encoding="utf-8")
+    purposes, estate = shipped.split("\nopening:")
+    purposes = re.sub(r"  - name: .*\n(    .*\n)*    classes: \[(.*-kiosk|vehicle-.*)\]\n(    .*\n)*", "", purposes)
+    return (purposes + OWN_POLICY + "".join("  - {site: lo-wu, class: %s, count: 1}\n" % kind for kind in DEVICES.values())
+            + estate[estate.index("  - {site: immigration-headquarters, class: admin"):])
+
+
+class Installation:
+    """The first server has the CA. The last one is the one that gets lost."""
+
+    size: int
+    writers: list[Server]
+
+    def __init__(self, case: unittest.TestCase) -> None:
+        self.case, self.dir = case, Path(case.enterContext(tempfile.TemporaryDirectory(prefix="biomatch-decade-"))).resolve()
+        self.clock = Clock(self.dir)
+        case.enterContext(unittest.mock.patch.dict(os.environ, self.clock.variables))
+        self.servers = [Server(case, self.dir / ("hall-%d" % (n + 1))) for n in range(self.size)]
+        self.devices = {name: Host(self.dir / name) for name in DEVICES}
+        self.first = self.servers[0]
+        self.state = Country(str(self.dir / "state"), days=15 * 365)
+        self.chores = {"person": self.renew_people}  # by the kind of end
+        self.install_first()
+        self.begin()
+        self.import_residents()
+        for server in self.servers[1:]:
+            self.add(server)
+        for name, device in self.devices.items():
+            device.sh("mkdir -p /etc/biomatch; cp ../hall-1/certificates/ca.pem /etc/biomatch; from=../hall-1/certificates/lo-wu/%s/1\n"
+                      "cp $from.pem /etc/biomatch/client.pem; mv $from.key /etc/biomatch/client.key" % DEVICES[name])
+            (device.root / "etc/biomatch/profiles.yaml").write_text(
+                'default: {target: "%s", ca: ca.pem, cert: client.pem, key: client.key}\n' % ",".join(server.target for server in self.servers))
+
+    def begin(self) -> None:
+        """Starts the first daemon."""
+        raise NotImplementedError
+
+    def add(self, server: Server) -> None:
+        """Sets up and starts a further daemon on a new machine."""
+        raise NotImplementedError
+
+    def install_first(self) -> None:
+        (self.first.root / "policy.yaml").write_text(small_policy(), encoding="utf-8")
+        self.first.sh(f"""
+            biomatch init hall-1.example localhost --policy=policy.yaml --officer='Chan Tai Man'
+            biomatch cert estate certificates
+            printf 'name,staff id,senior\\nHo Mei Ling,IO-1041,yes\\nAnita Gurung,IO-2310,\\n' >officers.csv
+            biomatch cert officers officers.csv officers
+            openssl genpkey -algorithm EC -pkeyopt group:P-256 -out ../backup.key
+            openssl pkey -in ../backup.key -pubout -out /etc/biomatchd/backup.pub
+            biomatch cert endpoint {CA} /etc/biomatchd/pki/archive {OFFICE}archiver/1
+            cat /etc/biomatchd/audit.pem >>/etc/biomatchd/archive.pub""")
+        self.import_lists(self.first)
+        self.first.sh("biomatch init --update")
+
+    def import_lists(self, *servers: Server) -> None:
+        """The office's own daily job of docs/pictures.md. A state's revocation list lasts 90 days."""
+        self.state.list_revoked(days=90)
+        for server in servers:
+            server.sh("biomatch csca import ../state/csca.pem ../state/crl.pem --out=/etc/biomatchd/pki/csca")
+
+    def import_residents(self) -> None:
+        admin, seal = Client(self.first, self.first.port, "admin"), Seal(self.first.path("store.key"))
+        for n, face in enumerate(Crowd(0.3).people(RESIDENTS)):
+            admin.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+                purpose="drawn-import", gallery="residents", subject_id="A%07d" % n, reference=seal.probe(face)), enrolment.EnrolResponse)
+        admin.channel.close()
+        self.first.sh("""biomatch policy close register-import
+                         biomatch policy close drawn-import
+                         biomatch reload --purpose=administration
+                         biomatch calibrate --gallery=residents --purpose=calibration""")
+
+    def catch_up(self) -> None:
+        """Waits for the work that the daemons would have done during a leap."""
+        for server in self.servers:
+            server.await_ready()
+            server.daemon.wait_until_idle()
+
+    def run_timers(self) -> None:
+        self.import_lists(*self.servers)
+        for unit in "biomatchd-cert-renew", "biomatchd-backup", "biomatchd-archive", "biomatch-cert-fetch":
+            with ThreadPoolExecutor() as pool:
+                list(pool.map(Host.run_unit, (*self.servers, *self.devices.values()), itertools.repeat(unit)))
+
+    def renew_people(self, command: str) -> None:
+        """The administrator is in no list of officers."""
+        self.first.sh(command.replace("# or for one:", "\n").replace("FILE", "/etc/biomatchd/pki/admin.pem"))
+
+    def rebuild(self) -> None:
+        self.servers[-1].lose()
+        self.add(self.servers[-1])
+
+    def rotate_key(self) -> None:
+        self.first.sh("biomatch key add /etc/biomatchd/store.key")
+        for server in self.servers[1:]:
+            server.sh("cp %s /etc/biomatchd" % self.first.path("store.key"))
+        for server in reversed(self.servers):
+            server.restart()
+        self.catch_up()
+        self.first.sh("for gallery in arrivals residents; do biomatch key rotate $gallery --purpose=administration; done")
+
+    def sizes(self) -> Counter[str]:
+        """Returns the rows of each table, and the files and kilobytes of each folder but the archive."""
+        found: Counter[str] = Counter()
+        for host in *self.servers, *self.devices.values():
+            for path in *host.root.glob("etc/**/*"), *host.root.glob("var/**/*"):
+                folder = re.sub(r"\.\w{6}$", "", str(path.parent.relative_to(self.dir)))
+                if "biomatchd-archive" in folder or path.name == "log" or not path.is_file():
+                    continue
+                found["files in " + folder] += 1
+                found["KB in " + folder] += path.stat().st_size / 1000
+                if path.name == "data.mdb":
+                    for table, rows in LmdbFile(str(path)).rows().items():
+                        found["rows of %s in %s" % (table.removeprefix("front_"), folder)] += rows
+        return found
+
+
+class Pair(Installation):
+    size = 2
+
+    def begin(self) -> None:
+        self.writers = [self.first]
+        self.first.start()
+
+    def add(self, server: Server) -> None:
+        self.first.sh(f"""biomatch standby prepare standby {server.name}.example
+                          biomatchd --backup=standby/copy.backup --key=standby/copy.pub
+                          mv standby {server.root}""")
+        server.sh("cp -r standby/etc/. /etc/biomatchd")
+        server.configure(follow={"leader": self.first.target})
+        server.sh("biomatchd --restore=standby/copy.backup --key=standby/copy.key; rm -r standby")
+        server.start()
+
+
+class Cluster(Installation):
+    size = 3
+
+    def begin(self) -> None:
+        self.writers = self.servers
+        self.chores["postgresql"] = self.renew_postgres
+        self.start_postgres()
+        self.first.sh("biomatch cert key /var/lib/biomatchd/dated.key")
+        self.share(self.first)
+        self.first.sh("biomatchd --log-seed")
+        self.first.start()
+
+    def start_postgres(self) -> None:
+        """Its certificate is from another CA. Its port is fixed, so it gets a loopback address that no other test has."""
+        self.postgres, self.address = Postgres(self.case), "127.1.%d.%d" % divmod(own_port(self.case), 256)
+        self.first.sh("biomatch cert ca ../postgresql-ca; biomatch cert server ../postgresql-ca ../postgresql " + self.address)
+        self.certify_postgres()
+        self.postgres.ask("ALTER SYSTEM SET ssl = on")
+        self.postgres.ask("ALTER SYSTEM SET listen_addresses = '%s'" % self.address)
+        self.postgres.ask("\\i %s/config/postgresql/sharedlog.sql" % ROOT)
+        self.postgres.ask("CREATE ROLE biomatch LOGIN IN ROLE biomatch_node")
+        self.postgres.set("wal_sender_timeout", "0")
+        self.postgres.kill("primary")
+        self.postgres.start("primary", **self.clock.variables)
+
+    def certify_postgres(self) -> None:
+        data = Path(self.postgres.dir, "primary")
+        for source, name in ("postgresql.pem", "server.crt"), ("postgresql.key", "server.key"):
+            shutil.chown(shutil.copy(self.dir / source, data / name), data.stat().st_uid)
+
+    def renew_postgres(self, command: str) -> None:
+        self.case.assertIn("pg_ctl reload", command)
+        self.first.sh("biomatch renew ../postgresql.pem --signer=../postgresql-ca")
+        self.certify_postgres()
+        self.postgres.ask("SELECT pg_reload_conf()")
+
+    def share(self, server: Server) -> None:
+        conninfo = "host=%s port=6401 dbname=postgres user=biomatch sslmode=verify-full sslrootcert=%s/postgresql-ca.pem" % (self.address, self.dir)
+        server.configure(documents={"csca": "pki/csca"}, store={"log": "postgresql", "postgresql": {
+            "conninfo": conninfo, "node": server.name, "max_age": "1h", "keep": "30d",
+            "patience": "1m", "dated_key": str(server.store / "dated.key")}})
+
+    def add(self, server: Server) -> None:
+        self.share(server)
+        self.first.sh(f"""cd /etc/biomatchd
+                          cp -rLp --parents store.key policy.yaml backup.pub pki/ca.pem pki/csca {server.dir}
+                          cp -p /var/lib/biomatchd/dated.key {server.store}
+                          biomatch cert server {CA} {server.dir}/pki/server {server.name}.example localhost
+                          biomatch cert endpoint {CA} {server.root}/backup-1 {OFFICE}backup/1 --days=1
+                          biomatch cert audit {server.dir}/audit
+                          cat {server.dir}/audit.pem >>archive.pub""")
+        server.sh(f"biomatchd --join={self.first.target} --cert=backup-1.pem --key=backup-1.key; rm backup-1.*")
+        server.start()
+
+    def catch_up(self) -> None:
+        current = "SELECT dated FROM biomatch.meta WHERE dated_since > now() - interval '22.5 days'"
+        number = int(wait_for(lambda: self.postgres.ask(current), "the next dated key"))
+        for server in self.servers:
+            wait_for(lambda: max(int.from_bytes((server.store / "dated.key").read_bytes()[:-32]), 1) >= number, server.name + " to forget a key")
+        super().catch_up()
+
+    def run_timers(self) -> None:
+        """The office's own job copies the first node's backups."""
+        super().run_timers()
+        self.first.sh("""rm -rf ../vault; cp -a /var/lib/biomatchd-backup ../vault
+                         sha256sum ../vault/* | biomatchd --confirm-copy=/var/lib/biomatchd-backup""")
+        wait_for(lambda: "biomatch_log_cut_held{" not in self.first.daemon.page("/metrics")[1], "the cut of the log")
+
+    def sizes(self) -> Counter[str]:
+        found = super().sizes()
+        tables = self.postgres.ask("SELECT tablename FROM pg_tables WHERE schemaname = 'biomatch'").split()
+        counts = self.postgres.ask(";".join("SELECT count(*) FROM biomatch." + table for table in tables)).split()
+        found.update({"rows of %s in PostgreSQL" % table: int(count) for table, count in zip(tables, counts, strict=True)})
+        return found
