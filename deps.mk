@@ -97,11 +97,11 @@ HEADERS_wire := wire.h metadata.h
 LIBS_wire := -lprotobuf-c
 
 DEPS_client := base wire
-HEADERS_client := client.h last_error.h
+HEADERS_client := client.h last_error.h lasting.h
 LIBS_client := -lnghttp2 -lssl
 
 DEPS_alerts    := base
-HEADERS_alerts := alerts.h forecast.h reading.h
+HEADERS_alerts := alerts.h ends.h forecast.h reading.h
 LIBS_alerts    := -lm
 
 DEPS_console := base http1
@@ -128,7 +128,7 @@ HEADERS_changes := changes.h mend.h requests.h
 
 DEPS_gallery    := base db changes product score keys pack wire
 HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
-                   gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h stowed.h suspicions.h unowned.h
+                   gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h misdated.h stowed.h suspicions.h unowned.h
 ROOM_store/gallery/records   :=
 ROOM_store/gallery/segments  := records
 ROOM_store/gallery/templates := records segments
@@ -139,10 +139,10 @@ ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq
-HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h probe.h sweep.h
+HEADERS_sharedlog := sharedlog.h chains.h cut.h notices.h probe.h servers.h sweep.h
 
 DEPS_writer    := base audit batch db changes gallery keys sharedlog
-HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h
+HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h trouble.h
 
 DEPS_fsck := base audit changes db gallery wire
 
@@ -158,8 +158,8 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours backup fsck outbound step sharedlog
-HEADERS_service := service.h peer_state.h roll.h feeds.h cluster.h joining.h
+                metrics quality client neighbours backup fsck outbound step sharedlog alerts
+HEADERS_service := service.h certificates.h peer_state.h roll.h feeds.h cluster.h joining.h
 LIBS_service := -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
@@ -174,6 +174,7 @@ ROOM_cli/core     :=
 ROOM_cli/audit    := core
 ROOM_cli/certs    := core
 ROOM_cli/issuing  := core certs
+ROOM_cli/renewing := core certs issuing
 ROOM_cli/faces    := core
 ROOM_cli/import   := core
 ROOM_cli/lane     := core

@@ -1327,6 +1327,8 @@ export type CheckedSubject = Answer<{
   get breaks_id_rule(): boolean; set breaks_id_rule(value: any);
   /** With breaks_id_rule: its normal form, if that matches the pattern. */
   get normal_id(): string; set normal_id(value: any);
+  /** The encounters whose capture is in the future. A wrong clock has dated them, so they expire too late. */
+  get misdated_encounter_ids(): List<string>; set misdated_encounter_ids(value: any);
 }>;
 
 export type CheckSubjectsResponse = Answer<{
@@ -1912,7 +1914,7 @@ export type DoubtfulPass = Answer<{
   get endpoint(): string; set endpoint(value: any);
   /** The subject's gallery. */
   get gallery(): string; set gallery(value: any);
-  /** Empty if the subject is no longer enrolled, or the purpose lacks the gallery. */
+  /** Empty if the subject is not enrolled, or the purpose lacks the gallery. */
   get subject_id(): string; set subject_id(value: any);
   /** Why it is listed. */
   get doubt(): exact.PassDoubt; set doubt(value: any);
@@ -2007,6 +2009,8 @@ export type ReloadedPart = Answer<{
   get taken(): boolean; set taken(value: any);
   /** Why it was refused, with file and line where possible. */
   get message(): string; set message(value: any);
+  /** What is doubtful and what changes, in words, one setting a line, the gravest first. */
+  get review(): string; set review(value: any);
 }>;
 
 export type QueryAuditResponse = Answer<{
@@ -2484,6 +2488,8 @@ export type PolicyVersion = Answer<{
   get proposer_id(): string; set proposer_id(value: any);
   /** For the service alone: the ids by which it recognises the proposer. */
   get proposer_key(): string; set proposer_key(value: any);
+  /** True if it has doubtful settings, and a proposer has confirmed them. */
+  get confirmed(): boolean; set confirmed(value: any);
 }>;
 
 export type PolicyPurpose = Answer<{
@@ -2498,7 +2504,10 @@ export type PolicyPurpose = Answer<{
 export type ProposePolicyResponse = Answer<{
   /** As proposed. */
   get version(): PolicyVersion; set version(value: any);
-  /** What it changes, in words, one setting a line, as in "departure: FMR 0.0005 -> 0.001". */
+  /**
+   * What is doubtful and what changes, in words, one setting a line, the gravest first, as in "arrival: retention
+   * 90 days, was 180 days".
+   */
   get difference(): string; set difference(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
@@ -3016,7 +3025,8 @@ export interface Methods {
   ListLegalHolds<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListLegalHoldsRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever has
-   * to show that nothing is left.
+   * to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records that may
+   * have expired.
    */
   RunRetention<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RunRetentionRequest, Extra>, options?: exact.CallOptions): Promise<Answers['RunRetention'] & Own>;
   RunRetention<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
@@ -3096,7 +3106,10 @@ export interface Methods {
   ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtendOutageRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ExtendOutage'] & Own>;
   ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ExtendOutage<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ExtendOutageRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  /**
+   * After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that are
+   * still missing.
+   */
   ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListDoubtfulPassesRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ListDoubtfulPasses'] & Own>;
   ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ListDoubtfulPasses<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ListDoubtfulPassesRequest, Extra>, options?: exact.CallOptions): Promise<any>;

@@ -135,6 +135,7 @@ export type ErrorReason =
   | 'PACK_INVALID'
   | 'TLS'
   | 'NETWORK'
+  | 'CLOCK_DOUBTED'
   | 'INTERNAL';
 
 /** What was decided about two faces. A fault is never a NO_MATCH: it is a gRPC error status instead. */
@@ -429,7 +430,8 @@ export type PassDoubt =
   | 'PASS_DOUBT_ERASED'
   | 'PASS_DOUBT_INACTIVE'
   | 'PASS_DOUBT_REVOKED'
-  | 'PASS_DOUBT_DENIED';
+  | 'PASS_DOUBT_DENIED'
+  | 'PASS_DOUBT_NOT_STORED';
 
 /** What kind of thing happened. */
 export type HistoryKind =
@@ -2084,6 +2086,11 @@ export interface ReloadRequest {
   purpose?: string | null | undefined;
   /** Loads the policy even if it leaves the caller without the operation `admin`. */
   force?: boolean | null | undefined;
+  /**
+   * Confirms that the doubtful settings of the policy are meant, and that the server's certificate may drop a
+   * name.
+   */
+  confirm?: boolean | null | undefined;
 }
 
 /** Asks for entries of the audit log. An entry has to match every field that is set. */
@@ -2358,6 +2365,8 @@ export interface ProposePolicyRequest {
   /** When it is to come into force, at most a year ahead; unset for as soon as it is approved. */
   active_from?: TimestampInput | null | undefined;
   activeFrom?: TimestampInput | null | undefined;
+  /** Confirms that its doubtful settings are meant. Another person still has to approve it. */
+  confirm?: boolean | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -3797,6 +3806,8 @@ export interface CheckedSubject {
   breaks_id_rule: boolean;
   /** With breaks_id_rule: its normal form, if that matches the pattern. */
   normal_id: string;
+  /** The encounters whose capture is in the future. A wrong clock has dated them, so they expire too late. */
+  misdated_encounter_ids: string[];
 }
 
 /** What was found in a part of the gallery. */
@@ -4431,7 +4442,7 @@ export interface ExtendOutageResponse {
   receipt: Receipt | null;
 }
 
-/** A match that the daemon answered while it was cut off. */
+/** A match or an arrival that the daemon answered while it was cut off. */
 export interface DoubtfulPass {
   /** The number of its audit entry, as in the endpoint's receipt. */
   sequence: string;
@@ -4441,7 +4452,7 @@ export interface DoubtfulPass {
   endpoint: string;
   /** The subject's gallery. */
   gallery: string;
-  /** Empty if the subject is no longer enrolled, or the purpose lacks the gallery. */
+  /** Empty if the subject is not enrolled, or the purpose lacks the gallery. */
   subject_id: string;
   /** Why it is listed. */
   doubt: PassDoubt;
@@ -4545,6 +4556,8 @@ export interface ReloadedPart {
   taken: boolean;
   /** Why it was refused, with file and line where possible. */
   message: string;
+  /** What is doubtful and what changes, in words, one setting a line, the gravest first. */
+  review: string;
 }
 
 /** Entries that match. */
@@ -5061,6 +5074,8 @@ export interface PolicyVersion {
   proposer_id: string;
   /** For the service alone: the ids by which it recognises the proposer. */
   proposer_key: string;
+  /** True if it has doubtful settings, and a proposer has confirmed them. */
+  confirmed: boolean;
 }
 
 /** What a purpose allows. */
@@ -5077,7 +5092,10 @@ export interface PolicyPurpose {
 export interface ProposePolicyResponse {
   /** As proposed. */
   version: PolicyVersion | null;
-  /** What it changes, in words, one setting a line, as in "departure: FMR 0.0005 -> 0.001". */
+  /**
+   * What is doubtful and what changes, in words, one setting a line, the gravest first, as in "arrival: retention
+   * 90 days, was 180 days".
+   */
   difference: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
@@ -5379,7 +5397,8 @@ export interface Calls {
   ListLegalHolds(request: ListLegalHoldsRequest, options?: CallOptions): Promise<ListLegalHoldsResponse>;
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever has
-   * to show that nothing is left.
+   * to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records that may
+   * have expired.
    */
   RunRetention(request: RunRetentionRequest, options?: CallOptions): Promise<RunRetentionResponse>;
   /** Appends a signed entry to the audit log, which covers everything before it. */
@@ -5418,7 +5437,10 @@ export interface Calls {
    * outage.
    */
   ExtendOutage(request: ExtendOutageRequest, options?: CallOptions): Promise<ExtendOutageResponse>;
-  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  /**
+   * After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that are
+   * still missing.
+   */
   ListDoubtfulPasses(request: ListDoubtfulPassesRequest, options?: CallOptions): Promise<ListDoubtfulPassesResponse>;
   /** What is in this picture? For photo kiosks and capture guidance. */
   Analyse(request: AnalyseRequest, options?: CallOptions): Promise<AnalyseResponse>;

@@ -192,6 +192,13 @@ groups:
           summary: "This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchclockdoubted
 
+      - alert: BiomatchRecordsMisdated
+        expr: biomatch_misdated_encounters > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A wrong clock has dated encounters too late. Find them with biomatch gallery check."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsmisdated
+
       - alert: BiomatchErasureLate
         expr: biomatch_dated_key_overdue_seconds > 0
         labels: {severity: warning}
@@ -297,6 +304,22 @@ groups:
           summary: "A key's token does not sign."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtokenfails
 
+      - alert: BiomatchEndsSoon
+        expr: biomatch_ends_due > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate, a list, a measurement or a group of the estate ends soon, and needs a person."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendssoon
+
+      - alert: BiomatchEndIsNear
+        expr: biomatch_ends_urgent > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of a working gate or of PostgreSQL ends within a week."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendisnear
+
       - alert: BiomatchCertificateExpires
         expr: biomatch_certificate_expiry_seconds - time() < 1814400 unless biomatch_certificate_expiry_seconds - time() >= 0.2 * biomatch_certificate_lifetime_seconds
         for: 5m
@@ -350,6 +373,14 @@ groups:
         annotations:
           summary: "A new policy or certificate was refused and the old one is in use."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
+
+      - alert: BiomatchPolicyDoubtful
+        expr: biomatch_policy_doubts > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The policy in force has a setting that may be a mistake."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchpolicydoubtful
 
       - alert: BiomatchHandshakesFail
         expr: increase(biomatch_tls_handshake_failures_total[10m]) / increase(biomatch_tls_handshakes_total[10m]) > 1 and increase(biomatch_tls_handshake_failures_total[10m]) > 60
@@ -450,6 +481,13 @@ groups:
         annotations:
           summary: "The liveness of a camera's pictures cannot be judged."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlivenessnotjudged
+
+      - alert: BiomatchCalibrationNotRenewed
+        expr: max by (job, gallery, reason) (biomatch_gallery_calibration_overdue) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationnotrenewed
 
       - alert: BiomatchCalibrationEnds
         expr: max by (job, gallery, limit) (biomatch_gallery_calibration_used_ratio) > 0.9

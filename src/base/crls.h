@@ -43,14 +43,15 @@ bool crls_next_shared(struct crls *crls, struct crl_id *id);
 /* Returns a list in DER, which the caller frees. Returns BM_EINVAL if it is gone. */
 int crls_copy(struct crls *crls, const struct crl_id *id, uint8_t **out, size_t *len) BM_MUST_CHECK;
 
-/* Returns whether a list names any certificate of a verified chain. */
+/* Returns whether a list names any certificate of a verified chain, or the first one's key. */
 bool crls_revoke(struct crls *crls, const STACK_OF(X509) * chain);
 /* Returns whether a list of any CA had revoked a serial number, in hexadecimal, by that time. */
 bool crls_revoked_by(struct crls *crls, const char *serial, int64_t at_ms);
 
 struct crls_of_ca {
 	bool has_list, has_file;
-	int64_t ends_ms; /* the first next update among the lists in files; 0 for none */
+	int64_t ends_ms;     /* the first next update among the lists in files; 0 for none */
+	int64_t lifetime_ms; /* of that list */
 };
 struct crls_of_ca crls_describe(struct crls *crls, const X509 *ca);
 

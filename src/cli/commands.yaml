@@ -136,6 +136,8 @@ options:
     help: Id of the encounter (one file only)
   force:
     help: Promote a standby that is stale, pruned or diverged; what it lacks is lost
+  confirm:
+    help: Confirm that the doubtful settings are meant; another person still has to approve
   request-id:
     value: ID
     help: Id under which the write can be repeated [random]
@@ -369,6 +371,11 @@ options:
   policy:
     value: FILE
     help: The policy [policy.file of the configuration]
+  seen:
+    value: FILE
+    help: A saved copy of a daemon's page /certificates, for a CA without a network
+  all:
+    help: All certificates of this machine's daemon, gateways, doors and profiles
   requests:
     value: DIR
     help: Sign the devices' own requests in this folder, and make no keys
@@ -420,7 +427,7 @@ groups:
   standby: The standby daemon
   node: "The nodes of a cluster: retire"
   outage: "Gates without the log or the leader: extend, passes"
-  cert: "Keys and certificates: make, sign, list, revoke"
+  cert: "Keys and certificates: make, sign, renew, fetch, list, revoke"
   encounter: "One encounter of a subject: update, place, move"
   model: "A second model: stage, cut over, roll back, drop"
   liveness: "Thresholds of cameras: show, accept, withdraw"
@@ -989,14 +996,15 @@ commands:
 
   gallery check:
     usage: NAME
-    summary: Find subjects who have the faces of several people, or an id that breaks the rule
+    summary: Find subjects who have the faces of several people, a wrong id, or a wrong date
     run: run_gallery_check
     options: [after]
     examples: gallery check residents >findings.csv
     manual: >-
       Checks every subject of a gallery, and prints each finding as a line of CSV. FACES_DIFFER names an encounter that
       shows another person than the subject's first one, also if an officer has accepted it. ID_PATTERN names the normal
-      form of an id, if it has one. An interrupted check goes on with `--after` and the last subject that was printed.
+      form of an id, if it has one. MISDATED names an encounter whose capture is in the future.
+      An interrupted check goes on with `--after` and the last subject that was printed.
       The exit status is 3 if something was found. The purpose needs the operation `list`.
 
   gallery list:
@@ -1319,6 +1327,7 @@ commands:
     options:
       - officer
       - from: When it comes into force [once it is approved]
+      - confirm
       - request-id
     examples: policy propose policy.yaml
     manual: >-
@@ -1347,6 +1356,7 @@ commands:
     options:
       - officer
       - from: When it comes into force [once it is approved]
+      - confirm
       - request-id
     examples: policy rollback 7
 
@@ -1620,15 +1630,18 @@ commands:
     examples: outage passes --target=hall-1.example:8443
     manual: >-
       Checks the matches that were answered while a daemon was cut off. Prints a line for each doubtful one, with its
-      time, audit entry, cause, endpoint, gallery and subject. Run it soon after all daemons have caught up: at any one
-      node of a cluster, or at both daemons of a pair.
+      time, audit entry, cause, endpoint, gallery and subject. Arrivals that their counters have not sent again have the
+      cause NOT_STORED. Run it soon after all daemons have caught up: at any one node of a cluster, or at both daemons
+      of a pair.
 
   retention run:
     summary: Erase what has expired now, and report how much that was
     call: retention_run
     options: [request-id]
     examples: retention run
-    manual: Erases encounters that have expired, and reports how many. The service does this by itself every second.
+    manual: >-
+      Erases encounters that have expired, and reports how many. The service does this by itself every second. The
+      command fails with CLOCK_DOUBTED if a doubt about the clock keeps records that may have expired.
 
   backup:
     usage: KEY [FILE]
@@ -1648,11 +1661,13 @@ commands:
     run: run_reload
     options:
       - force: Load the policy even if it locks you out
+      - confirm: Confirm that the doubtful changes are meant
     examples: reload
     manual: >-
       Makes the service read its keys, configuration, policy, certificates and lists again, like SIGHUP, and reports
       which were loaded, which were refused, and why. A policy that would leave the caller without the operation `admin`
-      is refused without `--force`.
+      is refused without `--force`. The command prints what changes, the gravest first. With `policy.confirm_doubts`, a
+      newly doubtful policy, or a server certificate that drops a name, is refused without `--confirm`.
 
   try:
     usage: "[FOLDER]"
@@ -1851,9 +1866,15 @@ commands:
     summary: "Make a CA: OUT.pem and OUT.key"
     run: run_cert_ca
     needs: nothing
-    options: [days, ed25519, use-key]
+    options:
+      - days: Days of validity, or a time such as 5y [30 years]
+      - ed25519
+      - use-key
+      - signer: The CA that the new one will replace, CA.pem and CA.key
     examples: cert ca test-ca
-    manual: "Makes a certification authority: `OUT.pem` and `OUT.key`. It records all that it signs in `OUT.issued`."
+    manual: >-
+      Makes a certification authority: `OUT.pem` and `OUT.key`. It records all that it signs in `OUT.issued`. With
+      `--signer`, that CA endorses the new one as its successor. `cert fetch` trusts no other new CA.
 
   cert server:
     usage: CA OUT NAME...
@@ -1969,6 +1990,45 @@ commands:
       weak, revoked or unable to connect. It also names earlier certificates that the estate does not list or that are
       there twice. The exit status is then 3; the other endpoints have their certificates. A file may have several
       requests. Files without a request are listed as skipped.
+
+  cert renew:
+    summary: Renew the machines' certificates that are due, for them to fetch
+    run: run_cert_renew
+    needs: nothing
+    options:
+      - config
+      - signer
+      - policy
+      - seen
+      - dry-run: List what would be renewed, and write nothing
+    examples:
+      - cert renew --dry-run
+      - cert renew --signer=/media/offline/ca
+    manual: >-
+      Asks the daemon on this machine which certificates are in use at any node, and renews those that have passed about
+      two thirds of their life. It writes them to `ca.renewed` beside `server.client_ca`, where the daemon finds them.
+      With `--seen`, that file is beside the CA. `biomatchd-cert-renew.timer` runs this command every day.
+
+      It renews no certificate that is personal, revoked, issued for less than a year, or no longer in the estate. It
+      lists machines that have been silent for 90 days or do not fetch their renewals; the exit status is then 3. The
+      status is also 3 while the daemon doubts its clock, and then nothing is renewed.
+
+  cert fetch:
+    usage: "[FILE...]"
+    summary: Replace this endpoint's certificate by its renewal, if there is one
+    run: run_cert_fetch
+    needs: connection
+    options: [all, config]
+    examples:
+      - cert fetch --cert=gate.pem --key=gate.key
+      - cert fetch --all
+    manual: >-
+      Asks the service for the renewal of `--cert`, connects with it, and only then replaces the file. Its owner and mode
+      stay. `--ca` gets a new CA in the same way, if the present one has endorsed it. `--target` may list several
+      addresses, with commas. Each FILE is a server's certificate, whose renewal is checked against `--ca`.
+
+      `biomatch-cert-fetch.timer` runs this command every day with `--all`. That finds the files of the daemon, and of
+      the gateways, doors and profiles in the folders beside the daemon's. It restarts a door whose files have changed.
 
   cert revoke:
     usage: CA ENDPOINT...

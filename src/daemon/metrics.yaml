@@ -15,6 +15,9 @@ biomatch_reload_refused:
   kind: gauge
   labels: [what]
   help: 1 while the newest file is refused and the former one is in use.
+biomatch_policy_doubts:
+  kind: gauge
+  help: Doubtful settings of the policy in force, unless they were confirmed since the start.
 biomatch_late_seconds:
   kind: gauge
   labels: [part]
@@ -152,6 +155,9 @@ biomatch_standby_lag_changes:
 biomatch_standby_lag_seconds:
   kind: gauge
   help: Time since the standby last had all of the leader's changes; +Inf if it never had.
+biomatch_misdated_encounters:
+  kind: gauge
+  help: Encounters whose capture is in the future, because a wrong clock has dated them.
 biomatch_clock_leap_seconds:
   kind: gauge
   help: How far the machine's clock is from the daemon's steady time; 0 within five minutes.
@@ -166,7 +172,7 @@ biomatch_log_connected:
   help: 1 while the shared log can be reached.
 biomatch_log_diverged:
   kind: gauge
-  help: 1 where this node holds what the shared log does not, and has stopped.
+  help: 1 if this node holds what the shared log does not. It is then cut off, or has stopped.
 biomatch_log_cut_held:
   kind: gauge
   labels: [peer, cause]
@@ -290,6 +296,18 @@ biomatch_crl_next_update_seconds:
 biomatch_crl_missing:
   kind: gauge
   help: Client CAs without a revocation list, where others have one; their endpoints are refused.
+biomatch_end_seconds:
+  kind: gauge
+  labels: [what]
+  help: The date of a kind's first line in the list of all that ends, Unix time.
+biomatch_ends_due:
+  kind: gauge
+  labels: [what]
+  help: Certificates, lists, measurements and groups of the estate that end soon, and need a person.
+biomatch_ends_urgent:
+  kind: gauge
+  labels: [what]
+  help: Those of them that end within a week, and then stop travellers.
 biomatch_csca_end_seconds:
   kind: gauge
   labels: [country]
@@ -305,6 +323,14 @@ biomatch_gallery_calibration_used_ratio:
   kind: gauge
   labels: [gallery, limit]
   help: How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.
+biomatch_gallery_calibration_end_seconds:
+  kind: gauge
+  labels: [gallery]
+  help: When a gallery's calibration becomes too old, Unix time. Only galleries that a purpose searches by it are listed.
+biomatch_gallery_calibration_overdue:
+  kind: gauge
+  labels: [gallery, reason]
+  help: 1 while a person has to measure a gallery, because the daemon has not renewed its calibration.
 biomatch_gallery_size_used_ratio:
   kind: gauge
   labels: [gallery, purpose, limit]
@@ -373,6 +399,9 @@ biomatch_endpoint_stale_captures:
   kind: gauge
   labels: [endpoint, cause]
   help: Captures of an endpoint that were not fresh. The series ends 15 minutes after the last one.
+biomatch_liveness_networks:
+  kind: gauge
+  help: Liveness networks of the pack in use.
 biomatch_liveness_unjudged_captures:
   kind: gauge
   labels: [camera, cause]

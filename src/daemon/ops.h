@@ -19,10 +19,11 @@
 #include "watch/metrics/metrics.h"
 
 /* Pages that are rendered: metrics, liveness, readiness, status, estate and live figures. */
-#define OPS_FACTS 6
+#define OPS_FACTS 7
 
 /* The parts that the pages look at; borrowed until the console is closed. */
 struct ops {
+	const struct conf *conf;
 	struct db *db;
 	struct gallery_store *store;
 	struct writer *writer;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/steady.h"
 #include "base/version.h"
+#include "calendar.h"
 #include "days_left.h"
 #include "match/score/score.h"
 #include "metrics.gen.h"
@@ -17,6 +18,7 @@
 #include "passport/passive.h"
 #include "roll_pages.h"
 #include "scrape_jobs.h"
+#include "scrape_policy.h"
 #include "service/cluster.h"
 #include "service/feeds.h"
 #include "service/peer_state.h"
@@ -26,6 +28,7 @@
 #include "store/changes/changes.h"
 #include "store/db/damage.h"
 #include "store/db/usage.h"
+#include "store/gallery/misdated.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 
@@ -69,6 +72,7 @@ static void scrape_write_reloads(const struct ops *ops, FILE *out)
 			     atomic_load(&ops->certificates_refused));
 	metrics_write_sample(out, &metric_reload_refused, (const char *[]){"documents"},
 			     atomic_load(&ops->documents_refused));
+	scrape_policy(ops, out);
 }
 
 static void scrape_write_tokens(const struct ops *ops, FILE *out)
@@ -808,6 +812,8 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_process(out);
 	metrics_write_value(out, &metric_clock_leap_seconds,
 			    fabs((double)steady_read().leap_ms) / 1000);
+	metrics_write_value(out, &metric_misdated_encounters,
+			    (double)gallery_count_misdated(ops->store));
 	scrape_write_parts(ops, out);
 	scrape_write_ready(ops, out);
 	scrape_write_reloads(ops, out);
@@ -827,6 +833,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_cut(ops, out);
 	scrape_write_net(ops, out);
 	scrape_write_trust(ops, out);
+	calendar_write_metrics(ops, out);
 	scrape_write_galleries(ops, out);
 	scrape_write_samples(ops, out);
 	scrape_write_cases(ops, out);

@@ -5,6 +5,7 @@
 #include "daemon.h"
 #include "officers.h"
 #include "policy/policy.h"
+#include "service/certificates.h"
 #include "service/roll.h"
 #include "watch/metrics/metrics.h"
 
@@ -54,8 +55,13 @@ static void transport_note_connection(void *ctx, const struct net_peer *peer, bo
 	if (!policy_endpoint_parse(peer->uri, &endpoint))
 		metrics_move(((const struct transport *)ctx)->metrics, METRICS_ESTATE_CONNECTIONS,
 			     (const char *[]){endpoint.site, endpoint.class}, began ? 1 : -1);
-	service_note_connection(((const struct transport *)ctx)->service, peer->uri,
-				peer->not_after_ms, began);
+	service_note_connection(
+		((const struct transport *)ctx)->service, peer->uri,
+		&(struct sighted){peer->not_after_ms, peer->lifetime_ms, *peer->person != 0},
+		began);
+	if (!*peer->person)
+		service_note_certificate(((const struct transport *)ctx)->service,
+					 peer->certificate, began);
 }
 
 static bool transport_keeps(void *ctx, const struct net_peer *peer)

@@ -45,7 +45,8 @@ struct net_peer {
 	int64_t not_after_ms;   /* end of the certificate's validity */
 	/* person is "" unless the certificate is personal. */
 	char person[NET_PEER_MAX], title[NET_PEER_MAX], staff_id[NET_PEER_MAX];
-	const char *impersonal; /* static: the field at fault; NULL if none is */
+	const char *impersonal;            /* static: the field at fault; NULL if none is */
+	const struct x509_st *certificate; /* the connection's, so a call must not use it */
 };
 
 #define NET_STATUS_MESSAGE_MAX 1024
@@ -162,6 +163,8 @@ int net_server_reload(struct net_server *server, const struct net_options *optio
 		      char message[256]) BM_MUST_CHECK;
 /* Closes the connections that a list in options.crls has revoked meanwhile. */
 void net_server_recheck(struct net_server *server);
+/* Returns the certificate in use, for X509_free, or NULL. */
+struct x509_st *net_server_certificate(struct net_server *server);
 /* If the server's key is in a token, signs with it. Any thread; the errors are those of pkcs11.h.
  */
 int net_server_try_key(struct net_server *server) BM_MUST_CHECK;
@@ -228,6 +231,7 @@ struct net_stat {
 	int64_t certificate_ends_ms, client_ca_ends_ms, client_cas_end_ms;
 	/* The second lifetime is that of the client CA that expires first. */
 	int64_t certificate_lifetime_ms, client_ca_lifetime_ms;
+	int64_t crl_lifetime_ms;
 	int64_t crl_ends_ms;   /* when the first revocation list ought to be replaced; 0 without */
 	unsigned cas_unlisted; /* client CAs without a revocation list, where others have one */
 	uint32_t late_ms;      /* of the slowest loop, behind its next sweep */

@@ -136,6 +136,17 @@ void net_server_recheck(struct net_server *server)
 		conns_recheck(server->conns[i]);
 }
 
+struct x509_st *net_server_certificate(struct net_server *server)
+{
+	SSL_CTX *tls = core_tls(&server->core);
+	X509 *certificate = SSL_CTX_get0_certificate(tls);
+
+	if (certificate && !X509_up_ref(certificate))
+		certificate = NULL;
+	SSL_CTX_free(tls);
+	return certificate;
+}
+
 int net_server_try_key(struct net_server *server)
 {
 	SSL_CTX *tls = core_tls(&server->core);
@@ -218,10 +229,10 @@ void net_server_stat(struct net_server *server, struct net_stat *out)
 			tls_time_ms(X509_get0_notAfter(SSL_CTX_get0_certificate(tls))),
 		.certificate_lifetime_ms = tls_lifetime_ms(SSL_CTX_get0_certificate(tls)),
 		.client_ca_lifetime_ms = tls_client_ca_lifetime_ms(tls),
-		.crl_ends_ms = revocation_ends_ms(SSL_CTX_get_cert_store(tls)),
 		.cas_unlisted = revocation_count_unlisted(SSL_CTX_get_cert_store(tls)),
 		.late_ms = server_late_ms(server),
 	};
+	out->crl_ends_ms = revocation_ends_ms(SSL_CTX_get_cert_store(tls), &out->crl_lifetime_ms);
 	tls_client_cas_end_ms(tls, &out->client_ca_ends_ms, &out->client_cas_end_ms);
 	SSL_CTX_free(tls);
 }

@@ -166,6 +166,7 @@ int service_open(const struct service_options *options, struct service **out)
 		service->options.staged_worker.dim = options->staged->dim;
 	policy->policy = options->policy;
 	atomic_init(&policy->refs, 1);
+	atomic_init(&policy->is_confirmed, false);
 	service->policy = policy;
 	service->trust = options->trust;
 	pthread_mutex_init(&service->lock, NULL);
@@ -241,6 +242,11 @@ void service_tick(struct service *service)
 	FEATURES_CALL(service, tick, service);
 	jobs_tick(service->jobs);
 	service_end_idle_streams(service);
+}
+
+void service_list_ends(struct service *service, struct ends *list)
+{
+	FEATURES_CALL(service, list_ends, service, list);
 }
 
 void service_stat(struct service *service, struct service_stat *out)

@@ -302,6 +302,21 @@ tests:
               summary: This machine's clock has leapt, or the daemon was off. Correct the clock, or confirm it.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchclockdoubted
 
+  - name: BiomatchRecordsMisdated
+    interval: 1m
+    input_series:
+      - series: 'biomatch_misdated_encounters{instance="b:8444",job="biomatchd"}'
+        values: '0x4 3x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchRecordsMisdated, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchRecordsMisdated
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "b:8444", job: biomatchd}
+            exp_annotations:
+              summary: A wrong clock has dated encounters too late. Find them with biomatch gallery check.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsmisdated
+
   - name: BiomatchErasureLate
     interval: 1m
     input_series:
@@ -589,6 +604,36 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupfailed
       - {eval_time: 20m, alertname: BiomatchBackupFailed, exp_alerts: []}
 
+  - name: BiomatchEndsSoon
+    interval: 1m
+    input_series:
+      - series: 'biomatch_ends_due{instance="a:8444",job="biomatchd",what="endpoint"}'
+        values: '0x30 12x30'
+    alert_rule_test:
+      - {eval_time: 33m, alertname: BiomatchEndsSoon, exp_alerts: []}
+      - eval_time: 40m
+        alertname: BiomatchEndsSoon
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, what: endpoint}
+            exp_annotations:
+              summary: A certificate, a list, a measurement or a group of the estate ends soon, and needs a person.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendssoon
+
+  - name: BiomatchEndIsNear
+    interval: 1m
+    input_series:
+      - series: 'biomatch_ends_urgent{instance="a:8444",job="biomatchd",what="endpoint"}'
+        values: '0x30 12x30'
+    alert_rule_test:
+      - {eval_time: 33m, alertname: BiomatchEndIsNear, exp_alerts: []}
+      - eval_time: 40m
+        alertname: BiomatchEndIsNear
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, what: endpoint}
+            exp_annotations:
+              summary: The certificate of a working gate or of PostgreSQL ends within a week.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendisnear
+
   - name: BiomatchCertificateExpires
     interval: 1m
     input_series:
@@ -727,6 +772,22 @@ tests:
             exp_annotations:
               summary: A new policy or certificate was refused and the old one is in use.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
+
+  - name: BiomatchPolicyDoubtful
+    interval: 1m
+    input_series:
+      - series: 'biomatch_policy_doubts{instance="a:8444",job="biomatchd"}'
+        values: '0x9 2x9'
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BiomatchPolicyDoubtful, exp_alerts: []}
+      - {eval_time: 11m, alertname: BiomatchPolicyDoubtful, exp_alerts: []}
+      - eval_time: 14m
+        alertname: BiomatchPolicyDoubtful
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: The policy in force has a setting that may be a mistake.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchpolicydoubtful
 
   - name: BiomatchHandshakesFail
     interval: 1m
@@ -1011,6 +1072,22 @@ tests:
               summary: The liveness of a camera's pictures cannot be judged.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlivenessnotjudged
       - {eval_time: 16m, alertname: BiomatchLivenessNotJudged, exp_alerts: []}
+
+  - name: BiomatchCalibrationNotRenewed
+    interval: 1m
+    input_series:
+      - series: 'biomatch_gallery_calibration_overdue{instance="a:8444",job="biomatchd",gallery="people",reason="stricter"}'
+        values: '0x4 1x4 0x5'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: BiomatchCalibrationNotRenewed, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BiomatchCalibrationNotRenewed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, gallery: people, reason: stricter}
+            exp_annotations:
+              summary: "The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends."
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationnotrenewed
+      - {eval_time: 12m, alertname: BiomatchCalibrationNotRenewed, exp_alerts: []}
 
   - name: BiomatchCalibrationEnds
     interval: 1m

@@ -106,7 +106,8 @@ func (c *Client) ListLegalHolds(ctx context.Context, request *v1.ListLegalHoldsR
 }
 
 // RunRetention is a call of AdminService. Erases encounters that have expired. The daemon does so by itself every
-// second; this call is for whoever has to show that nothing is left.
+// second; this call is for whoever has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about
+// the clock keeps records that may have expired.
 func (c *Client) RunRetention(ctx context.Context, request *v1.RunRetentionRequest) (*v1.RunRetentionResponse, error) {
 	return unary[v1.RunRetentionResponse](ctx, c, method{"biomatch.v1.AdminService", "RunRetention"}, request)
 }
@@ -194,7 +195,7 @@ func (c *Client) ExtendOutage(ctx context.Context, request *v1.ExtendOutageReque
 }
 
 // ListDoubtfulPasses is a call of AdminService. After an outage: lists this daemon's matches that a missed change
-// may have stopped.
+// may have stopped, and the arrivals that are still missing.
 func (c *Client) ListDoubtfulPasses(ctx context.Context, request *v1.ListDoubtfulPassesRequest) (*v1.ListDoubtfulPassesResponse, error) {
 	return unary[v1.ListDoubtfulPassesResponse](ctx, c, method{"biomatch.v1.AdminService", "ListDoubtfulPasses"}, request)
 }

@@ -821,7 +821,8 @@ class Calls:
         request_id: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.RunRetentionResponse:
         """Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever
-        has to show that nothing is left."""
+        has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records
+        that may have expired."""
 
     def CreateAuditCheckpoint(
         self,
@@ -944,6 +945,7 @@ class Calls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.ReloadResponse:
         """Reads policy, certificates, revocation lists, keys and other reloadable files again, like SIGHUP, and
         reports the result of each. Invalid files are refused."""
@@ -992,7 +994,8 @@ class Calls:
         since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         first: _checks.Lenient[int | None] = ...,
     ) -> _admin_service.ListDoubtfulPassesResponse:
-        """After an outage: lists this daemon's matches that a missed change may have stopped."""
+        """After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that
+        are still missing."""
 
     def Analyse(
         self,
@@ -1127,6 +1130,7 @@ class Calls:
         policy: _checks.Lenient[str | None] = ...,
         earlier: _checks.Lenient[int | None] = ...,
         active_from: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _policy_service.ProposePolicyResponse:
         """Proposes a version of the policy. It is checked whole, and nothing changes yet."""
@@ -1999,7 +2003,8 @@ class AsyncCalls:
         request_id: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.RunRetentionResponse:
         """Erases encounters that have expired. The daemon does so by itself every second; this call is for whoever
-        has to show that nothing is left."""
+        has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt about the clock keeps records
+        that may have expired."""
 
     async def CreateAuditCheckpoint(
         self,
@@ -2122,6 +2127,7 @@ class AsyncCalls:
         *,
         purpose: _checks.Lenient[str | None] = ...,
         force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.ReloadResponse:
         """Reads policy, certificates, revocation lists, keys and other reloadable files again, like SIGHUP, and
         reports the result of each. Invalid files are refused."""
@@ -2170,7 +2176,8 @@ class AsyncCalls:
         since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         first: _checks.Lenient[int | None] = ...,
     ) -> _admin_service.ListDoubtfulPassesResponse:
-        """After an outage: lists this daemon's matches that a missed change may have stopped."""
+        """After an outage: lists this daemon's matches that a missed change may have stopped, and the arrivals that
+        are still missing."""
 
     async def Analyse(
         self,
@@ -2305,6 +2312,7 @@ class AsyncCalls:
         policy: _checks.Lenient[str | None] = ...,
         earlier: _checks.Lenient[int | None] = ...,
         active_from: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _policy_service.ProposePolicyResponse:
         """Proposes a version of the policy. It is checked whole, and nothing changes yet."""

@@ -55,29 +55,37 @@ X509 *doctor_certificate(struct doctor *d, const char *part, const char *path, c
 
 /* doctor_estate.c. table is the field "estate" of /status, or NULL. */
 void doctor_estate(struct doctor *d, const json_t *table);
+bool doctor_may_have_gallery(const struct reading *metrics, const char *name);
 void doctor_galleries(struct doctor *d, const struct reading *metrics);
 
 /* doctor_officers.c. cert is pki/admin.pem. */
 void doctor_officers(struct doctor *d);
 void doctor_administrator(struct doctor *d, const X509 *cert);
 
+/* doctor_ends.c. ends is that field of /status, or NULL. */
+void doctor_ends(struct doctor *d, const json_t *ends);
+
 /* doctor_nodes.c. nodes is that field of /status, or NULL. */
 void doctor_nodes(struct doctor *d, const json_t *nodes);
 
 /* doctor_log.c */
 void doctor_log(struct doctor *d, const struct reading *metrics);
+/* trouble is the field "log_trouble" of /status, or NULL. */
+void doctor_log_trouble(struct doctor *d, const char *trouble);
 
 /* doctor_needs.c */
 void doctor_needs(struct doctor *d);
 
 /* doctor_policy.c. It opens d->policy. */
 void doctor_policy(struct doctor *d);
+void doctor_doubts(struct doctor *d);
 
 /* doctor_adoption.c */
 void doctor_adoption(struct doctor *d);
 
 /* doctor_cameras.c */
 void doctor_liveness(struct doctor *d, const struct policy *policy);
+void doctor_networks(struct doctor *d);
 void doctor_camera_faults(struct doctor *d, const struct reading *metrics);
 
 /* doctor_archive.c */

@@ -20,6 +20,7 @@ struct policy_ref {
 	struct policy *policy;
 	uint64_t number; /* of the version that two persons approved; 0 for that of the file */
 	atomic_uint refs;
+	atomic_bool is_confirmed; /* its doubts raise no alert */
 };
 
 /* See packs.h. */
@@ -71,9 +72,11 @@ struct service {
 	struct backlog *closing, *renewals, *camera_findings;
 	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
+	struct certificates *certificates;
 	struct feeder *feeder;
 	struct feeds *feeds;
 	struct groups *groups;
+	struct late *late;
 	struct ledger *ledger; /* NULL without a shared log */
 	struct live_people *live_people;
 	struct nodes *nodes;     /* NULL where no searches are shared */
@@ -91,6 +94,7 @@ struct service {
 	struct camera_faults *stale_endpoints, *unjudged_cameras, *faulty_cameras;
 	struct travellers *travellers;
 	struct staging *staging;            /* NULL where there is no second model */
+	struct remeasure *remeasure;        /* only its job uses it */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
 	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
 	struct audit_receipt checkpoint;    /* that the step under way has made */

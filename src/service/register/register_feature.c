@@ -4,9 +4,11 @@
  * Page: docs/data.md
  * Tests: loopback/register_test loopback/retention_test e2e/register_test e2e/captures_test
  */
+#include "late.h"
 #include "retention.h"
 #include "service/core/feature.h"
 #include "store/gallery/maintain.h"
+#include "store/gallery/misdated.h"
 
 extern const struct rpc bulk_enrol_rpc, enrol_rpc, create_gallery_rpc, delete_gallery_rpc,
 	rotate_gallery_rpc, get_gallery_rpc, list_galleries_rpc, place_legal_hold_rpc,
@@ -51,11 +53,16 @@ static const struct rpc *const rpcs[] = {
 static int register_open(struct service *service)
 {
 	jobs_add(service->jobs, &gallery_shared_erasure_job, service->options.store);
-	return 0;
+	jobs_add(service->jobs, &gallery_misdated_job, service->options.store);
+	return late_open(service);
 }
 
 const struct feature register_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&retention_job),
 	.open = register_open,
+	.tick = late_tick,
+	.close = late_close,
+	.call_diverted = late_divert,
+	.call_ends = late_note_answer,
 };

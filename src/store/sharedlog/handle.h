@@ -6,6 +6,7 @@
 
 #include "base/timed_lock.h"
 #include "pg.h"
+#include "servers.h"
 #include "sharedlog.h"
 #include "sweep.h"
 
@@ -42,6 +43,7 @@ struct additions {
 	struct {
 		struct pg_array bodies;
 		uint64_t first;
+		bool skips;
 		uint8_t hash[CHANGES_HASH_LEN]; /* of the last one */
 	} audit;
 };
@@ -58,15 +60,25 @@ struct side {
 	int64_t quiet_ns; /* until then, no further failure is logged */
 };
 
+struct servers {
+	pthread_mutex_t lock; /* of the list */
+	struct servers_certificate list[SERVERS_MAX];
+	size_t n;
+	int64_t greeted_ms;
+};
+/* For pg.on_dial, with a struct servers. */
+void servers_note(void *ctx, PGconn *conn);
+
 struct sharedlog {
 	struct sharedlog_options options;
 	struct pg pg;
 	struct side side;
+	struct servers servers;
 	struct sweep sweep;
 	enum sharedlog_state state;
 	_Atomic uint64_t node, audit_first, due_step;
 	char node_text[21]; /* as in notifications */
-	int64_t beaten_ns;  /* when this node last sent a change of its row */
+	int64_t claimed_ns; /* when the name was last known to be this daemon's alone */
 	int64_t vouched_ns; /* when this node last sent its time */
 	pthread_mutex_t dated_lock;
 	struct sharedlog_dated dated; /* of the last reading, for the thread that renews */

@@ -12,8 +12,9 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "sharedlog.h"
 
-#define PG_ERROR_MAX 256
+#define PG_ERROR_MAX SHAREDLOG_ERROR_MAX
 
 /* Called whenever a wait for a result has been silent for `ns`. Never called if that is 0. */
 struct pg_silence {
@@ -30,6 +31,9 @@ struct pg {
 	bool is_read;      /* the result of the command under way; a NULL follows */
 	char error[PG_ERROR_MAX];
 	struct pg_silence silence;
+	void (*on_dial)(void *ctx,
+			PGconn *conn); /* if set, it sees each step of a new connection */
+	void *dial_ctx;
 	atomic_uint prompts;            /* a bit for each that was heard; any thread may clear it */
 	bool was_late;                  /* the last wait for a result reached its deadline */
 	const struct pollfd *yields_to; /* if set, waits end as soon as this socket is ready */

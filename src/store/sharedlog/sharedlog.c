@@ -18,6 +18,9 @@ int sharedlog_open(const struct sharedlog_options *options, struct sharedlog **o
 	log->reading = &log->readings[0];
 	timed_lock_init(&log->side.lock);
 	pthread_mutex_init(&log->dated_lock, NULL);
+	pthread_mutex_init(&log->servers.lock, NULL);
+	log->pg.on_dial = servers_note;
+	log->pg.dial_ctx = &log->servers;
 	stalled_watch(log);
 	sharedlog_clear(log);
 	if (options->dated_key && keys_open_dated(options->keys, options->dated_key)) {
@@ -35,7 +38,7 @@ static void reading_clear(struct reading *reading)
 	PQclear(reading->requests);
 	PQclear(reading->attempts);
 	reading->head = reading->entries = reading->requests = reading->attempts = NULL;
-	reading->view.is_begun = false;
+	reading->view.is_begun = reading->view.needs_forgotten_key = false;
 	reading->view.n = reading->view.n_nodes = 0;
 }
 
@@ -77,6 +80,7 @@ void sharedlog_clear(struct sharedlog *log)
 		pg_array_free(array);
 		pg_array_init(array, counts ? PG_INT8 : PG_BYTEA);
 	}
+	a->audit.skips = false;
 }
 
 size_t sharedlog_added(const struct sharedlog *log)
@@ -97,6 +101,7 @@ void sharedlog_close(struct sharedlog *log)
 	pg_close(&log->side.pg);
 	timed_lock_deinit(&log->side.lock);
 	pthread_mutex_destroy(&log->dated_lock);
+	pthread_mutex_destroy(&log->servers.lock);
 	for (size_t i = 0; (array = sharedlog_array(log, i)); i++)
 		pg_array_free(array);
 	free(log);
@@ -110,7 +115,9 @@ void sharedlog_disconnect(struct sharedlog *log)
 
 const char *sharedlog_error(const struct sharedlog *log)
 {
-	return log->pg.error;
+	/* A commit that is still awaited has no error of its own. */
+	return !*log->pg.error && log->pg.was_late ? "the server did not answer in time"
+						   : log->pg.error;
 }
 
 /* The schema must be the one that this software knows, and so must be all kinds of changes. */
@@ -175,7 +182,6 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 	for (size_t i = 0; i < n; i++)
 		pg_send(pg, sharedlog_session[i], NULL);
 	pg_send(pg, "SELECT version, feature FROM biomatch.meta", NULL);
-	log->beaten_ns = clock_monotonic_ns();
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
 	pg_add_int(&params, SHAREDLOG_FEATURE);
@@ -283,6 +289,8 @@ static int sharedlog_take_dated(struct sharedlog *log)
 	dated->oldest = pg_int(log->reading->head, 0, 18);
 	dated->age_ms = (int64_t)pg_int(log->reading->head, 0, 19);
 	dated->since_ms = (int64_t)pg_int(log->reading->head, 0, 22);
+	log->reading->view.needs_forgotten_key =
+		dated->oldest < keys_oldest_dated(log->options.keys);
 	pthread_mutex_lock(&log->dated_lock);
 	log->dated = *dated;
 	pthread_mutex_unlock(&log->dated_lock);
@@ -476,6 +484,22 @@ int sharedlog_lock(struct sharedlog *log, uint64_t after, const struct requests_
 	*out = &log->reading->view;
 	log->state = LOCKED;
 	return sharedlog_end_reading(log, error);
+}
+
+int sharedlog_read_time(struct sharedlog *log, uint64_t sequence, int64_t deadline_ns,
+			int64_t *time_ms)
+{
+	struct pg_params params = {0};
+	PGresult *found = NULL;
+	int error;
+
+	assert(log->state == IDLE);
+	pg_add_int(&params, sequence);
+	error = pg_query(&log->pg, "SELECT at_ms FROM biomatch.entry WHERE sequence = $1::bigint",
+			 &params, deadline_ns, &found);
+	*time_ms = PQntuples(found) ? (int64_t)pg_int(found, 0, 0) : 0;
+	PQclear(found);
+	return error;
 }
 
 bool sharedlog_find_request(const struct sharedlog *log, const struct requests_id *id,

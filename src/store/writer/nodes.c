@@ -11,13 +11,25 @@ void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 		return;
 	out->connected = atomic_load(&sharing->connected);
 	out->knows_head = atomic_load(&sharing->knows_head);
-	out->diverged = atomic_load(&sharing->fault) != 0;
+	out->diverged = atomic_load(&sharing->fault) || atomic_load(&sharing->is_ahead);
 	out->overdue_ms = sharedlog_overdue_ms(sharing->log);
 	out->due_step = sharedlog_due_step(sharing->log);
 	out->applied = writer_position(sharing->writer);
 	out->head = atomic_load(&sharing->head_sequence);
 	out->audit = atomic_load(&sharing->audit_sequence);
 	out->age_ms = writer_contact(writer).age_ms;
+}
+
+int log_thread_place(struct log_thread *sharing, struct changes_place *out)
+{
+	struct db_txn txn;
+	int error = db_begin_read(sharing->writer->db, &txn);
+
+	if (error)
+		return error;
+	error = changes_head(&txn, out);
+	db_abort(&txn);
+	return error;
 }
 
 void writer_set_ready(struct writer *writer, bool is_ready)

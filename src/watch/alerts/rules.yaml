@@ -13,7 +13,7 @@
 #   nodes       for Prometheus: max, where all nodes of a job report the same, min if all have to agree, or sum.
 #               Otherwise each has its own alert
 #   reasons     those of /readyz whose cause it names; with one of them, the daemon reports the alert at once
-#   follows     alerts that cause it; the daemon reports only the cause
+#   follows     alerts that cause it; the daemon reports only the cause. "NAME for LABEL VALUE" causes only that one
 #   expr        PromQL in place of the test, for what a daemon cannot say of itself
 
 BiomatchDown:
@@ -215,6 +215,12 @@ BiomatchClockDoubted:
   what: biomatch_clock_leap_seconds
   test: above 0
 
+BiomatchRecordsMisdated:
+  summary: A wrong clock has dated encounters too late. Find them with biomatch gallery check.
+  severity: warning
+  what: biomatch_misdated_encounters
+  test: above 0
+
 BiomatchErasureLate:
   summary: Erased data can still be recovered from PostgreSQL after the promised date.
   severity: warning
@@ -316,6 +322,31 @@ BiomatchTokenFails:
   test: above 0
   reasons: [TOKEN_UNAVAILABLE]
 
+BiomatchEndsSoon:
+  summary: A certificate, a list, a measurement or a group of the estate ends soon, and needs a person.
+  severity: warning
+  what: biomatch_ends_due
+  by: [what]
+  test: above 0
+  for: 5m
+  follows:
+    - BiomatchEndIsNear
+    - BiomatchCertificateExpires for what server
+    - BiomatchCertificateExpired for what server
+    - BiomatchEndpointCertificateExpires for what endpoint
+    - BiomatchEndpointCertificateExpired for what endpoint
+    - BiomatchRevocationListOld for what revocations
+    - BiomatchCalibrationNotRenewed for what measurement
+    - BiomatchTrustEnds for what passport_ca
+
+BiomatchEndIsNear:
+  summary: The certificate of a working gate or of PostgreSQL ends within a week.
+  severity: critical
+  what: biomatch_ends_urgent
+  by: [what]
+  test: above 0
+  for: 5m
+
 BiomatchCertificateExpires:
   summary: A certificate ends soon.
   severity: warning
@@ -374,6 +405,13 @@ BiomatchReloadRefused:
   severity: critical
   what: biomatch_reload_refused
   by: [what]
+  test: above 0
+  for: 2m
+
+BiomatchPolicyDoubtful:
+  summary: The policy in force has a setting that may be a mistake.
+  severity: warning
+  what: biomatch_policy_doubts
   test: above 0
   for: 2m
 
@@ -493,6 +531,14 @@ BiomatchLivenessNotJudged:
   severity: warning
   what: biomatch_liveness_unjudged_captures
   by: [camera, cause]
+  test: above 0
+  nodes: max
+
+BiomatchCalibrationNotRenewed:
+  summary: The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends.
+  severity: warning
+  what: biomatch_gallery_calibration_overdue
+  by: [gallery, reason]
   test: above 0
   nodes: max
 

@@ -474,7 +474,8 @@ type AuditEntry struct {
 	// or withdrawn (reasons says which), "restore" for a store that was made from a backup, "erasure" for
 	// one that was repeated after that (the input is the lost entry's hash), "deactivation" likewise,
 	// "protection" for a change of a protecting record (reasons has its kind, and "set" or "ended"), "damaged" for a signed
-	// substitute of a damaged entry, "retirement" at the end of a retired node's log, or "policy" for a
+	// substitute of a damaged entry, "calibration" for a gallery that the daemon has measured again (reasons has
+	// "renewed", or "declined" and why), "retirement" at the end of a retired node's log, or "policy" for a
 	// version of the policy that came into force, which policy_version names.
 	Operation string `protobuf:"bytes,6,opt,name=operation,proto3" json:"operation,omitempty"`
 	// The version of the policy that allowed or denied it.
@@ -580,11 +581,12 @@ type AuditEntry struct {
 	Hint string `protobuf:"bytes,80,opt,name=hint,proto3" json:"hint,omitempty"`
 	// Of "failures": failed calls of the endpoint within a minute or so, beyond those that have an entry.
 	Failures uint64 `protobuf:"varint,81,opt,name=failures,proto3" json:"failures,omitempty"`
-	// Of ExtendOutage, and of a match while the daemon was cut off: its last contact with its log or leader.
+	// Of ExtendOutage, and of a match or an Enrol while the daemon was cut off: its last contact with its log
+	// or leader.
 	CutOffSince *timestamppb.Timestamp `protobuf:"bytes,90,opt,name=cut_off_since,json=cutOffSince,proto3" json:"cut_off_since,omitempty"`
 	// Of ExtendOutage: until when the daemon answers.
 	AnswersUntil *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=answers_until,json=answersUntil,proto3" json:"answers_until,omitempty"`
-	// Of such a match: what ListDoubtfulPasses needs, sealed. It holds no subject id.
+	// Of such a match, and of NOT_STORED: what ListDoubtfulPasses needs, sealed. It holds no subject id.
 	Recheck []byte `protobuf:"bytes,92,opt,name=recheck,proto3" json:"recheck,omitempty"`
 	// The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage
 	// to an entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it.

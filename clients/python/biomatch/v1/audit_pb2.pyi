@@ -232,8 +232,9 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     accepted or withdrawn (reasons says which), "restore" for a store that was made from a backup, "erasure"
     for one that was repeated after that (the input is the lost entry's hash), "deactivation" likewise,
     "protection" for a change of a protecting record (reasons has its kind, and "set" or "ended"), "damaged"
-    for a signed substitute of a damaged entry, "retirement" at the end of a retired node's log, or "policy"
-    for a version of the policy that came into force, which policy_version names."""
+    for a signed substitute of a damaged entry, "calibration" for a gallery that the daemon has measured again
+    (reasons has "renewed", or "declined" and why), "retirement" at the end of a retired node's log, or
+    "policy" for a version of the policy that came into force, which policy_version names."""
     policy_version: str
     """The version of the policy that allowed or denied it."""
     @property
@@ -349,12 +350,13 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     """Of "failures": failed calls of the endpoint within a minute or so, beyond those that have an entry."""
     @property
     def cut_off_since(self) -> _protobuf.Timestamp:
-        """Of ExtendOutage, and of a match while the daemon was cut off: its last contact with its log or leader."""
+        """Of ExtendOutage, and of a match or an Enrol while the daemon was cut off: its last contact with its log or
+        leader."""
     @property
     def answers_until(self) -> _protobuf.Timestamp:
         """Of ExtendOutage: until when the daemon answers."""
     recheck: bytes
-    """Of such a match: what ListDoubtfulPasses needs, sealed. It holds no subject id."""
+    """Of such a match, and of NOT_STORED: what ListDoubtfulPasses needs, sealed. It holds no subject id."""
     checksum: bytes
     """The lowest 4 bytes of the XXH3-64 of the packed bytes before this field, big-endian. It shows damage to an
     entry that no other follows yet. Only a signature comes after it. Entries of 1.0.0 lack it."""

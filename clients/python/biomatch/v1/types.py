@@ -153,6 +153,7 @@ ErrorReason = _t.Literal[
     "PACK_INVALID",
     "TLS",
     "NETWORK",
+    "CLOCK_DOUBTED",
     "INTERNAL",
 ]
 
@@ -429,6 +430,7 @@ PassDoubtName = _t.Literal[
     "PASS_DOUBT_INACTIVE",
     "PASS_DOUBT_REVOKED",
     "PASS_DOUBT_DENIED",
+    "PASS_DOUBT_NOT_STORED",
 ]
 
 HistoryKindName = _t.Literal[
@@ -1536,6 +1538,7 @@ CheckedSubjectDict = _t.TypedDict("CheckedSubjectDict", {
     "differing_encounter_ids": "_checks.Lenient[_t.Iterable[str] | None]",
     "breaks_id_rule": "_checks.Lenient[bool | None]",
     "normal_id": "_checks.Lenient[str | None]",
+    "misdated_encounter_ids": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 CheckSubjectsResponseDict = _t.TypedDict("CheckSubjectsResponseDict", {
@@ -2184,6 +2187,7 @@ LegalHoldDict = _t.TypedDict("LegalHoldDict", {
 ReloadRequestDict = _t.TypedDict("ReloadRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "force": "_checks.Lenient[bool | None]",
+    "confirm": "_checks.Lenient[bool | None]",
 }, total=False)
 
 ReloadResponseDict = _t.TypedDict("ReloadResponseDict", {
@@ -2195,6 +2199,7 @@ ReloadedPartDict = _t.TypedDict("ReloadedPartDict", {
     "part": "_checks.Lenient[str | None]",
     "taken": "_checks.Lenient[bool | None]",
     "message": "_checks.Lenient[str | None]",
+    "review": "_checks.Lenient[str | None]",
 }, total=False)
 
 QueryAuditRequestDict = _t.TypedDict("QueryAuditRequestDict", {
@@ -2781,6 +2786,7 @@ PolicyVersionDict = _t.TypedDict("PolicyVersionDict", {
     "compared_with": "_checks.Lenient[int | None]",
     "proposer_id": "_checks.Lenient[str | None]",
     "proposer_key": "_checks.Lenient[str | None]",
+    "confirmed": "_checks.Lenient[bool | None]",
 }, total=False)
 
 PolicyPurposeDict = _t.TypedDict("PolicyPurposeDict", {
@@ -2796,6 +2802,7 @@ ProposePolicyRequestDict = _t.TypedDict("ProposePolicyRequestDict", {
     "policy": "_checks.Lenient[str | None]",
     "earlier": "_checks.Lenient[int | None]",
     "active_from": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "confirm": "_checks.Lenient[bool | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 

@@ -1689,7 +1689,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call
-   * is for whoever has to show that nothing is left.
+   * is for whoever has to show that nothing is left. It fails with CLOCK_DOUBTED if a doubt
+   * about the clock keeps records that may have expired.
    */
   public RunRetentionResponse runRetention(RunRetentionRequest request) {
     return Tasks.await(runRetentionAsync(request));
@@ -2049,7 +2050,10 @@ public abstract sealed class Calls permits Client {
     return extendOutageAsync(request.build());
   }
 
-  /** After an outage: lists this daemon's matches that a missed change may have stopped. */
+  /**
+   * After an outage: lists this daemon's matches that a missed change may have stopped, and the
+   * arrivals that are still missing.
+   */
   public ListDoubtfulPassesResponse listDoubtfulPasses(ListDoubtfulPassesRequest request) {
     return Tasks.await(listDoubtfulPassesAsync(request));
   }
