@@ -59,7 +59,7 @@ static int register_open(struct service *service)
 
 const struct feature register_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&retention_job),
+	.jobs = FEATURE_JOBS(&retention_job, &retention_marks_job),
 	.open = register_open,
 	.tick = late_tick,
 	.close = late_close,

@@ -144,6 +144,34 @@ const struct job retention_job = {
 	.done = retention_done,
 };
 
+static bool retention_has_old_mark(void *ctx, struct db_txn *txn)
+{
+	const struct service *service = ctx;
+
+	return writer_may_change(service->options.writer) == BM_EFOLLOWER &&
+	       gallery_has_old_mark(service->options.store, txn, clock_earliest_ms());
+}
+
+/* An expired encounter is left to the leader. */
+static int retention_forget_marks(struct job_step *step)
+{
+	const struct service *service = step->ctx;
+	struct gallery_expired expired;
+	const int error = gallery_next_expired(service->options.store, step->txn,
+					       clock_earliest_ms(), &expired);
+
+	bytes_wipe(&expired, sizeof(expired));
+	step->more = error == BM_EBUSY;
+	return step->more || error == BM_ENOREFERENCE ? 0 : error;
+}
+
+const struct job retention_marks_job = {
+	.name = "old_marks",
+	.place = JOB_WRITE,
+	.is_due = retention_has_old_mark,
+	.step = retention_forget_marks,
+};
+
 static int run_retention_prepare(struct service_call *call)
 {
 	const Biomatch__V1__RunRetentionRequest *request = (const void *)call->request.message;

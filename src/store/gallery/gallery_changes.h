@@ -178,6 +178,8 @@ struct gallery_expired {
 };
 /* Counts the entries that are due, max at most. Those that damage holds up are among them. */
 uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max);
+/* Returns whether gallery_next_expired would forget a subject before it finds an encounter. */
+bool gallery_has_old_mark(struct gallery_store *store, struct db_txn *txn, int64_t now_ms);
 /* Whether gallery_next_expired has anything to do. */
 bool gallery_has_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms);
 /*

@@ -440,6 +440,16 @@ bool gallery_has_expired(struct gallery_store *store, struct db_txn *txn, int64_
 	return error != BM_ENOREFERENCE;
 }
 
+bool gallery_has_old_mark(struct gallery_store *store, struct db_txn *txn, int64_t now_ms)
+{
+	struct gallery_expired expired;
+	struct due due = {0};
+	const int error = expiry_first_due(store, txn, now_ms, &due, &expired);
+
+	bytes_wipe(&expired, sizeof(expired));
+	return !error && expiry_is_leftover(txn, &due);
+}
+
 uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max)
 {
 	struct db_each each;
