@@ -147,9 +147,12 @@ static void doctor_identity(struct doctor *d)
 	X509 *cert;
 
 	file_join(own, d->folder, "pki/admin.pem");
-	/* A standby gets no administrator of its own. */
-	if (!path && d->conf && d->conf->follow.leader && access(own, F_OK))
-		path = d->conf->follow.certificate;
+	/* A standby and a further node get no administrator of their own. */
+	if (!path && d->conf && access(own, F_OK)) {
+		if (!strcmp(d->conf->store.log, "postgresql"))
+			return;
+		path = d->conf->follow.leader ? d->conf->follow.certificate : NULL;
+	}
 	path = path ? path : own;
 	snprintf(fix, sizeof(fix), "biomatch renew %s", path);
 	cert = doctor_certificate(
