@@ -127,7 +127,7 @@ class Decade(unittest.TestCase):
             if day >= LEVEL_FROM:
                 peaks = earlier if day < 0.75 * DAYS else later
                 peaks |= found
-        grown = {name: [round(found[name]) for found in sizes.values()] for name, size in later.items() if size > 1.1 * earlier[name] + 2}
+        grown = {name: [found[name] for found in sizes.values()] for name, size in later.items() if size > 1.1 * earlier[name] + 2}
         self.assertEqual(grown, {}, "these still grow")
         self.say("%d sizes of tables and folders have levelled off" % len(later))
 
@@ -157,7 +157,7 @@ class Decade(unittest.TestCase):
         self.assertEqual(set(self.done), set(site.chores))
         self.assertLessEqual(max(self.done.values()), day / (365 - 45), "the calendar has each chore once a year")
         self.assertEqual([one for one in site.servers[-1].doctor() if one["verdict"] == "WRONG" and one["part"] != "alert"], [])
-        self.say("%d days were played; all %d calls were answered; %d chores, each announced at least %d days ahead"
+        self.say("%d days were played; all %d calls were answered; chores: %d, with at least %d days of notice"
                  % (len(sizes), self.calls, self.done.total(), min(self.notices)))
         if DAYS >= 2 * LEVEL_FROM:
             self.check_level(sizes)

@@ -7,14 +7,17 @@ import mmap
 import os
 import re
 import shutil
+import signal
 import time
 import unittest
+from collections import Counter
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from harness import BUILD, PACK, ROOT, WAIT, WORKER, Daemon, Folder, fetch, own_port, preloaded, run, wait_for
+from lmdb_file import LmdbFile
 
 DAY = 86400
 WITHOUT = os.environ.get("WITHOUT", "").split()
@@ -89,6 +92,20 @@ class Host:
             (held / credential).chmod(0o600)
         self.sh("\n".join(values("ExecStart")), (0, *map(int, values("SuccessExitStatus"))), CREDENTIALS_DIRECTORY=str(held))
 
+    def sizes(self) -> Counter[str]:
+        """Returns the rows of each table, and the files and bytes of each folder but the archive. The file `log` stands for the journal."""
+        found: Counter[str] = Counter()
+        for path in *self.root.glob("etc/**/*"), *self.root.glob("var/**/*"):
+            folder = str(path.parent.relative_to(self.root.parent))
+            if "biomatchd-archive" in folder or path.name == "log" or not path.is_file():
+                continue
+            found["files in " + folder] += 1
+            found["bytes in " + folder] += path.stat().st_size
+            if path.name == "data.mdb":
+                for table, rows in LmdbFile(str(path)).rows().items():
+                    found["rows of %s in %s" % (table.removeprefix("front_"), folder)] += rows
+        return found
+
 
 class Server(Host, Folder):
     """A machine with a daemon. Only its addresses, its number of workers and its patience differ from the defaults."""
@@ -134,6 +151,15 @@ class Server(Host, Folder):
         self.daemon.process.wait(WAIT)
         shutil.rmtree(self.root)
         self.install()
+
+    def sizes(self) -> Counter[str]:
+        """The daemon stands still while its files are read."""
+        self.daemon.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.daemon.process.pid, os.WSTOPPED)
+        try:
+            return super().sizes()
+        finally:
+            self.daemon.process.send_signal(signal.SIGCONT)
 
     def status(self) -> Any:
         return json.loads(fetch("127.0.0.1", self.ops, "/status")[1])

@@ -15,7 +15,6 @@ from pathlib import Path
 from country import Country
 from drawn import Crowd, Seal
 from harness import ROOT, own_port, wait_for
-from lmdb_file import LmdbFile
 from messages import enrolment
 from outages_hosts import Clock, Host, Server
 from postgres import Postgres
@@ -137,19 +136,7 @@ class Installation:
         self.first.sh("for gallery in arrivals residents; do biomatch key rotate $gallery --purpose=administration; done")
 
     def sizes(self) -> Counter[str]:
-        """Returns the rows of each table, and the files and kilobytes of each folder but the archive."""
-        found: Counter[str] = Counter()
-        for host in *self.servers, *self.devices.values():
-            for path in *host.root.glob("etc/**/*"), *host.root.glob("var/**/*"):
-                folder = re.sub(r"\.\w{6}$", "", str(path.parent.relative_to(self.dir)))
-                if "biomatchd-archive" in folder or path.name == "log" or not path.is_file():
-                    continue
-                found["files in " + folder] += 1
-                found["KB in " + folder] += path.stat().st_size / 1000
-                if path.name == "data.mdb":
-                    for table, rows in LmdbFile(str(path)).rows().items():
-                        found["rows of %s in %s" % (table.removeprefix("front_"), folder)] += rows
-        return found
+        return sum((host.sizes() for host in (*self.servers, *self.devices.values())), Counter())
 
 
 class Pair(Installation):
@@ -217,10 +204,11 @@ class Cluster(Installation):
                           cp -rLp --parents store.key policy.yaml backup.pub pki/ca.pem pki/csca {server.dir}
                           cp -p /var/lib/biomatchd/dated.key {server.store}
                           biomatch cert server {CA} {server.dir}/pki/server {server.name}.example localhost
-                          biomatch cert endpoint {CA} {server.root}/backup-1 {OFFICE}backup/1 --days=1
+                          biomatch cert endpoint {CA} {server.root}/backup-1 {OFFICE}backup/1
                           biomatch cert audit {server.dir}/audit
                           cat {server.dir}/audit.pem >>archive.pub""")
         server.sh(f"biomatchd --join={self.first.target} --cert=backup-1.pem --key=backup-1.key; rm backup-1.*")
+        self.first.sh(f"biomatch cert revoke {CA} {OFFICE}backup/1")
         server.start()
 
     def catch_up(self) -> None:
