@@ -143,7 +143,7 @@ test-seeded: all $(SHIMS)
 
 test-decade: all $(SHIMS)
 	./scripts/setup tests
-	printf '%s\n' PairTest ClusterTest | YEARS=$(or $(YEARS),10) xargs -n 1 -P 2 tests/e2e/outages_decade_test.py $B
+	printf '%s\n' PairTest ClusterTest | YEARS=10 xargs -n 1 -P 2 tests/e2e/outages_decade_test.py $B
 
 test-unmended: all $(SHIMS)
 	./scripts/setup tests

@@ -47,7 +47,9 @@ static int64_t leaps_seconds(void)
 static struct timespec leaps_undo(struct timespec deadline)
 {
 	deadline.tv_sec -= leaps_seconds();
-	return deadline.tv_sec < 0 ? (struct timespec){0} : deadline;
+	if (deadline.tv_sec < 0)
+		deadline.tv_sec = 0;
+	return deadline;
 }
 
 int clock_gettime(clockid_t id, struct timespec *out)

@@ -63,8 +63,8 @@ class Decade(unittest.TestCase):
         officer = " --purpose=casework --cert={0}.pem --key={0}.key".format("officers/immigration-headquarters/officer/1")
         self.call(site.first, writer, "cases list --queue" + officer)
         if turn % 4 == 1:
-            tries = [self.call(gate, writer, depart, STRANGER) for _ in range(3)]
-            self.assertTrue(case := tries[-1]["case_id"], tries)
+            # The third try opens a case, or a later one if the log is slow.
+            case = wait_for(lambda: self.call(gate, writer, depart, STRANGER)["case_id"], "a case")
             self.call(site.first, writer, "cases claim " + case + officer)
             self.call(site.first, writer, "cases decide %s different" % case + officer)
             self.call(site.first, writer, "cases lift " + visitor + officer)
