@@ -59,7 +59,7 @@ class Machine(Outages):
 
     def renew_kiosk(self) -> None:
         self.kiosk.channel.close()
-        self.renew("pki/kiosk.pem")
+        self.renew("pki/kiosk.pem", "--days=3000")
 
     def end_lane(self) -> None:
         """An endpoint that was off while its certificate ended."""
