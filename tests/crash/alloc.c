@@ -45,6 +45,8 @@ static struct alloc_control *control;
 static int trace_fd = -1;
 /* Finding out who called may allocate. */
 static _Thread_local bool inside;
+/* libunwind remembers the frames that it has seen, so it is used if it is installed. */
+static __typeof__(&backtrace) alloc_unwind = backtrace;
 
 /*
  * The first backtrace loads a library. LeakSanitizer excuses the loader's blocks by their caller,
@@ -52,10 +54,14 @@ static _Thread_local bool inside;
  */
 static void alloc_load_unwinder(void)
 {
-	void *frames[DEPTH];
+	void *frames[DEPTH], *library;
 
 	if (__lsan_disable)
 		__lsan_disable();
+	/* LeakSanitizer may report what the loader allocates for that library in each thread. */
+	library = __lsan_disable ? NULL : dlopen("libunwind.so.8", RTLD_NOW);
+	if (library)
+		alloc_unwind = (__typeof__(&backtrace))dlsym(library, "unw_backtrace") ?: backtrace;
 	backtrace(frames, DEPTH);
 	if (__lsan_enable)
 		__lsan_enable();
@@ -83,7 +89,7 @@ __attribute__((constructor)) static void start(void)
 static uint64_t place_of_caller(void)
 {
 	void *frames[DEPTH];
-	int n = backtrace(frames, DEPTH);
+	int n = alloc_unwind(frames, DEPTH);
 	uint64_t place = 0xcbf29ce484222325;
 
 	for (int i = 2; i < n; i++) {
