@@ -75,14 +75,22 @@ $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
 
-$B/biomatch-face-idle: tests/e2e/idle_worker.c src/face/worker/faceworker.h
+MAIN_biomatch-face-quick := $(MAIN_biomatch-face)
+$(eval $(call program_rule,biomatch-face-quick))
+$B/biomatch-face-quick: $B/obj/tests/e2e/quick_worker.c.o | $B/biomatch-face-quick-opencv
+$B/biomatch-face-quick: private LDFLAGS += $B/obj/tests/e2e/quick_worker.c.o -Wl,--wrap=pack_check_models
+$B/biomatch-face-quick-opencv: | $B/biomatch-face-opencv
+	$(Q)ln -sf biomatch-face-opencv $@
+
+$B/biomatch-face-idle: tests/e2e/idle_worker.c src/face/worker/faceworker.h | $B/biomatch-face-quick
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) $< -o $@
 
 include tests/e2e/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so $B/tests/e2e/leaps.so \
-                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-idle $(SEEDED)
+                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-idle \
+                 $B/biomatch-face-quick $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)

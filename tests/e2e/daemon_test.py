@@ -25,6 +25,7 @@ purposes:
 
 
 class DaemonTest(Place):
+    shipped_worker = True
     policy = POLICY.format(version="one", purpose="old")
 
     def check(self):

@@ -3,7 +3,7 @@ import os
 import shutil
 import signal
 
-from harness import BUILD, FACEPLUGIN, IDLE_WORKER, ROOT, WAIT, WORKER, Daemon, Folder, own_port, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, WAIT, WORKER, Daemon, Folder, own_port, run, wait_for
 from messages import health
 from persons import Desk
 from served import Client
@@ -47,7 +47,7 @@ class Site(Folder):
         text = self.place.configuration(more).replace("127.0.0.1:0", "127.0.0.1:%d" % self.port, 1)
         text = text.replace("server:\n", "server:\n" + self.server, 1).replace("store:\n", "store:\n" + self.store, 1)
         if self.installed != BUILD:
-            text = text.replace(IDLE_WORKER, WORKER)
+            text = text.replace(self.place.face_program(), WORKER)
         pack = FACEPLUGIN.replace(os.path.dirname(BUILD), os.path.dirname(self.installed))
         self.write("biomatchd.yaml", text.replace(BUILD, self.installed).replace(FACEPLUGIN, pack))
 

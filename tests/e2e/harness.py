@@ -24,7 +24,7 @@ from needs import DATA, missing  # noqa: E402
 BUILD = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else "build/release")
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FACEPLUGIN, SFACE = (os.path.join(os.path.dirname(BUILD), path) for path in ("packs/faceplugin-0.0.1", "test-packs/sface-1.0.0"))
-WORKER, IDLE_WORKER = BUILD + "/biomatch-face", BUILD + "/biomatch-face-idle"  # `make all` builds only the first
+WORKER, QUICK_WORKER, IDLE_WORKER = (BUILD + "/biomatch-face" + kind for kind in ("", "-quick", "-idle"))  # `make all` builds only the first
 MINIVISION = DATA + "/models/minivision"
 IS_TEST = sys.argv[0].endswith(("_test.py", "daemon_for.py"))
 
@@ -106,13 +106,21 @@ def new_pack(weights=MINIVISION):
         if not note.seek(0, os.SEEK_END):
             os.makedirs(folder, exist_ok=True)
             os.chmod(folder, 0o755)
-            note.write(install_pack(folder, weights))
+            pack = install_pack(folder, weights)
+            open(pack + ".checked", "wb").close()  # for quick_worker.c
+            note.write(pack)
         note.seek(0)
         return note.read()
 
 
 # Tests get each pack as users do: SFace from `biomatch packs`, and faceplugin as it is packaged.
 PACK = new_pack(MINIVISION if os.path.isdir(DATA) else None) if IS_TEST and FETCHED == SFACE else FETCHED
+
+
+def worker_for(pack, idle=False):
+    """The face worker that starts soonest in a test. Benchmarks get the shipped one."""
+    wanted = IDLE_WORKER if idle else QUICK_WORKER if os.path.exists("%s.checked" % pack) else WORKER
+    return wanted if IS_TEST and os.path.exists(wanted) else WORKER
 
 
 def link_networks(to, pack=PACK):
@@ -351,6 +359,7 @@ class Place(Folder, unittest.TestCase):
 
     policy = ""
     pack = PACK
+    shipped_worker = False  # If True, each worker hashes even the pack that all tests share (quick_worker.c).
     idle_workers = False  # If True, a daemon loads its networks only for its first picture (idle_worker.c).
 
     def cert(self, *arguments):
@@ -376,10 +385,12 @@ class Place(Folder, unittest.TestCase):
         self.write("policy.yaml", self.policy)
         self.write("biomatchd.yaml", self.configuration())
 
+    def face_program(self):
+        return WORKER if self.shipped_worker or self.installed != BUILD else worker_for(self.pack, self.idle_workers)
+
     def configuration(self, more=""):
-        program = IDLE_WORKER if self.idle_workers and IS_TEST and os.path.exists(IDLE_WORKER) else WORKER
         return ("server:\n  listen: 127.0.0.1:0\n  drain: 5s\n  wait: 1m\nops:\n  listen: 127.0.0.1:0\nstore:\n  path: store\n  map_size: 64MiB\n"
-                "face:\n  pack: %s\n  program: %s\n  workers: 1\n  start: 5m\n  run: 1m\n%s" % (self.pack, program, more))
+                "face:\n  pack: %s\n  program: %s\n  workers: 1\n  start: 5m\n  run: 1m\n%s" % (self.pack, self.face_program(), more))
 
     def start(self, **options):
         return Daemon(self, **options)

@@ -71,7 +71,7 @@ class DaemonTest(Served):
     @unittest.skipUnless(os.path.exists(IDLE_WORKER), "needs the idle worker; run: make tests")
     def test_the_first_picture_starts_the_real_worker(self):
         def has_real_worker():
-            return bool(run("pgrep", "--exact", "--pgroup=%d" % idle, "biomatch-face").stdout)
+            return bool(run("pgrep", "--full", "--pgroup=%d" % idle, "biomatch-face-quick").stdout)
 
         (idle,) = self.daemon.workers()
         self.assertFalse(has_real_worker())

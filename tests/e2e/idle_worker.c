@@ -1,11 +1,12 @@
 /*
  * biomatch-face-idle: a face worker for daemons that seldom get a picture. Loading the networks is
- * most of a daemon's start, so this program starts the biomatch-face beside it only when the first
- * picture arrives. That worker then reads every picture, from the daemon's own socket.
+ * most of a daemon's start, so this program starts the biomatch-face-quick beside it only when the
+ * first picture arrives. That worker then reads every picture, from the daemon's own socket.
  */
 #include <err.h>
 #include <linux/sched.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -48,8 +49,10 @@ static int idle_start_worker(char **argv)
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) || (pid = fork()) < 0)
 		err(1, "the start of the real worker");
 	if (!pid) {
-		argv[0][strlen(argv[0]) - strlen("-idle")] = '\0';
-		if (dup2(pair[1], FACEWORKER_SOCKET_FD) >= 0)
+		const int stem = (int)(strlen(argv[0]) - strlen("idle"));
+
+		if (asprintf(&argv[0], "%.*squick", stem, argv[0]) > 0 &&
+		    dup2(pair[1], FACEWORKER_SOCKET_FD) >= 0)
 			execv(argv[0], argv);
 		err(1, "%s", argv[0]);
 	}

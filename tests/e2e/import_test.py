@@ -261,7 +261,7 @@ class ImportTest(Served):
         self.daemon.stop()
         self.empty_store()
         self.write("policy.yaml", POLICY)
-        self.write("biomatchd.yaml", self.configuration().replace(BUILD + "/biomatch-face", FORMER + "/biomatch-face"))
+        self.write("biomatchd.yaml", self.configuration().replace(self.face_program(), FORMER + "/biomatch-face"))
         self.daemon = self.start(build=FORMER)
         self.assertEqual(self.ask(self.daemon, "gallery", "create", "people", "--purpose=office"), 0)
         self.put("A/1")

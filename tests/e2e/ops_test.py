@@ -115,7 +115,7 @@ class OpsTest(Served):
         program = self.path("worker")
         shutil.copy(BUILD + "/biomatch-face", program)
         self.assertEqual(self.daemon.stop(), 0)
-        self.write("biomatchd.yaml", self.configuration().replace(BUILD + "/biomatch-face", program))
+        self.write("biomatchd.yaml", self.configuration().replace(self.face_program(), program))
         daemon = self.start()
         os.unlink(program)  # no worker can be started any more
         for worker in daemon.workers():

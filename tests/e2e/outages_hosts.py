@@ -16,7 +16,7 @@ from typing import Any
 
 import yaml
 
-from harness import BUILD, PACK, ROOT, WAIT, WORKER, Daemon, Folder, fetch, own_port, preloaded, run, wait_for
+from harness import BUILD, PACK, ROOT, WAIT, Daemon, Folder, fetch, own_port, preloaded, run, wait_for, worker_for
 from lmdb_file import LmdbFile
 
 DAY = 86400
@@ -128,7 +128,7 @@ class Server(Host, Folder):
     def configure(self, **more: dict[str, Any]) -> None:
         own = {"server": {"listen": "127.0.0.1:%d" % self.port, "wait": "1m"}, "ops": {"listen": "127.0.0.1:%d" % self.ops},
                "officers": {"listen": "127.0.0.1:%d" % self.officers}, "store": {"path": str(self.store)},
-               "face": {"pack": str(self.root / "pack"), "program": WORKER, "workers": 1, "start": "5m", "run": "1m"}}
+               "face": {"pack": str(self.root / "pack"), "program": worker_for(PACK), "workers": 1, "start": "5m", "run": "1m"}}
         config = yaml.safe_load(Path(self.path("biomatchd.yaml")).read_text(encoding="utf-8"))
         for section, options in (*own.items(), *more.items()):
             config.setdefault(section, {}).update(options)

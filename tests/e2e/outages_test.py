@@ -37,7 +37,7 @@ class Machine(Outages):
         super().cert(kind, *(["--days=%d" % self.days[kind]] if kind in self.days else []), *arguments)
 
     def configuration(self, more: str = "") -> str:
-        return super().configuration(more).replace(BUILD + "/biomatch-face", self.path("face"))
+        return super().configuration(more).replace(self.face_program(), self.path("face"))
 
     def setUp(self) -> None:
         super().setUp()

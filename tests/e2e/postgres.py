@@ -1,5 +1,6 @@
 """A real PostgreSQL for a test: a primary and its synchronous standby, as tests/support/postgres runs them."""
 import contextlib
+import glob
 import os
 import shutil
 import signal
@@ -10,6 +11,8 @@ from harness import ROOT, run, wait_for
 
 SCRIPT = os.path.join(ROOT, "tests/support/postgres")
 PORTS = {"primary": 6401, "standby": 6402}
+# Debian's psql is a script in Perl, which takes longer than most queries.
+PSQL = max(glob.glob("/usr/lib/postgresql/*/bin/psql"), default="psql")
 
 
 def run_there(*command):
@@ -39,7 +42,7 @@ class Postgres:
             % (self.dir, self.dir, database)
 
     def psql(self, sql, server, database="postgres"):
-        return run_there("psql", "-qXAt", "-h", self.dir, "-p", str(PORTS[server]), "-U", "postgres", "-d", database, "-c", sql)
+        return run_there(PSQL, "-qXAt", "-h", self.dir, "-p", str(PORTS[server]), "-U", "postgres", "-d", database, "-c", sql)
 
     def answers(self, server):
         return self.psql("SELECT 1", server).returncode == 0
@@ -52,7 +55,7 @@ class Postgres:
     @contextlib.contextmanager
     def session(self):
         """Yields a function that runs statements without output, all on one connection."""
-        with subprocess.Popen(["psql", "-qXAt", self.conninfo()], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as psql:
+        with subprocess.Popen([PSQL, "-qXAt", self.conninfo()], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as psql:
             def send(sql):
                 print(sql + "; SELECT 'done';", file=psql.stdin, flush=True)
                 assert psql.stdout.readline() == "done\n"

@@ -27,7 +27,7 @@ class Machine(Place):
     policy, pack = POLICY, "share/biomatch/packs/faceplugin-0.0.1"
 
     def configuration(self, more=""):
-        return super().configuration(more).replace(BUILD + "/biomatch-face", "libexec/biomatch-face")
+        return super().configuration(more).replace(self.face_program(), "libexec/biomatch-face")
 
     def install(self, path, folder="share/biomatch/packs"):
         os.makedirs(self.path(folder), exist_ok=True)
