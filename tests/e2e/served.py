@@ -1,5 +1,6 @@
 """A daemon with endpoints, a policy and an empty gallery, as most end-to-end tests want it."""
 import glob
+import itertools
 import os
 import struct
 import zlib
@@ -14,6 +15,7 @@ PEOPLE = os.path.join(ROOT, "build/samples/people")
 GROUP = os.path.join(ROOT, "build/samples/group.jpg")
 MATCHING, ENROLMENT = "/biomatch.v1.MatchingService/", "/biomatch.v1.EnrolmentService/"
 ANALYSIS, ADMIN = "/biomatch.v1.AnalysisService/", "/biomatch.v1.AdminService/"
+TAKES = itertools.count()
 
 POLICY = """version: test
 deployment: example
@@ -87,8 +89,10 @@ def picture(data):
 
 
 def retaken(data):
-    """Returns another file with the same pixels, so that its request is no repeat."""
-    return data + os.urandom(8)
+    """Returns another file with the same pixels, so that its request is no repeat.
+
+    It appends digits, because the byte 0xFF would begin a marker in a truncated JPEG."""
+    return data + b"%08d" % next(TAKES)
 
 
 def told(error):
