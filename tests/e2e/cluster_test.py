@@ -689,6 +689,7 @@ class ClusterTest(Replicated):
         def travel(subject):
             for pictures in ADA, ("-", ADA[0]):
                 self.assertEqual(start_gate(self, [a.daemon.port, b.daemon.port], "gate", subject, *pictures).wait(WAIT), 0)
+        self.load_networks(a, b)
         travel("one")
         self.in_step()
         a.daemon.stop(signal.SIGKILL)

@@ -198,8 +198,8 @@ class CutOff(Lasting):
         self.mend()
 
     def missing(self) -> list[int]:
-        """Returns the receipts of the arrivals that have not come."""
-        done = self.far.ask("outage", "passes")
+        """Returns the receipts of the arrivals that have not come, from an answer that names no node as late."""
+        done = wait_for(lambda: "Ask again later" not in (done := self.far.ask("outage", "passes")).stderr and done, "a whole answer")
         self.assertIn("0 of 0 passes during outages are doubtful\n", done.stderr)
         return [int(line.split("\t")[1]) for line in done.stdout.splitlines() if "\tNOT_STORED\t" in line]
 
@@ -279,6 +279,7 @@ class Standby(CutOff):
                        self.path("pki/admin"), str(folder), str(key), *traveller, input=officer, env=os.environ | {"PYTHONPATH": ROOT + "/clients/python"})
         folder, key = Path(self.path("kept")), Path(self.path("kept.key"))
         key.write_bytes(base64.b64encode(os.urandom(32)) + b"\n")
+        self.assertEqual(self.lane(), "MATCH")  # An idle worker's first picture may take longer than the example waits.
         self.cut()
         for subject, person, officer, status in ("first-visitor", "ada", "", 0), ("refused", "iris", "n", 3), ("admitted", "iris", "y", 3):
             done = counter("arrival", "people", subject, "1990-05-17", PEOPLE + "/ada/02.jpg", "%s/%s/01.jpg" % (PEOPLE, person), officer=officer)

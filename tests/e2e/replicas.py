@@ -71,6 +71,11 @@ class Replicated(Served):
         probes = [common.Probe(template=template) for template in self.extracted[key]]
         self.ada_templates, self.others = probes[:2], probes[2:]
 
+    def load_networks(self, *sites):
+        """An idle worker's first picture may take longer than the examples wait."""
+        for site in sites:
+            site.lane.extract(self.ada[0])
+
 
 class Pair(Replicated):
     """A leader, a, and its standby, b."""

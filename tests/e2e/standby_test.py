@@ -33,6 +33,7 @@ class VerdictTest(Pair):
         for number in range(3):
             with open(self.path("crowd%d" % number), "wb") as file:
                 file.write(anew(read(GROUP)))
+        self.load_networks(self.a)
         gate = start_gate(self, [self.a.port, self.b.port], "watched", "ada", "-", *glob.glob(self.path("crowd?")))
         self.assertIn("wait for the officer\n", gate.stdout)
         self.enrol(self.a, "later")
@@ -233,6 +234,7 @@ class StandbyTest(Pair):
         def checks():
             return self.b.daemon.metrics().get('biomatch_rpcs_total{method="Check",status="OK",class="lane"}', 0)
 
+        self.load_networks(self.a, self.b)
         self.assertEqual(travel("one", *ADA).wait(WAIT), 0)
         self.in_step()
         self.a.kill()
