@@ -65,7 +65,8 @@ class Remeasure(Place):
         os.rename(self.path("next"), self.path("now"))
         for site in sites:
             site.confirm_clock()
-        wait_for(lambda: not any(os.path.exists(site.path("store/clock.confirmed")) for site in sites), "the clocks to be believed")
+        wait_for(lambda: not any(os.path.exists(site.path("store/clock.confirmed")) for site in sites), "the confirmations to be read")
+        wait_for(lambda: not any(site.daemon.metrics()["biomatch_clock_leap_seconds"] for site in sites), "the clocks to be believed")
         for site in sites if waits else ():
             site.daemon.wait_until_idle("measure")
 
