@@ -15,5 +15,9 @@ BESIDE ?= build/timed/7c83d6b
 bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs bench/timed_face) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside 7c83d6b and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
 	bench/crossing $B $(NATION_PACK) $(BESIDE:%=--beside=%) --peer=$(PEERS)/bin/python $(BENCH_ARGS)
 
+.PHONY: bench-licensed
+bench-licensed: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs) $(NATION_PACK) build/ir100.onnx ## the cores for the peak and the days of conversion with an untrained IR-100; BENCH_ARGS=--recogniser=FILE.onnx
+	bench/crossing $B $(NATION_PACK) --recogniser=build/ir100.onnx $(BENCH_ARGS)
+
 bench-fleet: export NATION_PACK := $(NATION_PACK)
 bench-fleet: $(if $(filter --real,$(BENCH_ARGS)),$B/bench/nation_fill $(NATION_PACK))

@@ -30,14 +30,17 @@ class Tally:
     waits: list[float] = dataclasses.field(default_factory=list)
     answers: list[Any] = dataclasses.field(default_factory=list)
 
+    def count_frames(self) -> float:
+        """Returns the frames that were read for one traveller."""
+        return sum(sum(bool(frame.weight or frame.reason) for frame in answer.probe.frames) or 1 for answer in self.answers) / len(self.waits)
+
     def report(self) -> float:
         """Prints the tally, and returns the processor's milliseconds for one traveller."""
         n, stages = len(self.waits), collections.Counter[str]()
         for answer in self.answers:
             stages.update({field.name.removesuffix("_us"): us for field, us in answer.times.ListFields() if field.name != "queue_us"})
-        read = sum(sum(bool(frame.weight or frame.reason) for frame in answer.probe.frames) or 1 for answer in self.answers)
         print("  %-10s processor %5.1f ms, wait %5.1f ms, %.2f frames read; %s" % (
-            self.name, self.spent / n, statistics.median(self.waits), read / n,
+            self.name, self.spent / n, statistics.median(self.waits), self.count_frames(),
             ", ".join("%s %d" % each for each in collections.Counter(map(outcome, self.answers)).most_common())))
         print("%13sstages    %5.1f ms: %s" % ("", stages.total() / n / 1000, ", ".join("%s %.1f" % (name, us / n / 1000) for name, us in stages.items())))
         return self.spent / n
@@ -95,6 +98,8 @@ class Scene:
         print("%s, %.0f KB a frame" % (self.name, statistics.mean(self.sizes) / 1000))
         for daemon, tally in zip(self.hall.daemons, self.tallies):
             daemon.costs[self.name] = tally.report()
+            # An arrival also has the face of its document.
+            daemon.faces[self.name] = 0 if self.name.endswith("empty") else tally.count_frames() + (self.name == ARRIVAL)
         ours, others = self.hall.daemons[0].costs[self.name], {daemon.name: daemon.costs[self.name] for daemon in self.hall.daemons[1:]}
         if self.peer:
             others["the peer"] = self.report_peer()

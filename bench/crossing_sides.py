@@ -21,7 +21,7 @@ ENDPOINTS = {"office": "immigration-headquarters/admin/1 --officer=Administrator
 CONFIGURATION = """server: {listen: "127.0.0.1:0", wait: 1m}
 ops: {listen: "127.0.0.1:0"}
 store: {path: store, map_size: 4GiB}
-face: {pack: "%s", program: "%s/biomatch-face", workers: %d, run: 1m}
+face: {pack: "%s", program: "%s/biomatch-face", workers: %d, run: 1m%s}
 log: {level: error}
 """
 AT_REST = 0.0005  # the most seconds of processor time between two readings of an idle daemon
@@ -35,11 +35,12 @@ def make_keys(build: Path) -> None:
 
 
 class Daemon:
-    """The policy is the checkout's config/hongkong.yaml, with the lines of `purposes` added."""
+    """The policy is the checkout's config/hongkong.yaml, with the lines of `purposes` added. `face` continues that section of the configuration."""
 
-    def __init__(self, stack: contextlib.ExitStack, name: str, checkout: Path, build: Path, pack: Path, purposes: str) -> None:
+    def __init__(self, stack: contextlib.ExitStack, name: str, checkout: Path, build: Path, pack: Path, purposes: str, face: str = "") -> None:
         self.name = name
         self.costs: dict[str, float] = {}  # milliseconds for each scene so far
+        self.faces: dict[str, float] = {}  # templates that one call of each scene makes
         self.enrols_documents = " Document document = " in (checkout / "proto/biomatch/v1/enrolment_service.proto").read_text("utf-8")
         home = Path(tempfile.mkdtemp(dir="."))
         (home / "store").mkdir(0o700)
@@ -48,18 +49,18 @@ class Daemon:
             shutil.copy(file, home)
         policy = (checkout / "config/hongkong.yaml").read_text("utf-8")
         (home / "policy.yaml").write_text(policy.replace("\npurposes:\n", "\npurposes:\n" + purposes), "utf-8")
-        (home / "biomatchd.yaml").write_text(CONFIGURATION % (pack, build, min(os.cpu_count() or 1, 3)), "utf-8")
+        (home / "biomatchd.yaml").write_text(CONFIGURATION % (pack, build, min(os.cpu_count() or 1, 3), face), "utf-8")
         self.process = stack.enter_context(subprocess.Popen([build / "biomatchd", "--config=biomatchd.yaml", "--port-file=port"], cwd=home))
         stack.callback(self.process.terminate)
         while not (home / "port").exists():
             if self.process.poll() is not None:
                 sys.exit("the daemon of %s did not start" % name)
             time.sleep(0.05)
-        office, self.counter, self.gate, self.far_gate = (Endpoint(int((home / "port").read_bytes()), each) for each in ENDPOINTS)
-        for endpoint in (office, self.counter, self.gate, self.far_gate):
+        self.office, self.counter, self.gate, self.far_gate = (Endpoint(int((home / "port").read_bytes()), each) for each in ENDPOINTS)
+        for endpoint in (self.office, self.counter, self.gate, self.far_gate):
             stack.enter_context(endpoint.channel)
             endpoint.connect()
-        office.call("CreateGallery", purpose="administration", name="arrivals")
+        self.office.call("CreateGallery", purpose="administration", name="arrivals")
 
     def milliseconds(self) -> float:
         """Returns the processor time so far. A worker that ends during a reading would be missed, so two readings must agree."""
