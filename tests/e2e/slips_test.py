@@ -120,6 +120,10 @@ class Slips(Place):
     def serve_with_one_network(self) -> None:
         self.pack = self.path("pack")
         shutil.copytree(FACEPLUGIN, self.pack)
+        # A pack of `calibrate --new` has the same network under this name.
+        shutil.move(self.pack + "/model/fr_liveness.onnx", self.pack + "/model/liveness.onnx")
+        with open(FACEPLUGIN + "/manifest.yaml", encoding="utf-8") as manifest:
+            self.write("pack/manifest.yaml", manifest.read().replace("fr_liveness.onnx", "liveness.onnx"))
         self.serve()
 
     def test_one_liveness_network_holds_up_going_live(self) -> None:

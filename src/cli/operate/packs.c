@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/conf/yaml.h"
 #include "base/memstream.h"
 #include "cli/core/local.h"
@@ -17,7 +18,8 @@
 #define PACKS_PROGRAM "biomatch-packs"
 /* The shipped configuration names this pack, so that an upgrade never changes a service's model. */
 #define PACKS_SHIPPED "faceplugin-0.0.1"
-#define PACKS_NETWORK "fr_liveness.onnx"
+/* The SHA-256 of its liveness network. `calibrate --new` copies that file under another name. */
+#define PACKS_NETWORK "afa783b7e902fdfcf323a7240cac2a1c580c25314ea4161129dc1b0d100dc32d"
 #define PACKS_PLAIN   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-+/"
 
 int run_packs(struct cli *cli)
@@ -209,14 +211,14 @@ void packs_undo(const char *path, const char *before)
 enum packs_liveness packs_judge_liveness(const char *dir)
 {
 	enum packs_liveness liveness = PACKS_OTHER;
-	char message[PACK_MESSAGE_LEN];
+	char message[PACK_MESSAGE_LEN], sha256[2 * PACK_SHA256_LEN + 1];
 	struct pack *pack;
 
 	if (pack_open(dir, false, &pack, message))
 		return liveness;
+	bytes_to_hex(pack->liveness[0].model.sha256, PACK_SHA256_LEN, sha256);
 	if (pack->n_liveness == 1)
-		liveness = strstr(pack->liveness[0].model.file, PACKS_NETWORK) ? PACKS_WEAK_NETWORK
-									       : PACKS_OWN_NETWORK;
+		liveness = !strcmp(sha256, PACKS_NETWORK) ? PACKS_WEAK_NETWORK : PACKS_OWN_NETWORK;
 	pack_close(pack);
 	return liveness;
 }
