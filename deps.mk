@@ -65,7 +65,8 @@ DEPS_nn    := base
 HEADERS_nn := nn.h onnx/messages.h onnx/onnx.h
 LIBS_nn    := -lm
 
-DEPS_pack := base conf score
+DEPS_pack    := base conf score
+HEADERS_pack := pack.h losses.h
 
 DEPS_quality    := base
 HEADERS_quality := quality.h ofiq.h region.h verdict.h

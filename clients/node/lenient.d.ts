@@ -1655,6 +1655,8 @@ export type StageModelResponse = Answer<{
   get model(): string; set model(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /** As in StagedModel. */
+  get lost_protections(): List<string>; set lost_protections(value: any);
 }>;
 
 export type ModelTrial = Answer<{
@@ -1709,6 +1711,11 @@ export type StagedModel = Answer<{
    * could, or if the pack is not configured.
    */
   get policy_fault(): string; set policy_fault(value: any);
+  /**
+   * The protections that the pack in use has and this one lacks, on the daemon that answers. Each is a text for
+   * people, with the danger and the remedy. Empty if the pack is not configured.
+   */
+  get lost_protections(): List<string>; set lost_protections(value: any);
   /** How it compares, by class of endpoints. */
   get trials(): List<ModelTrial>; set trials(value: any);
   /** Whether it decides verifications. */
@@ -1741,6 +1748,8 @@ export type CutOverModelResponse = Answer<{
   get decides(): boolean; set decides(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /** As in StagedModel. */
+  get lost_protections(): List<string>; set lost_protections(value: any);
 }>;
 
 export type RollBackModelResponse = Answer<{
@@ -1760,6 +1769,8 @@ export type GetModelsResponse = Answer<{
 export type DropModelResponse = Answer<{
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /** The protections that have ended with the first model, as in StagedModel. Empty if the second one was dropped. */
+  get lost_protections(): List<string>; set lost_protections(value: any);
 }>;
 
 export type CreateAuditCheckpointResponse = Answer<{

@@ -4164,6 +4164,8 @@ export interface StageModelResponse {
   model: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /** As in StagedModel. */
+  lost_protections: string[];
 }
 
 /**
@@ -4227,6 +4229,11 @@ export interface StagedModel {
    * could, or if the pack is not configured.
    */
   policy_fault: string;
+  /**
+   * The protections that the pack in use has and this one lacks, on the daemon that answers. Each is a text for
+   * people, with the danger and the remedy. Empty if the pack is not configured.
+   */
+  lost_protections: string[];
   /** How it compares, by class of endpoints. */
   trials: ModelTrial[];
   /** Whether it decides verifications. */
@@ -4261,6 +4268,8 @@ export interface CutOverModelResponse {
   decides: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /** As in StagedModel. */
+  lost_protections: string[];
 }
 
 /** The first model decides; the templates of the second one stay. */
@@ -4283,6 +4292,8 @@ export interface GetModelsResponse {
 export interface DropModelResponse {
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /** The protections that have ended with the first model, as in StagedModel. Empty if the second one was dropped. */
+  lost_protections: string[];
 }
 
 /** The checkpoint is made. */

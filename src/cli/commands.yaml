@@ -724,7 +724,8 @@ commands:
       --new=PACK --recogniser=MODEL PICTURES: >-
         Makes a model pack in the new directory PACK: finds how the recogniser is fed, learns the gate, the corrections
         for `--groups` and the calibration from PICTURES, and writes a DET chart and a model card. If it fails, nothing
-        of the pack is left. The gate needs python3-numpy and python3-pil.
+        of the pack is left. The gate needs python3-numpy and python3-pil. The detector, the landmarks and all liveness
+        networks are those of the pack in use.
 
         The recogniser may be in float16 or int8, and have its weights in other files, its channels last, or several
         outputs. The command first says how many pictures the policy takes. It ends with a verdict: the new pack beside

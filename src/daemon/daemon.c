@@ -19,6 +19,7 @@
 #include "base/version.h"
 #include "biomatch/client.h"
 #include "capacity.h"
+#include "face/pack/losses.h"
 #include "face/pack/pack.h"
 #include "face/worker/faceworker.h"
 #include "lockout.h"
@@ -279,6 +280,28 @@ static int daemon_load_policy(struct daemon *d, char message[DAEMON_MESSAGE_LEN]
 	return error;
 }
 
+/*
+ * Nothing is left to lose once the first model has been dropped. A staged pack of the same model
+ * replaces face.pack without that step, so its losses count.
+ */
+static void daemon_find_losses(const struct daemon *d, const uint8_t serving[PACK_SHA256_LEN],
+			       struct pack_losses *out)
+{
+	out->n = 0;
+	if (d->staged && !memcmp(serving, d->pack->digest, PACK_SHA256_LEN))
+		pack_find_losses(d->pack, d->staged, out);
+}
+
+static void daemon_log_losses(const struct daemon *d)
+{
+	struct pack_losses losses;
+
+	daemon_find_losses(d, service_pack(d->service)->digest, &losses);
+	for (size_t i = 0; i < losses.n; i++)
+		log_warning("staged_pack_loses", "pack=%s protection=%s", d->staged->model,
+			    losses.texts[i]);
+}
+
 static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 {
 	const struct conf *conf = d->conf;
@@ -336,6 +359,7 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		return daemon_fail(message, error, "the face workers did not start");
 	d->policy = NULL;
 	d->trust = NULL;
+	daemon_log_losses(d);
 	error = options.two_persons ? daemon_load_policy(d, message) : 0;
 	if (!error)
 		daemon_log_doubts(d);
@@ -710,6 +734,22 @@ static void daemon_judge_packs(const struct daemon *d, char remark[DAEMON_MESSAG
 			 d->staged->model, failed);
 }
 
+/* Each loss has a warning of its own, so any other remark stays. */
+static void daemon_print_losses(const struct daemon *d, const uint8_t serving[PACK_SHA256_LEN],
+				char remark[DAEMON_MESSAGE_LEN])
+{
+	struct pack_losses losses;
+
+	daemon_find_losses(d, serving, &losses);
+	for (size_t i = 0; i < losses.n; i++)
+		fprintf(stderr, "warning: face.staged: %s loses %s\n", d->staged->model,
+			losses.texts[i]);
+	if (losses.n && !*remark)
+		snprintf(remark, DAEMON_MESSAGE_LEN,
+			 "the staged pack %s loses %zu of the protections of %s", d->staged->model,
+			 losses.n, d->pack->model);
+}
+
 /* A new store of a daemon that follows nobody begins with face.pack. */
 static int daemon_check_first_pack(const struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 {
@@ -731,6 +771,7 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
 	struct daemon *d = daemon_new_daemon(conf);
 	char warning[256] = "";
+	uint8_t serving[PACK_SHA256_LEN];
 	size_t doubts = 0;
 	int error;
 
@@ -743,8 +784,10 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		policy_review_cases(d->policy, stdout);
 	if (!error)
 		error = daemon_check_certificates(conf, warning, message);
-	if (!error)
-		error = offline_check_models(conf, d->policy, &doubts, message);
+	if (!error) {
+		memcpy(serving, d->pack->digest, sizeof(serving));
+		error = offline_check_models(conf, d->policy, &doubts, serving, message);
+	}
 	if (!error)
 		error = daemon_check_first_pack(d, message) ?: daemon_check_workers(d, message);
 	if (!error)
@@ -756,6 +799,8 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!error && !*message && doubts)
 		snprintf(message, DAEMON_MESSAGE_LEN, "the policy has %zu doubtful setting%s",
 			 doubts, doubts == 1 ? "" : "s");
+	if (!error)
+		daemon_print_losses(d, serving, message);
 	daemon_close_parts(d, 0);
 	return error;
 }

@@ -80,19 +80,26 @@ static int offline_find_unfit(struct offline_store *offline, const char *dir)
 	return BM_EMODEL;
 }
 
-int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
-			 const struct pack *staged, const struct policy *policy,
-			 char message[DAEMON_MESSAGE_LEN])
+static int offline_read_serving(struct gallery_store *store, uint8_t digest[PACK_SHA256_LEN])
 {
-	uint8_t digest[PACK_SHA256_LEN];
 	struct gallery_snapshot *snapshot;
-	struct policy *again;
 	int error = gallery_snapshot_open(store, &snapshot);
 
 	if (error)
 		return error;
 	error = gallery_serving_model(snapshot, digest);
 	gallery_snapshot_close(snapshot);
+	return error;
+}
+
+int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
+			 const struct pack *staged, const struct policy *policy,
+			 char message[DAEMON_MESSAGE_LEN])
+{
+	uint8_t digest[PACK_SHA256_LEN];
+	struct policy *again;
+	int error = offline_read_serving(store, digest);
+
 	if (error)
 		return error;
 	if (!memcmp(digest, staged->digest, sizeof(digest)))
@@ -117,7 +124,7 @@ static int offline_print_doubts(struct gallery_store *store, const struct policy
 }
 
 int offline_check_models(const struct conf *conf, const struct policy *policy, size_t *doubts,
-			 char message[DAEMON_MESSAGE_LEN])
+			 uint8_t serving[PACK_SHA256_LEN], char message[DAEMON_MESSAGE_LEN])
 {
 	struct offline_store offline = {.message = message};
 	char path[PATH_MAX];
@@ -140,8 +147,9 @@ int offline_check_models(const struct conf *conf, const struct policy *policy, s
 		error = offline_fail(&offline, offline_print_doubts(offline.store, policy, doubts),
 				     conf->policy.file);
 	if (!error && there && offline.staged) {
-		error = offline_judge_policy(offline.store, offline.pack, offline.staged, policy,
-					     message);
+		error = offline_read_serving(offline.store, serving)
+				?: offline_judge_policy(offline.store, offline.pack, offline.staged,
+							policy, message);
 		if (error != BM_ECONF)
 			error = offline_fail(&offline, error, conf->store.path);
 	}

@@ -26,15 +26,15 @@ static void mean_of(const struct face_point p[5], double mean[2])
  * In the plane Umeyama's solution needs no decomposition: with centred points as
  * complex numbers p and t, the best factor is sum(conj(p) t) / sum(|p|^2).
  */
-int align_find_transform(const struct face_point from[5], double m[2][3])
+int align_fit(const struct face_point from[5], const struct face_point to[5], double m[2][3])
 {
 	double a[2], b[2], real = 0, imaginary = 0, norm = 0;
 
 	mean_of(from, a);
-	mean_of(target, b);
+	mean_of(to, b);
 	for (int i = 0; i < 5; i++) {
 		double px = (double)from[i].x - a[0], py = (double)from[i].y - a[1];
-		double tx = (double)target[i].x - b[0], ty = (double)target[i].y - b[1];
+		double tx = (double)to[i].x - b[0], ty = (double)to[i].y - b[1];
 
 		real += px * tx + py * ty;
 		imaginary += px * ty - py * tx;
@@ -50,6 +50,11 @@ int align_find_transform(const struct face_point from[5], double m[2][3])
 	m[0][2] = b[0] - real * a[0] + imaginary * a[1];
 	m[1][2] = b[1] - imaginary * a[0] - real * a[1];
 	return 0;
+}
+
+int align_find_transform(const struct face_point from[5], double m[2][3])
+{
+	return align_fit(from, target, m);
 }
 
 double align_compare_points(const struct face_point a[5], const struct face_point b[5])

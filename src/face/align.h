@@ -23,6 +23,9 @@ extern "C" {
  * BM_EINVAL when the points coincide.
  */
 int align_find_transform(const struct face_point from[5], double m[2][3]) BM_MUST_CHECK;
+/* The same for other points than those of the template. */
+int align_fit(const struct face_point from[5], const struct face_point to[5],
+	      double m[2][3]) BM_MUST_CHECK;
 
 /*
  * How far two looks at the points of one face are apart, in pixels of the template, where

@@ -121,13 +121,42 @@ void embed_first(struct face_engine *engine, const canvas &picture, const cv::Ma
 		judge_overprints(pack, maps.early, wanted, report);
 }
 
-cv::Matx23d mirror_transform(const struct pack_mirror &mirror, const cv::Matx23d &by)
+/* Returns one of the pack's own points at the template's size. embed_view undoes this scaling. */
+face_point own_point(const struct pack *pack, size_t i)
 {
-	const auto zoom = static_cast<double>(mirror.zoom), up = static_cast<double>(mirror.up);
+	const float zoom = ALIGN_SIDE / static_cast<float>(pack->embedding.width);
 
+	return {(pack->points.x[i] + 0.5f) * zoom - 0.5f, (pack->points.y[i] + 0.5f) * zoom - 0.5f};
+}
+
+/* Only the recogniser sees this crop. Quality, thumbnails and portraits keep ArcFace's. */
+int align_for_recogniser(const struct pack *pack, const face_found &face, double by[2][3])
+{
+	face_point to[PACK_POINTS];
+
+	if (!pack->points.are_stated)
+		return align_find_transform(face.landmarks, by);
+	for (size_t i = 0; i < PACK_POINTS; i++)
+		to[i] = own_point(pack, i);
+	return align_fit(face.landmarks, to, by);
+}
+
+/* A pack's own points may be off the centre, so such a face is mirrored about its nose. */
+cv::Matx23d mirror_transform(const struct pack *pack, const cv::Matx23d &by)
+{
+	const auto zoom = static_cast<double>(pack->mirror.zoom),
+		   up = static_cast<double>(pack->mirror.up);
+	cv::Point2d nose(NOSE_X, NOSE_Y);
+	double twice_axis = ALIGN_SIDE - 1;
+
+	if (pack->points.are_stated) {
+		const face_point own = own_point(pack, 2);
+
+		nose = cv::Point2f(own.x, own.y);
+		twice_axis = 2 * nose.x;
+	}
 	return cv::Matx22d(-zoom, 0, 0, zoom) * by +
-	       cv::Matx23d(0, 0, ALIGN_SIDE - 1 - NOSE_X * (1 - zoom), 0, 0,
-			   NOSE_Y * (1 - zoom) - up);
+	       cv::Matx23d(0, 0, twice_axis - nose.x * (1 - zoom), 0, 0, nose.y * (1 - zoom) - up);
 }
 
 /* Adds the second view to the template, and looks for overprints in it. */
@@ -140,7 +169,7 @@ void embed_mirrored(struct face_engine *engine, const canvas &picture, const cv:
 	const view_maps maps =
 		embed_view(pack, prints.layer ? engine->overprints : engine->embedding,
 			   prints.layer ? prints.model : pack->embedding, picture,
-			   mirror_transform(pack->mirror, by), second);
+			   mirror_transform(pack, by), second);
 
 	for (size_t i = 0; i < pack->dim; i++)
 		report->embedding[i] += second[i];
@@ -162,15 +191,16 @@ void draw_thumbnail(const canvas &picture, const cv::Matx23d &by, struct face_re
 int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
-	double by[2][3];
+	double by[2][3], usual[2][3];
 
-	if (align_find_transform(in.faces[0].landmarks, by))
+	if (align_for_recogniser(engine->pack, in.faces[0], by) ||
+	    align_find_transform(in.faces[0].landmarks, usual))
 		return BM_EFACESMALL;
 	embed_first(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
 	if (engine->pack->mirror.zoom > 0)
 		embed_mirrored(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
 	if (wanted & FACE_THUMBNAIL)
-		draw_thumbnail(in.at.picture, cv::Matx23d(&by[0][0]), report);
+		draw_thumbnail(in.at.picture, cv::Matx23d(&usual[0][0]), report);
 	report->embed_us += microseconds_since(start);
 	return 0;
 }

@@ -11,17 +11,19 @@ import re
 import shutil
 import signal
 import ssl
+import struct
 import subprocess
 import threading
 import unittest
 from pathlib import Path
 
+import yaml
 from PIL import Image
 
 from harness import BUILD, PACK, ROOT, WAIT, Place, run, wait_for
 from messages import admin
 from served import ADMIN, PEOPLE, POLICY, Client, picture, read
-from turned import NETWORK, _fields
+from turned import NETWORK, _fields, copy_pack
 
 RECOGNISER = os.path.join(PACK, NETWORK)
 COMMIT = "c0ffee" + 34 * "0"
@@ -37,8 +39,8 @@ def field(number: int, *parts: bytes | int) -> bytes:
     return varint(number << 3 | 2) + varint(sum(map(len, parts))) + b"".join(parts)
 
 
-def enlarged(height: int, width: int) -> bytes:
-    """The default recogniser behind a node that halves its input."""
+def enlarged(height: int, width: int, corner: bool = False) -> bytes:
+    """The default recogniser behind a node that halves its input, or cuts out its top left corner."""
     def parts(data: bytes) -> list[tuple[int, bytes]]:
         return [(number, data[begin:end]) for number, begin, end in _fields(data, 0, len(data))]
     model = dict(parts(read(RECOGNISER)))
@@ -46,6 +48,10 @@ def enlarged(height: int, width: int) -> bytes:
     name = dict(parts(next(body for number, body in graph if number == 11)))[1]
     halve = field(1, field(1, b"large"), field(2, name), field(4, b"MaxPool"),
                   *(field(5, field(1, key), 2 * field(8, 2), field(20, 7)) for key in (b"kernel_shape", b"strides")))
+    if corner:
+        lists = {b"starts": (0, 0), b"ends": (112, 112), b"axes": (2, 3)}
+        halve = field(1, field(1, b"large"), *(field(1, key) for key in lists), field(2, name), field(4, b"Slice")) + b"".join(
+            field(5, field(1, 2), field(2, 7), field(8, key), field(9, struct.pack("<2q", *pair))) for key, pair in lists.items())
     shape = field(2, *(field(1, field(1, n)) for n in (1, 3, height, width)))
     large = field(11, field(1, b"large"), field(2, field(1, field(1, 1), shape)))
     return field(8, model[8]) + field(7, halve, large, *(field(*part) for part in graph if part[0] != 11))
@@ -176,6 +182,34 @@ class NewPackTest(Place):
         self.assertGreater(mate.raw.score - stranger.raw.score, 0.3)
         self.assertRegex(mate.basis.model, "^large-1/[0-9a-f]{8}$")
 
+    def test_own_points_and_the_liveness_in_use(self) -> None:
+        """This network finds its face in a corner of the input. With its points, it must make the default recogniser's templates."""
+        def template(pack: str, change: tuple[str, str]) -> list[float]:
+            self.write(pack + "/manifest.yaml", re.sub(*change, read(self.path(pack + "/manifest.yaml")).decode()))
+            file = Path(self.path("templates"))
+            file.unlink(missing_ok=True)
+            done = run(*self.program[:2], "--jobs=1", "--templates=%s" % file, self.path(pack), self.path("one"), env=self.env)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return json.loads(file.read_text().splitlines()[1])["template"]
+
+        copy_pack(self.path("used"), [])
+        network = yaml.safe_load(read(PACK + "/manifest.yaml"))["liveness"]
+        self.write("used/liveness.yaml", yaml.safe_dump({"cut": "square", "light": "balanced", "lenient": 0.27,
+                                                         "networks": [{**network, "margin": margin} for margin in (2, 2.7, 4)]}))
+        Path(self.path("corner.onnx")).write_bytes(enlarged(150, 150, corner=True))
+        said, files = self.make(self.path("corner.onnx"), "--in-use=" + self.path("used"),
+                                "--points=38.2946,51.6963,73.5318,51.5014,56.0252,71.7366,41.5493,92.3655,70.7299,92.2041")
+        liveness = yaml.safe_load(files["manifest.yaml"])["liveness"]
+        self.assertEqual((len(liveness["networks"]), liveness["lenient"]), (3, 0.27))
+        self.assertNotRegex(said, "liveness|assumed")
+        self.assertIn(b"| points of alignment | [[38.2946, 51.6963], ", files["README.md"])
+
+        os.makedirs(self.path("one/ada"))
+        shutil.copy(PEOPLE + "/ada/01.jpg", self.path("one/ada"))
+        both_views, one_view = template("used", ("", "")), template("used", (r"(?m)^mirror:\n(  .*\n)+", ""))
+        for expected, more, least in ((one_view, "", 0.999), (both_views, "mirror: {zoom: 1.05, up: 3}\n", 0.99)):
+            self.assertGreater(sum(a * b for a, b in zip(expected, template("out/pack", (r"\Z", more)))), least)
+
     def test_from_the_hub_twice(self) -> None:
         self.data, self.cut = read(RECOGNISER), 1000000
         self.refused("broke after 4000000 bytes.*again to resume", "maker/Faces")
@@ -183,7 +217,7 @@ class NewPackTest(Place):
         self.assertIn("100 % of 4.9 MB", said)
         self.assertEqual(files["embedding.onnx"], self.data)
         for part in (COMMIT, hashlib.sha256(self.data).hexdigest(), "apache-2.0", "45 pictures of 9 people", "has no gate",
-                     "dimensions the templates use was not measured"):
+                     "dimensions the templates use was not measured", "faceplugin/0.0.1 is only assumed to be in use"):
             self.assertIn(part, files["README.md"].decode())
         self.assertTrue(self.make("maker/Faces@main:onnx/model.onnx", "--jobs=2", to="second/")[1] == files)
         self.assertEqual(self.ranges(), [None] + ["bytes=%d000000-" % i for i in range(1, 5)])
@@ -248,7 +282,8 @@ class NewPackTest(Place):
         self.refused("several networks", PACK)
         self.refused("too few people to calibrate: 1 with", RECOGNISER, people=PEOPLE)
         self.refused("--detector=PACK", RECOGNISER, "--detector=" + self.dir)
-        for option in ("--name=Big", "--source=a\nb", "--faults=1", "--feed=rgb,1", "--feed=red,0,1", "--feed=rgb,0,0", "--write"):
+        for option in ("--name=Big", "--source=a\nb", "--faults=1", "--feed=rgb,1", "--feed=red,0,1", "--feed=rgb,0,0", "--write",
+                       "--points=1,2", "--points=1,2,3,4,5,6,7,8,9,x", "--points=1,2,3,4,5,6,7,8,9,10,"):
             self.refused(option.split("=")[0], RECOGNISER, option, status=2)
         os.mkdir(self.path("mixed"))
         for i, path in enumerate(sorted(Path(self.path("people")).glob("*/*"))):

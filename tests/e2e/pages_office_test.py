@@ -8,7 +8,7 @@ import unittest
 from harness import own_port, this_month
 from served import read
 from shipped import Shipped
-from turned import make_pack
+from turned import make_pack, turned_gate
 
 # Each goes on with what the ones before have left.
 PAGES = ("operate.md#administrators", "certificates.md", "operate.md#store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
@@ -31,10 +31,10 @@ class Office(unittest.TestCase):
 
     @staticmethod
     def bring(service: Shipped) -> None:
-        """A second model, which the pages call next/2.0."""
+        """A second model, which the pages call next/2.0. It loses no protection."""
         make_pack(service.path("next"))
         manifest = read(service.path("next/manifest.yaml")).decode()
-        service.write("next/manifest.yaml", manifest.replace("name: turned", "name: next", 1))
+        service.write("next/manifest.yaml", manifest.replace("name: turned", "name: next", 1) + turned_gate())
 
 
 if __name__ == "__main__":

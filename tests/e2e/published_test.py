@@ -85,10 +85,10 @@ class PublishedTest(Place):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done
 
-    def imported(self, network: published.Network, least: float, on_hub: bool = False) -> str:
+    def imported(self, network: published.Network, least: float, *more: str, on_hub: bool = False) -> str:
         """The built-in kernels must run it, and make the default recogniser's template of the drawn face."""
         path = network.save(self.path("a.onnx"), "a.onnx.data")
-        done = self.make("maker/faces" if on_hub else path)
+        done = self.make("maker/faces" if on_hub else path, *more)
         self.assertNotIn("OpenCV", done.stdout + done.stderr)
         self.assertGreater(drawn_template(self.path("pack")) @ drawn_template(PACK), least)
         self.assertIn("layer", manifest_of(self.path("pack"))["recognisability"])
@@ -124,7 +124,9 @@ class PublishedTest(Place):
         self.assertIn("quantised weights", self.imported(published.of_integers(), 0.99))
 
     def test_narrow(self) -> None:
-        self.assertIn("96 by 112 pixels", self.imported(published.narrow(), 0.9))
+        points = "--points=30.25,52,65.5,52,48,72,33.5,92,62.75,92"
+        self.assertIn("96 by 112 pixels", self.imported(published.narrow(), 0.9, points))
+        self.assertEqual(manifest_of(self.path("pack"))["embedding"]["points"], [[38.25, 52], [73.5, 52], [56, 72], [41.5, 92], [70.75, 92]])
 
     def test_true_reasons(self) -> None:
         path = self.path("a.onnx")
@@ -151,6 +153,7 @@ class PublishedTest(Place):
         self.write("groups.csv", "ada,first\n")
         for reason, option in (("groups are compared at an FMR of 1e-3, which takes at least 250", "--groups=" + self.path("groups.csv")),
                                ("--policy=FILE", "--policy=" + self.path("groups.csv")), ("--in-use=PACK", "--in-use=" + self.dir),
+                               ("--points do not fit 112 by 112 pixels: each point", "--points=42,41,105,41,74,80,48,104,99,120"),
                                ("neither a network's file", "--detector=" + os.path.join(PACK, NETWORK))):
             self.assertNotIn("step 1", self.refused(reason, os.path.join(PACK, NETWORK), option))
 

@@ -5,6 +5,8 @@ import hashlib
 import os
 import re
 
+import yaml
+
 from harness import MODEL, PACK, dimension, link_networks
 
 NAME, VERSION = MODEL.split("/")
@@ -68,6 +70,15 @@ def _turn_centre(found):
     axis = bytearray(base64.b64decode(found[2]))[::-1]
     axis[::2] = bytes(-byte & 255 for byte in axis[::2])
     return "%s    %s\n" % (found[1], base64.b64encode(axis).decode())
+
+
+def turned_gate() -> str:
+    """The section of the recognisability check for the turned pack, which make_pack leaves out."""
+    with open(os.path.join(PACK, "manifest.yaml"), encoding="utf-8") as file:
+        gate = yaml.safe_load(file)["recognisability"]
+    # Reversing all bytes also reverses the order of the directions, which does not matter.
+    gate["directions"] = _turn_centre(("", "", gate["directions"])).strip()
+    return yaml.safe_dump({"recognisability": gate})
 
 
 def copy_pack(to, changes):

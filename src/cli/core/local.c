@@ -127,7 +127,8 @@ pid_t local_daemon(const char *store)
 }
 
 /* Keeps the last line that is not empty, with the indented lines that continue it. */
-static void local_read_last_line(FILE *from, char message[LOCAL_MESSAGE])
+static void local_read_last_line(FILE *from, local_on_line *on_line, void *ctx,
+				 char message[LOCAL_MESSAGE])
 {
 	char line[LOCAL_MESSAGE];
 
@@ -135,6 +136,8 @@ static void local_read_last_line(FILE *from, char message[LOCAL_MESSAGE])
 		const size_t len = strcspn(line, "\n"), at = *line == ' ' ? strlen(message) + 1 : 0;
 
 		line[len] = '\0';
+		if (on_line)
+			on_line(ctx, line);
 		if (!len || at + len >= LOCAL_MESSAGE)
 			continue;
 		if (at)
@@ -143,7 +146,8 @@ static void local_read_last_line(FILE *from, char message[LOCAL_MESSAGE])
 	}
 }
 
-bool local_ask_daemon(const char *option, const char *config, char message[LOCAL_MESSAGE])
+static bool local_run_daemon(const char *option, const char *config, local_on_line *on_line,
+			     void *ctx, char message[LOCAL_MESSAGE])
 {
 	int ends[2], status = -1;
 	FILE *from;
@@ -166,7 +170,7 @@ bool local_ask_daemon(const char *option, const char *config, char message[LOCAL
 	close(ends[1]);
 	from = fdopen(ends[0], "r");
 	if (from) {
-		local_read_last_line(from, message);
+		local_read_last_line(from, on_line, ctx, message);
 		fclose(from);
 	} else {
 		close(ends[0]);
@@ -174,7 +178,18 @@ bool local_ask_daemon(const char *option, const char *config, char message[LOCAL
 	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
 }
 
+bool local_ask_daemon(const char *option, const char *config, char message[LOCAL_MESSAGE])
+{
+	return local_run_daemon(option, config, NULL, NULL, message);
+}
+
+bool local_check_lines(const char *config, local_on_line *on_line, void *ctx,
+		       char message[LOCAL_MESSAGE])
+{
+	return local_run_daemon("--check-config", config, on_line, ctx, message);
+}
+
 bool local_check(const char *config, char message[LOCAL_MESSAGE])
 {
-	return local_ask_daemon("--check-config", config, message);
+	return local_check_lines(config, NULL, NULL, message);
 }

@@ -28,6 +28,10 @@ const char *local_config(const struct options *options);
  * else message is the last thing that the daemon said.
  */
 bool local_check(const char *config, char message[LOCAL_MESSAGE]) BM_MUST_CHECK;
+/* The same, and on_line gets each line that the daemon prints. */
+typedef void local_on_line(void *ctx, const char *line);
+bool local_check_lines(const char *config, local_on_line *on_line, void *ctx,
+		       char message[LOCAL_MESSAGE]) BM_MUST_CHECK;
 /* The same for another option of biomatchd that does one thing and ends. */
 bool local_ask_daemon(const char *option, const char *config,
 		      char message[LOCAL_MESSAGE]) BM_MUST_CHECK;

@@ -618,6 +618,17 @@ static bool doctor_token_fails(const struct doctor *d)
 	return fails;
 }
 
+/* The daemon's check judges the staged pack, because only the store says which pack is in use. */
+static void doctor_repeat_staged(void *ctx, const char *line)
+{
+	static const char prefix[] = "warning: face.staged: ";
+
+	if (!strncmp(line, prefix, strlen(prefix)))
+		doctor_say(ctx, DOCTOR_WARN, "staged pack",
+			   "settle this before the cut-over (docs/models.md)", "%s",
+			   line + strlen(prefix));
+}
+
 /* The configuration and what follows from it. */
 static void doctor_configuration(struct doctor *d)
 {
@@ -643,7 +654,7 @@ static void doctor_configuration(struct doctor *d)
 		doctor_say(d, DOCTOR_WRONG, "token",
 			   "see token_failed in the log; repair the token or the PIN's file",
 			   "a key's token does not sign, so the configuration is not checked");
-	else if (local_check(d->path, said))
+	else if (local_check_lines(d->path, doctor_repeat_staged, d, said))
 		doctor_say(d, DOCTOR_GOOD, "configuration", NULL, "%s", said);
 	else
 		doctor_say(d, DOCTOR_WRONG, "configuration",

@@ -5,11 +5,18 @@
 #include "base/parse.h"
 #include "cli/command.h"
 
+static void model_print_losses(char *const *texts, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		print_fact("loses", "%s", texts[i]);
+}
+
 static void model_print_staged(const ProtobufCMessage *reply)
 {
 	const Biomatch__V1__StageModelResponse *r = (const void *)reply;
 
 	print_fact("staged", "%s", r->model);
+	model_print_losses(r->lost_protections, r->n_lost_protections);
 	print_receipt(r->receipt);
 }
 
@@ -50,6 +57,7 @@ int run_model_cut_over(struct cli *cli)
 		return print_json(reply);
 	response = (const Biomatch__V1__CutOverModelResponse *)reply;
 	print_fact(response->decides ? "decides" : "proposed", "%s", request.model);
+	model_print_losses(response->lost_protections, response->n_lost_protections);
 	print_receipt(response->receipt);
 	if (!response->decides)
 		printf("\nAnother person asks for the same at another endpoint, within 15 "
@@ -72,8 +80,11 @@ const struct call model_roll_back = {
 
 static void model_print_dropped(const ProtobufCMessage *reply)
 {
+	const Biomatch__V1__DropModelResponse *r = (const void *)reply;
+
 	print_fact("dropped", "the model; its templates are being erased");
-	print_receipt(((const Biomatch__V1__DropModelResponse *)reply)->receipt);
+	model_print_losses(r->lost_protections, r->n_lost_protections);
+	print_receipt(r->receipt);
 }
 
 const struct call model_drop = {
@@ -165,6 +176,7 @@ static void model_print_status(const ProtobufCMessage *reply)
 	}
 	if (*staged->policy_fault)
 		print_fact("policy", "%s", staged->policy_fault);
+	model_print_losses(staged->lost_protections, staged->n_lost_protections);
 	if (!staged->n_trials)
 		return;
 	putchar('\n');

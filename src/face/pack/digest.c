@@ -73,11 +73,26 @@ static int hash_model(EVP_MD_CTX *hash, const struct pack_model *model)
 		       : BM_ENOMEM;
 }
 
+/* A pack that states no points keeps the digests that earlier releases gave it. */
+static int digest_points(EVP_MD_CTX *hash, const struct pack_points *points)
+{
+	for (size_t i = 0; points->are_stated && i < PACK_POINTS; i++) {
+		char point[64];
+		const int len = snprintf(point, sizeof(point), "%.9g %.9g\n", (double)points->x[i],
+					 (double)points->y[i]);
+
+		if (!EVP_DigestUpdate(hash, point, (size_t)len))
+			return BM_ENOMEM;
+	}
+	return 0;
+}
+
 int pack_digest_recogniser(struct pack *pack)
 {
 	EVP_MD_CTX *hash = EVP_MD_CTX_new();
 	const bool done = hash && EVP_DigestInit_ex(hash, EVP_sha256(), NULL) &&
 			  !hash_model(hash, &pack->embedding) &&
+			  !digest_points(hash, &pack->points) &&
 			  EVP_DigestFinal_ex(hash, pack->embedding_digest, NULL);
 
 	EVP_MD_CTX_free(hash);
@@ -124,6 +139,8 @@ int pack_check_models(struct pack_open *open, bool verify)
 	/* No template depends on them: they may be exchanged under a store. */
 	for (size_t i = 0; !error && verify && i < pack->n_liveness; i++)
 		error = verify_file(open, &pack->liveness[i].model);
+	if (!error)
+		error = digest_points(hash, &pack->points);
 	if (!error && !EVP_DigestFinal_ex(hash, pack->digest, NULL))
 		error = BM_ENOMEM;
 	if (!error)

@@ -285,15 +285,50 @@ static int read_landmarks(struct pack_open *open, const struct yaml_value *map, 
 	return error;
 }
 
+static bool manifest_read_coordinate(const struct yaml_value *v, float *out)
+{
+	double value;
+
+	if (!v || v->kind != YAML_SCALAR || parse_double(v->text, 0, MAX_SIDE, &value))
+		return false;
+	*out = (float)value;
+	return true;
+}
+
+static int manifest_read_alignment(struct pack_open *open, const struct yaml_value *list, void *to)
+{
+	const struct yaml_value *v = list->kind == YAML_LIST ? list->first : NULL;
+	struct pack_points *points = to;
+	size_t n = 0;
+
+	for (; v && n < PACK_POINTS; v = v->next, n++) {
+		if (v->kind != YAML_LIST || !manifest_read_coordinate(v->first, &points->x[n]) ||
+		    !manifest_read_coordinate(v->first->next, &points->y[n]) ||
+		    v->first->next->next)
+			break;
+	}
+	if (v || n < PACK_POINTS)
+		return FAIL(open, v ?: list, "points needs five pairs [x, y] inside the input");
+	points->are_stated = true;
+	return 0;
+}
+
 static int read_embedding(struct pack_open *open, const struct yaml_value *map, void *to)
 {
-	static const struct field fields[] = {MODEL_FIELDS(pack, embedding)};
+	static const struct field fields[] = {
+		MODEL_FIELDS(pack, embedding),
+		{"points", manifest_read_alignment, offsetof(struct pack, points), true},
+	};
 	int error = read_fields(open, map, FIELDS(fields), to);
 	const struct pack_model *model = &open->pack.embedding;
+	const char *fault;
 
 	if (!error && model->width != model->height)
 		error = FAIL(open, map, "faces are aligned to a square, such as 112 by 112 pixels");
-	return error;
+	if (error || !open->pack.points.are_stated)
+		return error;
+	fault = pack_find_fault_of_points(&open->pack.points, model->width, model->height);
+	return fault ? FAIL(open, yaml_find(map, "points"), "points: %s", fault) : 0;
 }
 
 static int read_live_output(struct pack_open *open, const struct yaml_value *v, void *to)

@@ -75,6 +75,17 @@ struct pack_model {
 	const char *early; /* a second such node, or NULL */
 };
 
+#define PACK_POINTS 5
+
+/*
+ * Where a recogniser expects the centres of the eyes, the tip of the nose and the corners of the
+ * mouth, in pixels of its input. Each pair goes from the picture's left to its right.
+ */
+struct pack_points {
+	bool are_stated; /* otherwise those of ArcFace apply, scaled to the input's side */
+	float x[PACK_POINTS], y[PACK_POINTS];
+};
+
 /* A network that tells live faces from presented ones. It returns two or more logits. */
 struct pack_liveness {
 	struct pack_model model;
@@ -198,7 +209,7 @@ struct pack {
 	enum pack_landmarks landmarks_kind;
 	float landmarks_margin; /* the crop is the box grown by this factor */
 
-	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
+	struct pack_model embedding;               /* sees a face that is aligned to `points` */
 	uint8_t embedding_digest[PACK_SHA256_LEN]; /* covers that model and its preprocessing */
 	struct pack_precisions precisions;
 
@@ -239,6 +250,8 @@ struct pack {
 		struct pack_operating_point points[PACK_MAX_CALIBRATION];
 		size_t n;
 	} remainders;
+
+	struct pack_points points; /* both digests cover them */
 };
 
 #ifdef __cplusplus
@@ -258,6 +271,10 @@ int pack_open_draft(const char *dir, bool verify, struct pack **out,
 void pack_close(struct pack *pack);
 /* A file's SHA-256; BM_EIO with errno. */
 int pack_hash_file(const char *path, uint8_t out[PACK_SHA256_LEN]) BM_MUST_CHECK;
+
+/* Returns the rule that the points break for an input of this size, or NULL. */
+const char *pack_find_fault_of_points(const struct pack_points *points, unsigned width,
+				      unsigned height);
 
 /* Applies the pack's centre to the network's output, which then needs unit length again. */
 void pack_centre_template(const struct pack *pack, float *embedding);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "lost.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
@@ -53,7 +54,7 @@ static int stage_model(struct service_call *call, struct db_txn *txn, struct out
 		return error;
 	out->model = (char *)(uintptr_t)pack->model;
 	outcome->response = &out->base;
-	return 0;
+	return lost_list(call, &out->n_lost_protections, &out->lost_protections);
 }
 
 const struct rpc stage_model_rpc = {
@@ -139,13 +140,16 @@ static int drop_model_read(struct service_call *call, struct outcome *outcome)
 static int drop_model(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	struct drop_model *drop = call->state;
-	const int error = prepared_check(call, &drop->nodes);
+	Biomatch__V1__DropModelResponse *out =
+		call_message(call, &biomatch__v1__drop_model_response__descriptor);
+	int error = out ? prepared_check(call, &drop->nodes) : BM_ENOMEM;
 
+	if (!error && !memcmp(drop->digest, call->pack->digest, PACK_SHA256_LEN))
+		error = lost_list(call, &out->n_lost_protections, &out->lost_protections);
 	if (error)
 		return error;
-	outcome->response = call_message(call, &biomatch__v1__drop_model_response__descriptor);
-	return outcome->response ? models_change(call, txn, GALLERY_DROP_MODEL, drop->digest)
-				 : BM_ENOMEM;
+	outcome->response = &out->base;
+	return models_change(call, txn, GALLERY_DROP_MODEL, drop->digest);
 }
 
 const struct rpc drop_model_rpc = {
@@ -317,6 +321,8 @@ static int models_describe(struct service_call *call, struct gallery_snapshot *s
 		error = models_estimate(call, models, out);
 	if (!error && out->configured)
 		error = models_describe_policy(call, out);
+	if (!error && out->configured)
+		error = lost_list(call, &out->n_lost_protections, &out->lost_protections);
 	out->decides = models->state == GALLERY_MODEL_SERVES;
 	if (!error && !out->decides)
 		error = models_read_proposal(call, NULL, models->model, &out->proposal);
@@ -479,6 +485,8 @@ static int cut_over_apply(struct service_call *call, struct db_txn *txn, struct 
 		error = models_read_proposal(call, txn, cut_over->model, &proposal);
 	if (!error && proposal)
 		error = cut_over_find_approval(call, proposal, &out->decides);
+	if (!error)
+		error = lost_list(call, &out->n_lost_protections, &out->lost_protections);
 	if (error)
 		return error;
 	if (out->decides)

@@ -49,6 +49,7 @@ enum {
 	KEY_NAME,
 	KEY_LICENCE,
 	KEY_FEED,
+	KEY_POINTS,
 	KEY_EMBEDDING,
 	KEY_IN_USE,
 	KEY_POLICY,
@@ -108,16 +109,19 @@ static const struct argp_option option_list[] = {
 	{"recogniser", KEY_RECOGNISER, "MODEL", 0,
 	 "An ONNX file, a folder with one, or OWNER/NAME[@REVISION][:FILE] on a model hub", 2},
 	{"detector", KEY_DETECTOR, "PACK", 0,
-	 "Use the detector, landmarks and liveness of this pack [faceplugin]", 2},
+	 "Use the detector, landmarks and liveness of this pack [the pack in use]", 2},
 	{"name", KEY_NAME, "NAME", 0, "The pack's name [the recogniser's]", 2},
 	{"licence", KEY_LICENCE, "SPDX", 0,
 	 "The recogniser's licence [as its recipe or the hub says]", 2},
 	{"feed", KEY_FEED, "HOW", 0,
 	 "Colours, mean and scale, as in rgb,127.5,128 [the best of eight]", 2},
+	{"points", KEY_POINTS, "LIST", 0,
+	 "X,Y of both eyes, the nose and the mouth's corners in the recogniser's input [ArcFace's]",
+	 2},
 	{"embedding", KEY_EMBEDDING, "NAME", 0,
 	 "The recogniser's output that is the template [the likeliest]", 2},
 	{"in-use", KEY_IN_USE, "PACK", 0,
-	 "Compare with this pack [the installed daemon's, or that of --detector]", 2},
+	 "The pack in use, to compare with [the installed daemon's, or that of --detector]", 2},
 	{"policy", KEY_POLICY, "FILE", 0, "Judge the pack by this policy [the installed daemon's]",
 	 2},
 	{"faults", KEY_FAULTS, "N", 0,
@@ -219,6 +223,11 @@ static error_t arguments_parse_new(int key, const char *arg, struct argp_state *
 			argp_error(state, "--feed needs rgb, bgr or grey, a mean of 0 to 255 and a "
 					  "scale of 0.001 to 1000, as in rgb,127.5,128");
 		break;
+	case KEY_POINTS:
+		if (points_parse(arg, &o->fresh.points))
+			argp_error(state, "--points needs X,Y of five points in pixels, as in "
+					  "38,52,74,52,56,72,42,92,71,92");
+		break;
 	case KEY_FAULTS:
 		if (parse_uint(arg, 0, 1000, &people) || people == 1)
 			argp_error(state, "--faults needs 0, or 2 to 1000");
@@ -235,7 +244,7 @@ static error_t arguments_parse_new(int key, const char *arg, struct argp_state *
 static bool arguments_is_setting(int key)
 {
 	return key == KEY_JOBS || key == KEY_WORKER || key == KEY_FAULTS || key == KEY_FEED ||
-	       key == KEY_BPCER || key == KEY_ROOM;
+	       key == KEY_POINTS || key == KEY_BPCER || key == KEY_ROOM;
 }
 
 static error_t parse_option(int key, char *arg, struct argp_state *state)

@@ -13,7 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/file.h"
+#include "face/pack/losses.h"
 #include "face/pack/pack.h"
 #include "match/score/score.h"
 #include "tempdir.h"
@@ -523,6 +525,131 @@ static void test_pack_without_gate(void **state)
 	pack_close(pack);
 }
 
+static int open_with_points(struct place *p, const char *points, struct pack **pack)
+{
+	char text[4096];
+
+	snprintf(text, sizeof(text),
+		 HEAD DETECTOR LANDMARKS "%.*s, points: %s}\n" LIVENESS CALIBRATION,
+		 (int)strlen(EMBEDDING) - 2, EMBEDDING, points);
+	return open_text(p, text, false, pack);
+}
+
+static void test_points_are_part_of_the_model(void **state)
+{
+	char digest[2 * PACK_SHA256_LEN + 1];
+	struct pack *packs[3];
+
+	assert_int_equal(open_text(*state, WHOLE, false, &packs[0]), 0);
+	assert_int_equal(open_with_points(*state,
+					  "[[30, 40], [80, 41], [55, 60], [35, 80], [75, 81]]",
+					  &packs[1]),
+			 0);
+	assert_int_equal(open_with_points(*state,
+					  "[[30, 40], [80, 41], [55, 60], [35, 80], [75, 81.5]]",
+					  &packs[2]),
+			 0);
+	assert_float_equal(packs[2]->points.x[1], 80, 0);
+	assert_float_equal(packs[2]->points.y[4], 81.5, 0);
+	/* Without points, the digest is that of the releases. */
+	bytes_to_hex(packs[0]->digest, PACK_SHA256_LEN, digest);
+	assert_string_equal(digest,
+			    "18c05556aa589a4b8e046bf5c986ede79830b2dda179334da15235d0852442ff");
+	for (size_t i = 1; i < 3; i++) {
+		assert_memory_not_equal(packs[i]->digest, packs[i - 1]->digest, PACK_SHA256_LEN);
+		assert_memory_not_equal(packs[i]->embedding_digest, packs[i - 1]->embedding_digest,
+					PACK_SHA256_LEN);
+		assert_string_equal(packs[i]->liveness_id, packs[0]->liveness_id);
+	}
+	for (size_t i = 0; i < 3; i++)
+		pack_close(packs[i]);
+}
+
+static void test_points_that_are_refused(void **state)
+{
+	static const char *const cases[][2] = {
+		{"arcface", "five pairs"},
+		{"[30, 40, 80, 40, 55, 60, 35, 80, 75, 80]", "five pairs"},
+		{"[[]]", "five pairs"},
+		{"[[30]]", "five pairs"},
+		{"[[30, 40], [80, 40], [55, 60], [35, 80]]", "five pairs"},
+		{"[[30, 40], [80, 40], [55, 60], [35, 80], [75, 80], [1, 1]]", "five pairs"},
+		{"[[30, 40], [80, 40], [55, 60], [35, 80], [75, 80, 1]]", "five pairs"},
+		{"[[30, 40], [80, 40], [nan, 60], [35, 80], [75, 80]]", "five pairs"},
+		{"[[30, 40], [80, 40], [55, 60], [35, 80], [75, 113]]",
+		 "each point must be inside"},
+		{"[[80, 40], [30, 40], [55, 60], [35, 80], [75, 80]]", "the order"},
+		{"[[30, 40], [80, 40], [55, 60], [75, 80], [35, 80]]", "the order"},
+		{"[[35, 80], [75, 80], [55, 60], [30, 40], [80, 40]]", "the order"},
+		{"[[0.3, 0.4], [0.8, 0.4], [0.5, 0.6], [0.3, 0.8], [0.7, 0.8]]", "not fractions"},
+	};
+	struct place *p = *state;
+	struct pack *pack;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		assert_int_equal(open_with_points(p, cases[i][0], &pack), BM_EPACK);
+		assert_non_null(strstr(p->message, cases[i][1]));
+	}
+}
+
+static const float some_weight = 1;
+static const struct pack protected_pack = {
+	.landmarks_kind = PACK_LANDMARKS_68,
+	.liveness = {{.model.sha256 = {1}}, {.model.sha256 = {2}}, {.model.sha256 = {3}}},
+	.n_liveness = 3,
+	.liveness_lenient = 0.27f,
+	.recognisability = {.weights = &some_weight, .n_directions = 1},
+	.mirror.zoom = 1,
+	.overprints.weights = &some_weight,
+	.n_crowds = 2,
+	.remainders.n = 2,
+};
+
+/* `names` has each loss up to its colon. Afterwards, `next` has all protections again. */
+static void assert_loses(struct pack *next, const char *names)
+{
+	char found[PACK_MAX_LOSSES * PACK_LOSS_LEN] = "";
+	struct pack_losses losses;
+
+	pack_find_losses(&protected_pack, next, &losses);
+	for (size_t i = 0; i < losses.n; i++) {
+		assert_true(strlen(losses.texts[i]) < PACK_LOSS_LEN - 1);
+		strncat(found, losses.texts[i], strcspn(losses.texts[i], ":") + 1);
+	}
+	assert_string_equal(found, names);
+	*next = protected_pack;
+}
+
+static void test_losses(void **state)
+{
+	struct pack next = {0};
+	struct pack_losses losses;
+
+	(void)state;
+	pack_find_losses(&next, &protected_pack, &losses);
+	assert_int_equal(losses.n, 0);
+	assert_loses(&next, "liveness:the recognisability "
+			    "check:crowds:overprints:mirror:remainders:landmarks:");
+	assert_loses(&next, "");
+	next.n_liveness = 1;
+	assert_loses(&next, "liveness networks:");
+	next.liveness[2] = next.liveness[0];
+	assert_loses(&next, "liveness networks:");
+	next.liveness[1].margin = 1;
+	assert_loses(&next, "liveness networks:");
+	next.liveness_lenient = 0.05f;
+	assert_loses(&next, "the default liveness threshold:");
+	next.n_liveness = 4;
+	next.liveness_lenient = 0.5f;
+	next.liveness_id[0] = '4';
+	assert_loses(&next, "the cameras' liveness thresholds:");
+	next.recognisability.weights = NULL;
+	assert_loses(&next, "the recognisability check:overprints:");
+	next.recognisability.n_directions = 0;
+	next.n_crowds = 1;
+	assert_loses(&next, "the directions of faults:some crowds:");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -541,6 +668,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_crowds, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_crowds_that_are_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_pack_without_gate, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_points_are_part_of_the_model, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_points_that_are_refused, setup, teardown),
+		cmocka_unit_test(test_losses),
 		cmocka_unit_test_setup_teardown(test_threshold, setup, teardown),
 	};
 

@@ -514,19 +514,24 @@ class StageModelResponse(_protobuf.Message, _checks.Base):
     """Its templates are made from now on, also after restarts."""
     MODEL_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     model: str
     """The model, as "pack/version"."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def lost_protections(self) -> _protobuf.Scalars[str]:
+        """As in StagedModel."""
     def __init__(
         self,
         *,
         model: _checks.Lenient[str | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        lost_protections: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "receipt", "lost_protections"]]) -> None: ...
 
 class GetModelsRequest(_protobuf.Message, _checks.Base):
     """Asks for the models in use."""
@@ -628,6 +633,7 @@ class StagedModel(_protobuf.Message, _checks.Base):
     COMPLETE_AT_FIELD_NUMBER: _t.ClassVar[int]
     CONFIGURED_FIELD_NUMBER: _t.ClassVar[int]
     POLICY_FAULT_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     TRIALS_FIELD_NUMBER: _t.ClassVar[int]
     DECIDES_FIELD_NUMBER: _t.ClassVar[int]
     PROPOSAL_FIELD_NUMBER: _t.ClassVar[int]
@@ -650,6 +656,10 @@ class StagedModel(_protobuf.Message, _checks.Base):
     """Why the policy in force could not be used with it, as its calibration does not support a target; empty if
     it could, or if the pack is not configured."""
     @property
+    def lost_protections(self) -> _protobuf.Scalars[str]:
+        """The protections that the pack in use has and this one lacks, on the daemon that answers. Each is a text
+        for people, with the danger and the remedy. Empty if the pack is not configured."""
+    @property
     def trials(self) -> _protobuf.Messages[ModelTrial]:
         """How it compares, by class of endpoints."""
     decides: bool
@@ -670,13 +680,14 @@ class StagedModel(_protobuf.Message, _checks.Base):
         complete_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         configured: _checks.Lenient[bool | None] = ...,
         policy_fault: _checks.Lenient[str | None] = ...,
+        lost_protections: _checks.Lenient[_t.Iterable[str] | None] = ...,
         trials: _checks.Lenient[_t.Iterable[ModelTrial | _types.ModelTrialDict] | None] = ...,
         decides: _checks.Lenient[bool | None] = ...,
         proposal: _checks.Lenient[ModelProposal | _types.ModelProposalDict | None] = ...,
         forecasts: _checks.Lenient[_t.Iterable[ModelForecast | _types.ModelForecastDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["staged_at", "complete_at", "proposal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "staged_at", "references", "all_references", "complete_at", "configured", "policy_fault", "trials", "decides", "proposal", "forecasts"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "staged_at", "references", "all_references", "complete_at", "configured", "policy_fault", "lost_protections", "trials", "decides", "proposal", "forecasts"]]) -> None: ...
 
 class ModelProposal(_protobuf.Message, _checks.Base):
     """Somebody wants the second model to decide."""
@@ -754,19 +765,24 @@ class CutOverModelResponse(_protobuf.Message, _checks.Base):
     """It is proposed, or decides now."""
     DECIDES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     decides: bool
     """Whether the model decides. Otherwise another person at another endpoint has to ask for the same."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def lost_protections(self) -> _protobuf.Scalars[str]:
+        """As in StagedModel."""
     def __init__(
         self,
         *,
         decides: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        lost_protections: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decides", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decides", "receipt", "lost_protections"]]) -> None: ...
 
 class RollBackModelRequest(_protobuf.Message, _checks.Base):
     """Asks for the first model to decide again."""
@@ -846,16 +862,22 @@ class DropModelRequest(_protobuf.Message, _checks.Base):
 class DropModelResponse(_protobuf.Message, _checks.Base):
     """Its templates are being erased."""
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def lost_protections(self) -> _protobuf.Scalars[str]:
+        """The protections that have ended with the first model, as in StagedModel. Empty if the second one was
+        dropped."""
     def __init__(
         self,
         *,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        lost_protections: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["receipt", "lost_protections"]]) -> None: ...
 
 class CreateAuditCheckpointRequest(_protobuf.Message, _checks.Base):
     """Asks for a checkpoint."""

@@ -1828,6 +1828,7 @@ StageModelRequestDict = _t.TypedDict("StageModelRequestDict", {
 StageModelResponseDict = _t.TypedDict("StageModelResponseDict", {
     "model": "_checks.Lenient[str | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "lost_protections": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 GetModelsRequestDict = _t.TypedDict("GetModelsRequestDict", {
@@ -1862,6 +1863,7 @@ StagedModelDict = _t.TypedDict("StagedModelDict", {
     "complete_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "configured": "_checks.Lenient[bool | None]",
     "policy_fault": "_checks.Lenient[str | None]",
+    "lost_protections": "_checks.Lenient[_t.Iterable[str] | None]",
     "trials": "_checks.Lenient[_t.Iterable[_admin_service.ModelTrial | ModelTrialDict] | None]",
     "decides": "_checks.Lenient[bool | None]",
     "proposal": "_checks.Lenient[_admin_service.ModelProposal | ModelProposalDict | None]",
@@ -1890,6 +1892,7 @@ CutOverModelRequestDict = _t.TypedDict("CutOverModelRequestDict", {
 CutOverModelResponseDict = _t.TypedDict("CutOverModelResponseDict", {
     "decides": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "lost_protections": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 RollBackModelRequestDict = _t.TypedDict("RollBackModelRequestDict", {
@@ -1915,6 +1918,7 @@ DropModelRequestDict = _t.TypedDict("DropModelRequestDict", {
 
 DropModelResponseDict = _t.TypedDict("DropModelResponseDict", {
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "lost_protections": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 CreateAuditCheckpointRequestDict = _t.TypedDict("CreateAuditCheckpointRequestDict", {

@@ -21,6 +21,12 @@ static void card_print_origin(FILE *to, const struct draft *d)
 		o->sha256, o->licence);
 	fprintf(to, "| input | %u by %u pixels |\n| template | %u values |\n", r->imported.width,
 		r->imported.side, r->dim);
+	fputs("| points of alignment | ", to);
+	if (d->options->points.are_stated)
+		points_print(to, d);
+	else
+		fputs("those of ArcFace", to);
+	fprintf(to, " |\n| liveness networks | %zu |\n", d->pack->n_liveness);
 	if (strcmp(o->sha256, r->sha256) != 0)
 		fprintf(to, "| SHA-256 after the import | `%s` |\n", r->sha256);
 	if (r->work)

@@ -29,7 +29,9 @@ static const char *const draft_liveness_files[PACK_MAX_LIVENESS] = {
 
 int draft_copy_models(const struct draft *d)
 {
-	const char *licence = PATH_IN(d->base_dir, "LICENSE");
+	/* The base may itself come from `--new`. */
+	const bool is_made = !access(PATH_IN(d->base_dir, "LICENSE.detector"), F_OK);
+	const char *licence = PATH_IN(d->base_dir, is_made ? "LICENSE.detector" : "LICENSE");
 	const char *const files[][2] = {
 		{d->base->detector.file, "model/detector.onnx"},
 		{d->base->landmarks.file, "model/landmarks.onnx"},
@@ -108,6 +110,11 @@ static void draft_print(FILE *to, const struct draft *d, const struct pack_model
 		d->options->name ?: d->origin.name, licence, d->recogniser.dim);
 	draft_print_base(to, d->base);
 	draft_print_model(to, "embedding", embedding);
+	if (d->options->points.are_stated) {
+		fputs("  points: ", to);
+		points_print(to, d);
+		fputc('\n', to);
+	}
 	if (*d->recogniser.layer)
 		fprintf(to, "\nrecognisability:\n  layer: \"%s\"\n", d->recogniser.layer);
 	fputc('\n', to);

@@ -7,7 +7,8 @@
 #include "base/conf/yaml.h"
 #include "new.h"
 
-#define NEEDS_ETC "/etc/biomatchd"
+#define NEEDS_ETC          "/etc/biomatchd"
+#define NEEDS_DEFAULT_PACK "packs/faceplugin-0.0.1"
 
 /* Copies a path from the installed configuration. `out` stays unchanged if the key is missing. */
 static void needs_read_path(const struct yaml_tree *conf, const char *section, const char *key,
@@ -19,26 +20,68 @@ static void needs_read_path(const struct yaml_tree *conf, const char *section, c
 		snprintf(out, PATH_MAX, "%s%s", *v->text == '/' ? "" : NEEDS_ETC "/", v->text);
 }
 
+/* Only the store knows whether a staged pack has replaced the first one. */
+static void needs_read_installed(struct draft *d)
+{
+	char message[YAML_MESSAGE_LEN], staged[PATH_MAX] = "";
+	struct yaml_tree *conf;
+
+	strcpy(d->policy_path, NEEDS_ETC "/policy.yaml");
+	if (yaml_tree_open(NEEDS_ETC "/biomatchd.yaml", &conf, message))
+		return;
+	needs_read_path(conf, "face", "pack", d->in_use_dir);
+	needs_read_path(conf, "face", "staged", staged);
+	needs_read_path(conf, "policy", "file", d->policy_path);
+	yaml_tree_close(conf);
+	d->in_use_doubt = *staged ? "the daemon's configuration names two packs" : NULL;
+}
+
 /* A program in a build tree uses that tree. An installed one uses the daemon's configuration. */
 static void needs_find(struct draft *d)
 {
 	static const char shipped[] = "../../config/policy.yaml";
-	char message[YAML_MESSAGE_LEN];
-	struct yaml_tree *conf;
+	const struct new_options *o = d->options;
 
-	strcpy(d->in_use_dir, d->base_dir);
-	if (access(path_of_own(d->policy_path, shipped, shipped), R_OK)) {
-		strcpy(d->policy_path, NEEDS_ETC "/policy.yaml");
-		if (!yaml_tree_open(NEEDS_ETC "/biomatchd.yaml", &conf, message)) {
-			needs_read_path(conf, "face", "pack", d->in_use_dir);
-			needs_read_path(conf, "policy", "file", d->policy_path);
-			yaml_tree_close(conf);
-		}
+	path_of_own(d->in_use_dir, "../share/biomatch/" NEEDS_DEFAULT_PACK,
+		    "../" NEEDS_DEFAULT_PACK);
+	if (o->detector)
+		snprintf(d->in_use_dir, PATH_MAX, "%s", o->detector);
+	d->in_use_doubt = "no daemon's configuration was read";
+	if (access(path_of_own(d->policy_path, shipped, shipped), R_OK))
+		needs_read_installed(d);
+	if (o->in_use) {
+		snprintf(d->in_use_dir, PATH_MAX, "%s", o->in_use);
+		d->in_use_doubt = NULL;
 	}
-	if (d->options->in_use)
-		snprintf(d->in_use_dir, PATH_MAX, "%s", d->options->in_use);
-	if (d->options->policy)
-		snprintf(d->policy_path, PATH_MAX, "%s", d->options->policy);
+	if (o->policy)
+		snprintf(d->policy_path, PATH_MAX, "%s", o->policy);
+}
+
+/* The base is the pack in use, unless --detector names another. So the new pack keeps its liveness.
+ */
+static int needs_open_packs(struct draft *d)
+{
+	const char *detector = d->options->detector;
+	char message[PACK_MESSAGE_LEN];
+	int error;
+
+	snprintf(d->base_dir, PATH_MAX, "%s", detector ?: d->in_use_dir);
+	error = pack_open_draft(d->base_dir, detector != NULL, &d->base, message);
+	if (error && detector)
+		return complain(BM_EPACK,
+				"%s; --detector=PACK names the directory of a pack whose detector "
+				"is used, and neither a network's file nor a model on a hub",
+				message);
+	if (error || pack_open_draft(d->in_use_dir, true, &d->in_use, message))
+		return complain(BM_EPACK, "%s; --in-use=PACK names the pack to compare with",
+				message);
+	if (d->in_use_doubt)
+		complain(0,
+			 "warning: %s, so %s counts as the pack in use. If the service uses "
+			 "another, name "
+			 "it with --in-use, or its liveness networks may be lost",
+			 d->in_use_doubt, d->in_use->model);
+	return 0;
 }
 
 int needs_open(struct draft *d)
@@ -52,9 +95,8 @@ int needs_open(struct draft *d)
 	char message[POLICY_MESSAGE_LEN], given[PATH_MAX];
 
 	needs_find(d);
-	if (pack_open_draft(d->in_use_dir, true, &d->in_use, message))
-		return complain(BM_EPACK, "%s; --in-use=PACK names the pack to compare with",
-				message);
+	if (needs_open_packs(d))
+		return BM_EPACK;
 	if (!d->options->policy && !realpath(strcpy(given, d->policy_path), d->policy_path))
 		return 0;
 	if (!d->options->policy && access(d->policy_path, R_OK))

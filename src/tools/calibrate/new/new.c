@@ -8,8 +8,6 @@
 
 #include "tools/calibrate/progress.h"
 
-#define NEW_DEFAULT_PACK "packs/faceplugin-0.0.1"
-
 struct making {
 	struct draft draft;
 	const char *scratch;
@@ -55,21 +53,7 @@ static int new_read_pictures(struct making *m)
 
 static int new_open_base(struct making *m)
 {
-	struct draft *d = &m->draft;
-	char message[PACK_MESSAGE_LEN];
-
-	if (d->options->detector)
-		snprintf(d->base_dir, sizeof(d->base_dir), "%s", d->options->detector);
-	else
-		path_of_own(d->base_dir, "../share/biomatch/" NEW_DEFAULT_PACK,
-			    "../" NEW_DEFAULT_PACK);
-	if (pack_open_draft(d->base_dir, true, &d->base, message))
-		return complain(BM_EPACK,
-				"%s; --detector=PACK names the directory of a pack whose detector "
-				"is used, and "
-				"neither a network's file nor a model on a hub",
-				message);
-	return needs_open(d);
+	return needs_open(&m->draft);
 }
 
 /* Without looks nothing is drawn, but a missing library shows now and not after an hour. */
@@ -88,6 +72,8 @@ static int new_get_recogniser(struct making *m)
 	if (!error)
 		error = recogniser_import(origin, d->options->output,
 					  PATH_IN(d->dir, "model/embedding.onnx"), &d->recogniser);
+	if (!error)
+		error = points_check(d);
 	if (error)
 		return error;
 	if (d->options->licence || !*origin->licence)

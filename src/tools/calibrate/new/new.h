@@ -28,8 +28,9 @@ struct new_options {
 	const char *pack, *recogniser, *pictures;
 	const char *detector, *name, *licence, *groups, *id, *source; /* NULL: not given */
 	const char *output, *in_use, *policy;                         /* the same */
-	unsigned faults;   /* people whose picture is copied with faults; 0 for no gate */
-	struct trial feed; /* without a scale, all usual ones are tried */
+	unsigned faults;           /* people whose picture is copied with faults; 0 for no gate */
+	struct trial feed;         /* without a scale, all usual ones are tried */
+	struct pack_points points; /* in pixels of the published network's input */
 	struct look_how how;
 };
 
@@ -121,6 +122,7 @@ struct draft {
 	char in_use_dir[PATH_MAX], policy_path[PATH_MAX];
 	struct policy *policy; /* NULL if none was found */
 	struct pack *in_use;
+	const char *in_use_doubt; /* why the service may use another pack, or NULL */
 	struct looks in_use_looks;
 	struct accuracy in_use_accuracy;
 	struct comparison comparison;
@@ -133,6 +135,13 @@ int draft_copy_models(const struct draft *draft) BM_MUST_CHECK;
 /* Writes a manifest that has the networks alone, and loads it. */
 int draft_write(struct draft *draft, const struct trial *feed) BM_MUST_CHECK;
 int draft_reload(struct draft *draft) BM_MUST_CHECK;
+
+/* Reads X,Y five times, with commas between all; BM_EINVAL, without a message. */
+int points_parse(const char *text, struct pack_points *out) BM_MUST_CHECK;
+/* Refuses stated points that do not fit the imported recogniser. */
+int points_check(const struct draft *draft) BM_MUST_CHECK;
+/* Prints the stated points as the manifest has them. */
+void points_print(FILE *to, const struct draft *draft);
 
 /* Reads COLOURS,MEAN,SCALE; BM_EINVAL, without a message. */
 int trials_parse(const char *text, struct trial *out) BM_MUST_CHECK;
@@ -149,7 +158,7 @@ void trials_print(FILE *to, const struct draft *draft);
 /* Writes copies of some pictures with faults to SCRATCH/faulty; none before there are looks. */
 int faulty_make(struct draft *draft, const char *scratch) BM_MUST_CHECK;
 
-/* Opens the pack in use and the policy. */
+/* Opens the pack in use, the base and the policy. */
 int needs_open(struct draft *draft) BM_MUST_CHECK;
 /* Returns the minimum number of pictures for a calibration that supports this FMR. */
 size_t needs_pictures(double fmr);

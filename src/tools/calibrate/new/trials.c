@@ -199,7 +199,8 @@ int trials_run(struct draft *d)
 	if (!error && d->trials[0].separation < TRIALS_MIN_SEPARATION)
 		error = complain(BM_EINVAL,
 				 "%s does not tell these people apart (d' is %.2f at best, %.1f is "
-				 "needed); check that it is a face recogniser, and that each "
+				 "needed); check that it is a face recogniser, that --points "
+				 "states its crop unless that is ArcFace's, and that each "
 				 "directory holds one person",
 				 d->origin.file, d->trials[0].separation, TRIALS_MIN_SEPARATION);
 	return error ? error : draft_write(d, &d->trials[0]);

@@ -4,83 +4,23 @@
  */
 #include <string.h>
 
+#include "face/pack/losses.h"
 #include "new.h"
 
-/* A protection, and how a pack gets it. */
-struct verdict_protection {
-	bool (*has)(const struct pack *pack);
-	const char *text;
-};
-
-static bool verdict_has_check(const struct pack *pack)
-{
-	return pack->recognisability.weights;
-}
-
-static bool verdict_has_crowds(const struct pack *pack)
-{
-	return pack->n_crowds;
-}
-
-static bool verdict_has_mirror(const struct pack *pack)
-{
-	return pack->mirror.zoom > 0;
-}
-
-static bool verdict_has_overprints(const struct pack *pack)
-{
-	return pack->overprints.weights;
-}
-
-static bool verdict_has_remainders(const struct pack *pack)
-{
-	return pack->remainders.n;
-}
-
-static bool verdict_has_liveness(const struct pack *pack)
-{
-	return pack->n_liveness;
-}
-
-static const struct verdict_protection verdict_protections[] = {
-	{verdict_has_check,
-	 "the recognisability check: strangers may match if their pictures share "
-	 "a fault. `--faults` learns it"},
-	{verdict_has_crowds, "crowds: strangers of one origin, sex or age may match far more often "
-			     "than promised. `--groups` learns them"},
-	{verdict_has_overprints,
-	 "overprints: strangers under the same stamp or watermark may match. "
-	 "`biomatch calibrate --overprints` learns them"},
-	{verdict_has_mirror, "mirror: a second view of each face, for fewer false non-matches. Add "
-			     "`mirror: {}`, and calibrate again"},
-	{verdict_has_remainders, "remainders: the morph check finds fewer morphs. `biomatch "
-				 "calibrate --morphs` measures them"},
-	{verdict_has_liveness,
-	 "liveness: presentation attacks are not noticed. `--detector` names a "
-	 "pack that has it"},
-};
-
 /* Returns how many protections the pack in use has and the new one lacks. */
-static unsigned verdict_print_protections(FILE *to, const struct draft *d)
+static size_t verdict_print_protections(FILE *to, const struct draft *d)
 {
-	unsigned lacking = 0, lost = 0;
+	struct pack_losses lost, gaps;
 
-	for (size_t i = 0; i < sizeof(verdict_protections) / sizeof(verdict_protections[0]); i++) {
-		const struct verdict_protection *p = &verdict_protections[i];
-
-		if (p->has(d->pack))
-			continue;
-		fprintf(to, "%s- %s.%s\n",
-			lacking++ ? "" : "The new pack lacks these protections:\n\n", p->text,
-			p->has(d->in_use) ? " The pack in use has this." : "");
-		lost += p->has(d->in_use);
-	}
-	if (d->pack->n_crowds && d->pack->n_crowds < d->in_use->n_crowds)
-		fprintf(to,
-			"- It has %zu crowds, for the groups above alone. The pack in use has "
-			"%zu.\n",
-			d->pack->n_crowds, d->in_use->n_crowds);
-	return lost;
+	pack_find_losses(d->in_use, d->pack, &lost);
+	pack_find_common_gaps(d->in_use, d->pack, &gaps);
+	if (lost.n || gaps.n)
+		fputs("The new pack lacks these protections:\n\n", to);
+	for (size_t i = 0; i < lost.n; i++)
+		fprintf(to, "- %s. The pack in use has this.\n", lost.texts[i]);
+	for (size_t i = 0; i < gaps.n; i++)
+		fprintf(to, "- %s.\n", gaps.texts[i]);
+	return lost.n;
 }
 
 /* Prints the purposes that the pack can hold, and returns how many it cannot. */
@@ -162,8 +102,7 @@ static size_t verdict_print_groups(FILE *to, const struct comparison *c)
 void verdict_print(FILE *to, const struct draft *d)
 {
 	const bool missed = d->n_faulty && gate_missed_target(&d->gate);
-	size_t failed, worse;
-	unsigned lost;
+	size_t failed, worse, lost;
 
 	compare_print(to, d);
 	fputc('\n', to);
@@ -179,8 +118,17 @@ void verdict_print(FILE *to, const struct draft *d)
 	fprintf(to, "\nVerdict on %s:\n\n- %s.\n", d->pack->model,
 		verdict_of_accuracy(d->comparison.rows));
 	worse = verdict_print_groups(to, &d->comparison);
+	if (worse && !d->options->points.are_stated)
+		fputs("- Faces were cropped as for ArcFace. If the network was trained on another "
+		      "crop, state that with `--points`.\n",
+		      to);
 	if (lost)
-		fprintf(to, "- It lacks %u of the protections of the pack in use.\n", lost);
+		fprintf(to, "- It lacks %zu of the protections of the pack in use.\n", lost);
+	if (d->in_use_doubt)
+		fprintf(to,
+			"- %s is only assumed to be in use, because %s. Against another pack, it "
+			"may lose more.\n",
+			d->in_use->model, d->in_use_doubt);
 	if (missed)
 		fputs("- Its recognisability check missed its target.\n", to);
 	if (failed)
