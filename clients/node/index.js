@@ -88,8 +88,8 @@ const isLastResort = (status) => status.metadata.get('biomatch-last-resort').len
 
 // Whether the failure of a further try becomes the error of the call.
 function replaces(failure, earlier, paused) {
-  if (failure.code === 'DEADLINE_EXCEEDED') // the last try may be too short to learn again why no connection can be made
-    return earlier.code !== 'UNAVAILABLE' || earlier.reason !== '';
+  if (failure.code === 'DEADLINE_EXCEEDED') // the last try may be too short to get the real error again
+    return !earlier.retryable;
   return failure.retryable || paused;
 }
 
@@ -185,6 +185,7 @@ class Client {
     const left = () => Math.max(0, end - performance.now());
     let failure;
     while (left()) {
+      let pause = FIRST_PAUSE;
       try { // the call is short, so that its pauses stay short during an outage
         const answer = await this.#repeat('CaseService', method, packed, Math.min(left(), this.#oneTry), signal);
         if (!['CASE_STATE_OPEN', 'CASE_STATE_CLAIMED'].includes(answer.state))
@@ -193,9 +194,11 @@ class Client {
       } catch (error) {
         if (signal?.aborted || !error.retryable)
           throw error;
-        failure = error;
+        if (!failure || error.code !== 'DEADLINE_EXCEEDED')
+          failure = error;
+        pause = Math.max(pause, error.retryAfter);
       }
-      const pause = Math.max(FIRST_PAUSE, failure?.retryAfter ?? 0), rest = left();
+      const rest = left();
       await sleep(Math.min(pause, rest), signal);
       if (pause >= rest) // a timer may fire a little early
         break;

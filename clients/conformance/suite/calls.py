@@ -161,6 +161,15 @@ def late_answer_is_given_up(scene: Scene) -> None:
 
 
 @case(timed=True)
+def last_try_does_not_hide_the_error(scene: Scene) -> None:
+    for code, reason in (StatusCode.RESOURCE_EXHAUSTED, "OVERLOADED"), (StatusCode.UNAVAILABLE, "SHUTTING_DOWN"):
+        scene.open(tap := scene.tap(Plan(Fault.invented(code, reason))), all_tries=2 * scene.short)
+        tap.frozen = True
+        same("the call", scene.call(verify()), f"error {code.value[0]} {reason} - 0 1")
+        same("tries", len(tap.calls), 2)
+
+
+@case(timed=True)
 def stopped_service_is_unavailable(scene: Scene) -> None:
     (tap := scene.tap()).stop()
     scene.open(tap, all_tries=scene.short)

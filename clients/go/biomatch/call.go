@@ -80,8 +80,8 @@ func (c *Client) repeat(ctx context.Context, m method, request, response any) er
 // replaces reports whether the failure of a further try becomes the error of the call.
 func replaces(failure, earlier *Error, hasPaused bool) bool {
 	if failure.Code == codes.DeadlineExceeded {
-		// The last try may be too short to learn again why no connection can be made.
-		return earlier.Code != codes.Unavailable || earlier.Reason != ""
+		// The last try may be too short to get the real error again.
+		return !earlier.Retryable()
 	}
 	return failure.Retryable() || hasPaused
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	v1 "git.example.org/biomatchd.git/clients/go/biomatch/v1"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
@@ -33,14 +34,19 @@ func (c *Client) AwaitVerdict(ctx context.Context, purpose, caseID string) (*v1.
 
 func (c *Client) awaitEnd(ctx context.Context, purpose, caseID string) (*v1.AwaitCaseResponse, error) {
 	request := &v1.AwaitCaseRequest{Purpose: purpose, CaseId: caseID}
+	const undecided = "the case has no verdict yet"
+	why := undecided
 	for {
 		// The call is short, so that its pauses stay short during an outage.
 		short, cancel := context.WithTimeout(ctx, c.oneTry)
 		answer, err := c.AwaitCase(short, request)
 		cancel()
-		last := &Error{Message: "the case has no verdict yet"}
+		last := &Error{Message: undecided}
 		if !caseWaits(answer.GetState()) && !(errors.As(err, &last) && last.Retryable()) {
 			return answer, err
+		}
+		if why == undecided || last.Code != codes.DeadlineExceeded {
+			why = last.Message
 		}
 		pause := firstPause
 		if pause < last.RetryAfter {
@@ -49,7 +55,7 @@ func (c *Client) awaitEnd(ctx context.Context, purpose, caseID string) (*v1.Awai
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return nil, &Error{Code: status.FromContextError(ctx.Err()).Code(), Message: last.Message}
+			return nil, &Error{Code: status.FromContextError(ctx.Err()).Code(), Message: why}
 		}
 	}
 }

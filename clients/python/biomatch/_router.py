@@ -94,7 +94,9 @@ class Router(abc.ABC):
             except Error as error:
                 if not error.retryable:
                     raise
-                last, asked = str(error), error.retry_after
+                if last == UNDECIDED or error.code is not grpc.StatusCode.DEADLINE_EXCEEDED:
+                    last = str(error)
+                asked = error.retry_after
             await self._sleep(max(0, min(max(FIRST_PAUSE, asked), end - time.monotonic())))
         raise Unavailable(last, grpc.StatusCode.DEADLINE_EXCEEDED)
 
@@ -249,8 +251,8 @@ class Router(abc.ABC):
 
 def _replaces(failure: Error, earlier: Error, paused: bool) -> bool:
     """Whether the failure of a further try becomes the error of the call."""
-    if failure.code is grpc.StatusCode.DEADLINE_EXCEEDED:  # the last try may be too short to learn again why no connection can be made
-        return earlier.code is not grpc.StatusCode.UNAVAILABLE or bool(earlier.reason)
+    if failure.code is grpc.StatusCode.DEADLINE_EXCEEDED:  # the last try may be too short to get the real error again
+        return not earlier.retryable
     return failure.retryable or paused
 
 

@@ -24,6 +24,7 @@ struct biomatch_service {
 	struct arena copy;    /* holds the current request if it was given an id */
 	struct arena asked;   /* holds the last answer about a case */
 	struct arena verdict; /* holds the result of the last wait */
+	char wait_failure[BIOMATCH_MESSAGE_MAX]; /* why the wait gets no answer; empty if it does */
 };
 
 int biomatch_service_open(const struct biomatch_options *options,
@@ -155,9 +156,9 @@ static void failover_sleep_until(int64_t due_ns)
 /* Returns true if the failure of a try becomes that of the call. */
 static bool failover_replaces(const struct tries *tries, const struct biomatch_status *status)
 {
-	/* The last try may be too short to learn again why no connection can be made. */
+	/* The last try may be too short to get the real error again. */
 	if (status->code == GRPC_DEADLINE_EXCEEDED)
-		return tries->failure.code != GRPC_UNAVAILABLE || *tries->failure.reason;
+		return !biomatch_status_is_retryable(&tries->failure);
 	return biomatch_status_is_retryable(status) || !tries->tried;
 }
 
@@ -267,8 +268,9 @@ static const Biomatch__V1__AwaitCaseResponse *
 failover_await_case(struct biomatch_service *service, const char *purpose, const char *case_id,
 		    int64_t end_ns, struct biomatch_status *status)
 {
-	const char *const undecided = "the case has no verdict yet", *last = undecided;
+	char *failure = service->wait_failure;
 
+	*failure = '\0';
 	while (clock_monotonic_ns() < end_ns) {
 		const Biomatch__V1__AwaitCaseResponse *reply =
 			failover_ask_case(service, purpose, case_id, end_ns, status);
@@ -277,11 +279,12 @@ failover_await_case(struct biomatch_service *service, const char *purpose, const
 
 		if (reply ? !failover_case_waits(reply) : !biomatch_status_is_retryable(status))
 			return reply;
-		last = reply ? undecided : status->message;
+		if (!*failure || status->code != GRPC_DEADLINE_EXCEEDED)
+			snprintf(failure, BIOMATCH_MESSAGE_MAX, "%s", reply ? "" : status->message);
 		failover_sleep_until(MIN(due_ns, end_ns));
 	}
 	*status = failover_status_of(BM_EDEADLINE);
-	status->message = last;
+	status->message = *failure ? failure : "the case has no verdict yet";
 	return NULL;
 }
 

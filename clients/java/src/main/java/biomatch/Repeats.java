@@ -77,8 +77,8 @@ final class Repeats<R> extends Loop<R> {
 
   private boolean replacesLast(BiomatchException error) {
     if (error.code() == Status.Code.DEADLINE_EXCEEDED) {
-      // The last try may be too short to learn again why no connection can be made.
-      return last.code() != Status.Code.UNAVAILABLE || !last.reasonName().isEmpty();
+      // The last try may be too short to get the real error again.
+      return !last.isRetryable();
     }
     return error.isRetryable() || triedSincePause.isEmpty();
   }

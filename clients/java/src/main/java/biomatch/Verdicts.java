@@ -69,7 +69,9 @@ final class Verdicts extends Loop<AwaitCaseResponse> {
     if (over || !error.isRetryable() || Context.current().isCancelled()) {
       throw error;
     }
-    last = error.getMessage();
+    if (UNDECIDED.equals(last) || error.code() != Status.Code.DEADLINE_EXCEEDED) {
+      last = error.getMessage();
+    }
     return OptionalLong.of(times.rest(error.retryAfter()));
   }
 }
