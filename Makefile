@@ -290,7 +290,7 @@ demo: ## set up, build, start the daemon, enrol, verify, compare, identify
 screenshot: all ## renew the pictures of `biomatch try`, the live page and the officer's guide in docs/images
 	./scripts/setup tests
 	node tests/e2e/try_screenshot.mjs $B docs/images/try.png
-	tests/e2e/officers_test.py $B GatesTest
+	LOOKS=$B/officers tests/e2e/officers_test.py $B GatesTest
 	cp $B/officers/officers-*.png docs/images
 	tests/e2e/page_test.py $B PageTest.test_page
 	cp $B/page/wide-light.png docs/images/operate-page.png

@@ -722,9 +722,37 @@ export type GetCasePictureResponse = Answer<{
   receipt: any;
 }>;
 
+export type FindingOutlook = Answer<{
+  /** The finding. */
+  get finding(): exact.CaseFinding; set finding(value: any);
+  /** It becomes the verdict only if two officers give it. */
+  get needs_agreement(): boolean; set needs_agreement(value: any);
+  /** The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`. */
+  get passes(): boolean; set passes(value: any);
+  /** The applicant may begin again. */
+  get retries(): boolean; set retries(value: any);
+  /** The case's write is applied, unless another check stops it. */
+  get applies_write(): boolean; set applies_write(value: any);
+  /**
+   * A stored picture is erased: by the write or, after Verify, by the counter's next Enrol. No review brings it
+   * back.
+   */
+  get erases(): boolean; set erases(value: any);
+  /** The id is barred for ten years, as a second identity. */
+  get bars(): boolean; set bars(value: any);
+  /** The new face, or the applicant's photograph, stays refused for this id. */
+  get refuses_picture(): boolean; set refuses_picture(value: any);
+  /** For how long gates then refer the id, in seconds; 0 if no referral begins. */
+  get refer_seconds(): number; set refer_seconds(value: any);
+  /** The case's `referral` no longer stops this person. Other referrals may. */
+  get ends_referral(): boolean; set ends_referral(value: any);
+}>;
+
 export type ClaimCaseResponse = Answer<{
   /** The case. */
   get claimed(): Case; set claimed(value: any);
+  /** What each of the case's `findings` would do. */
+  get outlooks(): List<FindingOutlook>; set outlooks(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -732,6 +760,8 @@ export type ClaimCaseResponse = Answer<{
 export type NextCaseResponse = Answer<{
   /** The case; unset if none waits for this officer. */
   get claimed(): Case; set claimed(value: any);
+  /** What each of the case's `findings` would do. */
+  get outlooks(): List<FindingOutlook>; set outlooks(value: any);
   /** The entry that this call left in the audit log. A call that finds nothing to claim leaves none. */
   receipt: any;
 }>;

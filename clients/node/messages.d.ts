@@ -3149,10 +3149,43 @@ export interface GetCasePictureResponse {
   receipt: Receipt | null;
 }
 
+/**
+ * What a finding would do as the verdict, by the policy and the records at the time of the claim. Show it beside
+ * the finding. Among several candidates, the first of SAME, UNDECIDED, NEW_DOCUMENT and DIFFERENT that one gets
+ * counts.
+ */
+export interface FindingOutlook {
+  /** The finding. */
+  finding: CaseFinding;
+  /** It becomes the verdict only if two officers give it. */
+  needs_agreement: boolean;
+  /** The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`. */
+  passes: boolean;
+  /** The applicant may begin again. */
+  retries: boolean;
+  /** The case's write is applied, unless another check stops it. */
+  applies_write: boolean;
+  /**
+   * A stored picture is erased: by the write or, after Verify, by the counter's next Enrol. No review brings it
+   * back.
+   */
+  erases: boolean;
+  /** The id is barred for ten years, as a second identity. */
+  bars: boolean;
+  /** The new face, or the applicant's photograph, stays refused for this id. */
+  refuses_picture: boolean;
+  /** For how long gates then refer the id, in seconds; 0 if no referral begins. */
+  refer_seconds: number;
+  /** The case's `referral` no longer stops this person. Other referrals may. */
+  ends_referral: boolean;
+}
+
 /** The case is the officer's until claimed_until. Claim it again for more time. */
 export interface ClaimCaseResponse {
   /** The case. */
   claimed: Case | null;
+  /** What each of the case's `findings` would do. */
+  outlooks: FindingOutlook[];
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -3161,6 +3194,8 @@ export interface ClaimCaseResponse {
 export interface NextCaseResponse {
   /** The case; unset if none waits for this officer. */
   claimed: Case | null;
+  /** What each of the case's `findings` would do. */
+  outlooks: FindingOutlook[];
   /** The entry that this call left in the audit log. A call that finds nothing to claim leaves none. */
   receipt: Receipt | null;
 }

@@ -7,7 +7,7 @@
 
 #include "net/net.h"
 
-#define OFFICERS_FILES 30
+#define OFFICERS_FILES 31
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];

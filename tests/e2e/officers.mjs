@@ -1,11 +1,11 @@
 // One officer's work on the page, by keyboard, and the ways to sign in. Prints what it found, a line of JSON for each scene.
-import { beyond, hasPictures, hasRows, open, picture, play, press, rows, says, tell, text, typeAtOnce, url, want } from './officers_desks.mjs';
+import { beyond, hasPictures, hasRows, open, picture, play, press, rows, says, tell, text, typeAtOnce, until, url, want } from './officers_desks.mjs';
 
 const [chan, wong] = await Promise.all([open('desk'), open('second', { colorScheme: 'dark' })]);
 
 async function signIn(page, officer, rank) {
   await page.goto(url);
-  await page.waitForFunction(() => document.activeElement.id === 'by-provider');
+  await until(page, () => document.activeElement.id === 'by-provider');
   await page.keyboard.press('Tab');
   await page.keyboard.type(officer);
   await page.keyboard.press('Tab');
@@ -13,6 +13,7 @@ async function signIn(page, officer, rank) {
   await page.keyboard.press('Enter');
 }
 
+const labels = (page) => page.$$eval('#choices :is(kbd, strong)', (all) => all.filter((one) => one.checkVisibility()).map((one) => one.innerText).join(' '));
 const faces = (page) => page.$$eval('.face img', (all) => all.length);
 
 // Presses the button that has the focus, and waits for the case's pictures.
@@ -23,7 +24,7 @@ async function claim(page, pictures) {
 
 async function choose(page, key, note) {
   await page.keyboard.press(key);
-  await page.waitForFunction(() => document.activeElement.id === 'decide');
+  await until(page, () => document.activeElement.id === 'decide');
   if (!note)
     return;
   await page.keyboard.press('n');
@@ -59,7 +60,7 @@ async function work() {
   await chan.keyboard.press('Escape');
   await chan.keyboard.type('P<GBRSMITH');
   await chan.keyboard.press('Enter');
-  await typeAtOnce(chan, 's', 'Enter');
+  await typeAtOnce(chan, 'i', 'Enter');
   tell('typed', { asked: await text(chan, '#chosen') });
   await want('check_claimed');
   await chan.keyboard.press('Escape');
@@ -87,7 +88,7 @@ async function work() {
     await chan.waitForSelector(':is(#notice, #done):not(:empty)');
   }
   await says(chan, 'done', 'Recorded');
-  await wong.waitForFunction(() => !document.getElementById('notice').innerText);
+  await until(wong, () => !document.getElementById('notice').innerText);
   tell('came back', { done: await text(chan, '#done') });
 
   // The person is deleted, and the case with them, while it is on the officer's table.
@@ -115,7 +116,7 @@ async function phone() {
   tell('phone', { beyond: await beyond(page), rows: await rows(page), faces: await faces(page) });
   await picture(page, 'phone-list');
   await claim(page, 1);
-  tell('nobody', { beyond: await beyond(page), choices: await text(page, '#choices') });
+  tell('nobody', { beyond: await beyond(page), choices: await labels(page) });
   await picture(page, 'phone-case');
   await choose(page, 't', '');
   await confirm(page);
@@ -137,7 +138,7 @@ async function morph() {
   await says(page, 'kept', 'On file: fay');
   await page.waitForSelector('#kept img');
   await picture(page, 'morph');
-  tell('morph', { row, faces: listed, facts: await text(page, '#facts'), choices: await text(page, '#choices'), complaints: page.complaints });
+  tell('morph', { row, faces: listed, facts: await text(page, '#facts'), choices: await labels(page), complaints: page.complaints });
 }
 
 async function signInWithProvider(page, login) {
@@ -180,7 +181,7 @@ async function authenticated() {
   const pictures = await placed(page);
   await picture(page, 'chinese-case');
   await page.setViewportSize({ width: 390, height: 844 });
-  await choose(page, 's', '');
+  await choose(page, 'i', '');
   await picture(page, 'chinese-phone');
   const wide = await beyond(page);
   await confirm(page);

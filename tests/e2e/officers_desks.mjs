@@ -1,16 +1,14 @@
 // Browsers for the scripts of officers_test.py, which runs them as SCRIPT URL DIRECTORY WAIT. The directory has a home for each
 // browser, with its certificates. A script asks the test to act by a line with "wants", and gets a line with the result.
 import assert from 'node:assert/strict';
-import { createRequire } from 'node:module';
 import path from 'node:path';
 import readline from 'node:readline';
-import { fileURLToPath } from 'node:url';
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
-const { chromium } = createRequire(path.join(root, 'build/node/node_modules/any.js'))('playwright-core');
+import { launch } from './browser.mjs';
+
 export const [url, directory, wait] = process.argv.slice(2);
 const lines = readline.createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-const browsers = [], pages = [];
+const browsers = new Map(), pages = [];
 
 export const tell = (scene, found) => console.log(JSON.stringify({ scene, ...found }));
 
@@ -19,13 +17,11 @@ export async function want(wants, ...values) {
   return JSON.parse((await lines.next()).value);
 }
 
-// A browser of its own, with the certificates in this home.
+// A window without any history, in the browser that has the certificates of this home.
 export async function open(home, options = {}) {
-  const browser = await chromium.launch({
-    executablePath: path.join(directory, 'chromium'), args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
-    env: { ...process.env, HOME: path.join(directory, home), XDG_DATA_HOME: '', XDG_CONFIG_HOME: '' },
-  });
-  browsers.push(browser);
+  const env = { ...process.env, HOME: path.join(directory, home), XDG_DATA_HOME: '', XDG_CONFIG_HOME: '' };
+  const browser = browsers.get(home) ?? await launch({ executablePath: path.join(directory, 'chromium'), env });
+  browsers.set(home, browser);
   const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, ...options }), page = await context.newPage();
   pages.push(page);
   page.setDefaultTimeout(1000 * wait);
@@ -37,17 +33,19 @@ export async function open(home, options = {}) {
   return page;
 }
 
-const until = (page, holds, value) => page.waitForFunction(holds, value, { polling: 100 });
-export const text = (page, selector) => page.$eval(selector, (found) => found.innerText);
+export const until = (page, holds, value) => page.waitForFunction(holds, value, { polling: 100 });
+export const text = (page, selector) => page.evaluate((one) => document.querySelector(one).innerText, selector);
 export const says = (page, id, words) => until(page, ([where, what]) => document.getElementById(where)?.innerText.includes(what), [id, words]);
 export const rows = (page) => page.$$eval('#cases tbody tr', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
 export const hasRows = (page, count) => until(page, (n) => document.querySelectorAll('#cases tbody tr').length === n, count);
-export const picture = (page, name) => page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
+const screenshot = (page, name) => page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
+export const picture = (page, name) => process.env.LOOKS && screenshot(page, name);
+export const texts = (page, selector) => page.$$eval(selector, (all) => all.map((one) => one.innerText));
 export const beyond = (page) => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
 export const hasPictures = (page, count) => until(page, (n) => document.querySelectorAll('.view img').length === n
   && document.querySelector('.view') && !document.querySelector('.pending'), count);
 
-// Takes a screenshot of a phone and of a desk. The page must fit both.
+// The page must fit a phone and a desk.
 export async function fits(page, name) {
   for (const width of [390, 1400]) {
     await page.setViewportSize({ width, height: 900 });
@@ -77,12 +75,12 @@ export async function play(...scenes) {
       await scene();
     assert.deepEqual(pages.flatMap((page) => page.complaints), []);
   } catch (error) {
-    await Promise.all(pages.map((page, i) => picture(page, `failed-${i}`)));
+    await Promise.all(pages.map((page, i) => screenshot(page, `failed-${i}`)));
     for (const page of pages)
       console.error(JSON.stringify([page.complaints, await text(page, 'body')]));
     throw error;
   } finally {
-    await Promise.all(browsers.map((browser) => browser.close()));
+    await Promise.all([...browsers.values()].map((browser) => browser.close()));
   }
   process.exit();
 }

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { directory, fits, hasPictures, hasRows, open, play, press, says, text, url, want } from './officers_desks.mjs';
+import { directory, fits, hasPictures, hasRows, open, play, press, says, text, texts, url, want } from './officers_desks.mjs';
 
 const ZONE = 'Asia/Hong_Kong', MARKUP = '<img src=x>{1}';
 const ho = await open('Ho', { timezoneId: ZONE });
-const texts = (selector) => ho.$$eval(selector, (all) => all.map((one) => one.innerText));
 const offered = () => ho.$$eval('#choices button:enabled', (all) => all.map(({ dataset }) => dataset.key).join(''));
 const source = (file) => fileURLToPath(new URL(`../../src/${file}`, import.meta.url));
 const isWhole = () => ho.$eval('#live img', (img) => {
@@ -18,6 +17,8 @@ const isWhole = () => ho.$eval('#live img', (img) => {
 const width = (id) => ho.$eval(`#${id} img`, (img) => img.naturalWidth);
 
 async function forGuide(name, last) {
+  if (!process.env.LOOKS)
+    return;
   const { y, height } = await ho.locator(last).boundingBox();
   await ho.screenshot({ path: path.join(directory, `officers-${name}.png`), fullPage: true, clip: { x: 60, y: 0, width: 1280, height: y + height + 16 } });
 }
@@ -67,7 +68,7 @@ async function companion() {
   await forGuide('queue', '#list');
   await next(2);
   assert.equal(await width('live'), last.width);
-  assert.deepEqual(await texts('.answer'), ['Did not match the face on file', 'Did not match the face on file', 'Several faces']);
+  assert.deepEqual(await texts(ho, '.answer'), ['Did not match the face on file', 'Did not match the face on file', 'Several faces']);
   assert.equal(await ho.locator('.thumbnail canvas').count(), 3);
   assert.match(await text(ho, '#earlier'), /more than one person\. Failed comparisons: 2\./);
   await fits(ho, 'companion');
@@ -155,7 +156,7 @@ async function coveredCamera() {
   const covered = await want('capture', MARKUP, 'STRANGER', 0);
   await hasPictures(ho, 3);
   assert.deepEqual([await width('last'), await ho.isVisible('#confirm'), await ho.inputValue('#note')], [covered.width, false, 'glasse']);
-  assert.deepEqual(await texts('#captures strong'), ['Latest face', 'Capture 3', 'Capture 1']);
+  assert.deepEqual(await texts(ho, '#captures strong'), ['Latest face', 'Capture 3', 'Capture 1']);
   await press(ho, 'b');
   await ho.waitForSelector('#last + #adjusted');
   await fits(ho, 'covered');
@@ -175,7 +176,7 @@ async function history() {
   const before = Date.now();
   await want('send_half', 'K1234567', 1);
   await find('K1234567');
-  assert.deepEqual(await texts('#events li span'), [
+  assert.deepEqual(await texts(ho, '#events li span'), [
     'A request from hall, lane 1 failed: the picture arrived incomplete.', 'Ho Mei Ling examined the case and found: different people.',
     'The face did not match at hall, lane 1.', 'The face did not match at hall, lane 1.',
     'The person was not cleared at hall, lane 1: several faces.', 'A face was enrolled at hall, lane 1.']);
@@ -191,7 +192,7 @@ async function history() {
     await find('K1234567');
     await ho.click('#more-events');
     await ho.waitForSelector('#events li:nth-child(13):last-child');
-    const sentences = (await texts('#events li span')).join();
+    const sentences = (await texts(ho, '#events li span')).join();
     assert(sentences.includes(words));
     assert.doesNotMatch(sentences.replace(/hall, lane|Ho Mei Ling/g, ''), /[a-z]/i);
   }

@@ -129,9 +129,11 @@ async function unseenCandidate() {
 
 async function findBoth(page, first, second) {
   await hasPictures(page, 2);
+  await says(page, 'choices', 'Clears this candidate, and goes to the next.');
   await press(page, first);
   await says(page, 'question', 'Candidate 2 of 2');
   await hasPictures(page, 2);
+  assert.equal((await text(page, '#choices [data-key=d]')).includes('Enrols the picture.'), first === 'd');
   await press(page, second, 'Enter');
 }
 
@@ -145,13 +147,13 @@ async function duplicates() {
   await next(wong, 2);
   assert.match(await text(wong, '#earlier'), /second officer[^]*hidden[^]*Chan/);
   await fits(wong, 'second');
-  await findBoth(wong, 'd', 's');
+  await findBoth(wong, 'd', 'i');
   await says(wong, 'done', 'a senior decides');
   await next(ho, 2);
   assert.match(await text(ho, '#earlier'), /differ[^]*Chan[^]*Same person[^]*Wong/);
   assert((await text(ho, '#earlier')).includes(MARKUP));
   await fits(ho, 'differ');
-  await findBoth(ho, 's', 'u');
+  await findBoth(ho, 'i', 'u');
   await says(ho, 'done', 'same person');
   assert.deepEqual((await want('stored', id)).opinions.map((one) => one.candidateFindings.join().replaceAll('CASE_FINDING_', '')),
     ['DIFFERENT,DIFFERENT', 'DIFFERENT,SAME', 'SAME,UNDECIDED']);
@@ -175,7 +177,7 @@ async function review() {
   }
   await ho.click('#cases button');
   await hasPictures(ho, 2);
-  await press(ho, 's', 'Enter');
+  await press(ho, 'i', 'Enter');
   await says(ho, 'notice', 'needs a note');
   await ho.keyboard.type(MARKUP);
   await fits(ho, 'review');

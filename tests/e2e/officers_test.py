@@ -1,6 +1,9 @@
 #!/usr/bin/python3 -B
 # Build: release
-"""The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses."""
+"""The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses.
+
+With LOOKS=FOLDER, it saves a screenshot of each scene.
+"""
 import base64
 import glob
 import io
@@ -21,11 +24,11 @@ import provider
 from applications import KIOSK, MORPHS, blend
 from casework import FAY, GWEN, NOBODY, SAME, SERVICE, Cases, Officer, awaited, opening
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
-from messages import admin, audit, cases, enrolment, matching, officers
+from messages import admin, audit, cases, common, enrolment, matching, officers
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read, retaken
 
 OFFICERS = "/biomatch.v1.OfficerService/"
-LOOKS = BUILD + "/officers"
+LOOKS = os.environ.get("LOOKS") or BUILD + "/officers"
 FACES = {"fay": FAY, "gwen": GWEN, "lena": read(sorted(glob.glob(PEOPLE + "/lena/*"))[0]), "nobody": NOBODY}
 LONG = "CHAN Tai Man, 陳大文, passport K12345678901234567890123456789"
 # Chromium reads its policies from one place: this one sees its own there.
@@ -381,8 +384,141 @@ galleries:
         self.browse("officers_gates.mjs")
 
 
+class ButtonsTest(OfficersTest):
+    """What each finding says that it will do, in each kind of case. A kind is a method that opens a case for a new subject."""
+    common_terms = "legal_basis: test, classes: [lane], galleries: [people, others, plain], target_fmr: 0.0001, priority: lane"
+    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin], operations: [cases, read, hold, delete], galleries: ["*"], pictures_on_file: true,
+     senior_rank: 5, priority: bulk}
+  - {name: departure, %s, operations: [verify], cases: {open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d}}
+  - {name: arrival, %s, operations: [enrol, compare], keep_image: true, faces_differ: refer, max_reference_age: {0: 2y},
+     target_fpir: 0.002, gallery_size: 10, max_candidates: 5,
+     cases: {open: [duplicate, faces_differ, dead_end], keep: 1d, keep_image: true, second_officer: [duplicate], refer_for: 7d}}
+galleries:
+  people: {standing: cards, faces_differ: refer, supersede: true, wrong_pictures: true, findings_about: face}
+  others: {standing: cards, faces_differ: refer, new_documents: true, wrong_pictures: true, findings_about: face}
+""" % (common_terms, common_terms)
+
+    def setUp(self):
+        super().setUp()
+        self.with_documents = False
+        self.chan, self.wong, self.senior = Officer(self.office, "Chan", 1), Officer(self.office, "Wong", 1), Officer(self.office, "Lee", 5)
+        for gallery in ("others", "plain"):
+            self.assertEqual(self.ask(self.daemon, "gallery", "create", gallery, "--purpose=office"), 0)
+            self.enrol("first", self.ada[1], gallery)
+
+    def enrol(self, subject, face, gallery="people", camera=None, **more):
+        return self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="arrival", request_id=os.urandom(8).hex(), gallery=gallery, subject_id=subject,
+            reference={"image": {"data": face, "camera_verdict": camera}}, **more), enrolment.EnrolResponse).case_id
+
+    def arrive(self, subject, gallery="people", **more):
+        return self.enrol(subject, self.ada[0], gallery, document={"picture": picture(self.ada[1])} if self.with_documents else None, **more)
+
+    def unknown(self, subject, camera=None):
+        return self.lane.verify(subject, {"image": {"data": GWEN, "camera_verdict": camera}}, purpose="departure").attempt_case_id
+
+    def gate(self, subject, camera=None):
+        self.enrol(subject, FAY)
+        return self.unknown(subject, camera)
+
+    def attack(self, subject):
+        return self.gate(subject, "CAMERA_VERDICT_ATTACK")
+
+    def suspect(self, subject):
+        return self.enrol(subject, FAY, camera="CAMERA_VERDICT_ATTACK")
+
+    def mistyped(self, subject, gallery="people", **more):
+        self.enrol(subject, FAY, gallery)
+        return self.arrive(subject, gallery, **more)
+
+    def duplicate(self, subject, gallery="others"):
+        return self.arrive(subject, gallery, refuse_duplicates=True)
+
+    def child(self, subject, gallery="people"):
+        return self.enrol(subject, self.ada[0], gallery, age={"years": 9}, document={"picture": picture(self.ada[1]), "captured_at": {"seconds": 10 ** 9}})
+
+    def barred(self, subject):
+        case = self.duplicate(subject)
+        for officer in self.chan, self.wong:
+            officer.settle(case, SAME)
+        return case
+
+    def barred_child(self, subject):
+        self.barred(subject)
+        return self.child(subject, "others")
+
+    def encounters(self, case):
+        try:
+            return {one.encounter_id for one in self.office.call(ENROLMENT + "GetSubject", enrolment.GetSubjectRequest(
+                purpose="desk", gallery=case.gallery, subject_id=case.subject_id), enrolment.GetSubjectResponse).encounters}
+        except grpc.RpcError as error:
+            self.assertEqual(error.code(), grpc.StatusCode.NOT_FOUND)
+            return set()
+
+    def referrals(self, case):
+        return list(self.senior.ask("ListReferrals", gallery=case.gallery, subject_id=case.subject_id).referrals)
+
+    def observe(self, case, finding):
+        """Makes the finding the verdict of a claimed case. Returns what has happened, in the form of an outlook."""
+        seen, pictures, referrals = cases.FindingOutlook(finding=finding), self.encounters(case), self.referrals(case)
+        if case.finding:
+            self.senior.ask("ReviewCase", case.case_id, finding=finding, note="seen")
+        else:
+            if not self.chan.settle(case.case_id, finding).finding:
+                seen.needs_agreement = bool(self.wong.settle(case.case_id, finding).finding)
+            step = awaited(self.lane, case.case_id, case.opened_for).result().next.step
+            seen.passes, seen.retries = step == common.STEP_GO_ON and not case.HasField("write"), step == common.STEP_CAPTURE_AGAIN
+        seen.applies_write, seen.erases = bool(self.encounters(case) - pictures), bool(pictures - self.encounters(case))
+        after = self.referrals(case)
+        begun = {one.stops: one.until.seconds - one.since.seconds for one in after if one not in referrals and one.finding}
+        seen.bars = begun.get(cases.REFERRAL_STOPS_ENROLMENT) == 3653 * 86400
+        seen.refuses_picture = cases.REFERRAL_STOPS_FACE in begun and case.HasField("write") and not seen.bars
+        seen.refer_seconds = begun.get(cases.REFERRAL_STOPS_MATCHES, 0)
+        seen.ends_referral = case.referral.stops in {cases.REFERRAL_STOPS_MATCHES, cases.REFERRAL_STOPS_ENROLMENT} - {one.stops for one in after}
+        return seen
+
+    def check(self, case, findings):
+        """The first finding decides, and a second one is a review."""
+        for officer, name in zip((self.chan, self.senior), findings):
+            finding = getattr(cases, "CASE_FINDING_" + name)
+            claim = officer.ask("ClaimCase", case, review=officer is self.senior)
+            self.assertEqual({one.finding: one for one in claim.outlooks}[finding], self.observe(claim.claimed, finding))
+        if claim.claimed.candidates and self.encounters(claim.claimed):  # or the next duplicate would have two candidates
+            self.office.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+                purpose="desk", request_id=case, gallery=claim.claimed.gallery, subject_id=claim.claimed.subject_id), enrolment.DeleteSubjectResponse)
+
+    def test_outlooks_come_true(self):
+        subjects = ("K%d" % number for number in itertools.count())
+        for kind, more, verdicts in (
+                (self.gate, {}, "SAME,DIFFERENT DIFFERENT,UNDECIDED DIFFERENT,ATTACK"),
+                (self.attack, {}, "SAME ATTACK,SAME UNDECIDED DIFFERENT,UNDECIDED"),
+                (self.unknown, {}, "ENROL TURNED_AWAY ATTACK,TURNED_AWAY"),
+                (self.suspect, {}, "ENROL ATTACK"),
+                (self.mistyped, {}, "SAME,DIFFERENT DIFFERENT,SAME FILE_WRONG,UNDECIDED UNDECIDED"),
+                (self.mistyped, {"encounter": {"encounter_type": "visa"}}, "SAME"),
+                (self.duplicate, {}, "SAME,NEW_DOCUMENT NEW_DOCUMENT UNDECIDED DIFFERENT,SAME"),
+                (self.duplicate, {"gallery": "plain"}, "SAME"),
+                (self.mistyped, {"gallery": "plain"}, "DIFFERENT,SAME"),
+                (self.barred_child, {}, "SAME"),
+                (self.child, {}, "SAME DIFFERENT")):
+            for findings in verdicts.split():
+                with self.subTest(kind=kind.__name__, findings=findings, **more):
+                    self.check(kind(next(subjects), **more), findings.split(","))
+
+    def verdict_of(self, case):
+        return MessageToDict(self.get(case).found).get("finding")
+
+    @needs("browser", "node", "user-namespaces")
+    def test_buttons(self):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/Ho"), "biomatch://example/hall/admin/5", "--officer=Ho", "--rank=5")
+        self.home("Ho", "Ho")
+        self.with_documents = True
+        self.browse("officers_buttons.mjs")
+
+
 class PortTest(OfficersTest):
     """What comes from elsewhere than the page."""
+    idle_workers = True
 
     def curl(self, path, *more, who="admin"):
         return run("curl", "-si", "--cacert", self.path("pki/ca.pem"), *(["--cert", self.path("pki/%s.pem" % who), "--key",

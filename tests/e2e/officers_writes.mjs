@@ -20,7 +20,7 @@ async function openCase(id, plan, pictures = 2) {
   await hasRows(ho, 1);
   await ho.click(`#cases button[value="${id}"]`);
   await hasPictures(ho, pictures);
-  await says(ho, 'earlier', plan);
+  await says(ho, 'case', plan);
 }
 
 async function decide(key, outcome, where = 'done') {
@@ -47,6 +47,7 @@ async function suspicion() {
   await click(/^Claim/);
   await hasPictures(ho, 2);
   await says(ho, 'times', 'your finding still counts');
+  await says(ho, 'choices', 'Too late to let the traveller pass. Ends the referral for this person.');
   await ho.reload();
   await hasPictures(ho, 2);
   await decide('s', 'same person');
@@ -56,12 +57,13 @@ async function suspicion() {
 
 async function copyOfDuplicate() {
   await want('enrol', 'alias', 'fay', 'others');
-  await openCase(await want('copy', 'alias'), '“Different people” adds the encounter to alias in people.');
+  await openCase(await want('copy', 'alias'), 'Different people\nAdds the encounter to people.');
   await says(ho, 'live', 'Stored picture from others');
   await fits(ho, 'copy');
-  await decide('s', 'The request is dropped');
+  await press(ho, 'i');
+  await decide('y', 'The request is dropped');
   await seek('referrals', 'alias');
-  await says(ho, 'cases', 'This id cannot be enrolled');
+  await says(ho, 'cases', 'alias cannot be enrolled in people');
   await fits(ho, 'barred');
   await lift();
 }
@@ -74,7 +76,7 @@ async function furtherFaces() {
   await openCase(id, 'The picture is enrolled.');
   assert.deepEqual(await widths(), [LENA, GWEN]);
   await ho.keyboard.press('Escape');
-  await openCase(await want('use_again', 'gwen', 'lena'), 'puts the picture into use');
+  await openCase(await want('use_again', 'gwen', 'lena'), 'Puts the picture into use');
   assert.deepEqual(await widths(), [LENA, GWEN]);
   await want('erase', 'gwen', 'lena');
   await decide('s', 'could not be carried out', 'notice');
@@ -94,7 +96,7 @@ async function mergeOfSuspect() {
   await click('Show the case');
   await click(/^Claim/);
   await hasPictures(ho, 2);
-  await says(ho, 'earlier', '“Same person” merges twin into fay in people.');
+  await says(ho, 'choices', 'Same as on file\nMerges twin into fay.');
   await decide('s', 'The records are merged.');
   await says(ho, 'cases', 'The records are merged.');
 }
@@ -118,7 +120,7 @@ async function newDocument() {
 
 async function swappedPassport() {
   await want('allow', await want('cross', 'gwen', 'lena'), 'CASE_FINDING_DIFFERENT');
-  await openCase(await want('cross', 'renewed', 'gwen'), 'ends the referral for the holder', 3);
+  await openCase(await want('cross', 'renewed', 'gwen'), 'Ends the referral for this person.', 3);
   await says(ho, 'facts', 'gwen');
   await says(ho, 'refused', 'Refused earlier');
   await fits(ho, 'swapped');
@@ -133,13 +135,13 @@ async function swappedPassport() {
 async function wrongPicture() {
   await want('enrol', 'typo', 'lena', 'people', 'import');
   const first = await want('arrive', 'typo');
-  await openCase(first, 'check the document', 3);
+  await openCase(first, 'the document is genuine', 3);
   await says(ho, 'brought', 'In the document');
   await fits(ho, 'wrong-picture');
   await decide('d', 'The request is dropped');
   await seek('referrals', 'typo');
   await says(ho, 'cases', 'the face that Ho has refused cannot be stored');
-  await openCase(first, '“Undecided” withdraws it.', 3);
+  await openCase(first, 'Undecided\nWithdraws the decision.', 3);
   await press(ho, 'u');
   await ho.fill('#note', 'wrong key');
   await ho.click('#decide');
@@ -153,19 +155,20 @@ async function wrongPicture() {
 // The case of the holder's enrolment offers FILE_WRONG, too.
 async function holderAtCounter() {
   await want('allow', await want('cross', 'typo', 'lena'), 'CASE_FINDING_DIFFERENT');
-  await openCase(await want('arrive', 'typo'), 'ends the referral for the holder', 4);
-  await says(ho, 'earlier', 'check the document');
+  await openCase(await want('arrive', 'typo'), 'Ends the referral for this person.', 4);
+  await says(ho, 'advice', 'the document is genuine');
   await fits(ho, 'holder-at-counter');
-  await decide('s', 'same person');
+  await decide('s', 'same as on file');
 }
 
 async function otherGallery() {
-  await openCase(await want('enrol', 'fay', 'lena', 'others'), '“Same person” enrols the picture for fay in others.');
+  await openCase(await want('enrol', 'fay', 'lena', 'others'), 'Same as on file\nEnrols the picture.');
+  await says(ho, 'facts', 'others');
   assert.deepEqual(await widths(), [LENA, FAY]);
   assert.match(await text(ho, '#kept'), /On file: fay in people/);
   for (const [language, plan] of [['zh-Hans', '登记此照片'], ['zh-Hant', '登記此相片']]) {
     await Promise.all([ho.waitForEvent('load'), ho.selectOption('#language', language)]);
-    await says(ho, 'earlier', plan);
+    await says(ho, 'case', plan);
     await hasPictures(ho, 2);
   }
   await fits(ho, 'write');

@@ -1,11 +1,9 @@
 // The live page in a real browser: page.mjs URL DIRECTORY WAIT TEXT [LOOK...]. Waits until the verdict has the text, WAIT
-// seconds at most, prints what it found as JSON, and leaves a picture of each look in the directory.
-import { createRequire } from 'node:module';
+// seconds at most, prints what it found as JSON, and leaves a picture of each look in the directory. With LOOKS set, it leaves more.
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
-const { chromium } = createRequire(path.join(root, 'build/node/node_modules/any.js'))('playwright-core');
+import { launch } from './browser.mjs';
+
 const [url, directory, wait, verdict, ...only] = process.argv.slice(2);
 
 const LOOKS = [
@@ -16,6 +14,9 @@ const LOOKS = [
 ];
 // These looks are taken only if they are named. They leave out the runbook, which is in English.
 const CHINESE = ['zh-HK', 'zh-CN'].map((locale) => ({ name: locale, viewport: { width: 390, height: 844 }, isMobile: true, locale }));
+
+// By default, a wait makes the browser draw 60 frames a second.
+const SLOWLY = { polling: 250 };
 
 const rows = (page, id) => page.$$eval(`#${id} tbody tr`, (all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
 
@@ -40,12 +41,13 @@ async function look(browser, { name, ...options }) {
     document.addEventListener('securitypolicyviolation', (event) => window.violations.push(event.violatedDirective));
   });
   await page.goto(url);
-  await page.waitForFunction((wanted) => document.getElementById('verdict').textContent.includes(wanted), verdict);
+  await page.waitForFunction((wanted) => document.getElementById('verdict').textContent.includes(wanted), verdict, SLOWLY);
   const first = await firstSight(page);
-  await page.screenshot({ path: path.join(directory, `${name}-first.png`), fullPage: true });
+  if (process.env.LOOKS)
+    await page.screenshot({ path: path.join(directory, `${name}-first.png`), fullPage: true });
   // The folds have to stay open while the page is drawn again.
   await page.$$eval('summary', (all) => all.forEach((summary) => summary.click()));
-  await page.waitForFunction(() => spans.length && readings.length > 1);
+  await page.waitForFunction(() => spans.length && readings.length > 1, null, SLOWLY);
   // An endpoint's state comes from its calls since the first reading, and on a busy machine the next call may take long.
   if (await page.$('#verdict a[href$="#biomatchdenied"]'))
     await page.waitForSelector('#estate .badge:text-is("refusing")');
@@ -84,13 +86,14 @@ async function look(browser, { name, ...options }) {
     await page.goto(found.entries.find((entry) => entry.endsWith('#biomatchdenied')) ?? found.entries[0]);
     await page.waitForSelector(':target');
     found.entry = await page.$eval(':target', (heading) => heading.textContent);
-    await page.screenshot({ path: path.join(directory, `${name}-runbook.png`) });
+    if (process.env.LOOKS)
+      await page.screenshot({ path: path.join(directory, `${name}-runbook.png`) });
   }
   await context.close();
   return found;
 }
 
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox', '--disable-dev-shm-usage'] });
+const browser = await launch();
 try {
   const looks = only.length ? [...LOOKS, ...CHINESE].filter(({ name }) => only.includes(name)) : LOOKS;
   console.log(JSON.stringify(await Promise.all(looks.map((one) => look(browser, one)))));

@@ -34,12 +34,16 @@ class PageTest(Served):
         self.lane.channel.close()
 
     def keep_working(self, ended):
-        """One lane verifies and a kiosk is refused until the event."""
+        """One lane verifies and a kiosk is refused until the event. Pauses leave the processors to the browser."""
         harbour, kiosk = (Client(self, self.daemon.port, name) for name in ("harbour", "kiosk"))
+        harbour.verify("subject-0", picture(self.ada[1]))
+        for _ in range(20):
+            self.assertRaises(grpc.RpcError, kiosk.identify, picture(self.ada[1]))
         while not ended.is_set():
             harbour.verify("subject-0", picture(self.ada[1]))
             with self.assertRaises(grpc.RpcError):
                 kiosk.identify(picture(self.ada[1]))
+            ended.wait(1)
 
     def looks_at_work(self, verdict):
         ended = threading.Event()

@@ -1,19 +1,17 @@
 // The scenes of try_page_test.py, in the folder of its pictures: try.mjs OPEN.HTML PID WAIT. The last one ends the trial.
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-const { chromium } = createRequire(new URL('../../build/node/node_modules/any.js', import.meta.url))('playwright-core');
+import { launch } from './browser.mjs';
+
 const [opener, pid, wait] = process.argv.slice(2), complaints = [];
-const browser = await chromium.launch({
-  executablePath: '/usr/bin/chromium',
+const browser = await launch({
   env: { ...process.env, LC_ALL: 'C.UTF-8', BIOMATCH_LIVENESS_MIRROR: 'none' },
-  args: ['--no-sandbox', '--disable-dev-shm-usage', '--deny-permission-prompts', '--use-fake-device-for-media-stream',
-    `--use-file-for-fake-video-capture=${path.resolve('camera.y4m')}`],
+  args: ['--deny-permission-prompts', '--use-fake-device-for-media-stream', `--use-file-for-fake-video-capture=${path.resolve('camera.y4m')}`],
 });
-const context = await browser.newContext({ viewport: { width: 1400, height: 900 } });
+const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, reducedMotion: 'reduce' });
 context.setDefaultTimeout(1000 * wait);
 const page = await context.newPage(), devtools = await context.newCDPSession(page);
 page.on('pageerror', (error) => complaints.push(String(error)));

@@ -33,11 +33,11 @@ const release = (caseId) => ask(desk.casework, 'ReleaseCase', { caseId }).catch(
 /** @type {(found: Case) => number} */
 const nextRenewal = (found) => performance.now() + (found.write || found.isApplication ? RENEW_MS : WATCH_MS);
 
-/** @type {(found: Case, patience: number) => void} */
-function open(found, patience) {
+/** @type {(found: Case, outlooks: Outlook[], patience: number) => void} */
+function open(found, outlooks, patience) {
   const now = performance.now(), isReview = found.state === DECIDED, people = peopleOf(found), isAgain = Boolean(current);
   const findings = isDuplicate(found) && people.length ? people.map(() => undefined) : [undefined];
-  current = { found, isReview, people, at: 0, findings, requestId: '', isSending: false, renewAt: nextRenewal(found), releaseAt: now + patience };
+  current = { found, outlooks, isReview, people, at: 0, findings, requestId: '', isSending: false, renewAt: nextRenewal(found), releaseAt: now + patience };
   if (!isReview)
     sessionStorage.setItem('case', found.caseId);
   document.title = `● ${t('Cases')}`;
@@ -82,10 +82,10 @@ async function take(request, patience) {
   if (isClaiming)
     return false;
   isClaiming = true;
-  const { claimed } = await request().finally(() => { isClaiming = false; }), found = claimed && asCase(claimed);
+  const { claimed, outlooks = [] } = await request().finally(() => { isClaiming = false; }), found = claimed && asCase(claimed);
   if (found && isHere()) {
     notify('');
-    open(found, patience);
+    open(found, outlooks, patience);
     return true;
   }
   if (found && found.state !== DECIDED)
@@ -177,6 +177,10 @@ export async function decide() {
   const work = current, note = input('note').value.trim();
   if (!work || work.isSending)
     return;
+  if (!$('pledge').hidden && !input('pledged').checked) {
+    notify(t('Nothing is decided yet. Read what this finding does, and tick the box if it is right.'));
+    return;
+  }
   if (new TextEncoder().encode(note).length > NOTE_BYTES || (work.isReview && !note)) {
     notify(t(note ? 'The note is too long.' : 'A review needs a note that says why.'));
     $('note').focus();

@@ -4,12 +4,13 @@ import { attemptWarnings, captureFigure, drawCaptures, facelessLast, inOrder, sh
 import { interrupt, isInterrupted } from './interruption.js';
 import { inLanguage, t } from './language.js';
 import { CAPTURE, EARLIER, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
+import { outlookText, pledgeText } from './outlook.js';
 import { areShown, figure, resetLook } from './pictures.js';
 import { resetTone } from './tone.js';
 import { $, button, element, fact, input, keyHint, show } from './view.js';
 import {
-  adviceText, candidateTexts, findingText, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText,
-  timeLeft, timeWaited, writePlan, writeResult,
+  adviceText, candidateTexts, findingText, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText,
+  referralText, timeLeft, timeWaited, writeResult,
 } from './words.js';
 
 // True from a change of the case until its new pictures are on the screen.
@@ -45,43 +46,73 @@ function figureOf({ found, people, at, capture = inOrder(found)[0] }, picture) {
   return figure('kept', candidates.length ? t('On file: {0}', subjectId) : t('On file'), { caseId, picture, subjectId });
 }
 
-/** @type {(found: Case) => PictureKind[]} An enrolment may have brought a document, whatever the question is. */
+/** @type {(found: Case) => PictureKind[]} A document that the question is not about comes last. */
 function picturesOf({ question, hasPhotograph }) {
   const { pictures } = QUESTIONS[question];
-  return hasPhotograph && !pictures.includes(PHOTOGRAPH) ? [CAPTURE, PHOTOGRAPH, ...pictures.slice(1)] : pictures;
+  return hasPhotograph && !pictures.includes(PHOTOGRAPH) ? [...pictures, PHOTOGRAPH] : pictures;
 }
 
 /** @type {(found: Case) => HTMLElement[]} */
 const refusedFigures = ({ caseId, earlierCaseIds }) => earlierCaseIds
   .map((earlierCaseId, i) => figure(`refused${i || ''}`, t('Refused earlier'), { caseId, picture: EARLIER, earlierCaseId }));
 
+/** @type {(work: Work) => number} Returns which of the findings is about the person who is shown. */
+const findingAt = ({ found, at }) => (isDuplicate(found) ? at : 0);
+
+/** @type {(line: Element | null, text: string) => void} A line that stays the same is not drawn or read out again. */
+function setLine(line, text) {
+  if (line && line.textContent !== text)
+    line.textContent = text;
+}
+
+/** @type {(work: Work) => void} The lines change with the other candidates' findings, and when the gate stops waiting. */
+function drawOutlooks(work) {
+  for (const choice of $('choices').querySelectorAll('button')) {
+    const findings = work.findings.map((one, i) => (i === findingAt(work) ? /** @type {Finding} */ (choice.dataset.finding) : one));
+    setLine(choice.querySelector('small'), outlookText(work, findings));
+    choice.classList.toggle('grave', Boolean(pledgeText(work, findings)));
+  }
+  setLine($('outlook'), outlookText(work, work.findings));
+}
+
 /** @type {(work: Work) => void} */
-export function drawTimes({ found, isReview }) {
+function drawPledge(work) {
+  const pledge = pledgeText(work, work.findings);
+  $('pledge-text').textContent = pledge;
+  $('pledge').hidden = !pledge;
+  $('outlook').classList.toggle('grave', Boolean(pledge));
+  input('pledged').checked = false;
+}
+
+/** @type {(work: Work) => void} */
+export function drawTimes(work) {
+  const { found, isReview } = work;
   const left = outlastsWait(found) && ms(found.decideBy) <= Date.now() ? t('expired, but your finding still counts') : timeLeft(found);
   $('times').replaceChildren(...isReview ? [fact(t('Opened'), moment(found.openedAt))]
     : [fact(t('Waiting for'), timeWaited(found)), fact(t('Time left'), left)]);
+  drawOutlooks(work);
 }
 
 /** @type {(work: Work) => string} */
 function stageText({ found, isReview }) {
   if (isReview)
-    return `${t('Review: your finding replaces this decision.')} ${t('“{0}” withdraws it.', findingText(UNDECIDED))}`;
-  if (!found.needsSecondOfficer)
+    return t('Review: your finding replaces this decision.');
+  if (!found.needsSecondOfficer || !found.opinions.length)
     return '';
-  if (found.opinions.length > 1)
-    return t('Two officers differ. Your finding decides.');
-  return t(found.opinions.length ? 'You are the second officer.' : 'A second officer will decide, too, without seeing your finding.');
+  return t(found.opinions.length > 1 ? 'Two officers differ. Your finding decides.' : 'You are the second officer.');
 }
 
 /** @type {(work: Work) => void} */
 function drawFacts(work) {
-  const { found } = work, stage = [stageText(work), writeResult(found), writePlan(found)].filter(Boolean).join(' ');
-  const warnings = [...attemptWarnings(found), adviceText(found)].join(' ').trim();
+  const { found } = work, stage = [stageText(work), writeResult(found)].filter(Boolean).join(' ');
+  const warnings = attemptWarnings(found).join(' ');
+  $('advice').textContent = adviceText(found);
   $('case-title').textContent = reasonText(found);
   $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
     ...found.linkedIds.map((id) => fact(t('Other document'), id)), fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor),
+    fact(t('Gallery'), found.write && found.gallery),
     found.captures.length ? '' : fact(t('Further captures'), String(found.joined || '')));
-  $('earlier').replaceChildren(found.referral ? element('p', 'warning', referralText(found.referral)) : '',
+  $('earlier').replaceChildren(found.referral ? element('p', isBar(found.referral) ? 'warning problem' : 'warning', referralText(found.referral)) : '',
     warnings && element('p', 'warning', warnings), stage && element('p', 'stage', stage), ...opinionLines(found));
   drawTimes(work);
 }
@@ -116,6 +147,8 @@ function drawStep(work, isComplete) {
   $('not-latest').hidden = showsLatestFace(work);
   $('question').hidden = $('choices').hidden = isComplete || !showsLatestFace(work);
   $('confirm').hidden = !isComplete;
+  drawOutlooks(work);
+  drawPledge(work);
   offerChoices();
   $(isComplete ? 'decide' : 'case-title').focus({ preventScroll: !isComplete });
 }
@@ -136,7 +169,7 @@ function turnTo(work, at) {
 export function choose(work, finding) {
   if (work.isSending)
     return;
-  work.findings[isDuplicate(work.found) ? work.at : 0] = finding;
+  work.findings[findingAt(work)] = finding;
   work.requestId = crypto.randomUUID();
   const open = work.findings.indexOf(undefined);
   if (finding && open >= 0)
@@ -177,7 +210,7 @@ export function drawCase(work, isAgain) {
   show('case');
   drawFacts(work);
   $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).map(({ finding, key, text }) => {
-    const made = button('', () => choose(work, finding), keyHint(key.toUpperCase()), ` ${inLanguage(text)}`);
+    const made = button('', () => choose(work, finding), keyHint(key.toUpperCase()), element('strong', '', inLanguage(text)), element('small', ''));
     Object.assign(made.dataset, { finding, key });
     return made;
   }));

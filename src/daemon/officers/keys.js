@@ -46,7 +46,8 @@ function keyInCase(key, isHasty) {
 }
 
 /**
- * Before the decision, Enter sends it and N begins a note. Any other character takes the finding back.
+ * Before the decision, Enter sends it, N begins a note, and Y ticks the box of a grave finding.
+ * Any other character takes the finding back.
  * @type {(key: string, isHasty: boolean) => boolean}
  */
 function keyInChoice(key, isHasty) {
@@ -55,6 +56,8 @@ function keyInChoice(key, isHasty) {
     return press({ enter: endNote, escape: endNote }, key);
   if (focus instanceof HTMLButtonElement && focus !== $('decide') && (key === 'enter' || key === ' '))
     return false;
+  if (!$('pledge').hidden && (key === 'y' || (key === ' ' && focus === $('pledged'))))
+    return press({ [key]: () => isHasty || $('pledged').click() }, key);
   return press({ ...key.length === 1 && { [key]: chooseAgain }, escape: chooseAgain, enter: send, ' ': send, n: () => $('note').focus() }, key);
 }
 

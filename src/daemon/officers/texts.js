@@ -127,8 +127,6 @@ export const TEXTS = {
   'A further capture has changed this case. Look again.': ['此個案因新拍攝的相片而有變，請重新查看。', '此个案因新拍摄的照片而有变化，请重新查看。'],
   'Your time with this case was over. It is yours again: decide once more.':
     ['你處理此個案的時限已過，現已重新接辦：請再作裁定。', '您处理此个案的时限已过，现已重新接办：请再次裁定。'],
-  'A second officer will decide, too, without seeing your finding.':
-    ['另一名人員亦會作出裁定，事前不會看到你的裁定。', '另一名人员也会作出裁定，事先不会看到您的裁定。'],
   'You are the second officer.': ['你是第二名裁定人員。', '您是第二名裁定人员。'],
   'The first finding is hidden until a second officer has decided.':
     ['第二名人員裁定前，不會顯示首項裁定。', '第二名人员裁定前，不会显示第一项裁定。'],
@@ -202,13 +200,6 @@ export const TEXTS = {
   'Nothing was changed.': ['未作任何更改。', '未作任何更改。'],
   'The verdict in case {0} makes this change or drops it. Do not repeat it.':
     ['系統會按個案 {0} 的裁定執行或取消此更改，無須重複提交。', '系统会按个案 {0} 的裁定执行或取消此更改，无须重复提交。'],
-  '“{0}” enrols the picture for {1}.': ['如裁定「{0}」，便會為 {1}登記此相片。', '如裁定“{0}”，将为 {1}登记此照片。'],
-  '“{0}” puts the picture into use for {1}.': ['如裁定「{0}」，便會為 {1}啟用此相片。', '如裁定“{0}”，将为 {1}启用此照片。'],
-  '“{0}” moves the encounter from {2} to {1}.': ['如裁定「{0}」，登記紀錄便會由 {2} 轉移至 {1}。', '如裁定“{0}”，登记记录将从 {2} 转移至 {1}。'],
-  '“{0}” merges {2} into {1}.': ['如裁定「{0}」，{2} 便會併入 {1}。', '如裁定“{0}”，{2} 将并入 {1}。'],
-  '“{0}” adds the encounter to {1}.': ['如裁定「{0}」，登記紀錄便會加入 {1}。', '如裁定“{0}”，登记记录将加入 {1}。'],
-  'Every candidate needs that finding.': ['每名相似人士均須獲此裁定。', '每名相似人员均须得到此裁定。'],
-  'Any other finding drops the request.': ['其他裁定均會取消此請求。', '其他裁定都会取消此请求。'],
   'The picture is enrolled.': ['相片已登記。', '照片已登记。'],
   'The encounter is updated.': ['登記紀錄已更新。', '登记记录已更新。'],
   'The encounter is moved.': ['登記紀錄已轉移。', '登记记录已转移。'],
@@ -223,8 +214,6 @@ export const TEXTS = {
   'expired, but your finding still counts': ['已逾期，但你的裁定仍然有效', '已逾期，但您的裁定仍然有效'],
   'expired, can still be decided': ['已逾期，仍可裁定', '已逾期，仍可裁定'],
   'Show the case': ['查看個案', '查看个案'],
-  'This id cannot be enrolled until {0}. {1} has confirmed a duplicate.':
-    ['此編號在 {0} 前不得登記。{1} 已確認屬重複登記。', '此编号在 {0} 前不得登记。{1} 已确认属于重复登记。'],
   'Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.':
     ['除非經人員核實身分，否則在所有通道均須轉交人員處理，直至 {0}。疑點：{1}。', '除非经人工核实身份，否则在所有通道均须转交人工处理，直至 {0}。疑点：{1}。'],
   'The id is no longer barred. The finding stays, and the duplicate check still applies.':
@@ -235,18 +224,55 @@ export const TEXTS = {
   'Anybody can then be enrolled under this id.': ['其後任何人均可用此編號登記。', '此后任何人均可用此编号登记。'],
   'Any other referral of this id ends, too.': ['此編號的其他轉交亦會一併解除。', '此编号的其他转交也会一并解除。'],
 
-  'So does “{0}”, and both ids then share their referrals.':
-    ['裁定「{0}」亦然，其後兩個編號的轉交互相適用。', '裁定“{0}”也是如此，此后两个编号的转交互相适用。'],
-  'So does “{0}”, which also sets that picture aside.': ['裁定「{0}」亦然，並會停用該檔案相片。', '裁定“{0}”也是如此，并会停用该档案照片。'],
-  'Every candidate needs one of these findings.': ['每名相似人士均須獲其中一項裁定。', '每名相似人员均须得到其中一项裁定。'],
-  'The service knows no names. If the face is the same, compare both documents: name and date of birth must agree, or a change be proven.':
-    ['系統沒有姓名資料。如人臉相同，請核對兩份證件：姓名及出生日期須相同，如有更改須有證明。', '系统没有姓名信息。如果人脸相同，请核对两份证件：姓名和出生日期须相同，如有更改须有证明。'],
-  'If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.':
-    ['如人臉不符，請核對證件。如證件真確、屬於此人，而且編號完全相同，即檔案相片有誤。', '如果人脸不符，请核对证件。如果证件真实、属于此人，且编号完全相同，则档案照片有误。'],
-  'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.':
-    ['請查看先前被拒的人臉。如現時此人才是持證人，裁定「{0}」便會解除對持證人的轉交。', '请查看此前被拒的人脸。如果现在此人才是持证人，裁定“{0}”将解除对持证人的转交。'],
-  'A face was refused under this id. Check that it is not this person. “{0}” counts only once, and does not end that referral.':
-    ['此編號下曾有人臉被拒，請確認並非此人。裁定「{0}」只對今次有效，不會解除該轉交。', '此编号下曾有人脸被拒，请确认并非此人。裁定“{0}”仅对本次有效，不会解除该转交。'],
+  'Enrols the picture.': ['登記此相片。', '登记此照片。'],
+  'Enrols the picture, if the other checks pass.': ['如通過其他檢查，便登記此相片。', '如通过其他检查，则登记此照片。'],
+  'Puts the picture into use.': ['啟用此相片。', '启用此照片。'],
+  'Moves the encounter from {1} to {0}.': ['把登記紀錄由 {1} 轉移至 {0}。', '将登记记录从 {1} 转移至 {0}。'],
+  'Merges {1} into {0}.': ['把 {1} 併入 {0}。', '将 {1} 并入 {0}。'],
+  'Adds the encounter to {2}.': ['把登記紀錄加入 {2}。', '将登记记录加入 {2}。'],
+  'Stores nothing.': ['不作登記。', '不予登记。'],
+  'Erases the picture on file.': ['刪除原有檔案相片。', '删除原有档案照片。'],
+  'The next enrolment erases the picture on file.': ['下次登記會刪除原有檔案相片。', '下次登记会删除原有档案照片。'],
+  'Sets the one on file aside.': ['停用原有檔案相片。', '停用原有档案照片。'],
+  'Links the ids.': ['把編號相連。', '关联这些编号。'],
+  'Unlinks the ids.': ['編號不再相連。', '取消编号的关联。'],
+  'Lets the applicant begin again.': ['申請人可重新開始。', '申请人可重新开始。'],
+  'Accepts the photograph.': ['接納此相片。', '接受此照片。'],
+  'Does not accept the photograph.': ['不接納此相片。', '不接受此照片。'],
+  'Lets the waiting traveller pass.': ['放行仍在等候的旅客。', '放行仍在等待的旅客。'],
+  'Too late to let the traveller pass.': ['已來不及放行旅客。', '已来不及放行旅客。'],
+  'Lets nobody pass.': ['不予放行。', '不予放行。'],
+  'Confirms the decision.': ['維持原有裁定。', '维持原有裁定。'],
+  'Withdraws the decision.': ['撤回原有裁定。', '撤回原有裁定。'],
+  'Replaces the decision.': ['取代原有裁定。', '取代原有裁定。'],
+  'Uses the former picture again.': ['重新啟用原有相片。', '重新启用原有照片。'],
+  'What was stored stays.': ['已登記的資料會保留。', '已登记的数据会保留。'],
+  'Bars this id for ten years.': ['禁用此編號十年。', '禁用此编号十年。'],
+  'Refuses this picture for the id.': ['此編號不得使用此相片。', '此编号不得使用此照片。'],
+  'Gates refer this id for {0}.': ['此編號 {0}內在通道須轉交人員處理。', '此编号 {0}内在通道须转交人工处理。'],
+  'Ends the bar.': ['解除禁用。', '解除禁用。'],
+  'Ends the referral for this person.': ['解除對此人的轉交。', '解除对此人的转交。'],
+  'The bar stays.': ['編號仍被禁用。', '编号仍被禁用。'],
+  'The referral stays.': ['轉交仍然有效。', '转交仍然有效。'],
+  'Goes to the next candidate. Nothing will be stored.': ['轉到下一名相似人士。不會作登記。', '转到下一名相似人员。不会登记。'],
+  'Clears this candidate, and goes to the next.': ['排除此項疑點，轉到下一名相似人士。', '排除此项疑点，转到下一名相似人员。'],
+  'If two officers agree: {0}': ['如兩名人員裁定一致：{0}', '如两名人员裁定一致：{0}'],
+  'Yes, this person uses two identities.': ['是，此人使用兩個身分。', '是，此人使用两个身份。'],
+  'Yes, the picture on file shows this person, and may be erased.':
+    ['是，檔案相片確是此人，可以刪除。', '是，档案照片确为此人，可以删除。'],
+  'Nothing is decided yet. Read what this finding does, and tick the box if it is right.':
+    ['尚未裁定。請細閱此裁定的後果，確認無誤後剔選方格。', '尚未裁定。请阅读此裁定的后果，确认无误后勾选方框。'],
+  'If so, compare both documents: name and date of birth must agree, or a change be proven.':
+    ['如是，請核對兩份證件：姓名及出生日期須相同，如有更改須有證明。', '如果是，请核对两份证件：姓名和出生日期须相同，如有更改须有证明。'],
+  'If not, the file is wrong only if the document is genuine, shows this person and has exactly this id.':
+    ['如否，須證件真確、屬於此人，而且編號完全相同，才屬檔案相片有誤。', '如果不是，只有证件真实、属于此人，且编号完全相同，才属于档案照片有误。'],
+  'Check that this is not the face that was refused earlier.': ['請確認此人並非先前被拒的人。', '请确认此人并非此前被拒的人。'],
+  '{0} has confirmed a second identity.': ['{0} 已確認此人另有身分。', '{0} 已确认此人另有身份。'],
+  '{0} has confirmed a duplicate, which may have been an honest renewal.':
+    ['{0} 已確認屬重複登記，但可能只是正常換領證件。', '{0} 已确认属于重复登记，但可能只是正常换发证件。'],
+  '{0} cannot be enrolled in {1} until {2}.': ['{0} 在 {2} 前不得在 {1} 登記。', '{0} 在 {2} 前不得在 {1} 登记。'],
+  'The first id is {0}.': ['原有編號為 {0}。', '原有编号为 {0}。'],
+  Gallery: ['資料庫', '人像库'],
   'Until {0}, a new picture for this id needs a verdict. Gates are not affected.':
     ['在 {0} 前，此編號的新相片須經裁定才可儲存。通道不受影響。', '在 {0} 前，此编号的新照片须经裁定才能保存。通道不受影响。'],
   'Until {0}, the face that {1} has refused cannot be stored for this id.':
@@ -258,7 +284,6 @@ export const TEXTS = {
   'In the document': ['證件相片', '证件照片'],
   'Refused earlier': ['先前被拒的人臉', '此前被拒的人脸'],
   'Other document': ['其他證件', '其他证件'],
-  '“{0}” withdraws it.': ['選擇「{0}」即撤回裁定。', '选择“{0}”即撤回裁定。'],
 
   Erase: ['刪除', '删除'],
   'Erase the record': ['刪除檔案', '删除档案'],

@@ -15,6 +15,7 @@ type Asked<M extends keyof Rpcs> = Json<Parameters<Rpcs[M]>[0]> & object;
 type Answer<M extends keyof Rpcs> = Json<Awaited<ReturnType<Rpcs[M]>>>;
 type Case = ReturnType<typeof import('./messages.js').asCase>;
 type Capture = ItemOf<Case['captures']>;
+type Outlook = ItemOf<Answer<'ClaimCase'>['outlooks']>;
 type PersonEvent = ItemOf<Answer<'ListHistory'>['events']>;
 type Time = Case['openedAt'];
 type Referral = ItemOf<Answer<'ListReferrals'>['referrals']>;
@@ -39,6 +40,7 @@ type Child = Node | string;
 /** The case on the officer's screen. */
 interface Work {
   found: Case,
+  outlooks: Outlook[],
   isReview: boolean,
   /** The people on file, and which of them is shown. */
   people: string[],

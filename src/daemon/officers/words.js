@@ -1,6 +1,6 @@
 // Refusals, times and cases in the officer's words.
 import { inLanguage, t } from './language.js';
-import { APPLIED, DECIDED, DIFFERENT, DROPPED, ENROL, FILE_WRONG, NEW_DOCUMENT, SAME, WAITING } from './messages.js';
+import { APPLIED, DECIDED, FILE_WRONG, NEW_DOCUMENT, WAITING } from './messages.js';
 import { element } from './view.js';
 
 /** @type {Record<string, English>} Other refusals are shown with the service's own text. */
@@ -27,11 +27,11 @@ const REFUSALS = {
 
 /** @type {Record<string, [English, English] | undefined>} By the kind of a write: what a finding will do, and what it has done. */
 const WRITES = {
-  WRITE_KIND_ENROL: ['“{0}” enrols the picture for {1}.', 'The picture is enrolled.'],
-  WRITE_KIND_UPDATE: ['“{0}” puts the picture into use for {1}.', 'The encounter is updated.'],
-  WRITE_KIND_MOVE: ['“{0}” moves the encounter from {2} to {1}.', 'The encounter is moved.'],
-  WRITE_KIND_MERGE: ['“{0}” merges {2} into {1}.', 'The records are merged.'],
-  WRITE_KIND_COPY: ['“{0}” adds the encounter to {1}.', 'The encounter is added to the gallery.'],
+  WRITE_KIND_ENROL: ['Enrols the picture.', 'The picture is enrolled.'],
+  WRITE_KIND_UPDATE: ['Puts the picture into use.', 'The encounter is updated.'],
+  WRITE_KIND_MOVE: ['Moves the encounter from {1} to {0}.', 'The encounter is moved.'],
+  WRITE_KIND_MERGE: ['Merges {1} into {0}.', 'The records are merged.'],
+  WRITE_KIND_COPY: ['Adds the encounter to {2}.', 'The encounter is added to the gallery.'],
 };
 
 /** @type {(reason: string) => string} Returns '' if the page has no words for it. */
@@ -59,7 +59,7 @@ export const day = (time) => local(time).replace(/T.*/, '');
 export const clockTime = (time) => local(time).replace(/.*T(.{8}).*/, '$1');
 
 /** @type {(span: number) => string} */
-function duration(span) {
+export function duration(span) {
   const seconds = Math.max(0, Math.floor(span / 1000)), minutes = Math.floor(seconds / 60);
   if (minutes >= 2880)
     return t('{0} days', Math.floor(minutes / 1440));
@@ -118,34 +118,18 @@ export function opinionLines(found) {
 }
 
 /** @type {(found: Case) => boolean} Whether a finding still has an effect after the endpoint has stopped waiting. */
-export const outlastsWait = (found) => Boolean(found.write || found.referSeconds);
+export const outlastsWait = (found) => Boolean(found.write || found.isApplication || found.referSeconds);
 
-/** @type {(found: Case) => string} What the verdict will do. A review can still allow a write that a finding has dropped. */
-export function writePlan(found) {
-  const { write, subjectId, gallery, candidates } = found, texts = WRITES[write?.kind ?? ''];
-  if (!write || !texts || !(write.state === WAITING || (write.state === DROPPED && !write.cause)))
-    return '';
-  const allowing = findingText(isDuplicate(found) ? DIFFERENT : found.nobodyOnFile ? ENROL : SAME, found);
-  const isRenewable = found.findings.includes(NEW_DOCUMENT);
-  return [t(texts[0], allowing, t('{0} in {1}', subjectId, gallery), candidates[0]),
-    isRenewable && t('So does “{0}”, and both ids then share their referrals.', findingText(NEW_DOCUMENT)),
-    found.findings.includes(FILE_WRONG) && t('So does “{0}”, which also sets that picture aside.', findingText(FILE_WRONG)),
-    isDuplicate(found) && candidates.length > 1 && t(isRenewable ? 'Every candidate needs one of these findings.' : 'Every candidate needs that finding.'),
-    t('Any other finding drops the request.')].filter(Boolean).join(' ');
-}
+/** @type {(found: Case) => string} What a verdict for the person does with the write. */
+export const writePlan = ({ write, subjectId, candidates, gallery }) => t(WRITES[write?.kind ?? '']?.[0] ?? 'Puts the picture into use.',
+  subjectId, candidates[0], gallery);
 
 /** @type {(found: Case) => string} What the officer has to check beyond the two faces; '' for nothing. */
-export function adviceText({ findings, earlierCaseIds, sameFreesHolder }) {
-  const advice = [];
-  if (earlierCaseIds.length)
-    advice.push(t(sameFreesHolder ? 'Look at the face that was refused earlier. If this is the holder instead, “{0}” ends the referral for the holder.'
-      : 'A face was refused under this id. Check that it is not this person. “{0}” counts only once, and does not end that referral.', findingText(SAME)));
-  if (findings.includes(NEW_DOCUMENT))
-    advice.push(t('The service knows no names. If the face is the same, compare both documents: name and date of birth must agree, or a change be proven.'));
-  if (findings.includes(FILE_WRONG))
-    advice.push(t('If the faces differ, check the document. If it is genuine, shows this person and has exactly this id, the picture on file is wrong.'));
-  return advice.join(' ');
-}
+export const adviceText = ({ findings, earlierCaseIds }) => [
+  findings.includes(NEW_DOCUMENT) && t('If so, compare both documents: name and date of birth must agree, or a change be proven.'),
+  findings.includes(FILE_WRONG) && t('If not, the file is wrong only if the document is genuine, shows this person and has exactly this id.'),
+  earlierCaseIds.length && t('Check that this is not the face that was refused earlier.'),
+].filter(Boolean).join(' ');
 
 /** @type {(found: Case) => string} What became of the write; '' if there is none, or if it waits. */
 export function writeResult({ write }) {
@@ -170,11 +154,17 @@ export const isReservation = ({ stops }) => stops === 'REFERRAL_STOPS_OTHER_FACE
 /** @type {(referral: Referral) => boolean} */
 export const stopsWrites = ({ stops }) => stops === 'REFERRAL_STOPS_WRITES' || stops === 'REFERRAL_STOPS_FACE';
 
+/** @type {(bar: Referral) => string} A bar without an endpoint is from a version that knew no new documents. */
+const barText = ({ subjectId, gallery, until, officer, endpoint, candidates = [] }) => [
+  t(endpoint ? '{0} has confirmed a second identity.' : '{0} has confirmed a duplicate, which may have been an honest renewal.', officer),
+  t('{0} cannot be enrolled in {1} until {2}.', subjectId, gallery, day(until)), candidates.length && t('The first id is {0}.', candidates[0]),
+].filter(Boolean).join(' ');
+
 /** @type {(referral: Referral) => string} */
 export function referralText(referral) {
   const { until, officer, finding, stops } = referral;
   if (isBar(referral))
-    return t('This id cannot be enrolled until {0}. {1} has confirmed a duplicate.', moment(until), officer);
+    return barText(referral);
   if (isReservation(referral))
     return t('This id is reserved until {0}, because its holder was merged or moved. Check the document before another person gets it.', moment(until));
   if (stops === 'REFERRAL_STOPS_WRITES')

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "casework.h"
 #include "offer.h"
+#include "outlook.h"
 #include "queue.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
@@ -79,11 +80,15 @@ static int claim_case(struct service_call *call, struct db_txn *txn, struct outc
 		return error;
 	outcome->response = &out->base;
 	if (request->review)
-		return claim_case_for_review(call, txn, out->claimed);
+		return claim_case_for_review(call, txn, out->claimed)
+			       ?: outlook_list(call, txn, out->claimed, &out->outlooks,
+					       &out->n_outlooks);
 	error = case_check_work(call, out->claimed);
 	if (error == BM_ECASECLAIMED && request->take_over)
 		error = claiming_check_ending(call, out->claimed);
-	return error ? error : claiming_take(call, txn, out->claimed);
+	if (!error)
+		error = claiming_take(call, txn, out->claimed);
+	return error ?: outlook_list(call, txn, out->claimed, &out->outlooks, &out->n_outlooks);
 }
 
 const struct rpc claim_case_rpc = {
@@ -247,7 +252,8 @@ static int next_case(struct service_call *call, struct db_txn *txn, struct outco
 	call->request.galleries[0] = out->claimed->gallery;
 	call->request.n_galleries = 1;
 	call->request.subject = out->claimed->subject_id;
-	return claiming_take(call, txn, out->claimed);
+	return claiming_take(call, txn, out->claimed)
+		       ?: outlook_list(call, txn, out->claimed, &out->outlooks, &out->n_outlooks);
 }
 
 const struct rpc next_case_rpc = {

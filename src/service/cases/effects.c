@@ -39,8 +39,8 @@ int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch_
  * that they match their own photograph. ENROL compares nobody, so it counts only if the id has no
  * face that a gate could match.
  */
-static int effects_clears_id(struct service_call *call, struct db_txn *txn,
-			     const Biomatch__V1__Case *decided, bool *out)
+int effects_clears_id(struct service_call *call, struct db_txn *txn,
+		      const Biomatch__V1__Case *decided, bool *out)
 {
 	struct gallery_target other = {0};
 	struct linked_id *linked = NULL;

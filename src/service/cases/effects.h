@@ -7,6 +7,9 @@
 
 /* Returns whether a verdict for the person would apply the case's write. */
 bool effects_has_write(const Biomatch__V1__Case *message);
+/* Finds whether the verdict ends the id's suspicions. It changes nothing. */
+int effects_clears_id(struct service_call *call, struct db_txn *txn,
+		      const Biomatch__V1__Case *decided, bool *out) BM_MUST_CHECK;
 /* The writer's thread: refers or bars the subject of a decided case from now on. */
 int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
 		  Biomatch__V1__Reason reason, int64_t for_ms) BM_MUST_CHECK;

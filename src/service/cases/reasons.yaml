@@ -3,12 +3,13 @@
 
 # A row for each CaseQuestion. pictures are values of CasePicture. findings are values of CaseFinding, each with its key
 # on the page and its text. A case offers NEW_DOCUMENT and FILE_WRONG only if its gallery allows them.
+# The question is about the first two pictures. Officers press S by habit, so it is never the key of an adverse finding.
 questions:
   SAME_PERSON:
     text: ["Is this the person on file?", 此人是否檔案中的人？, 此人是否为档案中的人？]
     pictures: [CAPTURE, ON_FILE]
     findings:
-      SAME: &same {key: s, text: [Same person, 同一人, 同一人]}
+      SAME: {key: s, text: [Same person, 同一人, 同一人]}
       DIFFERENT: &different {key: d, text: [Different people, 並非同一人, 并非同一人]}
       ATTACK: &attack {key: a, text: ["Print, screen or mask", 相片、屏幕或面具, 照片、屏幕或面具]}
       UNDECIDED: &undecided {key: u, text: [Undecided, 未能判斷, 无法判断]}
@@ -32,7 +33,7 @@ questions:
     text: ["Is the applicant this person on file?", 申請人是否這份檔案中的人？, 申请人是否为这份档案中的人？]
     pictures: [CAPTURE, ON_FILE]
     findings:
-      SAME: {key: s, text: ["Same person, second identity", 同一人，另有身分, 同一人，另有身份]}
+      SAME: {key: i, text: ["Same person, second identity", 同一人，另有身分, 同一人，另有身份]}
       NEW_DOCUMENT: {key: r, text: ["Same person, new document", 同一人，持新證件, 同一人，持新证件]}
       DIFFERENT: *different
       UNDECIDED: *undecided
@@ -40,7 +41,7 @@ questions:
     text: ["Does the new face belong to the person on file?", 新的人臉是否屬於檔案中的人？, 新的人脸是否属于档案中的人？]
     pictures: [CAPTURE, ON_FILE]
     findings:
-      SAME: *same
+      SAME: {key: s, text: [Same as on file, 與檔案為同一人, 与档案为同一人]}
       DIFFERENT: *different
       FILE_WRONG: {key: w, text: [The picture on file is wrong, 檔案相片有誤, 档案照片有误]}
       UNDECIDED: *undecided
@@ -141,7 +142,7 @@ reasons:
     gravity: doubt
     retake: false
   REFERENCE_TOO_OLD:
-    text: [The picture on file is too old, 檔案相片太舊, 档案照片太旧]
+    text: [The picture to compare with is too old, 用作比對的相片太舊, 用于比对的照片太旧]
     question: SAME_PERSON
     gravity: doubt
     retake: false

@@ -1039,13 +1039,69 @@ class ClaimCaseRequest(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "case_id", "officer", "rank", "claim_seconds", "take_over", "review", "session"]]) -> None: ...
 
+class FindingOutlook(_protobuf.Message, _checks.Base):
+    """What a finding would do as the verdict, by the policy and the records at the time of the claim. Show it
+    beside the finding. Among several candidates, the first of SAME, UNDECIDED, NEW_DOCUMENT and DIFFERENT
+    that one gets counts."""
+    FINDING_FIELD_NUMBER: _t.ClassVar[int]
+    NEEDS_AGREEMENT_FIELD_NUMBER: _t.ClassVar[int]
+    PASSES_FIELD_NUMBER: _t.ClassVar[int]
+    RETRIES_FIELD_NUMBER: _t.ClassVar[int]
+    APPLIES_WRITE_FIELD_NUMBER: _t.ClassVar[int]
+    ERASES_FIELD_NUMBER: _t.ClassVar[int]
+    BARS_FIELD_NUMBER: _t.ClassVar[int]
+    REFUSES_PICTURE_FIELD_NUMBER: _t.ClassVar[int]
+    REFER_SECONDS_FIELD_NUMBER: _t.ClassVar[int]
+    ENDS_REFERRAL_FIELD_NUMBER: _t.ClassVar[int]
+    finding: CaseFinding
+    """The finding."""
+    needs_agreement: bool
+    """It becomes the verdict only if two officers give it."""
+    passes: bool
+    """The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`."""
+    retries: bool
+    """The applicant may begin again."""
+    applies_write: bool
+    """The case's write is applied, unless another check stops it."""
+    erases: bool
+    """A stored picture is erased: by the write or, after Verify, by the counter's next Enrol. No review brings
+    it back."""
+    bars: bool
+    """The id is barred for ten years, as a second identity."""
+    refuses_picture: bool
+    """The new face, or the applicant's photograph, stays refused for this id."""
+    refer_seconds: int
+    """For how long gates then refer the id, in seconds; 0 if no referral begins."""
+    ends_referral: bool
+    """The case's `referral` no longer stops this person. Other referrals may."""
+    def __init__(
+        self,
+        *,
+        finding: _checks.Lenient[CaseFinding | _types.CaseFindingName | None] = ...,
+        needs_agreement: _checks.Lenient[bool | None] = ...,
+        passes: _checks.Lenient[bool | None] = ...,
+        retries: _checks.Lenient[bool | None] = ...,
+        applies_write: _checks.Lenient[bool | None] = ...,
+        erases: _checks.Lenient[bool | None] = ...,
+        bars: _checks.Lenient[bool | None] = ...,
+        refuses_picture: _checks.Lenient[bool | None] = ...,
+        refer_seconds: _checks.Lenient[int | None] = ...,
+        ends_referral: _checks.Lenient[bool | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["finding", "needs_agreement", "passes", "retries", "applies_write", "erases", "bars", "refuses_picture", "refer_seconds", "ends_referral"]]) -> None: ...
+
 class ClaimCaseResponse(_protobuf.Message, _checks.Base):
     """The case is the officer's until claimed_until. Claim it again for more time."""
     CLAIMED_FIELD_NUMBER: _t.ClassVar[int]
+    OUTLOOKS_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def claimed(self) -> Case:
         """The case."""
+    @property
+    def outlooks(self) -> _protobuf.Messages[FindingOutlook]:
+        """What each of the case's `findings` would do."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1053,10 +1109,11 @@ class ClaimCaseResponse(_protobuf.Message, _checks.Base):
         self,
         *,
         claimed: _checks.Lenient[Case | _types.CaseDict | None] = ...,
+        outlooks: _checks.Lenient[_t.Iterable[FindingOutlook | _types.FindingOutlookDict] | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["claimed", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["claimed", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["claimed", "outlooks", "receipt"]]) -> None: ...
 
 class NextCaseRequest(_protobuf.Message, _checks.Base):
     """Asks for the next case to work on."""
@@ -1109,10 +1166,14 @@ class NextCaseRequest(_protobuf.Message, _checks.Base):
 class NextCaseResponse(_protobuf.Message, _checks.Base):
     """The officer's next case."""
     CLAIMED_FIELD_NUMBER: _t.ClassVar[int]
+    OUTLOOKS_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def claimed(self) -> Case:
         """The case; unset if none waits for this officer."""
+    @property
+    def outlooks(self) -> _protobuf.Messages[FindingOutlook]:
+        """What each of the case's `findings` would do."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log. A call that finds nothing to claim leaves none."""
@@ -1120,10 +1181,11 @@ class NextCaseResponse(_protobuf.Message, _checks.Base):
         self,
         *,
         claimed: _checks.Lenient[Case | _types.CaseDict | None] = ...,
+        outlooks: _checks.Lenient[_t.Iterable[FindingOutlook | _types.FindingOutlookDict] | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["claimed", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["claimed", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["claimed", "outlooks", "receipt"]]) -> None: ...
 
 class RenewClaimRequest(_protobuf.Message, _checks.Base):
     """Asks for more time with a case. It can be repeated safely."""

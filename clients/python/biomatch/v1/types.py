@@ -868,8 +868,22 @@ ClaimCaseRequestDict = _t.TypedDict("ClaimCaseRequestDict", {
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
+FindingOutlookDict = _t.TypedDict("FindingOutlookDict", {
+    "finding": "_checks.Lenient[_case_service.CaseFinding | CaseFindingName | None]",
+    "needs_agreement": "_checks.Lenient[bool | None]",
+    "passes": "_checks.Lenient[bool | None]",
+    "retries": "_checks.Lenient[bool | None]",
+    "applies_write": "_checks.Lenient[bool | None]",
+    "erases": "_checks.Lenient[bool | None]",
+    "bars": "_checks.Lenient[bool | None]",
+    "refuses_picture": "_checks.Lenient[bool | None]",
+    "refer_seconds": "_checks.Lenient[int | None]",
+    "ends_referral": "_checks.Lenient[bool | None]",
+}, total=False)
+
 ClaimCaseResponseDict = _t.TypedDict("ClaimCaseResponseDict", {
     "claimed": "_checks.Lenient[_case_service.Case | CaseDict | None]",
+    "outlooks": "_checks.Lenient[_t.Iterable[_case_service.FindingOutlook | FindingOutlookDict] | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -887,6 +901,7 @@ NextCaseRequestDict = _t.TypedDict("NextCaseRequestDict", {
 
 NextCaseResponseDict = _t.TypedDict("NextCaseResponseDict", {
     "claimed": "_checks.Lenient[_case_service.Case | CaseDict | None]",
+    "outlooks": "_checks.Lenient[_t.Iterable[_case_service.FindingOutlook | FindingOutlookDict] | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 

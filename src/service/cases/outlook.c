@@ -1,0 +1,240 @@
+/* These rules follow effects.c and verdict.c. officers_test.py compares them with real verdicts. */
+#include "outlook.h"
+
+#include "base/clock.h"
+#include "effects.h"
+#include "policy/galleries.h"
+#include "service/decide/dead_ends.h"
+#include "service/standing/referrals.h"
+#include "store/gallery/faces.h"
+
+/* The facts that are the same for every finding. */
+struct outlook_facts {
+	const Biomatch__V1__Case *message;
+	bool has_standing, is_about_face;
+	bool can_write;  /* a write waits, and neither the policy nor a bar rules it out */
+	bool erases;     /* a verdict for the person erases a stored picture */
+	bool has_stored; /* the verdict under review has let a face in */
+};
+
+/* A damaged record counts as empty, so that its case can still be claimed. */
+static int outlook_load(struct service_call *call, struct db_txn *txn, const char *gallery,
+			const char *subject, struct gallery_faces *out)
+{
+	const int error = gallery_faces(call->service->options.store, txn, gallery, subject,
+					&call->arena, out);
+
+	if (error)
+		*out = (struct gallery_faces){0};
+	return error == BM_ECORRUPT || error == BM_ENOGALLERY ? txn->error : error;
+}
+
+static bool outlook_has_type(const struct gallery_faces *has, const char *type)
+{
+	for (size_t i = 0; i < has->n; i++) {
+		if (!strcmp(has->encounters[i].type, type))
+			return true;
+	}
+	return false;
+}
+
+/* Finds whether the write brings an encounter of a type that the subject has already. */
+static int outlook_find_superseded(struct service_call *call, struct db_txn *txn,
+				   const Biomatch__V1__Case *message,
+				   const struct gallery_faces *has, bool *out)
+{
+	const Biomatch__V1__CaseWrite *write = message->write;
+	Biomatch__Node__V1__RememberedFace *face = NULL;
+	struct gallery_faces from = {0};
+	int error = 0;
+
+	if (write->kind == WRITE_KIND(ENROL))
+		error = remembered_read(call, txn, REMEMBERED_CASE_PREFIX, message->case_id, &face);
+	else if (write->kind == WRITE_KIND(MOVE) || write->kind == WRITE_KIND(MERGE))
+		error = outlook_load(call, txn, write->gallery, pending_source(message), &from);
+	*out = !error && face && face->write && outlook_has_type(has, face->write->encounter_type);
+	for (size_t i = 0; i < from.n; i++) {
+		if (write->kind == WRITE_KIND(MERGE) ||
+		    !strcmp(from.encounters[i].id, write->encounter_id))
+			*out |= outlook_has_type(has, from.encounters[i].type);
+	}
+	return error;
+}
+
+/* No verdict gives a barred id its first face, except the review that ends the bar. */
+static int outlook_find_write(struct service_call *call, struct db_txn *txn,
+			      const Biomatch__V1__Case *message, const struct gallery_faces *has,
+			      bool *out)
+{
+	struct referrals_walk walk =
+		referrals_barring(call, txn, message->gallery, message->subject_id);
+	const bool is_enrolment = message->write && message->write->kind == WRITE_KIND(ENROL);
+	const struct policy_purpose *purpose;
+
+	*out = effects_has_write(message) &&
+	       !policy_decide(call->policy->policy, message->endpoint, message->opened_for,
+			      is_enrolment ? POLICY_ENROL : POLICY_UPDATE, message->gallery,
+			      &purpose);
+	while (*out && is_enrolment && !has->n && referrals_next(&walk))
+		*out = referrals_is_of_case(&walk, message->case_id);
+	return walk.error;
+}
+
+static int outlook_find_erasure(struct service_call *call, struct db_txn *txn,
+				const Biomatch__V1__Case *message, const struct gallery_faces *has,
+				bool *out)
+{
+	const struct policy *policy = call->policy->policy;
+	const struct policy_purpose *purpose = policy_find(policy, message->opened_for);
+	const bool supersedes =
+		purpose && policy_admission(policy, purpose, message->gallery).supersede;
+
+	*out = false;
+	if (!has->n || has->is_held)
+		return 0;
+	/* The verdict on a counter's Verify also allows its next Enrol. */
+	if (!message->write)
+		*out = supersedes && message->n_captures &&
+		       policy_has_operation(purpose, POLICY_ENROL);
+	else if (message->write->kind == WRITE_KIND(UPDATE))
+		*out = !message->write->is_stored_face;
+	else if (supersedes)
+		return outlook_find_superseded(call, txn, message, has, out);
+	return 0;
+}
+
+static bool outlook_has_stored(const Biomatch__V1__Case *message, const struct gallery_faces *has)
+{
+	if (!case_allows(message) || message->finding == FINDING(FILE_WRONG))
+		return false;
+	for (size_t i = 0; i < has->n; i++) {
+		if (has->encounters[i].enrolled_ms >= case_ms(message->decided_at))
+			return true;
+	}
+	return message->write ? message->write->is_stored_face
+			      : message->face.len && message->n_candidates;
+}
+
+/* In this and the next functions, `trial` is the case with the finding as its verdict. */
+static bool outlook_is_adverse(const struct outlook_facts *facts, const Biomatch__V1__Case *trial)
+{
+	return case_refuses(trial) &&
+	       !(facts->is_about_face && trial->finding == FINDING(TURNED_AWAY));
+}
+
+static uint32_t outlook_refer_seconds(const struct outlook_facts *facts,
+				      const Biomatch__V1__Case *trial)
+{
+	const int64_t keep_ms = case_id_ms(trial->case_id) - case_ms(trial->opened_at);
+	const bool is_new = !case_refuses(facts->message) ||
+			    (facts->is_about_face && trial->finding != facts->message->finding);
+
+	if (case_is_of_gate(trial))
+		return is_new && outlook_is_adverse(facts, trial) ? trial->refer_seconds : 0;
+	if (!facts->has_stored || case_allows(trial))
+		return 0;
+	return trial->refer_seconds ?: (uint32_t)(keep_ms / 1000);
+}
+
+static bool outlook_ends(const struct outlook_facts *facts, const Biomatch__V1__Case *trial,
+			 bool clears, const Biomatch__V1__StandingReferral *referral)
+{
+	const bool is_own = !strcmp(referral->case_id, trial->case_id);
+
+	if (!referral->finding && is_own)
+		return trial->finding == FINDING(ENROL) ? clears : case_allows(trial);
+	if (!referral->finding)
+		return clears && case_ms(referral->since) <= case_latest_ms(trial);
+	if (is_own)
+		return case_is_of_gate(trial) ? !outlook_is_adverse(facts, trial)
+					      : case_allows(trial);
+	return trial->finding == FINDING(SAME) && trial->same_frees_holder &&
+	       case_lists(trial->earlier_case_ids, trial->n_earlier_case_ids, referral->case_id);
+}
+
+/* The case shows one referral, but the person passes gates again only if all of them end. */
+static int outlook_find_end(struct service_call *call, struct db_txn *txn,
+			    const struct outlook_facts *facts, const Biomatch__V1__Case *trial,
+			    Biomatch__V1__FindingOutlook *out)
+{
+	const Biomatch__V1__StandingReferral *shown = trial->referral;
+	struct referrals_walk walk;
+	bool clears = false;
+
+	if (shown && shown->stops == STOPS(ENROLMENT))
+		out->ends_referral =
+			!strcmp(shown->case_id, trial->case_id) && !case_refuses(trial);
+	if (!shown || shown->stops != STOPS(MATCHES))
+		return 0;
+	walk = referrals_of(call, txn, trial->gallery, trial->subject_id);
+	walk.error = effects_clears_id(call, txn, trial, &clears);
+	out->ends_referral = !walk.error;
+	while (out->ends_referral && referrals_next(&walk)) {
+		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+
+		out->ends_referral = found && outlook_ends(facts, trial, clears, found);
+	}
+	return walk.error == BM_ECORRUPT ? txn->error : walk.error;
+}
+
+static void outlook_describe(const struct outlook_facts *facts, const Biomatch__V1__Case *trial,
+			     Biomatch__V1__FindingOutlook *out)
+{
+	const bool is_late = trial->overtaken || case_ms(trial->decide_by) <= clock_wall_ms();
+	const bool refuses = facts->has_standing && *trial->subject_id && case_refuses(trial) &&
+			     !case_refuses(facts->message);
+	const bool only_clears = trial->write_not_kept || dead_ends_only_clears(trial);
+	const bool is_awaited = (case_is_of_gate(trial) || trial->is_application) &&
+				!trial->write && !trial->decided_at && !is_late;
+
+	out->finding = trial->finding;
+	out->passes = is_awaited && !only_clears && trial->finding == FINDING(SAME);
+	out->retries = only_clears && case_allows(trial);
+	out->applies_write = facts->can_write && case_allows(trial);
+	out->erases = facts->erases && case_allows(trial) && trial->finding != FINDING(FILE_WRONG);
+	out->bars = refuses && case_matter(trial) == CASE_OF_DUPLICATE;
+	out->refuses_picture =
+		refuses && !out->bars && !case_is_of_gate(trial) && !facts->has_stored;
+	out->refer_seconds = outlook_refer_seconds(facts, trial);
+}
+
+int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
+		 Biomatch__V1__FindingOutlook ***out, size_t *n)
+{
+	const struct policy *policy = call->policy->policy;
+	const bool is_last =
+		message->decided_at || message->n_opinions > 1 || call->purpose->office_of_one;
+	struct outlook_facts facts = {
+		.message = message,
+		.has_standing = policy_standing(policy, message->gallery) != NULL,
+		.is_about_face = policy_findings_about_face(policy, message->gallery)};
+	struct gallery_faces has = {0};
+	Biomatch__V1__Case trial = *message;
+	int error = 0;
+
+	if (*message->subject_id)
+		error = outlook_load(call, txn, message->gallery, message->subject_id, &has)
+				?: outlook_find_write(call, txn, message, &has, &facts.can_write);
+	if (!error && (facts.can_write || !message->write))
+		error = outlook_find_erasure(call, txn, message, &has, &facts.erases);
+	*out = call_alloc(call, CASE_FINDINGS_MAX * sizeof(**out));
+	if (error || !*out)
+		return error ?: BM_ENOMEM;
+	facts.has_stored = outlook_has_stored(message, &has);
+	trial.n_opinions = 0;
+	for (size_t i = 0; !error && i < message->n_findings; i++) {
+		Biomatch__V1__FindingOutlook *one =
+			call_message(call, &biomatch__v1__finding_outlook__descriptor);
+
+		if (!one)
+			return BM_ENOMEM;
+		trial.finding = message->findings[i];
+		outlook_describe(&facts, &trial, one);
+		one->needs_agreement = !is_last && (message->needs_second_officer ||
+						    trial.finding == FINDING(FILE_WRONG));
+		error = outlook_find_end(call, txn, &facts, &trial, one);
+		(*out)[i] = one;
+	}
+	*n = error ? 0 : message->n_findings;
+	return error;
+}
