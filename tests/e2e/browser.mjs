@@ -10,6 +10,9 @@ const PLAYWRIGHT_DISABLES = ['AvoidUnnecessaryBeforeUnloadCheckSync', 'BoundaryE
 // Every window would load the popups of its address bar as web pages, which costs more than the page under test.
 const UNUSED = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup', 'PreloadTopChromeWebUI', 'SpareRendererForSitePerProcess'];
 const FLAGS = ['--disable-gpu', '--disable-software-rasterizer', '--disable-smooth-scrolling', '--wm-window-animations-disabled',
-  '--force-prefers-reduced-motion', `--disable-features=${[...PLAYWRIGHT_DISABLES, ...UNUSED]}`];
+  '--force-prefers-reduced-motion', '--kiosk', '--in-process-gpu', '--enable-features=NetworkServiceInProcess2,CDPScreenshotNewSurface',
+  `--disable-features=${[...PLAYWRIGHT_DISABLES, ...UNUSED]}`];
+// The window is painted at half its size, unless somebody wants to look at the screenshots.
+export const FEW_PIXELS = process.env.LOOKS ? [] : ['--force-device-scale-factor=0.5'];
 
 export const launch = ({ args = [], ...options } = {}) => chromium.launch({ executablePath: '/usr/bin/chromium', args: [...FLAGS, ...args], ...options });

@@ -1,11 +1,13 @@
 // Whether a page fits a phone: fits.mjs FILE PICTURE. Prints the pixels beyond its 390, and the cells whose text is too wide.
-import { pathToFileURL } from 'node:url';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
-import { launch } from './browser.mjs';
-
+const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
+const { chromium } = createRequire(path.join(root, 'build/node/node_modules/any.js'))('playwright-core');
 const [file, picture] = process.argv.slice(2);
 
-const browser = await launch();
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-dev-shm-usage'] });
 try {
   const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
   page.setDefaultTimeout(0);

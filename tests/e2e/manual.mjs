@@ -1,11 +1,11 @@
 // Searches the manual without a network: manual.mjs PAGE QUERY LINK... Each query must find its link. Prints the page's faults.
+import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 
-import { launch } from './browser.mjs';
-
+const { chromium } = createRequire(new URL('../../build/node/node_modules/any.js', import.meta.url))('playwright-core');
 const [file, ...searches] = process.argv.slice(2);
 
-const browser = await launch();
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-dev-shm-usage'] });
 try {
   const page = await browser.newPage({ offline: true });
   page.setDefaultTimeout(1000 * process.env.WAIT);

@@ -122,6 +122,7 @@ async function phone() {
   await confirm(page);
   await says(page, 'done', 'Recorded');
   tell('turned away', { done: await text(page, '#done'), complaints: page.complaints });
+  await page.close();
 }
 
 // A suspected morph: both names, and the photograph that was brought between the other two pictures.
@@ -139,6 +140,7 @@ async function morph() {
   await page.waitForSelector('#kept img');
   await picture(page, 'morph');
   tell('morph', { row, faces: listed, facts: await text(page, '#facts'), choices: await labels(page), complaints: page.complaints });
+  await page.close();
 }
 
 async function signInWithProvider(page, login) {

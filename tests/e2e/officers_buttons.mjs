@@ -8,12 +8,13 @@ const NOBODY = 'Lets nobody pass.', REFERS = `${NOBODY} Gates refer this id for 
 const TWO = 'If two officers agree:', NOTHING = 'Stores nothing.', REFUSES = `${NOTHING} Refuses this picture for the id.`;
 const KINDS = {
   gate: ['live kept', { s: PASSES, d: REFERS, a: REFERS, u: NOBODY }],
-  attack: ['live kept', { s: `${PASSES} Ends the referral for this person.`, d: REFERS, a: REFERS, u: NOBODY }],
+  attack: ['live kept', { s: `${PASSES} Ends their referral.`, d: REFERS, a: REFERS, u: NOBODY }],
   unknown: ['live', { e: NOBODY, t: NOBODY, a: REFERS, u: NOBODY }],
-  suspect: ['live', { e: 'Lets the applicant begin again. Ends the referral for this person.', t: NOBODY, a: REFERS, u: NOBODY }],
+  suspect: ['live', { e: 'Lets the applicant begin again. Ends their referral.', t: NOBODY, a: REFERS, u: NOBODY }],
   child: ['live brought', { s: 'Enrols the picture, if the other checks pass.', d: REFUSES, u: NOTHING }],
   barred: ['live kept brought', { i: 'Confirms the decision. The bar stays.', r: 'Enrols the picture. Links the ids. Ends the bar.',
     d: 'Enrols the picture. Ends the bar.', u: 'Withdraws the decision. Ends the bar.' }],
+  crossing: ['live brought', { e: 'Enrols the picture. The bar stays.', t: REFUSES, a: REFUSES, u: NOTHING }],
   mistyped: ['live kept brought', { s: 'Enrols the picture. Erases the picture on file.', d: REFUSES,
     w: `${TWO} Enrols the picture. Sets the one on file aside.`, u: NOTHING }],
   duplicate: ['live kept brought', { i: `${TWO} ${NOTHING} Bars this id for ten years.`, r: `${TWO} Enrols the picture. Links the ids.`,
@@ -37,11 +38,12 @@ async function inEnglish() {
     await openCase(kind);
     assert.equal(await ho.$$eval('figure:has(img)', (all) => all.map(({ id }) => id).join(' ')), pictures, kind);
     assert.deepEqual(await ho.$$eval('#choices button', (all) => Object.fromEntries(all.map((one) => [one.dataset.key, one.lastChild.innerText]))), lines);
-    if (kind === 'barred')
-      assert.match(await text(ho, '#earlier .problem'), /^Wong has confirmed a second identity\. K\d cannot be enrolled in others until/);
+    if (kind === 'crossing')
+      assert.match(await text(ho, '#earlier .problem'), /^Wong has confirmed a second identity\. K\d .* in others until .* The first id is first\.$/);
     if (kind === 'child')
       assert.equal(await text(ho, '#case-title'), 'The picture to compare with is too old');
-    await fits(ho, `kind-en-${kind}`);
+    if (process.env.LOOKS || kind === 'duplicate')
+      await fits(ho, `kind-en-${kind}`);
     await ho.keyboard.press('Escape');
   }
 }

@@ -4,11 +4,13 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import readline from 'node:readline';
 
-import { launch } from './browser.mjs';
+import { FEW_PIXELS, launch } from './browser.mjs';
 
 export const [url, directory, wait] = process.argv.slice(2);
 const lines = readline.createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 const browsers = new Map(), pages = [];
+// These browsers run too little code for compiling to pay.
+const FRUGAL = ['--js-flags=--max-lazy --jitless', ...FEW_PIXELS];
 
 export const tell = (scene, found) => console.log(JSON.stringify({ scene, ...found }));
 
@@ -20,7 +22,7 @@ export async function want(wants, ...values) {
 // A window without any history, in the browser that has the certificates of this home.
 export async function open(home, options = {}) {
   const env = { ...process.env, HOME: path.join(directory, home), XDG_DATA_HOME: '', XDG_CONFIG_HOME: '' };
-  const browser = browsers.get(home) ?? await launch({ executablePath: path.join(directory, 'chromium'), env });
+  const browser = browsers.get(home) ?? await launch({ executablePath: path.join(directory, 'chromium'), env, args: FRUGAL });
   browsers.set(home, browser);
   const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, ...options }), page = await context.newPage();
   pages.push(page);
@@ -33,14 +35,14 @@ export async function open(home, options = {}) {
   return page;
 }
 
-export const until = (page, holds, value) => page.waitForFunction(holds, value, { polling: 100 });
+export const until = (page, holds, value) => page.waitForFunction(holds, value, { polling: 200 });
 export const text = (page, selector) => page.evaluate((one) => document.querySelector(one).innerText, selector);
 export const says = (page, id, words) => until(page, ([where, what]) => document.getElementById(where)?.innerText.includes(what), [id, words]);
 export const rows = (page) => page.$$eval('#cases tbody tr', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
 export const hasRows = (page, count) => until(page, (n) => document.querySelectorAll('#cases tbody tr').length === n, count);
 const screenshot = (page, name) => page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
 export const picture = (page, name) => process.env.LOOKS && screenshot(page, name);
-export const texts = (page, selector) => page.$$eval(selector, (all) => all.map((one) => one.innerText));
+export const texts = (page, selector) => page.evaluate((all) => [...document.querySelectorAll(all)].map((one) => one.innerText), selector);
 export const beyond = (page) => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
 export const hasPictures = (page, count) => until(page, (n) => document.querySelectorAll('.view img').length === n
   && document.querySelector('.view') && !document.querySelector('.pending'), count);
@@ -75,8 +77,9 @@ export async function play(...scenes) {
       await scene();
     assert.deepEqual(pages.flatMap((page) => page.complaints), []);
   } catch (error) {
-    await Promise.all(pages.map((page, i) => screenshot(page, `failed-${i}`)));
-    for (const page of pages)
+    const shown = pages.filter((page) => !page.isClosed());
+    await Promise.all(shown.map((page, i) => screenshot(page, `failed-${i}`)));
+    for (const page of shown)
       console.error(JSON.stringify([page.complaints, await text(page, 'body')]));
     throw error;
   } finally {

@@ -387,8 +387,8 @@ galleries:
 class ButtonsTest(OfficersTest):
     """What each finding says that it will do, in each kind of case. A kind is a method that opens a case for a new subject."""
     common_terms = "legal_basis: test, classes: [lane], galleries: [people, others, plain], target_fmr: 0.0001, priority: lane"
-    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin], operations: [cases, read, hold, delete], galleries: ["*"], pictures_on_file: true,
-     senior_rank: 5, priority: bulk}
+    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin], operations: [cases, read, hold, delete], galleries: ["*"],
+     pictures_on_file: true, senior_rank: 5, priority: bulk}
   - {name: departure, %s, operations: [verify], cases: {open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d}}
   - {name: arrival, %s, operations: [enrol, compare], keep_image: true, faces_differ: refer, max_reference_age: {0: 2y},
      target_fpir: 0.002, gallery_size: 10, max_candidates: 5,
@@ -442,6 +442,10 @@ galleries:
         for officer in self.chan, self.wong:
             officer.settle(case, SAME)
         return case
+
+    def crossing(self, subject):
+        self.barred(subject)
+        return self.arrive(subject)
 
     def barred_child(self, subject):
         self.barred(subject)

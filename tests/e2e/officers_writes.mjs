@@ -47,7 +47,7 @@ async function suspicion() {
   await click(/^Claim/);
   await hasPictures(ho, 2);
   await says(ho, 'times', 'your finding still counts');
-  await says(ho, 'choices', 'Too late to let the traveller pass. Ends the referral for this person.');
+  await says(ho, 'choices', 'Too late to let the traveller pass. Ends their referral.');
   await ho.reload();
   await hasPictures(ho, 2);
   await decide('s', 'same person');
@@ -120,7 +120,7 @@ async function newDocument() {
 
 async function swappedPassport() {
   await want('allow', await want('cross', 'gwen', 'lena'), 'CASE_FINDING_DIFFERENT');
-  await openCase(await want('cross', 'renewed', 'gwen'), 'Ends the referral for this person.', 3);
+  await openCase(await want('cross', 'renewed', 'gwen'), 'Ends their referral.', 3);
   await says(ho, 'facts', 'gwen');
   await says(ho, 'refused', 'Refused earlier');
   await fits(ho, 'swapped');
@@ -155,7 +155,7 @@ async function wrongPicture() {
 // The case of the holder's enrolment offers FILE_WRONG, too.
 async function holderAtCounter() {
   await want('allow', await want('cross', 'typo', 'lena'), 'CASE_FINDING_DIFFERENT');
-  await openCase(await want('arrive', 'typo'), 'Ends the referral for this person.', 4);
+  await openCase(await want('arrive', 'typo'), 'Ends their referral.', 4);
   await says(ho, 'advice', 'the document is genuine');
   await fits(ho, 'holder-at-counter');
   await decide('s', 'same as on file');

@@ -179,6 +179,7 @@ export async function decide() {
     return;
   if (!$('pledge').hidden && !input('pledged').checked) {
     notify(t('Nothing is decided yet. Read what this finding does, and tick the box if it is right.'));
+    $('pledge').scrollIntoView({ block: 'nearest' });
     return;
   }
   if (new TextEncoder().encode(note).length > NOTE_BYTES || (work.isReview && !note)) {

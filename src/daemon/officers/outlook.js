@@ -45,7 +45,7 @@ function aboutStanding({ referral, finding: former }, { passes, appliesWrite, ba
   const isBarred = referral && isBar(referral), isReferred = /MATCHES|AT_GATES/.test(referral?.stops ?? '');
   return [bars && t('Bars this id for ten years.'), refusesPicture && t('Refuses this picture for the id.'),
     referSeconds && t('Gates refer this id for {0}.', duration(1000 * referSeconds)),
-    endsReferral ? t(isBarred ? 'Ends the bar.' : 'Ends the referral for this person.')
+    endsReferral ? t(isBarred ? 'Ends the bar.' : 'Ends their referral.')
       : (passes || appliesWrite || former) && !referSeconds && (isBarred ? t('The bar stays.') : isReferred && t('The referral stays.'))];
 }
 

@@ -251,7 +251,7 @@ export const TEXTS = {
   'Refuses this picture for the id.': ['此編號不得使用此相片。', '此编号不得使用此照片。'],
   'Gates refer this id for {0}.': ['此編號 {0}內在通道須轉交人員處理。', '此编号 {0}内在通道须转交人工处理。'],
   'Ends the bar.': ['解除禁用。', '解除禁用。'],
-  'Ends the referral for this person.': ['解除對此人的轉交。', '解除对此人的转交。'],
+  'Ends their referral.': ['解除對此人的轉交。', '解除对此人的转交。'],
   'The bar stays.': ['編號仍被禁用。', '编号仍被禁用。'],
   'The referral stays.': ['轉交仍然有效。', '转交仍然有效。'],
   'Goes to the next candidate. Nothing will be stored.': ['轉到下一名相似人士。不會作登記。', '转到下一名相似人员。不会登记。'],

@@ -12,7 +12,8 @@
 #define DESK_SCRIPTS(X) \
 	X(captures) X(claim) X(corrections) X(desk) X(dialog) X(events) X(filters) \
 	X(findings) X(interruption) X(keys) X(language) X(lists) X(messages) X(officers) \
-	X(person) X(pictures) X(rows) X(sentences) X(sign_in) X(texts) X(tone) X(view) X(words)
+	X(outlook) X(person) X(pictures) X(rows) X(sentences) X(sign_in) X(texts) X(tone) X(view) \
+	X(words)
 /* clang-format on */
 
 #define EMBED_OWN(name)  EMBED(assets_own_##name, "src/tools/try/page/" #name ".js");
