@@ -158,7 +158,8 @@ static bool failover_replaces(const struct tries *tries, const struct biomatch_s
 {
 	/* The last try may be too short to get the real error again. */
 	if (status->code == GRPC_DEADLINE_EXCEEDED)
-		return !biomatch_status_is_retryable(&tries->failure);
+		return tries->failure.code == GRPC_OK ||
+		       !biomatch_status_is_retryable(&tries->failure);
 	return biomatch_status_is_retryable(status) || !tries->tried;
 }
 
