@@ -727,7 +727,7 @@ export type FindingOutlook = Answer<{
   get finding(): exact.CaseFinding; set finding(value: any);
   /** It becomes the verdict only if two officers give it. */
   get needs_agreement(): boolean; set needs_agreement(value: any);
-  /** The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`. */
+  /** The endpoint of a case without a write gets GO_ON, if its traveller still waits and `decide_by` is not over. */
   get passes(): boolean; set passes(value: any);
   /** The applicant may begin again. */
   get retries(): boolean; set retries(value: any);

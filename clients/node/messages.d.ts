@@ -3159,7 +3159,7 @@ export interface FindingOutlook {
   finding: CaseFinding;
   /** It becomes the verdict only if two officers give it. */
   needs_agreement: boolean;
-  /** The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`. */
+  /** The endpoint of a case without a write gets GO_ON, if its traveller still waits and `decide_by` is not over. */
   passes: boolean;
   /** The applicant may begin again. */
   retries: boolean;

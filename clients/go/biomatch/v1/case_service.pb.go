@@ -2620,7 +2620,7 @@ type FindingOutlook struct {
 	Finding CaseFinding `protobuf:"varint,1,opt,name=finding,proto3,enum=biomatch.v1.CaseFinding" json:"finding,omitempty"`
 	// It becomes the verdict only if two officers give it.
 	NeedsAgreement bool `protobuf:"varint,2,opt,name=needs_agreement,json=needsAgreement,proto3" json:"needs_agreement,omitempty"`
-	// The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`.
+	// The endpoint of a case without a write gets GO_ON, if its traveller still waits and `decide_by` is not over.
 	Passes bool `protobuf:"varint,3,opt,name=passes,proto3" json:"passes,omitempty"`
 	// The applicant may begin again.
 	Retries bool `protobuf:"varint,4,opt,name=retries,proto3" json:"retries,omitempty"`

@@ -1058,7 +1058,8 @@ class FindingOutlook(_protobuf.Message, _checks.Base):
     needs_agreement: bool
     """It becomes the verdict only if two officers give it."""
     passes: bool
-    """The endpoint of a case without a write gets GO_ON. After Verify, that holds only until `decide_by`."""
+    """The endpoint of a case without a write gets GO_ON, if its traveller still waits and `decide_by` is not
+    over."""
     retries: bool
     """The applicant may begin again."""
     applies_write: bool
