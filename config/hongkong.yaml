@@ -51,6 +51,7 @@
 # lifts that. A clear attack or used-up attempts do the same, until any officer finds the traveller to be the holder. A write that
 # is referred waits in its case, and the verdict stores or drops it. Two officers must agree on a duplicate.
 # An applicant whom another capture cannot help, such as a child with an old passport, gets a case, too (dead_end).
+# People wait ten minutes for a verdict (within). After that, a write or an application stays in the queue as office work.
 # If a purpose looks for morphs, its cases keep the photograph unchanged.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
@@ -164,7 +165,7 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ, dead_end], keep: 30d, keep_image: portrait, refer_for: 7d}
+    cases: {open: [faces_differ, dead_end], within: 10m, keep: 30d, keep_image: portrait, refer_for: 7d}
     priority: lane
 
   # 1c. A visitor signs up for e-Channel: against the document, for the same face under another identity, then enrolled.
@@ -197,8 +198,8 @@ purposes:
     keep_image: portrait
     faces_differ: refer
     enrols: matched
-    cases: {open: [uncertain, duplicate, faces_differ, dead_end], keep: 30d, keep_image: true, second_officer: [duplicate],
-            refer_for: 7d}
+    cases: {open: [uncertain, duplicate, faces_differ, dead_end], within: 10m, keep: 30d, keep_image: true,
+            second_officer: [duplicate], refer_for: 7d}
     priority: kiosk
 
   # 1d and 2. A driver in the car, at every supplier's kiosk: against the enrolled driver.
@@ -246,8 +247,8 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ, dead_end], keep: 30d, keep_image: portrait, second_officer: [duplicate],
-            refer_for: 7d}
+    cases: {open: [uncertain, duplicate, faces_differ, dead_end], within: 10m, keep: 30d, keep_image: portrait,
+            second_officer: [duplicate], refer_for: 7d}
     priority: lane
 
   # 4a. A resident who applies for the first time: against the whole register, then enrolled.
@@ -269,7 +270,8 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [duplicate, faces_differ, dead_end], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
+    cases: {open: [duplicate, faces_differ, dead_end], within: 10m, keep: 30d, keep_image: portrait,
+            second_officer: [duplicate], refer_for: 7d}
     priority: lane
 
   # 4b. A resident collects the card by self-service: against the applicant's record.
@@ -308,7 +310,7 @@ purposes:
     target_fmr: 0.0001
     refer_fmr: 0.001
     morphs: {gallery: residents, bpcer: 0.01, gallery_size: 5000}
-    cases: {open: [uncertain, dead_end], keep: 30d, keep_image: true}
+    cases: {open: [uncertain, dead_end], within: 10m, keep: 30d, keep_image: true}
     attempts: {limit: 5, window: 10m}
     pad: refer
     pad_bpcer: 0.01
@@ -342,7 +344,7 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate]}
+    cases: {open: [uncertain, duplicate, faces_differ], within: 7d, keep: 30d, keep_image: true, second_officer: [duplicate]}
     priority: kiosk
 
   # The former system's people are imported once, without a search for each person (docs/import.md). List the day of each

@@ -400,7 +400,7 @@ purposes:
     # The head is stored, in about 25 KB, for officers and for a later model.
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, refer_for: 7d}
+    cases: {open: [faces_differ, dead_end], within: 10m, keep: 30d, keep_image: portrait, refer_for: 7d}
     poor_pictures: compare
     priority: lane
 
@@ -431,7 +431,8 @@ purposes:
     faces_differ: refer
     enrols: matched
     attempts: {limit: 5, window: 10m, operations: [compare]}
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
+    cases: {open: [uncertain, duplicate, faces_differ, dead_end], within: 10m, keep: 30d, keep_image: portrait,
+            second_officer: [duplicate], refer_for: 7d}
     poor_pictures: compare
     priority: kiosk
 
@@ -448,7 +449,8 @@ purposes:
     max_candidates: 10
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
+    cases: {open: [uncertain, duplicate, faces_differ, dead_end], within: 10m, keep: 30d, keep_image: portrait,
+            second_officer: [duplicate], refer_for: 7d}
     poor_pictures: compare
     priority: lane
 

@@ -52,12 +52,14 @@ static uint32_t tries_fit_cases(const struct side *side, const struct result *re
 	uint32_t dead_end;
 
 	if (side->verifies)
-		return 1u << POLICY_CASE_REFER | uncertain << POLICY_CASE_UNCERTAIN;
+		return 1u << POLICY_CASE_REFER | uncertain << POLICY_CASE_UNCERTAIN |
+		       (result->band ? 1u << POLICY_CASE_DEAD_END : 0);
 	if (!side->stores && !side->purpose->morphs.gallery)
 		return 0;
 	if (result->band)
 		dead_end = result->reason == TRIES_REASON(UNDER_AGE) ||
 			   result->reason == TRIES_REASON(REFERENCE_TOO_OLD) || failed >= limit ||
+			   result->hint == TRIES_HINT(SEE_OFFICER) ||
 			   (tries >= STEP_TRIES && !result_passes(result));
 	else
 		dead_end = result->is_clear_attack || result->has_bad_chip || uses_last;

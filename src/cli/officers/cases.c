@@ -236,6 +236,10 @@ static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
 	if (referral->reason && !is_bar)
 		print_fact("suspicion", "%s", cases_referral_cause(referral));
 	cases_print_time(is_bar ? "barred until" : "referred until", referral->until);
+	if (is_bar)
+		cases_print_text("barred in", referral->gallery);
+	if (is_bar && referral->n_candidates)
+		cases_print_text("first id", referral->candidates[0]);
 	if (referral->stops >= BIOMATCH__V1__REFERRAL_STOPS__REFERRAL_STOPS_WRITES)
 		print_fact("stops", "%s", cases_referral_scope(referral));
 }
@@ -704,7 +708,19 @@ static int cases_print_referral(const struct cli *cli,
 	return EXIT_DONE;
 }
 
-int run_cases_referrals(struct cli *cli)
+static void cases_add_referral(const struct cli *cli, struct table *table,
+			       const Biomatch__V1__StandingReferral *referral)
+{
+	char until[32];
+
+	time_format(referral->until, until);
+	table_add(table, referral->gallery, referral->subject_id, until,
+		  cases_referral_cause(referral), referral->case_id, cases_referral_scope(referral),
+		  cli->options.wide ? referral->endpoint : NULL, NULL);
+}
+
+/* Adds the referrals to the table, or without one prints them at once. */
+static int cases_list_referrals(struct cli *cli, struct table *table)
 {
 	Biomatch__V1__ListReferralsRequest request = BIOMATCH__V1__LIST_REFERRALS_REQUEST__INIT;
 	const Biomatch__V1__ListReferralsResponse *page;
@@ -724,11 +740,35 @@ int run_cases_referrals(struct cli *cli)
 		if (result)
 			return result;
 		page = (const void *)reply;
-		for (size_t i = 0; !result && i < page->n_referrals; i++)
-			result = cases_print_referral(cli, page->referrals[i]);
+		for (size_t i = 0; !result && i < page->n_referrals; i++) {
+			if (table)
+				cases_add_referral(cli, table, page->referrals[i]);
+			else
+				result = cases_print_referral(cli, page->referrals[i]);
+		}
 		snprintf(token, sizeof(token), "%s", page->next_page_token);
 		arena_reset(&cli->arena);
 	} while (!result && *token);
+	return result;
+}
+
+/* Scripts rely on the released columns, so only a person gets the table. */
+int run_cases_referrals(struct cli *cli)
+{
+	struct table *table;
+	int result;
+
+	if (cli->options.json || !isatty(STDOUT_FILENO))
+		return cases_list_referrals(cli, NULL);
+	table = table_new(cli->options.wide ? 7 : 6);
+	if (!table)
+		return cli_fail_file(cli, "print the referrals", BM_ENOMEM);
+	table_add(table, "gallery", "subject", "until", "cause", "case", "stops",
+		  cli->options.wide ? "endpoint" : NULL, NULL);
+	result = cases_list_referrals(cli, table);
+	if (!result)
+		table_print(table);
+	table_free(table);
 	return result;
 }
 

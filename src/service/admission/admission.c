@@ -209,7 +209,7 @@ static int admission_refer(struct service_call *call, const struct admission_tar
 		.subject = write->subject,
 		.gallery_on_file = on_file};
 	Biomatch__V1__Case *earlier = earlier_unsettled(
-		write, target, 1u << (is_duplicate ? CASE_OF_DUPLICATE : CASE_OF_FACE));
+		write, target, 1u << (is_duplicate ? CASE_OF_DUPLICATE : CASE_OF_FACE), false);
 
 	source.subject_id = write->source;
 	/*
@@ -378,7 +378,7 @@ static int admission_recall(struct service_call *call, struct db_txn *txn,
 
 	if (error)
 		return error;
-	earlier = applied ?: earlier_unsettled(write, target, ~0u);
+	earlier = applied ?: earlier_unsettled(write, target, ~0u, is_resent);
 	if (!earlier || (is_resent ? strcmp(earlier->endpoint, write->endpoint) != 0 : !applied))
 		return finding;
 	for (struct probe *probe = call->request.probes; probe; probe = probe->next)

@@ -60,10 +60,11 @@ Biomatch__V1__Case *earlier_applied(const struct admission *write,
 				    const struct admission_target *target);
 /*
  * Returns an undecided or adverse case about this face, or NULL. `matters` has a bit for each
- * wanted enum case_matter.
+ * wanted enum case_matter. With is_resent, the case counts even if its endpoint's wait is over.
  */
 Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
-				      const struct admission_target *target, unsigned matters);
+				      const struct admission_target *target, unsigned matters,
+				      bool is_resent);
 /* Finds the latest case in which an officer has allowed this face for the subject. */
 int earlier_allowing(struct service_call *call, struct db_txn *txn,
 		     const struct admission_target *target, Biomatch__V1__Case **out) BM_MUST_CHECK;

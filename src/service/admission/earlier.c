@@ -134,13 +134,15 @@ static bool earlier_still_refuses(const struct admission_target *target,
 }
 
 Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
-				      const struct admission_target *target, unsigned matters)
+				      const struct admission_target *target, unsigned matters,
+				      bool is_resent)
 {
 	for (const struct history *h = target->history; h; h = h->next) {
 		Biomatch__V1__Case *c = h->message;
 
 		if (matters >> case_matter(c) & 1 && earlier_is_about(write, target, c) &&
-		    (case_waits(c->state) || earlier_still_refuses(target, c)))
+		    (case_waits(c->state) || (is_resent && c->state == CASE_STATE(EXPIRED)) ||
+		     earlier_still_refuses(target, c)))
 			return c;
 	}
 	return NULL;

@@ -10,7 +10,7 @@
 struct case_place {
 	int64_t ms;
 	char id[CASE_ID_LEN + 1];
-	int64_t value; /* the caller's; it does not affect the order */
+	int64_t value, until_ms; /* the caller's; they do not affect the order */
 };
 
 struct case_line {

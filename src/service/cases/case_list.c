@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "casework.h"
 #include "queue.h"
 
@@ -10,7 +11,7 @@
 #define PAGE_MAX     1000
 /* Cases that one call looks at. */
 #define LOOKED_AT_MAX 10000
-/* A token is the last case's id. In the queue, its decide_by comes before that. */
+/* A token is the last case's id. In the queue, its due time comes before that. */
 #define QUEUE_TOKEN_LEN (CASE_TIME_LEN + CASE_ID_LEN)
 
 /* The state of a call. */
@@ -69,7 +70,7 @@ static bool list_cases_wants(const void *ctx, const Biomatch__V1__Case *message)
 	const struct case_list *list = ctx;
 
 	return (!list->request->state || message->state == list->request->state) &&
-	       (!list->request->queue || case_waits(message->state)) &&
+	       (!list->request->queue || case_is_queued(message, clock_wall_ms())) &&
 	       (*list->request->subject_id || list_cases_is_referral(message)) &&
 	       queue_admits(&list->filter, message);
 }
@@ -133,7 +134,7 @@ static int list_cases_queued(struct service_call *call, Biomatch__V1__ListCasesR
 	if (error)
 		return error;
 	error = list_cases_fill(call, &txn, out);
-	queue_end(call->service, &txn);
+	db_abort(&txn);
 	return error ? error : queue_describe(call, &list->filter, out);
 }
 

@@ -248,12 +248,41 @@ Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t no
 	return now_ms < case_ms(message->claimed_until) ? CASE_STATE(CLAIMED) : CASE_STATE(OPEN);
 }
 
+/* A write blocks its id until the verdict, and an application keeps its photograph in doubt. */
+static bool case_outlasts_wait(const Biomatch__V1__Case *message)
+{
+	return message->write || message->is_application;
+}
+
+bool case_is_queued(const Biomatch__V1__Case *message, int64_t now_ms)
+{
+	const Biomatch__V1__CaseState state = case_state(message, now_ms);
+
+	if (state == CASE_STATE(EXPIRED))
+		return case_outlasts_wait(message) && now_ms < case_id_ms(message->case_id);
+	return case_waits(state) && !message->retrying;
+}
+
+int case_find_file(const struct service *service, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	bool is_enrolled = true;
+	const int error = message->n_candidates || message->is_application
+				  ? 0
+				  : gallery_is_enrolled(service->options.store, txn,
+							case_gallery_on_file(message),
+							message->subject_id, &is_enrolled);
+
+	message->nobody_on_file = !is_enrolled;
+	return error == BM_ENOGALLERY ? txn->error : error;
+}
+
 Biomatch__V1__CaseState case_state_for_officer(const Biomatch__V1__Case *message)
 {
 	const int64_t now_ms = clock_wall_ms();
 	const Biomatch__V1__CaseState state = case_state(message, now_ms);
 
-	if (state != CASE_STATE(EXPIRED) || !(message->refer_seconds || message->write))
+	if (state != CASE_STATE(EXPIRED) ||
+	    !(message->refer_seconds || case_outlasts_wait(message)))
 		return state;
 	return now_ms < case_ms(message->claimed_until) ? CASE_STATE(CLAIMED) : CASE_STATE(OPEN);
 }

@@ -66,6 +66,11 @@ void case_join(struct service_call *call, Biomatch__V1__Case *message,
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms);
 /* The same for its officer, who may still decide an expired case if the finding has an effect. */
 Biomatch__V1__CaseState case_state_for_officer(const Biomatch__V1__Case *message);
+/* Returns whether the case belongs in the officers' queue. */
+bool case_is_queued(const Biomatch__V1__Case *message, int64_t now_ms);
+/* Sets `nobody_on_file`. */
+int case_find_file(const struct service *service, struct db_txn *txn,
+		   Biomatch__V1__Case *message) BM_MUST_CHECK;
 
 /* Those that wait for an officer, or did in vain; those that one has decided. */
 enum case_set { CASES_WAITING = 1, CASES_DECIDED = 2, CASES_ALL = 3 };

@@ -9,6 +9,7 @@
 #include "cases.h"
 #include "conversion.h"
 #include "opening.h"
+#include "prospect.h"
 #include "queue.h"
 #include "sequel.h"
 #include "service/core/backlog.h"
@@ -40,6 +41,15 @@ static int cases_open(struct service *service)
 		       : BM_ENOMEM;
 }
 
+/* Otherwise the first gate would wait for this. After a failure, the next reader tries again. */
+static void cases_fill_queue(struct service *service)
+{
+	struct db_txn txn;
+
+	if (!queue_begin(service, &txn))
+		db_abort(&txn);
+}
+
 static void cases_close(struct service *service)
 {
 	free(service->conversion);
@@ -52,9 +62,11 @@ const struct feature cases_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&old_cases_job, &old_captures_job, &closed_cases_job, &conversion_job),
 	.open = cases_open,
+	.listening = cases_fill_queue,
 	.drain = waits_drain,
 	.close = cases_close,
 	.call_refers = opening_refer,
 	.subject_cases = cases_of_subject,
+	.call_enters = prospect_note,
 	.call_ends = sequel_note,
 };

@@ -4,24 +4,45 @@
 #include "base/clock.h"
 #include "holder.h"
 #include "offer.h"
+#include "service/admission/pending.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
+#include "service/standing/bars.h"
 #include "service/standing/links.h"
 #include "service/standing/referrals.h"
 
-/* Notes in the message where the case stands, and what its officer is asked. */
-static int case_examine(const struct service *service, struct db_txn *txn,
-			Biomatch__V1__Case *message)
+/* A move, a merge or a copy must not take a face away from its bar, so the source counts, too. */
+static int case_find_bars(struct service_call *call, struct db_txn *txn,
+			  const Biomatch__V1__Case *message, struct bars_elsewhere *out)
 {
-	bool is_enrolled = true;
-	const int error = message->n_candidates || message->is_application
-				  ? 0
-				  : gallery_is_enrolled(service->options.store, txn,
-							case_gallery_on_file(message),
-							message->subject_id, &is_enrolled);
+	const char *source = message->write ? pending_source(message) : NULL;
+	int error = 0;
+
+	*out = (struct bars_elsewhere){0};
+	if (source)
+		error = bars_find_elsewhere(call, txn, message->write->gallery, source, out);
+	if (error || !*message->subject_id)
+		return error;
+	return bars_find_elsewhere(call, txn, message->gallery, message->subject_id, out);
+}
+
+/* The bar may be newer than the case, and only the officer's purpose says who is a senior. */
+int case_raise_rank(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	struct bars_elsewhere bars;
+	const int error = case_find_bars(call, txn, message, &bars);
+
+	if (bars.last_ms && message->min_rank < case_senior_rank(call, bars.rank))
+		message->min_rank = case_senior_rank(call, bars.rank);
+	return error;
+}
+
+/* Notes in the message where the case stands, who may decide it, and what that officer is asked. */
+static int case_examine(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	const int error = case_find_file(call->service, txn, message);
 
 	message->state = case_state_for_officer(message);
-	message->nobody_on_file = !is_enrolled;
 	if (message->is_application)
 		message->question = QUESTION(APPLICATION);
 	else if (message->nobody_on_file)
@@ -30,7 +51,7 @@ static int case_examine(const struct service *service, struct db_txn *txn,
 		message->question = QUESTION(FURTHER_FACE);
 	else
 		message->question = case_reason_row(message->reason).question;
-	return error == BM_ENOGALLERY ? txn->error : error;
+	return error ?: case_raise_rank(call, txn, message);
 }
 
 int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
@@ -42,7 +63,7 @@ int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case 
 	if (!error)
 		error = call_allow_subject(call, call->request.purpose, (*out)->gallery,
 					   (*out)->subject_id);
-	return error ? error : case_examine(call->service, txn, *out);
+	return error ? error : case_examine(call, txn, *out);
 }
 
 int case_find_first(struct service_call *call, struct outcome *outcome)
@@ -63,7 +84,7 @@ int case_find_in(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 {
 	const int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
 
-	return error ? error : case_examine(call->service, txn, *out);
+	return error ? error : case_examine(call, txn, *out);
 }
 
 /* A second officer must not know what the first has found. */
@@ -91,13 +112,12 @@ static int case_show_latest(struct referrals_walk walk, Biomatch__V1__Case *mess
 	return walk.error;
 }
 
-static int case_show_referral(struct service_call *call, struct db_txn *txn,
-			      Biomatch__V1__Case *message)
+static int case_show_own(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
 {
 	const char *gallery = message->gallery, *subject = message->subject_id;
-	int error = case_show_latest(
-		referrals_among(call, txn, gallery, subject, SCOPE(MATCHES) | SCOPE(ENROLMENT)),
-		message);
+	int error = case_show_latest(referrals_of(call, txn, gallery, subject), message)
+			    ?: case_show_latest(referrals_barring(call, txn, gallery, subject),
+						message);
 
 	/* A reservation lasts for years, and must not hide a finding. */
 	if (error || (message->referral && (message->referral->finding || !message->write)))
@@ -112,10 +132,24 @@ static int case_show_referral(struct service_call *call, struct db_txn *txn,
 		message);
 }
 
+/* A bar that refers nobody must not hide the referral that has stopped this person. */
+static int case_show_referral(struct service_call *call, struct db_txn *txn,
+			      Biomatch__V1__Case *message)
+{
+	struct bars_elsewhere bars;
+	const int error =
+		case_find_bars(call, txn, message, &bars) ?: case_show_own(call, txn, message);
+
+	if (bars.shown &&
+	    (bars.last_ms || !message->referral || message->referral->stops == STOPS(WRITES)))
+		message->referral = bars.shown;
+	return error;
+}
+
 int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
 {
 	struct case_question *question = call_alloc(call, sizeof(*question));
-	int error = question ? case_examine(call->service, txn, message) : BM_ENOMEM;
+	int error = question ? case_examine(call, txn, message) : BM_ENOMEM;
 
 	if (error)
 		return error;
@@ -145,7 +179,8 @@ static int case_own_reply(struct service_call *call, struct db_txn *txn,
 {
 	const struct gallery_store *store = call->service->options.store;
 	struct requests_owner *owners = call_alloc(
-		call, (1 + message->n_candidates + message->n_linked_ids) * sizeof(*owners));
+		call, (2 + message->n_candidates + message->n_linked_ids) * sizeof(*owners));
+	const Biomatch__V1__StandingReferral *bar = message->referral;
 	size_t n = 1;
 	int error = owners ? gallery_owner(store, txn, message->gallery, message->subject_id,
 					   owners->key)
@@ -157,6 +192,10 @@ static int case_own_reply(struct service_call *call, struct db_txn *txn,
 			error = gallery_owner(store, txn, message->gallery, message->candidates[i],
 					      owners[n++].key);
 	}
+	if (!error && bar && bar->stops == STOPS(ENROLMENT) && bar->n_candidates &&
+	    strcmp(bar->gallery, message->gallery) != 0)
+		error = gallery_owner(store, txn, bar->gallery, bar->candidates[0],
+				      owners[n++].key);
 	for (size_t i = 0; !error && i < message->n_linked_ids && n < REQUESTS_MAX_OWNERS; i++) {
 		if (!case_lists(message->candidates, message->n_candidates, message->linked_ids[i]))
 			error = gallery_owner(store, txn, message->gallery, message->linked_ids[i],

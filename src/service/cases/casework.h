@@ -16,6 +16,9 @@ int case_find_first(struct service_call *call, struct outcome *outcome);
 /* Reads the case again in the writer's transaction, which shows who was first. */
 int case_find_in(struct service_call *call, struct db_txn *txn,
 		 Biomatch__V1__Case **out) BM_MUST_CHECK;
+/* Raises `min_rank` to a senior's if a bar refers the id. The functions above include that. */
+int case_raise_rank(struct service_call *call, struct db_txn *txn,
+		    Biomatch__V1__Case *message) BM_MUST_CHECK;
 /* Makes a case fit for a response. It hides a first opinion, so never store the case afterwards. */
 int case_present(struct service_call *call, struct db_txn *txn,
 		 Biomatch__V1__Case *message) BM_MUST_CHECK;

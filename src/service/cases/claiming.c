@@ -188,11 +188,27 @@ static bool next_case_suits(const void *ctx, const Biomatch__V1__Case *message)
 {
 	const struct service_call *call = ctx;
 	const Biomatch__V1__NextCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CaseState state = case_state_for_officer(message);
 
-	return (message->state == CASE_STATE(OPEN) ||
-		(message->state == CASE_STATE(CLAIMED) && case_is_mine(call, message))) &&
+	return case_is_queued(message, clock_wall_ms()) &&
+	       (state == CASE_STATE(OPEN) ||
+		(state == CASE_STATE(CLAIMED) && case_is_mine(call, message))) &&
 	       queue_admits(call->state, message) && !case_own_opinion(call, message) &&
 	       !case_lists(request->skip, request->n_skip, message->case_id);
+}
+
+/* *out is NULL unless this officer may take the case. */
+static int next_case_read(struct service_call *call, struct db_txn *txn, const char *id,
+			  Biomatch__V1__Case **out)
+{
+	int error = case_read_if(call, txn, id, next_case_suits, call, out);
+
+	if (error || !*out)
+		return error;
+	error = case_raise_rank(call, txn, *out);
+	if (call->request.officer->rank < (*out)->min_rank)
+		*out = NULL;
+	return error;
 }
 
 /* The officer's own case comes first. is_begun says that the transaction is from queue_begin. */
@@ -205,10 +221,10 @@ static int next_case_find(struct service_call *call, struct db_txn *txn, bool is
 
 	*out = NULL;
 	while (!error && !*out && queue_next_claim(queue, call->client.uri, &claim))
-		error = case_read_if(call, txn, claim.id, next_case_suits, call, out);
+		error = next_case_read(call, txn, claim.id, out);
 	while (!error && !*out && queue_next(queue, call->state, &place)) {
 		if (!is_begun || !queue_forget_gone(queue, txn, &place))
-			error = case_read_if(call, txn, place.id, next_case_suits, call, out);
+			error = next_case_read(call, txn, place.id, out);
 	}
 	return error;
 }
@@ -224,7 +240,7 @@ static int next_case_look(struct service_call *call, struct outcome *outcome)
 		return error;
 	((struct queue_filter *)call->state)->rank = call->request.officer->rank;
 	error = next_case_find(call, &txn, true, &message);
-	queue_end(call->service, &txn);
+	db_abort(&txn);
 	outcome->is_unlogged = !message;
 	outcome->response = call_message(call, &biomatch__v1__next_case_response__descriptor);
 	return error || outcome->response ? error : BM_ENOMEM;

@@ -94,8 +94,7 @@ static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
 	if (decided->finding == FINDING(TURNED_AWAY) &&
 	    policy_findings_about_face(call->policy->policy, decided->gallery))
 		return effects_end_finding(call, txn, decided);
-	return referrals_end(referrals_of(call, txn, decided->gallery, decided->subject_id),
-			     decided->case_id)
+	return effects_end_finding(call, txn, decided)
 ?: holder_keep_refused(call, txn, decided) ?: effects_refer(call, txn, decided,
 					BIOMATCH__V1__REASON__REASON_UNSPECIFIED,
 					INT64_C(1000) * decided->refer_seconds);

@@ -4,6 +4,8 @@
 #include "captures.h"
 #include "offer.h"
 #include "policy/step/step.h"
+#include "prospect.h"
+#include "queue.h"
 #include "repeated.h"
 #include "service/core/ids.h"
 #include "service/decide/hint.h"
@@ -221,9 +223,7 @@ static int gate_case_store(struct service_call *call, struct db_txn *txn,
 
 static bool gate_case_may_open_gate(const void *ctx, const Biomatch__V1__Case *message)
 {
-	return case_is_of_gate(message) && gate_case_is_here(ctx, message) && !message->overtaken &&
-	       !message->closed_at &&
-	       (message->decided_at || clock_wall_ms() < case_ms(message->decide_by));
+	return gate_case_is_here(ctx, message) && prospect_may_open_gate(message);
 }
 
 /*
@@ -265,6 +265,46 @@ int gate_case_overtaken(struct service_call *call, struct db_txn *txn, const cha
 			    strcmp(one->message->case_id, except) != 0)
 				error = gate_case_keep_overtaken(call, txn, one, out);
 		}
+	}
+	return error;
+}
+
+/* If a call names nobody, only its face can show that it is about another traveller. */
+static int gate_case_is_of_other(struct service_call *call, struct db_txn *txn,
+				 struct gallery_target traveller, const Biomatch__V1__Case *message,
+				 bool *out)
+{
+	enum remembered_likeness likeness;
+	struct gallery_target place;
+	size_t at = 0;
+	int error = 0;
+
+	if (!traveller.subject) {
+		error = gate_case_compare(call, txn, message, &likeness);
+		*out = likeness == REMEMBERED_OTHER;
+		return error;
+	}
+	*out = true;
+	while (*out && ids_next_sharing(call, txn, traveller.gallery, traveller.subject, &at,
+					&place, &error))
+		*out = strcmp(place.gallery, message->gallery) != 0 ||
+		       strcmp(place.subject, message->subject_id) != 0;
+	return error;
+}
+
+int gate_case_next_left(struct service_call *call, struct db_txn *txn,
+			struct gallery_target traveller, struct case_place *place, bool *found)
+{
+	int error = 0;
+
+	*found = false;
+	while (!error && !*found &&
+	       queue_next_at_gate(call->service->case_queue, call->client.uri, place)) {
+		Biomatch__V1__Case *message;
+
+		error = case_read_if(call, txn, place->id, gate_case_may_open_gate, call, &message);
+		if (!error && message)
+			error = gate_case_is_of_other(call, txn, traveller, message, found);
 	}
 	return error;
 }

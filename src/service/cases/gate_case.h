@@ -5,7 +5,7 @@
 #ifndef SERVICE_CASES_GATE_CASE_H
 #define SERVICE_CASES_GATE_CASE_H
 
-#include "cases.h"
+#include "case_line.h"
 
 /* Returns whether the call's gate has an undecided case of this subject and purpose. */
 bool gate_case_is_open(struct service_call *call);
@@ -21,5 +21,12 @@ int gate_case_add(struct service_call *call, struct db_txn *txn, const Biomatch_
  */
 int gate_case_overtaken(struct service_call *call, struct db_txn *txn, const char *subject,
 			const char *except, struct history **out) BM_MUST_CHECK;
+/*
+ * Moves a place, all zeros at first, to the next case that another traveller has left at the call's
+ * gate. The transaction is from queue_begin. traveller.subject is NULL if the call names nobody.
+ */
+int gate_case_next_left(struct service_call *call, struct db_txn *txn,
+			struct gallery_target traveller, struct case_place *place,
+			bool *found) BM_MUST_CHECK;
 
 #endif

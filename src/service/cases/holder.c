@@ -184,7 +184,7 @@ static int holder_narrow(struct service_call *call, struct db_txn *txn,
 			referrals_is_of_case(&walk, earlier->case_id) ? referrals_read(&walk)
 								      : NULL;
 
-		if (!found)
+		if (!found || !found->finding)
 			continue;
 		found->stops = STOPS(FACE_AT_GATES);
 		walk.error = referrals_begin(call->service, txn, *found, case_ms(found->since),

@@ -215,8 +215,13 @@ static void opening_forgo(const struct outcome_change *change)
 }
 
 /* Returns whether a list of a purpose's `cases` covers a referral. `refer` is any of Verify. */
-static bool opening_is_listed(uint32_t kinds, const struct referral *referral)
+static bool opening_is_listed(const struct service_call *call, uint32_t kinds,
+			      const struct referral *referral)
 {
+	/* The case of a Verify reaches officers only if no retake helps, which is a dead end. */
+	if (call->rpc->operation == POLICY_VERIFY && call->outcome.n_scores &&
+	    kinds >> POLICY_CASE_DEAD_END & 1)
+		return true;
 	if (referral->kind == POLICY_CASE_UNCERTAIN && !referral->photograph &&
 	    kinds >> POLICY_CASE_REFER & 1)
 		return true;
@@ -232,7 +237,7 @@ static int opening_set_terms(struct service_call *call, const struct referral *r
 	const int64_t now_ms = clock_wall_ms();
 
 	message->min_rank = cases->min_rank;
-	message->needs_second_officer = opening_is_listed(cases->second_officer, referral);
+	message->needs_second_officer = opening_is_listed(call, cases->second_officer, referral);
 	message->refer_seconds = (uint32_t)(cases->refer_ms / 1000);
 	message->opened_at = time_to_wire(call, now_ms);
 	message->decide_by = time_to_wire(call, now_ms + (int64_t)cases->within_ms);
@@ -308,7 +313,7 @@ static void opening_set_no_match(struct service_call *call, Biomatch__V1__Case *
 int opening_refer(struct service_call *call, const struct referral *referral)
 {
 	const bool is_gate = call->rpc->request == &biomatch__v1__verify_request__descriptor;
-	const bool may_open = opening_is_listed(call->purpose->cases.open, referral);
+	const bool may_open = opening_is_listed(call, call->purpose->cases.open, referral);
 	struct opening *opening;
 	int error;
 

@@ -1,14 +1,19 @@
 #include "queue.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "prospect.h"
 #include "store/changes/changes.h"
+#include "urgency.h"
 
 /* After more changes than this, the queue reads the waiting cases instead of the log. */
 #define QUEUE_CHANGES_MAX 100000
 #define QUEUE_NAME_LEN    (64 + 1)
+/* After a start, the queue knows the decided cases that gates have opened within this time. */
+#define QUEUE_RECENT_MS (2 * CASE_ATTEMPT_MS)
 
 /* What a filter asks about a case. */
 struct queue_traits {
@@ -16,7 +21,7 @@ struct queue_traits {
 	uint32_t min_rank;
 };
 
-/* The cases with the same traits, by decide_by. A place's value is the end of its claim. */
+/* The cases with the same traits, by urgency. A place's value is the end of its claim. */
 struct queue_part {
 	struct queue_part *next;
 	struct queue_traits traits;
@@ -24,14 +29,15 @@ struct queue_part {
 };
 
 struct case_queue {
-	pthread_mutex_t reading; /* from queue_begin to queue_end; for the next two fields */
+	pthread_mutex_t reading; /* while it catches up; for the next two fields */
 	struct changes_place seen;
-	int64_t seen_ms; /* 0 before the first time */
+	int64_t seen_ms; /* 0 before the first time, and after an error */
 
 	/* For the rest. The writer takes it, so nobody reads the store under it. */
 	pthread_mutex_t lock;
 	struct queue_part *parts;
 	struct case_line claims; /* by their end; a place's value is a queue_desk */
+	struct case_line gates;  /* by their erasure; a place's value is the gate's queue_desk */
 };
 
 struct case_queue *queue_new(void)
@@ -44,15 +50,15 @@ struct case_queue *queue_new(void)
 	return queue;
 }
 
-/* Drops the cases and claims whose time is over, and the parts that are empty then. */
+/* Drops the places whose time is over, except in the parts, and drops the empty parts. */
 static void queue_trim(struct case_queue *queue, int64_t now_ms)
 {
 	pthread_mutex_lock(&queue->lock);
 	case_line_trim(&queue->claims, now_ms);
+	case_line_trim(&queue->gates, now_ms);
 	for (struct queue_part **at = &queue->parts; *at;) {
 		struct queue_part *part = *at;
 
-		case_line_trim(&part->line, now_ms);
 		if (part->line.begin < part->line.end) {
 			at = &part->next;
 			continue;
@@ -68,7 +74,10 @@ void queue_free(struct case_queue *queue)
 {
 	if (!queue)
 		return;
+	for (struct queue_part *part = queue->parts; part; part = part->next)
+		case_line_deinit(&part->line);
 	queue_trim(queue, INT64_MAX);
+	case_line_deinit(&queue->gates);
 	case_line_deinit(&queue->claims);
 	pthread_mutex_destroy(&queue->reading);
 	pthread_mutex_destroy(&queue->lock);
@@ -156,123 +165,203 @@ static void case_queue_remove(struct case_queue *queue, const struct case_place 
 	}
 }
 
-/* Under the lock. */
-static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *message)
+/* Under the lock. The case may have had a place at any time that urgency_of returns for it. */
+static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *message,
+			    struct urgency urgency)
 {
-	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
-	const bool is_queued = case_waits(state) && !message->retrying;
-	struct queue_part *part = is_queued ? queue_part_of(queue, message) : NULL;
-	struct case_place place = {.ms = case_ms(message->decide_by),
-				   .value = case_ms(message->claimed_until)};
+	const int64_t former_ms[] = {case_queued_ms(message) + URGENCY_DUE_MS,
+				     case_ms(message->decide_by), case_id_ms(message->case_id)};
+	struct queue_part *part = urgency.due_ms ? queue_part_of(queue, message) : NULL;
+	struct case_place place = {.value = case_ms(message->claimed_until),
+				   .until_ms = urgency.until_ms};
 	int error;
 
 	snprintf(place.id, sizeof(place.id), "%s", message->case_id);
-	case_queue_remove(queue, &place, part);
-	if (!is_queued)
+	for (size_t i = 0; i < sizeof(former_ms) / sizeof(*former_ms); i++) {
+		place.ms = former_ms[i];
+		case_queue_remove(queue, &place, place.ms == urgency.due_ms ? part : NULL);
+	}
+	if (!urgency.due_ms)
 		return 0;
+	place.ms = urgency.due_ms;
 	error = part ? case_line_put(&part->line, &place) : BM_ENOMEM;
-	if (error || state != CASE_STATE(CLAIMED))
+	if (error || case_state_for_officer(message) != CASE_STATE(CLAIMED))
 		return error;
 	place.ms = place.value;
 	place.value = queue_desk(message->claimed_at);
 	return case_line_put(&queue->claims, &place);
 }
 
-/* A damaged case is left out, so that the others can be decided. */
-static int queue_note(struct service *service, struct db_txn *txn, const char *id)
+/* Under the lock. The message is NULL if the case is gone. */
+static int queue_place_at_gate(struct case_queue *queue, const char *id,
+			       const Biomatch__V1__Case *message)
 {
-	struct case_queue *queue = service->case_queue;
-	Biomatch__V1__Case *message;
-	struct arena arena = {0};
-	int error = case_read(service, txn, &arena, id, &message);
+	struct case_place place = {.ms = case_id_ms(id)};
 
-	if (!error) {
-		pthread_mutex_lock(&queue->lock);
-		error = case_queue_place(queue, message);
-		pthread_mutex_unlock(&queue->lock);
+	snprintf(place.id, sizeof(place.id), "%s", id);
+	if (!message || !prospect_may_open_gate(message)) {
+		case_line_remove(&queue->gates, &place);
+		return 0;
 	}
-	arena_deinit(&arena);
-	return error == BM_ECASE || error == BM_ECORRUPT ? 0 : error;
+	place.value = queue_desk(message->endpoint);
+	return case_line_put(&queue->gates, &place);
 }
 
-static int queue_read_all(struct service *service, struct db_txn *txn)
+/* The state to which the queue is being brought. */
+struct queue_reading {
+	struct service *service;
+	struct db_txn *txn;
+	const struct policy *policy;
+	int64_t now_ms;
+};
+
+/* A damaged case is left out, so that the others can be decided. */
+static int queue_note(const struct queue_reading *reading, const char *id)
 {
+	struct case_queue *queue = reading->service->case_queue;
+	Biomatch__V1__Case *message;
+	struct arena arena = {0};
+	int error = case_read(reading->service, reading->txn, &arena, id, &message);
+
+	pthread_mutex_lock(&queue->lock);
+	if (!error)
+		error = case_queue_place(queue, message,
+					 urgency_of(reading->policy, message, reading->now_ms))
+				?: queue_place_at_gate(queue, id, message);
+	else if (error == BM_ECASE || error == BM_ECORRUPT)
+		error = queue_place_at_gate(queue, id, NULL);
+	pthread_mutex_unlock(&queue->lock);
+	arena_deinit(&arena);
+	return error;
+}
+
+/* An id has the end of its purpose's `keep`, so the recent cases of a purpose are adjacent. */
+static int queue_read_verdicts(const struct queue_reading *reading,
+			       const struct policy_purpose *purpose)
+{
+	const int64_t last_ms = reading->now_ms + (int64_t)purpose->cases.keep_ms;
+	char id[CASE_ID_LEN + 1];
+	bool is_held;
+	int error = 0;
+
+	snprintf(id, sizeof(id), "%0*" PRIx64, CASE_TIME_LEN,
+		 (uint64_t)(last_ms - QUEUE_RECENT_MS));
+	while (!error && case_next(reading->txn, CASES_DECIDED, id, &is_held) &&
+	       case_id_ms(id) <= last_ms)
+		error = queue_note(reading, id);
+	return error;
+}
+
+static int queue_read_all(const struct queue_reading *reading)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(reading->policy, &n);
 	char id[CASE_ID_LEN + 1] = "";
 	bool is_held;
 	int error = 0;
 
-	while (!error && case_next(txn, CASES_WAITING, id, &is_held))
-		error = queue_note(service, txn, id);
+	while (!error && case_next(reading->txn, CASES_WAITING, id, &is_held))
+		error = queue_note(reading, id);
+	for (size_t i = 0; !error && i < n; i++) {
+		if (purposes[i].cases.open && purposes[i].operations >> POLICY_VERIFY & 1)
+			error = queue_read_verdicts(reading, &purposes[i]);
+	}
 	return error;
 }
 
 /* The log tags the change of an item with the item's name, so nothing has to be decrypted. */
-static int queue_read_changes(struct service *service, struct db_txn *txn, uint64_t last)
+static int queue_read_changes(const struct queue_reading *reading, uint64_t last)
 {
 	uint8_t owner[CHANGES_OWNER_LEN];
 	char id[CASE_ID_LEN + 1];
 	struct bytes tag;
 	int error = 0;
 
-	for (uint64_t at = service->case_queue->seen.sequence + 1; !error && at <= last; at++) {
-		if (changes_owner(txn, at, owner, &tag) && case_id_of_item(tag, id))
-			error = queue_note(service, txn, id);
+	for (uint64_t at = reading->service->case_queue->seen.sequence + 1; !error && at <= last;
+	     at++) {
+		if (changes_owner(reading->txn, at, owner, &tag) && case_id_of_item(tag, id))
+			error = queue_note(reading, id);
 	}
 	return error;
 }
 
-static int queue_catch_up(struct service *service, struct db_txn *txn)
+/* Removes one place whose urgency is outdated. Returns false if there is none. */
+static bool queue_take_lapsed(struct case_queue *queue, int64_t now_ms, struct case_place *out)
 {
-	struct case_queue *queue = service->case_queue;
-	const int64_t now_ms = clock_wall_ms();
+	bool found = false;
+
+	pthread_mutex_lock(&queue->lock);
+	for (const struct queue_part *part = queue->parts; !found && part; part = part->next) {
+		const struct case_line *line = &part->line;
+
+		for (size_t at = line->begin;
+		     !found && at < line->end && line->places[at].ms <= now_ms; at++) {
+			*out = line->places[at];
+			found = out->until_ms <= now_ms;
+		}
+	}
+	if (found)
+		case_queue_remove(queue, out, NULL);
+	pthread_mutex_unlock(&queue->lock);
+	return found;
+}
+
+static int queue_catch_up(const struct queue_reading *reading)
+{
+	struct case_queue *queue = reading->service->case_queue;
 	struct changes_place head;
-	int error = changes_head(txn, &head);
+	struct case_place lapsed;
+	int error = changes_head(reading->txn, &head);
 
 	if (error)
 		return error;
 	/* If the clock was set back, cases that had expired wait again. */
-	if (!queue->seen_ms || now_ms < queue->seen_ms || changes_find(txn, &queue->seen) ||
+	if (!queue->seen_ms || reading->now_ms < queue->seen_ms ||
+	    changes_find(reading->txn, &queue->seen) ||
 	    head.sequence - queue->seen.sequence > QUEUE_CHANGES_MAX)
-		error = queue_read_all(service, txn);
+		error = queue_read_all(reading);
 	else
-		error = queue_read_changes(service, txn, head.sequence);
-	if (error || txn->error)
-		return error ? error : txn->error;
+		error = queue_read_changes(reading, head.sequence);
+	while (!error && queue_take_lapsed(queue, reading->now_ms, &lapsed))
+		error = queue_note(reading, lapsed.id);
+	error = error ?: reading->txn->error;
 	queue->seen = head;
-	queue->seen_ms = now_ms;
-	queue_trim(queue, now_ms);
-	return 0;
+	queue->seen_ms = error ? 0 : reading->now_ms;
+	queue_trim(queue, reading->now_ms);
+	return error;
 }
 
 int queue_begin(struct service *service, struct db_txn *txn)
 {
+	struct policy_ref *ref = service_ref_policy(service);
 	int error;
 
 	pthread_mutex_lock(&service->case_queue->reading);
 	error = db_begin_read(service->options.db, txn);
-	if (error) {
-		pthread_mutex_unlock(&service->case_queue->reading);
-		return error;
+	if (!error) {
+		error = queue_catch_up(
+			&(struct queue_reading){service, txn, ref->policy, clock_wall_ms()});
+		if (error)
+			db_abort(txn);
 	}
-	error = queue_catch_up(service, txn);
-	if (error)
-		queue_end(service, txn);
+	pthread_mutex_unlock(&service->case_queue->reading);
+	policy_unref(ref);
 	return error;
 }
 
-void queue_end(struct service *service, struct db_txn *txn)
-{
-	db_abort(txn);
-	pthread_mutex_unlock(&service->case_queue->reading);
-}
-
+/* If the queue is ahead of the transaction, the case may be a new one, and stays. */
 bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struct case_place *place)
 {
-	if (case_is_undecided(txn, place->id) || txn->error)
+	struct changes_place head;
+
+	if (case_is_undecided(txn, place->id) || txn->error || changes_head(txn, &head))
 		return false;
+	pthread_mutex_lock(&queue->reading);
 	pthread_mutex_lock(&queue->lock);
-	case_queue_remove(queue, place, NULL);
+	if (head.sequence == queue->seen.sequence)
+		case_queue_remove(queue, place, NULL);
 	pthread_mutex_unlock(&queue->lock);
+	pthread_mutex_unlock(&queue->reading);
 	return true;
 }
 
@@ -299,20 +388,30 @@ bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
 	return first != NULL;
 }
 
-bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place)
+static bool queue_next_of(struct case_queue *queue, const struct case_line *line,
+			  const char *endpoint, struct case_place *place)
 {
-	const struct case_line *claims = &queue->claims;
 	const int64_t desk = queue_desk(endpoint);
 	bool found = false;
 
 	pthread_mutex_lock(&queue->lock);
-	for (size_t at = case_line_after(claims, place); !found && at < claims->end; at++) {
-		found = claims->places[at].value == desk;
+	for (size_t at = case_line_after(line, place); !found && at < line->end; at++) {
+		found = line->places[at].value == desk;
 		if (found)
-			*place = claims->places[at];
+			*place = line->places[at];
 	}
 	pthread_mutex_unlock(&queue->lock);
 	return found;
+}
+
+bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place)
+{
+	return queue_next_of(queue, &queue->claims, endpoint, place);
+}
+
+bool queue_next_at_gate(struct case_queue *queue, const char *endpoint, struct case_place *place)
+{
+	return queue_next_of(queue, &queue->gates, endpoint, place);
 }
 
 /* Adds a copy of a name to a sorted list, unless the list has it. */

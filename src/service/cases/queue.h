@@ -4,6 +4,8 @@
  * It follows the change log, so it has the cases of every node and of every version, and nothing of
  * it is stored. It only says where to look. A case may be erased, or changed by a transaction that
  * is under way, so the caller reads each case that it gets. Any thread may call.
+ *
+ * It also knows each gate's cases whose verdict could still open it, decided or not.
  */
 #ifndef SERVICE_CASES_QUEUE_H
 #define SERVICE_CASES_QUEUE_H
@@ -29,10 +31,9 @@ bool queue_admits(const struct queue_filter *filter, const Biomatch__V1__Case *m
 struct case_queue *queue_new(void);
 void queue_free(struct case_queue *queue);
 
-/* Begins a read transaction and brings the queue to its state. Others wait until queue_end. */
+/* Begins a read transaction and brings the queue to its state. The caller aborts it. */
 int queue_begin(struct service *service, struct db_txn *txn) BM_MUST_CHECK;
-void queue_end(struct service *service, struct db_txn *txn);
-/* Only between these two: returns whether the case at a place is gone, and then forgets it. */
+/* In such a transaction: returns whether the case at a place is gone, and then forgets it. */
 bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn,
 		       const struct case_place *place);
 
@@ -41,6 +42,8 @@ bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
 		struct case_place *place);
 /* The same among the cases that are claimed at an endpoint. */
 bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place);
+/* The same among the cases whose verdict could open this endpoint's gate. */
+bool queue_next_at_gate(struct case_queue *queue, const char *endpoint, struct case_place *place);
 /* Sets waiting, sites and opened_for. */
 int queue_describe(struct service_call *call, const struct queue_filter *filter,
 		   Biomatch__V1__ListCasesResponse *out) BM_MUST_CHECK;

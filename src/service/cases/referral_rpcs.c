@@ -27,6 +27,27 @@ static bool list_referrals_cover(const Biomatch__V1__ListReferralsResponse *list
 	return false;
 }
 
+/* A finding also covers its case's suspicion, which stays stored in case the finding is withdrawn.
+ */
+static bool list_referrals_is_upheld(struct referrals_walk *at,
+				     const Biomatch__V1__StandingReferral *referral)
+{
+	struct referrals_walk walk = referrals_unshared(
+		referrals_of(at->call, at->txn, referral->gallery, referral->subject_id));
+
+	if (referral->finding || referral->stops != STOPS(MATCHES) || !*referral->case_id ||
+	    !*referral->subject_id)
+		return false;
+	while (referrals_next(&walk)) {
+		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+
+		if (found && found->finding && !strcmp(found->case_id, referral->case_id))
+			return true;
+	}
+	at->error = walk.error;
+	return false;
+}
+
 /* Returns whether the page is full. */
 static bool list_referrals_fill(struct referrals_walk *walk,
 				Biomatch__V1__ListReferralsResponse *out)
@@ -41,7 +62,8 @@ static bool list_referrals_fill(struct referrals_walk *walk,
 		referral = referrals_read(walk);
 		if (referral && policy_has_gallery(walk->call->purpose, referral->gallery) &&
 		    (!gallery || !strcmp(gallery, referral->gallery)) &&
-		    !list_referrals_cover(out, referral))
+		    !list_referrals_cover(out, referral) &&
+		    !list_referrals_is_upheld(walk, referral))
 			out->referrals[out->n_referrals++] = referral;
 	}
 	return true;

@@ -4,7 +4,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "duplicate_search.h"
 #include "gate_case.h"
+#include "queue.h"
 #include "service/core/backlog.h"
 #include "service/core/ids.h"
 #include "service/standing/attempts.h"
@@ -83,32 +85,70 @@ static bool sequel_is_at_gate(const struct service_call *call)
 	case POLICY_VERIFY:
 		return call->request.probes && (purpose->cases.open || !is_office);
 	case POLICY_IDENTIFY:
-		return call->request.probes && purpose->priority == BATCH_LANE && !is_office;
+		return call->request.probes && purpose->priority == BATCH_LANE && !is_office &&
+		       !duplicate_search_is(call);
 	default:
 		return call->rpc->operation == POLICY_WALK;
 	}
 }
 
+/* Notes what the call means for the cases of its own subject. */
+static int sequel_note_own(struct service_call *call, bool has_matched)
+{
+	struct db_txn txn;
+	int error;
+
+	if (!has_matched && (call->outcome.case_id || !attempts_sole_subject(call)))
+		return 0;
+	error = db_begin_read(call->service->options.db, &txn);
+	if (error)
+		return error;
+	error = has_matched ? sequel_note_pass(call, &txn) : sequel_note_unseen(call, &txn);
+	db_abort(&txn);
+	return error;
+}
+
+/* Notes that the gate's earlier travellers have gone. Even a call that fails shows that. */
+static int sequel_note_others(struct service_call *call, bool has_matched)
+{
+	const struct outcome_score *named = call->outcome.scores;
+	struct gallery_target traveller = {call->request.galleries[0], attempts_sole_subject(call)};
+	struct case_place place = {0};
+	struct db_txn txn;
+	bool found = true;
+	int error = queue_begin(call->service, &txn);
+
+	if (error)
+		return error;
+	if (has_matched)
+		traveller = (struct gallery_target){named->gallery, named->subject};
+	while (!error && found) {
+		error = gate_case_next_left(call, &txn, traveller, &place, &found);
+		if (found)
+			sequel_add(call, place.id, false);
+	}
+	db_abort(&txn);
+	return error;
+}
+
+static void sequel_report(int error)
+{
+	if (error && error != BM_ENOGALLERY)
+		log_warning("case_note_lost", "reason=%s", bm_error_reason(error));
+}
+
 void sequel_note(struct service_call *call, int error)
 {
 	const struct outcome *outcome = &call->outcome;
-	const bool has_matched = !error && outcome->verdict && !strcmp(outcome->verdict, "MATCH");
-	struct db_txn txn;
-	int failed;
+	const bool has_matched = !error && outcome->n_scores && outcome->verdict &&
+				 !strcmp(outcome->verdict, "MATCH");
 
-	if ((error && error != BM_EATTACK) || !call->purpose || outcome->is_rehearsed ||
-	    !sequel_is_at_gate(call))
+	if (!call->purpose || outcome->is_rehearsed || !sequel_is_at_gate(call))
 		return;
-	if (has_matched ? !outcome->n_scores : outcome->case_id || !attempts_sole_subject(call))
-		return;
-	failed = db_begin_read(call->service->options.db, &txn);
-	if (!failed) {
-		failed =
-			has_matched ? sequel_note_pass(call, &txn) : sequel_note_unseen(call, &txn);
-		db_abort(&txn);
-	}
-	if (failed && failed != BM_ENOGALLERY)
-		log_warning("case_note_lost", "reason=%s", bm_error_reason(failed));
+	if (!error || error == BM_EATTACK)
+		sequel_report(sequel_note_own(call, has_matched));
+	if (attempts_sole_subject(call) || (!error && outcome->verdict))
+		sequel_report(sequel_note_others(call, has_matched));
 }
 
 /* No officer will ever see the pictures of a traveller who has passed without one. */

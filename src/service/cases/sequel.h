@@ -1,7 +1,8 @@
 /*
- * Two events change a gate's case without adding a capture: the subject passes, or the gate sends a
- * face that could not be stored. The decision must not wait for a shared log, so it leaves a note
- * in memory. This daemon's readers see the note at once, and a job stores it.
+ * Three events change a gate's case without adding a capture: the subject passes, another traveller
+ * uses the gate, or the gate sends a face that could not be stored. The decision must not wait for
+ * a shared log, so it leaves a note in memory. This daemon's readers see the note at once, and a
+ * job stores it.
  */
 #ifndef SERVICE_CASES_SEQUEL_H
 #define SERVICE_CASES_SEQUEL_H

@@ -5,9 +5,9 @@
 #include "base/clock.h"
 #include "captures.h"
 #include "offer.h"
+#include "prospect.h"
 #include "service/core/ending.h"
 #include "service/core/timers.h"
-#include "service/decide/dead_ends.h"
 
 #define WAITS_TICK_MS    100
 #define WAITS_DEFAULT_MS 20000
@@ -83,31 +83,6 @@ static int waits_give_write(struct case_wait *wait, const Biomatch__V1__Case *me
 	return wait->response.write ? 0 : BM_ENOMEM;
 }
 
-/* A verdict is for the gate of the latest capture, and only while that face is in the gate. */
-static Biomatch__V1__CaseState waits_state(const struct service_call *call,
-					   const Biomatch__V1__Case *message)
-{
-	if (message->closed_at)
-		return CASE_STATE(CLOSED);
-	if (strcmp(message->endpoint, call->client.uri) != 0 ||
-	    (message->overtaken && message->finding == FINDING(SAME)))
-		return CASE_STATE(EXPIRED);
-	/* Somebody else may be in the gate by the time of a late verdict. */
-	if (case_is_of_gate(message) && case_ms(message->decided_at) > case_ms(message->decide_by))
-		return CASE_STATE(EXPIRED);
-	return case_state(message, clock_wall_ms());
-}
-
-/* A verdict cannot complete a call that has compared nothing, or whose write was not kept. */
-static struct step_facts waits_weigh(const Biomatch__V1__Case *message)
-{
-	if (message->write_not_kept || dead_ends_only_clears(message))
-		return (struct step_facts){.is_cleared = case_allows(message)};
-	return (struct step_facts){.has_passed =
-					   message->finding == FINDING(SAME) &&
-					   (case_is_of_gate(message) || message->is_application)};
-}
-
 /* An answer with a finding leaves an entry, which names the subject. */
 static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
@@ -115,7 +90,6 @@ static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *
 	struct call_request *request = &call->request;
 
 	wait->response.finding = message->finding;
-	wait->verdict = waits_weigh(message);
 	call->outcome.is_unlogged = false;
 	call->outcome.verdict = case_finding_name(message->finding);
 	request->galleries[0] =
@@ -131,7 +105,7 @@ static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message
 {
 	const struct service_call *call = wait->call;
 	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
-	const Biomatch__V1__CaseState state = waits_state(call, message);
+	const Biomatch__V1__CaseState state = prospect_state(call, message);
 
 	if (!captures_come_from(message, call->client.uri) ||
 	    strcmp(message->opened_for, request->purpose) != 0)
@@ -165,6 +139,8 @@ static int waits_look(struct case_wait *wait)
 	if (error)
 		return error;
 	error = case_read(call->service, &txn, &arena, call->request.case_id, &message);
+	if (!error)
+		error = prospect_weigh(call, &txn, message, &wait->verdict);
 	db_abort(&txn);
 	if (!error)
 		error = waits_judge(wait, message);

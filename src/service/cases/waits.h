@@ -14,7 +14,7 @@ struct case_waits *waits_new(struct service *service);
 void waits_drain(struct service *service);
 /* No call may be left. */
 void waits_free(struct case_waits *waits);
-/* For an answered AwaitCase without a write: returns what the verdict, if any, allows. */
+/* For an answered AwaitCase without a write: returns the result of prospect_weigh. */
 struct step_facts waits_verdict(const struct service_call *call);
 
 #endif

@@ -66,6 +66,7 @@ struct outcome {
 	const char *signed_out; /* the officer whose sessions were ended; NULL for none */
 	bool is_unlogged;       /* the response reveals nothing, and leaves no entry */
 	bool is_rehearsed;      /* the response, or the error, is what the caller asked for */
+	bool case_cannot_help;  /* no verdict in case_id would let this endpoint go on */
 };
 
 #endif

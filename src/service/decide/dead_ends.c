@@ -30,7 +30,8 @@ static int dead_ends_judge_comparison(const struct service_call *call,
 		return finding;
 	if (!answer->band || answer->decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
 		return 0;
-	if (finding == BM_EUNDERAGE || finding == BM_ETOOOLD)
+	if (finding == BM_EUNDERAGE || finding == BM_ETOOOLD ||
+	    (answer->hint && answer->hint->kind == HINT(SEE_OFFICER)))
 		return finding;
 	return tries >= STEP_TRIES || attempts_have_failed(call, STEP_TRIES)
 		       ? finding ?: BM_EDIFFERS

@@ -2,6 +2,7 @@
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
+#include "service/cases/duplicate_search.h"
 #include "service/decide/hint.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
@@ -52,9 +53,17 @@ static struct answer answer_of_document(Biomatch__V1__VerifyDocumentResponse *r)
 	return out;
 }
 
-static struct answer answer_of_identify(Biomatch__V1__IdentifyResponse *r)
+static struct answer answer_of_identify(const struct service_call *call,
+					Biomatch__V1__IdentifyResponse *r)
 {
-	return answer_of_decision(r->decision, r->reason, &r->hint, &r->next);
+	struct answer out = answer_of_decision(r->decision, r->reason, &r->hint, &r->next);
+
+	if (r->decision != DECISION(REFER) && duplicate_search_is(call))
+		out.facts = r->decision == DECISION(NO_MATCH)
+				    ? (struct step_facts){.has_passed = true}
+				    : (struct step_facts){
+					      .reason = BIOMATCH__V1__REASON__REASON_DUPLICATE};
+	return out;
 }
 
 /* A passage has had all its searches before it gets NO_MATCH. */
@@ -84,8 +93,9 @@ static struct answer answer_of_enrol(Biomatch__V1__EnrolResponse *r)
 	return out;
 }
 
-bool answer_read(ProtobufCMessage *response, struct answer *out)
+bool answer_read(const struct service_call *call, struct answer *out)
 {
+	ProtobufCMessage *response = call->outcome.response;
 	const ProtobufCMessageDescriptor *type = response->descriptor;
 
 	if (type == &biomatch__v1__verify_response__descriptor)
@@ -95,7 +105,7 @@ bool answer_read(ProtobufCMessage *response, struct answer *out)
 	else if (type == &biomatch__v1__verify_document_response__descriptor)
 		*out = answer_of_document((void *)response);
 	else if (type == &biomatch__v1__identify_response__descriptor)
-		*out = answer_of_identify((void *)response);
+		*out = answer_of_identify(call, (void *)response);
 	else if (type == &biomatch__v1__enrol_response__descriptor)
 		*out = answer_of_enrol((void *)response);
 	else if (type == &biomatch__v1__passage__descriptor &&
@@ -103,6 +113,6 @@ bool answer_read(ProtobufCMessage *response, struct answer *out)
 		*out = answer_of_passage((void *)response);
 	else
 		return false;
-	out->facts.has_case = out->case_id && *out->case_id;
+	out->facts.has_case = out->case_id && *out->case_id && !call->outcome.case_cannot_help;
 	return true;
 }

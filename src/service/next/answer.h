@@ -3,6 +3,7 @@
 #define SERVICE_NEXT_ANSWER_H
 
 #include "policy/step/step.h"
+#include "service/core/call.h"
 
 struct answer {
 	struct step_facts facts; /* without tries and attempts */
@@ -16,9 +17,9 @@ struct answer {
 };
 
 /*
- * Returns false for any other response. The facts come only from the response, so the step cannot
- * reveal what the endpoint is not told, such as a morph.
+ * Returns false for any other response. The facts come from the call's response, and from what
+ * AwaitCase would answer. So the step cannot reveal what the endpoint is not told, such as a morph.
  */
-bool answer_read(ProtobufCMessage *response, struct answer *out);
+bool answer_read(const struct service_call *call, struct answer *out);
 
 #endif

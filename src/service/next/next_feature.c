@@ -57,10 +57,10 @@ static int next_after_wait(struct service_call *call, Biomatch__V1__AwaitCaseRes
 		return next_make(call, &facts, write->next_case_id, &response->next);
 	}
 	if (response->rehearsed)
-		facts.has_passed = response->finding == FINDING(SAME);
+		facts = (struct step_facts){.has_passed = response->finding == FINDING(SAME),
+					    .has_case = case_waits(response->state)};
 	else
 		facts = waits_verdict(call);
-	facts.has_case = case_waits(response->state);
 	return next_make(call, &facts, (char *)(uintptr_t)call->request.case_id, &response->next);
 }
 
@@ -131,7 +131,7 @@ static int next_respond(struct service_call *call)
 
 	if (response->descriptor == &biomatch__v1__await_case_response__descriptor)
 		return next_after_wait(call, (void *)response);
-	if (!answer_read(response, &answer))
+	if (!answer_read(call, &answer))
 		return 0;
 	error = answer.facts.has_passed ? 0 : next_add_counts(call, &answer.facts);
 	if (!error)
@@ -147,9 +147,8 @@ static void next_count(struct service_call *call, int error)
 	struct answer answer;
 	bool is_last;
 
-	if (error || call->job.repeated || !call->outcome.response ||
-	    !answer_read(call->outcome.response, &answer) || !*answer.next ||
-	    who_tries(call, &own, &any))
+	if (error || call->job.repeated || !call->outcome.response || !answer_read(call, &answer) ||
+	    !*answer.next || who_tries(call, &own, &any))
 		return;
 	if (answer.facts.has_passed) {
 		retakes_forget(retakes, &own);

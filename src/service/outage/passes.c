@@ -11,6 +11,7 @@
 #include "service/admission/admission.h"
 #include "service/core/times.h"
 #include "service/evidence/evidence.h"
+#include "service/standing/bars.h"
 #include "service/standing/history.h"
 #include "service/standing/referrals.h"
 #include "store/gallery/suspicions.h"
@@ -111,9 +112,14 @@ static int passes_judge_person(struct service_call *call, const struct gallery_p
 	struct passes *passes = call->state;
 	struct referrals_walk walk =
 		referrals_of(call, passes->evidence->txn, out->gallery, person->id);
+	struct bars_elsewhere bars = {0};
 
 	if (!person->has_active && !person->has_expired)
 		out->doubt = *person->id ? DOUBT(INACTIVE) : DOUBT(ERASED);
+	if (*person->id)
+		walk.error = bars_find_elsewhere(call, walk.txn, out->gallery, person->id, &bars);
+	if (bars.first_ms && bars.first_ms < case_ms(out->time))
+		out->doubt = DOUBT(REFERRED);
 	while (*person->id && referrals_next(&walk)) {
 		const Biomatch__V1__StandingReferral *found = referrals_read(&walk);
 

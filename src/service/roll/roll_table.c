@@ -6,10 +6,8 @@
 #include "base/clock.h"
 #include "roll_state.h"
 #include "service/cases/queue.h"
+#include "service/cases/urgency.h"
 #include "store/db/db.h"
-
-/* A case that may take longer than this is office work: nobody stands at a gate for it. */
-#define ROLL_GATE_CASE_MS (INT64_C(24) * 3600 * 1000)
 
 struct roll_making {
 	struct service *service;
@@ -173,9 +171,7 @@ static int roll_add_case(const struct roll_making *m, const Biomatch__V1__Case *
 	const int64_t wait_ms = m->now_ms - traveller.since_ms;
 	struct roll_group *group;
 
-	if (!case_is_of_gate(message) || !case_waits(state) || message->retrying ||
-	    message->passed_at ||
-	    case_ms(message->decide_by) - traveller.since_ms > ROLL_GATE_CASE_MS ||
+	if (!urgency_of(m->policy, message, m->now_ms).has_traveller ||
 	    policy_endpoint_parse(message->endpoint, &traveller.gate))
 		return 0;
 	group = roll_get_group(m, traveller.gate.site, traveller.gate.class);
@@ -215,9 +211,9 @@ static int roll_add_cases(const struct roll_making *m)
 	if (error)
 		return error;
 	while (!error && queue_next(m->service->case_queue, &all, &place) &&
-	       place.ms <= m->now_ms + ROLL_GATE_CASE_MS)
+	       place.ms <= m->now_ms + URGENCY_OFFICE_MS)
 		error = roll_read_case(m, &txn, place.id);
-	queue_end(m->service, &txn);
+	db_abort(&txn);
 	return error;
 }
 

@@ -1,7 +1,10 @@
 #include "bars.h"
 
+#include <sys/param.h>
+
 #include "history.h"
 #include "policy/galleries.h"
+#include "service/core/ids.h"
 
 /* Such a caller could also end the bar by erasing the barred id. */
 static bool bars_is_senior(const struct service_call *call, const char *gallery)
@@ -55,7 +58,10 @@ int bars_link(struct service_call *call, struct db_txn *txn, const Biomatch__V1_
 	return walk.error;
 }
 
-/* *out is NULL if the link is missing or damaged, or leads to another id. The bar then stays. */
+/*
+ * *out is NULL if the link is missing or damaged, or leads to another id than `first`, unless that
+ * is NULL. The bar then stays.
+ */
 static int bars_read_link(struct service_call *call, struct db_txn *txn, const char *name,
 			  const char *first, const Biomatch__V1__StandingReferral **out)
 {
@@ -66,10 +72,63 @@ static int bars_read_link(struct service_call *call, struct db_txn *txn, const c
 	const Biomatch__V1__StandingReferral *link = error ? NULL : (void *)message;
 
 	*out = link && strlen(link->case_id) > ITEM_TIME_LEN &&
-			       case_lists(link->candidates, link->n_candidates, first)
+			       (!first || case_lists(link->candidates, link->n_candidates, first))
 		       ? link
 		       : NULL;
 	return error == BM_ECORRUPT ? txn->error : error;
+}
+
+/* Only a purpose with the bar's gallery learns the first id. */
+static int bars_name_first(const struct referrals_walk *walk, Biomatch__V1__StandingReferral *bar)
+{
+	const Biomatch__V1__StandingReferral *link = NULL;
+	char name[ITEM_NAME_LEN];
+	int error = 0;
+
+	referrals_name_link(walk, name);
+	if (policy_has_gallery(walk->call->purpose, bar->gallery))
+		error = bars_read_link(walk->call, walk->txn, name, NULL, &link);
+	if (link) {
+		bar->candidates = link->candidates;
+		bar->n_candidates = link->n_candidates;
+	}
+	return error;
+}
+
+/* Referrals name their endpoint since 1.4.0. A damaged bar refers, like any damaged referral. */
+static void bars_add(struct referrals_walk *walk, struct bars_elsewhere *out)
+{
+	Biomatch__V1__StandingReferral *bar = referrals_read(walk);
+	const int64_t since_ms = bar ? case_ms(bar->since) : 1;
+
+	if (bar && (*bar->endpoint || !out->shown)) {
+		out->shown = bar;
+		walk->error = bars_name_first(walk, bar);
+	}
+	if (bar && !*bar->endpoint)
+		return;
+	if (!out->first_ms || since_ms < out->first_ms)
+		out->first_ms = since_ms;
+	out->last_ms = MAX(out->last_ms, since_ms);
+	out->rank = MAX(out->rank, bar ? bar->rank : POLICY_MAX_RANK);
+}
+
+int bars_find_elsewhere(struct service_call *call, struct db_txn *txn, const char *gallery,
+			const char *subject, struct bars_elsewhere *out)
+{
+	struct gallery_target place;
+	size_t at = 1;
+	int error = 0;
+
+	while (ids_next_sharing(call, txn, gallery, subject, &at, &place, &error)) {
+		struct referrals_walk walk =
+			referrals_barring(call, txn, place.gallery, place.subject);
+
+		while (referrals_next(&walk))
+			bars_add(&walk, out);
+		error = walk.error;
+	}
+	return error;
 }
 
 bool bars_end_with(struct referrals_walk *bar, const char *first)

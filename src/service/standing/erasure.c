@@ -34,7 +34,7 @@ static const char *erasure_obstacle(struct referrals_walk *walk)
 	const bool is_here = !strcmp(walk->place.gallery, walk->gallery);
 
 	if (walk->stops == STOPS(ENROLMENT))
-		return "this id is barred as a duplicate";
+		return is_here ? "this id is barred as a duplicate" : NULL;
 	if (walk->stops == STOPS(OTHER_FACES))
 		return is_here ? "this id is reserved after a merge or a move" : NULL;
 	if (found && !found->finding)

@@ -34,7 +34,7 @@ struct referrals_walk referrals_of(struct service_call *call, struct db_txn *txn
 struct referrals_walk referrals_barring(struct service_call *call, struct db_txn *txn,
 					const char *gallery, const char *subject)
 {
-	return referrals_among(call, txn, gallery, subject, SCOPE(ENROLMENT));
+	return referrals_unshared(referrals_among(call, txn, gallery, subject, SCOPE(ENROLMENT)));
 }
 
 struct referrals_walk referrals_reserving(struct service_call *call, struct db_txn *txn,
@@ -80,7 +80,7 @@ static bool referrals_next_place(struct referrals_walk *walk)
 
 static bool referrals_next_gallery(struct referrals_walk *walk)
 {
-	if (walk->at && (!walk->is_shared || walk->stops == STOPS(ENROLMENT)))
+	if (walk->at && !walk->is_shared)
 		return false;
 	if (!referrals_next_place(walk))
 		return false;

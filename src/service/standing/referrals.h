@@ -56,7 +56,7 @@ struct referrals_walk {
 	char name[ITEM_NAME_LEN];
 };
 
-/* Begins a walk through some scopes. A bar counts only in its own gallery. */
+/* Begins a walk through some scopes. */
 struct referrals_walk referrals_among(struct service_call *call, struct db_txn *txn,
 				      const char *gallery, const char *subject, unsigned scopes);
 /* Begins a walk through all that stops a subject's matches. */

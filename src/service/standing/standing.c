@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "attempts.h"
+#include "bars.h"
 #include "base/clock.h"
 #include "history.h"
 #include "policy/galleries.h"
@@ -13,8 +14,12 @@ int standing_check(struct service_call *call, struct db_txn *txn, const char *ga
 		   const char *subject, int64_t after_ms)
 {
 	struct referrals_walk walk = referrals_of(call, txn, gallery, subject);
+	struct bars_elsewhere bars = {0};
 
-	walk.error = unshared_check(call, txn, gallery, subject);
+	walk.error = unshared_check(call, txn, gallery, subject)
+			     ?: bars_find_elsewhere(call, txn, gallery, subject, &bars);
+	if (!walk.error && bars.last_ms > after_ms)
+		return BM_EEARLIER;
 	while (referrals_next(&walk)) {
 		const Biomatch__V1__StandingReferral *found =
 			after_ms ? referrals_read(&walk) : NULL;

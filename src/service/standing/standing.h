@@ -12,7 +12,7 @@
 
 /*
  * Returns BM_EEARLIER if the subject has a referral that began after after_ms. With 0, any referral
- * counts.
+ * counts. So does a bar in another gallery of the standing (bars.h).
  */
 int standing_check(struct service_call *call, struct db_txn *txn, const char *gallery,
 		   const char *subject, int64_t after_ms) BM_MUST_CHECK;
