@@ -421,7 +421,7 @@ export type StandingReferral = Answer<{
   get reason(): exact.Reason; set reason(value: any);
   /**
    * Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. With
-   * WRITES and FACE: the candidates of the case.
+   * WRITES and FACE: the candidates of the case. In a case that shows another gallery's bar: the first id.
    */
   get candidates(): List<string>; set candidates(value: any);
   /** For the service alone: a checksum of the endpoint, if the suspicion was stored without its name. */
@@ -581,7 +581,10 @@ export type Case = Answer<{
   get opinions(): List<CaseOpinion>; set opinions(value: any);
   /** The senior who last claimed the decided case for a review; it has no finding. */
   get reviewer(): CaseOpinion; set reviewer(value: any);
-  /** The subject's standing referral that ends last, from this case or another; unset for none. */
+  /**
+   * The subject's standing referral that ends last, from this case or another; unset for none. A bar that refers
+   * from another gallery comes first.
+   */
   get referral(): StandingReferral; set referral(value: any);
   /** How long an adverse finding refers the subject, in seconds; 0 for not at all. */
   get refer_seconds(): number; set refer_seconds(value: any);
@@ -657,7 +660,7 @@ export type Case = Answer<{
 export type AwaitCaseResponse = Answer<{
   /**
    * OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in this
-   * gate: the traveller has changed gates, or another face has come after the verdict.
+   * gate: the traveller has changed gates, or another person has used it since.
    */
   get state(): exact.CaseState; set state(value: any);
   /** Set only with DECIDED. */
@@ -669,8 +672,8 @@ export type AwaitCaseResponse = Answer<{
   /** The entry that this call left in the audit log. Only an answer with a finding leaves one. */
   receipt: any;
   /**
-   * What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a further
-   * case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
+   * What the endpoint does now. It is WAIT_FOR_CASE while a verdict can still help, and if the write has got a
+   * further case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
    */
   get next(): NextStep; set next(value: any);
 }>;
@@ -683,8 +686,8 @@ export type ListCasesResponse = Answer<{
   /** The least ranks that purposes ask of officers, rising; empty if none asks for one. */
   get ranks(): List<number>; set ranks(value: any);
   /**
-   * With `queue`: how many open and claimed cases fit gallery, sites and purposes. A case that was erased with its
-   * subject may be counted until its turn comes.
+   * With `queue`: how many of its cases fit gallery, sites and purposes. A case that was erased with its subject
+   * may be counted until its turn comes.
    */
   get waiting(): number; set waiting(value: any);
   /** With `queue`: the sites at which cases wait, whatever the filters, sorted. */
@@ -960,8 +963,8 @@ export type IdentifyResponse = Answer<{
   /** The entry that this call left in the audit log. */
   receipt: any;
   /**
-   * What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to a search
-   * for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
+   * What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for duplicates
+   * (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
    */
   get next(): NextStep; set next(value: any);
 }>;

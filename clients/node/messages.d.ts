@@ -680,8 +680,8 @@ export interface ListCasesRequest {
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
   /**
-   * True for the queue: only open and claimed cases, the most urgent first. The cost of such a page does not
-   * depend on the number of cases. Not with `subject_id`.
+   * True for the queue: open and claimed cases, and expired writes and applications, the most urgent first. The
+   * cost of such a page does not depend on the number of cases. Not with `subject_id`.
    */
   queue?: boolean | null | undefined;
   /** Only cases of this gallery; empty for all. */
@@ -2840,7 +2840,7 @@ export interface StandingReferral {
   reason: Reason;
   /**
    * Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery. With
-   * WRITES and FACE: the candidates of the case.
+   * WRITES and FACE: the candidates of the case. In a case that shows another gallery's bar: the first id.
    */
   candidates: string[];
   /** For the service alone: a checksum of the endpoint, if the suspicion was stored without its name. */
@@ -3004,7 +3004,10 @@ export interface Case {
   opinions: CaseOpinion[];
   /** The senior who last claimed the decided case for a review; it has no finding. */
   reviewer: CaseOpinion | null;
-  /** The subject's standing referral that ends last, from this case or another; unset for none. */
+  /**
+   * The subject's standing referral that ends last, from this case or another; unset for none. A bar that refers
+   * from another gallery comes first.
+   */
   referral: StandingReferral | null;
   /** How long an adverse finding refers the subject, in seconds; 0 for not at all. */
   refer_seconds: number;
@@ -3081,7 +3084,7 @@ export interface Case {
 export interface AwaitCaseResponse {
   /**
    * OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in this
-   * gate: the traveller has changed gates, or another face has come after the verdict.
+   * gate: the traveller has changed gates, or another person has used it since.
    */
   state: CaseState;
   /** Set only with DECIDED. */
@@ -3093,8 +3096,8 @@ export interface AwaitCaseResponse {
   /** The entry that this call left in the audit log. Only an answer with a finding leaves one. */
   receipt: Receipt | null;
   /**
-   * What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a further
-   * case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
+   * What the endpoint does now. It is WAIT_FOR_CASE while a verdict can still help, and if the write has got a
+   * further case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
    */
   next: NextStep | null;
 }
@@ -3108,8 +3111,8 @@ export interface ListCasesResponse {
   /** The least ranks that purposes ask of officers, rising; empty if none asks for one. */
   ranks: number[];
   /**
-   * With `queue`: how many open and claimed cases fit gallery, sites and purposes. A case that was erased with its
-   * subject may be counted until its turn comes.
+   * With `queue`: how many of its cases fit gallery, sites and purposes. A case that was erased with its subject
+   * may be counted until its turn comes.
    */
   waiting: number;
   /** With `queue`: the sites at which cases wait, whatever the filters, sorted. */
@@ -3410,8 +3413,8 @@ export interface IdentifyResponse {
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
   /**
-   * What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to a search
-   * for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
+   * What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for duplicates
+   * (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
    */
   next: NextStep | null;
 }

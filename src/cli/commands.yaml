@@ -1268,7 +1268,8 @@ commands:
       PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED, a barred id DUPLICATE, a merged id RESERVED, and an undecided write
       WAITING. A referral stops MATCHES and writes, only WRITES, writes of one FACE, that FACE_AT_GATES, the ENROLMENT of
       a barred id, or OTHER_FACES than a reserved id's holder. Without SUBJECT, only those that stop MATCHES are listed.
-      A sixth column says what the referral stops. For MATCHES and a barred id, only `--wide` prints it.
+      A sixth column says what the referral stops. A terminal gets a table, which always has it. In a pipe or a file,
+      MATCHES and a barred id have that column only with `--wide`.
 
   cases lift:
     usage: GALLERY SUBJECT

@@ -92,6 +92,14 @@ class Nodes(Lasting):
         self.two.daemon.wait_until_idle("closed_cases")
         self.assertEqual(decide(self.one, case), "CASE_DECIDED")
 
+        # The gate's next traveller reaches the other node, and the first node withholds its verdict.
+        case = attack(self.one, "bea").case_id
+        level(self.one, self.two)
+        self.assertEqual(gate(self.two, "fay"), "MATCH")
+        self.two.daemon.wait_until_idle("closed_cases")
+        settle(self.one, case)
+        self.assertEqual(self.one.desk.does("Case.AwaitCase", purpose="border", case_id=case).state, cases.CASE_STATE_EXPIRED)
+
     def test_a_capture_passes_at_one_node_only(self) -> None:
         self.one.desk.enrol("ada", face("ada"))
         level(self.one, self.two)

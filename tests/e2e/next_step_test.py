@@ -93,10 +93,10 @@ class NextStepTest(Refusals):
             self.waits(GO_ON, answer, "lane")
             self.gets(AGAIN, "Verify", "lane", probe=self.shot(self.third))
             self.waits(OFFICER, answer, "lane")
-        with self.subTest("the finding ENROL opens no gate"):
-            answer = self.gets(WAIT, "Verify", "lane", probe=self.other(), subject_id="unknown")
-            self.decide(answer.next.case_id, "ENROL")
-            self.waits(OFFICER, answer, "lane")
+        with self.subTest("with nobody on file, no finding opens the gate"):
+            case = self.gets(OFFICER, "Verify", "lane", probe=self.other(), subject_id="unknown").case_id
+            self.decide(case, "ENROL")
+            self.gets(OFFICER, "AwaitCase", "lane", case_id=case)
         with self.subTest("SAME confirms a duplicate"):
             answer = self.gets(WAIT, "Enrol", "counter", reference=self.shot(self.holder), subject_id="alias")
             self.decide(answer.next.case_id, "SAME", ("Chan", "Wong"))

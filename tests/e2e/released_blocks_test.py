@@ -32,12 +32,13 @@ def lift(site: Site, subject: str) -> None:
 class Conversion(Lasting):
     pack, workers = FACEPLUGIN, 1
     policy = POLICY + """
-  - {name: desk, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, target_fpir: 0.1, gallery_size: 100,
+  - {name: desk, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.1, gallery_size: 100,
      max_candidates: 2, operations: [verify, enrol, update, cases], faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: 1d}}
-  - {name: border, legal_basis: test, classes: [admin], galleries: [people], priority: lane, target_fmr: 0.001, operations: [verify],
+  - {name: border, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, operations: [verify],
      cases: {open: [refer], keep: 1h}}
 galleries:
   people: {standing: all, faces_differ: refer, target_fmr: 0.001, duplicate_check: new_subjects}
+  others: {standing: all}
 """
 
     def test_a_store_and_a_dump(self) -> None:
@@ -60,6 +61,13 @@ galleries:
         check()
         self.bring_back(site, "--load")
         check()
+
+        # The bar may be an honest renewal's. It shows in the other gallery's case, but needs no senior and stops no gate.
+        site.desk.does("Admin.CreateGallery", purpose="office", name="others")
+        alias = {"gallery": "others", "subject_id": "alias"}
+        arrival = settle(site, site.desk.does("Enrolment.Enrol", reference=face("hana"), **alias).case_id, cases.CASE_FINDING_ENROL)
+        self.assertEqual((arrival.referral.stops, arrival.min_rank), (ENROLMENT, 0))
+        self.assertEqual(said(site.desk.does("Matching.Verify", purpose="border", probe=face("hana"), **alias)), "MATCH")
 
     @needs("postgres")
     def test_a_node_that_is_not_updated_yet(self) -> None:

@@ -107,10 +107,11 @@ class Findings(ReleasedPlace):
         return str(self.act("DecideCase", subject, officer, finding="CASE_FINDING_" + finding, note="seen")["decided"]["state"])
 
     def check_people(self, has_trials: bool = True) -> None:
-        self.assertEqual(self.gate(), ["REASON_EARLIER_FINDING", "REASON_EARLIER_FINDING", "DECISION_MATCH"])
+        """The files come first, because each traveller overtakes the others' verdicts at the gate."""
         for subject in () if has_trials else FINDINGS:  # a dump has no error rates for them to correct
             del self.known["files"]["case of " + subject]["trial"]
         self.assertEqual(self.files(), self.known["files"])
+        self.assertEqual(self.gate(), ["REASON_EARLIER_FINDING", "REASON_EARLIER_FINDING", "DECISION_MATCH"])
 
     def check_guards(self) -> None:
         """A dump has none of these records."""
@@ -198,6 +199,8 @@ class FindingsWriter(Findings, Writer):
         self.decide_cases()
         self.end_sign_ins()
         self.revoke()
+        self.gate()
+        self.daemon.wait_until_idle("closed_cases")
         self.known.update(files=self.files(), made=int(time.time()))
         self.check_people()
         self.check_guards()

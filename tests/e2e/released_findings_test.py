@@ -38,8 +38,8 @@ class UpgradedFindings(LeftFindings):
     def check_store(self) -> None:
         """Officers also continue their work: one gives a second opinion, and one reverses a finding."""
         self.serve()
-        self.check_guards()
         self.check_people()
+        self.check_guards()
         self.assertEqual(self.decide("applicant", "lee", "SAME"), "CASE_STATE_DECIDED")
         self.act("ReviewCase", "gwen", "chan", 3, finding="CASE_FINDING_SAME", note="new glasses")
         self.assertEqual(self.gate(), ["REASON_EARLIER_FINDING", "DECISION_MATCH", "DECISION_MATCH"])

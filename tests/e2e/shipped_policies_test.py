@@ -310,7 +310,7 @@ class Example(Place):
         return "".join(re.findall(r"warning: cases.*\n", done.stdout + done.stderr))
 
     def test_the_check_has_no_warning(self) -> None:
-        self.assertEqual(self.warnings(("\npurposes:", "\nranks: {senior: 3}\npurposes:"), ("within: 10m", "min_rank: 3")), "")
+        self.assertEqual(self.warnings(("\npurposes:", "\nranks: {senior: 3}\npurposes:"), ("[refer], within: 10m", "[refer], min_rank: 3")), "")
 
 
 class HongKong(Example):
@@ -319,7 +319,7 @@ class HongKong(Example):
     unused = {"template", "walk", "expect"}
 
     def test_the_check_warns_of_cases_that_nobody_could_decide(self) -> None:
-        found = self.warnings(("\npurposes:", "\nranks: {officer: 2}\npurposes:"), ("within: 10m", "min_rank: 3"),
+        found = self.warnings(("\npurposes:", "\nranks: {officer: 2}\npurposes:"), ("[refer], within: 10m", "[refer], min_rank: 3"),
                               ("    keep_image: portrait\n", ""), (", keep_image: true", ""), ("    pictures_on_file: true\n", ""),
                               ("read, image,", "read,"))
         found += self.warnings(('galleries: ["*"]', "galleries: [arrivals]"), *((kind, kind + " until: 2020-01-01,")

@@ -716,7 +716,7 @@ static void cases_add_referral(const struct cli *cli, struct table *table,
 	time_format(referral->until, until);
 	table_add(table, referral->gallery, referral->subject_id, until,
 		  cases_referral_cause(referral), referral->case_id, cases_referral_scope(referral),
-		  cli->options.wide ? referral->endpoint : NULL, NULL);
+		  referral->endpoint, NULL);
 }
 
 /* Adds the referrals to the table, or without one prints them at once. */
@@ -763,8 +763,7 @@ int run_cases_referrals(struct cli *cli)
 	table = table_new(cli->options.wide ? 7 : 6);
 	if (!table)
 		return cli_fail_file(cli, "print the referrals", BM_ENOMEM);
-	table_add(table, "gallery", "subject", "until", "cause", "case", "stops",
-		  cli->options.wide ? "endpoint" : NULL, NULL);
+	table_add(table, "gallery", "subject", "until", "cause", "case", "stops", "endpoint", NULL);
 	result = cases_list_referrals(cli, table);
 	if (!result)
 		table_print(table);

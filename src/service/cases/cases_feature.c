@@ -3,6 +3,7 @@
  *
  * Page: docs/cases.md
  * Tests: e2e/cases_test e2e/retakes_test e2e/verdicts_test e2e/officers_test e2e/lookalikes_test
+ * e2e/counters_test
  */
 #include <stdlib.h>
 

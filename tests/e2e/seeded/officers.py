@@ -43,11 +43,14 @@ class Officers(Table):
             if decision(answer) != "NO_MATCH":
                 break
 
-    def let_pass(self, site, gallery, subject):
-        """A daemon closes the traveller's cases after it has answered."""
+    def await_notes(self, site):
+        """A daemon closes the traveller's cases after it has answered, and marks those that others have left at the gate."""
         if site.has_backlog("closed_cases"):
             self.free_disk()
             self.until(lambda: not site.has_backlog("closed_cases"), "the cases to close")
+
+    def let_pass(self, site, gallery, subject):
+        self.await_notes(site)
         self.model.galleries[gallery].let_pass(subject)
 
     def ask_for_officer(self, gallery, subject, purpose, answer):
@@ -56,6 +59,7 @@ class Officers(Table):
         if not answer.attempt_case_id:
             self.assertEqual((type(self.pair), decision(answer)), (Cluster, "NO_MATCH"))
             self.end_sign_in()
+        self.await_notes(self.pair.leader)
         known = {(case.id, case.joined) for case in held.cases}
         for case in self.pair.leader.call("ListCases", gallery=gallery, subject_id=subject).cases:
             if case.case_id == answer.attempt_case_id or (case.case_id, case.joined) not in known:
@@ -75,7 +79,8 @@ class Officers(Table):
             if case.about in GATES:
                 verdict = self.site().call("AwaitCase", purpose=case.about, case_id=case.id, wait_ms=1)
                 self.assertEqual(verdict.finding, FINDINGS[self.model.galleries[gallery].case(case.id).finding])
-                self.assertEqual(verdict.next.step, common.STEP_CALL_OFFICER if verdict.finding else common.STEP_WAIT_FOR_CASE)
+                is_over = verdict.finding or decided.overtaken or decided.nobody_on_file
+                self.assertEqual(verdict.next.step, common.STEP_CALL_OFFICER if is_over else common.STEP_WAIT_FOR_CASE)
 
     def review(self, gallery, finding):
         """The model has no times of enrolment, so the answer says whether a reversed finding has let somebody in."""

@@ -30,7 +30,7 @@ PURPOSES = {
     "egate": "operations: [verify, identify], target_fmr: 0.0005, max_frames: 2, " + SEARCH + LIMIT % "verify, identify"
              + "renewals: true, retry_within: 10m, fresh_captures: true, cases: {open: [refer], within: 1h, keep: 30d, keep_image: true, refer_for: 7d}",
     "arrival": "operations: [compare, enrol], target_fmr: 0.0005, supersede: true, fresh_captures: true, keep_image: true, faces_differ: refer, "
-               "max_reference_age: {0: 2y, 18: 10y}, cases: {open: [faces_differ, dead_end], keep: 30d, keep_image: true, refer_for: 7d}",
+               "max_reference_age: {0: 2y, 18: 10y}, cases: {open: [faces_differ, dead_end], within: 1h, keep: 30d, keep_image: true, refer_for: 7d}",
     "kiosk": "operations: [compare, enrol], target_fmr: 0.0001, refer_fmr: 0.01, enrols: matched, fresh_captures: true, "
              "morphs: {gallery: visitors, bpcer: 0.01, gallery_size: 20}, " + SEARCH + LIMIT % "compare"
              + CASES % "uncertain, duplicate, faces_differ, dead_end",

@@ -2,7 +2,7 @@
 import collections
 import signal
 
-from messages import common, enrolment
+from messages import cases, common, enrolment
 from seeded.copies import Copies
 from seeded.damage import Damage
 from seeded.dials import dials
@@ -68,7 +68,22 @@ class Stage(Copies, Disks, Damage):
         answer = self.answer(self.site(), rpc, **fields) if "probe" in fields or rpc == "AwaitCase" else self.ask(rpc, **fields)
         if rpc == "Verify" and lacks_case(answer):
             self.await_log()
+        if hasattr(answer, "next") and answer.next.step == common.STEP_WAIT_FOR_CASE:
+            self.check_wait(answer.next.case_id, fields)
         return answer
+
+    def check_wait(self, case_id, fields):
+        """An endpoint is told to wait only if it can await the case, and a verdict can help."""
+        verdict = self.answer(self.site(), "AwaitCase", purpose=fields["purpose"], who=fields["who"], case_id=case_id, wait_ms=1)
+        assert not isinstance(verdict, str), "an endpoint is told to wait, and gets " + verdict
+        assert verdict.next.step != common.STEP_CALL_OFFICER, "an endpoint is told to wait for a case that is over"
+        if not verdict.finding:
+            case = self.answer(self.site(), "GetCase", case_id=case_id).found
+            assert not case.captures or (cases.CASE_FINDING_SAME in case.findings and not case.overtaken), "a gate waits, and no finding can open it"
+            assert case_id in [one.case_id for one in self.queue()], "an endpoint waits for a case that no officer gets"
+
+    def queue(self):
+        return self.answer(self.site(), "ListCases", queue=True, page_size=1000).cases
 
     def undo(self, camera, officer, **more):
         """UndoCamera for the whole game. Returns the reason of a refusal, or the numbers of suspicions and cases."""

@@ -32,7 +32,8 @@ const (
 	CaseState_CASE_STATE_CLAIMED CaseState = 2
 	// An officer has decided it.
 	CaseState_CASE_STATE_DECIDED CaseState = 3
-	// Nobody decided it in time. An officer can still claim and decide it, if it has a `write` or `refer_seconds`.
+	// Nobody decided it in time. An officer can still claim and decide it, if it has a `write` or `refer_seconds`,
+	// or is an application.
 	CaseState_CASE_STATE_EXPIRED CaseState = 4
 	// Nobody has to decide it any more, because the subject has since passed at some gate, or after UndoCamera. It
 	// opens no gate: the person who waits may be somebody else.
@@ -242,6 +243,7 @@ const (
 	// Every match with the subject, and every write of a face to the id.
 	ReferralStops_REFERRAL_STOPS_MATCHES ReferralStops = 1
 	// Every enrolment of the id, which is barred as a confirmed duplicate.
+	// If the bar has an `endpoint`, the other galleries of its standing refer the id to a senior.
 	ReferralStops_REFERRAL_STOPS_ENROLMENT ReferralStops = 2
 	// Writes of any face but the former holder's. The id is reserved after a merge or a move.
 	ReferralStops_REFERRAL_STOPS_OTHER_FACES ReferralStops = 3
@@ -693,7 +695,7 @@ type StandingReferral struct {
 	// So is one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
 	Reason Reason `protobuf:"varint,9,opt,name=reason,proto3,enum=biomatch.v1.Reason" json:"reason,omitempty"`
 	// Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery.
-	// With WRITES and FACE: the candidates of the case.
+	// With WRITES and FACE: the candidates of the case. In a case that shows another gallery's bar: the first id.
 	Candidates []string `protobuf:"bytes,10,rep,name=candidates,proto3" json:"candidates,omitempty"`
 	// For the service alone: a checksum of the endpoint, if the suspicion was stored without its name.
 	EndpointSum []byte `protobuf:"bytes,30,opt,name=endpoint_sum,json=endpointSum,proto3" json:"endpoint_sum,omitempty"`
@@ -1244,7 +1246,8 @@ type Case struct {
 	Opinions []*CaseOpinion `protobuf:"bytes,37,rep,name=opinions,proto3" json:"opinions,omitempty"`
 	// The senior who last claimed the decided case for a review; it has no finding.
 	Reviewer *CaseOpinion `protobuf:"bytes,38,opt,name=reviewer,proto3" json:"reviewer,omitempty"`
-	// The subject's standing referral that ends last, from this case or another; unset for none.
+	// The subject's standing referral that ends last, from this case or another; unset for none. A bar that
+	// refers from another gallery comes first.
 	Referral *StandingReferral `protobuf:"bytes,39,opt,name=referral,proto3" json:"referral,omitempty"`
 	// How long an adverse finding refers the subject, in seconds; 0 for not at all.
 	ReferSeconds uint32 `protobuf:"varint,40,opt,name=refer_seconds,json=referSeconds,proto3" json:"refer_seconds,omitempty"`
@@ -1809,7 +1812,7 @@ type AwaitCaseResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	// OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person
-	// in this gate: the traveller has changed gates, or another face has come after the verdict.
+	// in this gate: the traveller has changed gates, or another person has used it since.
 	State CaseState `protobuf:"varint,1,opt,name=state,proto3,enum=biomatch.v1.CaseState" json:"state,omitempty"`
 	// Set only with DECIDED.
 	Finding CaseFinding `protobuf:"varint,2,opt,name=finding,proto3,enum=biomatch.v1.CaseFinding" json:"finding,omitempty"`
@@ -1819,7 +1822,7 @@ type AwaitCaseResponse struct {
 	Rehearsed bool `protobuf:"varint,14,opt,name=rehearsed,proto3" json:"rehearsed,omitempty"`
 	// The entry that this call left in the audit log. Only an answer with a finding leaves one.
 	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	// What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a
+	// What the endpoint does now. It is WAIT_FOR_CASE while a verdict can still help, and if the write has got a
 	// further case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call.
 	Next *NextStep `protobuf:"bytes,20,opt,name=next,proto3" json:"next,omitempty"`
 }
@@ -1913,8 +1916,8 @@ type ListCasesRequest struct {
 	PageSize uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// From the previous response, for the next page.
 	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// True for the queue: only open and claimed cases, the most urgent first. The cost of such a page does
-	// not depend on the number of cases. Not with `subject_id`.
+	// True for the queue: open and claimed cases, and expired writes and applications, the most urgent first.
+	// The cost of such a page does not depend on the number of cases. Not with `subject_id`.
 	Queue bool `protobuf:"varint,5,opt,name=queue,proto3" json:"queue,omitempty"`
 	// Only cases of this gallery; empty for all.
 	Gallery string `protobuf:"bytes,6,opt,name=gallery,proto3" json:"gallery,omitempty"`
@@ -2042,7 +2045,7 @@ type ListCasesResponse struct {
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The least ranks that purposes ask of officers, rising; empty if none asks for one.
 	Ranks []uint32 `protobuf:"varint,3,rep,packed,name=ranks,proto3" json:"ranks,omitempty"`
-	// With `queue`: how many open and claimed cases fit gallery, sites and purposes. A case that was erased
+	// With `queue`: how many of its cases fit gallery, sites and purposes. A case that was erased
 	// with its subject may be counted until its turn comes.
 	Waiting uint32 `protobuf:"varint,4,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// With `queue`: the sites at which cases wait, whatever the filters, sorted.

@@ -1795,8 +1795,8 @@ type IdentifyResponse struct {
 	Rehearsed bool `protobuf:"varint,14,opt,name=rehearsed,proto3" json:"rehearsed,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	// What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to
-	// a search for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
+	// What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for
+	// duplicates (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
 	Next *NextStep `protobuf:"bytes,20,opt,name=next,proto3" json:"next,omitempty"`
 }
 

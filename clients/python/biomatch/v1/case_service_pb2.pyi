@@ -25,7 +25,7 @@ CASE_STATE_DECIDED: CaseState
 """An officer has decided it."""
 CASE_STATE_EXPIRED: CaseState
 """Nobody decided it in time. An officer can still claim and decide it, if it has a `write` or
-`refer_seconds`."""
+`refer_seconds`, or is an application."""
 CASE_STATE_CLOSED: CaseState
 """Nobody has to decide it any more, because the subject has since passed at some gate, or after UndoCamera.
 It opens no gate: the person who waits may be somebody else."""
@@ -102,7 +102,8 @@ REFERRAL_STOPS_UNSPECIFIED: ReferralStops
 REFERRAL_STOPS_MATCHES: ReferralStops
 """Every match with the subject, and every write of a face to the id."""
 REFERRAL_STOPS_ENROLMENT: ReferralStops
-"""Every enrolment of the id, which is barred as a confirmed duplicate."""
+"""Every enrolment of the id, which is barred as a confirmed duplicate. If the bar has an `endpoint`, the
+other galleries of its standing refer the id to a senior."""
 REFERRAL_STOPS_OTHER_FACES: ReferralStops
 """Writes of any face but the former holder's. The id is reserved after a merge or a move."""
 REFERRAL_STOPS_WRITES: ReferralStops
@@ -277,7 +278,8 @@ class StandingReferral(_protobuf.Message, _checks.Base):
     @property
     def candidates(self) -> _protobuf.Scalars[str]:
         """Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery.
-        With WRITES and FACE: the candidates of the case."""
+        With WRITES and FACE: the candidates of the case. In a case that shows another gallery's bar: the first
+        id."""
     endpoint_sum: bytes
     """For the service alone: a checksum of the endpoint, if the suspicion was stored without its name."""
     stops: ReferralStops
@@ -575,7 +577,8 @@ class Case(_protobuf.Message, _checks.Base):
         """The senior who last claimed the decided case for a review; it has no finding."""
     @property
     def referral(self) -> StandingReferral:
-        """The subject's standing referral that ends last, from this case or another; unset for none."""
+        """The subject's standing referral that ends last, from this case or another; unset for none. A bar that
+        refers from another gallery comes first."""
     refer_seconds: int
     """How long an adverse finding refers the subject, in seconds; 0 for not at all."""
     officer_key: str
@@ -738,7 +741,7 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
     state: CaseState
     """OPEN or CLAIMED if there is no verdict yet. EXPIRED also means that the verdict is not for the person in
-    this gate: the traveller has changed gates, or another face has come after the verdict."""
+    this gate: the traveller has changed gates, or another person has used it since."""
     finding: CaseFinding
     """Set only with DECIDED."""
     @property
@@ -751,7 +754,7 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
         """The entry that this call left in the audit log. Only an answer with a finding leaves one."""
     @property
     def next(self) -> _common.NextStep:
-        """What the endpoint does now. It is WAIT_FOR_CASE while there is no verdict, and if the write has got a
+        """What the endpoint does now. It is WAIT_FOR_CASE while a verdict can still help, and if the write has got a
         further case. It is CAPTURE_AGAIN if the verdict clears an applicant, but cannot complete their call."""
     def __init__(
         self,
@@ -788,8 +791,8 @@ class ListCasesRequest(_protobuf.Message, _checks.Base):
     page_token: str
     """From the previous response, for the next page."""
     queue: bool
-    """True for the queue: only open and claimed cases, the most urgent first. The cost of such a page does not
-    depend on the number of cases. Not with `subject_id`."""
+    """True for the queue: open and claimed cases, and expired writes and applications, the most urgent first.
+    The cost of such a page does not depend on the number of cases. Not with `subject_id`."""
     gallery: str
     """Only cases of this gallery; empty for all."""
     @property
@@ -838,8 +841,8 @@ class ListCasesResponse(_protobuf.Message, _checks.Base):
     def ranks(self) -> _protobuf.Scalars[int]:
         """The least ranks that purposes ask of officers, rising; empty if none asks for one."""
     waiting: int
-    """With `queue`: how many open and claimed cases fit gallery, sites and purposes. A case that was erased with
-    its subject may be counted until its turn comes."""
+    """With `queue`: how many of its cases fit gallery, sites and purposes. A case that was erased with its
+    subject may be counted until its turn comes."""
     @property
     def sites(self) -> _protobuf.Scalars[str]:
         """With `queue`: the sites at which cases wait, whatever the filters, sorted."""

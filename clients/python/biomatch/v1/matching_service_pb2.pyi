@@ -725,8 +725,8 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
         """The entry that this call left in the audit log."""
     @property
     def next(self) -> _common.NextStep:
-        """What a gate does that admits the people in these galleries: only MATCH is GO_ON. It does not apply to a
-        search for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol."""
+        """What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for
+        duplicates (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people."""
     def __init__(
         self,
         *,

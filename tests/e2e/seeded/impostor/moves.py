@@ -92,9 +92,10 @@ class Endpoints(Refereed):
 
     def ask_for_earlier_verdicts(self, gate, gallery, subject, face):
         for file in self.referee.verdicts(True):
-            if (file.case.endpoint, file.gallery, file.subject) == (gate["who"], gallery, self.id(subject)) and not file.is_erased:
+            if file.case.endpoint == gate["who"] and not file.is_erased:
                 verdict = self.answer(self.site(), "AwaitCase", **gate, case_id=file.case.case_id, wait_ms=1)
-                assert face in file.faces or not (goes_on(verdict) or verdict.finding == FINDINGS["SAME"]), "a verdict opens the gate for another face"
+                is_own = face in file.faces and identity(file) == (STANDINGS[gallery], self.id(subject))
+                assert is_own or not (goes_on(verdict) or verdict.finding == FINDINGS["SAME"]), "a verdict opens the gate for another traveller"
 
     def verify_at_counter(self, subject, look):
         if decision(self.act("Verify", [face_of(look)], **self.at("counter"), **self.whose("residents", subject), probe=self.capture(look))) == "MATCH":
@@ -227,9 +228,12 @@ class Officers(Registrar):
         answer = self.attempt("ClaimCase", fields)
         if isinstance(answer, str):
             self.look(set(), None)  # a match at the other daemon may have closed the case
+            if answer == "CASE_RANK" and officer != "Wong" and file.case.referral.stops == cases.REFERRAL_STOPS_ENROLMENT:
+                return
             assert officer == "Junior" or officer in file.opinions or file.is_erased or file.case.finding or file.case.HasField("closed_at"), \
                 "an officer gets " + answer
             return
+        assert officer == "Wong" or not self.referee.is_barred_elsewhere(file.gallery, file.subject), "a junior gets the case of a second identity"
         finding, said = self.opinion(file, answer.claimed, officer == "Junior", key)
         self.note_opinion(file, officer, finding, said)
         if moment is not None:
@@ -296,6 +300,9 @@ class Officers(Registrar):
         self.settle()
         dials.shift_ms += 2 * 3600 * 1000
         self.referee.matched.clear()
+        waiting = {name for name, file in self.referee.files.items()
+                   if file.case.write.state == cases.WRITE_STATE_WAITING and not file.is_erased and not file.case.HasField("closed_at")}
+        assert waiting <= {case.case_id for case in self.queue()}, "a write whose traveller has gone reaches no officer"
 
 
 class Impostor(Officers):

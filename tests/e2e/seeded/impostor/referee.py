@@ -75,6 +75,9 @@ class Referee:
     def reserved(self, gallery, subject):
         return {one for one in self.reservations if identity(one) == (STANDINGS[gallery], subject)}
 
+    def is_barred_elsewhere(self, gallery, subject):
+        return any((other, subject) in self.barred for other in STANDINGS if other != gallery and STANDINGS[other] == STANDINGS[gallery])
+
     def needs_senior(self, gallery, subject):
         return any(one.case for one in self.referred(gallery, subject)) or (gallery, subject) in self.barred | {one[:2] for one in self.reservations}
 
@@ -125,7 +128,7 @@ class Referee:
     def note_lift(self, gallery, subject):
         self.referrals -= set(self.referred(gallery, subject))
         self.reservations -= self.reserved(gallery, subject)
-        self.barred.discard((gallery, subject))
+        self.barred -= {(other, subject) for other in STANDINGS if STANDINGS[other] == STANDINGS[gallery]}
         del self.failures[STANDINGS[gallery], subject]
         for file in self.verdicts(False):
             file.is_lifted |= identity(file) == (STANDINGS[gallery], subject)
@@ -218,4 +221,5 @@ class Referee:
     def check_match(self, gallery, subject, face):
         assert face in self.faces(gallery, subject, True), "a stranger gets MATCH as " + subject
         assert not self.stopping(gallery, subject, face), "%s is referred, and gets MATCH" % subject
+        assert not self.is_barred_elsewhere(gallery, subject), "the second identity %s gets MATCH" % subject
         del self.failures[STANDINGS[gallery], subject]

@@ -47,17 +47,14 @@ class Border(Stage):
         raise AssertionError("the service asks for a fourth capture")
 
     def await_case(self, call, case_id):
-        """A call that fails means an officer."""
-        answer = self.call("AwaitCase", purpose=call.fields["purpose"], who=call.fields["who"], case_id=case_id, wait_ms=1)
-        return common.NextStep(step=common.STEP_CALL_OFFICER) if answer == "CASE_UNKNOWN" else answer.next
+        return self.call("AwaitCase", purpose=call.fields["purpose"], who=call.fields["who"], case_id=case_id, wait_ms=1).next
 
     def passes(self, call, key=None):
         """Waits for each case that the service names. With `key`, the officers press that one in place of the right one."""
         ahead = call.answer.next
         for _ in range(LONGEST_CHAIN):
             if ahead.step == common.STEP_WAIT_FOR_CASE:
-                if self.await_case(call, ahead.case_id) == ahead:  # a refused face gets its decided case again
-                    self.decide(ahead.case_id, key)
+                self.decide(ahead.case_id, key)
                 ahead = self.await_case(call, ahead.case_id)
         if ahead.step == common.STEP_CAPTURE_AGAIN:  # the verdict has only ended a suspicion; the camera works this time
             ahead = self.present(*call.arguments).answer.next

@@ -99,7 +99,9 @@ class Documents(Journeys):
     def take_wrong_lane(self):
         subject = self.issue("ada")
         self.travel(subject, 0, ["arrival"])
-        self.is_stopped(self.present("lane", subject, "ada"))
+        call = self.present("lane", subject, "ada")
+        self.is_stopped(call)
+        self.decide(call.answer.case_id)
         return [Promise(subject, 0, UNREGISTERED[::-1])]
 
     def show_old_passport(self):
@@ -141,9 +143,10 @@ class Faces(Journeys):
 class Machines(Journeys):
     def meet_faulty_camera(self, place, remedy):
         """It reports attacks. They wait for an officer, or leave; or a senior undoes the camera's work."""
-        calls = [self.present(place, subject, look, 4, is_caught=True) for subject, look in ((self.ada, "ada"), (self.hana, "hana"))]
-        for call in calls if remedy == "wait" else ():
-            assert self.case_of(call) and self.passes(call), "truthful officers cannot help after " + self.describe(call)
+        calls = []
+        for subject, look in (self.ada, "ada"), (self.hana, "hana"):
+            calls.append(call := self.present(place, subject, look, 4, is_caught=True))
+            assert remedy != "wait" or (self.case_of(call) and self.passes(call)), "truthful officers cannot help after " + self.describe(call)
         if remedy == "undo":
             self.settle()
             preview, done, left = (self.undo(calls[0].fields["who"], "Wong", dry_run=dry_run) for dry_run in (True, False, True))

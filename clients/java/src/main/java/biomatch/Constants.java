@@ -374,7 +374,7 @@ public final class Constants {
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_DECIDED;
   /**
    * Nobody decided it in time. An officer can still claim and decide it, if it has a
-   * <code>write</code> or <code>refer_seconds</code>.
+   * <code>write</code> or <code>refer_seconds</code>, or is an application.
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_EXPIRED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
@@ -450,7 +450,10 @@ public final class Constants {
   /** Every match with the subject, and every write of a face to the id. */
   public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_MATCHES =
       biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_MATCHES;
-  /** Every enrolment of the id, which is barred as a confirmed duplicate. */
+  /**
+   * Every enrolment of the id, which is barred as a confirmed duplicate. If the bar has an
+   * <code>endpoint</code>, the other galleries of its standing refer the id to a senior.
+   */
   public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_ENROLMENT =
       biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_ENROLMENT;
   /** Writes of any face but the former holder's. The id is reserved after a merge or a move. */
