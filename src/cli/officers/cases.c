@@ -708,8 +708,7 @@ static int cases_print_referral(const struct cli *cli,
 	return EXIT_DONE;
 }
 
-static void cases_add_referral(const struct cli *cli, struct table *table,
-			       const Biomatch__V1__StandingReferral *referral)
+static void cases_add_referral(struct table *table, const Biomatch__V1__StandingReferral *referral)
 {
 	char until[32];
 
@@ -742,7 +741,7 @@ static int cases_list_referrals(struct cli *cli, struct table *table)
 		page = (const void *)reply;
 		for (size_t i = 0; !result && i < page->n_referrals; i++) {
 			if (table)
-				cases_add_referral(cli, table, page->referrals[i]);
+				cases_add_referral(table, page->referrals[i]);
 			else
 				result = cases_print_referral(cli, page->referrals[i]);
 		}

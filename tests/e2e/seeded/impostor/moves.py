@@ -106,6 +106,9 @@ class Endpoints(Refereed):
             self.settle()
         site = next(site for site in self.pair.running() if (site is not self.site()) == at_other_daemon)
         answer = self.answer(site, "Identify", **self.at("egate"), galleries=[gallery], probe=self.capture(look))
+        if at_other_daemon and self.pair.kind == "log":  # its note must not end a case between a later step and the check of that step
+            self.until(lambda: not site.has_backlog("closed_cases"), "the other node's notes")
+            self.await_log()
         if decision(answer) == "MATCH":
             self.referee.check_match(gallery, answer.candidates[0].subject_id, face_of(look))
 
