@@ -58,11 +58,11 @@ static struct answer answer_of_identify(const struct service_call *call,
 {
 	struct answer out = answer_of_decision(r->decision, r->reason, &r->hint, &r->next);
 
-	if (r->decision != DECISION(REFER) && duplicate_search_is(call))
-		out.facts = r->decision == DECISION(NO_MATCH)
-				    ? (struct step_facts){.has_passed = true}
-				    : (struct step_facts){
-					      .reason = BIOMATCH__V1__REASON__REASON_DUPLICATE};
+	if (r->decision == DECISION(REFER) || !duplicate_search_is(call))
+		return out;
+	out.facts = (struct step_facts){.has_passed = r->decision == DECISION(NO_MATCH)};
+	if (!out.facts.has_passed)
+		out.facts.reason = BIOMATCH__V1__REASON__REASON_DUPLICATE;
 	return out;
 }
 
