@@ -176,6 +176,7 @@ purposes:
     classes: [registration-kiosk]
     operations: [compare, verify_document, identify, enrol, analyse]
     galleries: [visitors]
+    identify_for: duplicates
     target_fmr: 0.0001
     min_age: 7
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
@@ -259,6 +260,7 @@ purposes:
     classes: [id-registration-counter]
     operations: [identify, enrol, analyse]
     galleries: [residents]
+    identify_for: duplicates
     target_fmr: 0.0001
     target_fpir: 0.01
     gallery_size: 30000000
@@ -331,6 +333,7 @@ purposes:
     classes: [admin]
     operations: [compare, identify, enrol]
     galleries: [drivers]
+    identify_for: duplicates
     target_fmr: 0.0001
     refer_fmr: 0.001
     target_fpir: 0.05

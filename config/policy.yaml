@@ -423,6 +423,7 @@ purposes:
     classes: [registration-kiosk]
     operations: [compare, identify, enrol, analyse]
     galleries: [arrivals, drivers]
+    identify_for: duplicates
     target_fmr: 0.0001
     target_fpir: 0.05
     gallery_size: 20000
@@ -442,6 +443,7 @@ purposes:
     classes: [id-registration-counter]
     operations: [verify, identify, enrol, read, analyse]
     galleries: [residents]
+    identify_for: duplicates
     target_fmr: 0.0001
     refer_fmr: 0.001
     target_fpir: 0.05

@@ -45,6 +45,11 @@ static bool adoption_has_applicants(const struct policy_purpose *p)
 	       p->operations & (BIT(COMPARE) | BIT(VERIFY_DOCUMENT));
 }
 
+static bool adoption_identifies_applicants(const struct policy_purpose *p)
+{
+	return p->operations & BIT(IDENTIFY) && adoption_has_duplicates(p);
+}
+
 static const struct adoption {
 	const char *word;
 	bool (*serves)(const struct policy_purpose *purpose);
@@ -74,6 +79,9 @@ static const struct adoption {
 	{"dead_end", adoption_has_applicants,
 	 "an applicant whom no other capture can help gets no case",
 	 "add it to `open` in the cases of counters and kiosks (docs/cases.md)"},
+	{"identify_for", adoption_identifies_applicants, "Identify tells a duplicate to go on",
+	 "add `identify_for: duplicates` to the purposes that search only for applicants "
+	 "(docs/lanes.md#the-next-step)"},
 };
 
 /* Returns whether one of the galleries or purposes has the word as an option or a kind of case. */

@@ -214,6 +214,7 @@ struct policy_purpose {
 	bool better_fit;       /* a narrow match is followed by a search */
 	bool renewals;         /* subjects who need a new reference are listed */
 	bool compare_cameras;
+	bool identifies_duplicates;
 	const char *const *languages; /* of hints, among policy_languages; none for the default */
 	size_t n_languages;
 	bool rehearsal;       /* callers choose the answer */

@@ -313,6 +313,17 @@ search:
   text: >-
     certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to miss one, and is
     faster only while a gallery has no short codes. See docs/search.md.
+identify_for:
+  words: Identify is for
+  quiet: true
+  kind: choice
+  choices: [admission, duplicates]
+  field: identifies_duplicates
+  for: enrol
+  grave: true
+  text: >-
+    Whom the next step of Identify tells to go on. admission: a person who is found. duplicates: an applicant who is not
+    found; never state that for a gate. See docs/lanes.md#the-next-step.
 raw_scores:
   words: exact scores
   kind: flag

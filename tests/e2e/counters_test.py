@@ -14,7 +14,8 @@ from screens import Terminal
 
 GO_ON, AGAIN, WAIT, OFFICER = common.STEP_GO_ON, common.STEP_CAPTURE_AGAIN, common.STEP_WAIT_FOR_CASE, common.STEP_CALL_OFFICER
 DESK = SEARCH + "operations: [verify, compare, identify, enrol], target_fmr: 0.0001, refer_fmr: 0.05, cases: {keep: 30d, open: [faces_differ, %s}"
-PURPOSES = {"stated": DESK % "dead_end], within: 30m", "unstated": DESK % "dead_end]", "mixed": DESK % "duplicate, refer]"}
+PURPOSES = {"stated": DESK % "dead_end], within: 30m", "unstated": DESK % "dead_end]",
+            "mixed": DESK % "duplicate, refer]", "applying": "identify_for: duplicates, " + DESK % "duplicate]"}
 TWO = ("Chan", "Wong")
 
 
@@ -101,8 +102,8 @@ class CountersTest(Refusals):
 
     def test_every_step_leads_somewhere(self) -> None:
         with self.subTest("a search for duplicates, and searches that may be a gate's"):
-            for purpose, more, steps in (("counter", {}, [GO_ON, OFFICER]), ("mixed", {}, [AGAIN, GO_ON]), ("stated", {}, [AGAIN, GO_ON]),
-                                         ("counter", {"filter": {"subject_ids": ["id"]}}, [AGAIN, GO_ON])):
+            for purpose, more, steps in (("applying", {}, [GO_ON, OFFICER]), ("counter", {}, [AGAIN, GO_ON]), ("stated", {}, [AGAIN, GO_ON]),
+                                         ("applying", {"filter": {"subject_ids": ["id"]}}, [AGAIN, GO_ON])):
                 self.assertEqual([self.call("Identify", purpose, probe=self.shot(face), galleries=["people"], **more).next.step
                                   for face in (self.stranger, self.holder)], steps, purpose)
         with self.subTest("an uncertain arrival"):

@@ -76,7 +76,7 @@ class AdviceTest(Place):
 
     def test_it_names_the_options_that_an_upgrade_brings(self):
         former = next(pathlib.Path(ROOT).glob("tests/released/1.3.0*/config/hongkong.yaml")).read_text(encoding="utf-8")
-        options = "erase_rank reserve_ids findings_about new_documents wrong_pictures own_reviews compare_cameras dead_end".split()
+        options = "erase_rank reserve_ids findings_about new_documents wrong_pictures own_reviews compare_cameras dead_end identify_for".split()
         self.assertEqual(self.to_adopt(former), options)
         options.remove("findings_about")
         self.assertEqual(self.to_adopt(former.replace("{standing:", "{findings_about: id, standing:")), options)

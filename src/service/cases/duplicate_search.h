@@ -5,20 +5,14 @@
 #include "service/core/call.h"
 
 /*
- * Returns whether an Identify is about an applicant, for whom a match is the bad result. Its
- * purpose enrols, and refers duplicates to officers. Any sign of a gate rules that out, because a
- * stranger would be told to go on.
+ * Returns whether an Identify is about an applicant, for whom a match is the bad result. The policy
+ * has to say so, because a wrong guess would tell a stranger at a gate to go on. A search among
+ * named subjects cannot show that somebody is new.
  */
 static inline bool duplicate_search_is(const struct service_call *call)
 {
-	const struct policy_purpose *purpose = call->purpose;
-	const bool may_be_gate = purpose->operations >> POLICY_WALK & 1 ||
-				 purpose->cases.open >> POLICY_CASE_REFER & 1 ||
-				 purpose->searches.limit || call->request.n_subjects ||
-				 call->request.expected_list;
-
-	return !may_be_gate && purpose->operations >> POLICY_ENROL & 1 &&
-	       purpose->cases.open >> POLICY_CASE_DUPLICATE & 1;
+	return call->purpose->identifies_duplicates && !call->request.n_subjects &&
+	       !call->request.expected_list;
 }
 
 #endif
