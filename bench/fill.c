@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "remote.h"
-#include "set.h"
-#include "store/gallery/gallery.h"
+#include "must.h"
 
 static void put(struct gallery_store *store, struct db_txn *txn, const struct pack *pack,
 		const struct set *set, const char *gallery, size_t i)
@@ -38,8 +36,8 @@ static void forget_changes(struct db_txn *txn)
 	must(changes_prune(txn, &none, clock_wall_ms(), UINT32_MAX), "changes");
 }
 
-static void fill_gallery(struct gallery_store *store, struct db *db, const struct pack *pack,
-			 const struct set *set, const char *gallery, size_t n)
+void fill_gallery(struct gallery_store *store, struct db *db, const struct pack *pack,
+		  const struct set *set, const char *gallery, size_t n)
 {
 	struct gallery_change create = {
 		.kind = GALLERY_CREATE, .now_ms = clock_wall_ms(), .gallery = gallery};

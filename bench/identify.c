@@ -14,6 +14,7 @@
 #include "match/product/product.h"
 #include "match/score/score.h"
 #include "match/score/screen.h"
+#include "nearest.h"
 #include "peer.h"
 #include "set.h"
 
@@ -33,7 +34,7 @@ struct options {
 	size_t dim, runs, mates, approximate;
 	float threshold, spread, mean;
 	const char *seeds, *kernel, *python; /* that has faiss; NULL to go without */
-	bool growth;
+	bool growth, lists_only;
 };
 
 /* One way to search, ready to run. */
@@ -452,18 +453,19 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 	report_spread(&bench);
 	if (options->python)
 		bench.peer = peer_new(options->python, set.rows, n, set.dim);
-	count = list_ways(&bench, ways);
+	count = options->lists_only ? 0 : list_ways(&bench, ways);
 	bench.threads = 1;
 	for (size_t i = 0; i < count; i++)
 		if (ways[i].most)
 			tune(&bench, &ways[i]);
-	for (; bench.threads <= 2; bench.threads++) {
+	for (; count && bench.threads <= 2; bench.threads++) {
 		bench.team = team_new(bench.threads);
 		run_ways(&bench, ways, count);
 		if (bench.threads == 2)
 			report_missed(&bench, ways, count);
 		team_free(bench.team);
 	}
+	nearest_measure(&set, bench.peer, options->threshold, options->runs);
 	peer_free(bench.peer);
 	free_probes(&bench);
 	set_free(&set);
@@ -556,11 +558,12 @@ static void parse_sizes(struct options *options, char *list)
 static void usage(void)
 {
 	fputs("usage: identify [-n rows,...] [-d dim] [-t threshold] [-s spread] [-e embeddings]\n"
-	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-p python] [-g] [-x]\n"
+	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-p python] [-glx]\n"
 	      "  -d  a power of two, 16..1024; templates of 128 are drawn like those of SFace\n"
 	      "  -e  file of float32 embeddings to draw from, dim each\n"
 	      "  -a  largest gallery that IVF and HNSW are built for\n"
 	      "  -g  only how the cost of a query grows with the gallery\n"
+	      "  -l  only the lists of the nearest people\n"
 	      "  -p  a Python that has faiss\n"
 	      "  -x  without faiss\n",
 	      stderr);
@@ -571,7 +574,7 @@ static void parse(struct options *options, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "n:d:t:s:e:r:m:a:k:p:gx")) != -1) {
+	while ((option = getopt(argc, argv, "n:d:t:s:e:r:m:a:k:p:glx")) != -1) {
 		switch (option) {
 		case 'n':
 			parse_sizes(options, optarg);
@@ -602,6 +605,9 @@ static void parse(struct options *options, int argc, char **argv)
 			break;
 		case 'g':
 			options->growth = true;
+			break;
+		case 'l':
+			options->lists_only = true;
 			break;
 		case 'p':
 			options->python = optarg;

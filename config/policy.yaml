@@ -60,9 +60,11 @@
 #                    promote          make a standby the leader (docs/standby.md)
 #                    archive          read and prune only those audit entries that are older than keep_audit
 #                                     (docs/audit.md#every-night)
+#                    nearest          list the nearest people without a threshold, for another matcher
+#                                     (docs/search.md#a-second-look)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
-#                    walk, export and history.
+#                    walk, export, history and nearest.
 #   target_fmr       The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each
 #                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
 #                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
@@ -97,7 +99,7 @@
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
 #                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
 #                    it. From 1 to 5. Default: 1. For verify, compare, identify, enrol, verify_document, update,
-#                    identify_stored, duplicates and walk.
+#                    identify_stored, duplicates, walk and nearest.
 #   frames           all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and
 #                    clearly matches. With one_face, it still reads all. See docs/pictures.md#frames. One of all,
 #                    until_clear. Default: all. For verify.
@@ -158,7 +160,7 @@
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
 #                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, cases,
-#                    walk and history.
+#                    walk, history and nearest.
 #   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
 #                    reject fails the call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record
 #                    changes no decision: the result is only in the answer, the audit log and the metrics. A capture
@@ -201,7 +203,7 @@
 #   poor_pictures    What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is
 #                    answered REFER. compare: it has to reach a higher score, and is referred only if it does not. Enrol
 #                    stores it, and advises to renew it. See docs/pictures.md#poor-pictures. One of refer, compare.
-#                    Default: refer. For verify, compare, identify, enrol, analyse, verify_document and update.
+#                    Default: refer. For verify, compare, identify, enrol, analyse, verify_document, update and nearest.
 #   one_face         true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for
 #                    lanes that nobody watches. Otherwise the main face is used, and only another one of comparable
 #                    weight refuses. Passport portraits are always this strict. Walk follows every face. See
@@ -247,7 +249,7 @@
 #                    needs a personal certificate. See docs/operate.md#officers. One of stated, authenticated. Default:
 #                    stated. For verify, compare, identify, enrol, read, delete, analyse, extract, admin,
 #                    verify_document, hold, image, update, list, identify_stored, template, duplicates, propose_policy,
-#                    approve_policy, cases, calibrate, walk, export and history.
+#                    approve_policy, cases, calibrate, walk, export, history and nearest.
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
 #                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.

@@ -964,6 +964,11 @@ export type IdentifyResponse = Answer<{
    * for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
    */
   get next(): NextStep; set next(value: any);
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  get nearest(): List<Candidate>; set nearest(value: any);
 }>;
 
 export type IdentifySubjectResponse = Answer<{
@@ -977,6 +982,11 @@ export type IdentifySubjectResponse = Answer<{
   times: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  get nearest(): List<Candidate>; set nearest(value: any);
 }>;
 
 export type IdentifyEncounterResponse = Answer<{
@@ -990,6 +1000,11 @@ export type IdentifyEncounterResponse = Answer<{
   times: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  get nearest(): List<Candidate>; set nearest(value: any);
 }>;
 
 export type DuplicatePair = Answer<{

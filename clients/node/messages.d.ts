@@ -1121,6 +1121,11 @@ export interface IdentifyRequest {
   filter?: IdentifyFilterInput | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
+  /**
+   * Asks for a list of this many nearest people, 1 to 256, in place of a decision. The purpose must allow
+   * `nearest`, and needs no other operation. Not together with max_candidates.
+   */
+  nearest?: number | null | undefined;
 }
 
 /** Asks who else looks like a subject. */
@@ -1139,6 +1144,11 @@ export interface IdentifySubjectRequest {
   maxCandidates?: number | null | undefined;
   /** Narrows the search. */
   filter?: IdentifyFilterInput | null | undefined;
+  /**
+   * Asks for a list of this many nearest people, 1 to 256, in place of a decision. The purpose must allow
+   * `nearest`, and needs no other operation. Not together with max_candidates.
+   */
+  nearest?: number | null | undefined;
 }
 
 /** Asks who else looks like the subject of an encounter. */
@@ -1160,6 +1170,11 @@ export interface IdentifyEncounterRequest {
   maxCandidates?: number | null | undefined;
   /** Narrows the search. */
   filter?: IdentifyFilterInput | null | undefined;
+  /**
+   * Asks for a list of this many nearest people, 1 to 256, in place of a decision. The purpose must allow
+   * `nearest`, and needs no other operation. Not together with max_candidates.
+   */
+  nearest?: number | null | undefined;
 }
 
 /** Asks who is in a gallery under two names. */
@@ -3414,6 +3429,11 @@ export interface IdentifyResponse {
    * for duplicates or wanted people. A kiosk leaves the search for duplicates to Enrol.
    */
   next: NextStep | null;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  nearest: Candidate[];
 }
 
 /** The result of a search with what is stored. */
@@ -3428,6 +3448,11 @@ export interface IdentifySubjectResponse {
   times: StageTimes | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  nearest: Candidate[];
 }
 
 /** The result of a search with what is stored. */
@@ -3442,6 +3467,11 @@ export interface IdentifyEncounterResponse {
   times: StageTimes | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  nearest: Candidate[];
 }
 
 /**

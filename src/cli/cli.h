@@ -95,7 +95,7 @@ struct options {
 	unsigned fps;
 	bool sightings;
 	bool fails_over; /* the command accepts several addresses, and uses cli.service */
-	unsigned max_candidates, jobs, days, rank, probes;
+	unsigned max_candidates, jobs, days, rank, probes, nearest;
 };
 
 struct call;
@@ -261,6 +261,10 @@ void receipt_format(const Biomatch__V1__Receipt *receipt, char out[RECEIPT_LEN +
 void print_further(bool faces_differ, uint32_t superseded);
 void print_receipt(const Biomatch__V1__Receipt *receipt);
 void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n);
+/* Prints an answer that has a list of the nearest people, and returns the exit code. */
+int print_nearest(const struct cli *cli, const ProtobufCMessage *reply,
+		  Biomatch__V1__Candidate *const *people, size_t n,
+		  const Biomatch__V1__MatchBasis *basis, const Biomatch__V1__Receipt *receipt);
 /* What a stable reason means; "" for one that this program does not know. */
 const char *reason_text(const char *reason);
 /* The reason of a referral and what to do. */

@@ -76,6 +76,7 @@ enum {
 	KEY_STORED,
 	KEY_DG1,
 	KEY_MAX,
+	KEY_NEAREST,
 	KEY_SUBJECT,
 	KEY_FROM,
 	KEY_BEFORE,
@@ -250,6 +251,7 @@ const struct command commands[] = {
 	 2, 17, NEEDS_BOTH, (const struct argp_option[]){
 		{"image", KEY_IMAGE, "FILE", 0, "A further frame of the same capture; repeatable", 0},
 		{"max", KEY_MAX, "N", 0, "The most candidates to return [the purpose's limit]", 0},
+		{"nearest", KEY_NEAREST, "N", 0, "List the N nearest people without a threshold, and decide nothing", 0},
 		{"type", KEY_TYPE, "TYPE", 0, "Only encounters of this type; repeatable", 0},
 		{"site", KEY_SITE, "SITE", 0, "Only encounters at this site; repeatable", 0},
 		{"subject", KEY_SUBJECT, "SUBJECT", 0, "Only this subject; repeatable", 0},
@@ -337,6 +339,7 @@ const struct command commands[] = {
 	 2, 17, NEEDS_BOTH, (const struct argp_option[]){
 		{"encounter", KEY_ENCOUNTER, "ID", 0, "Search with this encounter alone", 0},
 		{"max", KEY_MAX, "N", 0, "The most candidates to return [the purpose's limit]", 0},
+		{"nearest", KEY_NEAREST, "N", 0, "List the N nearest people without a threshold, and decide nothing", 0},
 		{"type", KEY_TYPE, "TYPE", 0, "Only encounters of this type; repeatable", 0},
 		{"site", KEY_SITE, "SITE", 0, "Only encounters at this site; repeatable", 0},
 		{"from", KEY_FROM, "TIME", 0, "Only encounters captured at or after this time", 0},

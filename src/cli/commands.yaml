@@ -198,6 +198,10 @@ options:
     field: max_candidates
     max: 1000
     help: The most candidates to return [the purpose's limit]
+  nearest:
+    value: N
+    max: 256
+    help: List the N nearest people without a threshold, and decide nothing
   subject:
     value: SUBJECT
     field: subjects
@@ -540,6 +544,7 @@ commands:
     options:
       - image
       - max
+      - nearest
       - type: Only encounters of this type; repeatable
       - site: Only encounters at this site; repeatable
       - subject
@@ -553,6 +558,7 @@ commands:
     manual:
       GALLERY... FILE: >-
         Searches up to sixteen galleries for the face and lists the candidates above the threshold, best first.
+        `--nearest` needs the operation `nearest`. Its exit status 0 means that a list was printed, not a match.
       GALLERY... FOLDER: >-
         Searches for the face in every file of a folder, at any depth, and prints a line for each answer; with `--json`
         a JSON object for each.
@@ -818,6 +824,7 @@ commands:
     options:
       - encounter: Search with this encounter alone
       - max
+      - nearest
       - type: Only encounters of this type; repeatable
       - site: Only encounters at this site; repeatable
       - from
@@ -828,6 +835,7 @@ commands:
     manual: >-
       Who else looks like this subject? Searches the subject's gallery, or those named behind it, with the stored
       references; with `--encounter` with that of one encounter. The purpose needs the operation `identify_stored`.
+      `--nearest` needs the operation `nearest` instead. Its exit status 0 means that a list was printed, not a match.
 
   subject merge:
     usage: GALLERY SUBJECT TARGET

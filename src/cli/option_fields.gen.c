@@ -56,6 +56,7 @@ const struct option_field option_fields[] = {
 	{"stored", OPTION_KIND_OF(stored), offsetof(struct options, stored), ~0u},
 	{"dg1", OPTION_KIND_OF(dg1), offsetof(struct options, dg1), ~0u},
 	{"max", OPTION_KIND_OF(max_candidates), offsetof(struct options, max_candidates), 1000},
+	{"nearest", OPTION_KIND_OF(nearest), offsetof(struct options, nearest), 256},
 	{"subject", OPTION_KIND_OF(subjects), offsetof(struct options, subjects), ~0u},
 	{"from", OPTION_KIND_OF(from_s), offsetof(struct options, from_s), ~0u},
 	{"before", OPTION_KIND_OF(before_s), offsetof(struct options, before_s), ~0u},

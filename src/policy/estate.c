@@ -328,10 +328,48 @@ static int estate_check_any_site(const struct policy *policy, const struct yaml_
 	return 0;
 }
 
-static int estate_check_purpose(const struct policy *policy, const struct policy_purpose *p,
+/* Returns a purpose under which people wait for decisions at endpoints of this class, or NULL. */
+static const struct policy_purpose *estate_find_serving(const struct policy *policy,
+							const char *class)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *p = &policy->purposes[i];
+
+		if (!p->rehearsal && p->priority != BATCH_BULK &&
+		    p->operations & ESTATE_DECISIONS &&
+		    policy_lists(p->classes, p->n_classes, class))
+			return p;
+	}
+	return NULL;
+}
+
+/*
+ * A list shows whose document an impostor should try. So this rule also holds without an estate,
+ * for every supplier, and for a class that runs the service, too.
+ */
+static int estate_check_nearest(const struct policy *policy, const struct policy_purpose *p,
 				const struct yaml_value *at, char *message)
 {
 	int error = 0;
+
+	for (size_t i = 0; policy_has_operation(p, POLICY_NEAREST) && i < p->n_classes; i++) {
+		const struct policy_purpose *serving = estate_find_serving(policy, p->classes[i]);
+
+		if (serving)
+			error = policy_fail(
+				policy, at, message,
+				"class %s serves travellers under purpose \"%s\", so it "
+				"cannot have nearest; give purpose \"%s\" a class that "
+				"serves none",
+				p->classes[i], serving->name, p->name);
+	}
+	return error;
+}
+
+static int estate_check_purpose(const struct policy *policy, const struct policy_purpose *p,
+				const struct yaml_value *at, char *message)
+{
+	int error = estate_check_nearest(policy, p, at, message);
 
 	for (size_t j = 0; policy->n_groups && j < p->n_classes; j++) {
 		if (strcmp(p->classes[j], "*") && !estate_has_class(policy, p->classes[j]))

@@ -150,6 +150,30 @@ static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map
 	return 0;
 }
 
+/* A purpose for lists decides nothing, so it can have no option that opens a case or refers. */
+static int load_check_nearest(struct policy_loader *l, const struct yaml_value *map,
+			      const struct policy_purpose *p)
+{
+	const uint64_t others = p->operations & ~(BIT(POLICY_NEAREST) | BIT(POLICY_IMAGE) |
+						  BIT(POLICY_READ) | BIT(POLICY_LIST));
+
+	if (!policy_has_operation(p, POLICY_NEAREST))
+		return 0;
+	if (others)
+		return POLICY_FAIL(l, yaml_find(map, "operations"),
+				   "nearest can share a purpose only with image, read and list; "
+				   "give %s another purpose",
+				   policy_operation_names[__builtin_ctzll(others)]);
+	if (load_has_class(p, "*"))
+		return POLICY_FAIL(l, yaml_find(map, "classes"),
+				   "nearest names strangers; name the classes that may use it, "
+				   "not \"*\"");
+	if (p->priority != BATCH_BULK)
+		return POLICY_FAIL(l, yaml_find(map, "priority"),
+				   "nearest must not delay travellers, so it needs priority: bulk");
+	return 0;
+}
+
 static int load_one_option(struct policy_loader *l, const struct yaml_value *v,
 			   struct policy_purpose *p)
 {
@@ -182,7 +206,7 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 	if (!p->operations)
 		return POLICY_FAIL(l, map, "purpose \"%s\" needs operations", p->name ?: "");
 	policy_fill_defaults(map, p);
-	error = check_options(l, map, p);
+	error = load_check_nearest(l, map, p) ?: check_options(l, map, p);
 	if (error)
 		return error;
 	error = load_check_comparison(l, map, p);

@@ -38,4 +38,5 @@ const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"history",
 	"promote",
 	"archive",
+	"nearest",
 };

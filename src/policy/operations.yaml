@@ -227,3 +227,8 @@ archive:
   text: read and prune only those audit entries that are older than keep_audit (docs/audit.md#every-night)
   replay:
     nothing: []
+nearest:
+  traits: [gallery]
+  text: list the nearest people without a threshold, for another matcher (docs/search.md#a-second-look)
+  replay:
+    nothing: []

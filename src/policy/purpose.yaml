@@ -138,7 +138,7 @@ max_frames:
   range: [1, 5]
   default: 1
   constants: {most: POLICY_MAX_FRAMES}
-  for: [compares, searches, stores]
+  for: [compares, searches, stores, nearest]
   text: >-
     Frames that one probe may have. The target rates hold for all frames of a probe together. Compare counts the frames
     of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames. For
@@ -316,7 +316,7 @@ search:
 raw_scores:
   words: exact scores
   kind: flag
-  for: [compares, searches, history, cases]
+  for: [compares, searches, history, cases, nearest]
   grave: true
   text: >-
     true: exact scores are returned, not only the decision and a coarse band. Keep it false for endpoints: with exact
@@ -421,7 +421,7 @@ poor_pictures:
   kind: choice
   choices: [refer, compare]
   field: compares_poor
-  for: [compares, identify, stores, analyse]
+  for: [compares, identify, stores, analyse, nearest]
   text: >-
     What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is answered REFER.
     compare: it has to reach a higher score, and is referred only if it does not. Enrol stores it, and advises to renew
@@ -536,7 +536,7 @@ officers:
   kind: choice
   choices: [stated, authenticated]
   field: authenticates_officers
-  for: [desk, captures, identifies, read, list, template]
+  for: [desk, captures, identifies, read, list, template, nearest]
   grave: true
   text: >-
     authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a hold and changes

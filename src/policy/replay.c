@@ -7,9 +7,9 @@
 	"REFER", "DUPLICATE", "NOT_STORED", "REHEARSED", "DRY_RUN", "DENIED", "REFUSED", "FAILED"
 
 const char *const policy_outcomes[] = {
-	"LOST",  "MATCH",       "NO_MATCH", "CREATED",      "SAME",       "DIFFERENT", "UNDECIDED",
-	"ENROL", "TURNED_AWAY", "ATTACK",   "NEW_DOCUMENT", "FILE_WRONG", "ACTIVE",    "INACTIVE",
-	"DONE",  UNMADE,        NULL};
+	"LOST",      "MATCH",    "NO_MATCH",    "CREATED", "SAME",         "DIFFERENT",
+	"UNDECIDED", "ENROL",    "TURNED_AWAY", "ATTACK",  "NEW_DOCUMENT", "FILE_WRONG",
+	"ACTIVE",    "INACTIVE", "DONE",        "NEAREST", UNMADE,         NULL};
 
 static int policy_replay_compare(const void *operation, const void *row)
 {

@@ -63,7 +63,7 @@ def load(path: str) -> Any:
 class Example(Place):
     file = "config/policy.yaml"
     # A gateway that reads templates brings its own purpose.
-    unused = {"template"}
+    unused = {"nearest", "template"}
 
     def configuration(self, more: str = "") -> str:
         return str(super().configuration(more).replace("64MiB", "1GiB"))
@@ -316,7 +316,7 @@ class Example(Place):
 class HongKong(Example):
     file = "config/hongkong.yaml"
     # This estate has no walk-through lanes.
-    unused = {"template", "walk", "expect"}
+    unused = {"nearest", "template", "walk", "expect"}
 
     def test_the_check_warns_of_cases_that_nobody_could_decide(self) -> None:
         found = self.warnings(("\npurposes:", "\nranks: {officer: 2}\npurposes:"), ("within: 10m", "min_rank: 3"),

@@ -53,6 +53,7 @@ NEEDS = {
     "browser": (programs("chromium", "certutil", "curl"), SETUP),
     "connect": (files("build/connect/requirements.txt"), SETUP),
     "data": (lambda _: os.path.isdir(DATA), "set BIOMATCH_DATA to the folder of outside files (CONTRIBUTING.md#data)"),
+    "dlib": (files("build/dlib/models"), SETUP),
     "ffmpeg": (programs("ffmpeg"), SETUP),
     "fips": (files("/usr/lib/*/ossl-modules/fips.so"), "run make test-fips, or install openssl-provider-fips of Debian 13"),
     "former": (files("build/former/*/build/release/biomatchd"), "run: make former"),

@@ -286,6 +286,7 @@ class Calls:
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[_matching_service.IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> _matching_service.IdentifyResponse:
         """Who is this? One probe against every reference of the galleries named."""
 
@@ -299,6 +300,7 @@ class Calls:
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[_matching_service.IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> _matching_service.IdentifySubjectResponse:
         """Searches galleries with the references of a subject: who else looks like this person? The purpose must
         allow `identify_stored`."""
@@ -314,6 +316,7 @@ class Calls:
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[_matching_service.IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> _matching_service.IdentifyEncounterResponse:
         """The same with the reference of one encounter."""
 
@@ -1468,6 +1471,7 @@ class AsyncCalls:
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[_matching_service.IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> _matching_service.IdentifyResponse:
         """Who is this? One probe against every reference of the galleries named."""
 
@@ -1481,6 +1485,7 @@ class AsyncCalls:
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[_matching_service.IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> _matching_service.IdentifySubjectResponse:
         """Searches galleries with the references of a subject: who else looks like this person? The purpose must
         allow `identify_stored`."""
@@ -1496,6 +1501,7 @@ class AsyncCalls:
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[_matching_service.IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> _matching_service.IdentifyEncounterResponse:
         """The same with the reference of one encounter."""
 

@@ -52,6 +52,7 @@ static void identify_init(Biomatch__V1__IdentifyRequest *request, struct options
 	request->n_galleries = o->n_args - 1;
 	request->galleries = o->args;
 	request->max_candidates = o->max_candidates;
+	request->nearest = o->nearest;
 	request->filter = &filter->message;
 }
 
@@ -74,6 +75,9 @@ static int identify_file(struct cli *cli)
 	if (result)
 		return result;
 	response = (const Biomatch__V1__IdentifyResponse *)reply;
+	if (o->nearest && !response->decision)
+		return print_nearest(cli, reply, response->nearest, response->n_nearest,
+				     response->basis, response->receipt);
 	result = decision_exit(response->decision);
 	if (!o->json)
 		identify_print_identified(response, cli->elapsed_us);
@@ -86,8 +90,23 @@ static int identify_file(struct cli *cli)
 struct search {
 	struct folder folder; /* first */
 	/* Under the folder's lock. */
-	size_t matches, no_matches, referred;
+	size_t matches, no_matches, referred, lists;
 };
+
+static bool search_has_list(const struct search *search, const Biomatch__V1__IdentifyResponse *r)
+{
+	return r && !r->decision && search->folder.cli->options.nearest;
+}
+
+static void search_print_ids(Biomatch__V1__Candidate *const *people, size_t n)
+{
+	char id[512];
+
+	for (size_t i = 0; i < n; i++) {
+		text_clean(people[i]->subject_id, id, sizeof(id));
+		printf("  %s", id);
+	}
+}
 
 static void search_print(const struct search *search, const char *file,
 			 const Biomatch__V1__IdentifyResponse *r, const char *reason)
@@ -109,10 +128,10 @@ static void search_print(const struct search *search, const char *file,
 		return;
 	}
 	text_clean(file, name, sizeof(name));
-	printf("%-9s  %s", decision, name);
-	for (size_t i = 0; r && i < r->n_candidates; i++) {
-		text_clean(r->candidates[i]->subject_id, name, sizeof(name));
-		printf("  %s", name);
+	printf("%-9s  %s", search_has_list(search, r) ? "NEAREST" : decision, name);
+	if (r) {
+		search_print_ids(r->candidates, r->n_candidates);
+		search_print_ids(r->nearest, r->n_nearest);
 	}
 	printf("%s%s\n", *reason ? "  " : "", reason);
 }
@@ -125,7 +144,8 @@ static void search_record(struct search *search, const char *file,
 	pthread_mutex_lock(&search->folder.lock);
 	search->matches += decided == EXIT_DONE;
 	search->no_matches += decided == EXIT_NO;
-	search->referred += decided == EXIT_REFER;
+	search->referred += decided == EXIT_REFER && !search_has_list(search, r);
+	search->lists += search_has_list(search, r);
 	folder_clear_progress(&search->folder);
 	search_print(search, file, r, reason);
 	folder_count(&search->folder, true, !r);
@@ -177,6 +197,19 @@ static int search_exit(const struct search *search)
 	return search->no_matches ? EXIT_NO : EXIT_DONE;
 }
 
+static void search_print_sums(const struct search *search)
+{
+	const struct folder *folder = &search->folder;
+
+	printf("\n%zu files: ", folder->n);
+	if (folder->cli->options.nearest)
+		printf("%zu NEAREST", search->lists);
+	else
+		printf("%zu MATCH, %zu NO_MATCH", search->matches, search->no_matches);
+	printf(", %zu REFER, %zu failed, %zu not done\n", search->referred, folder->failed,
+	       folder->n - folder->done);
+}
+
 static int identify_folder(struct cli *cli, const char *path)
 {
 	struct search search = {.folder.visit = search_visit};
@@ -192,11 +225,7 @@ static int identify_folder(struct cli *cli, const char *path)
 	if (result == EXIT_DONE) {
 		result = search_exit(&search);
 		if (!cli->options.json)
-			printf("\n%zu files: %zu MATCH, %zu NO_MATCH, %zu REFER, %zu failed, %zu "
-			       "not "
-			       "done\n",
-			       search.folder.n, search.matches, search.no_matches, search.referred,
-			       search.folder.failed, search.folder.n - search.folder.done);
+			search_print_sums(&search);
 	}
 	folder_close(&search.folder);
 	return result;

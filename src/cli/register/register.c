@@ -125,11 +125,14 @@ static int register_identify_encounter(struct cli *cli, struct filter *filter)
 	request.galleries = o->args + 2;
 	request.n_galleries = o->n_args - 2;
 	request.max_candidates = o->max_candidates;
+	request.nearest = o->nearest;
 	request.filter = &filter->message;
 	result = cli_call(cli, &identify_encounter_method, &request.base, &reply);
 	if (result)
 		return result;
 	r = (const Biomatch__V1__IdentifyEncounterResponse *)reply;
+	if (o->nearest && !r->decision)
+		return print_nearest(cli, reply, r->nearest, r->n_nearest, r->basis, r->receipt);
 	return register_print_alike(cli, reply,
 				    &(struct alike){r->decision, r->candidates, r->n_candidates,
 						    r->basis, r->times, r->receipt});
@@ -153,11 +156,14 @@ int run_subject_identify(struct cli *cli)
 	request.galleries = o->args + 2;
 	request.n_galleries = o->n_args - 2;
 	request.max_candidates = o->max_candidates;
+	request.nearest = o->nearest;
 	request.filter = &filter.message;
 	result = cli_call(cli, &identify_subject_method, &request.base, &reply);
 	if (result)
 		return result;
 	r = (const Biomatch__V1__IdentifySubjectResponse *)reply;
+	if (o->nearest && !r->decision)
+		return print_nearest(cli, reply, r->nearest, r->n_nearest, r->basis, r->receipt);
 	return register_print_alike(cli, reply,
 				    &(struct alike){r->decision, r->candidates, r->n_candidates,
 						    r->basis, r->times, r->receipt});

@@ -61,8 +61,7 @@ int call_allow(struct service_call *call, const char *purpose, const char *galle
 	if (!*request->purpose)
 		return implied_refuse(call);
 	error = allow_operation(
-		call, rpc_operation(call->rpc, policy_find(call->policy->policy, purpose)),
-		gallery);
+		call, implied_operation(call, policy_find(call->policy->policy, purpose)), gallery);
 	if (error)
 		return error;
 	call->item.priority = allow_priority(call);

@@ -230,6 +230,8 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 		entry->sample_id = (char *)(uintptr_t)outcome->sample_id;
 	if (outcome->calibration_id)
 		entry->calibration_id = (char *)(uintptr_t)outcome->calibration_id;
+	if (call->decider)
+		entry->model = (char *)(uintptr_t)call->decider->model;
 	entry->target_rate = outcome->target_rate;
 	entry->threshold = outcome->threshold;
 	entry->compared = outcome->compared;

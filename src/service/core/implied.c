@@ -18,6 +18,16 @@ bool implied_is_open(const char *purpose)
 	return !*purpose || !strncmp(purpose, IMPLIED_WITH, strlen(IMPLIED_WITH));
 }
 
+enum policy_operation implied_operation(const struct service_call *call,
+					const struct policy_purpose *purpose)
+{
+	const bool may_list = call->rpc->operation == POLICY_IDENTIFY ||
+			      call->rpc->operation == POLICY_IDENTIFY_STORED;
+	const uint32_t *nearest = may_list ? call_field(call->request.message, "nearest") : NULL;
+
+	return nearest && *nearest ? POLICY_NEAREST : rpc_operation(call->rpc, purpose);
+}
+
 /* Returns the number of texts in the request's field `galleries`; NULL if it has no such field. */
 static size_t *implied_count_galleries(const ProtobufCMessage *request)
 {
@@ -58,7 +68,7 @@ static bool implied_fits(const struct service_call *call, const struct policy_pu
 {
 	const char *asked = call_text(call, "purpose");
 	void *const *rehearsal = call_field(call->request.message, "rehearsal");
-	enum policy_operation operation = rpc_operation(call->rpc, p), further;
+	enum policy_operation operation = implied_operation(call, p), further;
 	const struct policy_purpose *found;
 
 	if (implied_awaits_case(call)) {
@@ -133,8 +143,8 @@ static int implied_fill_gallery(struct service_call *call, const char *purpose)
 
 	if (one ? **one : !list || !n || *n)
 		return 0;
-	if (policy_decide(call->policy->policy, call->client.uri, purpose, call->rpc->operation,
-			  NULL, &p) ||
+	if (policy_decide(call->policy->policy, call->client.uri, purpose,
+			  implied_operation(call, NULL), NULL, &p) ||
 	    p->n_galleries != 1 || !strcmp(p->galleries[0], "*"))
 		return 0;
 	if (one)
@@ -167,7 +177,7 @@ static int implied_refuse_unfit(struct service_call *call)
 		return call_fail(call, BM_EMISSING, "purpose", unlisted);
 	return call_failf(call, BM_EMISSING, "purpose",
 			  "no purpose gives this endpoint the operation %s here",
-			  policy_operation_name(call->rpc->operation));
+			  policy_operation_name(implied_operation(call, NULL)));
 }
 
 int implied_refuse(struct service_call *call)

@@ -16,5 +16,8 @@ int implied_fill(struct service_call *call) BM_MUST_CHECK;
 bool implied_is_open(const char *purpose);
 /* Fails a call for which no purpose was chosen, and lists those that fit. */
 int implied_refuse(struct service_call *call) BM_MUST_CHECK;
+/* Returns the operation that a purpose needs for this request. The purpose may be NULL. */
+enum policy_operation implied_operation(const struct service_call *call,
+					const struct policy_purpose *purpose);
 
 #endif

@@ -3,6 +3,7 @@
 #include "fresh.h"
 #include "hint.h"
 #include "naming.h"
+#include "nearest.h"
 #include "probe.h"
 #include "report.h"
 #include "search.h"
@@ -12,6 +13,7 @@
 struct identify {
 	struct probe probe;
 	struct search search;
+	struct nearest nearest;
 };
 
 static int identify_check_list(struct service_call *call, const char *field, char **list, size_t n,
@@ -164,7 +166,10 @@ static int identify_prepare(struct service_call *call)
 		return error;
 	call->search = &identify->search;
 	identify->search.gives_name = true;
-	error = identify_prepare_max(call, request->max_candidates, &identify->search);
+	error = nearest_prepare(call, request->nearest, request->max_candidates,
+				&identify->nearest);
+	if (!error)
+		error = identify_prepare_max(call, request->max_candidates, &identify->search);
 	if (!error)
 		error = identify_check_named(call, &identify->search);
 	if (!error)
@@ -240,6 +245,20 @@ static int identify_name(struct service_call *call, const struct search *search,
 	return error;
 }
 
+static int identify_list(struct service_call *call, struct outcome *outcome,
+			 Biomatch__V1__IdentifyResponse *out)
+{
+	const struct identify *identify = call->state;
+
+	out->probe = probe_report(call, &identify->probe);
+	out->times = report_times(call);
+	if (!out->probe || !out->times)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	return nearest_answer(call, &identify->nearest, outcome, &out->nearest, &out->n_nearest,
+			      &out->basis);
+}
+
 static int identify_decide(struct service_call *call, struct outcome *outcome)
 {
 	struct identify *identify = call->state;
@@ -249,6 +268,8 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 	Biomatch__V1__Candidate **unanswered;
 	int finding, error = out ? 0 : BM_ENOMEM;
 
+	if (!error && identify->nearest.wanted && !identify->probe.finding)
+		return identify_list(call, outcome, out);
 	for (size_t i = 0; !error && i < search->n_found; i++)
 		error = fresh_check_subject(call, &identify->probe, search->found[i].gallery,
 					    search->found[i].candidate->subject);

@@ -66,9 +66,8 @@ bool search_alike(const struct search *a, const struct search *b)
 	return true;
 }
 
-/* Whom the call names in a gallery. BM_ENOLIST. */
-static int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
-				uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n)
+int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
+			 uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n)
 {
 	const struct call_request *request = &call->request;
 	int error = 0;

@@ -46,8 +46,8 @@ static Biomatch__V1__HistoryKind event_kind(const Biomatch__V1__AuditEntry *entr
 		return has_failed ? EVENT_KIND(UNSPECIFIED) : kind;
 	if (has_failed)
 		return EVENT_KIND(FAILURE);
-	/* Neither an interim search of Walk nor an update without a picture is an event. */
-	if (event_has_outcome(entry, "UNDECIDED") ||
+	/* Neither a search that decides nothing nor an update without a picture is an event. */
+	if (event_has_outcome(entry, "UNDECIDED") || event_has_outcome(entry, "NEAREST") ||
 	    (event_has_outcome(entry, "DONE") && !entry->n_inputs && !*entry->case_id))
 		return EVENT_KIND(UNSPECIFIED);
 	return kind;

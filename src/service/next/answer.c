@@ -94,7 +94,8 @@ bool answer_read(ProtobufCMessage *response, struct answer *out)
 		*out = answer_of_compare((void *)response);
 	else if (type == &biomatch__v1__verify_document_response__descriptor)
 		*out = answer_of_document((void *)response);
-	else if (type == &biomatch__v1__identify_response__descriptor)
+	else if (type == &biomatch__v1__identify_response__descriptor &&
+		 ((Biomatch__V1__IdentifyResponse *)response)->decision)
 		*out = answer_of_identify((void *)response);
 	else if (type == &biomatch__v1__enrol_response__descriptor)
 		*out = answer_of_enrol((void *)response);

@@ -1,6 +1,7 @@
 /* Searches with what is stored: who else looks like this subject? */
 #include "base/clock.h"
 #include "service/decide/identify.h"
+#include "service/decide/nearest.h"
 #include "service/decide/report.h"
 #include "subject.h"
 
@@ -9,11 +10,12 @@ struct identify_stored {
 	const char *purpose, *gallery, *subject, *encounter; /* the last is NULL for all */
 	char **galleries;
 	size_t n_galleries;
-	uint32_t max_candidates;
+	uint32_t max_candidates, nearest;
 	const Biomatch__V1__IdentifyFilter *from;
 
 	struct search search;
 	struct probe probe;
+	struct nearest list;
 };
 
 static int identify_stored_add_gallery(struct service_call *call, struct identify_stored *r,
@@ -66,12 +68,14 @@ static int identify_stored_prepare(struct service_call *call, struct identify_st
 				  "name subjects");
 	if (!error)
 		error = identify_stored_prepare_galleries(call, r);
+	call->search = &r->search;
+	if (!error)
+		error = nearest_prepare(call, r->nearest, r->max_candidates, &r->list);
 	if (!error)
 		error = identify_prepare_max(call, r->max_candidates, &r->search);
 	r->search.other_than = r->subject;
 	r->search.with_lookalikes = true;
 	r->search.probe = &r->probe;
-	call->search = &r->search;
 	return error;
 }
 
@@ -121,14 +125,31 @@ struct identify_stored_answer {
 	Biomatch__V1__Decision *decision;
 	Biomatch__V1__MatchBasis **basis;
 	Biomatch__V1__StageTimes **times;
+	Biomatch__V1__Candidate ***nearest;
+	size_t *n_nearest;
 };
+
+static int identify_stored_list(struct service_call *call, struct outcome *outcome,
+				const struct identify_stored_answer *out)
+{
+	const struct identify_stored *r = call->state;
+
+	*out->times = report_times(call);
+	if (!*out->times)
+		return BM_ENOMEM;
+	outcome->response = out->base;
+	return nearest_answer(call, &r->list, outcome, out->nearest, out->n_nearest, out->basis);
+}
 
 static int identify_stored_decide(struct service_call *call, struct outcome *outcome,
 				  const struct identify_stored_answer *out)
 {
 	struct identify_stored *r = call->state;
-	int error = search_candidates(call, &r->search, outcome, out->candidates);
+	int error;
 
+	if (r->nearest)
+		return identify_stored_list(call, outcome, out);
+	error = search_candidates(call, &r->search, outcome, out->candidates);
 	if (error)
 		return error;
 	*out->n_candidates = r->search.n_found;
@@ -152,6 +173,7 @@ static int identify_subject_prepare(struct service_call *call)
 	r->galleries = request->galleries;
 	r->n_galleries = request->n_galleries;
 	r->max_candidates = request->max_candidates;
+	r->nearest = request->nearest;
 	r->from = request->filter;
 	return identify_stored_prepare(call, r);
 }
@@ -165,7 +187,7 @@ static int identify_subject_decide(struct service_call *call, struct outcome *ou
 					    &(const struct identify_stored_answer){
 						    &out->base, &out->candidates,
 						    &out->n_candidates, &out->decision, &out->basis,
-						    &out->times})
+						    &out->times, &out->nearest, &out->n_nearest})
 		   : BM_ENOMEM;
 }
 
@@ -194,6 +216,7 @@ static int identify_encounter_prepare(struct service_call *call)
 	r->galleries = request->galleries;
 	r->n_galleries = request->n_galleries;
 	r->max_candidates = request->max_candidates;
+	r->nearest = request->nearest;
 	r->from = request->filter;
 	return identify_stored_prepare(call, r);
 }
@@ -207,7 +230,7 @@ static int identify_encounter_decide(struct service_call *call, struct outcome *
 					    &(const struct identify_stored_answer){
 						    &out->base, &out->candidates,
 						    &out->n_candidates, &out->decision, &out->basis,
-						    &out->times})
+						    &out->times, &out->nearest, &out->n_nearest})
 		   : BM_ENOMEM;
 }
 

@@ -35,6 +35,12 @@ struct gallery_result {
 	uint64_t compared; /* rows scored */
 };
 
+/*
+ * The threshold of a search for the nearest subjects. Every score reaches it with any pack_margin.
+ * It is an ordinary number, so nodes of every release search by it, and write it to their logs.
+ */
+#define GALLERY_NO_THRESHOLD (-1000.0f)
+
 /* One search and what came of it. */
 struct gallery_search {
 	const float *probe;      /* unit length, as the model gave it */

@@ -20,6 +20,9 @@
 #define GROUP(more)      GATE "estate: [{site: s, class: door, count: 4, " more "}]\n"
 #define NO_OPTION        "; the shipped policy.yaml lists them all"
 #define SEARCH           WITH("identify") "    galleries: [g]\n"
+#define LISTS(classes)                                                                             \
+	"  - {name: n, legal_basis: x, classes: [" classes                                         \
+	"], operations: [nearest], galleries: [g]}\n"
 
 static const struct pack pack = {
 	.model = "test/1",
@@ -74,6 +77,18 @@ static void test_advice(void **state)
 		 "that open lacks"},
 		{SEARCH "    target_fpir: 0.01%\n", "divide a percentage by 100"},
 		{SEARCH, "needs target_fpir"},
+		{GATE LISTS("office, door"), "a class that serves none"},
+		{GATE LISTS("door") "estate: [{site: s, class: door, count: 4}]\n",
+		 "a class that serves none"},
+		{GATE NAMED("a") "    operations: [admin]\n    galleries: [g]\n" LISTS("door"),
+		 "a class that serves none"},
+		{HEAD LISTS("office") "  - {name: k, legal_basis: x, classes: ['*'], operations: "
+				      "[enrol], galleries: [g]}\n",
+		 "a class that serves none"},
+		{HEAD LISTS("'*'"), "name the classes that may use it, not \"*\""},
+		{WITH("nearest, identify") "    galleries: [g]\n", "give identify another purpose"},
+		{WITH("nearest") "    galleries: [g]\n    priority: lane\n",
+		 "needs priority: bulk"},
 		{SEARCH "    targt_fpir: 0.02\n", "did you mean target_fpir?"},
 		{GATE "    retension: 1d\n", "did you mean retention?"},
 		{GATE "    retnetion: 1d\n", "did you mean retention?"},

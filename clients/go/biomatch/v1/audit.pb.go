@@ -491,6 +491,7 @@ type AuditEntry struct {
 	Inputs [][]byte `protobuf:"bytes,11,rep,name=inputs,proto3" json:"inputs,omitempty"`
 	// MATCH, NO_MATCH, REFER; CREATED, DUPLICATE, NOT_STORED; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or INACTIVE, as an encounter is from then on;
 	// UNDECIDED for a search of Walk that did not end its passage; REHEARSED for whatever a rehearsal answered;
+	// NEAREST for a list of the nearest people, which decides nothing;
 	// DRY_RUN for an Expect or UndoCamera that changed nothing;
 	// LOST for the retirement of a node that did not stop in order;
 	// DENIED where policy refused; REFUSED where the stored data did not allow it; FAILED if a call about a

@@ -251,10 +251,10 @@ class AuditEntry(_protobuf.Message, _checks.Base):
     outcome: str
     """MATCH, NO_MATCH, REFER; CREATED, DUPLICATE, NOT_STORED; SAME, DIFFERENT or UNDECIDED of a case; ACTIVE or
     INACTIVE, as an encounter is from then on; UNDECIDED for a search of Walk that did not end its passage;
-    REHEARSED for whatever a rehearsal answered; DRY_RUN for an Expect or UndoCamera that changed nothing;
-    LOST for the retirement of a node that did not stop in order; DENIED where policy refused; REFUSED where
-    the stored data did not allow it; FAILED if a call about a subject had an unusable request or picture;
-    DONE for everything else."""
+    REHEARSED for whatever a rehearsal answered; NEAREST for a list of the nearest people, which decides
+    nothing; DRY_RUN for an Expect or UndoCamera that changed nothing; LOST for the retirement of a node that
+    did not stop in order; DENIED where policy refused; REFUSED where the stored data did not allow it; FAILED
+    if a call about a subject had an unusable request or picture; DONE for everything else."""
     @property
     def reasons(self) -> _protobuf.Scalars[str]:
         """Why it was referred, denied or refused; the names of Reason and of ErrorInfo.reason. Of UndoCamera: the

@@ -1152,6 +1152,7 @@ IdentifyRequestDict = _t.TypedDict("IdentifyRequestDict", {
     "max_candidates": "_checks.Lenient[int | None]",
     "filter": "_checks.Lenient[_matching_service.IdentifyFilter | IdentifyFilterDict | None]",
     "rehearsal": "_checks.Lenient[_common.Rehearsal | RehearsalDict | None]",
+    "nearest": "_checks.Lenient[int | None]",
 }, total=False)
 
 CandidateDict = _t.TypedDict("CandidateDict", {
@@ -1174,6 +1175,7 @@ IdentifyResponseDict = _t.TypedDict("IdentifyResponseDict", {
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
     "next": "_checks.Lenient[_common.NextStep | NextStepDict | None]",
+    "nearest": "_checks.Lenient[_t.Iterable[_matching_service.Candidate | CandidateDict] | None]",
 }, total=False)
 
 IdentifySubjectRequestDict = _t.TypedDict("IdentifySubjectRequestDict", {
@@ -1183,6 +1185,7 @@ IdentifySubjectRequestDict = _t.TypedDict("IdentifySubjectRequestDict", {
     "galleries": "_checks.Lenient[_t.Iterable[str] | None]",
     "max_candidates": "_checks.Lenient[int | None]",
     "filter": "_checks.Lenient[_matching_service.IdentifyFilter | IdentifyFilterDict | None]",
+    "nearest": "_checks.Lenient[int | None]",
 }, total=False)
 
 IdentifySubjectResponseDict = _t.TypedDict("IdentifySubjectResponseDict", {
@@ -1191,6 +1194,7 @@ IdentifySubjectResponseDict = _t.TypedDict("IdentifySubjectResponseDict", {
     "basis": "_checks.Lenient[_common.MatchBasis | MatchBasisDict | None]",
     "times": "_checks.Lenient[_common.StageTimes | StageTimesDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "nearest": "_checks.Lenient[_t.Iterable[_matching_service.Candidate | CandidateDict] | None]",
 }, total=False)
 
 IdentifyEncounterRequestDict = _t.TypedDict("IdentifyEncounterRequestDict", {
@@ -1201,6 +1205,7 @@ IdentifyEncounterRequestDict = _t.TypedDict("IdentifyEncounterRequestDict", {
     "galleries": "_checks.Lenient[_t.Iterable[str] | None]",
     "max_candidates": "_checks.Lenient[int | None]",
     "filter": "_checks.Lenient[_matching_service.IdentifyFilter | IdentifyFilterDict | None]",
+    "nearest": "_checks.Lenient[int | None]",
 }, total=False)
 
 IdentifyEncounterResponseDict = _t.TypedDict("IdentifyEncounterResponseDict", {
@@ -1209,6 +1214,7 @@ IdentifyEncounterResponseDict = _t.TypedDict("IdentifyEncounterResponseDict", {
     "basis": "_checks.Lenient[_common.MatchBasis | MatchBasisDict | None]",
     "times": "_checks.Lenient[_common.StageTimes | StageTimesDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
+    "nearest": "_checks.Lenient[_t.Iterable[_matching_service.Candidate | CandidateDict] | None]",
 }, total=False)
 
 FindDuplicatesRequestDict = _t.TypedDict("FindDuplicatesRequestDict", {

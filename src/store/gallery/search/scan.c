@@ -2,9 +2,11 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "base/priority.h"
+#include "guess.h"
 #include "match/score/score.h"
 #include "store/gallery/named.h"
 #include "store/gallery/segments/heads_store.h"
@@ -60,6 +62,9 @@ struct scan {
 	unsigned cold;      /* segments whose planes are still to be looked for in memory */
 	long faults;        /* the thread's major page faults at the last check */
 	uint64_t ahead_row; /* segments before it have been asked for from disk */
+	struct guesses guesses;
+	float guess;           /* the bar that is guessed for this segment; -INFINITY for none */
+	uint64_t first_number; /* of the first segment's first row */
 };
 
 static bool scan_is_among(const uint64_t *list, size_t n, uint64_t value)
@@ -243,7 +248,7 @@ static void take_all_rows(struct code_query *query, const struct segment *segmen
 static void scan_aim(struct scan *scan, const struct segment *segment)
 {
 	for (size_t i = 0; i < scan->m; i++) {
-		scan->queries[i].bar = hits_bar(&scan->best[i]);
+		scan->queries[i].bar = fmaxf(hits_bar(&scan->best[i]), scan->guess);
 		scan->queries[i].head = scan->seeks[i]->head;
 		scan->queries[i].probe =
 			scan->seeks[i]->coded[scan_turn_of(scan->pass, segment->head.last_row)];
@@ -283,7 +288,6 @@ static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 			take_all_rows(&scan->queries[i], segment);
 	}
 	error = scan->txn->error;
-	scan->compared += segment->head.live;
 	scan_mark_wanted(scan);
 	for (size_t i = 0; !error && i < scan->m; i++)
 		error = scan_rescore(scan, i);
@@ -539,21 +543,63 @@ static struct heads_plane *scan_find_heads(const struct scan *scan)
 			     pass->bulk);
 }
 
+/* While a gallery moves to another key, the numbers of rows do not show how far the scan is. */
+static void scan_guess(struct scan *scan)
+{
+	const struct gallery_pass *pass = scan->pass;
+	const struct segment_head *head = &scan->segment.head;
+	const uint64_t end = MIN(pass->rows.before, row_under(pass->gallery->next_row, 0));
+	const uint64_t reached = row_under(head->last_row, 0) + 1;
+
+	if (pass->m > 1 || scan->best[0].threshold > GALLERY_NO_THRESHOLD ||
+	    pass->generations[0] != pass->generations[1])
+		return;
+	if (!scan->taken)
+		scan->first_number = row_under(head->first_row, 0);
+	scan->guess = guesses_make(&scan->guesses, &scan->best[0],
+				   (double)(reached - scan->first_number) /
+					   (double)(end - scan->first_number),
+				   head->last_row);
+}
+
+static int scan_taken(struct scan *scan)
+{
+	struct heads_plane *plane = scan_find_heads(scan);
+	const int error = read_ahead(scan) ?: scan_segment(scan, plane);
+
+	heads_release(plane);
+	scan_offer(scan, SEGMENT_ROWS);
+	return error;
+}
+
+/* A row that is offered twice is listed once. */
+static int scan_repeat_misguessed(struct scan *scan)
+{
+	uint64_t row;
+	int error = 0;
+
+	scan->guess = -INFINITY;
+	while (!error && scan->m && guesses_take_wrong(&scan->guesses, &scan->best[0], &row) &&
+	       scan_is_asked(scan)) {
+		if (!segment_at_or_after(scan->txn, scan->pass->gallery, row, &scan->segment))
+			return scan->txn->error ?: BM_ECORRUPT;
+		trim_segment(scan->pass, scan->txn, &scan->segment);
+		error = scan_taken(scan);
+	}
+	return error ?: scan->txn->error;
+}
+
 static int scan_segments(struct scan *scan)
 {
 	int error = 0;
 
 	(void)scan_has_faulted(scan);
 	while (!error && scan_is_asked(scan) && take_segment(scan)) {
-		struct heads_plane *plane = scan_find_heads(scan);
-
-		error = read_ahead(scan);
-		if (!error)
-			error = scan_segment(scan, plane);
-		heads_release(plane);
-		scan_offer(scan, SEGMENT_ROWS);
+		scan_guess(scan);
+		scan->compared += scan->segment.head.live;
+		error = scan_taken(scan);
 	}
-	return error ? error : scan->txn->error;
+	return error ?: scan_repeat_misguessed(scan);
 }
 
 /* Rows of the tail, each on a page of its own, on their way from memory. */
@@ -689,6 +735,7 @@ static void scan_free(struct scan *scan)
 		free(scan->queries[i].rows);
 		free(scan->best[i].list);
 	}
+	guesses_deinit(&scan->guesses);
 	free(scan);
 }
 
@@ -700,6 +747,7 @@ static struct scan *scan_new(struct gallery_pass *pass)
 	if (!scan)
 		return NULL;
 	scan->pass = pass;
+	scan->guess = -INFINITY;
 	scan->m = pass->m;
 	for (size_t i = 0; i < pass->m; i++) {
 		struct seek *seek = pass->seeks[i];

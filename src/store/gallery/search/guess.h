@@ -1,0 +1,32 @@
+/*
+ * A search without a threshold learns its bar late, and codes exclude few rows until then. So a
+ * scan guesses the final bar from the rows so far. In the end it repeats each segment for which the
+ * guess was too high. A wrong guess therefore costs time, and never a subject (docs/proofs.md).
+ *
+ * Thread: that of the scan.
+ */
+#ifndef STORE_GALLERY_GUESS_H
+#define STORE_GALLERY_GUESS_H
+
+#include "hits.h"
+
+/* A zeroed one is empty. */
+struct guesses {
+	struct guess {
+		uint64_t last_row; /* of the segment */
+		float bar;
+	} * list;
+	size_t n, room;
+};
+
+/*
+ * Returns the bar for a segment, and remembers it. The hits are of the share `done` of all rows. If
+ * memory runs out, the bar is the certain one.
+ */
+float guesses_make(struct guesses *guesses, const struct hits *hits, double done,
+		   uint64_t last_row);
+/* Takes out a segment whose bar was above the certain one. Returns false if none is left. */
+bool guesses_take_wrong(struct guesses *guesses, const struct hits *hits, uint64_t *last_row);
+void guesses_deinit(struct guesses *guesses);
+
+#endif
