@@ -109,7 +109,7 @@ bench-cases: all ## officers at the queue of cases, a desk's cost, and a busy ho
 	bench/cases $B $(wordlist 1,2,$(BENCH_ARGS))
 	bench/hall $B $(wordlist 3,4,$(BENCH_ARGS))
 
-bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates and BulkEnrol cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
+bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates, BulkEnrol and lists cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
 	TMPDIR=/dev/shm bench/beside $B $(BENCH_ARGS)
 
 bench-serve: all $B/bench/serve $B/bench/corrected ## measure searches through the daemon; BENCH_ARGS="N SCANNERS SECONDS"

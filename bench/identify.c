@@ -34,6 +34,7 @@ struct options {
 	size_t dim, runs, mates, approximate;
 	float threshold, spread, mean;
 	const char *seeds, *kernel, *python; /* that has faiss; NULL to go without */
+	const char *kept;
 	bool growth, lists_only;
 };
 
@@ -465,7 +466,7 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 			report_missed(&bench, ways, count);
 		team_free(bench.team);
 	}
-	nearest_measure(&set, bench.peer, options->threshold, options->runs);
+	nearest_measure(&set, bench.peer, options->threshold, options->runs, options->kept);
 	peer_free(bench.peer);
 	free_probes(&bench);
 	set_free(&set);
@@ -559,11 +560,13 @@ static void usage(void)
 {
 	fputs("usage: identify [-n rows,...] [-d dim] [-t threshold] [-s spread] [-e embeddings]\n"
 	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-p python] [-glx]\n"
+	      "                [-f folder]\n"
 	      "  -d  a power of two, 16..1024; templates of 128 are drawn like those of SFace\n"
 	      "  -e  file of float32 embeddings to draw from, dim each\n"
 	      "  -a  largest gallery that IVF and HNSW are built for\n"
 	      "  -g  only how the cost of a query grows with the gallery\n"
 	      "  -l  only the lists of the nearest people\n"
+	      "  -f  keeps the stores of these lists, for runs with the same templates\n"
 	      "  -p  a Python that has faiss\n"
 	      "  -x  without faiss\n",
 	      stderr);
@@ -574,7 +577,7 @@ static void parse(struct options *options, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "n:d:t:s:e:r:m:a:k:p:glx")) != -1) {
+	while ((option = getopt(argc, argv, "n:d:t:s:e:r:m:a:k:p:f:glx")) != -1) {
 		switch (option) {
 		case 'n':
 			parse_sizes(options, optarg);
@@ -608,6 +611,9 @@ static void parse(struct options *options, int argc, char **argv)
 			break;
 		case 'l':
 			options->lists_only = true;
+			break;
+		case 'f':
+			options->kept = optarg;
 			break;
 		case 'p':
 			options->python = optarg;

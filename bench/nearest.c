@@ -1,5 +1,6 @@
 #include "nearest.h"
 
+#include <sys/stat.h>
 #include <time.h>
 
 #include "../tests/support/tempdir.h"
@@ -12,6 +13,7 @@
 #include "store/gallery/gallery.h"
 
 #define NEAREST_MAX_RUNS 101
+#define NEAREST_PATH_LEN 4096
 /* The store rounds templates, which moves a score by less than this. */
 #define NEAREST_ROUNDING 1e-5f
 
@@ -19,15 +21,12 @@
 static const struct nearest_way {
 	const char *name;
 	size_t k;
-	const char *index, *settings; /* of faiss; NULL for ours */
-	size_t dim;                   /* 0 for any */
+	const char *index; /* of faiss; NULL for ours */
 } nearest_ways[] = {
 	{.name = "an ordinary search", .k = 10},
 	{.name = "the nearest 50", .k = 50},
 	{.name = "the nearest 256", .k = 256},
-	{"the nearest 256, faiss Flat", 256, "Flat", "", 0},
-	{"the nearest 256, faiss PQ64x4fs,RFlat", 256, "PQ64x4fs,RFlat", "k_factor_rf=16", 128},
-	{"the nearest 256, faiss PQ256x4fs,RFlat", 256, "PQ256x4fs,RFlat", "k_factor_rf=4", 512},
+	{"the nearest 256, faiss Flat", 256, "Flat"},
 };
 #define NEAREST_WAYS (sizeof(nearest_ways) / sizeof(*nearest_ways))
 
@@ -44,14 +43,14 @@ struct nearest_bench {
 static void nearest_open(struct nearest_bench *b, const char *dir)
 {
 	const uint8_t key[KEYS_MASTER_LEN] = {1};
-	char path[128], message[256] = "";
+	char path[NEAREST_PATH_LEN + sizeof("/key")], message[256] = "";
 
 	log_set_level(LOG_LEVEL_ERROR);
 	b->pack = (struct pack){.model = "bench/1", .dim = (unsigned)b->set->dim, .digest = {1}};
 	snprintf(path, sizeof(path), "%s/key", dir);
 	must(file_replace(path, key, sizeof(key), 0600), path);
 	must(keys_open(path, &b->keys), path);
-	must(db_open(dir, &(struct db_options){UINT64_C(64) << 30, DB_SCRUB}, &b->db, message),
+	must(db_open(dir, &(struct db_options){UINT64_C(64) << 30, DB_NO_SCRUB}, &b->db, message),
 	     message);
 	must(gallery_store_open(b->db, b->keys, &b->pack, &b->store), "store");
 }
@@ -95,8 +94,7 @@ static double nearest_clock(const struct nearest_bench *b)
 static double nearest_time(const struct nearest_bench *b, const struct nearest_way *way,
 			   const float *probe, int64_t *rows)
 {
-	const struct peer_question question = {way->index, way->settings, 1,    false,
-					       1,          way->k,        probe};
+	const struct peer_question question = {way->index, "", 1, false, 1, way->k, probe};
 	const double began = nearest_clock(b);
 	float scores[GALLERY_MAX_CANDIDATES];
 
@@ -130,7 +128,7 @@ static void nearest_find_truth(const struct set *set, const float *probe,
 
 static bool nearest_has_way(const struct nearest_bench *b, const struct nearest_way *way)
 {
-	return (b->peer || !way->index) && (!way->dim || way->dim == b->set->dim);
+	return b->peer || !way->index;
 }
 
 /* Each run has another stranger as its probe, and the ways take turns. */
@@ -171,32 +169,40 @@ static void nearest_print(const struct nearest_bench *b, size_t runs)
 	}
 }
 
-/* As in the daemon, short codes are made after the first search. */
+/* As in the daemon, short codes are made after the first search. Others map the pages. */
 static void nearest_warm_up(const struct nearest_bench *b)
 {
+	const struct nearest_way longest = {.k = GALLERY_MAX_CANDIDATES};
 	int64_t rows[GALLERY_MAX_CANDIDATES];
 	float probe[CODE_MAX_DIM];
 	atomic_bool stop = false;
 
-	set_draw(b->set, 0, probe);
-	for (int i = 0; i < 3; i++) {
-		nearest_ask_store(b, nearest_ways, probe, rows);
+	for (uint64_t i = 0; i < 16; i++) {
+		set_draw(b->set, i, probe);
+		nearest_ask_store(b, &longest, probe, rows);
 		gallery_keep_heads(b->store, &stop);
 	}
 }
 
-void nearest_measure(const struct set *set, struct peer *peer, float threshold, size_t runs)
+void nearest_measure(const struct set *set, struct peer *peer, float threshold, size_t runs,
+		     const char *kept)
 {
 	struct nearest_bench b = {.set = set, .peer = peer, .threshold = threshold};
-	char dir[64];
+	char temporary[TEMPDIR_LEN] = "", dir[NEAREST_PATH_LEN];
+	bool is_new;
 
-	must(tempdir_make(TEMPDIR_MEMORY, dir) ? BM_EIO : 0, "the store's folder");
+	if (!kept)
+		must(tempdir_make(TEMPDIR_MEMORY, temporary) ? BM_EIO : 0, TEMPDIR_MEMORY);
+	snprintf(dir, sizeof(dir), "%s/%zux%zu", kept ?: temporary, set->n, set->dim);
+	is_new = !mkdir(dir, 0700);
 	nearest_open(&b, dir);
-	fill_gallery(b.store, b.db, &b.pack, set, "g", set->n);
+	if (is_new)
+		fill_gallery(b.store, b.db, &b.pack, set, "g", set->n);
 	nearest_warm_up(&b);
 	nearest_print(&b, runs < NEAREST_MAX_RUNS ? runs : NEAREST_MAX_RUNS);
 	gallery_store_close(b.store);
 	db_close(b.db);
 	keys_close(b.keys);
-	must(tempdir_remove(dir) ? BM_EIO : 0, dir);
+	if (!kept)
+		must(tempdir_remove(temporary) ? BM_EIO : 0, temporary);
 }

@@ -8,7 +8,11 @@
 #include "peer.h"
 #include "set.h"
 
-/* Prints the table for the set's rows. The threshold is the ordinary search's; peer may be NULL. */
-void nearest_measure(const struct set *set, struct peer *peer, float threshold, size_t runs);
+/*
+ * Prints the table for the set's rows. The threshold is the ordinary search's. The store stays in
+ * the folder `kept` for the next run. Both peer and kept may be NULL.
+ */
+void nearest_measure(const struct set *set, struct peer *peer, float threshold, size_t runs,
+		     const char *kept);
 
 #endif

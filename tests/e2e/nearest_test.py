@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
-"""Lists of the nearest people, for a second look by another matcher (docs/search.md)."""
 # Needs: modules
+"""Lists of the nearest people, for a second look by another matcher (docs/search.md)."""
 import csv
 import json
 import os

@@ -4,10 +4,11 @@
 
 static bool better(const struct gallery_hit *a, const struct gallery_hit *b)
 {
-	int order = memcmp(a->subject, b->subject, KEYS_PSEUDONYM_LEN);
+	int order;
 
 	if (a->score != b->score)
 		return a->score > b->score;
+	order = memcmp(a->subject, b->subject, KEYS_PSEUDONYM_LEN);
 	if (order)
 		return order < 0;
 	if (a->captured_ms != b->captured_ms)
@@ -42,8 +43,14 @@ void hits_offer(struct hits *hits, const struct gallery_hit *hit)
 		hits->n++;
 	else if (from == hits->n)
 		from--;
-	while (to < from && better(&hits->list[to], hit))
-		to++;
+	for (size_t end = from; to < end;) {
+		const size_t middle = (to + end) / 2;
+
+		if (better(&hits->list[middle], hit))
+			to = middle + 1;
+		else
+			end = middle;
+	}
 	memmove(&hits->list[to + 1], &hits->list[to], (from - to) * sizeof(*hits->list));
 	hits->list[to] = *hit;
 }

@@ -237,6 +237,24 @@ bool blocks_read(struct segment_reader *reader, uint32_t at, struct row_facts *f
 	return true;
 }
 
+void blocks_approach(struct segment_reader *reader, uint32_t at)
+{
+	const size_t dim = reader->gallery->dim, len = blocks_row_len(&reader->segment->shape, dim);
+	const uint8_t *row = blocks_row(reader, at);
+	const struct bytes block = {reader->part, blocks_rows_len(reader->segment, dim)};
+
+	if (!row)
+		return;
+	if (db_is_copy(reader->txn, block)) {
+		db_release(reader->txn, block);
+		reader->part = NULL;
+		return;
+	}
+	for (size_t i = 0; i < len; i += CODE_ALIGN)
+		__builtin_prefetch(row + i, 0, 2);
+	__builtin_prefetch(row + len - 1, 0, 2);
+}
+
 void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		  const struct segment *segment, uint32_t at)
 {
