@@ -32,6 +32,7 @@ UNBOUND = {
     "It only erases what the daemon is about to erase unasked.": "RunRetention",
     "It needs an outage, so cut_off_test.py tries it.": "ListDoubtfulPasses",
 }
+TOGETHER = [name for name in OPERATIONS if name != "nearest"]  # That one needs a purpose of its own, so nearest_test.py tries it.
 NAMING = {"gallery", "galleries", "case_id"}
 ME = "biomatch://example/test/admin/1"
 PURPOSE = """  - {name: %s, galleries: [%s], legal_basis: test, classes: [admin], priority: lane, operations: [%s], target_fmr: 0.001, target_fpir: 0.1,
@@ -39,7 +40,7 @@ PURPOSE = """  - {name: %s, galleries: [%s], legal_basis: test, classes: [admin]
      cases: {open: [refer], keep: 1h, keep_image: true, refer_for: 1h}%s}
 """
 POLICY = ("version: test\ndeployment: example\ngalleries: {secret: {standing: ids, findings_about: face}, open: {standing: ids, findings_about: face}}\n"
-          "purposes:\n" + "".join(PURPOSE % (name, galleries, ", ".join(OPERATIONS), more) for name, galleries, more in (
+          "purposes:\n" + "".join(PURPOSE % (name, galleries, ", ".join(TOGETHER), more) for name, galleries, more in (
               ("with", "open, secret, secret-new", ""), ("without", "open", ""), ("pictures", "secret", ", keep_image: true"))))
 
 
