@@ -61,13 +61,13 @@ struct search search_for_rivals(char **gallery, const char *field, const struct 
  */
 int search_for_entry(struct service_call *call, const struct search *asked,
 		     struct model_view face) BM_MUST_CHECK;
-/* Returns the subjects whom the call names in a gallery, or BM_ENOLIST. */
-int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
-			 uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n) BM_MUST_CHECK;
 /* A `further` step of a search for two: the second must not be another id of the first. */
 int search_past_links(struct service_call *call, struct gallery_snapshot *snapshot, void *unused);
 /* What the score of the first candidate means. */
 struct judgement search_judge_first(const struct search *search);
+/* Returns the subjects whom the call names in a gallery, or BM_ENOLIST. */
+int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
+			 uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n) BM_MUST_CHECK;
 /* Whether two searches are of the same galleries, and may go through them together. */
 bool search_alike(const struct search *a, const struct search *b);
 /*

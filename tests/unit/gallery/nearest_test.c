@@ -48,7 +48,7 @@ static void enrol_all(struct test_store *s)
 
 static void assert_exact(const struct gallery_search *search)
 {
-	float best[PEOPLE], last = 1;
+	float best[PEOPLE], last = INFINITY;
 
 	assert_int_equal(search->error, 0);
 	assert_int_equal(search->result.n, search->max_candidates);

@@ -9,7 +9,6 @@
 #include "guess.h"
 #include "match/score/score.h"
 #include "store/gallery/named.h"
-#include "store/gallery/segments/blocks.h"
 #include "store/gallery/segments/heads_store.h"
 #include "store/gallery/segments/inspect.h"
 #include "store/gallery/segments/row.h"
@@ -230,13 +229,12 @@ static int scan_rescore(struct scan *scan, size_t i)
 	for (size_t r = 0; r < query->n && !scan->txn->error; r++) {
 		const uint16_t at = query->rows[r];
 		const bool has_gap = r + 1 < query->n && query->rows[r + 1] > at + 1 &&
-				     scan->wanted[query->rows[r + 1]] &&
-				     segment_has_blocks(&scan->segment);
+				     scan->wanted[query->rows[r + 1]];
 		struct segment_reader ahead = reader;
 
 		/* The next row comes from memory while this one is scored. */
 		if (has_gap)
-			blocks_approach(&ahead, query->rows[r + 1]);
+			segment_approach(&ahead, query->rows[r + 1]);
 		if (scan->wanted[at] && segment_row(&reader, at, &row))
 			scan_row(scan, scan->wanted[at], segment_number(&reader, at), &row);
 		scan->wanted[at] = 0;

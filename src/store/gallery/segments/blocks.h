@@ -32,7 +32,6 @@ int blocks_write(struct db_txn *txn, const struct gallery_record *gallery, struc
 /* Reads a row's facts and, unless `values` is NULL, its floats. */
 bool blocks_read(struct segment_reader *reader, uint32_t at, struct row_facts *facts,
 		 struct row *values);
-/* Moves the reader to a row, and prefetches that row into the cache. */
 void blocks_approach(struct segment_reader *reader, uint32_t at);
 void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		  const struct segment *segment, uint32_t at);

@@ -154,6 +154,12 @@ bool segment_row(struct segment_reader *reader, uint32_t at, struct row *out)
 	return floats;
 }
 
+void segment_approach(struct segment_reader *reader, uint32_t at)
+{
+	if (segment_has_blocks(reader->segment))
+		blocks_approach(reader, at);
+}
+
 /* Reads a row's number, and returns whether it can be trusted. */
 static bool segment_sure_number(struct segment_reader *reader, uint32_t at, uint64_t *out)
 {

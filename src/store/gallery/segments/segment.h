@@ -68,6 +68,8 @@ static inline struct segment_reader segment_reader(struct db_txn *txn,
 /* Neither verifies the checksums. A deleted row is zero, except for its number. */
 bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts *out);
 bool segment_row(struct segment_reader *reader, uint32_t at, struct row *out);
+/* Moves the reader to a row, and prefetches that row into the cache. */
+void segment_approach(struct segment_reader *reader, uint32_t at);
 /* Returns a row's number. If its facts are beyond correction, that is the lowest it can have. */
 uint64_t segment_number(struct segment_reader *reader, uint32_t at);
 /* Returns the position of the first row at or above a number; the segment's rows if it has none. */
