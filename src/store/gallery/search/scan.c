@@ -36,6 +36,8 @@ _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every sear
  */
 #define OFFER_WORK  (8 * SEGMENT_ROWS)
 #define FLOATS_WORK 10
+/* The rows of a list are scattered, and take most of its time. */
+#define LIST_WORK 512
 
 /* One wrong value rarely moves a cosine by more than this, divided by the dimension. */
 #define DAMAGE_SLACK 8
@@ -191,11 +193,29 @@ static void scan_finish_tile(struct scan *scan)
 	scan->tile = NULL;
 }
 
+/* Lets others have the processor now and then, by how much has been done. */
+static void scan_offer(struct scan *scan, size_t rows)
+{
+	scan->work += rows * scan->m;
+	if (scan->work < OFFER_WORK)
+		return;
+	scan->work = 0;
+	priority_offer();
+}
+
+/* A list of the nearest subjects has a pass of its own. */
+static bool scan_is_list(const struct scan *scan)
+{
+	return scan->pass->m == 1 && scan->best[0].threshold <= GALLERY_NO_THRESHOLD;
+}
+
 /* Offers a row to the searches that have a bit in `wanted`. A wrong value could hide a face. */
 static void scan_row(struct scan *scan, unsigned wanted, uint64_t number, struct row *row)
 {
 	const bool is_intact = row_is_intact(row, number, scan->pass->gallery->dim);
 
+	if (scan_is_list(scan))
+		scan_offer(scan, LIST_WORK);
 	if (!is_intact)
 		row_note_damage(scan->txn, scan->pass->gallery, number);
 	else if (scan_add_to_tile(scan, wanted, row))
@@ -531,16 +551,6 @@ static int read_ahead(struct scan *scan)
 	return scan->txn->error;
 }
 
-/* Lets others have the processor now and then, by how much has been done. */
-static void scan_offer(struct scan *scan, size_t rows)
-{
-	scan->work += rows * scan->m;
-	if (scan->work < OFFER_WORK)
-		return;
-	scan->work = 0;
-	priority_offer();
-}
-
 static struct heads_plane *scan_find_heads(const struct scan *scan)
 {
 	const struct gallery_pass *pass = scan->pass;
@@ -559,8 +569,7 @@ static void scan_guess(struct scan *scan)
 	const uint64_t end = MIN(pass->rows.before, row_under(pass->gallery->next_row, 0));
 	const uint64_t reached = row_under(head->last_row, 0) + 1;
 
-	if (pass->m > 1 || scan->best[0].threshold > GALLERY_NO_THRESHOLD ||
-	    pass->generations[0] != pass->generations[1])
+	if (!scan_is_list(scan) || pass->generations[0] != pass->generations[1])
 		return;
 	if (!scan->taken)
 		scan->first_number = row_under(head->first_row, 0);

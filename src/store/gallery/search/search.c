@@ -2,12 +2,16 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/priority.h"
 #include "scan.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
 #include "store/gallery/records/subjects.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/templates/rotation.h"
+
+/* The processor is offered after this many ids have been decrypted. */
+#define SEARCH_OFFER_IDS 32
 
 static uint64_t *text_sums(struct arena *arena, const char *const *texts, size_t n)
 {
@@ -89,9 +93,12 @@ static int search_finish(const struct gallery_pass *pass, struct db_txn *txn, st
 		arena_alloc(seek->search->arena, (seek->best.n + 1) * sizeof(*result->candidates));
 	if (!result->candidates)
 		return BM_ENOMEM;
-	for (; !error && result->n < seek->best.n; result->n++)
+	for (; !error && result->n < seek->best.n; result->n++) {
+		if (result->n && result->n % SEARCH_OFFER_IDS == 0)
+			priority_offer();
 		error = search_resolve(pass, txn, &seek->best.list[result->n],
 				       &result->candidates[result->n]);
+	}
 	return error;
 }
 
