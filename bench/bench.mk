@@ -8,13 +8,13 @@ USES_face     := face
 USES_camera   := base
 USES_worker   := $(call linked,sandbox)
 USES_timed_face := sandbox
-USES_identify := product
+USES_identify := product gallery
 USES_writer   := writer
 USES_cluster  := writer
 USES_audit    := writer
 USES_audit_search := audit
 USES_siblings := service
-OBJ_identify  := set.c peer.c
+OBJ_identify  := set.c peer.c nearest.c fill.c
 OBJ_serve     := fill.c
 OBJ_nation    := nation_store.c nation_log.c nation_calls.c
 OBJ_nation_fill := nation_store.c
@@ -109,7 +109,7 @@ bench-cases: all ## officers at the queue of cases, a desk's cost, and a busy ho
 	bench/cases $B $(wordlist 1,2,$(BENCH_ARGS))
 	bench/hall $B $(wordlist 3,4,$(BENCH_ARGS))
 
-bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates and BulkEnrol cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
+bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates, BulkEnrol and lists cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
 	TMPDIR=/dev/shm bench/beside $B $(BENCH_ARGS)
 
 bench-serve: all $B/bench/serve $B/bench/corrected ## measure searches through the daemon; BENCH_ARGS="N SCANNERS SECONDS"

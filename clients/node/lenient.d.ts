@@ -997,6 +997,11 @@ export type IdentifyResponse = Answer<{
    * (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
    */
   get next(): NextStep; set next(value: any);
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  get nearest(): List<Candidate>; set nearest(value: any);
 }>;
 
 export type IdentifySubjectResponse = Answer<{
@@ -1010,6 +1015,11 @@ export type IdentifySubjectResponse = Answer<{
   times: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  get nearest(): List<Candidate>; set nearest(value: any);
 }>;
 
 export type IdentifyEncounterResponse = Answer<{
@@ -1023,6 +1033,11 @@ export type IdentifyEncounterResponse = Answer<{
   times: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
+  /**
+   * The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+   * mostly strangers, and have no band. An answer with a list has no decision.
+   */
+  get nearest(): List<Candidate>; set nearest(value: any);
 }>;
 
 export type DuplicatePair = Answer<{
