@@ -930,6 +930,11 @@ export type Candidate = Answer<{
   get band(): exact.ScoreBand; set band(value: any);
   /** The exact score, where the purpose may see it. */
   raw: any;
+  /**
+   * The model that has found the subject. It is set only if a second model has taken part in the search. Scores of
+   * two models cannot be compared.
+   */
+  get model(): string; set model(value: any);
 }>;
 
 export type IdentifyResponse = Answer<{
@@ -1084,6 +1089,8 @@ export type MeasureGalleryResponse = Answer<{
    * after CaseService.SetLookAlikes, a merge or a deletion.
    */
   get threshold_pairs(): List<ThresholdPair>; set threshold_pairs(value: any);
+  /** The second model, if it has enough templates in this gallery to be measured. Otherwise it is empty. */
+  get staged_model(): string; set staged_model(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -1691,6 +1698,36 @@ export type ModelForecast = Answer<{
   missed_by_staged: any;
 }>;
 
+export type ModelGallery = Answer<{
+  /** The gallery. */
+  get name(): string; set name(value: any);
+  /** References that have a template of the second model. */
+  references: any;
+  /** All references. */
+  all_references: any;
+  /** The models that verify. Of two, the later one covers what the earlier one cannot. */
+  get verified_by(): List<string>; set verified_by(value: any);
+  /** The models that search and check for duplicates, in the same order. */
+  get searched_by(): List<string>; set searched_by(value: any);
+  /** Whether the gallery has a measurement of the second model. */
+  get measured(): boolean; set measured(value: any);
+  /** A purpose whose searches only the first model supports. While there is one, that model cannot be dropped. */
+  get unsupported_purpose(): string; set unsupported_purpose(value: any);
+}>;
+
+export type UnconvertedReference = Answer<{
+  /** The subject. */
+  get subject_id(): string; set subject_id(value: any);
+  /** The encounter. */
+  get encounter_id(): string; set encounter_id(value: any);
+  /** Why it has none. */
+  get cause(): exact.UnconvertedCause; set cause(value: any);
+  /** Whether the second model knows the subject by another reference that is in use. */
+  get subject_covered(): boolean; set subject_covered(value: any);
+  /** Whether a legal hold forbids deleting it. */
+  get held(): boolean; set held(value: any);
+}>;
+
 export type StagedModel = Answer<{
   /** Its name, as "pack/version". */
   get model(): string; set model(value: any);
@@ -1700,7 +1737,10 @@ export type StagedModel = Answer<{
   references: any;
   /** All references. */
   all_references: any;
-  /** When all would have one if it continued as fast as since staged_at; unset while there is none. */
+  /**
+   * When all would have one if it continued as fast as since staged_at. It is unset while there is none, and if
+   * stored pictures cannot complete the conversion.
+   */
   complete_at: any;
   /** Whether the daemon that answers is configured with its pack and makes templates. */
   get configured(): boolean; set configured(value: any);
@@ -1711,8 +1751,12 @@ export type StagedModel = Answer<{
   get policy_fault(): string; set policy_fault(value: any);
   /** How it compares, by class of endpoints. */
   get trials(): List<ModelTrial>; set trials(value: any);
-  /** Whether it decides verifications. */
+  /** Whether it is past the cut-over. `galleries` says what it decides. */
   get decides(): boolean; set decides(value: any);
+  /** The galleries that the purpose has. */
+  get galleries(): List<ModelGallery>; set galleries(value: any);
+  /** Whether the daemon that answers has tried every stored picture since its start. A standby tries none. */
+  get pictures_tried(): boolean; set pictures_tried(value: any);
   /** Who has asked for that and waits for a second person; unset if nobody does. */
   proposal: any;
   /** What to expect of it under each purpose that verifies; none before the first comparison. */
@@ -1753,6 +1797,10 @@ export type GetModelsResponse = Answer<{
   get model(): string; set model(value: any);
   /** The second one; unset if none is staged. */
   get staged(): StagedModel; set staged(value: any);
+  /** A page of the list that unconverted_in asks for. It may be empty although more pages follow. */
+  get unconverted(): List<UnconvertedReference>; set unconverted(value: any);
+  /** Continues that list; empty at its end. */
+  get next_page_token(): string; set next_page_token(value: any);
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;
@@ -2986,8 +3034,8 @@ export interface Methods {
   GetModels<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   GetModels<Own = unknown, Extra extends never[] = any>(request: Fields<exact.GetModelsRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
-   * Has the second model decide verifications. It takes two persons at two endpoints, who ask for the same within
-   * 15 minutes.
+   * Has the second model verify and search. It takes two persons at two endpoints, who ask for the same within 15
+   * minutes.
    */
   CutOverModel<Own = unknown, Extra extends never[] = any>(request: Fields<exact.CutOverModelRequest, Extra>, options?: exact.CallOptions): Promise<Answers['CutOverModel'] & Own>;
   CutOverModel<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
@@ -2998,7 +3046,7 @@ export interface Methods {
   RollBackModel<Own = unknown, Extra extends never[] = any>(request: Fields<exact.RollBackModelRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Ends one of two models and erases its templates: the second one while it does not decide, or the first one
-   * while the second decides and has a template of every reference.
+   * while the second decides, has a template of every reference, and supports every search.
    */
   DropModel<Own = unknown, Extra extends never[] = any>(request: Fields<exact.DropModelRequest, Extra>, options?: exact.CallOptions): Promise<Answers['DropModel'] & Own>;
   DropModel<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

@@ -413,6 +413,14 @@ export type LetterCase =
   | 'LETTER_CASE_UPPER'
   | 'LETTER_CASE_LOWER';
 
+/** Why a reference has no template of the second model. */
+export type UnconvertedCause =
+  | 'UNCONVERTED_CAUSE_UNSPECIFIED'
+  | 'UNCONVERTED_CAUSE_WAITING'
+  | 'UNCONVERTED_CAUSE_NO_PICTURE'
+  | 'UNCONVERTED_CAUSE_DAMAGED'
+  | 'UNCONVERTED_CAUSE_UNREADABLE';
+
 /** How one change log relates to another. */
 export type HistoryOrder =
   | 'HISTORY_ORDER_UNSPECIFIED'
@@ -1186,6 +1194,8 @@ export interface MeasureGalleryRequest {
   probes?: number | null | undefined;
   /** The `measurement` of the response before, from any daemon of the same store. Empty at first. */
   measurement?: BytesInput | null | undefined;
+  /** Measures the templates of the second model. Set it in every call of that measurement. */
+  staged?: boolean | null | undefined;
 }
 
 /** The facts of one encounter. */
@@ -1775,6 +1785,15 @@ export interface StageModelRequest {
 export interface GetModelsRequest {
   /** The purpose under which the caller asks. It may be left out if only one fits. */
   purpose?: string | null | undefined;
+  /**
+   * Also lists this gallery's references that lack a template of the second model. The purpose must have the
+   * gallery, and the operation `read` or `list`.
+   */
+  unconverted_in?: string | null | undefined;
+  unconvertedIn?: string | null | undefined;
+  /** The next_page_token of the response before. Empty at first. */
+  page_token?: string | null | undefined;
+  pageToken?: string | null | undefined;
 }
 
 /** Asks for the second model to decide verifications. */
@@ -3379,6 +3398,11 @@ export interface Candidate {
   band: ScoreBand;
   /** The exact score, where the purpose may see it. */
   raw: RawScore | null;
+  /**
+   * The model that has found the subject. It is set only if a second model has taken part in the search. Scores of
+   * two models cannot be compared.
+   */
+  model: string;
 }
 
 /** The result of a search. */
@@ -3547,6 +3571,8 @@ export interface MeasureGalleryResponse {
    * after CaseService.SetLookAlikes, a merge or a deletion.
    */
   threshold_pairs: ThresholdPair[];
+  /** The second model, if it has enough templates in this gallery to be measured. Otherwise it is empty. */
+  staged_model: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4208,6 +4234,38 @@ export interface ModelForecast {
   missed_by_staged: MeasuredShare | null;
 }
 
+/** What the two models do in a gallery, at the daemon that answers. */
+export interface ModelGallery {
+  /** The gallery. */
+  name: string;
+  /** References that have a template of the second model. */
+  references: string;
+  /** All references. */
+  all_references: string;
+  /** The models that verify. Of two, the later one covers what the earlier one cannot. */
+  verified_by: string[];
+  /** The models that search and check for duplicates, in the same order. */
+  searched_by: string[];
+  /** Whether the gallery has a measurement of the second model. */
+  measured: boolean;
+  /** A purpose whose searches only the first model supports. While there is one, that model cannot be dropped. */
+  unsupported_purpose: string;
+}
+
+/** A reference that has no template of the second model. */
+export interface UnconvertedReference {
+  /** The subject. */
+  subject_id: string;
+  /** The encounter. */
+  encounter_id: string;
+  /** Why it has none. */
+  cause: UnconvertedCause;
+  /** Whether the second model knows the subject by another reference that is in use. */
+  subject_covered: boolean;
+  /** Whether a legal hold forbids deleting it. */
+  held: boolean;
+}
+
 /** A second model. */
 export interface StagedModel {
   /** Its name, as "pack/version". */
@@ -4218,7 +4276,10 @@ export interface StagedModel {
   references: string;
   /** All references. */
   all_references: string;
-  /** When all would have one if it continued as fast as since staged_at; unset while there is none. */
+  /**
+   * When all would have one if it continued as fast as since staged_at. It is unset while there is none, and if
+   * stored pictures cannot complete the conversion.
+   */
   complete_at: Timestamp | null;
   /** Whether the daemon that answers is configured with its pack and makes templates. */
   configured: boolean;
@@ -4229,8 +4290,12 @@ export interface StagedModel {
   policy_fault: string;
   /** How it compares, by class of endpoints. */
   trials: ModelTrial[];
-  /** Whether it decides verifications. */
+  /** Whether it is past the cut-over. `galleries` says what it decides. */
   decides: boolean;
+  /** The galleries that the purpose has. */
+  galleries: ModelGallery[];
+  /** Whether the daemon that answers has tried every stored picture since its start. A standby tries none. */
+  pictures_tried: boolean;
   /** Who has asked for that and waits for a second person; unset if nobody does. */
   proposal: ModelProposal | null;
   /** What to expect of it under each purpose that verifies; none before the first comparison. */
@@ -4275,6 +4340,10 @@ export interface GetModelsResponse {
   model: string;
   /** The second one; unset if none is staged. */
   staged: StagedModel | null;
+  /** A page of the list that unconverted_in asks for. It may be empty although more pages follow. */
+  unconverted: UnconvertedReference[];
+  /** Continues that list; empty at its end. */
+  next_page_token: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5374,15 +5443,15 @@ export interface Calls {
   /** Returns the model that decides, and how far the second one is and how it compares. */
   GetModels(request: GetModelsRequest, options?: CallOptions): Promise<GetModelsResponse>;
   /**
-   * Has the second model decide verifications. It takes two persons at two endpoints, who ask for the same within
-   * 15 minutes.
+   * Has the second model verify and search. It takes two persons at two endpoints, who ask for the same within 15
+   * minutes.
    */
   CutOverModel(request: CutOverModelRequest, options?: CallOptions): Promise<CutOverModelResponse>;
   /** Has the first model decide again, at once. */
   RollBackModel(request: RollBackModelRequest, options?: CallOptions): Promise<RollBackModelResponse>;
   /**
    * Ends one of two models and erases its templates: the second one while it does not decide, or the first one
-   * while the second decides and has a template of every reference.
+   * while the second decides, has a template of every reference, and supports every search.
    */
   DropModel(request: DropModelRequest, options?: CallOptions): Promise<DropModelResponse>;
   /** Approves that another endpoint exports a subject's data, within the next 15 minutes. */

@@ -307,6 +307,7 @@ int run_encounter_status(struct cli *cli);
 int run_encounter_place(struct cli *cli);
 int run_encounter_template(struct cli *cli);
 int run_model_cut_over(struct cli *cli);
+int run_model_status(struct cli *cli);
 int run_policy_propose(struct cli *cli);
 int run_policy_rollback(struct cli *cli);
 int run_policy_approve(struct cli *cli);

@@ -15,7 +15,6 @@ extern const struct call gallery_show;
 extern const struct call end_sign_in;
 extern const struct call liveness_withdraw;
 extern const struct call model_stage;
-extern const struct call model_status;
 extern const struct call model_roll_back;
 extern const struct call model_drop;
 extern const struct call audit_suspend;
@@ -615,8 +614,9 @@ const struct command commands[] = {
 	 run_call, &model_stage, "model stage", "", "Accuracy and models"},
 	{"model status", "", "Show how far a second model is, and how it compares",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
+		{"gallery", KEY_GALLERY, "NAME", 0, "List all references of this gallery that the second model lacks", 0},
 		{0}},
-	 run_call, &model_status, "model status", "", "Accuracy and models"},
+	 run_model_status, NULL, "model status", "", "Accuracy and models"},
 	{"model cut-over", "MODEL PERCENT", "Have the second model decide, if PERCENT of all references have a template of it",
 	 2, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},

@@ -1104,11 +1104,14 @@ commands:
 
   model status:
     summary: Show how far a second model is, and how it compares
-    call: model_status
+    run: run_model_status
+    options:
+      - gallery: List all references of this gallery that the second model lacks
     examples: model status
     manual: >-
-      Shows how many references have a template of the second model, when all would have one, and how both models
-      decided about the same verifications.
+      Shows how many references have a template of the second model, when all would have one, which model verifies and
+      searches in each gallery, and how both models decided about the same verifications. Once every stored picture was
+      tried, it lists the first references that are left. The list needs the operation `read` or `list`, too.
 
   model cut-over:
     usage: MODEL PERCENT
@@ -1117,7 +1120,7 @@ commands:
     options: [officer, request-id]
     examples: model cut-over next/2.0 95
     manual: >-
-      Has the second model decide verifications, if this share of all references has a template of it. Another person
+      Has the second model verify and search, if this share of all references has a template of it. Another person
       has to ask for the same at another endpoint within 15 minutes.
 
   model roll-back:

@@ -209,6 +209,7 @@ class StagedTest(Staged):
         self.assertTrue(early.probe.frames[1].unread)
         for answer in early, verify(*self.ada), verify(car, region={"right": 0.5}), self.lane.verify("queue", picture(self.strangers[5])):
             self.assertEqual((answer.decision, answer.basis.model), (common.DECISION_MATCH, "turned/2.0"))
+        self.check_lane_by_both()
 
     def serve(self):
         """The second model decides, with a template of every reference."""
@@ -242,6 +243,16 @@ class StagedTest(Staged):
         walk.show(tableau((self.strangers[2], 560, 640, 360)))
         newcomer = walk.end()[-1]
         self.assertEqual((outcome(newcomer), newcomer.basis.model), ((MATCH, 0, "kept-2"), "turned/2.0"))
+
+    def check_lane_by_both(self):
+        def passes(face):
+            walk = Walk(self.lane, purpose="walk", gallery="people")
+            walk.show(tableau((face, 560, 640, 360)))
+            known = walk.end()[-1].known
+            return known.subject_id, known.model
+        self.lane.enrol("left", common.Probe(template=self.lane.extract(self.strangers[3])))
+        wait_for(lambda: passes(self.ada[1]) == ("ada", "turned/2.0"), "the second model to search for a lane")
+        wait_for(lambda: passes(self.strangers[3]) == ("left", MODEL), "the first model to cover the rest")
 
     @contextlib.contextmanager
     def traffic(self):

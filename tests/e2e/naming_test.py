@@ -151,6 +151,8 @@ class SecondModelTest(Naming):
         self.assertEqual((answer.decision, answer.reason, answer.basis.model), (*OTHER_FITS[:2], MODEL))
         self.assertEqual(self.lane.verify("ann", picture(self.ada[0])).decision, MATCH)
         self.assertEqual(self.searches(self.ada[1], "ann"), {OTHER_FITS})
+        found = self.lane.identify(picture(self.ada[0]))
+        self.assertEqual([(one.subject_id, one.model) for one in found.candidates], [("ann", "turned/2.0"), ("amy", MODEL)])
 
 
 if __name__ == "__main__":

@@ -4,6 +4,8 @@
 #include "photograph.h"
 
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "biomatch/v1/enrolment_service.pb-c.h"
+#include "service/strictness/measurement.h"
 #include "store/gallery/gallery.h"
 
 #define ADMIN    "/biomatch.v1.AdminService/"
@@ -222,12 +224,241 @@ static void test_beginning(void **state)
 	free(photo.data);
 }
 
+#define STRANGERS 400
+
+/* Ada is a stranger here. No model knows the photograph. */
+static void plant_strangers(struct db_txn *txn, void *ctx)
+{
+	const struct gallery_change others = {.kind = GALLERY_CREATE, .gallery = "others"};
+	struct photograph *photo = ctx;
+	struct gallery_outcome outcome;
+	char name[16] = "ada";
+
+	assert_int_equal(gallery_apply(photo->l->store, txn, &others, &outcome), 0);
+	change(photo, txn, GALLERY_CREATE, NULL, 0);
+	change(photo, txn, GALLERY_STAGE_MODEL, NULL, 0);
+	for (int i = 0; i < STRANGERS; i++) {
+		change(photo, txn, GALLERY_PUT, name, 0);
+		snprintf(name, sizeof(name), "s%d", i);
+	}
+	change(photo, txn, GALLERY_STAGE, "ada", 0);
+	cut_over(txn, photo);
+}
+
+/* Only the second model sees that "new" is the photograph's person, and that "cleared" is not. */
+static void plant_newcomers(struct loopback *l, struct db_txn *txn)
+{
+	(void)l;
+	change(staging, txn, GALLERY_PUT, "old", 1);
+	change(staging, txn, GALLERY_PUT, "new", 0);
+	change(staging, txn, GALLERY_STAGE, "new", 0.95f);
+	change(staging, txn, GALLERY_PUT, "cleared", 0.99f);
+	change(staging, txn, GALLERY_STAGE, "cleared", 0);
+}
+
+/* Each model is as strict as for all references, so their rates add up to the target of "gate". */
+static void check_old_and_new(const struct photograph *photo, Biomatch__V1__Candidate *const *found,
+			      size_t n, uint64_t references)
+{
+	const struct pack *packs[] = {photo->l->pack, &photo->second};
+
+	assert_int_equal(n, 2);
+	for (size_t i = 0; i < 2; i++) {
+		double smallest;
+		float threshold;
+
+		assert_string_equal(found[i]->subject_id, i ? "new" : "old");
+		assert_string_equal(found[i]->model, packs[i]->model);
+		assert_int_equal(pack_threshold(packs[i], policy_search_fmr(0.1, references),
+						&threshold, &smallest),
+				 0);
+		assert_true(found[i]->raw->threshold >= threshold);
+	}
+}
+
+static void check_late_search(struct photograph *photo)
+{
+	Biomatch__V1__EnrolRequest request = BIOMATCH__V1__ENROL_REQUEST__INIT;
+	const Biomatch__V1__EnrolResponse *reply;
+	ProtobufCMessage *message;
+	struct exchange x;
+
+	request.purpose = (char *)"gate";
+	request.gallery = (char *)"people";
+	request.subject_id = (char *)"applicant";
+	request.reference = &photo->probe;
+	request.refuse_duplicates = true;
+	call_behind(photo->l, &x, "/biomatch.v1.EnrolmentService/Enrol", LOOPBACK_LANE,
+		    &request.base, plant_newcomers);
+	assert_int_equal(x.status, GRPC_OK);
+	assert_int_equal(wire_unpack(&biomatch__v1__enrol_response__descriptor, &x.arena,
+				     (struct bytes){x.data, x.len}, &message),
+			 0);
+	reply = (const void *)message;
+	check_old_and_new(photo, reply->duplicates, reply->n_duplicates, STRANGERS);
+	exchange_close(&x);
+}
+
+static const Biomatch__V1__IdentifyResponse *search_both(struct photograph *photo,
+							 struct exchange *x, const char *purpose,
+							 Biomatch__V1__IdentifyFilter *filter)
+{
+	Biomatch__V1__IdentifyRequest request = BIOMATCH__V1__IDENTIFY_REQUEST__INIT;
+	char *galleries[] = {(char *)"people", (char *)"others"};
+	const Biomatch__V1__IdentifyResponse *reply;
+
+	request.purpose = (char *)(uintptr_t)purpose;
+	request.galleries = galleries;
+	request.n_galleries = 2;
+	request.probe = &photo->probe;
+	request.filter = filter;
+	reply = exchange_call(photo->l, x, MATCHING "Identify", LOOPBACK_LANE, &request.base,
+			      &biomatch__v1__identify_response__descriptor);
+	assert_non_null(reply);
+	return reply;
+}
+
+static void check_each_reference_once(struct photograph *photo, bool is_named)
+{
+	Biomatch__V1__IdentifyFilter filter = BIOMATCH__V1__IDENTIFY_FILTER__INIT;
+	char *ids[] = {(char *)"old", (char *)"new", (char *)"cleared"};
+	const Biomatch__V1__IdentifyResponse *reply;
+	struct exchange x;
+
+	filter.subject_ids = ids;
+	filter.n_subject_ids = is_named ? 3 : 0;
+	reply = search_both(photo, &x, "gate", &filter);
+	assert_int_equal(reply->basis->compared, is_named ? 3 : STRANGERS + 3);
+	check_old_and_new(photo, reply->candidates, reply->n_candidates, reply->basis->compared);
+	exchange_close(&x);
+}
+
+static void check_list_in_pages(struct loopback *l)
+{
+	Biomatch__V1__GetModelsRequest request = BIOMATCH__V1__GET_MODELS_REQUEST__INIT;
+	size_t listed = 0, pages = 0;
+	char token[128] = "";
+	struct exchange x;
+
+	request.purpose = (char *)"office";
+	request.unconverted_in = (char *)"people";
+	request.page_token = token;
+	for (; !pages || *token; pages++) {
+		const Biomatch__V1__GetModelsResponse *page =
+			exchange_call(l, &x, ADMIN "GetModels", LOOPBACK_ADMIN, &request.base,
+				      &biomatch__v1__get_models_response__descriptor);
+
+		assert_non_null(page);
+		listed += page->n_unconverted;
+		snprintf(token, sizeof(token), "%s", page->next_page_token);
+		exchange_close(&x);
+	}
+	assert_true(pages > 1);
+	assert_int_equal(listed, STRANGERS);
+	request.purpose = (char *)"branch";
+	exchange_call(l, &x, ADMIN "GetModels", LOOPBACK_ADMIN, &request.base,
+		      &biomatch__v1__get_models_response__descriptor);
+	assert_int_equal(x.status, GRPC_PERMISSION_DENIED);
+	exchange_close(&x);
+}
+
+/* Stores a measurement in which every stranger has the same score. */
+static void plant_measurement(struct loopback *l, struct db_txn *txn, const struct pack *pack,
+			      float score)
+{
+	Biomatch__Node__V1__Measurement measured = BIOMATCH__NODE__V1__MEASUREMENT__INIT;
+	float strangers[STRANGERS];
+	struct gallery_info gallery;
+	struct arena arena;
+
+	arena_init(&arena, 1 << 20);
+	assert_int_equal(
+		gallery_find(gallery_snapshot_of(l->store, txn, &arena), "people", &gallery), 0);
+	arena_deinit(&arena);
+	for (size_t i = 0; i < STRANGERS; i++)
+		strangers[i] = score;
+	measured.gallery = gallery.name;
+	measured.created_ms = gallery.created_ms;
+	measured.digest =
+		(ProtobufCBinaryData){PACK_SHA256_LEN, (uint8_t *)(uintptr_t)pack->digest};
+	measured.measured_ms = clock_wall_ms();
+	measured.references = measured.probes = STRANGERS;
+	measured.strangers = (ProtobufCBinaryData){sizeof(strangers), (uint8_t *)strangers};
+	assert_int_equal(measurement_write(l->service, txn, gallery.id, &measured), 0);
+}
+
+static void convert_all_and_measure_first(struct loopback *l, struct db_txn *txn)
+{
+	char name[16] = "old";
+
+	for (int i = 0; i < STRANGERS; i++) {
+		change(staging, txn, GALLERY_STAGE, name, 0);
+		snprintf(name, sizeof(name), "s%d", i);
+	}
+	plant_measurement(l, txn, l->pack, 0.8f);
+}
+
+static void measure_second(struct loopback *l, struct db_txn *txn)
+{
+	plant_measurement(l, txn, &staging->second, 0.85f);
+}
+
+static void check_measured_search(struct photograph *photo, const char *subject, float threshold)
+{
+	struct exchange x;
+	const Biomatch__V1__IdentifyResponse *reply = search_both(photo, &x, "strict", NULL);
+
+	assert_true(reply->n_candidates > 0);
+	assert_string_equal(reply->candidates[0]->subject_id, subject);
+	assert_true(reply->candidates[0]->raw->threshold >= threshold);
+	exchange_close(&x);
+}
+
+static void check_drop(struct loopback *l, const char *reason)
+{
+	Biomatch__V1__DropModelRequest request = BIOMATCH__V1__DROP_MODEL_REQUEST__INIT;
+	struct exchange x;
+
+	request.purpose = (char *)"office";
+	request.model = (char *)(uintptr_t)l->pack->model;
+	exchange_call(l, &x, ADMIN "DropModel", LOOPBACK_ADMIN, &request.base,
+		      &biomatch__v1__drop_model_response__descriptor);
+	assert_string_equal(x.reason, reason);
+	exchange_close(&x);
+}
+
+/* The service gets no tick, so no job measures the second model. */
+static void test_both_search(void **state)
+{
+	static struct photograph photo;
+	struct loopback *l = *state;
+
+	staging = &photo;
+	open_two_models(l, &photo, plant_strangers);
+	while (!verify_photograph(&photo, "gate", "ada", NULL))
+		;
+	check_late_search(&photo);
+	check_each_reference_once(&photo, false);
+	check_each_reference_once(&photo, true);
+	check_list_in_pages(l);
+	check_drop(l, "MODEL_INCOMPLETE");
+	write_store(l, convert_all_and_measure_first);
+	check_measured_search(&photo, "old", 0.8f);
+	check_drop(l, "TARGET_UNSUPPORTED");
+	write_store(l, measure_second);
+	check_measured_search(&photo, "new", 0.85f);
+	check_drop(l, "");
+	check_measured_search(&photo, "new", 0.85f);
+	free(photo.data);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		LOOPBACK_TEST(test_second_decides),
 		LOOPBACK_TEST(test_refused_once),
 		LOOPBACK_TEST(test_beginning),
+		LOOPBACK_TEST(test_both_search),
 	};
 
 	if (score_init(NULL))

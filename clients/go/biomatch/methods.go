@@ -59,7 +59,7 @@ func (c *Client) GetModels(ctx context.Context, request *v1.GetModelsRequest) (*
 	return unary[v1.GetModelsResponse](ctx, c, method{"biomatch.v1.AdminService", "GetModels"}, request)
 }
 
-// CutOverModel is a call of AdminService. Has the second model decide verifications. It takes two persons at two
+// CutOverModel is a call of AdminService. Has the second model verify and search. It takes two persons at two
 // endpoints, who ask for the same within 15 minutes.
 func (c *Client) CutOverModel(ctx context.Context, request *v1.CutOverModelRequest) (*v1.CutOverModelResponse, error) {
 	return unary[v1.CutOverModelResponse](ctx, c, method{"biomatch.v1.AdminService", "CutOverModel"}, request)
@@ -71,7 +71,8 @@ func (c *Client) RollBackModel(ctx context.Context, request *v1.RollBackModelReq
 }
 
 // DropModel is a call of AdminService. Ends one of two models and erases its templates: the second one while it
-// does not decide, or the first one while the second decides and has a template of every reference.
+// does not decide, or the first one while the second decides, has a template of every reference, and supports every
+// search.
 func (c *Client) DropModel(ctx context.Context, request *v1.DropModelRequest) (*v1.DropModelResponse, error) {
 	return unary[v1.DropModelResponse](ctx, c, method{"biomatch.v1.AdminService", "DropModel"}, request)
 }

@@ -337,6 +337,7 @@ class Calls:
         gallery: _checks.Lenient[str | None] = ...,
         probes: _checks.Lenient[int | None] = ...,
         measurement: _checks.Lenient[bytes | None] = ...,
+        staged: _checks.Lenient[bool | None] = ...,
     ) -> _matching_service.MeasureGalleryResponse:
         """How strict must a search of this gallery be? Searches with references of the gallery itself and returns
         error rates by threshold. One call does a part: repeat it with the `measurement` of the response until
@@ -711,6 +712,8 @@ class Calls:
         request: _checks.Lenient[_admin_service.GetModelsRequest | _types.GetModelsRequestDict] | None = ...,
         *,
         purpose: _checks.Lenient[str | None] = ...,
+        unconverted_in: _checks.Lenient[str | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.GetModelsResponse:
         """Returns the model that decides, and how far the second one is and how it compares."""
 
@@ -725,8 +728,8 @@ class Calls:
         coverage: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.CutOverModelResponse:
-        """Has the second model decide verifications. It takes two persons at two endpoints, who ask for the same
-        within 15 minutes."""
+        """Has the second model verify and search. It takes two persons at two endpoints, who ask for the same within
+        15 minutes."""
 
     def RollBackModel(
         self,
@@ -746,7 +749,7 @@ class Calls:
         model: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.DropModelResponse:
         """Ends one of two models and erases its templates: the second one while it does not decide, or the first one
-        while the second decides and has a template of every reference."""
+        while the second decides, has a template of every reference, and supports every search."""
 
     def ApproveSubjectExport(
         self,
@@ -1519,6 +1522,7 @@ class AsyncCalls:
         gallery: _checks.Lenient[str | None] = ...,
         probes: _checks.Lenient[int | None] = ...,
         measurement: _checks.Lenient[bytes | None] = ...,
+        staged: _checks.Lenient[bool | None] = ...,
     ) -> _matching_service.MeasureGalleryResponse:
         """How strict must a search of this gallery be? Searches with references of the gallery itself and returns
         error rates by threshold. One call does a part: repeat it with the `measurement` of the response until
@@ -1893,6 +1897,8 @@ class AsyncCalls:
         request: _checks.Lenient[_admin_service.GetModelsRequest | _types.GetModelsRequestDict] | None = ...,
         *,
         purpose: _checks.Lenient[str | None] = ...,
+        unconverted_in: _checks.Lenient[str | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.GetModelsResponse:
         """Returns the model that decides, and how far the second one is and how it compares."""
 
@@ -1907,8 +1913,8 @@ class AsyncCalls:
         coverage: _checks.Lenient[int | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.CutOverModelResponse:
-        """Has the second model decide verifications. It takes two persons at two endpoints, who ask for the same
-        within 15 minutes."""
+        """Has the second model verify and search. It takes two persons at two endpoints, who ask for the same within
+        15 minutes."""
 
     async def RollBackModel(
         self,
@@ -1928,7 +1934,7 @@ class AsyncCalls:
         model: _checks.Lenient[str | None] = ...,
     ) -> _admin_service.DropModelResponse:
         """Ends one of two models and erases its templates: the second one while it does not decide, or the first one
-        while the second decides and has a template of every reference."""
+        while the second decides, has a template of every reference, and supports every search."""
 
     async def ApproveSubjectExport(
         self,

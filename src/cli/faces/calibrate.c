@@ -13,11 +13,22 @@ static const struct method keep_method = {"/biomatch.v1.AdminService/KeepCalibra
 					  &biomatch__v1__keep_calibration_response__descriptor,
 					  false};
 
+#define MEASURED_MISSES 24
+
 /* What the service has measured so far; it alone can read that. */
 struct measured {
 	uint8_t *data;
 	size_t len;
 	json_t *suspects;
+	bool is_staged;
+	/* Of a complete measurement. They outlast the arena. */
+	json_t *json;
+	char staged_model[128];
+	struct {
+		double fpir;
+		char text[64];
+	} misses[MEASURED_MISSES];
+	size_t n_misses;
 };
 
 static int measured_take(struct measured *m, const Biomatch__V1__MeasureGalleryResponse *part)
@@ -48,6 +59,7 @@ static int measured_measure(struct cli *cli, struct measured *m,
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.gallery = (char *)(uintptr_t)cli->options.gallery;
 	request.probes = cli->options.probes;
+	request.staged = m->is_staged;
 	for (;;) {
 		int result;
 
@@ -185,35 +197,85 @@ static int measured_keep(struct cli *cli, const struct measured *m, json_t **out
 	return EXIT_DONE;
 }
 
-/* What the service has measured, and what it keeps; kept is NULL for nothing. */
-static int measured_print_json(const Biomatch__V1__MeasureGalleryResponse *all, struct measured *m,
-			       json_t *kept)
+/* Notes what the service has measured, and what it keeps; kept is NULL for nothing. */
+static int measured_note(const Biomatch__V1__MeasureGalleryResponse *all, struct measured *m,
+			 json_t *kept)
 {
-	json_t *root = message_json(&all->base);
-	int result = EXIT_LOCAL;
+	text_clean(all->staged_model, m->staged_model, sizeof(m->staged_model));
+	for (size_t i = 0; i < all->n_points && i < MEASURED_MISSES && all->points[i]->fnir; i++) {
+		m->misses[i].fpir = all->points[i]->target_fpir;
+		share_text(all->points[i]->fnir, "", m->misses[m->n_misses++].text);
+	}
+	m->json = message_json(&all->base);
+	return m->json && !json_object_set(m->json, "suspects", m->suspects) &&
+			       (!kept || !json_object_set(m->json, "kept", kept))
+		       ? EXIT_DONE
+		       : EXIT_LOCAL;
+}
 
-	if (root && !json_object_set(root, "suspects", m->suspects) &&
-	    (!kept || !json_object_set(root, "kept", kept)))
-		result = json_print(root, JSON_INDENT(2));
-	json_decref(root);
+static int measured_run(struct cli *cli, struct measured *m)
+{
+	const Biomatch__V1__MeasureGalleryResponse *all;
+	json_t *kept = NULL;
+	int result;
+
+	m->suspects = json_array();
+	result = m->suspects ? measured_measure(cli, m, &all) : EXIT_LOCAL;
+	if (!result && !cli->options.json)
+		measured_print(all, m->suspects, cli->options.gallery);
+	if (!result && !cli->options.dry_run)
+		result = measured_keep(cli, m, &kept);
+	if (!result)
+		result = measured_note(all, m, kept);
+	json_decref(kept);
+	json_decref(m->suspects);
+	free(m->data);
+	return result;
+}
+
+static void measured_print_misses(const struct measured *first, const struct measured *second)
+{
+	struct table *table = table_new(3);
+
+	puts("\nThe share of people whom a search misses (FNIR, 95 %):\n");
+	table_add(table, "FPIR", "first model", first->staged_model, NULL);
+	for (size_t i = 0; i < first->n_misses && i < second->n_misses; i++) {
+		char target[32];
+
+		snprintf(target, sizeof(target), "%.3g", first->misses[i].fpir);
+		if (first->misses[i].fpir == second->misses[i].fpir)
+			table_add(table, target, first->misses[i].text, second->misses[i].text,
+				  NULL);
+	}
+	table_print(table);
+	table_free(table);
+}
+
+static int measured_run_second(struct cli *cli, const struct measured *first)
+{
+	struct measured second = {.is_staged = true};
+	int result;
+
+	if (!cli->options.json)
+		printf("\nThe second model, %s:\n", first->staged_model);
+	result = measured_run(cli, &second);
+	if (!result && !cli->options.json && first->n_misses && second.n_misses)
+		measured_print_misses(first, &second);
+	if (!result && json_object_set(first->json, "staged", second.json))
+		result = EXIT_LOCAL;
+	json_decref(second.json);
 	return result;
 }
 
 int run_calibrate(struct cli *cli)
 {
-	struct measured m = {.suspects = json_array()};
-	const Biomatch__V1__MeasureGalleryResponse *all;
-	json_t *kept = NULL;
-	int result = m.suspects ? measured_measure(cli, &m, &all) : EXIT_LOCAL;
+	struct measured first = {0};
+	int result = measured_run(cli, &first);
 
-	if (!result && !cli->options.json)
-		measured_print(all, m.suspects, cli->options.gallery);
-	if (!result && !cli->options.dry_run)
-		result = measured_keep(cli, &m, &kept);
+	if (!result && *first.staged_model)
+		result = measured_run_second(cli, &first);
 	if (!result && cli->options.json)
-		result = measured_print_json(all, &m, kept);
-	json_decref(kept);
-	json_decref(m.suspects);
-	free(m.data);
+		result = json_print(first.json, JSON_INDENT(2));
+	json_decref(first.json);
 	return result;
 }

@@ -5,6 +5,9 @@
 #include "base/parse.h"
 #include "cli/command.h"
 
+/* Without --gallery, the status lists this many references of each gallery. */
+#define MODEL_LISTED 10
+
 static void model_print_staged(const ProtobufCMessage *reply)
 {
 	const Biomatch__V1__StageModelResponse *r = (const void *)reply;
@@ -140,6 +143,36 @@ static void model_print_forecasts(const Biomatch__V1__StagedModel *staged)
 	table_free(table);
 }
 
+static const char *model_name_both(char *const *models, size_t n, char out[256])
+{
+	snprintf(out, 256, "%s%s%s", n ? models[0] : "-", n > 1 ? ", the rest by " : "",
+		 n > 1 ? models[1] : "");
+	return out;
+}
+
+static void model_print_galleries(const Biomatch__V1__StagedModel *staged)
+{
+	struct table *table = table_new(5);
+
+	table_add(table, "gallery", "left", "measured", "verified by", "searched by", NULL);
+	for (size_t i = 0; i < staged->n_galleries; i++) {
+		const Biomatch__V1__ModelGallery *g = staged->galleries[i];
+		char left[48], verified[256], searched[256];
+
+		snprintf(left, sizeof(left), "%" PRIu64 " of %" PRIu64,
+			 g->all_references - g->references, g->all_references);
+		table_add(table, g->name, left, g->measured ? "yes" : "no",
+			  model_name_both(g->verified_by, g->n_verified_by, verified),
+			  model_name_both(g->searched_by, g->n_searched_by, searched), NULL);
+		if (*g->unsupported_purpose)
+			print_fact("to measure", "for purpose %s: biomatch calibrate --gallery %s",
+				   g->unsupported_purpose, g->name);
+	}
+	putchar('\n');
+	table_print(table);
+	table_free(table);
+}
+
 static void model_print_status(const ProtobufCMessage *reply)
 {
 	const Biomatch__V1__GetModelsResponse *r = (const void *)reply;
@@ -162,9 +195,15 @@ static void model_print_status(const ProtobufCMessage *reply)
 	if (staged->complete_at && staged->references < staged->all_references) {
 		time_format(staged->complete_at, text);
 		print_fact("complete", "%s, at the present rate", text);
+	} else if (staged->references < staged->all_references) {
+		print_fact("complete", "%s",
+			   staged->pictures_tried ? "not from the stored pictures: all were tried"
+						  : "not known yet");
 	}
 	if (*staged->policy_fault)
 		print_fact("policy", "%s", staged->policy_fault);
+	if (staged->n_galleries)
+		model_print_galleries(staged);
 	if (!staged->n_trials)
 		return;
 	putchar('\n');
@@ -173,9 +212,97 @@ static void model_print_status(const ProtobufCMessage *reply)
 	model_print_forecasts(staged);
 }
 
-const struct call model_status = {
-	.method = {"/biomatch.v1.AdminService/GetModels",
-		   &biomatch__v1__get_models_response__descriptor, false},
-	.request = &biomatch__v1__get_models_request__descriptor,
-	.print = model_print_status,
-};
+static const struct method status_method = {"/biomatch.v1.AdminService/GetModels",
+					    &biomatch__v1__get_models_response__descriptor, false};
+
+static void model_print_unconverted(const Biomatch__V1__UnconvertedReference *one)
+{
+	static const char *const causes[] = {"unknown", "waiting", "no picture", "damaged",
+					     "unreadable"};
+	const char *step = one->subject_covered ? "delete the encounter" : "enrol a new picture";
+	char subject[TEXT_ID_LEN], encounter[TEXT_ID_LEN];
+
+	if (one->cause == BIOMATCH__V1__UNCONVERTED_CAUSE__UNCONVERTED_CAUSE_WAITING)
+		step = "wait";
+	else if (one->held && one->subject_covered)
+		step = "keep it: legal hold";
+	printf("%-10s  %-20s  %s  %s\n",
+	       causes[(size_t)one->cause < sizeof(causes) / sizeof(*causes) ? one->cause : 0], step,
+	       text_id(one->subject_id, subject), text_id(one->encounter_id, encounter));
+}
+
+/* Prints a line for each unconverted reference of a gallery, or a JSON object. */
+static int model_list_all(struct cli *cli, Biomatch__V1__GetModelsRequest request)
+{
+	char token[256] = "";
+	ProtobufCMessage *reply;
+	int result;
+
+	request.unconverted_in = (char *)(uintptr_t)cli->options.gallery;
+	request.page_token = token;
+	do {
+		const Biomatch__V1__GetModelsResponse *page;
+
+		result = cli_call(cli, &status_method, &request.base, &reply);
+		if (result)
+			return result;
+		page = (const void *)reply;
+		/* An earlier release ignores the question, and an empty list would mislead. */
+		if (!page->staged || !page->staged->n_galleries)
+			return cli_fail(
+				cli, EXIT_LOCAL,
+				&(struct failure){
+					.message = "this daemon cannot list them; upgrade it"});
+		for (size_t i = 0; !result && i < page->n_unconverted; i++) {
+			if (cli->options.json)
+				result = json_tell(message_json(&page->unconverted[i]->base));
+			else
+				model_print_unconverted(page->unconverted[i]);
+		}
+		snprintf(token, sizeof(token), "%s", page->next_page_token);
+		arena_reset(&cli->arena);
+	} while (!result && *token);
+	return result;
+}
+
+/* A purpose that may not read subjects gets only the heading. Its command then says why. */
+static int model_list_some(struct cli *cli, Biomatch__V1__GetModelsRequest request, char *gallery)
+{
+	const Biomatch__V1__GetModelsResponse *page;
+	struct biomatch_status status;
+	ProtobufCMessage *reply;
+	int result;
+
+	printf("\nLeft in %s (all: biomatch model status --gallery %s)\n", gallery, gallery);
+	request.unconverted_in = gallery;
+	result = cli_try(cli, &status_method, &request.base, &reply, &status);
+	if (result || status.code != GRPC_OK)
+		return result;
+	page = (const void *)reply;
+	for (size_t i = 0; i < page->n_unconverted && i < MODEL_LISTED; i++)
+		model_print_unconverted(page->unconverted[i]);
+	return EXIT_DONE;
+}
+
+int run_model_status(struct cli *cli)
+{
+	Biomatch__V1__GetModelsRequest request = BIOMATCH__V1__GET_MODELS_REQUEST__INIT;
+	const Biomatch__V1__StagedModel *staged;
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	if (cli->options.gallery)
+		return model_list_all(cli, request);
+	result = cli_call(cli, &status_method, &request.base, &reply);
+	if (result || cli->options.json)
+		return result ?: print_json(reply);
+	model_print_status(reply);
+	staged = ((const Biomatch__V1__GetModelsResponse *)reply)->staged;
+	for (size_t i = 0; !result && staged && staged->pictures_tried && i < staged->n_galleries;
+	     i++) {
+		if (staged->galleries[i]->references < staged->galleries[i]->all_references)
+			result = model_list_some(cli, request, staged->galleries[i]->name);
+	}
+	return result;
+}

@@ -226,6 +226,7 @@ static int admission_record(struct service_call *call, const struct claim *claim
 	struct outcome *outcome = &call->outcome;
 
 	call->decider = claim->how.pack;
+	outcome->score_models = NULL;
 	outcome->scores = call_alloc(call, sizeof(*outcome->scores));
 	if (!outcome->scores || !match_basis(call, &claim->how, claim->compared, outcome))
 		return BM_ENOMEM;

@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "checks.h"
-#include "service/decide/sieve.h"
 #include "service/standing/bars.h"
 #include "service/standing/blocking.h"
 #include "service/standing/links.h"
@@ -38,11 +37,27 @@ static bool doubles_empties_source(const struct admission *write)
 	       (doubles_is_internal(write) && write->from.n == 1);
 }
 
+static void doubles_ignore_shortfall(struct probe *probe)
+{
+	const struct probe *pictures;
+	const size_t n = probe_pictures(probe, &pictures);
+
+	probe->recognisability = probe->report->recognisability;
+	for (size_t i = 0; i < n; i++) {
+		const struct face_report *second = pictures[i].second_report;
+
+		if (second && !second->finding)
+			probe->second.recognisability =
+				MAX(probe->second.recognisability, second->recognisability);
+	}
+}
+
 /*
  * A poor picture must not get a face past the check for duplicates. So a shortfall of quality does
  * not raise the threshold of that search, and an unreadable face is referred.
  */
-static void doubles_choose_face(const struct service_call *call, struct admission *write)
+static int doubles_choose_face(struct service_call *call, struct db_txn *txn,
+			       struct admission *write)
 {
 	const struct gallery_faces *from = &write->from;
 	const struct gallery_encounter *stored = gallery_faces_find(from, write->encounter.id);
@@ -53,12 +68,19 @@ static void doubles_choose_face(const struct service_call *call, struct admissio
 			probe_refer(probe, BM_EUNRECOGNISABLE);
 		write->searched = *probe;
 		if (probe->shortfall == BM_ELOWQUALITY)
-			write->searched.recognisability = probe->report->recognisability;
+			doubles_ignore_shortfall(&write->searched);
 	} else if (stored && from->pack == call->pack) {
+		struct gallery_snapshot *snapshot =
+			gallery_snapshot_of(call->service->options.store, txn, &call->arena);
+
 		write->searched.embedding =
 			from->templates + (size_t)(stored - from->encounters) * call->pack->dim;
 		write->searched.recognisability = stored->recognisability;
+		return snapshot ? probe_load_second(call, snapshot, write->gallery, write->source,
+						    stored->id, &write->searched)
+				: BM_ENOMEM;
 	}
+	return 0;
 }
 
 /*
@@ -102,9 +124,9 @@ int doubles_plan(struct service_call *call, struct db_txn *txn, struct admission
 	error = doubles_find_vouched(call, txn, target);
 	if (error || !doubles_is_wanted(write, target))
 		return error;
-	doubles_choose_face(call, write);
-	error = gallery_owner(call->service->options.store, txn, target->gallery, write->subject,
-			      owner);
+	error = doubles_choose_face(call, txn, write)
+			?: gallery_owner(call->service->options.store, txn, target->gallery,
+					 write->subject, owner);
 	if (error || !write->searched.embedding)
 		return error;
 	/* Candidates whom officers have cleared must not push the others off the list. */
@@ -122,10 +144,12 @@ int doubles_plan(struct service_call *call, struct db_txn *txn, struct admission
 }
 
 /*
+ * Searches what was enrolled between the search and this transaction; no write can come between.
  * If a candidate was deleted since the search, it may have pushed a real duplicate off the list.
  * The whole gallery is then searched again.
  */
-static int doubles_check_found(struct service_call *call, struct db_txn *txn, struct search *search)
+static int doubles_search_newcomers(struct service_call *call, struct db_txn *txn,
+				    struct search *search)
 {
 	struct gallery_encounter encounter;
 	int error = 0;
@@ -138,41 +162,9 @@ static int doubles_check_found(struct service_call *call, struct db_txn *txn, st
 		if (!error && (encounter.inactive || encounter.expires_ms <= clock_earliest_ms()))
 			error = BM_ENOREFERENCE;
 	}
-	if (error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
+	if (error && error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
 		return error;
-	search->n_found = 0;
-	search->compared = search->next_row = 0;
-	return 0;
-}
-
-/*
- * What was enrolled between the search and this transaction is searched now:
- * every such row is at or above next_row, and no other write can come between.
- */
-static int doubles_search_newcomers(struct service_call *call, struct db_txn *txn,
-				    struct search *search)
-{
-	struct gallery_search how = {
-		.probe = search->probe->embedding,
-		.dim = call->pack->dim,
-		.digest = call->pack->digest,
-		.recognisability = search->probe->recognisability,
-		.threshold = search->how.threshold,
-		.now_ms = clock_earliest_ms(),
-		.other_than = search->other_than,
-		.with_lookalikes = search->with_lookalikes,
-		.from_row = search->next_row,
-		.arena = &call->arena,
-	};
-	struct sieve sieve;
-	int error;
-
-	sieve_open(&sieve, call, &search->galleries[0], &search->how);
-	how.max_candidates = sieve_room(&sieve, search->max_candidates);
-	gallery_identify_in(call->service->options.store, txn, search->names[0], &how);
-	error = sieve_apply_in(&sieve, txn, &how, search->max_candidates);
-	sieve_close(&sieve);
-	return error ? error : search_merge(call, search, search->names[0], &how.result);
+	return search_catch_up(call, txn, search, error != 0);
 }
 
 /*
@@ -233,8 +225,7 @@ static int doubles_search(struct service_call *call, struct db_txn *txn,
 		return call_fail(call, BM_EBUSY, NULL,
 				 "the subject was deleted meanwhile, and needs the duplicate "
 				 "check; try again");
-	error = doubles_check_found(call, txn, search)
-			?: doubles_search_newcomers(call, txn, search);
+	error = doubles_search_newcomers(call, txn, search);
 	for (size_t i = 0; !error && i < search->n_found && n < target->rules.max_candidates; i++) {
 		bool is_cleared;
 
@@ -244,6 +235,9 @@ static int doubles_search(struct service_call *call, struct db_txn *txn,
 			search->found[n++] = search->found[i];
 	}
 	result->n_candidates = search->n_found = n;
+	/* Without candidates, the entry keeps the first model's comparison with the document. */
+	if (!n && call->outcome.n_scores)
+		call->decider = NULL;
 	return error || !n ? error
 			   : search_candidates(call, search, &call->outcome, &result->candidates);
 }

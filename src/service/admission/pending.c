@@ -146,7 +146,10 @@ static int pending_load_face(struct service_call *call, struct db_txn *txn, cons
 	if (!error)
 		error = gallery_item(call->service->options.store, txn, name, &call->arena,
 				     &out->write.picture);
-	call->needs_worker = !view.embedding && out->write.picture.len;
+	/* A model that has come since the case was opened reads the kept picture. */
+	call->needs_worker = out->write.picture.len &&
+			     (!view.embedding || (!out->probe.second.pack &&
+						  atomic_load(&call->service->packs.both_decide)));
 	return error == BM_ECORRUPT ? txn->error : error;
 }
 
@@ -169,20 +172,37 @@ int pending_load(struct service_call *call, struct db_txn *txn, const Biomatch__
 	return error ?: admission_prepare(call, &out->write);
 }
 
-int pending_face(struct service_call *call, struct faceworker *worker, struct pending *pending)
+/* Adds the views that the case lacks. The write can do without that of a second model. */
+static int pending_read_picture(struct service_call *call, struct faceworker *worker,
+				struct pending *pending)
 {
+	struct face_report *report = call_alloc(call, sizeof(*report));
 	struct probe *probe = &pending->probe;
-	struct probe kept = {.picture = pending->write.picture};
+	struct probe kept = {.picture = pending->write.picture, .report = report};
+	int error = report ? probe_look(call, worker, &kept, report) : BM_ENOMEM;
 
-	if (call->needs_worker) {
-		struct face_report *report = call_alloc(call, sizeof(*report));
-		const int error = report ? probe_look(call, worker, &kept, report) : BM_ENOMEM;
-
-		if (error)
-			return error;
-		probe->embedding = report->finding ? NULL : report->embedding;
+	if (error && probe->embedding) {
+		call->error = (struct wire_error){0};
+		return 0;
+	}
+	if (error || report->finding)
+		return error;
+	if (!probe->embedding) {
+		probe->embedding = report->embedding;
 		probe->recognisability = report->recognisability;
 	}
+	error = probe_add_second(call, &kept);
+	probe->second = kept.second;
+	return error;
+}
+
+int pending_face(struct service_call *call, struct faceworker *worker, struct pending *pending)
+{
+	const struct probe *probe = &pending->probe;
+	const int error = call->needs_worker ? pending_read_picture(call, worker, pending) : 0;
+
+	if (error)
+		return error;
 	if (pending->write.probe && !probe->embedding)
 		pending->obstacle = BM_EMODEL;
 	return pending->obstacle ? 0 : admission_face(call, worker);

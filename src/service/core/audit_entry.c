@@ -93,6 +93,8 @@ static int audit_entry_add_scores(struct service_call *call, const struct outcom
 			return BM_ENOMEM;
 		to->score = from->score;
 		to->deduction = from->deduction;
+		if (outcome->score_models)
+			to->model = (char *)(uintptr_t)outcome->score_models[entry->n_scores];
 		if (from->subject) {
 			to->gallery = (char *)(uintptr_t)from->gallery;
 			if (audit_entry_name(call, from->gallery, from->subject, NULL,

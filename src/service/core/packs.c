@@ -60,6 +60,14 @@ bool packs_second_decides(const struct service_call *call, struct gallery_snapsh
 	return !gallery_models(snapshot, &models) && packs_is_second(call->service, &models);
 }
 
+int64_t packs_tried_ms(struct service *service, struct gallery_snapshot *snapshot)
+{
+	const int64_t tried_ms = atomic_load(&service->packs.tried_ms);
+	struct gallery_models models;
+
+	return !gallery_models(snapshot, &models) && tried_ms >= models.staged_ms ? tried_ms : 0;
+}
+
 int face_workers_open(struct service *service, struct face_workers **out)
 {
 	struct face_workers *workers = calloc(1, sizeof(*workers));

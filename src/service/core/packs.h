@@ -12,6 +12,11 @@ void packs_turn(struct service *service);
 
 /* Whether the second model decides, too, by a state of the store. */
 bool packs_second_decides(const struct service_call *call, struct gallery_snapshot *snapshot);
+/*
+ * Returns when this daemon's last complete walk through the kept pictures began, or 0 if it has
+ * made none for the model that is staged.
+ */
+int64_t packs_tried_ms(struct service *service, struct gallery_snapshot *snapshot);
 
 /* The workers of a face thread: of the pack in use and, while its model decides, of the other. */
 struct face_workers {

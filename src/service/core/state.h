@@ -26,6 +26,7 @@ struct policy_ref {
 /* See packs.h. */
 struct packs {
 	_Atomic(const struct pack *) in_use;
+	_Atomic int64_t tried_ms;      /* see packs_tried_ms */
 	atomic_bool both_decide;       /* the second model, too */
 	atomic_bool starts;            /* a worker of the second model */
 	_Atomic int64_t rest_until_ns; /* after one that did not start */

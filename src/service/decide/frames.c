@@ -18,19 +18,27 @@
 /* A template has no quality value: it counts like a picture of medium quality. */
 #define FRAMES_TEMPLATE_WEIGHT (QUALITY_MAX / 2)
 
-void fusion_add(struct fusion *fusion, const struct model_view *view, unsigned weight)
+void fusion_add(struct fusion *fusion, const struct model_view *view, float weight)
 {
 	fusion->pack = view->pack;
 	for (size_t i = 0; i < view->pack->dim; i++)
-		fusion->sum[i] += (float)weight * view->embedding[i];
-	fusion->recognisability += (float)weight * view->recognisability;
+		fusion->sum[i] += weight * view->embedding[i];
+	fusion->recognisability += weight * view->recognisability;
 	fusion->weight += weight;
+}
+
+void fusion_fade(struct fusion *fusion, float factor)
+{
+	for (size_t i = 0; fusion->pack && i < fusion->pack->dim; i++)
+		fusion->sum[i] *= factor;
+	fusion->recognisability *= factor;
+	fusion->weight *= factor;
 }
 
 int fusion_end(struct fusion *fusion, struct model_view *out)
 {
 	*out = (struct model_view){fusion->pack, fusion->sum,
-				   fusion->recognisability / (float)fusion->weight};
+				   fusion->recognisability / fusion->weight};
 	/* Frames that are alike never cancel out. */
 	return score_normalise(fusion->sum, fusion->pack->dim);
 }

@@ -10,11 +10,12 @@
 /* A weighted sum of the templates of one model. It begins as all zeros. */
 struct fusion {
 	const struct pack *pack;
-	float sum[PACK_MAX_DIM], recognisability;
-	unsigned weight;
+	float sum[PACK_MAX_DIM], recognisability, weight;
 };
 
-void fusion_add(struct fusion *fusion, const struct model_view *view, unsigned weight);
+void fusion_add(struct fusion *fusion, const struct model_view *view, float weight);
+/* Multiplies the weights of all templates so far. */
+void fusion_fade(struct fusion *fusion, float factor);
 /* Makes the mean of at least one template. The view borrows from the fusion. */
 int fusion_end(struct fusion *fusion, struct model_view *out) BM_MUST_CHECK;
 

@@ -272,7 +272,7 @@ const char *decision_text(Biomatch__V1__Decision decision)
 Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct strictness *how,
 				      uint64_t compared, struct outcome *outcome)
 {
-	const struct pack *pack = call_pack(call);
+	const struct pack *pack = how->pack ?: call_pack(call);
 	const char *own = *how->calibration_id ? how->calibration_id : how->sample_id;
 	const char *calibration =
 		*own ? arena_strndup(&call->arena, own, strlen(own)) : pack->calibration_id;

@@ -68,7 +68,8 @@ int strictness_refuse(struct service_call *call, const struct strictness *how,
  * (ISO/IEC 19795-1, independent comparisons). Where the purpose asks for what was measured on the
  * galleries, each has its part of the FPIR, and the strictest threshold is that of all. BM_ETARGET
  * where the calibration's sample cannot support it. However small the galleries are, Identify and
- * Walk compare no subject more loosely than a verification at the purpose's target FMR would.
+ * Walk compare no subject more loosely than a verification at the purpose's target FMR would. A
+ * gallery whose `set` is 0 is left to another model, and only takes its part of the FPIR.
  */
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out);

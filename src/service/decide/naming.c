@@ -78,6 +78,22 @@ static int naming_adopt(struct claim *claim, struct gallery_snapshot *snapshot,
 	return match_templates_of(search->view.pack, snapshot, gallery, &claim->gallery);
 }
 
+/* The second model lacks a rival, so the first one compares both. The candidate's match stands. */
+static int naming_adopt_by_first(struct claim *claim, struct gallery_snapshot *snapshot,
+				 const struct gallery_info *gallery, const struct search *search)
+{
+	const struct search_part *first = &search->parts[SEARCH_FIRST];
+	const struct gallery_references all = {.max = GALLERY_MAX_REFERENCES,
+					       .recognisability = first->view.recognisability};
+	uint64_t compared;
+
+	claim->how = first->how;
+	claim->view = first->view;
+	claim->gallery = *gallery;
+	return gallery_verify(snapshot, gallery, claim->subject, &all, first->view.embedding,
+			      clock_earliest_ms(), &claim->best, &compared);
+}
+
 /* A face that cannot be compared with the refused one may be the same. */
 static int naming_check_refused(struct referrals_walk walk, const struct probe *probe)
 {
@@ -139,11 +155,14 @@ int naming_decide(struct service_call *call, struct gallery_snapshot *snapshot,
 			error = naming_check_rivals(claim, snapshot, gallery,
 						    is_found ? search->rivals : search);
 	}
+	if (is_found && error == BM_EMODEL)
+		error = naming_adopt_by_first(claim, snapshot, gallery, search)
+				?: naming_check_rivals(claim, snapshot, gallery, search->rivals);
 	if (!error)
 		return naming_check_referred(call, snapshot, gallery, probe, claim);
-	if (error != BM_EMODEL || !is_found)
+	if (!claim_is_undecided(error) || !is_found)
 		return error;
-	/* A rival was enrolled after the search, and its model has no template of them yet. */
+	/* The candidate was deleted after the search. */
 	claim->judged = match_refer(BM_EUNCERTAIN);
 	return 0;
 }
@@ -165,6 +184,8 @@ int naming_decide_found(struct service_call *call, struct outcome *outcome, int 
 	if (!error)
 		error = naming_decide(call, snapshot, &gallery, search->probe, claim);
 	gallery_snapshot_close(snapshot);
+	if (!error && outcome->score_models)
+		outcome->score_models[outcome->n_scores] = claim->view.pack->model;
 	if (!error && *claim->rival.subject)
 		outcome->scores[outcome->n_scores++] = (struct outcome_score){
 			first->gallery, claim->rival.subject, claim->rival.score, 0};

@@ -17,7 +17,8 @@
 
 /* What the second model sees, too, once it decides. */
 #define PROBE_BY_BOTH                                                                              \
-	(1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_UPDATE)
+	(1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_UPDATE |  \
+	 1u << POLICY_WALK)
 
 /* The cameras of a lane have different views, so each frame of Walk names its own zone. */
 static int probe_prepare_region(struct service_call *call, const Biomatch__V1__Region *from,
@@ -298,15 +299,14 @@ static void probe_fuse_second(const struct service_call *call, const struct prob
 }
 
 /* The second model gets half of the time that is left: if it hangs, the first one still answers. */
-int probe_look_again(struct service_call *call, struct probe *probe)
+int probe_add_second(struct service_call *call, struct probe *probe)
 {
 	const int64_t now_ns = clock_monotonic_ns();
 	const int64_t until_ns = now_ns + (call->client.deadline_ns - now_ns) / 2;
 	struct probe *pictures = probe->n_frames ? probe->frames : probe;
 	struct fusion *fusion;
 
-	if (!call->second || probe->finding || probe->role != call->request.probes->role ||
-	    !(1u << call->rpc->operation & PROBE_BY_BOTH))
+	if (!call->second || probe->finding)
 		return 0;
 	fusion = call_alloc(call, sizeof(*fusion));
 	if (!fusion)
@@ -319,6 +319,39 @@ int probe_look_again(struct service_call *call, struct probe *probe)
 		probe_fuse_second(call, &pictures[i], fusion);
 	}
 	return fusion->weight ? fusion_end(fusion, &probe->second) : 0;
+}
+
+int probe_look_again(struct service_call *call, struct probe *probe)
+{
+	return call->second && probe->role == call->request.probes->role &&
+			       (UINT64_C(1) << call->rpc->operation & PROBE_BY_BOTH)
+		       ? probe_add_second(call, probe)
+		       : 0;
+}
+
+int probe_load_second(struct service_call *call, struct gallery_snapshot *snapshot,
+		      const char *gallery, const char *subject, const char *encounter,
+		      struct probe *probe)
+{
+	const struct pack *pack = call->service->options.staged;
+	struct gallery_encounter facts = {0};
+	struct gallery_info own, staged;
+	float *embedding;
+	int error;
+
+	if (!pack || !packs_second_decides(call, snapshot))
+		return 0;
+	embedding = call_alloc(call, pack->dim * sizeof(*embedding));
+	error = embedding ? gallery_find(snapshot, gallery, &own) : BM_ENOMEM;
+	if (error || !gallery_staged(snapshot, &own, &staged))
+		return error;
+	error = encounter
+			? gallery_template(snapshot, &staged, subject, encounter, embedding, &facts)
+			: gallery_template_fused(snapshot, &staged, subject, clock_wall_ms(),
+						 embedding, &facts.recognisability);
+	if (!error && !pack_is_unreadable(pack, facts.recognisability))
+		probe->second = (struct model_view){pack, embedding, facts.recognisability};
+	return error == BM_ENOREFERENCE || error == BM_ECORRUPT ? 0 : error;
 }
 
 static int probe_fail_look(struct service_call *call, const struct probe *probe, int error)
@@ -519,8 +552,7 @@ size_t probe_views(const struct service_call *call, struct gallery_snapshot *sna
 {
 	size_t n = 0;
 
-	/* A write also has to meet newcomers, which may have no staged template yet. */
-	if (probe->second.pack && !call->rpc->apply && packs_second_decides(call, snapshot))
+	if (probe->second.pack && packs_second_decides(call, snapshot))
 		out[n++] = probe->second;
 	out[n++] = (struct model_view){call->pack, probe->embedding, probe->recognisability};
 	return n;

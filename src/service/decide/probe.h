@@ -26,6 +26,15 @@ int probe_read(struct service_call *call, struct probe *inputs, size_t n) BM_MUS
 int probe_conclude(struct service_call *call, struct faceworker *worker,
 		   struct probe *probe) BM_MUST_CHECK;
 int probe_look_again(struct service_call *call, struct probe *probe) BM_MUST_CHECK;
+/* The last of these steps for any picture that the first model has read, whatever the call. */
+int probe_add_second(struct service_call *call, struct probe *probe) BM_MUST_CHECK;
+/*
+ * The same for a stored face, if the second model decides and has its template. If encounter is
+ * NULL, the subject's references are fused.
+ */
+int probe_load_second(struct service_call *call, struct gallery_snapshot *snapshot,
+		      const char *gallery, const char *subject, const char *encounter,
+		      struct probe *probe) BM_MUST_CHECK;
 /*
  * Two steps of reading a picture: the worker's reports, and what the purpose makes of one.
  * liveness_decide follows.
@@ -48,8 +57,8 @@ static inline void probe_refer(struct probe *probe, int finding)
 
 #define PROBE_VIEWS 2
 /*
- * The probe by each model that may decide, the preferred one first; returns how many. The first
- * one decides that has a template of every reference and a calibration for the target.
+ * The probe by each model that may decide, the preferred one first; returns how many. A claim is
+ * decided by the first one that has its templates and a calibration. Searches: see search_plan.h.
  */
 size_t probe_views(const struct service_call *call, struct gallery_snapshot *snapshot,
 		   const struct probe *probe, struct model_view out[PROBE_VIEWS]);

@@ -4,40 +4,54 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "filter.h"
+#include "search_plan.h"
 #include "service/core/feature.h"
 #include "service/standing/links.h"
 #include "sieve.h"
 
+/*
+ * Scores of two models cannot be compared. So candidates are ordered by how far they exceed their
+ * model's threshold, as a share of the way from that model's strangers to its mates.
+ */
+static double search_lead_of(const struct found *found)
+{
+	const struct strictness *how = &found->by->how;
+
+	return (double)(found->candidate->score - how->threshold) /
+	       (double)(how->pack->band_mate - how->pack->band_stranger);
+}
+
 static int search_by_score(const void *a, const void *b)
 {
-	float x = ((const struct found *)a)->candidate->score;
-	float y = ((const struct found *)b)->candidate->score;
+	const struct found *one = a, *other = b;
+	const bool is_mixed = one->by->view.pack != other->by->view.pack;
+	const double x = is_mixed ? search_lead_of(one) : (double)one->candidate->score;
+	const double y = is_mixed ? search_lead_of(other) : (double)other->candidate->score;
 
 	return (x < y) - (x > y);
 }
 
 /*
- * Adds a candidate to a list of n. A subject that was found before, by the search and again
- * among newcomers, stays there once, with the better score. Returns the length.
+ * Adds a candidate to a list of n. A subject that was found before, by the other model or before
+ * the newcomers, stays there once, with the better score. Returns the length.
  */
-static size_t search_add_found(struct found *all, size_t n, const char *gallery,
-			       struct gallery_candidate *candidate)
+static size_t search_add_found(struct found *all, size_t n, struct found one)
 {
 	for (size_t i = 0; i < n; i++) {
-		if (strcmp(all[i].gallery, gallery) != 0 ||
-		    strcmp(all[i].candidate->subject, candidate->subject) != 0)
+		if (strcmp(all[i].gallery, one.gallery) != 0 ||
+		    strcmp(all[i].candidate->subject, one.candidate->subject) != 0)
 			continue;
-		if (candidate->score > all[i].candidate->score)
-			all[i].candidate = candidate;
+		if (search_by_score(&one, &all[i]) < 0)
+			all[i] = one;
 		return n;
 	}
-	all[n] = (struct found){gallery, candidate};
+	all[n] = one;
 	return n + 1;
 }
 
-int search_merge(struct service_call *call, struct search *search, const char *gallery,
-		 const struct gallery_result *result)
+/* Adds one gallery's result to what was found, keeping the best. */
+static int search_merge(struct service_call *call, struct search *search, enum search_model model,
+			size_t at, const struct gallery_result *result)
 {
 	size_t n = search->n_found;
 	struct found *all = call_alloc(call, (n + result->n) * sizeof(*all));
@@ -47,11 +61,15 @@ int search_merge(struct service_call *call, struct search *search, const char *g
 	if (n)
 		memcpy(all, search->found, n * sizeof(*all));
 	for (size_t i = 0; i < result->n; i++)
-		n = search_add_found(all, n, gallery, &result->candidates[i]);
+		n = search_add_found(all, n,
+				     (struct found){search->names[at], &result->candidates[i],
+						    &search->parts[model]});
 	qsort(all, n, sizeof(*all), search_by_score);
 	search->found = all;
 	search->n_found = n < search->max_candidates ? n : search->max_candidates;
-	search->compared += result->compared;
+	/* The first model's pass counts the references that it leaves to the second, too. */
+	if (model == SEARCH_FIRST || !search_plan_has(search, SEARCH_FIRST, at))
+		search->compared += result->compared;
 	return 0;
 }
 
@@ -66,162 +84,34 @@ bool search_alike(const struct search *a, const struct search *b)
 	return true;
 }
 
-/* Whom the call names in a gallery. BM_ENOLIST. */
-static int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
-				uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n)
+/* Returns the set whose references a model leaves out of a gallery, or NULL. */
+static const struct gallery_info *search_without(const struct search *search,
+						 enum search_model model, size_t at)
 {
-	const struct call_request *request = &call->request;
-	int error = 0;
-
-	if (request->expected_list)
-		return FEATURES_ASK(call->service, search_list, call, txn, gallery, out, n);
-	*n = request->n_subjects;
-	*out = call_alloc(call, *n * sizeof(**out));
-	if (!*out)
-		return BM_ENOMEM;
-	for (size_t i = 0; !error && i < *n; i++)
-		error = gallery_owner(call->service->options.store, txn, gallery,
-				      request->subjects[i], (*out)[i]);
-	return error;
+	return model == SEARCH_FIRST && search_plan_has(search, SEARCH_SECOND, at)
+		       ? &search->parts[SEARCH_SECOND].galleries[at]
+		       : NULL;
 }
 
-/* Finds the newest references of those who are named: at most so many of each. */
-static int search_collect_named(struct service_call *call, struct gallery_snapshot *snapshot,
-				unsigned most, struct search_size *size)
-{
-	struct search *search = call->search;
-	bool is_known = false;
-
-	*size = (struct search_size){0};
-	for (size_t i = 0; i < search->n_names; i++) {
-		uint8_t(*subjects)[REQUESTS_OWNER_LEN] = NULL;
-		size_t n = 0;
-		int error = search_name_subjects(call, gallery_snapshot_txn(snapshot),
-						 search->names[i], &subjects, &n);
-
-		if (error == BM_ENOLIST)
-			continue;
-		if (!error)
-			error = gallery_named_rows(snapshot, &search->galleries[i], subjects, n,
-						   most, clock_latest_ms(), &call->arena,
-						   &search->named[i]);
-		if (error)
-			return error;
-		size->subjects += search->named[i].subjects;
-		size->references += search->named[i].n;
-		is_known = true;
-	}
-	return is_known ? 0 : BM_ENOLIST;
-}
-
-static bool search_selects_encounters(const struct gallery_filter *filter)
-{
-	return filter &&
-	       (filter->n_types || filter->n_sites || filter->captured_from_ms != INT64_MIN ||
-		filter->captured_before_ms != INT64_MAX);
-}
-
-/*
- * Finds the references of those who are named, and how strict a search of so many has to be. If the
- * calibration does not reach that far, older references are left out, unless a filter may ask for
- * just these.
- */
-static int search_find_named(struct service_call *call, struct gallery_snapshot *snapshot)
-{
-	struct search *search = call->search;
-	const uint64_t room =
-		strictness_room(call_pack(call), call->purpose->target_fpir, probe_attempts(call));
-	struct search_size size;
-	int error;
-
-	search->named = call_alloc(call, search->n_names * sizeof(*search->named));
-	if (!search->named)
-		return BM_ENOMEM;
-	error = search_collect_named(call, snapshot, GALLERY_MAX_ENCOUNTERS, &size);
-	if (!error)
-		error = strictness_of_named(call, search->galleries, search->n_names, &size,
-					    &search->how);
-	if (error != BM_ETARGET || !size.subjects || size.subjects > room ||
-	    search_selects_encounters(search->filter))
-		return error;
-	call->error = (struct wire_error){0};
-	error = search_collect_named(call, snapshot, (unsigned)(room / size.subjects), &size);
-	return error ? error
-		     : strictness_of_named(call, search->galleries, search->n_names, &size,
-					   &search->how);
-}
-
-/* BM_EMODEL where the model lacks the template of a reference. */
-static int search_by(struct service_call *call, struct gallery_snapshot *snapshot,
-		     const struct gallery_info *galleries, const struct model_view *view)
-{
-	struct search *search = call->search;
-	int error;
-
-	for (size_t i = 0; i < search->n_names; i++) {
-		if (match_templates_of(view->pack, snapshot, &galleries[i],
-				       &search->galleries[i]) ||
-		    search->galleries[i].encounters != galleries[i].encounters)
-			return BM_EMODEL;
-	}
-	search->view = *view;
-	call->decider = view->pack;
-	call->error = (struct wire_error){0};
-	error = search->is_named ? search_find_named(call, snapshot)
-				 : strictness_of_search(call, search->galleries, search->n_names,
-							&search->how);
-	if (!error)
-		strictness_count_attempts(&search->how, search->attempts);
-	return error;
-}
-
-/* The rate is over all galleries together, so they are all found before any is searched. */
-static int search_find_galleries(struct service_call *call, struct gallery_snapshot *snapshot)
-{
-	struct search *search = call->search;
-	struct gallery_info *galleries = call_alloc(call, search->n_names * sizeof(*galleries));
-	struct model_view views[PROBE_VIEWS];
-	const size_t n = probe_views(call, snapshot, search->probe, views);
-	int error;
-
-	search->galleries = call_alloc(call, search->n_names * sizeof(*search->galleries));
-	if (!galleries || !search->galleries)
-		return BM_ENOMEM;
-	for (size_t i = 0; i < search->n_names; i++) {
-		error = find_gallery(call, snapshot, search->names[i], search->field,
-				     &galleries[i]);
-		if (error)
-			return error;
-		search->next_row = galleries[i].next_row;
-	}
-	error = search->filter
-			? filter_check(call, snapshot, galleries, search->n_names, search->filter)
-			: 0;
-	if (error)
-		return error;
-	error = BM_EMODEL;
-	for (size_t i = 0; i < n && (error == BM_EMODEL || error == BM_ETARGET); i++)
-		error = search_by(call, snapshot, galleries, &views[i]);
-	return error;
-}
-
-static struct gallery_search search_options(struct service_call *call, size_t at,
+static struct gallery_search search_options(struct service_call *call, const struct search *search,
+					    enum search_model model, size_t at,
 					    const struct sieve *sieve)
 {
-	const struct search *search = call->search;
+	const struct search_part *part = &search->parts[model];
 
 	return (struct gallery_search){
-		.probe = search->view.embedding,
-		.dim = search->galleries[at].dim,
-		.recognisability = search->view.recognisability,
-		.threshold = search->how.threshold,
+		.probe = part->view.embedding,
+		.dim = part->galleries[at].dim,
+		.recognisability = part->view.recognisability,
+		.threshold = part->how.threshold,
+		.without = search_without(search, model, at),
 		.max_candidates = sieve_room(sieve, search->max_candidates),
 		/* A reference that may have expired names nobody, but still shows a duplicate. */
 		.now_ms = call->admission ? clock_earliest_ms() : clock_latest_ms(),
 		.filter = search->filter,
 		.other_than = search->other_than,
 		.with_lookalikes = search->with_lookalikes,
-		.named = search->is_named ? &search->named[at] : NULL,
+		.named = search->is_named ? &part->named[at] : NULL,
 		.fast = call->purpose->fast_search,
 		.stop = call_should_stop,
 		.stop_ctx = call,
@@ -234,27 +124,38 @@ void search_share(void *ctx, void (*part)(void *arg), void *arg)
 	batch_pool_share(ctx, part, arg);
 }
 
-/* Whether a call takes part in a pass over its galleries by one of the models. */
-static bool search_takes_part(const struct service_call *call, int error, const struct pack *pack)
+/* Calls share a pass if they search the same references by the same model. */
+struct search_round {
+	enum search_model model;
+	bool is_rest; /* the first model leaves out what the second has searched */
+};
+
+static const struct search_round search_rounds[] = {
+	{SEARCH_SECOND, false}, {SEARCH_FIRST, true}, {SEARCH_FIRST, false}};
+
+static bool search_takes_part(const struct search *search, int error, struct search_round round,
+			      size_t at)
 {
-	return !error && call->decider == pack;
+	return !error && search_plan_has(search, round.model, at) &&
+	       round.is_rest == (search_without(search, round.model, at) != NULL);
 }
 
 /* Adds the subjects that match in one of the galleries to what a call has found. */
-static int search_take(struct service_call *call, struct gallery_snapshot *snapshot, size_t at,
+static int search_take(struct service_call *call, struct gallery_snapshot *snapshot,
+		       struct search *search, enum search_model model, size_t at,
 		       struct sieve *sieve, struct gallery_search *done)
 {
-	struct search *search = call->search;
+	struct search_part *part = &search->parts[model];
 	int error = sieve_apply(sieve, snapshot, done, search->max_candidates);
 
-	search->dropped = fmaxf(search->dropped, sieve->dropped);
+	part->dropped = fmaxf(part->dropped, sieve->dropped);
 	sieve_close(sieve);
-	return error ? error : search_merge(call, search, search->names[at], &done->result);
+	return error ? error : search_merge(call, search, model, at, &done->result);
 }
 
 /* One of the galleries by one of the models, for the calls that have met no error yet. */
 static void search_gallery(struct gallery_snapshot *snapshot, struct service_call *const *calls,
-			   size_t n, size_t at, const struct pack *pack, int *errors)
+			   size_t n, size_t at, struct search_round round, int *errors)
 {
 	struct service *service = calls[0]->service;
 	const struct gallery_crew crew = {search_share, service->scan};
@@ -264,12 +165,14 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	size_t m = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		if (!search_takes_part(calls[i], errors[i], pack))
+		const struct search *search = calls[i]->search;
+
+		if (!search_takes_part(search, errors[i], round, at))
 			continue;
-		gallery = &calls[i]->search->galleries[at];
-		if (!calls[i]->search->is_for_rivals)
-			sieve_open(&sieves[i], calls[i], gallery, &calls[i]->search->how);
-		how[i] = search_options(calls[i], at, &sieves[i]);
+		gallery = &search->parts[round.model].galleries[at];
+		if (!search->is_for_rivals)
+			sieve_open(&sieves[i], calls[i], gallery, &search->parts[round.model].how);
+		how[i] = search_options(calls[i], search, round.model, at, &sieves[i]);
 		list[m++] = &how[i];
 	}
 	if (!m)
@@ -278,9 +181,89 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	    !FEATURES_ASK(service, search, service, snapshot, gallery, list, m, &crew))
 		gallery_identify(snapshot, gallery, list, m, &crew);
 	for (size_t i = 0; i < n; i++) {
-		if (search_takes_part(calls[i], errors[i], pack))
-			errors[i] = search_take(calls[i], snapshot, at, &sieves[i], &how[i]);
+		if (search_takes_part(calls[i]->search, errors[i], round, at))
+			errors[i] = search_take(calls[i], snapshot, calls[i]->search, round.model,
+						at, &sieves[i], &how[i]);
 	}
+}
+
+static bool search_has_second(const struct search *search)
+{
+	return search->parts && search->parts[SEARCH_SECOND].view.pack;
+}
+
+/* Chooses the model that the answer and the audit entry name. */
+static void search_conclude(struct service_call *call, struct search *search)
+{
+	const struct search_part *part =
+		search->n_found
+			? search->found[0].by
+			: &search->parts[search_has_second(search) ? SEARCH_SECOND : SEARCH_FIRST];
+
+	search->how = part->how;
+	search->view = part->view;
+	call->decider = part->view.pack;
+}
+
+/*
+ * Brings the parts up to the snapshot, and returns the first row that each has not seen. If the
+ * gallery or the second model has been replaced, all rows are unseen, under a new plan.
+ */
+static int search_find_unseen(struct service_call *call, struct gallery_snapshot *snapshot,
+			      struct search *search, uint64_t unseen[SEARCH_MODELS], bool *anew)
+{
+	struct gallery_info gallery, now;
+	const int error = find_gallery(call, snapshot, search->names[0], search->field, &gallery);
+
+	for (size_t i = 0; !error && i < SEARCH_MODELS && search->parts[i].view.pack; i++) {
+		const struct search_part *part = &search->parts[i];
+
+		if (match_templates_of(part->view.pack, snapshot, &gallery, &now) ||
+		    now.set != part->galleries->set) {
+			*anew = true;
+			return search_plan(call, snapshot, search);
+		}
+		unseen[i] = part->galleries->next_row;
+		*part->galleries = now;
+	}
+	return error;
+}
+
+static int search_newcomers(struct service_call *call, struct gallery_snapshot *snapshot,
+			    struct search *search, enum search_model model, uint64_t from_row)
+{
+	struct search_part *part = &search->parts[model];
+	struct gallery_search how;
+	struct sieve sieve;
+
+	if (!search_plan_has(search, model, 0))
+		return 0;
+	if (part->error)
+		return part->error;
+	sieve_open(&sieve, call, part->galleries, &part->how);
+	how = search_options(call, search, model, 0, &sieve);
+	how.from_row = from_row;
+	how.fast = false;
+	how.stop = NULL;
+	gallery_identify(snapshot, part->galleries, (struct gallery_search *[]){&how}, 1, NULL);
+	return search_take(call, snapshot, search, model, 0, &sieve, &how);
+}
+
+int search_catch_up(struct service_call *call, struct db_txn *txn, struct search *search, bool anew)
+{
+	struct gallery_snapshot *snapshot =
+		gallery_snapshot_of(call->service->options.store, txn, &call->arena);
+	uint64_t unseen[SEARCH_MODELS] = {0};
+	int error =
+		snapshot ? search_find_unseen(call, snapshot, search, unseen, &anew) : BM_ENOMEM;
+
+	if (anew)
+		search->compared = search->n_found = 0;
+	for (enum search_model model = SEARCH_FIRST; !error && model < SEARCH_MODELS; model++)
+		error = search_newcomers(call, snapshot, search, model, anew ? 0 : unseen[model]);
+	if (!error)
+		search_conclude(call, search);
+	return error;
 }
 
 int search_for_entry(struct service_call *call, const struct search *asked, struct model_view face)
@@ -326,6 +309,10 @@ static int search_end(struct service_call *call, int64_t began_ns, int error)
 
 	if (call->search && call->search->is_for_entry)
 		return search_end_for_entry(call, error);
+	/* A write's search ends in the writer. Before that, the first model compares its document.
+	 */
+	if (call->admission)
+		call->decider = NULL;
 	call->times.match_ns += now_ns - began_ns;
 	return error == BM_ECANCELLED && now_ns >= call->client.deadline_ns ? BM_EDEADLINE : error;
 }
@@ -333,14 +320,17 @@ static int search_end(struct service_call *call, int64_t began_ns, int error)
 static void search_pass(struct gallery_snapshot *snapshot, struct service_call *const *calls,
 			size_t n, int *errors)
 {
-	const struct service *service = calls[0]->service;
+	const size_t n_names = calls[0]->search->n_names;
 
 	for (size_t i = 0; i < n; i++)
-		errors[i] =
-			calls[i]->search->n_names ? search_find_galleries(calls[i], snapshot) : 0;
-	for (size_t i = 0; i < calls[0]->search->n_names; i++) {
-		search_gallery(snapshot, calls, n, i, service->options.pack, errors);
-		search_gallery(snapshot, calls, n, i, service->options.staged, errors);
+		errors[i] = n_names ? search_plan(calls[i], snapshot, calls[i]->search) : 0;
+	for (size_t at = 0; at < n_names; at++) {
+		for (size_t i = 0; i < sizeof(search_rounds) / sizeof(*search_rounds); i++)
+			search_gallery(snapshot, calls, n, at, search_rounds[i], errors);
+	}
+	for (size_t i = 0; n_names && i < n; i++) {
+		if (!errors[i])
+			search_conclude(calls[i], calls[i]->search);
 	}
 }
 
@@ -362,6 +352,38 @@ struct judgement search_judge_first(const struct search *search)
 
 	return match_judge(&search->how, first->score, first->deduction,
 			   search->view.recognisability, first->recognisability);
+}
+
+/*
+ * Returns the runner-up's score on the first candidate's scale, or 0. A subject whom the correction
+ * has dropped counts, too. The other model's scores say nothing on this scale. So its candidate
+ * counts as a tie, and a subject whom it has dropped as being at the threshold.
+ */
+static float search_runner_up(const struct search *search)
+{
+	float score = 0;
+
+	for (size_t i = 0; i < SEARCH_MODELS; i++) {
+		const struct search_part *part = &search->parts[i];
+
+		if (part->dropped > 0)
+			score = fmaxf(score, part->view.pack == search->view.pack
+						     ? part->dropped
+						     : search->how.threshold);
+	}
+	if (search->n_found < 2)
+		return score;
+	if (search->found[1].by->view.pack != search->view.pack)
+		return search->found[0].candidate->score;
+	return fmaxf(score, search->found[1].candidate->score);
+}
+
+bool search_has_close_second(const struct search *search)
+{
+	const float second = search_runner_up(search);
+
+	return second > 0 &&
+	       search->found[0].candidate->score - second <= match_clearance(&search->how);
 }
 
 /* After a narrow match among named subjects, somebody else in the gallery may fit better. */
@@ -397,7 +419,7 @@ int search_past_links(struct service_call *call, struct gallery_snapshot *snapsh
 	int error;
 
 	(void)unused;
-	if (!search->n_found || (search->n_found == 1 && !search->dropped))
+	if (!search->n_found || search_runner_up(search) <= 0)
 		return 0;
 	rest.other_than = search->found[0].candidate->subject;
 	error = links_read(call, gallery_snapshot_txn(snapshot), search->found[0].gallery,
@@ -406,13 +428,12 @@ int search_past_links(struct service_call *call, struct gallery_snapshot *snapsh
 		return error;
 	rest.with_lookalikes = true;
 	rest.n_found = 1;
-	rest.dropped = 0;
 	call->search = &rest;
 	search_pass(snapshot, &call, 1, &error);
 	call->search = search;
 	search->found = rest.found;
 	search->n_found = rest.n_found;
-	search->dropped = rest.dropped;
+	search->parts = rest.parts;
 	return error;
 }
 
@@ -470,24 +491,38 @@ Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struc
 	to->subject_id = (char *)(uintptr_t)from->subject;
 	to->encounter_id = (char *)(uintptr_t)from->encounter;
 	to->band = judged.band;
-	return raw_score(call, &judged, &to->raw) ? NULL : to;
+	if (raw_score(call, &judged, &to->raw))
+		return NULL;
+	/* The candidate's model need not be the call's. */
+	if (to->raw)
+		to->raw->fmr = pack_fmr(rate->pack, judged.score - judged.deduction);
+	return to;
 }
 
 int search_candidates(struct service_call *call, const struct search *search,
 		      struct outcome *outcome, Biomatch__V1__Candidate ***out)
 {
 	*out = call_alloc(call, (search->n_found + 1) * sizeof(**out));
+	outcome->n_scores = 0;
 	outcome->scores = call_alloc(call, (search->n_found + 1) * sizeof(*outcome->scores));
-	if (!*out || !outcome->scores)
+	outcome->score_models =
+		search_has_second(search)
+			? call_alloc(call, (search->n_found + 1) * sizeof(*outcome->score_models))
+			: NULL;
+	if (!*out || !outcome->scores || (search_has_second(search) && !outcome->score_models))
 		return BM_ENOMEM;
 	for (size_t i = 0; i < search->n_found; i++) {
 		const struct gallery_candidate *from = search->found[i].candidate;
 		const char *gallery = search->found[i].gallery;
+		const struct search_part *by = search->found[i].by;
 
-		(*out)[i] = search_candidate(call, &search->how, search->view.recognisability,
-					     gallery, from);
+		(*out)[i] =
+			search_candidate(call, &by->how, by->view.recognisability, gallery, from);
 		if (!(*out)[i])
 			return BM_ENOMEM;
+		if (outcome->score_models)
+			outcome->score_models[i] = (*out)[i]->model =
+				(char *)(uintptr_t)by->view.pack->model;
 		outcome->scores[outcome->n_scores++] = (struct outcome_score){
 			gallery, from->subject, from->score, from->deduction};
 	}

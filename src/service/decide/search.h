@@ -13,10 +13,22 @@
 /* Bytes in the name of a list of expected travellers. */
 #define SEARCH_LIST_MAX 64
 
+/* What one model does in a search (search_plan.h). */
+struct search_part {
+	struct model_view view; /* its pack is NULL if the model takes no part */
+	struct strictness how;
+	int error; /* why the model has no threshold; it counts only if the model is needed */
+	struct gallery_info *galleries; /* by its templates; `set` is 0 if it leaves one out */
+	struct gallery_named *named;    /* of each gallery, if the search is_named */
+	float dropped; /* the best score that only the correction kept from matching; 0 for none */
+};
+enum search_model { SEARCH_FIRST, SEARCH_SECOND, SEARCH_MODELS };
+
 /* One candidate and the gallery it came from. */
 struct found {
 	const char *gallery;
 	struct gallery_candidate *candidate;
+	const struct search_part *by;
 };
 
 /* The galleries to search and what came of it. */
@@ -39,16 +51,16 @@ struct search {
 	int (*further)(struct service_call *call, struct gallery_snapshot *snapshot, void *ctx);
 	void *further_ctx;
 
+	struct gallery_info *galleries; /* of the names, by the first model */
+	struct search_part *parts;      /* by enum search_model */
+	/* These two are of the model that has found the first candidate, or else the preferred one.
+	 */
 	struct strictness how;
-	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */
-	struct gallery_named *named;    /* of each gallery, where is_named */
-	struct model_view view;         /* the probe by their model */
-	struct found *found;            /* best first */
+	struct model_view view;
+	struct found *found; /* best first */
 	size_t n_found;
-	float dropped; /* the best score that only the correction kept from matching; 0 for none */
 	struct search *rivals; /* that followed it for a better fit; NULL for none */
 	uint64_t compared;
-	uint64_t next_row; /* of the last gallery: rows at or above it were not seen */
 };
 
 /* The search of a whole gallery for the one who fits a probe best, beside a subject. */
@@ -61,10 +73,15 @@ struct search search_for_rivals(char **gallery, const char *field, const struct 
  */
 int search_for_entry(struct service_call *call, const struct search *asked,
 		     struct model_view face) BM_MUST_CHECK;
+/* Returns whether somebody else comes too close to the first candidate for a name. */
+bool search_has_close_second(const struct search *search);
 /* A `further` step of a search for two: the second must not be another id of the first. */
 int search_past_links(struct service_call *call, struct gallery_snapshot *snapshot, void *unused);
 /* What the score of the first candidate means. */
 struct judgement search_judge_first(const struct search *search);
+/* Returns the subjects whom the call names in a gallery, or BM_ENOLIST. */
+int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
+			 uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n) BM_MUST_CHECK;
 /* Whether two searches are of the same galleries, and may go through them together. */
 bool search_alike(const struct search *a, const struct search *b);
 /*
@@ -78,9 +95,12 @@ int search_alone(struct service_call *call,
 		 int (*search)(struct service_call *call, struct gallery_snapshot *snapshot));
 /* Has the scan pool's free threads help with a pass: a gallery_crew's, with the pool. */
 void search_share(void *ctx, void (*part)(void *arg), void *arg);
-/* Adds one gallery's result to what was found, keeping the best. */
-int search_merge(struct service_call *call, struct search *search, const char *gallery,
-		 const struct gallery_result *result);
+/*
+ * In the writer's transaction: adds what was stored since a search of one gallery. With `anew`, the
+ * whole gallery is searched again.
+ */
+int search_catch_up(struct service_call *call, struct db_txn *txn, struct search *search,
+		    bool anew) BM_MUST_CHECK;
 /*
  * A candidate as it is answered to a probe that is so recognisable; it borrows the texts. NULL when
  * memory is out.

@@ -52,7 +52,6 @@ static int sieve_keep(struct sieve *sieve, const struct neighbourhoods_probe *pr
 	return 0;
 }
 
-/* snapshot is NULL inside the write transaction. */
 static int sieve_repeat(struct sieve *sieve, struct gallery_snapshot *snapshot,
 			const struct neighbourhoods_probe *probe, struct gallery_search *search,
 			size_t wanted)
@@ -64,17 +63,15 @@ static int sieve_repeat(struct sieve *sieve, struct gallery_snapshot *snapshot,
 		if (error || is_whole || search->result.n == wanted)
 			return error;
 		search->max_candidates *= SIEVE_GROWTH;
-		if (snapshot)
-			gallery_identify(snapshot, sieve->gallery, &search, 1, NULL);
-		else
-			gallery_identify_in(sieve->store, probe->txn, sieve->gallery->name, search);
+		gallery_identify(snapshot, sieve->gallery, &search, 1, NULL);
 	}
 	return search->error;
 }
 
-static int sieve_run(struct sieve *sieve, struct gallery_snapshot *snapshot, struct db_txn *txn,
-		     struct gallery_search *search, size_t wanted)
+int sieve_apply(struct sieve *sieve, struct gallery_snapshot *snapshot,
+		struct gallery_search *search, size_t wanted)
 {
+	struct db_txn *txn = gallery_snapshot_txn(snapshot);
 	struct neighbourhoods_probe probe = {.store = sieve->store,
 					     .txn = txn,
 					     .gallery = sieve->gallery,
@@ -98,16 +95,4 @@ static int sieve_run(struct sieve *sieve, struct gallery_snapshot *snapshot, str
 		error = sieve_repeat(sieve, snapshot, &probe, search, wanted);
 	bytes_wipe(template, sizeof(template));
 	return error;
-}
-
-int sieve_apply(struct sieve *sieve, struct gallery_snapshot *snapshot,
-		struct gallery_search *search, size_t wanted)
-{
-	return sieve_run(sieve, snapshot, gallery_snapshot_txn(snapshot), search, wanted);
-}
-
-int sieve_apply_in(struct sieve *sieve, struct db_txn *txn, struct gallery_search *search,
-		   size_t wanted)
-{
-	return sieve_run(sieve, NULL, txn, search, wanted);
 }

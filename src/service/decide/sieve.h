@@ -29,8 +29,5 @@ size_t sieve_room(const struct sieve *sieve, size_t wanted);
  */
 int sieve_apply(struct sieve *sieve, struct gallery_snapshot *snapshot,
 		struct gallery_search *search, size_t wanted) BM_MUST_CHECK;
-/* The same inside the write transaction. */
-int sieve_apply_in(struct sieve *sieve, struct db_txn *txn, struct gallery_search *search,
-		   size_t wanted) BM_MUST_CHECK;
 
 #endif

@@ -9,10 +9,11 @@
 #include "service/decide/match.h"
 #include "service/decide/report.h"
 #include "service/notices/prepared.h"
+#include "service/strictness/measurement.h"
 #include "staging.h"
 #include "store/db/db.h"
+#include "takeover.h"
 
-#define MODELS_GALLERIES 64
 /* How long a proposal waits for a second person. */
 #define MODELS_WAIT_MS (INT64_C(15) * 60 * 1000)
 /* The item that has it. */
@@ -32,9 +33,13 @@ static int models_change(struct service_call *call, struct db_txn *txn,
 {
 	const struct gallery_change change = {
 		.kind = kind, .digest = digest, .now_ms = clock_wall_ms()};
+	struct gallery_store *store = call->service->options.store;
 	struct gallery_outcome made;
+	const int error = gallery_apply(store, txn, &change, &made);
 
-	return gallery_apply(call->service->options.store, txn, &change, &made);
+	if (error || (kind != GALLERY_STAGE_MODEL && kind != GALLERY_DROP_MODEL))
+		return error;
+	return measurement_settle(store, txn);
 }
 
 static int stage_model(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -139,8 +144,10 @@ static int drop_model_read(struct service_call *call, struct outcome *outcome)
 static int drop_model(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	struct drop_model *drop = call->state;
-	const int error = prepared_check(call, &drop->nodes);
+	int error = prepared_check(call, &drop->nodes);
 
+	if (!error && !memcmp(drop->digest, call->pack->digest, PACK_SHA256_LEN))
+		error = takeover_check(call, txn);
 	if (error)
 		return error;
 	outcome->response = call_message(call, &biomatch__v1__drop_model_response__descriptor);
@@ -160,25 +167,6 @@ const struct rpc drop_model_rpc = {
 	.apply = drop_model,
 	.shared = true,
 };
-
-static int models_count(struct gallery_snapshot *snapshot, Biomatch__V1__StagedModel *out)
-{
-	struct gallery_info page[MODELS_GALLERIES], staged;
-	char after[GALLERY_NAME_MAX + 1] = "";
-	size_t n = MODELS_GALLERIES;
-	int error = 0;
-
-	while (!error && n == MODELS_GALLERIES) {
-		error = gallery_list(snapshot, after, page, MODELS_GALLERIES, &n);
-		for (size_t i = 0; !error && i < n; i++) {
-			out->all_references += page[i].encounters;
-			if (gallery_staged(snapshot, &page[i], &staged))
-				out->references += staged.encounters;
-			strcpy(after, page[i].name);
-		}
-	}
-	return error;
-}
 
 static int models_put_trials(struct service_call *call, Biomatch__V1__StagedModel *out)
 {
@@ -253,7 +241,7 @@ static int models_estimate(struct service_call *call, const struct gallery_model
 	int64_t now_ms = clock_wall_ms();
 	double left = (double)(out->all_references - out->references), rest_ms;
 
-	if (!out->references || now_ms < models->staged_ms)
+	if (!out->references || now_ms < models->staged_ms || (out->pictures_tried && left > 0))
 		return 0;
 	rest_ms = left * (double)(now_ms - models->staged_ms) / (double)out->references;
 	if (rest_ms > (double)MODELS_AHEAD_MS)
@@ -308,16 +296,17 @@ static int models_describe(struct service_call *call, struct gallery_snapshot *s
 			   const struct gallery_models *models, Biomatch__V1__StagedModel *out)
 {
 	const struct pack *pack = call->service->options.staged;
-	int error = models_count(snapshot, out);
+	int error;
 
 	out->model = arena_strndup(&call->arena, models->model, strlen(models->model));
 	out->staged_at = time_to_wire(call, models->staged_ms);
 	out->configured = pack && !memcmp(pack->digest, models->digest, sizeof(models->digest));
+	out->decides = models->state == GALLERY_MODEL_SERVES;
+	error = takeover_describe(call, snapshot, out);
 	if (!error)
 		error = models_estimate(call, models, out);
 	if (!error && out->configured)
 		error = models_describe_policy(call, out);
-	out->decides = models->state == GALLERY_MODEL_SERVES;
 	if (!error && !out->decides)
 		error = models_read_proposal(call, NULL, models->model, &out->proposal);
 	if (!error)
@@ -325,6 +314,24 @@ static int models_describe(struct service_call *call, struct gallery_snapshot *s
 	if (!error)
 		error = models_put_forecasts(call, out);
 	return error || (out->model && out->staged_at) ? error : BM_ENOMEM;
+}
+
+static int get_models_prepare(struct service_call *call)
+{
+	const Biomatch__V1__GetModelsRequest *request = (const void *)call->request.message;
+	int error;
+
+	if (!*request->unconverted_in)
+		return models_prepare(call);
+	error = call_check_text(call, "unconverted_in", request->unconverted_in, 1,
+				GALLERY_NAME_MAX)
+			?: call_allow(call, request->purpose, request->unconverted_in);
+	if (error || policy_has_operation(call->purpose, POLICY_READ) ||
+	    policy_has_operation(call->purpose, POLICY_LIST))
+		return error;
+	return call_fail(
+		call, BM_EDENIED, "unconverted_in",
+		"the list names subjects, so the purpose needs the operation read or list");
 }
 
 static int get_models(struct service_call *call, struct outcome *outcome)
@@ -345,7 +352,10 @@ static int get_models(struct service_call *call, struct outcome *outcome)
 		error = out->staged ? models_describe(call, snapshot, &models, out->staged)
 				    : BM_ENOMEM;
 	}
+	if (!error && call->request.n_galleries)
+		error = takeover_list(call, snapshot, out);
 	gallery_snapshot_close(snapshot);
+	outcome->listed = out->n_unconverted;
 	outcome->response = &out->base;
 	return error;
 }
@@ -355,7 +365,7 @@ const struct rpc get_models_rpc = {
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__get_models_request__descriptor,
 	.audit = true,
-	.prepare = models_prepare,
+	.prepare = get_models_prepare,
 	.read = get_models,
 };
 

@@ -182,9 +182,16 @@ static int staging_write(struct staging_job *job)
 	return error;
 }
 
-bool staging_is_reference(const struct pack *pack, float recognisability)
+/*
+ * A reference's own picture was admitted already, however poor it is. A verification's capture has
+ * to be good enough to stand in for it.
+ */
+static bool staging_is_reference(const struct staging_job *job)
 {
-	return !pack->recognisability.weights || recognisability >= pack->recognisability.reference;
+	const struct pack_recognisability *gate = &job->view.pack->recognisability;
+
+	return job->is_walker || job->first_pack || !gate->weights ||
+	       job->view.recognisability >= gate->reference;
 }
 
 /*
@@ -235,9 +242,7 @@ static void staging_run(void *ctx, void *worker, struct batch_item *item)
 	if (!error && staging_look(job, worker)) {
 		if (job->purpose)
 			staging_judge(job);
-		writes = job->about.encounter[0] &&
-			 staging_is_reference(job->staging->service->options.staged,
-					      job->view.recognisability);
+		writes = job->about.encounter[0] && staging_is_reference(job);
 	}
 	if (writes)
 		error = staging_write(job);
@@ -388,8 +393,12 @@ static int staging_walk(struct job_step *step)
 	struct staging *staging = service->staging;
 	int error;
 
-	if (!staging->place.len)
+	if (!staging->place.len) {
 		staging->walk_began_ns = clock_monotonic_ns();
+		staging->walk_began_ms = clock_wall_ms();
+	} else if (step->is_retry) {
+		staging->walk_began_ms = 0;
+	}
 	error = staging_submit_kept(staging);
 	step->more = !error || error == BM_EBUSY;
 	if (step->more)
@@ -402,7 +411,10 @@ static int staging_walk(struct job_step *step)
 		clock_monotonic_ns() - staging->walk_began_ns > STAGING_REST_MS * CLOCK_NS_PER_MS
 			? STAGING_LONG_REST_MS
 			: STAGING_REST_MS;
-	return staging_await_walkers(staging, 1);
+	error = staging_await_walkers(staging, 1);
+	if (!error && staging->walk_began_ms)
+		atomic_store(&service->packs.tried_ms, staging->walk_began_ms);
+	return error;
 }
 
 static uint64_t staging_backlog(void *ctx, struct db_txn *txn)

@@ -22,6 +22,7 @@ struct staging {
 	/* These belong to the walk's thread. */
 	struct gallery_place_in_images place;
 	int64_t walk_began_ns;
+	int64_t walk_began_ms; /* 0 after a failure, which has left a picture untried */
 
 	pthread_mutex_t lock; /* all below */
 	pthread_cond_t idle;
@@ -83,8 +84,6 @@ void staging_submit(struct staging_job *job);
 void staging_finish(struct staging_job *job, int error);
 /* A reference has not got its template. If its picture is kept, the next walk finds it. */
 void staging_miss(struct staging *staging);
-/* Whether the second model can read the face well enough for a reference. */
-bool staging_is_reference(const struct pack *pack, float recognisability);
 /* Also finds out whether the encounter that was matched still wants a template. */
 void staging_judge(struct staging_job *job);
 

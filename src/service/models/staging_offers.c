@@ -212,7 +212,7 @@ int staging_put(struct service_call *call, struct db_txn *txn, const struct gall
 	struct gallery_outcome outcome;
 	int error;
 
-	if (!pack || !staging_is_reference(pack, probe->second.recognisability))
+	if (!pack)
 		return 0;
 	change.dim = pack->dim;
 	change.digest = pack->digest;

@@ -11,6 +11,7 @@
 #define ROWS_ENTRY_MAX ((size_t)64 << 10)
 
 struct rows {
+	struct gallery_info staged;
 	struct search search; /* tells the route that there is one */
 	struct gallery_filter filters[GALLERY_MAX_SEARCHES];
 	struct gallery_search searches[GALLERY_MAX_SEARCHES];
@@ -83,6 +84,14 @@ static void rows_read_search(struct service_call *call, const Biomatch__Node__V1
 	};
 }
 
+static bool rows_is_template(const struct service_call *call, size_t len)
+{
+	const struct pack *staged = call->service->options.staged;
+
+	return len == call->pack->dim * sizeof(float) ||
+	       (staged && len == staged->dim * sizeof(float));
+}
+
 static int rows_prepare(struct service_call *call)
 {
 	const Biomatch__Node__V1__SearchRowsRequest *request = (const void *)call->request.message;
@@ -98,8 +107,8 @@ static int rows_prepare(struct service_call *call)
 	for (size_t i = 0; !error && i < request->n_searches; i++) {
 		const Biomatch__Node__V1__RowSearch *search = request->searches[i];
 
-		if (search->probe.len != call->pack->dim * sizeof(float) ||
-		    !search->max_candidates || search->max_candidates > GALLERY_MAX_CANDIDATES)
+		if (!rows_is_template(call, search->probe.len) || !search->max_candidates ||
+		    search->max_candidates > GALLERY_MAX_CANDIDATES)
 			error = call_fail(call, BM_EINVAL, "searches", NULL);
 		else
 			rows_read_search(call, search, &rows->filters[i], &rows->searches[i]);
@@ -178,10 +187,30 @@ static int rows_search(struct service_call *call, struct gallery_snapshot *snaps
 	return error;
 }
 
+/*
+ * The asker's sum is that of the gallery's own templates, or of its staged ones. Both added up mean
+ * the references without a staged template. Returns the set to search, or NULL if no sum fits.
+ */
+static const struct gallery_info *rows_choose_set(struct rows *rows,
+						  struct gallery_snapshot *snapshot,
+						  const struct gallery_info *gallery, uint64_t sum)
+{
+	if (sum == gallery->rows_sum)
+		return gallery;
+	if (!gallery_staged(snapshot, gallery, &rows->staged))
+		return NULL;
+	if (sum == rows->staged.rows_sum)
+		return &rows->staged;
+	for (size_t i = 0; i < GALLERY_MAX_SEARCHES; i++)
+		rows->searches[i].without = &rows->staged;
+	return sum == gallery->rows_sum + rows->staged.rows_sum ? gallery : NULL;
+}
+
 static int rows_answer(struct service_call *call, struct gallery_snapshot *snapshot)
 {
 	const Biomatch__Node__V1__SearchRowsRequest *request = (const void *)call->request.message;
 	struct rows *rows = call->state;
+	const struct gallery_info *set;
 	struct gallery_info gallery;
 	int error = find_gallery(call, snapshot, request->gallery, "gallery", &gallery);
 
@@ -190,10 +219,11 @@ static int rows_answer(struct service_call *call, struct gallery_snapshot *snaps
 		return error ? error : BM_ENOMEM;
 	rows->response->results =
 		call_alloc(call, request->n_searches * sizeof(*rows->response->results));
-	rows->response->rows_sum = gallery.rows_sum;
+	set = rows_choose_set(rows, snapshot, &gallery, request->rows_sum);
+	rows->response->rows_sum = set ? request->rows_sum : gallery.rows_sum;
 	if (!rows->response->results)
 		return BM_ENOMEM;
-	return gallery.rows_sum == request->rows_sum ? rows_search(call, snapshot, &gallery) : 0;
+	return set ? rows_search(call, snapshot, set) : 0;
 }
 
 static void rows_scan(struct service *service, struct service_call *const *calls, size_t n,

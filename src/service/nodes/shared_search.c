@@ -60,6 +60,14 @@ static void shared_search_fill_search(const struct gallery_search *search,
 		shared_search_fill_filter(search->filter, out);
 }
 
+/* The sum also says which templates are meant: see rows_choose_set. */
+static uint64_t shared_search_sum(const struct shared_search *share)
+{
+	const struct gallery_info *without = share->searches[0]->without;
+
+	return share->gallery->rows_sum + (without ? without->rows_sum : 0);
+}
+
 /* The rows of the i-th other node. */
 static const struct gallery_rows *shared_search_rows(const struct shared_search *share, size_t i)
 {
@@ -78,7 +86,7 @@ static void shared_search_ask(struct shared_search *share, char *purpose, uint64
 	}
 	request.purpose = purpose;
 	request.gallery = (char *)(uintptr_t)share->gallery->name;
-	request.rows_sum = share->gallery->rows_sum;
+	request.rows_sum = shared_search_sum(share);
 	request.searches = list;
 	request.n_searches = share->m;
 	for (size_t i = 0; i < share->team.n; i++) {
@@ -92,7 +100,7 @@ static void shared_search_ask(struct shared_search *share, char *purpose, uint64
 static bool shared_search_fits(const struct shared_search *share,
 			       const Biomatch__Node__V1__SearchRowsResponse *answer)
 {
-	if (!answer || answer->rows_sum != share->gallery->rows_sum ||
+	if (!answer || answer->rows_sum != shared_search_sum(share) ||
 	    answer->n_results != share->m)
 		return false;
 	for (size_t i = 0; i < share->m; i++) {
@@ -188,8 +196,7 @@ bool shared_search_identify(struct service *service, struct gallery_snapshot *sn
 	struct changes_place place;
 	char *purpose = NULL;
 
-	if (!service->nodes || gallery->is_staged ||
-	    gallery->encounters < service->options.cluster.share_from)
+	if (!service->nodes || gallery->encounters < service->options.cluster.share_from)
 		return false;
 	share.pass = gallery_pass_open(snapshot, gallery, searches, m, crew);
 	if (!share.pass)

@@ -108,6 +108,9 @@ static int identify_stored_read(struct service_call *call, struct outcome *outco
 	error = find_gallery(call, snapshot, r->gallery, "gallery", &gallery);
 	if (!error)
 		error = identify_stored_load(call, snapshot, r, &gallery, embedding);
+	if (!error)
+		error = probe_load_second(call, snapshot, r->gallery, r->subject, r->encounter,
+					  &r->probe);
 	gallery_snapshot_close(snapshot);
 	r->probe.embedding = embedding;
 	return error;

@@ -206,8 +206,10 @@ int calibration_of_search(struct service_call *call, const struct gallery_info *
 	int error = 0;
 
 	for (size_t i = 0; !error && i < n; i++) {
+		if (!galleries[i].set)
+			continue;
 		error = calibration_of_gallery(call, &galleries[i], each, &one);
-		if (error || (i && one.threshold <= out->threshold))
+		if (error || (isfinite(out->threshold) && one.threshold <= out->threshold))
 			continue;
 		out->threshold = one.threshold;
 		strcpy(out->calibration_id, one.id);

@@ -104,6 +104,81 @@ struct growth_plan growth_plan(const struct policy *policy,
 	return plan;
 }
 
+/* One model in a gallery. */
+struct growth_model {
+	const struct pack *pack;
+	const struct gallery_info *set;
+	Biomatch__Node__V1__Measurement *measurement;
+};
+
+/* Returns how many frames and galleries may share a search's rate; 0 if no search is supported. */
+static unsigned growth_supported(const struct growth_model *model,
+				 const struct policy_purpose *purpose, uint64_t references)
+{
+	const bool by_gallery = policy_goes_by_gallery(purpose);
+	const Biomatch__Node__V1__Measurement *measured = by_gallery ? model->measurement : NULL;
+	unsigned shares = by_gallery ? growth_shares(purpose) : purpose->max_frames;
+
+	if (measured && (!measurement_is_of(measured, model->set) ||
+			 clock_wall_ms() - measured->measured_ms > CALIBRATION_AGE_MS))
+		return 0;
+	while (shares &&
+	       references > (measured ? growth_measured(purpose, shares, measured)
+				      : strictness_room(model->pack, purpose->target_fpir, shares)))
+		shares--;
+	return shares;
+}
+
+static struct growth_handover growth_compare(const struct policy *policy,
+					     const struct growth_model *first,
+					     const struct growth_model *second)
+{
+	struct growth_handover out = {.is_measured =
+					      second->measurement &&
+					      measurement_is_of(second->measurement, second->set)};
+	const uint64_t references = first->set->encounters;
+	struct growth_model alone = *second;
+	bool is_searched = false;
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(policy, &n);
+
+	/* The first model's measurement ends with it: see measurement_settle. */
+	if (!out.is_measured && first->set->subjects < MEASUREMENT_MIN)
+		alone.measurement = NULL;
+	for (const struct policy_purpose *p = purposes; p < purposes + n; p++) {
+		if (!growth_searches(p, first->set->name))
+			continue;
+		is_searched = true;
+		out.searches = out.searches || growth_supported(second, p, references);
+		if (!out.unsupported && growth_supported(&alone, p, references) <
+						growth_supported(first, p, references))
+			out.unsupported = p;
+	}
+	out.searches = out.searches || !is_searched;
+	return out;
+}
+
+int growth_find_handover(const struct service_call *call, struct gallery_snapshot *snapshot,
+			 const struct gallery_info *gallery, const struct gallery_info *staged,
+			 struct growth_handover *out)
+{
+	const struct service_options *options = &call->service->options;
+	struct growth_model first = {.pack = call->pack, .set = gallery};
+	struct growth_model second = {.pack = options->staged, .set = staged};
+	struct db_txn *txn = gallery_snapshot_txn(snapshot);
+	struct arena arena;
+	int error;
+
+	arena_init(&arena, 2 * GROWTH_MEMORY);
+	error = measurement_read_in(options->store, txn, gallery, &arena, &first.measurement)
+			?: measurement_read_in(options->store, txn, staged, &arena,
+					       &second.measurement);
+	if (!error)
+		*out = growth_compare(call->policy->policy, &first, &second);
+	arena_deinit(&arena);
+	return error;
+}
+
 int service_limits_under(const struct policy *policy, const struct pack *pack,
 			 const struct gallery_store *store, struct gallery_snapshot *snapshot,
 			 const struct gallery_info *gallery, struct service_limits *out)

@@ -20,4 +20,15 @@ struct growth_plan {
 struct growth_plan growth_plan(const struct policy *policy,
 			       const Biomatch__Node__V1__Measurement *measurement);
 
+/* Whether a second model could take over the searches of a gallery. */
+struct growth_handover {
+	bool is_measured;
+	bool searches; /* for at least one purpose, or no purpose searches the gallery */
+	const struct policy_purpose *unsupported; /* only the first model serves it; or NULL */
+};
+/* The daemon must have the pack of the staged set. */
+int growth_find_handover(const struct service_call *call, struct gallery_snapshot *snapshot,
+			 const struct gallery_info *gallery, const struct gallery_info *staged,
+			 struct growth_handover *out) BM_MUST_CHECK;
+
 #endif

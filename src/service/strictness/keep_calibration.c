@@ -38,7 +38,7 @@ static int keep_read(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	error = find_gallery(call, snapshot, call->request.galleries[0], "gallery", &gallery);
-	if (!error)
+	if (!error && !measurement_find_set(keep->measurement, snapshot, &gallery))
 		error = measurement_check(call, keep->measurement, &gallery);
 	keep->gallery = gallery.id;
 	gallery_snapshot_close(snapshot);

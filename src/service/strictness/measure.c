@@ -25,6 +25,7 @@ struct measure {
 	size_t n_suspects;
 	Biomatch__V1__SearchPoint **points;
 	size_t n_points;
+	bool can_stage;
 };
 
 static int measure_begin(struct service_call *call, uint32_t wanted)
@@ -68,12 +69,33 @@ static int measure_prepare(struct service_call *call)
 	return m->suspects && m->scores ? 0 : BM_ENOMEM;
 }
 
+static int measure_choose_model(struct service_call *call, struct gallery_snapshot *snapshot)
+{
+	const Biomatch__V1__MeasureGalleryRequest *request = (const void *)call->request.message;
+	struct measure *m = call->state;
+	struct gallery_info staged;
+
+	m->can_stage = measurement_can_stage(call->service, snapshot, &m->run.gallery, &staged);
+	if (!request->staged)
+		return 0;
+	if (!m->can_stage)
+		return call_failf(call, BM_ECOVERAGE, "staged",
+				  "this node has no second model with templates of %d people in "
+				  "the gallery; see biomatch model status",
+				  MEASUREMENT_MIN);
+	m->run.gallery = staged;
+	call->decider = call->service->options.staged;
+	return 0;
+}
+
 static int measure_open(struct service_call *call, struct gallery_snapshot *snapshot)
 {
 	struct measure *m = call->state;
 	int error = find_gallery(call, snapshot, call->request.galleries[0], "gallery",
 				 &m->run.gallery);
 
+	if (!error)
+		error = measure_choose_model(call, snapshot);
 	if (error || m->run.all->measured_ms)
 		return error ? error : measurement_check(call, m->run.all, &m->run.gallery);
 	probing_begin(&m->run);
@@ -84,7 +106,8 @@ static int measure_open(struct service_call *call, struct gallery_snapshot *snap
 static int measure_add_suspect(struct service_call *call, const struct probing_probe *probe,
 			       const struct gallery_candidate *found)
 {
-	const struct strictness alike = {.pack = call->pack, .threshold = call->pack->band_mate};
+	const struct strictness alike = {.pack = call_pack(call),
+					 .threshold = call_pack(call)->band_mate};
 	struct gallery_candidate *other = call_alloc(call, sizeof(*other));
 	Biomatch__V1__DuplicatePair *pair =
 		call_message(call, &biomatch__v1__duplicate_pair__descriptor);
@@ -226,7 +249,7 @@ static int measure_run(struct service_call *call, struct gallery_snapshot *snaps
 		return error;
 	m->crew = (struct gallery_crew){search_share, call->service->scan};
 	m->run.crew = &m->crew;
-	m->run.pack = call->pack;
+	m->run.pack = call_pack(call);
 	m->run.stop = call_should_stop;
 	m->run.found = measure_add_pair;
 	m->run.ctx = call;
@@ -259,6 +282,8 @@ static int measure_decide(struct service_call *call, struct outcome *outcome)
 
 	if (!out)
 		return BM_ENOMEM;
+	if (m->can_stage)
+		out->staged_model = (char *)(uintptr_t)call->service->options.staged->model;
 	out->complete = m->run.all->complete;
 	out->searched = m->run.all->probes;
 	out->probes = m->run.all->complete ? m->run.all->probes : m->run.all->wanted;

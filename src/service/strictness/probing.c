@@ -98,6 +98,26 @@ static int probing_find_mate(const struct probing *m, struct gallery_snapshot *s
 	return error;
 }
 
+/* Leaves out the encounters that a staged set lacks. `room` is for one template. */
+static int probing_keep_staged(const struct probing *m, struct gallery_snapshot *snapshot,
+			       const char *id, float *room, struct gallery_subject *subject)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < subject->n; i++) {
+		struct gallery_encounter facts;
+		const int error = gallery_template(snapshot, &m->gallery, id,
+						   subject->encounters[i].id, room, &facts);
+
+		if (!error)
+			subject->encounters[n++] = facts;
+		else if (error != BM_ENOREFERENCE)
+			return error;
+	}
+	subject->n = n;
+	return 0;
+}
+
 /* embedding is NULL for a person without an encounter that can be searched for. */
 static int probing_load_probe(const struct probing *m, struct gallery_snapshot *snapshot,
 			      const char *id, struct arena *arena, struct probing_probe *out)
@@ -106,9 +126,12 @@ static int probing_load_probe(const struct probing *m, struct gallery_snapshot *
 	const struct gallery_encounter *chosen;
 	struct gallery_encounter facts;
 	struct gallery_subject subject;
-	int error = gallery_subject(snapshot, gallery, id, arena, &subject);
+	float *embedding = arena_alloc(arena, gallery->dim * sizeof(float));
+	int error = embedding ? gallery_subject(snapshot, gallery, id, arena, &subject) : BM_ENOMEM;
 
 	*out = (struct probing_probe){.subject = id};
+	if (!error && gallery->is_staged)
+		error = probing_keep_staged(m, snapshot, id, embedding, &subject);
 	if (error)
 		return error;
 	chosen = probing_choose(m, &subject);
@@ -116,9 +139,7 @@ static int probing_load_probe(const struct probing *m, struct gallery_snapshot *
 		return 0;
 	out->encounter = chosen->id;
 	out->recognisability = chosen->recognisability;
-	out->embedding = arena_alloc(arena, gallery->dim * sizeof(float));
-	if (!out->embedding)
-		return BM_ENOMEM;
+	out->embedding = embedding;
 	error = gallery_template(snapshot, gallery, id, chosen->id, out->embedding, &facts);
 	return error ? error : probing_find_mate(m, snapshot, &subject, arena, out);
 }

@@ -34,7 +34,7 @@ struct remeasure_fault {
 
 struct remeasure {
 	struct remeasure_run *run;                     /* NULL for none */
-	struct remeasure_fault faults[JOB_MAX_FAULTS]; /* by the gallery's number */
+	struct remeasure_fault faults[JOB_MAX_FAULTS]; /* by the set's number */
 };
 
 /* The state of one step. */
@@ -73,7 +73,8 @@ static int remeasure_begin(const struct remeasure_turn *turn, const struct galle
 	run->mark = successor_mark(stored);
 	run->probing = (struct probing){.all = &run->fresh,
 					.arena = &run->arena,
-					.pack = service_pack(turn->service),
+					.pack = gallery->is_staged ? turn->service->options.staged
+								   : service_pack(turn->service),
 					.gallery = *gallery,
 					.stop = remeasure_stops,
 					.ctx = (void *)(uintptr_t)turn->step->stop};
@@ -92,8 +93,9 @@ static int remeasure_pass(struct service *service, struct remeasure_run *run)
 	if (error)
 		return error;
 	error = gallery_find(snapshot, run->fresh.gallery, &gallery);
-	if (error == BM_ENOGALLERY || (!error && !(measurement_is_of(&run->fresh, &gallery) &&
-						   models_fit(run->probing.pack, &gallery))))
+	if (error == BM_ENOGALLERY ||
+	    (!error && !(measurement_find_set(&run->fresh, snapshot, &gallery) &&
+			 models_fit(run->probing.pack, &gallery))))
 		error = BM_ECANCELLED;
 	if (!error) {
 		run->probing.gallery = gallery;
@@ -127,7 +129,7 @@ static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_i
 			     const Biomatch__Node__V1__Measurement *stored)
 {
 	struct remeasure *all = turn->service->remeasure;
-	struct remeasure_fault *fault = &all->faults[gallery->id % JOB_MAX_FAULTS];
+	struct remeasure_fault *fault = &all->faults[gallery->set % JOB_MAX_FAULTS];
 	const uint64_t mark = successor_mark(stored);
 	int error;
 
@@ -135,7 +137,7 @@ static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_i
 	if (fault->error && fault->mark == mark &&
 	    (all->run || clock_monotonic_ns() < fault->until_ns))
 		return fault->error;
-	if (all->run && (all->run->mark != mark || all->run->probing.gallery.id != gallery->id))
+	if (all->run && (all->run->mark != mark || all->run->probing.gallery.set != gallery->set))
 		return 0;
 	*fault = (struct remeasure_fault){.mark = mark};
 	turn->has_continued = true;
@@ -187,7 +189,7 @@ static int remeasure_visit_all(struct remeasure_turn *turn)
 		error = gallery_snapshot_open(turn->service->options.store, &snapshot);
 		if (error)
 			break;
-		error = gallery_list(snapshot, gallery.name, &gallery, 1, &n);
+		error = schedule_next_set(turn->service, snapshot, &gallery, &n);
 		gallery_snapshot_close(snapshot);
 		if (!error && n)
 			error = remeasure_visit(turn, &gallery);

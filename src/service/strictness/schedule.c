@@ -5,6 +5,7 @@
 #include "base/steady.h"
 #include "calibration.h"
 #include "growth.h"
+#include "service/core/packs.h"
 #include "watch/alerts/ends.h"
 
 /* These two are counted back from the end of a measurement. */
@@ -15,8 +16,10 @@
 /* A gallery is due at this share of its limit. BiomatchGalleryOutgrows fires at 0.8. */
 #define SCHEDULE_FULL 0.7
 /* A small gallery can be that full from the start. It waits for this share of its headroom. */
-#define SCHEDULE_GROWN  0.25
-#define SCHEDULE_MEMORY ((size_t)1 << 20)
+#define SCHEDULE_GROWN 0.25
+/* A second model is measured once it has this share of the references. */
+#define SCHEDULE_CONVERTED 0.75
+#define SCHEDULE_MEMORY    ((size_t)1 << 20)
 
 bool schedule_is_needed(struct service *service)
 {
@@ -69,11 +72,37 @@ int schedule_read_due(const struct service *service, const struct policy *policy
 {
 	const int error = schedule_read_used(service, policy, gallery, arena, out);
 
-	/* Two models' thresholds cannot be compared, so a person measures a new model first. */
-	if (error || !*out || !measurement_is_of(*out, gallery) ||
-	    !schedule_is_due(policy, gallery, *out))
+	if (error || !*out)
+		return error;
+	/* A second model follows the first. A model that is in use unmeasured needs a person. */
+	if (measurement_is_of(*out, gallery) ? !schedule_is_due(policy, gallery, *out)
+					     : !gallery->is_staged)
 		*out = NULL;
-	return error;
+	return 0;
+}
+
+/* A staged set that still grows fast would outgrow its measurement. */
+static bool schedule_is_converted(struct service *service, struct gallery_snapshot *snapshot,
+				  const struct gallery_info *gallery,
+				  const struct gallery_info *staged)
+{
+	return staged->encounters == gallery->encounters ||
+	       ((double)staged->encounters >= SCHEDULE_CONVERTED * (double)gallery->encounters &&
+		packs_tried_ms(service, snapshot));
+}
+
+int schedule_next_set(struct service *service, struct gallery_snapshot *snapshot,
+		      struct gallery_info *set, size_t *n)
+{
+	struct gallery_info staged;
+
+	if (!set->set || set->is_staged ||
+	    !measurement_can_stage(service, snapshot, set, &staged) ||
+	    !schedule_is_converted(service, snapshot, set, &staged))
+		return gallery_list(snapshot, set->name, set, 1, n);
+	*set = staged;
+	*n = 1;
+	return 0;
 }
 
 uint64_t schedule_count_due(struct service *service)
@@ -90,7 +119,7 @@ uint64_t schedule_count_due(struct service *service)
 	if (gallery_snapshot_open(service->options.store, &snapshot))
 		return 0;
 	policy = service_ref_policy(service);
-	while (!gallery_list(snapshot, gallery.name, &gallery, 1, &n) && n) {
+	while (!schedule_next_set(service, snapshot, &gallery, &n) && n) {
 		arena_init(&arena, SCHEDULE_MEMORY);
 		count += !schedule_read_due(service, policy->policy, &gallery, &arena, &due) && due;
 		arena_deinit(&arena);

@@ -9,11 +9,20 @@
 
 /* Returns whether any purpose goes by measurements. */
 bool schedule_is_needed(struct service *service);
-/* Reads a gallery's measurement if the job has to repeat it now. Otherwise *out is NULL. */
+/*
+ * Advances to the next set that the job looks at: each gallery, and then its staged templates once
+ * they are made. *set is all zeros at first, and *n is 0 at the end.
+ */
+int schedule_next_set(struct service *service, struct gallery_snapshot *snapshot,
+		      struct gallery_info *set, size_t *n) BM_MUST_CHECK;
+/*
+ * Reads a set's measurement if the job has to repeat it now. Otherwise *out is NULL. For a staged
+ * set that has none yet, it is the first model's.
+ */
 int schedule_read_due(const struct service *service, const struct policy *policy,
 		      const struct gallery_info *gallery, struct arena *arena,
 		      Biomatch__Node__V1__Measurement **out) BM_MUST_CHECK;
-/* Returns how many galleries are due. */
+/* Returns how many sets are due. */
 uint64_t schedule_count_due(struct service *service);
 /* Adds the measurements that a purpose uses. */
 void schedule_list_ends(struct service *service, struct ends *list);

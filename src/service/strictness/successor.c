@@ -53,12 +53,14 @@ static int successor_audit(const struct successor *one, struct db_txn *txn,
 static int successor_write(const struct successor *one, struct db_txn *txn,
 			   Biomatch__Node__V1__Measurement *stored)
 {
-	Biomatch__Node__V1__Measurement next = one->objection.reason ? *stored : *one->fresh->all;
+	const bool is_renewal = measurement_is_of(stored, &one->fresh->gallery);
+	Biomatch__Node__V1__Measurement next =
+		one->objection.reason && is_renewal ? *stored : *one->fresh->all;
 
 	if (one->objection.reason) {
 		next.declined = (char *)(uintptr_t)one->objection.reason;
 		next.declined_ms = clock_wall_ms();
-	} else {
+	} else if (is_renewal) {
 		next.baseline = stored->baseline ?: stored;
 	}
 	return measurement_write(one->service, txn, one->fresh->gallery.id, &next)
@@ -106,6 +108,10 @@ static void successor_log(const char *gallery, const struct objection *objection
 int successor_offer(const struct service *service, const struct policy *policy,
 		    const struct probing *fresh, const Biomatch__Node__V1__Measurement *stored)
 {
+	/* Two models' thresholds cannot be compared, so a model's first result meets only itself.
+	 */
+	const Biomatch__Node__V1__Measurement *former =
+		measurement_is_of(stored, &fresh->gallery) ? stored : fresh->all;
 	struct successor one = {
 		.write = {.apply = successor_apply,
 			  .done = successor_done,
@@ -115,7 +121,7 @@ int successor_offer(const struct service *service, const struct policy *policy,
 		.service = service,
 		.fresh = fresh,
 		.stored = stored,
-		.objection = objection_find(policy, stored, fresh->all, fresh->gallery.encounters),
+		.objection = objection_find(policy, former, fresh->all, fresh->gallery.encounters),
 	};
 	int error;
 
@@ -128,5 +134,5 @@ int successor_offer(const struct service *service, const struct policy *policy,
 	error = error ?: one.error;
 	if (!error && one.is_first)
 		successor_log(stored->gallery, &one.objection);
-	return error == BM_ENOGALLERY ? 0 : error;
+	return error == BM_ENOGALLERY || error == BM_EMODEL ? 0 : error;
 }

@@ -193,6 +193,7 @@ int64_t passages_tidy(struct passages *passages, int64_t now_ns, bool closing)
 		if (passage->state == PASSAGE_ANSWERED && (closing || own_ns <= now_ns)) {
 			*at = passage->next;
 			passages->n--;
+			bytes_discard(passage->second, sizeof(*passage->second));
 			bytes_discard(passage, sizeof(*passage));
 			continue;
 		}

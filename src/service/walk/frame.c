@@ -312,6 +312,9 @@ static int frame_judge_face(struct service_call *call, struct face_report *repor
 	out->liveness = face->liveness;
 	out->is_excused = frame_is_excused(call, face);
 	out->hint = hint_choose(call, face, face->finding);
+	face->picture = frame->picture.picture;
+	error = error ?: probe_look_again(call, face);
+	out->second = face->second;
 	return error;
 }
 

@@ -3,7 +3,6 @@
  * all searches that the passage may have, so the purpose's rate holds for the passage. If the face
  * has had more searches than that, in the passages or streams before, it is corrected for these.
  */
-#include <math.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
@@ -20,6 +19,7 @@
 struct passage_search {
 	struct probe probe, frames[POLICY_MAX_FRAMES];
 	struct search search;
+	struct fusion second;
 };
 
 /* It has as many frames as the passage has searches: each is an attempt. */
@@ -37,6 +37,17 @@ static void passage_search_fill_probe(const struct errand *errand, struct passag
 			evidence->hashes[(evidence->faces - 1 - i) % POLICY_MAX_FRAMES];
 }
 
+/* If the second model has no template of the passage, the first one searches alone. */
+static void passage_search_add_second(const struct errand *errand, struct passage_search *state)
+{
+	pthread_mutex_lock(&errand->lane->lock);
+	if (errand->passage->second)
+		state->second = *errand->passage->second;
+	pthread_mutex_unlock(&errand->lane->lock);
+	if (state->second.pack && fusion_end(&state->second, &state->probe.second))
+		state->probe.second = (struct model_view){0};
+}
+
 static int passage_search_plan(struct service_call *call, const struct evidence *evidence)
 {
 	struct passage_search *state = call->state;
@@ -48,6 +59,7 @@ static int passage_search_plan(struct service_call *call, const struct evidence 
 	if (evidence->bar || call->attempts.wait_ms)
 		return search_for_entry(call, &state->search,
 					probe_face(call->pack, &state->probe));
+	passage_search_add_second(errand_of(call), state);
 	state->search.attempts = MAX(evidence->searches, number);
 	call->search = &state->search;
 	return 0;
@@ -99,12 +111,9 @@ static int passage_search_name(struct service_call *call, struct outcome *outcom
 	const struct search *search = call->search;
 	const struct errand *errand = errand_of(call);
 	const struct gallery_candidate *first = search->found[0].candidate;
-	/* A close second leaves a doubt, even if the correction has dropped it. */
-	const float second =
-		fmaxf(search->dropped, search->n_found > 1 ? search->found[1].candidate->score : 0);
 	int finding, error;
 
-	if (second > 0 && first->score - second <= match_clearance(&search->how))
+	if (search_has_close_second(search))
 		return BM_EUNCERTAIN;
 	error = naming_decide_found(call, outcome, &finding);
 	if (error || finding)

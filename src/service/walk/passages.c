@@ -302,6 +302,8 @@ static void passage_weigh_look(struct passage *passage, const struct sighting *f
 		return;
 	for (size_t i = 0; i < passage->terms.pack->dim; i++)
 		passage->sum[i] *= FADED_WEIGHT / passage->mass;
+	if (passage->second)
+		fusion_fade(passage->second, FADED_WEIGHT / passage->mass);
 	passage->mass = FADED_WEIGHT;
 }
 
@@ -354,7 +356,7 @@ static int passages_provide(struct passages *passages, const struct sightings *f
 }
 
 static void passage_add_face(struct passage *passage, const struct sightings *frame,
-			     const struct likeness *face)
+			     const struct likeness *face, const struct model_view *second)
 {
 	const struct pack *pack = passage->terms.pack;
 	const float uncertainty = pack_uncertainty(pack, face->recognisability);
@@ -370,6 +372,11 @@ static void passage_add_face(struct passage *passage, const struct sightings *fr
 		(passage->mass + weight);
 	passage->mass += weight;
 	passage->weight += weight;
+	/* Without this memory, the first model searches alone. */
+	if (second->pack && !passage->second)
+		passage->second = calloc(1, sizeof(*passage->second));
+	if (second->pack && passage->second)
+		fusion_add(passage->second, second, weight);
 	for (size_t i = 0; i < pack->dim; i++)
 		own->embedding[i] = passage->sum[i] += weight * face->embedding[i];
 	/* Faces that are alike never cancel out. */
@@ -477,7 +484,7 @@ static void passage_take(struct passage *passage, const struct sightings *frame,
 		passage->alone++;
 	}
 	if (counts && (!face->finding || !passage->has_usable_face))
-		passage_add_face(passage, frame, &face->likeness);
+		passage_add_face(passage, frame, &face->likeness, &face->second);
 }
 
 static void passage_bar_double(struct passage *passage)

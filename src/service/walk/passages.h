@@ -24,6 +24,7 @@
 
 #include "biomatch/v1/common.pb-c.h"
 #include "face/lane.h"
+#include "service/decide/frames.h"
 #include "service/decide/neighbourhood.h"
 #include "service/decide/search.h"
 
@@ -105,7 +106,8 @@ struct passage {
 	uint64_t naming;      /* 1 if it got the lane's first name, and so on */
 	unsigned doubted_faces, owed_faces; /* see WALK_DOUBTED_FACES and WALK_OWED_FACES */
 	struct evidence evidence;
-	float weight;                  /* of all its faces */
+	struct fusion *second; /* its faces by a second model that decides; owned, or NULL */
+	float weight;          /* of all its faces */
 	float mass, sum[PACK_MAX_DIM]; /* of its template, in which poorer looks fade */
 	float best_recognisability, best_eye_distance; /* that a better look has to exceed */
 	bool has_better_look;                          /* than its searches have had */
@@ -138,7 +140,8 @@ struct sighting {
 	uint64_t continues; /* if it was left unread, the number of its place's passage; else 0 */
 	bool has_template;
 	struct likeness likeness;
-	int finding; /* why it cannot be used; 0 for a face that can */
+	struct model_view second; /* only for searches; its pack may be NULL */
+	int finding;              /* why it cannot be used; 0 for a face that can */
 	Biomatch__V1__HintKind hint;
 	struct liveness liveness;
 	bool is_excused; /* it is poor, but would have been used if it had looked live */

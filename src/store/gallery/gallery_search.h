@@ -50,6 +50,8 @@ struct gallery_search {
 	bool with_lookalikes;   /* these may be found */
 	/* Only these rows (named.h); NULL for all. Such a search has a pass of its own. */
 	const struct gallery_named *named;
+	/* Leaves out the references that have a template in this staged set; NULL for none. */
+	const struct gallery_info *without;
 	uint64_t from_row; /* only rows at or above it; 0 for all */
 	bool by_cosine;    /* scores are not lowered for the pack's crowds */
 	bool fast;         /* CODE_FAST instead of CODE_CERTIFIED */

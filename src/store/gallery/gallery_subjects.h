@@ -58,6 +58,25 @@ struct gallery_place_in_images {
 int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_place_in_images *place,
 			  struct arena *arena, struct gallery_unstaged *out) BM_MUST_CHECK;
 
+/* An encounter without a staged template, with a picture or not; to be wiped. */
+struct gallery_leftover {
+	char subject[GALLERY_SUBJECT_MAX + 1];
+	struct gallery_encounter encounter;
+	bool is_damaged; /* its picture is kept, but fails its checksum */
+	bool is_covered; /* the subject has a staged template in use */
+	bool is_held;
+};
+#define GALLERY_LEFTOVERS (4 * GALLERY_MAX_ENCOUNTERS)
+struct gallery_leftovers {
+	uint8_t from[KEYS_PSEUDONYM_LEN]; /* the next page begins here; all zeros at first */
+	bool has_more;
+	size_t n;
+	struct gallery_leftover list[GALLERY_LEFTOVERS];
+};
+/* Reads the next page. It looks at a limited number of subjects, so a page may be empty. */
+int gallery_list_leftovers(struct gallery_snapshot *snapshot, const struct gallery_info *staged,
+			   int64_t now_ms, struct gallery_leftovers *page) BM_MUST_CHECK;
+
 int gallery_subject(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		    const char *subject, struct arena *arena,
 		    struct gallery_subject *out) BM_MUST_CHECK;
@@ -76,7 +95,10 @@ int gallery_list_subjects(struct gallery_snapshot *snapshot, const struct galler
 			  const char *after, struct arena *arena, struct gallery_listed *out,
 			  size_t max, size_t *n) BM_MUST_CHECK;
 
-/* The template of an encounter as the model gave it, also of one that is inactive or expired. */
+/*
+ * The template of an encounter as the model gave it, also of one that is inactive or expired. This
+ * function and the next return BM_ENOREFERENCE if a staged set lacks a template that they need.
+ */
 int gallery_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		     const char *subject, const char *encounter, float *out,
 		     struct gallery_encounter *facts) BM_MUST_CHECK;

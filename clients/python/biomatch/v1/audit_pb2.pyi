@@ -12,6 +12,7 @@ class AuditScore(_protobuf.Message, _checks.Base):
     SUBJECT_FIELD_NUMBER: _t.ClassVar[int]
     SCORE_FIELD_NUMBER: _t.ClassVar[int]
     DEDUCTION_FIELD_NUMBER: _t.ClassVar[int]
+    MODEL_FIELD_NUMBER: _t.ClassVar[int]
     gallery: str
     """The gallery and the subject compared with; unset for Compare."""
     subject: bytes
@@ -20,6 +21,8 @@ class AuditScore(_protobuf.Message, _checks.Base):
     """Cosine similarity, -1 to 1."""
     deduction: float
     """What the neighbours in the sample took off the score; see RawScore.deduction."""
+    model: str
+    """The model of the score, as in Candidate.model. If it is empty, the entry names the model."""
     def __init__(
         self,
         *,
@@ -27,9 +30,10 @@ class AuditScore(_protobuf.Message, _checks.Base):
         subject: _checks.Lenient[bytes | None] = ...,
         score: _checks.Lenient[float | None] = ...,
         deduction: _checks.Lenient[float | None] = ...,
+        model: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject", "score", "deduction"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject", "score", "deduction", "model"]]) -> None: ...
 
 class AuditLiveness(_protobuf.Message, _checks.Base):
     """How live a picture's face looked, if the purpose requires it."""

@@ -659,6 +659,7 @@ class Candidate(_protobuf.Message, _checks.Base):
     ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
     BAND_FIELD_NUMBER: _t.ClassVar[int]
     RAW_FIELD_NUMBER: _t.ClassVar[int]
+    MODEL_FIELD_NUMBER: _t.ClassVar[int]
     gallery: str
     """The gallery that holds the subject."""
     subject_id: str
@@ -670,6 +671,9 @@ class Candidate(_protobuf.Message, _checks.Base):
     @property
     def raw(self) -> _common.RawScore:
         """The exact score, where the purpose may see it."""
+    model: str
+    """The model that has found the subject. It is set only if a second model has taken part in the search.
+    Scores of two models cannot be compared."""
     def __init__(
         self,
         *,
@@ -678,9 +682,10 @@ class Candidate(_protobuf.Message, _checks.Base):
         encounter_id: _checks.Lenient[str | None] = ...,
         band: _checks.Lenient[_common.ScoreBand | _types.ScoreBandName | None] = ...,
         raw: _checks.Lenient[_common.RawScore | _types.RawScoreDict | None] = ...,
+        model: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["raw"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "encounter_id", "band", "raw"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "encounter_id", "band", "raw", "model"]]) -> None: ...
 
 class IdentifyResponse(_protobuf.Message, _checks.Base):
     """The result of a search."""
@@ -983,6 +988,7 @@ class MeasureGalleryRequest(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     PROBES_FIELD_NUMBER: _t.ClassVar[int]
     MEASUREMENT_FIELD_NUMBER: _t.ClassVar[int]
+    STAGED_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
@@ -992,6 +998,8 @@ class MeasureGalleryRequest(_protobuf.Message, _checks.Base):
     be stated."""
     measurement: bytes
     """The `measurement` of the response before, from any daemon of the same store. Empty at first."""
+    staged: bool
+    """Measures the templates of the second model. Set it in every call of that measurement."""
     def __init__(
         self,
         *,
@@ -999,9 +1007,10 @@ class MeasureGalleryRequest(_protobuf.Message, _checks.Base):
         gallery: _checks.Lenient[str | None] = ...,
         probes: _checks.Lenient[int | None] = ...,
         measurement: _checks.Lenient[bytes | None] = ...,
+        staged: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "probes", "measurement"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "probes", "measurement", "staged"]]) -> None: ...
 
 class SearchPoint(_protobuf.Message, _checks.Base):
     """What a search does at one threshold."""
@@ -1082,6 +1091,7 @@ class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
     LEAST_FPIR_FIELD_NUMBER: _t.ClassVar[int]
     TIMES_FIELD_NUMBER: _t.ClassVar[int]
     THRESHOLD_PAIRS_FIELD_NUMBER: _t.ClassVar[int]
+    STAGED_MODEL_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     measurement: bytes
     """What was measured so far, sealed: for the next call, or for AdminService.KeepCalibration."""
@@ -1112,6 +1122,8 @@ class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
         """The pairs that set the thresholds, closest first and at most 300. Only the last part has them. They cover
         the targets up to 0.05, or up to the largest one of a purpose that uses the measurement. A pair no longer
         counts after CaseService.SetLookAlikes, a merge or a deletion."""
+    staged_model: str
+    """The second model, if it has enough templates in this gallery to be measured. Otherwise it is empty."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1129,7 +1141,8 @@ class MeasureGalleryResponse(_protobuf.Message, _checks.Base):
         least_fpir: _checks.Lenient[float | None] = ...,
         times: _checks.Lenient[_common.StageTimes | _types.StageTimesDict | None] = ...,
         threshold_pairs: _checks.Lenient[_t.Iterable[ThresholdPair | _types.ThresholdPairDict] | None] = ...,
+        staged_model: _checks.Lenient[str | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["times", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["measurement", "complete", "searched", "probes", "mated", "references", "suspects", "points", "least_fpir", "times", "threshold_pairs", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["measurement", "complete", "searched", "probes", "mated", "references", "suspects", "points", "least_fpir", "times", "threshold_pairs", "staged_model", "receipt"]]) -> None: ...

@@ -413,6 +413,14 @@ LetterCaseName = _t.Literal[
     "LETTER_CASE_LOWER",
 ]
 
+UnconvertedCauseName = _t.Literal[
+    "UNCONVERTED_CAUSE_UNSPECIFIED",
+    "UNCONVERTED_CAUSE_WAITING",
+    "UNCONVERTED_CAUSE_NO_PICTURE",
+    "UNCONVERTED_CAUSE_DAMAGED",
+    "UNCONVERTED_CAUSE_UNREADABLE",
+]
+
 HistoryOrderName = _t.Literal[
     "HISTORY_ORDER_UNSPECIFIED",
     "HISTORY_ORDER_SAME",
@@ -1160,6 +1168,7 @@ CandidateDict = _t.TypedDict("CandidateDict", {
     "encounter_id": "_checks.Lenient[str | None]",
     "band": "_checks.Lenient[_common.ScoreBand | ScoreBandName | None]",
     "raw": "_checks.Lenient[_common.RawScore | RawScoreDict | None]",
+    "model": "_checks.Lenient[str | None]",
 }, total=False)
 
 IdentifyResponseDict = _t.TypedDict("IdentifyResponseDict", {
@@ -1239,6 +1248,7 @@ MeasureGalleryRequestDict = _t.TypedDict("MeasureGalleryRequestDict", {
     "gallery": "_checks.Lenient[str | None]",
     "probes": "_checks.Lenient[int | None]",
     "measurement": "_checks.Lenient[bytes | None]",
+    "staged": "_checks.Lenient[bool | None]",
 }, total=False)
 
 SearchPointDict = _t.TypedDict("SearchPointDict", {
@@ -1270,6 +1280,7 @@ MeasureGalleryResponseDict = _t.TypedDict("MeasureGalleryResponseDict", {
     "least_fpir": "_checks.Lenient[float | None]",
     "times": "_checks.Lenient[_common.StageTimes | StageTimesDict | None]",
     "threshold_pairs": "_checks.Lenient[_t.Iterable[_matching_service.ThresholdPair | ThresholdPairDict] | None]",
+    "staged_model": "_checks.Lenient[str | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -1832,6 +1843,8 @@ StageModelResponseDict = _t.TypedDict("StageModelResponseDict", {
 
 GetModelsRequestDict = _t.TypedDict("GetModelsRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
+    "unconverted_in": "_checks.Lenient[str | None]",
+    "page_token": "_checks.Lenient[str | None]",
 }, total=False)
 
 ModelTrialDict = _t.TypedDict("ModelTrialDict", {
@@ -1854,6 +1867,24 @@ ModelForecastDict = _t.TypedDict("ModelForecastDict", {
     "missed_by_staged": "_checks.Lenient[_common.MeasuredShare | MeasuredShareDict | None]",
 }, total=False)
 
+ModelGalleryDict = _t.TypedDict("ModelGalleryDict", {
+    "name": "_checks.Lenient[str | None]",
+    "references": "_checks.Lenient[int | None]",
+    "all_references": "_checks.Lenient[int | None]",
+    "verified_by": "_checks.Lenient[_t.Iterable[str] | None]",
+    "searched_by": "_checks.Lenient[_t.Iterable[str] | None]",
+    "measured": "_checks.Lenient[bool | None]",
+    "unsupported_purpose": "_checks.Lenient[str | None]",
+}, total=False)
+
+UnconvertedReferenceDict = _t.TypedDict("UnconvertedReferenceDict", {
+    "subject_id": "_checks.Lenient[str | None]",
+    "encounter_id": "_checks.Lenient[str | None]",
+    "cause": "_checks.Lenient[_admin_service.UnconvertedCause | UnconvertedCauseName | None]",
+    "subject_covered": "_checks.Lenient[bool | None]",
+    "held": "_checks.Lenient[bool | None]",
+}, total=False)
+
 StagedModelDict = _t.TypedDict("StagedModelDict", {
     "model": "_checks.Lenient[str | None]",
     "staged_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
@@ -1864,6 +1895,8 @@ StagedModelDict = _t.TypedDict("StagedModelDict", {
     "policy_fault": "_checks.Lenient[str | None]",
     "trials": "_checks.Lenient[_t.Iterable[_admin_service.ModelTrial | ModelTrialDict] | None]",
     "decides": "_checks.Lenient[bool | None]",
+    "galleries": "_checks.Lenient[_t.Iterable[_admin_service.ModelGallery | ModelGalleryDict] | None]",
+    "pictures_tried": "_checks.Lenient[bool | None]",
     "proposal": "_checks.Lenient[_admin_service.ModelProposal | ModelProposalDict | None]",
     "forecasts": "_checks.Lenient[_t.Iterable[_admin_service.ModelForecast | ModelForecastDict] | None]",
 }, total=False)
@@ -1904,6 +1937,8 @@ RollBackModelResponseDict = _t.TypedDict("RollBackModelResponseDict", {
 GetModelsResponseDict = _t.TypedDict("GetModelsResponseDict", {
     "model": "_checks.Lenient[str | None]",
     "staged": "_checks.Lenient[_admin_service.StagedModel | StagedModelDict | None]",
+    "unconverted": "_checks.Lenient[_t.Iterable[_admin_service.UnconvertedReference | UnconvertedReferenceDict] | None]",
+    "next_page_token": "_checks.Lenient[str | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2394,6 +2429,7 @@ AuditScoreDict = _t.TypedDict("AuditScoreDict", {
     "subject": "_checks.Lenient[bytes | None]",
     "score": "_checks.Lenient[float | None]",
     "deduction": "_checks.Lenient[float | None]",
+    "model": "_checks.Lenient[str | None]",
 }, total=False)
 
 AuditLivenessDict = _t.TypedDict("AuditLivenessDict", {

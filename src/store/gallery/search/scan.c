@@ -7,6 +7,7 @@
 #include "base/priority.h"
 #include "match/score/score.h"
 #include "store/gallery/named.h"
+#include "store/gallery/records/subjects.h"
 #include "store/gallery/segments/heads_store.h"
 #include "store/gallery/segments/inspect.h"
 #include "store/gallery/segments/row.h"
@@ -110,6 +111,21 @@ static size_t scan_turn_of(const struct gallery_pass *pass, uint64_t row)
 	return row_generation(row) != pass->generations[0];
 }
 
+/* If the subject cannot be read, the row stays in the search, which then reports the damage. */
+static bool scan_is_staged(const struct scan *scan, const struct gallery_info *staged,
+			   const struct row_facts *facts)
+{
+	struct subject subject;
+
+	if (subject_read(scan->txn, staged->id, facts->subject, &subject))
+		return false;
+	for (uint16_t i = 0; i < subject.n; i++) {
+		if (encounter_row(scan->pass->gallery, &subject.encounters[i]) == facts->row)
+			return subject.encounters[i].other_set == staged->set;
+	}
+	return false;
+}
+
 /* Scores an intact row. */
 static void scan_consider(void *ctx, size_t i, const struct row_facts *facts, const float *floats)
 {
@@ -130,6 +146,8 @@ static void scan_consider(void *ctx, size_t i, const struct row_facts *facts, co
 			     capture_recognisability(facts->capture));
 	hit.score = turned_score(turned, floats, cosine, margin);
 	if (!hits_want(&scan->best[i], hit.score) || hit.score < search->threshold + margin)
+		return;
+	if (search->without && scan_is_staged(scan, search->without, facts))
 		return;
 	memcpy(hit.subject, facts->subject, KEYS_PSEUDONYM_LEN);
 	hits_offer(&scan->best[i], &hit);

@@ -17,7 +17,7 @@ static int template_read(struct gallery_snapshot *snapshot, const struct gallery
 	const struct gallery_record record = catalog_record(gallery);
 	struct row row;
 	const uint64_t at = encounter_row(&record, encounter);
-	int error = row_read(&snapshot->txn, &record, at, &row);
+	int error = at ? row_read(&snapshot->txn, &record, at, &row) : BM_ENOREFERENCE;
 
 	if (!error && memcmp(row.facts.subject, subject->pseudonym, KEYS_PSEUDONYM_LEN) != 0)
 		error = BM_ECORRUPT;

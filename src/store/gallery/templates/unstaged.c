@@ -112,3 +112,87 @@ int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_plac
 		error = looked < IMAGE_LOOK_AT ? BM_ENOIMAGE : BM_EBUSY;
 	return snapshot->txn.error ? snapshot->txn.error : error;
 }
+
+/* One page looks at this many subjects. */
+#define UNSTAGED_LOOK_AT 50000
+
+static int unstaged_check_picture(struct gallery_snapshot *snapshot, uint32_t gallery,
+				  const struct subject *subject,
+				  const struct stored_encounter *encounter,
+				  struct gallery_leftover *out)
+{
+	struct bytes picture;
+	struct arena arena;
+	int error;
+
+	arena_init(&arena, 2 * GALLERY_IMAGE_MAX);
+	error = image_read(snapshot->store, &snapshot->txn, gallery, subject->pseudonym, encounter,
+			   &arena, &picture);
+	arena_deinit(&arena);
+	out->encounter.has_image = error != BM_ENOIMAGE;
+	out->is_damaged = error == BM_ECORRUPT;
+	return error == BM_ENOIMAGE || error == BM_ECORRUPT ? snapshot->txn.error : error;
+}
+
+static bool unstaged_is_covered(const struct gallery_record *view, const struct subject *subject,
+				int64_t now_ms)
+{
+	for (uint16_t i = 0; i < subject->n; i++) {
+		const struct stored_encounter *one = &subject->encounters[i];
+
+		if (encounter_row(view, one) && one->expires_ms > now_ms &&
+		    !enrolment_is_inactive(one->enrolment))
+			return true;
+	}
+	return false;
+}
+
+static int unstaged_add_subject(struct gallery_snapshot *snapshot,
+				const struct gallery_record *view, int64_t now_ms,
+				struct gallery_leftovers *page)
+{
+	struct subject subject;
+	int error = subject_recover(&snapshot->txn, view->id, page->from, &subject);
+
+	for (uint16_t i = 0; !error && i < subject.n; i++) {
+		const struct stored_encounter *one = &subject.encounters[i];
+		struct gallery_leftover *to = &page->list[page->n];
+
+		if (encounter_row(view, one))
+			continue;
+		encounter_load(view, one, &to->encounter);
+		to->is_covered = unstaged_is_covered(view, &subject, now_ms);
+		to->is_held = subject.is_held;
+		error = subject_name(snapshot->store, &snapshot->txn, view->id, subject.pseudonym,
+				     to->subject);
+		if (!error)
+			error = unstaged_check_picture(snapshot, view->id, &subject, one, to);
+		page->n += !error;
+	}
+	/* A damaged record is counted where it is read. */
+	return error == BM_ECORRUPT || error == BM_ENOREFERENCE ? snapshot->txn.error : error;
+}
+
+int gallery_list_leftovers(struct gallery_snapshot *snapshot, const struct gallery_info *staged,
+			   int64_t now_ms, struct gallery_leftovers *page)
+{
+	const struct gallery_record view = catalog_record(staged);
+	const struct record_key from = subject_key(staged->id, page->from);
+	struct db_each each;
+	int error = 0;
+
+	page->n = 0;
+	page->has_more = false;
+	db_each_open(&snapshot->txn, DB_SUBJECTS, key_bytes(&from), sizeof(staged->id), &each);
+	for (unsigned looked = 0; !error && !page->has_more && db_each_next_key(&each); looked++) {
+		if (each.key.len != from.len)
+			continue;
+		memcpy(page->from, each.key.data + sizeof(staged->id), sizeof(page->from));
+		page->has_more = looked >= UNSTAGED_LOOK_AT ||
+				 page->n + GALLERY_MAX_ENCOUNTERS > GALLERY_LEFTOVERS;
+		if (!page->has_more)
+			error = unstaged_add_subject(snapshot, &view, now_ms, page);
+	}
+	db_each_close(&each);
+	return error ?: snapshot->txn.error;
+}

@@ -1487,8 +1487,8 @@ public abstract sealed class Calls permits Client {
   }
 
   /**
-   * Has the second model decide verifications. It takes two persons at two endpoints, who ask
-   * for the same within 15 minutes.
+   * Has the second model verify and search. It takes two persons at two endpoints, who ask for
+   * the same within 15 minutes.
    */
   public CutOverModelResponse cutOverModel(CutOverModelRequest request) {
     return Tasks.await(cutOverModelAsync(request));
@@ -1539,7 +1539,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Ends one of two models and erases its templates: the second one while it does not decide,
-   * or the first one while the second decides and has a template of every reference.
+   * or the first one while the second decides, has a template of every reference, and supports
+   * every search.
    */
   public DropModelResponse dropModel(DropModelRequest request) {
     return Tasks.await(dropModelAsync(request));

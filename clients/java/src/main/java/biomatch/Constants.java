@@ -699,6 +699,21 @@ public final class Constants {
   /** A to Z become a to z. */
   public static final biomatch.v1.AdminServiceOuterClass.LetterCase LETTER_CASE_LOWER =
       biomatch.v1.AdminServiceOuterClass.LetterCase.LETTER_CASE_LOWER;
+  /** Not used. */
+  public static final biomatch.v1.AdminServiceOuterClass.UnconvertedCause UNCONVERTED_CAUSE_UNSPECIFIED =
+      biomatch.v1.AdminServiceOuterClass.UnconvertedCause.UNCONVERTED_CAUSE_UNSPECIFIED;
+  /** The daemon that answers has not tried its picture yet. */
+  public static final biomatch.v1.AdminServiceOuterClass.UnconvertedCause UNCONVERTED_CAUSE_WAITING =
+      biomatch.v1.AdminServiceOuterClass.UnconvertedCause.UNCONVERTED_CAUSE_WAITING;
+  /** No picture is stored. */
+  public static final biomatch.v1.AdminServiceOuterClass.UnconvertedCause UNCONVERTED_CAUSE_NO_PICTURE =
+      biomatch.v1.AdminServiceOuterClass.UnconvertedCause.UNCONVERTED_CAUSE_NO_PICTURE;
+  /** The stored picture fails its checksum. */
+  public static final biomatch.v1.AdminServiceOuterClass.UnconvertedCause UNCONVERTED_CAUSE_DAMAGED =
+      biomatch.v1.AdminServiceOuterClass.UnconvertedCause.UNCONVERTED_CAUSE_DAMAGED;
+  /** The second model could read no face in the picture. It is tried again within an hour. */
+  public static final biomatch.v1.AdminServiceOuterClass.UnconvertedCause UNCONVERTED_CAUSE_UNREADABLE =
+      biomatch.v1.AdminServiceOuterClass.UnconvertedCause.UNCONVERTED_CAUSE_UNREADABLE;
   /** It is not known. */
   public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_UNSPECIFIED =
       biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_UNSPECIFIED;
