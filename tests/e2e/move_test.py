@@ -107,7 +107,9 @@ class MoveTest(Place):
         """During the block, each node enrols an arrival and finds a second identity."""
         def serve() -> None:
             for at in range(len(self.nodes)):
-                self.call("Enrolment.Enrol", "arrival", "lane", at, gallery="arrivals", subject_id="T%d" % next(self.numbers), reference=portrait(PLAIN))
+                arrived = self.call("Enrolment.Enrol", "arrival", "lane", at, gallery="arrivals", subject_id="T%d" % next(self.numbers),
+                                    reference=portrait(PLAIN))
+                self.assertEqual(arrived.outcome, enrolment.ENROL_OUTCOME_CREATED)
                 self.assertEqual(self.apply_again(MISSING, at).outcome, enrolment.ENROL_OUTCOME_DUPLICATE)
         with ThreadPoolExecutor(1) as pool:
             served = pool.submit(serve)
@@ -121,19 +123,22 @@ class MoveTest(Place):
             wait_for(lambda: self.identify(PLAIN, at).basis.model == models[PLAIN], "the model's worker")
             found, again = self.identify(subject, at), self.apply_again(subject, at)
             self.assertEqual((found.decision, found.candidates[0].subject_id, found.basis.model), (common.DECISION_MATCH, subject, model))
-            self.assertEqual((again.outcome, again.duplicates[0].subject_id, again.basis.model), (enrolment.ENROL_OUTCOME_DUPLICATE, subject, model))
+            self.assertEqual((again.outcome, again.candidates[0].subject_id, again.basis.model), (enrolment.ENROL_OUTCOME_DUPLICATE, subject, model))
 
     def fill(self) -> None:
         for gallery in GALLERIES:
             self.call("Admin.CreateGallery", "administration", name=gallery)
-        self.enrol(DAMAGED, portrait(DAMAGED), encounter_id="old")
+        self.enrol(DAMAGED, portrait(DAMAGED))
         self.level()
+        self.damage_and_add()
+
+    def damage_and_add(self) -> None:
         for node in self.nodes:
             node.stop()
             file = LmdbFile(node.path("store/data.mdb"))
-            file.write(file.middle("images", RUN) * file.size + 200, bytes(64))
+            file.write(file.pages("pieces", RUN)[0] * file.size + 200, bytes(64))  # The portrait is the first long value.
         self.start_nodes()
-        self.enrol(MISSING, portrait(MISSING), "preparation", encounter_id="old")
+        self.enrol(MISSING, portrait(MISSING), "preparation")
         self.enrol(PLAIN, portrait(PLAIN))
         poor = self.enrol(POOR, picture(encoded(opened(next(self.singles)[0]).filter(ImageFilter.GaussianBlur(5)))))
         self.assertEqual((poor.outcome, poor.renew), (enrolment.ENROL_OUTCOME_CREATED, True))

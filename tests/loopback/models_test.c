@@ -295,7 +295,7 @@ static void check_late_search(struct photograph *photo)
 				     (struct bytes){x.data, x.len}, &message),
 			 0);
 	reply = (const void *)message;
-	check_old_and_new(photo, reply->duplicates, reply->n_duplicates, STRANGERS);
+	check_old_and_new(photo, reply->candidates, reply->n_candidates, STRANGERS);
 	exchange_close(&x);
 }
 
