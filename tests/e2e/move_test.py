@@ -29,7 +29,7 @@ OFFICE = "immigration-headquarters/"
 ENDPOINTS = {"admin": OFFICE + "admin/1", "second": OFFICE + "admin/2", "chan": OFFICE + "officer/1", "wong": OFFICE + "officer/2",
              "lane": "lo-wu/arrival-counter/1", "counter": "registration-of-persons-offices/id-registration-counter/1"}
 # The first two are never converted.
-DAMAGED, MISSING, PLAIN, POOR = "D0000001", "M0000001", "A0000001", "P0000001"
+DAMAGED, MISSING, PLAIN = "D0000001", "M0000001", "A0000001"
 FACES = {DAMAGED: "fay", MISSING: "ada", PLAIN: "bea"}
 # A target of 1 % needs 300 people, and a miss rate needs 60 with two pictures.
 RESIDENTS, MATED = 330, 70
@@ -140,8 +140,12 @@ class MoveTest(Place):
         self.start_nodes()
         self.enrol(MISSING, portrait(MISSING), "preparation")
         self.enrol(PLAIN, portrait(PLAIN))
-        poor = self.enrol(POOR, picture(encoded(opened(next(self.singles)[0]).filter(ImageFilter.GaussianBlur(5)))))
-        self.assertEqual((poor.outcome, poor.renew), (enrolment.ENROL_OUTCOME_CREATED, True))
+        sharp = opened(next(self.singles)[0])
+        blurred = {"P%07d" % tenths: encoded(sharp.filter(ImageFilter.GaussianBlur(tenths / 10))) for tenths in range(34, 27, -1)}
+        stored = {subject: answer for subject, data in blurred.items()
+                  if (answer := self.enrol(subject, picture(data))).outcome == enrolment.ENROL_OUTCOME_CREATED}
+        self.assertTrue(any(answer.renew for answer in stored.values()))
+        self.poor = list(stored)
 
     def convert(self) -> None:
         with self.travellers():
@@ -150,7 +154,8 @@ class MoveTest(Place):
         left = self.call("Admin.GetModels", "administration", unconverted_in="residents").unconverted
         self.assertEqual({one.subject_id: (one.cause, one.subject_covered) for one in left},
                          {DAMAGED: (admin.UNCONVERTED_CAUSE_DAMAGED, False), MISSING: (admin.UNCONVERTED_CAUSE_NO_PICTURE, False)})
-        self.assertRegex(self.command("model status"), "(?s)all were tried.*residents +2 of 4 +no +%s +%s *\n.*enrol a new picture +%s" % (OLD, OLD, MISSING))
+        self.assertRegex(self.command("model status"),
+                         "(?s)all were tried.*residents +2 of [0-9]+ +no +%s +%s *\n.*enrol a new picture +%s" % (OLD, OLD, MISSING))
 
     def cut_over(self) -> None:
         with self.travellers():
@@ -168,11 +173,13 @@ class MoveTest(Place):
         self.assertEqual((decided.write.state, self.residents().references), (cases.WRITE_STATE_APPLIED, before + 1))
         twin = {"gallery": "residents", "subject_id": decided.subject_id}
         found = self.call("Matching.IdentifySubject", "investigation", galleries=[], **twin)
-        self.assertEqual((found.candidates[0].subject_id, found.candidates[0].model, found.basis.compared), (PLAIN, NEW, 5))
+        self.assertEqual((found.candidates[0].subject_id, found.candidates[0].model, found.basis.compared), (PLAIN, NEW, before + 3))
         self.call("Enrolment.DeleteSubject", "administration", **twin)
 
     def measure(self) -> None:
         """Most residents come only now: the conversion gets idle processors, which a crowded machine lacks."""
+        for subject in self.poor[1:]:  # One person under several ids would raise the thresholds.
+            self.call("Enrolment.DeleteSubject", "administration", gallery="residents", subject_id=subject)
         for number, own in enumerate(self.mated + list(itertools.islice(self.singles, RESIDENTS - MATED))):
             for path in own:
                 self.enrol("R%07d" % number, picture(read(path)))

@@ -212,6 +212,30 @@ static void check_reference_of_lenient_match(struct photograph *photo)
 	assert_true(wants_staged(photo->l, "cid"));
 }
 
+/* A stored picture is converted, even if the second model would not have admitted it. */
+static void check_poor_reference(struct photograph *photo)
+{
+	Biomatch__V1__EnrolRequest request = BIOMATCH__V1__ENROL_REQUEST__INIT;
+	Biomatch__V1__Encounter facts = BIOMATCH__V1__ENCOUNTER__INIT;
+	struct exchange x;
+
+	service_close(photo->l->service);
+	photo->second.recognisability.reference = 1.5f;
+	loopback_service_open(photo->l, 64);
+	request.purpose = (char *)"gate";
+	request.gallery = (char *)"people";
+	request.subject_id = (char *)"poor";
+	request.encounter = &facts;
+	facts.encounter_id = (char *)"e";
+	request.reference = &photo->probe;
+	assert_non_null(exchange_call(photo->l, &x, "/biomatch.v1.EnrolmentService/Enrol",
+				      LOOPBACK_LANE, &request.base,
+				      &biomatch__v1__enrol_response__descriptor));
+	exchange_close(&x);
+	while (wants_staged(photo->l, "poor"))
+		loopback_tick(photo->l);
+}
+
 static void test_beginning(void **state)
 {
 	static struct photograph photo;
@@ -221,6 +245,7 @@ static void test_beginning(void **state)
 	check_cut_over_takes_two(&photo);
 	service_tick(l->service);
 	check_reference_of_lenient_match(&photo);
+	check_poor_reference(&photo);
 	free(photo.data);
 }
 
