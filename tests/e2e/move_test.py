@@ -178,11 +178,12 @@ class MoveTest(Place):
 
     def measure(self) -> None:
         """Most residents come only now: the conversion gets idle processors, which a crowded machine lacks."""
-        for subject in self.poor[1:]:  # One person under several ids would raise the thresholds.
-            self.call("Enrolment.DeleteSubject", "administration", gallery="residents", subject_id=subject)
         for number, own in enumerate(self.mated + list(itertools.islice(self.singles, RESIDENTS - MATED))):
             for path in own:
                 self.enrol("R%07d" % number, picture(read(path)))
+        # A person under several ids raises the thresholds. LFW has one, too.
+        for subject in self.poor[1:] + ["R0000166"]:
+            self.call("Enrolment.DeleteSubject", "administration", gallery="residents", subject_id=subject)
         part = None
         while not (part and part.complete):
             part = self.call("Matching.MeasureGallery", "calibration", gallery="residents", measurement=part.measurement if part else b"")
