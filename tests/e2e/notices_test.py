@@ -57,13 +57,16 @@ class NoticesTest(Served):
         self.a, self.passed = Site(self, "a").start(), 0
         self.assertEqual(self.a.ask("gallery", "create", "people").returncode, 0)
         self.face = common.Probe(template=self.a.lane.extract(self.ada[0]))
+        # With the same template, a subject's next crossing would be a repeated request.
+        self.captures = [common.Probe(template=self.a.lane.extract(self.ada[0])) for _ in range(13)]
         for i in range(24):
             self.a.lane.enrol("p%d" % i, self.face)
 
     def cross(self, site: Site, times: int = 1) -> None:
         for _ in range(times):
             groups = {"sex": 1, "issuing_state": "%c%c" % (65 + self.passed // 26 % 26, 65 + self.passed % 26)}
-            request = matching.VerifyRequest(purpose="exit", gallery="people", subject_id="p%d" % (self.passed % 24), probe=self.face, groups=groups)
+            request = matching.VerifyRequest(purpose="exit", gallery="people", subject_id="p%d" % (self.passed % 24), groups=groups,
+                                             probe=self.captures[self.passed // 24])
             self.assertEqual(site.lane.call(MATCHING + "Verify", request, matching.VerifyResponse).decision, common.DECISION_MATCH)
             self.passed += 1
 

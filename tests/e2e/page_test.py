@@ -24,7 +24,7 @@ class PageTest(Served):
         """Enrolments, decisions of each kind, refusals, from two sites."""
         for number, data in enumerate([self.ada[0], *self.strangers[:-1]]):
             self.lane.enrol("subject-%d" % number, picture(data))
-        for data in (self.ada[1], self.ada[0], self.strangers[0]):
+        for data in (self.ada[1], self.ada[0], *self.strangers[:3]):  # after three tries, the stranger's transaction can end
             self.lane.verify("subject-0", picture(data))
         self.lane.verify("nobody", picture(self.ada[1]))
         self.lane.identify(picture(self.ada[1]))
@@ -100,10 +100,10 @@ class PageTest(Served):
         self.assertGreater(int(estate["airport", "kiosk"][5].replace(",", "")), 0)
         self.assertEqual(estate["harbour", "lane"][:2], ["connected", "1"])
         self.assertEqual(estate["hall", "lane"][:2], ["away", "0"])
-        self.assertEqual(estate["hall", "lane"][4:], [str(len(self.strangers) + 6), "0", "0"])
+        self.assertEqual(estate["hall", "lane"][4:], [str(len(self.strangers) + 8), "0", "0"])
         decisions = {(method, decision): n for method, decision, _, n, _ in look["decisions"]}
         self.assertGreater(int(decisions["Verify", "MATCH"].replace(",", "")), 2)
-        self.assertEqual(decisions["Verify", "NO_MATCH"], "1")
+        self.assertEqual(decisions["Verify", "NO_MATCH"], "3")
         self.assertEqual(decisions["Verify", "REFER"], "1")
         reasons = {reason: [kind, n] for reason, kind, _, n in look["reasons"]}
         self.assertEqual(reasons["NO_REFERENCE"], ["referral", "1"])

@@ -18,7 +18,7 @@ from facefirst import MATCH, MONTHLY, Lanes, Walk, opened, saved, scene
 from harness import BUILD, ROOT, WAIT, moved_clock, run, this_month, wait_for
 from messages import common, enrolment, matching
 from PIL import Image
-from served import ENROLMENT, MATCHING, POLICY, Client, dg2, picture, png, read
+from served import ENROLMENT, MATCHING, POLICY, Client, dg2, picture, png, read, retaken
 
 MONTH = this_month()
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [%s], priority: %s, operations: [%s], %s}\n"
@@ -39,7 +39,7 @@ class Endpoint(Client):
 
     def verifies(self, subject, *captures):
         for data in captures:
-            self.verify(subject, picture(data), purpose=self.purpose)
+            self.verify(subject, picture(retaken(data)), purpose=self.purpose)
 
     def compares(self, document, *captures):
         return [self.call(MATCHING + "Compare", matching.CompareRequest(purpose=self.purpose, probe=picture(data), reference=picture(document)),
@@ -51,8 +51,8 @@ class Endpoint(Client):
                 purpose=self.purpose, probe=picture(data), dg2=chip, sod=sod), matching.VerifyDocumentResponse)
 
     def searches(self, data):
-        self.call(MATCHING + "Identify", matching.IdentifyRequest(purpose=self.purpose, galleries=["people"], probe=picture(data)),
-                  matching.IdentifyResponse)
+        return self.call(MATCHING + "Identify", matching.IdentifyRequest(purpose=self.purpose, galleries=["people"], probe=picture(data)),
+                         matching.IdentifyResponse)
 
     def enrolment(self, subject, data, **more):
         return enrolment.EnrolRequest(**{"purpose": self.purpose, "request_id": os.urandom(8).hex(), **more}, gallery="people",
@@ -66,6 +66,7 @@ class TravellersTest(Lanes):
     workers = 1
     policy = POLICY + DESK + MONTHLY + "".join(PURPOSE % row for row in (
         ("channel", "channel", "lane", "verify", PEOPLE + COMPARES),
+        ("door", "door", "lane", "identify", PEOPLE + SEARCHES),
         ("counter", "counter", "lane", "verify, verify_document, enrol", PEOPLE + COMPARES),
         ("kiosk", "kiosk", "kiosk", "compare, identify, enrol", PEOPLE + COMPARES + ", " + SEARCHES),
         ("single", "single", "kiosk", "compare, verify_document, enrol", PEOPLE + COMPARES + ", " + SEARCHES
@@ -128,6 +129,19 @@ class TravellersTest(Lanes):
         self.assertEqual(self.measured("biomatch_travellers_stopped_total"), {
             ("hall", "channel", "NO_MATCH"): 1, ("hall", "channel", "NO_REFERENCE"): 1})
         self.assertEqual(self.funnels(by="site"), {"hall": (4, 1, 2, {"NO_MATCH": 1, "NO_REFERENCE": 1}), "pier": (1, 1, 1, {})})
+
+    def test_the_step_and_the_report_agree(self):
+        door, again, gateway = Endpoint(self, "unknown", "door"), Endpoint(self, "repeated", "channel"), Endpoint(self, "turns", "booth")
+        self.assertEqual([door.searches(retaken(self.bea)).next.attempts_left for _ in range(3)], [2, 1, 0])
+        for data in self.bea, self.ada[1], self.ada[1]:
+            door.searches(data)
+        for _ in range(2):
+            again.verify("ada", picture(self.ada[1]), purpose="channel")
+        for left in 2, 1, 0:
+            for document in self.bea, self.elsa:
+                self.assertEqual(gateway.compares(document, retaken(NO_FACE))[0].next.attempts_left, left)
+        self.restart()
+        self.assertEqual(self.funnels(by="site"), {"unknown": (2, 0, 1, {"NO_MATCH": 1}), "repeated": (1, 1, 1, {}), "turns": (2, 0, 0, {"NO_FACE": 2})})
 
     def test_counters(self):
         counter = Endpoint(self, "hall", "counter")

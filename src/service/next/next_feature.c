@@ -3,7 +3,7 @@
  * before the response is packed, since only then is it known whether a case has been stored.
  *
  * Page: docs/lanes.md
- * Tests: unit/service/retakes_test e2e/next_step_test
+ * Tests: unit/service/step_test e2e/next_step_test
  */
 #include <sys/param.h>
 
@@ -13,7 +13,8 @@
 #include "service/core/feature.h"
 #include "service/decide/hint.h"
 #include "service/standing/attempts.h"
-#include "who.h"
+#include "service/travellers/travellers.h"
+#include "service/travellers/tries.h"
 
 static int next_make(struct service_call *call, const struct step_facts *facts, char *case_id,
 		     Biomatch__V1__NextStep **out)
@@ -66,28 +67,19 @@ static int next_after_wait(struct service_call *call, Biomatch__V1__AwaitCaseRes
 
 static int next_number_try(const struct service_call *call, unsigned *out)
 {
-	struct retake own, any;
-	const int error = who_tries(call, &own, &any);
-
-	if (!error)
-		*out = retakes_number(call->service->retakes, &own);
-	return error;
+	return travellers_number_try(call, false, out);
 }
 
 /* A gate's case has the captures that other daemons have answered, too. */
 static int next_add_counts(const struct service_call *call, struct step_facts *facts)
 {
-	const Biomatch__V1__Rehearsal *script = who_rehearses(call);
-	struct retakes *retakes = call->service->retakes;
-	struct retake own, any;
-	const int error = who_tries(call, &own, &any);
-	unsigned documents;
+	const Biomatch__V1__Rehearsal *script = tries_script(call);
+	const int error =
+		travellers_number_try(call, facts->hint == HINT(OTHER_PHOTOGRAPH), &facts->tries);
 
 	if (error)
 		return error;
-	facts->tries = retakes_number(retakes, &own);
-	documents = facts->hint == HINT(OTHER_PHOTOGRAPH) ? retakes_number(retakes, &any) : 0;
-	facts->tries = MAX(facts->tries, MAX(documents, call->outcome.case_tries));
+	facts->tries = MAX(facts->tries, call->outcome.case_tries);
 	facts->attempts_left = attempts_left(call);
 	if (script && (facts->has_case || script->hint == HINT(SEE_OFFICER)))
 		facts->attempts_left = 0;
@@ -97,7 +89,7 @@ static int next_add_counts(const struct service_call *call, struct step_facts *f
 /* Nobody stands at a camera in bulk work, and a rehearsal gets the hint that it has asked for. */
 static bool next_keeps_hints(const struct service_call *call)
 {
-	const Biomatch__V1__Rehearsal *script = who_rehearses(call);
+	const Biomatch__V1__Rehearsal *script = tries_script(call);
 
 	return script ? script->hint != 0
 		      : call->purpose->priority == BATCH_BULK || (call->stream && call->admission);
@@ -139,45 +131,8 @@ static int next_respond(struct service_call *call)
 	return error ?: next_align_hints(call, &answer);
 }
 
-/* Only an answer that is sent counts. The writer may have made it several times. */
-static void next_count(struct service_call *call, int error)
-{
-	struct retakes *retakes = call->service->retakes;
-	struct retake own, any;
-	struct answer answer;
-	bool is_last;
-
-	if (error || call->job.repeated || !call->outcome.response ||
-	    !answer_read(call->outcome.response, &answer) || !*answer.next ||
-	    who_tries(call, &own, &any))
-		return;
-	if (answer.facts.has_passed) {
-		retakes_forget(retakes, &own);
-		retakes_forget(retakes, &any);
-		return;
-	}
-	is_last = (*answer.next)->step != NEXT_STEP(CAPTURE_AGAIN);
-	retakes_count(retakes, &own, is_last);
-	if (any.traveller != own.traveller &&
-	    (is_last || answer.facts.hint == HINT(OTHER_PHOTOGRAPH)))
-		retakes_count(retakes, &any, is_last);
-}
-
-static int next_open(struct service *service)
-{
-	return retakes_open(&service->retakes);
-}
-
-static void next_close(struct service *service)
-{
-	retakes_close(service->retakes);
-}
-
 const struct feature next_feature = {
 	.rpcs = (const struct rpc *const[]){NULL},
-	.open = next_open,
-	.close = next_close,
 	.call_number_try = next_number_try,
 	.call_responds = next_respond,
-	.call_ends = next_count,
 };

@@ -1,9 +1,13 @@
 /*
- * The rule that joins the tries at an endpoint into the transactions of travellers
- * (docs/operate.md#travellers). It knows no calls, no clock and no lock.
+ * The only rule for who is one traveller (docs/operate.md#travellers). It joins the tries at an
+ * endpoint into transactions, which number the captures for the next step and are counted for the
+ * reports. It knows no calls, no clock and no lock.
  *
- * The room is fixed. A transaction without room ends the oldest one of its set early, so every
- * transaction is counted exactly once.
+ * An endpoint's latest transaction is kept under its spot. When another traveller comes, it is set
+ * aside under its traveller's name, where a retake or a repeated request still finds it.
+ *
+ * The room is fixed. A set without room forgets a transaction that has ended, or else ends its
+ * oldest one early. So every transaction is counted exactly once.
  *
  * Thread: one at a time.
  */
@@ -17,9 +21,10 @@
 
 /* A transaction ends after this time without a try. */
 #define TRANSACTION_PAUSE_NS (300 * CLOCK_NS_PER_SEC)
-/* A new picture that names nobody is the same traveller's within these limits. */
+/* A new picture that names nobody is the same traveller's within this time. */
 #define TRANSACTION_RETAKE_NS (60 * CLOCK_NS_PER_SEC)
-#define TRANSACTION_PICTURES  3
+/* Further pairs of purpose and method in one transaction replace the last pair. */
+#define TRANSACTION_QUESTIONS 4
 
 #define TRANSACTIONS_SETS 2048
 #define TRANSACTIONS_WAYS 8
@@ -42,33 +47,47 @@ struct traveller_try {
 	uint64_t spot;        /* the endpoint, or the passage of a walk-through lane; never 0 */
 	uint64_t former_spot; /* the passage that this one replaces */
 	uint64_t purpose, subject, document;
-	uint64_t duplicate; /* the subject that a search for duplicates found, if it found just one
-			     */
+	uint64_t question;  /* the purpose and the method; never 0 */
+	uint64_t request;   /* the same in a repeated request */
+	uint64_t duplicate; /* the only subject that a search for duplicates has found */
 	enum traveller_step step;
 	const char *stop;      /* static: why the try did not pass; NULL if it passed */
-	bool wants_picture;    /* the endpoint is to ask for another picture */
+	bool wants_picture;    /* the next step is CAPTURE_AGAIN */
 	bool wants_photograph; /* that picture is the document: an applicant's photograph */
 	bool is_last_step;     /* no enrolment can follow */
+	bool is_unreported;    /* the same for all tries of a spot */
 	int64_t now_ns;
 	struct traveller_place place;
 };
 
+/* Each question has its own count, so that a call which passes gives no new tries to another. */
+struct transaction_question {
+	uint64_t id, name, request; /* of its last try */
+	uint8_t step, tries, repeats;
+	uint8_t photographs; /* that were refused before its last try */
+	bool wants_picture, wants_photograph;
+};
+
 struct transaction {
+	uint64_t key;              /* 0 in an unused slot */
+	uint64_t name;             /* the key for the time when it is set aside */
 	struct traveller_try last; /* with the subject, document and duplicate of earlier tries */
 	const char *stops[TRAVELLER_STEPS]; /* of the last try of each step */
-	unsigned failures;
-	bool was_repeated;
+	struct transaction_question questions[TRANSACTION_QUESTIONS];
+	bool was_retaken, has_ended;
 };
 
 /* Zeroed, it has no transactions. */
 struct transactions {
-	/* Called once for each transaction, when it ends. result is static. */
+	/* Called once for each reported transaction, when it ends. result is static. */
 	void (*count)(void *ctx, const struct traveller_place *place, const char *result);
 	void *ctx;
 	struct transaction open[TRANSACTIONS_SETS][TRANSACTIONS_WAYS];
 };
 
-/* Adds a try to the transaction at its spot, or ends that transaction and begins the next. */
+/* Returns the number that a try would have, from 1. Of its answer, only wants_photograph counts. */
+unsigned transactions_number(struct transactions *all, const struct traveller_try *try);
+/* Adds a try to its traveller's transaction, or begins one. */
 void transactions_add(struct transactions *all, const struct traveller_try *try);
 /* Ends the transactions whose pause is over; with CLOCK_FOREVER, all of them. */
 void transactions_expire(struct transactions *all, int64_t now_ns);

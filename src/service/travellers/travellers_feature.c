@@ -1,7 +1,7 @@
 /*
  * Travellers: how many get through, and what stops the others. The unit is a person's whole
  * transaction at an endpoint. It is counted when it ends, in the metrics and for the month's
- * report.
+ * report. Until then, it numbers the captures for the next step.
  *
  * Page: docs/operate.md
  * Tests: unit/service/transactions_test e2e/travellers_test
@@ -10,6 +10,7 @@
 
 #include "service/core/feature.h"
 #include "tally.h"
+#include "travellers.h"
 #include "tries.h"
 #include "watch/metrics/metrics.h"
 
@@ -77,6 +78,21 @@ static void travellers_close(struct service *service)
 	tally_close(travellers->tally);
 	pthread_mutex_destroy(&travellers->lock);
 	free(travellers);
+}
+
+int travellers_number_try(const struct service_call *call, bool refuses_photograph, unsigned *out)
+{
+	struct travellers *travellers = call->service->travellers;
+	struct traveller_try try;
+	const int error = tries_read_request(call, &try);
+
+	if (error)
+		return error;
+	try.wants_photograph = refuses_photograph;
+	pthread_mutex_lock(&travellers->lock);
+	*out = transactions_number(&travellers->transactions, &try);
+	pthread_mutex_unlock(&travellers->lock);
+	return 0;
 }
 
 /* The endpoint has no answer yet, so its tries are added in the order in which it makes them. */

@@ -3,22 +3,35 @@
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "policy/step/step.h"
+#include "service/decide/hint.h"
+#include "service/standing/attempts.h"
+#include "service/standing/same_request.h"
 #include "service/walk/lane.h"
 
 #define TRIES_REQUEST(name) (&biomatch__v1__##name##_request__descriptor)
 
-static bool tries_find_step(const struct service_call *call, enum traveller_step *out)
+/* Returns TRAVELLER_STEPS if the call is no try. In a rehearsal, each frame is a passage. */
+static enum traveller_step tries_find_step(const struct service_call *call)
 {
 	const ProtobufCMessageDescriptor *request = call->rpc->request;
 
-	*out = request == TRIES_REQUEST(enrol)      ? TRAVELLER_ENROL
-	       : request == TRIES_REQUEST(identify) ? TRAVELLER_SEARCH
-						    : TRAVELLER_COMPARE;
-	/* The other calls of streams are frames and imports. */
-	if (call->stream)
-		return call->rpc == &walk_search_rpc;
-	return *out != TRAVELLER_COMPARE || request == TRIES_REQUEST(verify) ||
-	       request == TRIES_REQUEST(compare) || request == TRIES_REQUEST(verify_document);
+	if (request == TRIES_REQUEST(enrol))
+		return TRAVELLER_ENROL;
+	if (request == TRIES_REQUEST(identify))
+		return TRAVELLER_SEARCH;
+	if (request == TRIES_REQUEST(verify) || request == TRIES_REQUEST(compare) ||
+	    request == TRIES_REQUEST(verify_document) || call->rpc == &walk_search_rpc ||
+	    (call->rpc == &walk_frame_rpc && call->outcome.is_rehearsed))
+		return TRAVELLER_COMPARE;
+	return TRAVELLER_STEPS;
+}
+
+const Biomatch__V1__Rehearsal *tries_script(const struct service_call *call)
+{
+	const Biomatch__V1__Rehearsal *const *script =
+		call->outcome.is_rehearsed ? call_field(call->request.message, "rehearsal") : NULL;
+
+	return script ? *script : NULL;
 }
 
 /* After these errors the client sends the request again, or has sent it before. */
@@ -114,105 +127,121 @@ static const char *tries_stop(const struct service_call *call, enum traveller_st
 	return call->outcome.verdict;
 }
 
-/* After a NO_MATCH, a picture that names nobody is more likely the next person's. */
-static bool tries_wants_picture(const struct service_call *call)
+static uint64_t tries_mix(uint64_t sum, struct bytes data)
 {
-	const Biomatch__V1__NextStep *next = tries_part(call, "next");
-
-	return call->outcome.reason && next && next->step == NEXT_STEP(CAPTURE_AGAIN);
+	return data.len ? same_request_mix(sum, bytes_checksum(data.data, data.len)) : sum;
 }
 
-static uint64_t tries_checksum(struct bytes data)
+/* The checksum is keyed, so that no id can be guessed from it. */
+static int tries_name_subject(const struct service_call *call, const char *subject, uint64_t *out)
 {
-	return data.len ? bytes_checksum(data.data, data.len) : 0;
-}
-
-/* The checksum is keyed, so that no id can be guessed from it. Without memory it is 0. */
-static uint64_t tries_name_subject(const struct service_call *call, const char *subject)
-{
-	const struct bytes parts[] = {bytes_of_text("traveller"),
-				      bytes_of_text(subject ? subject : "")};
+	const struct bytes parts[] = {bytes_of_text("traveller"), bytes_of_text(subject)};
 	uint8_t name[KEYS_PSEUDONYM_LEN];
+	const int error = keys_pseudonym(call->service->options.keys, KEYS_SUBJECT, parts, 2, name);
 
-	if (!subject || keys_pseudonym(call->service->options.keys, KEYS_SUBJECT, parts, 2, name))
-		return 0;
-	return bytes_checksum(name, sizeof(name));
+	if (!error)
+		memcpy(out, name, sizeof(*out));
+	return error;
 }
 
-/* The reference that the traveller has brought: a document's picture, or a photograph. */
-static void tries_read_document(const struct service_call *call, struct traveller_try *out)
+/*
+ * Unlike in same_request_digest, a write with another request id is no repeat, even if it has the
+ * same pictures. This also runs on the writer's thread, so it must not hash the captures again.
+ */
+static void tries_read_pictures(const struct service_call *call, struct traveller_try *out)
 {
+	uint64_t sum = 0;
+
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
-		if (probe->role != PROBE_GIVEN)
-			continue;
-		out->document = tries_checksum(probe->sealed.len ? probe->sealed : probe->picture);
-		out->wants_photograph = call->purpose->portrait && probe->finding;
+		const struct probe *first;
+		const size_t n = probe_pictures(probe, &first);
+
+		for (const struct probe *one = first; one < first + n; one++) {
+			if (probe->role == PROBE_GIVEN)
+				out->document =
+					tries_mix(out->document,
+						  one->sealed.len ? one->sealed : one->picture);
+			if (one->hash)
+				sum = tries_mix(sum, (struct bytes){one->hash, AUDIT_HASH_LEN});
+		}
 	}
-}
-
-static uint64_t tries_name_duplicate(const struct service_call *call)
-{
-	const Biomatch__V1__IdentifyResponse *answer = (const void *)call->outcome.response;
-
-	return answer->n_candidates == 1
-		       ? tries_name_subject(call, answer->candidates[0]->subject_id)
-		       : 0;
-}
-
-/* Passages are numbered from 1 in each stream; 0 stands for the endpoint itself. */
-static uint64_t tries_name_spot(const struct service_call *call, uint64_t passage)
-{
-	const uint64_t parts[] = {tries_checksum(bytes_of_text(call->client.uri)),
-				  passage ? (uint64_t)call->stream->client.opened_ns : 0, passage};
-	const uint64_t spot = bytes_checksum(parts, sizeof(parts));
-
-	return spot ? spot : 1;
+	if (sum)
+		out->request = tries_mix(same_request_mix(sum, out->question ^ out->subject),
+					 bytes_of_text(call_text(call, "request_id") ?: ""));
 }
 
 /* Several people are in a walk-through lane at once, so each passage is a spot of its own. */
 static void tries_read_passage(const struct service_call *call, struct traveller_try *out)
 {
 	const struct errand *errand = errand_of(call);
+	const uint64_t stream =
+		same_request_mix(out->spot, (uint64_t)call->stream->client.opened_ns);
 
-	out->spot = tries_name_spot(call, errand->passage->number);
+	out->spot = same_request_mix(stream, errand->passage->number);
 	if (errand->evidence->replaces)
-		out->former_spot = tries_name_spot(call, errand->evidence->replaces);
+		out->former_spot = same_request_mix(stream, errand->evidence->replaces);
 	out->is_last_step = true;
 }
 
-static void tries_read_request(const struct service_call *call, struct traveller_try *out)
+/* Such calls get a next step, too. They have a spot of their own, so they disturb no traveller. */
+static bool tries_is_unreported(const struct service_call *call)
 {
-	out->spot = tries_name_spot(call, 0);
-	out->purpose = tries_checksum(bytes_of_text(call->purpose->name));
-	out->subject = tries_name_subject(call, call->request.subject);
-	tries_read_document(call, out);
-	out->wants_picture = tries_wants_picture(call);
+	return call->purpose->rehearsal || call->purpose->priority == BATCH_BULK || call->is_late ||
+	       (call->stream && call->rpc != &walk_search_rpc);
+}
+
+int tries_read_request(const struct service_call *call, struct traveller_try *out)
+{
+	const Biomatch__V1__Rehearsal *script = tries_script(call);
+	const char *subject = script ? call_text(call, "subject_id") : attempts_sole_subject(call);
+	int error;
+
+	*out = (struct traveller_try){.purpose = tries_mix(0, bytes_of_text(call->purpose->name)),
+				      .step = tries_find_step(call),
+				      .is_unreported = tries_is_unreported(call),
+				      .now_ns = clock_monotonic_ns()};
+	out->spot = tries_mix(out->is_unreported, bytes_of_text(call->client.uri));
+	out->question = tries_mix(out->purpose, bytes_of_text(call->rpc->path)) ?: 1;
 	out->is_last_step = out->step == TRAVELLER_ENROL || !tries_allows(call, POLICY_ENROL);
+	error = subject ? tries_name_subject(call, subject, &out->subject) : 0;
+	/* Each rehearsed answer has its own count, so that no scene cuts the next one short. */
+	if (script)
+		out->spot =
+			same_request_mix(out->spot, same_request_mix(script->reason, script->hint));
+	else if (call->rpc == &walk_search_rpc)
+		tries_read_passage(call, out);
+	else
+		tries_read_pictures(call, out);
+	out->spot = out->spot ?: 1;
+	return error;
+}
+
+static int tries_read_answer(const struct service_call *call, struct traveller_try *out)
+{
+	const Biomatch__V1__IdentifyResponse *search = (const void *)call->outcome.response;
+	const Biomatch__V1__NextStep *next = tries_part(call, "next");
+
+	out->stop = tries_stop(call, out->step);
+	out->wants_picture = next && next->step == NEXT_STEP(CAPTURE_AGAIN);
+	out->wants_photograph = out->wants_picture && next->hint->kind == HINT(OTHER_PHOTOGRAPH);
+	if (!tries_seeks_duplicates(call, out->step) || search->n_candidates != 1)
+		return 0;
+	return tries_name_subject(call, search->candidates[0]->subject_id, &out->duplicate);
 }
 
 bool tries_read(const struct service_call *call, int error, struct traveller_try *out)
 {
-	const struct policy_purpose *purpose = call->purpose;
 	struct policy_endpoint endpoint;
-	enum traveller_step step;
 
-	if (!purpose || purpose->rehearsal || purpose->priority == BATCH_BULK || call->is_late ||
-	    !tries_find_step(call, &step) || !tries_is_answer(call, error) ||
-	    policy_endpoint_parse(call->client.uri, &endpoint))
+	if (!call->purpose || tries_find_step(call) == TRAVELLER_STEPS ||
+	    !tries_is_answer(call, error) || policy_endpoint_parse(call->client.uri, &endpoint) ||
+	    tries_read_request(call, out))
 		return false;
-	*out = (struct traveller_try){
-		.step = step,
-		.stop = error ? bm_error_reason(error) : tries_stop(call, step),
-		.now_ns = clock_monotonic_ns(),
-		.place.wall_ms = clock_wall_ms(),
-	};
 	strcpy(out->place.site, endpoint.site);
 	strcpy(out->place.class, endpoint.class);
-	if (call->stream)
-		tries_read_passage(call, out);
-	else
-		tries_read_request(call, out);
-	if (!error && tries_seeks_duplicates(call, step))
-		out->duplicate = tries_name_duplicate(call);
+	out->place.wall_ms = clock_wall_ms();
+	if (!error)
+		return !tries_read_answer(call, out);
+	out->stop = bm_error_reason(error);
 	return true;
 }

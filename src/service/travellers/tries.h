@@ -7,6 +7,10 @@
 #include "service/core/call.h"
 #include "transactions.h"
 
+/* Returns NULL unless the request has chosen its answer. */
+const Biomatch__V1__Rehearsal *tries_script(const struct service_call *call);
+/* Reads whose try a call is, which is known before its answer. */
+int tries_read_request(const struct service_call *call, struct traveller_try *out) BM_MUST_CHECK;
 /* Reads a call that ends with this error, or with 0. Returns false if it is not a try. */
 bool tries_read(const struct service_call *call, int error, struct traveller_try *out);
 

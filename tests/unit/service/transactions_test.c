@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "policy/step/step.h"
+
 enum { ADA = 1, BEA, PASSPORT, PHOTOGRAPH, OTHER_PHOTOGRAPH };
 
 struct hall {
@@ -47,13 +49,20 @@ static int hall_close(void **state)
 	return 0;
 }
 
-/* A try, a second after the one before. */
-static void hall_try(struct hall *hall, struct traveller_try try)
+/* A try, a second after the one before. Returns its number. The last one asks for no picture. */
+static unsigned hall_try(struct hall *hall, struct traveller_try try)
 {
+	unsigned number;
+
 	try.spot = try.spot ? try.spot : 1;
+	try.question = 1 + try.purpose * TRAVELLER_STEPS + try.step;
 	try.now_ns = hall->now_ns += CLOCK_NS_PER_SEC;
 	try.is_last_step |= try.step == TRAVELLER_ENROL;
+	number = transactions_number(&hall->transactions, &try);
+	if (number >= STEP_TRIES)
+		try.wants_picture = try.wants_photograph = false;
 	transactions_add(&hall->transactions, &try);
+	return number;
 }
 
 #define TRY(...)    hall_try(*state, (struct traveller_try){__VA_ARGS__})
@@ -98,8 +107,8 @@ static void test_a_pause_ends_a_transaction_without_a_tick(void **state)
 {
 	GATE(.subject = ADA, NO_FACE);
 	((struct hall *)*state)->now_ns += TRANSACTION_PAUSE_NS;
-	GATE(.subject = ADA);
-	expect_after(state, 0, "NO_FACE FIRST_TRY");
+	assert_int_equal(GATE(.subject = ADA), 1);
+	expect_after(state, 0, "FIRST_TRY NO_FACE");
 }
 
 static void test_steps_are_not_further_tries(void **state)
@@ -147,15 +156,15 @@ static void test_a_counter_without_an_enrolment(void **state)
 
 static void test_tries_that_name_nobody(void **state)
 {
-	for (int i = 0; i < TRANSACTION_PICTURES + 1; i++)
+	for (int i = 0; i < STEP_TRIES + 1; i++)
 		GATE(NO_FACE);
 	GATE(PASSES);
 	expect_after(state, 0, "NO_FACE LATER_TRY");
 	GATE(.stop = "NO_MATCH");
 	GATE(NO_FACE);
 	expect_after(state, TRANSACTION_RETAKE_NS, "NO_MATCH");
-	GATE(PASSES);
-	expect_after(state, 0, "NO_FACE FIRST_TRY");
+	assert_int_equal(GATE(PASSES), 1);
+	expect_after(state, TRANSACTION_PAUSE_NS, "FIRST_TRY NO_FACE");
 }
 
 static void test_another_document_is_another_traveller_unless_it_was_asked_for(void **state)
@@ -163,7 +172,88 @@ static void test_another_document_is_another_traveller_unless_it_was_asked_for(v
 	GATE(.document = PASSPORT, NO_FACE);
 	GATE(.document = PHOTOGRAPH, NO_FACE, .wants_photograph = true);
 	GATE(.document = OTHER_PHOTOGRAPH);
-	expect_after(state, 0, "NO_FACE LATER_TRY");
+	expect_after(state, TRANSACTION_PAUSE_NS, "LATER_TRY NO_FACE");
+}
+
+static void test_each_of_three_photographs_gets_its_own_captures(void **state)
+{
+	for (unsigned i = 1; i <= STEP_TRIES; i++) {
+		assert_int_equal(GATE(.document = i, NO_FACE), 1);
+		for (int sent = 0; sent < 2; sent++)
+			assert_int_equal(GATE(.document = i, .request = i, NO_FACE,
+					      .wants_photograph = true),
+					 i < STEP_TRIES ? 2 : STEP_TRIES);
+	}
+	expect_after(state, TRANSACTION_PAUSE_NS, "NO_FACE");
+}
+
+static void test_a_repeat_keeps_its_number_and_its_traveller(void **state)
+{
+	static const unsigned requests[] = {1, 1, 2, 3, 3, 4}, numbers[] = {1, 1, 2, 3, 3, 1};
+
+	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++)
+		assert_int_equal(GATE(.request = requests[i], NO_FACE), numbers[i]);
+	expect_after(state, TRANSACTION_PAUSE_NS, "NO_FACE NO_FACE");
+	GATE(.subject = ADA, .request = 5);
+	TRY(.document = PASSPORT, .request = 6);
+	TRY(.document = PASSPORT, .request = 6);
+	GATE(.subject = ADA, .request = 5);
+	ENROL(.subject = BEA);
+	expect_after(state, TRANSACTION_PAUSE_NS, "FIRST_TRY FIRST_TRY");
+}
+
+static void test_travellers_take_turns_at_a_gateway(void **state)
+{
+	struct hall *hall = *state;
+
+	for (unsigned number = 1; number <= STEP_TRIES; number++) {
+		for (uint64_t who = 1; who <= 100; who++) {
+			assert_int_equal(GATE(.subject = who, NO_FACE), number);
+			assert_int_equal(GATE(.document = 100 + who, .purpose = 2, NO_FACE),
+					 number);
+		}
+	}
+	transactions_expire(&hall->transactions, CLOCK_FOREVER);
+	assert_int_equal(hall->counted, 200);
+}
+
+static void test_a_pass_gives_no_new_tries_to_another_question(void **state)
+{
+	for (unsigned number = 1; number <= STEP_TRIES; number++) {
+		assert_int_equal(ENROL(.subject = ADA, NO_FACE), number);
+		GATE(.subject = ADA, .purpose = 2);
+	}
+	expect_after(state, 0, "NO_FACE");
+	for (unsigned number = 1; number <= STEP_TRIES; number++) {
+		assert_int_equal(GATE(.subject = BEA, NO_FACE), number);
+		GATE(.step = TRAVELLER_SEARCH);
+	}
+	expect_after(state, 0, "NO_FACE");
+}
+
+static void test_a_passage_continues_the_count_of_the_one_that_it_replaces(void **state)
+{
+	assert_int_equal(GATE(.spot = 1, NO_FACE), 1);
+	assert_int_equal(GATE(.spot = 2, NO_FACE), 1);
+	assert_int_equal(GATE(.spot = 3, .former_spot = 1, NO_FACE), 2);
+	assert_int_equal(GATE(.spot = 4, .former_spot = 3, NO_FACE), 3);
+}
+
+static void test_a_full_table_keeps_those_who_wait_and_counts_all_once(void **state)
+{
+	struct hall *hall = *state;
+
+	for (uint64_t who = ADA; who < 50000; who++) {
+		hall->now_ns = (int64_t)who;
+		GATE(.subject = who, .wants_picture = who == ADA);
+	}
+	assert_int_equal(GATE(.subject = ADA), 2);
+	for (uint64_t who = 50000; who <= 100000; who++) {
+		hall->now_ns = (int64_t)who;
+		assert_int_equal(GATE(.subject = who, NO_FACE), 1);
+	}
+	transactions_expire(&hall->transactions, CLOCK_FOREVER);
+	assert_int_equal(hall->counted, 100000);
 }
 
 static void test_passages_replace_each_other(void **state)
@@ -220,6 +310,12 @@ int main(void)
 		CASE(test_a_counter_without_an_enrolment),
 		CASE(test_tries_that_name_nobody),
 		CASE(test_another_document_is_another_traveller_unless_it_was_asked_for),
+		CASE(test_each_of_three_photographs_gets_its_own_captures),
+		CASE(test_a_repeat_keeps_its_number_and_its_traveller),
+		CASE(test_travellers_take_turns_at_a_gateway),
+		CASE(test_a_pass_gives_no_new_tries_to_another_question),
+		CASE(test_a_passage_continues_the_count_of_the_one_that_it_replaces),
+		CASE(test_a_full_table_keeps_those_who_wait_and_counts_all_once),
 		CASE(test_passages_replace_each_other),
 		CASE(test_a_full_set_ends_its_oldest_transaction),
 		CASE(test_a_whole_estate_tries_at_once),
