@@ -52,7 +52,10 @@ accuracy-people: all
 	rm -f build/accuracy/people.shelf*
 	TMPDIR=/dev/shm tests/accuracy/people.py $B $(dir $(FACES)) "$(CUHK)" "$(FGNET)" "$(FIW)" $(or $(NUMBERS),odd) $(PARTS)
 
-# The release that the journeys are compared with. `make former` does not optimise, so its builds cannot be timed.
+accuracy-journeys: all
+	TMPDIR=/dev/shm tests/accuracy/journeys.py $B $(dir $(FACES)) "$(or $(SETS),build/sets)" build/accuracy $(PARTS)
+
+# The release that liveness is compared with. `make former` does not optimise, so its builds are too slow.
 BEFORE ?= build/accuracy/90de61d
 
 build/accuracy/%/build/release/biomatchd: | all
@@ -61,9 +64,6 @@ build/accuracy/%/build/release/biomatchd: | all
 	cp -r build/uplot build/packs build/accuracy/$*/build/
 	$(MAKE) -C build/accuracy/$* MODE=release build/release/biomatch-face
 	$(MAKE) -C build/accuracy/$* MODE=release build/release/biomatchd
-
-accuracy-journeys: all $(BEFORE)/build/release/biomatchd
-	TMPDIR=/dev/shm tests/accuracy/journeys.py $B "$(BEFORE)" $(dir $(FACES)) "$(or $(SETS),build/sets)" build/accuracy $(PARTS)
 
 CLONES ?= build/accuracy/clones
 

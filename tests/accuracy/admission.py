@@ -1,24 +1,22 @@
-"""The measurements of journeys.py about admission: whom it keeps out, whom it refers, and what it costs Verify."""
+"""The measurements of journeys.py about admission: whom it keeps out, and whom it refers."""
 import collections
 import concurrent.futures
-import contextlib
-import glob
 import itertools
 import json
-import os
 import random
+import time
 import uuid
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import NamedTuple
 
 import yaml
 from PIL import Image
 
 import face_sets
-from border import THROUGH, Border, taken, word
+from border import THROUGH, Border, Traveller, taken, word
 from casework import SAME, Officer, each
 from messages import cases, common, enrolment
-from served import ENROLMENT
+from served import ENROLMENT, picture
 
 COUNTER = "id-registration-counter"
 OTHER_FACE = ("FACES_DIFFER", "DUPLICATE")
@@ -101,22 +99,14 @@ def come_back(border: Border, number: int, who: Return, kind: str, purpose: str,
     return word(answer), applied
 
 
-def processor_seconds(pid: int) -> float:
-    """Returns the time of a process and all its descendants, also those that have ended."""
-    stats = {}
-    for path in glob.glob("/proc/[0-9]*/stat"):
-        with contextlib.suppress(OSError), open(path, encoding="utf-8") as file:
-            stats[int(path.split("/")[2])] = file.read().rsplit(")", 1)[1].split()
-
-    def ticks(parent: int) -> int:
-        return sum(map(int, stats[parent][11:15])) + sum(ticks(child) for child, fields in stats.items() if int(fields[1]) == parent)
-    return ticks(pid) / os.sysconf("SC_CLK_TCK")
-
-
-def verify_in_turns(borders: list[Border], captures: Iterable[tuple[str, bytes]]) -> list[float]:
-    """Returns each daemon's processor seconds for these departures. The daemons take turns call by call, and at going first."""
-    before = [processor_seconds(border.daemon.process.pid) for border in borders]
-    for at, (subject, capture) in enumerate(captures):
-        for border in borders[::-1] if at % 2 else borders:
-            border.assertEqual(word(border.next("echannel-departure").verifies("departure", "arrivals", subject, capture)), THROUGH)
-    return [processor_seconds(border.daemon.process.pid) - start for border, start in zip(borders, before)]
+def arrive_often(border: Border, who: Traveller, document: bytes, age: int, passport_years: int) -> list[str]:
+    """Returns the last word of each of three arrivals with one passport. An officer finds SAME in each case."""
+    counter, subject, words = border.next("arrival-counter"), str(uuid.uuid4()), []
+    passport = {"picture": picture(document), "captured_at": {"seconds": int(time.time()) - passport_years * 365 * 86400}}
+    while len(words) < 3:
+        answer = counter.enrols("arrival", "arrivals", subject, taken(who.counter[0][0]), document=passport, age={"years": age})
+        if answer.next.step == common.STEP_WAIT_FOR_CASE:
+            border.assertEqual(officer(border).settle(answer.next.case_id, SAME).write.state, cases.WRITE_STATE_APPLIED)
+        if answer.next.step != common.STEP_CAPTURE_AGAIN:
+            words.append(word(answer) + " (a case)" * bool(answer.next.case_id))
+    return words

@@ -1,9 +1,8 @@
 #!/usr/bin/python3 -B
 """Who gets through each whole transaction of config/hongkong.yaml: the figures and the chart of docs/accuracy.md#journeys.
 
-Usage: journeys.py BUILD_DIR FORMER FACES SETS OUT [PART...]
+Usage: journeys.py BUILD_DIR FACES SETS OUT [PART...]
 
-FORMER  is a checkout of the release to compare with, built with optimisation. It runs with its own config/hongkong.yaml
 FACES   has lfw_dev and london, each with a folder for each person
 SETS    has these research sets in folders of their names, at any depth. A set that is missing is named and left out.
           nuaa     the NUAA Photograph Imposter Database: ClientRaw/0001/0001_00_00_01_0.jpg, ImposterRaw/...
@@ -13,15 +12,13 @@ SETS    has these research sets in folders of their names, at any depth. A set t
           fgnet    the FG-NET Aging Database: 001A02.JPG, ...
 OUT     gets journeys.svg, drawn from the latest results of the parts cameras and press
 
-The parts are cameras, press, strangers, duplicates, returning, cost, attacks, faults and unknown.
+The parts are cameras, press, strangers, duplicates, returning, commuters, attacks, faults and unknown.
 `journeys` stands for cameras, press and attacks.
 Of numbered people, only the odd ones are used.
 Every decision is a daemon's, with the pack sface unless TEST_PACK names the other. Draws are always the same.
 """
 
 import collections
-import concurrent.futures
-import functools
 import glob
 import itertools
 import json
@@ -29,22 +26,20 @@ import math
 import os
 import random
 import re
-import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
 
 import face_sets
 
-PARTS = {**{part: "Compared.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "cost")},
+PARTS = {**{part: "Journeys.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "commuters")},
          "attacks": "Attacks", "faults": "Faults", "unknown": "UnknownCameras"}
-if "journeys" in sys.argv[6:]:
-    sys.argv[6:] = [part for part in sys.argv[6:] if part != "journeys"] + ["cameras", "press", "attacks"]
-if len(sys.argv) < 6 or set(sys.argv[6:]) - set(PARTS):
+if "journeys" in sys.argv[5:]:
+    sys.argv[5:] = [part for part in sys.argv[5:] if part != "journeys"] + ["cameras", "press", "attacks"]
+if len(sys.argv) < 5 or set(sys.argv[5:]) - set(PARTS):
     sys.exit(__doc__)
-FORMER, FACES, SETS, OUT = map(os.path.abspath, sys.argv[2:6])
-sys.argv[2:] = [PARTS[part] for part in sys.argv[6:] or PARTS]
+FACES, SETS, OUT = map(os.path.abspath, sys.argv[2:5])
+sys.argv[2:] = [PARTS[part] for part in sys.argv[5:] or PARTS]
 sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
 os.environ.setdefault("TEST_PACK", "sface")
 
@@ -55,15 +50,16 @@ import journeys_chart  # noqa: E402
 from harness import ROOT  # noqa: E402
 from messages import admin, common, matching  # noqa: E402
 from served import ADMIN, MATCHING, picture, read  # noqa: E402
-from border import BUDGETS, THROUGH, Border, Traveller, comparing, encoded, enrolling, opened, prepared, taken, word  # noqa: E402
+from border import BUDGETS, THROUGH, Border, Traveller, encoded, opened, taken, word  # noqa: E402
 
 # The first picture of each person of Caltech's set, model-labelled. 388 to 392 are single pictures and drawings.
 CALTECH = (1, 22, 42, 47, 69, 90, 113, 133, 138, 159, 164, 169, 174, 194, 215, 240, 262, 267, 286, 306, 326, 346, 366, 393, 398, 418)
 OTHERS = 400  # of LFW, in the register
 PRESS = 80  # people of LFW who travel
 DUPLICATES = 60  # people of LFW who apply under a second number
-TEMPLATES = {}  # by path; each is extracted once, for both daemons
+TEMPLATES = {}  # by path; each is extracted once, for all parts
 HEAD = ("people", "journeys", "first try, %", "within three, %", "at least, %", "what stopped the rest")
+ENDS = {"told to wait": common.STEP_WAIT_FOR_CASE, "sent to an officer": common.STEP_CALL_OFFICER, "out of pictures": common.STEP_CAPTURE_AGAIN}
 FAULTY = slice(40, 64)  # of the people of scripts/faults; the margin of unreadable faces was chosen on the first 36
 
 
@@ -144,8 +140,10 @@ def passed(all_tries):
     return "%d of %d" % (sum(tries[-1] == THROUGH for tries in all_tries), len(all_tries)) if all_tries else ""
 
 
-def cases_per_1000(played):
-    return "%.0f" % (1000 * sum(len(tries.cases) for _, tries in played) / len(played))
+def work_per_1000(played):
+    """Returns the cases that were opened, the people who were stopped, and these people by their last step."""
+    ends = [sum(tries.step == step for _, tries in played) for step in ENDS.values()]
+    return ["%.0f" % (1000 * count / len(played)) for count in (sum(len(tries.cases) for _, tries in played), sum(ends), *ends)]
 
 
 def share(events):
@@ -231,55 +229,16 @@ class Attacks(Measure):
                     [(kind, passed(results[kind]), tally(tries[-1] for tries in results[kind])) for kind in sorted(results)])
 
 
-class Former(Border):
-    """The release whose endpoints compare with the document first, and enrol in a second call."""
-
-    installed = FORMER + "/build/release"
-
-    @functools.cached_property
-    def pack(self):
-        """It has that release's threshold of liveness."""
-        pack = shutil.copytree(super().pack, self.enterContext(tempfile.TemporaryDirectory()) + "/pack")
-        shutil.copy(FORMER + "/config/packs/liveness/three.yaml", pack + "/liveness.yaml")
-        return pack
-
-    @property
-    def policy(self):
-        return admission.with_templates(prepared(read(FORMER + "/config/hongkong.yaml").decode()))
-
-    def with_document(self, purpose, gallery, subject, document):
-        return [comparing(purpose, document), enrolling(purpose, gallery, subject)]
-
-    def transact(self, *arguments, **more):
-        """This release names no step, so its endpoints follow the hint."""
-        def again(answer):
-            return word(answer) not in (THROUGH, "DUPLICATE") and answer.hint.kind != common.HINT_KIND_SEE_OFFICER
-        return super().transact(*arguments, **{"again": again, **more})
-
-
-class Compared(Measure):
-    """This build and the former one, with the same register and the same captures."""
-
+class Journeys(Measure):
     policy = admission.with_templates(Measure.policy)
-
-    def setUp(self):
-        super().setUp()
-        self.former = Former()
-        self.addCleanup(self.former.doCleanups)
-        self.former.setUp()
-
-    def both(self, measure, *arguments):
-        """Returns the results of this build and of the former one."""
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            return list(pool.map(lambda border: measure(border, *arguments), (self, self.former)))
 
     def templates(self, paths):
         """Unusable pictures are left out."""
         TEMPLATES.update({path: self.office.extracts(read(path)) for path in paths if path not in TEMPLATES})
         return [TEMPLATES[path] for path in paths if TEMPLATES[path]]
 
-    def fill_both(self, *galleries):
-        self.both(Border.fill, self.templates([one.path for one in students() + others()]), galleries)
+    def fill_register(self, *galleries):
+        self.fill(self.templates([one.path for one in students() + others()]), galleries)
 
     def press(self):
         for person, paths in often_photographed()[:PRESS]:
@@ -288,36 +247,31 @@ class Compared(Measure):
             yield Traveller(person, ("LFW",), self.document(opened(source)), pictures[:3], pictures[3:], False)
 
     def travel(self, rounds):
-        """Returns, by transaction, the journeys now and before, and the tries of one stranger for each person."""
-        now, before, strangers = (collections.defaultdict(list) for _ in range(3))
-        met = set()
+        """Returns, by transaction, the journeys, and the tries of one stranger for each person."""
+        played, strangers, met = collections.defaultdict(list), collections.defaultdict(list), set()
         for travellers in rounds:
-            pairs = [(who, None if who.person in met else travellers[at - 1]) for at, who in enumerate(travellers)]
-            met |= {who.person for who in travellers}
-            played = self.both(lambda border, pairs=pairs: [border.journey(who, other if border is self else None) for who, other in pairs])
-            for own, journeys in zip((now, before), played):
-                for who, (honest, other) in zip(travellers, journeys):
-                    for name, tries in honest.items():
-                        own[name].append((who._replace(document=None, counter=None, gate=None), tries))
-                        strangers[name] += [other[name]] if name in other else []
-        return now, before, strangers
+            for at, who in enumerate(travellers):
+                honest, other = self.journey(who, None if who.person in met else travellers[at - 1])
+                met.add(who.person)
+                for name, tries in honest.items():
+                    played[name].append((who._replace(document=None, counter=None, gate=None), tries))
+                    strangers[name] += [other[name]] if name in other else []
+        return played, strangers
 
     def play(self, title, rounds):
         """Prints the tables, draws the chart, and returns all journeys."""
-        self.fill_both("arrivals", "visitors", "drivers", "residents")
-        now, before, strangers = self.travel(rounds)
-        names = [name for name in BUDGETS if name in now]
-        for own in now, before:
-            own["all"] = [row for name in names for row in own[name]]
-        print_table((title, *HEAD, "cases for 1,000", "strangers through", "before: within three, %", "what stopped the rest", "cases for 1,000"),
-                    [(name, *summary(now[name]), cases_per_1000(now[name]), passed(strangers[name]), *summary(before[name])[3::2],
-                      cases_per_1000(before[name])) for name in (*names, "all")])
-        print_table(("referred by admission", "now", "before"),
-                    [(name, *(share([(who.person, tries[-1] in admission.REFERRED) for who, tries in own[name]]) for own in (now, before)))
+        self.fill_register("arrivals", "visitors", "drivers", "residents")
+        played, strangers = self.travel(rounds)
+        names = [name for name in BUDGETS if name in played]
+        played["all"] = [row for name in names for row in played[name]]
+        print_table((title, *HEAD, "strangers through"), [(name, *summary(played[name]), passed(strangers[name])) for name in (*names, "all")])
+        print_table(("for 1,000", "cases opened", "stopped", *ENDS), [(name, *work_per_1000(played[name])) for name in (*names, "all")])
+        print_table((title, "referred by admission"),
+                    [(name, share([(who.person, tries[-1] in admission.REFERRED) for who, tries in played[name]]))
                      for name in ("next arrival", "registration", "card application")])
-        chart(title, [(name, *(sum(tries[at] == THROUGH for _, tries in now[name]) / len(now[name]) for at in (0, -1)), passed(strangers[name]))
+        chart(title, [(name, *(sum(tries[at] == THROUGH for _, tries in played[name]) / len(played[name]) for at in (0, -1)), passed(strangers[name]))
                       for name in names])
-        return now["all"]
+        return played["all"]
 
     def test_cameras(self):
         everybody = self.play("cameras", self.people(rounds=2))
@@ -329,21 +283,20 @@ class Compared(Measure):
 
     def test_strangers(self):
         """A face counts as stored unless it is refused for itself. So an id that an earlier stranger's case holds hides nothing."""
-        faces, rows = self.templates([one.path for one in students()]), []
+        faces = self.templates([one.path for one in students()])
         if not faces:
             self.skipTest("it needs CUHK")
-        self.fill_both("residents")
-        for build, seen in zip(("now", "before"), self.both(admission.strangers, faces)):
-            stored = [matched for matched, said in seen.elements() if said not in admission.OTHER_FACE]
-            rows.append((build, seen.total(), sum(matched for matched, _ in seen.elements()), len(stored), stored.count(False),
-                         tally(said for _, said in seen.elements())))
-        print_table(("%d students claim each other's ids" % len(faces), "pairs", "matched by Verify", "stored", "of these, not matched", "refusals"), rows)
+        self.fill_register("residents")
+        seen = admission.strangers(self, faces)
+        stored = [matched for matched, said in seen.elements() if said not in admission.OTHER_FACE]
+        print_table(("students who claim each other's ids", "pairs", "matched by Verify", "stored", "of these, not matched", "refusals"),
+                    [(len(faces), seen.total(), sum(matched for matched, _ in seen.elements()), len(stored), stored.count(False),
+                      tally(said for _, said in seen.elements()))])
 
     def test_duplicates(self):
-        self.fill_both("residents")
+        self.fill_register("residents")
         people = [list(map(read, paths[:6])) for _, paths in often_photographed()[:DUPLICATES]]
-        print_table(("confirmed duplicates", "now", "before"),
-                    [("get in under that id", *(share(list(enumerate(got_in))) for got_in in self.both(admission.duplicates, people)))])
+        print_table(("confirmed duplicates who get in under that id",), [(share(list(enumerate(admission.duplicates(self, people)))),)])
 
     def returning(self):
         for who in itertools.chain.from_iterable(self.people(rounds=2)):
@@ -355,33 +308,25 @@ class Compared(Measure):
 
     def test_returning(self):
         """A capture that is refused for its quality does not reach admission, and is left out."""
-        def play(border, people, counter):
-            return [(who.person, *admission.come_back(border, at, who, *counter)) for at, who in enumerate(people)]
-
         def referred(played):
             return share([(person, said != THROUGH) for person, said, _ in played if said in (THROUGH, *admission.REFERRED)])
 
-        self.fill_both("arrivals", "residents")
+        self.fill_register("arrivals", "residents")
         rows = []
         for group, some in itertools.groupby(self.returning(), lambda who: who.group):
             people = list(some)
             for counter in ("arrival-counter", "arrival", "arrivals"), (admission.COUNTER, "id-application", "residents"):
-                now, before = self.both(play, people, counter)
-                rows.append((group, counter[1], len({who.person for who in people}), referred(now), referred(before),
-                             sum(applied for _, _, applied in now), tally(said for _, said, _ in now)))
-        print_table(("Enrol alone, one try", "purpose", "people", "referred", "before", "stored by one verdict", "answers"), rows)
+                played = [(who.person, *admission.come_back(self, at, who, *counter)) for at, who in enumerate(people)]
+                rows.append((group, counter[1], len({who.person for who in people}), referred(played),
+                             sum(applied for _, _, applied in played), tally(said for _, said, _ in played)))
+        print_table(("Enrol alone, one try", "purpose", "people", "referred", "stored by one verdict", "answers"), rows)
 
-    def test_cost(self):
-        self.fill_both("arrivals")
-        people = list(self.sitters(FACES + "/london"))
-        self.both(lambda border: [border.office.enrols("preparation", "arrivals", who.person, who.document) for who in people])
-        self.both(lambda border: border.daemon.wait_until_idle())
-        # The first round opens the connections. 2.26 is Student's t for the other ten.
-        rounds = [admission.verify_in_turns([self, self.former], [(who.person, taken(who.counter[0][0])) for who in people]) for _ in range(11)][1:]
-        now, before = (1000 * statistics.mean(seconds) / len(people) for seconds in zip(*rounds))
-        half = 2.26 * statistics.stdev(a / b for a, b in rounds) / math.sqrt(len(rounds))
-        print_table(("processor time", "now, ms", "before, ms", "ratio"),
-                    [("Verify", "%.1f" % now, "%.1f" % before, "%.3f (%.3f to %.3f)" % (now / before, now / before - half, now / before + half))])
+    def test_commuters(self):
+        """The rules decide here, so one adult sitter plays everybody, and the counter states the ages."""
+        who, other = itertools.islice(self.sitters(FACES + "/london"), 2)
+        people = {"an adult": (who.document, 40, 3), "a pupil of 9": (who.document, 9, 3), "a face unlike its passport": (other.document, 40, 3)}
+        print_table(("with a passport of three years", "first arrival", "second", "third"),
+                    [(name, *admission.arrive_often(self, who, *papers)) for name, papers in people.items()])
 
 
 class UnknownCameras(Border):

@@ -33,11 +33,11 @@ Traveller = collections.namedtuple("Traveller", "person groups document counter 
 
 
 class Tries(list):
-    """The word of each try of a transaction, the cases that these tries have opened, and whether a further try is allowed."""
+    """The word of each try of a transaction, the cases that these tries have opened, the last step, and whether a further try is allowed."""
 
     def __init__(self):
         super().__init__()
-        self.cases, self.may_go_on = set(), False
+        self.cases, self.step, self.may_go_on = set(), None, False
 
 
 def prepared(profile):
@@ -196,7 +196,7 @@ class Border(Place):
                 if word(answer) != THROUGH:
                     break
             words.append(word(answer))
-            words.may_go_on = again(answer)
+            words.step, words.may_go_on = answer.next.step, again(answer)
             if not words.may_go_on:
                 break
         return words
