@@ -103,8 +103,9 @@ def arrive_often(border: Border, who: Traveller, document: bytes, age: int, pass
     """Returns the last word of each of three arrivals with one passport. An officer finds SAME in each case."""
     counter, subject, words = border.next("arrival-counter"), str(uuid.uuid4()), []
     passport = {"picture": picture(document), "captured_at": {"seconds": int(time.time()) - passport_years * 365 * 86400}}
-    while len(words) < 3:
-        answer = counter.enrols("arrival", "arrivals", subject, taken(who.counter[0][0]), document=passport, age={"years": age})
+    captures = who.counter[0][0], who.counter[1][0], who.gate[1][0]
+    while len(words) < len(captures):
+        answer = counter.enrols("arrival", "arrivals", subject, taken(captures[len(words)]), document=passport, age={"years": age})
         if answer.next.step == common.STEP_WAIT_FOR_CASE:
             border.assertEqual(officer(border).settle(answer.next.case_id, SAME).write.state, cases.WRITE_STATE_APPLIED)
         if answer.next.step != common.STEP_CAPTURE_AGAIN:
