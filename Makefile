@@ -109,7 +109,7 @@ closure = $(or $(CLOSURE_$1),$(eval CLOSURE_$1 := $(call uniq,$(foreach d,$(DEPS
 uniq    = $(if $1,$(firstword $1) $(call uniq,$(filter-out $(firstword $1),$1)))
 syslibs = $(call uniq,$(LIBS_$1) $(foreach d,$(call closure,$1),$(LIBS_$d)))
 # Only sandboxed programs link src/face; all others have only its report's shape.
-linked  = $(filter-out $(if $(filter sandbox face annotate preview,$1),,face),$(call closure,$1))
+linked  = $(filter-out $(if $(filter sandbox face annotate preview video,$1),,face),$(call closure,$1))
 liblibs = $(LIBS_$1) $(foreach d,$(call linked,$1),$(LIBS_$d))
 
 MODULES := $(notdir $(LIBRARY_DIRS))

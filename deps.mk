@@ -14,11 +14,11 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 store/audit store/backup store/changes store/db store/dump store/fsck store/gallery store/keys store/sharedlog store/writer \
                 policy policy/step passport service cli/launch gateway tools/hub tools/calibrate/import
 PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs \
-                tools/preview tools/try
+                tools/preview tools/try tools/video
 
 # Each program, and the module that has its main().
 PROGRAMS := biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-annotate \
-            biomatch-packs biomatch-preview biomatch-try
+            biomatch-packs biomatch-preview biomatch-try biomatch-video
 MAIN_biomatchd            := daemon
 MAIN_biomatch             := cli
 MAIN_biomatch-osia        := osia
@@ -31,6 +31,7 @@ MAIN_biomatch-annotate    := annotate
 MAIN_biomatch-packs       := packs
 MAIN_biomatch-preview     := preview
 MAIN_biomatch-try         := try
+MAIN_biomatch-video       := video
 
 HEADERS_base := *.h
 LIBS_base    := -lxxhash -lsystemd -lssl -lcrypto -pthread
@@ -72,8 +73,8 @@ HEADERS_quality := quality.h ofiq.h region.h verdict.h
 LIBS_quality    := -lm
 
 DEPS_face    := base pack score nn quality document
-HEADERS_face := face.h lane.h codec/picture.h
-LIBS_face    := -lopencv_dnn -lopencv_imgproc -lopencv_core -ljpeg -lpng16 -lz -lopenjp2 \
+HEADERS_face := face.h lane.h codec/picture.h codec/video.h
+LIBS_face    := -lopencv_dnn -lopencv_imgproc -lopencv_core -ljpeg -lturbojpeg -lpng16 -lz -lopenjp2 \
                 -lwebp -lwebpdemux -ltiff -lgif -lheif -lde265 -ldav1d -lstdc++
 
 DEPS_worker    := base pack face quality
@@ -169,7 +170,7 @@ DEPS_launch := base client wire
 LIBS_launch := -ljansson
 
 DEPS_cli := launch pack policy step text alerts passport accuracy base conf client outbound wire audit keys
-LIBS_cli := -ljansson -lncurses -lturbojpeg -lz
+LIBS_cli := -ljansson -lncurses -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core
 ROOM_cli/certs    := core
@@ -177,7 +178,7 @@ ROOM_cli/issuing  := core certs
 ROOM_cli/renewing := core certs issuing
 ROOM_cli/faces    := core
 ROOM_cli/import   := core
-ROOM_cli/lane     := core
+ROOM_cli/lane     := core faces
 ROOM_cli/officers := core
 ROOM_cli/operate  := core certs
 ROOM_cli/register := core faces
@@ -198,6 +199,8 @@ DEPS_annotate := sandbox base face worker
 LIBS_annotate := -lcairo -lfontconfig
 
 DEPS_preview := sandbox base face
+
+DEPS_video := sandbox base face
 
 DEPS_try := base client launch protojson wire
 LIBS_try := -ljansson -levent_extra -levent_core

@@ -239,6 +239,9 @@
 #   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. If it
 #                    begins with unusable faces, the time starts again at the first usable one. See
 #                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
+#   early_search     true: with max_frames 1, a passage is searched as soon as it can be, and once more if that finds
+#                    nobody. Both share target_fpir. If the gallery is too large for that, the passage has only its last
+#                    search. See docs/doors.md#how-soon-it-opens. Default: false. For walk.
 #   look_alikes      Whether an officer's finding that two subjects are different people is stored with both. See
 #                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.
 #   officers         authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a

@@ -22,6 +22,7 @@ install: all install-dev
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/sbin $B/biomatch-osia $B/biomatch-mosip
 	install -D -m 755 $B/biomatch $(DESTDIR)$(PREFIX)/bin/biomatch
 	install -D -m 755 $B/biomatch-annotate $(DESTDIR)$(PREFIX)/lib/biomatch/biomatch-annotate
+	install -D -m 755 $B/biomatch-video $(DESTDIR)$(PREFIX)/lib/biomatch/biomatch-video
 	install -D -m 755 $B/biomatch-calibrate $(DESTDIR)$(PREFIX)/libexec/biomatch-calibrate
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/biomatch scripts/faults scripts/overprints
 	for f in $(KNOWN_PACKS:config/packs/%=%); do \

@@ -90,10 +90,10 @@ struct options {
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
 	struct list zones;
-	const char *camera_ca, *area;
+	const char *camera_ca, *area, *aspect;
 	uint32_t max_age_ms, open_timeout_ms;
 	unsigned fps;
-	bool sightings;
+	bool sightings, ignore_timestamps;
 	bool fails_over; /* the command accepts several addresses, and uses cli.service */
 	unsigned max_candidates, jobs, days, rank, probes;
 };
@@ -209,6 +209,10 @@ void time_format(const Google__Protobuf__Timestamp *t, char out[32]);
 int annotate_write(const struct cli *cli, Biomatch__V1__Decision decision,
 		   Biomatch__V1__Reason reason, char *const *files,
 		   const Biomatch__V1__ProbeReport *const *reports, size_t n) BM_MUST_CHECK;
+/* The same for a door's frame, with its area, which may be NULL, and the verdict on its camera. */
+int annotate_write_frame(const struct cli *cli, struct bytes jpeg, bool is_fit,
+			 const Biomatch__V1__Box *area, const Biomatch__V1__Box *faces,
+			 size_t n) BM_MUST_CHECK;
 
 /* match.c */
 /* Writes a template to a new file. Returns an exit code. */

@@ -93,6 +93,13 @@ options:
   area:
     value: AREA
     help: Look only at X,Y,WIDTH,HEIGHT, in pixels; a fifth number is the least width of a face
+  aspect:
+    value: W:H
+    help: Stretch a squeezed picture to this shape, as in 16:9 [what the stream announces]
+  ignore-timestamps:
+    field: ignore_timestamps
+    help: Date frames by their arrival, for a camera with wrong timestamps
+    manual: The door then notices a pause, but not a link or a machine that is always too slow.
   max-age:
     value: TIME
     field: max_age_ms
@@ -634,14 +641,18 @@ commands:
       - gallery: The gallery to search [the purpose's only one]
       - expected
       - area
+      - aspect
+      - annotate: Only try the camera, and write a frame with the area and the faces to a new PNG file
       - fps: Look at about this many frames a second [10]
       - max-age
+      - ignore-timestamps
       - open-timeout
       - sightings
       - camera-ca
     examples:
       - door rtsp://camera.example/main 'curl -f http://relay.example/open'
       - door /dev/video0 ./unlock --area=0,0,640,480,90
+      - door rtsp://camera.example/main --annotate=door.png
     manual: >-
       Runs COMMAND with `/bin/sh` once for each passage that may go on, when its face is the nearest one in a fresh
       frame. The purpose needs the operation `walk`. CAMERA is an RTSP address or a device, which ffmpeg 5.1 or later
@@ -651,7 +662,11 @@ commands:
 
       COMMAND finds the person's id in the variable `BIOMATCH_SUBJECT`. Its output is discarded, and it is not repeated
       if it fails. Only one runs at a time, and its child processes end with it. Standard error gets a line for each
-      opening and refusal, without ids. With `--json`, standard output gets the passages as from `walk`, with ids.
+      opening and for each visit without one, without ids. With `--json`, standard output gets the passages as from
+      `walk`, with ids.
+
+      With `--annotate`, no COMMAND is needed or run. The door watches until it has seen a face well, or for `--timeout`.
+      It then says whether the camera is fit, and ends with 0 if it is, and with 1 if it is not.
 
       While the picture is still and shows no face, one frame is sent every five seconds. The door connects again to
       the camera or the service if the connection breaks or is silent for `--timeout`. `--target` may list several

@@ -24,6 +24,8 @@ const struct option_field option_fields[] = {
 	{"fps", OPTION_KIND_OF(fps), offsetof(struct options, fps), 1000},
 	{"camera-ca", OPTION_KIND_OF(camera_ca), offsetof(struct options, camera_ca), ~0u},
 	{"area", OPTION_KIND_OF(area), offsetof(struct options, area), ~0u},
+	{"aspect", OPTION_KIND_OF(aspect), offsetof(struct options, aspect), ~0u},
+	{"ignore-timestamps", OPTION_KIND_OF(ignore_timestamps), offsetof(struct options, ignore_timestamps), ~0u},
 	{"max-age", OPTION_KIND_TIMEOUT, offsetof(struct options, max_age_ms), ~0u},
 	{"open-timeout", OPTION_KIND_TIMEOUT, offsetof(struct options, open_timeout_ms), ~0u},
 	{"sightings", OPTION_KIND_OF(sightings), offsetof(struct options, sightings), ~0u},

@@ -150,6 +150,7 @@ struct policy_purpose {
 	uint64_t gallery_size; /* references that target_fpir was checked for; 0 if not stated */
 	enum policy_calibration calibration;
 	bool without_neighbours; /* no sample of people corrects its scores */
+	bool early_search;       /* a passage gets two searches, if the calibration supports them */
 	unsigned max_candidates;
 	unsigned max_frames;     /* of one probe */
 	unsigned max_references; /* of the subject, that Verify compares with */

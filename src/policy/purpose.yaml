@@ -520,6 +520,15 @@ decide_within:
   text: >-
     A passage that is not certain this long after its first frame is decided by what was seen. If it begins with
     unusable faces, the time starts again at the first usable one. See docs/lanes.md#walk-through.
+early_search:
+  words: early search
+  quiet: true
+  kind: flag
+  for: walk
+  text: >-
+    true: with max_frames 1, a passage is searched as soon as it can be, and once more if that finds nobody. Both share
+    target_fpir. If the gallery is too large for that, the passage has only its last search. See
+    docs/doors.md#how-soon-it-opens.
 look_alikes:
   words: look-alikes
   quiet: true

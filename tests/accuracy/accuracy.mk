@@ -82,6 +82,8 @@ ifneq ($(filter-out $(VIDEO_PARTS),$(or $(PARTS),all)),)
 endif
 
 accuracy-doors: all
+	for others in 0 1980 3000; do echo "$$others others:"; \
+		OTHERS=$$others TMPDIR=/dev/shm tests/accuracy/real_door.py $B "$(CLONES)" || exit; done
 	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"
 
 accuracy-commissioning: all

@@ -5,9 +5,12 @@ doorway.csv has the boxes of its 23 people in every third frame; they are model-
 """
 import csv
 import functools
+import io
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
+
+from PIL import Image
 
 import webcams
 
@@ -41,6 +44,13 @@ def person_at(frame: int, x: float, y: float) -> int:
 
 def doorway(clones: str, frame: int) -> bytes:
     return webcams.blob(clones, "Ayzhamal/Face-Detection-with-Haar-Cascade", "c927f7c:P2E_S5_C1.1/%08d.jpg" % frame)
+
+
+def head(clones: str, one: Label) -> Image.Image:
+    """Returns the head in the frame after the label's."""
+    whole = Image.open(io.BytesIO(doorway(clones, one.frame + 1)))
+    return whole.crop((max(one.x - one.width // 2, 0), max(one.y - one.height // 2, 0),
+                       min(one.x + 3 * one.width // 2, whole.width), min(one.y + 3 * one.height // 2, whole.height)))
 
 
 def wall(clones: str) -> Iterator[dict[int, bytes]]:

@@ -117,12 +117,8 @@ class Measure(Served):
         def who(index: int, box: Any) -> int:
             return footage.person_at(numbers[index], box.x + box.width / 2, box.y + box.height / 2)
 
-        def head(one: footage.Label) -> bytes:
-            whole = decoded(footage.doorway(CLONES, one.frame + 1))
-            return encoded(whole.crop((max(one.x - one.width // 2, 0), max(one.y - one.height // 2, 0),
-                                       min(one.x + 3 * one.width // 2, whole.width), min(one.y + 3 * one.height // 2, whole.height))))
         numbers = footage.DOORWAY_FRAMES[::footage.RATE // rate]
-        enrolled = {one.person for one in footage.labels() if one.reference and self.enrol(name_of(one.person), head(one))}
+        enrolled = {one.person for one in footage.labels() if one.reference and self.enrol(name_of(one.person), encoded(footage.head(CLONES, one)))}
         frames, passages = self.play([footage.doorway(CLONES, number) for number in numbers], rate, is_paced=True)
         return (enrolled, [(who(one.frame - 1, one.box), one) for one in passages.values()],
                 [(who(index, box), name) for index, box, name in openings(frames, passages)])

@@ -11,7 +11,6 @@ Every answer is a daemon's, under config/doors.yaml with and without `searches`.
 import collections
 import csv
 import os
-import re
 import statistics
 import sys
 import unittest
@@ -40,7 +39,6 @@ TRIES = 120  # one in five seconds, for ten minutes
 VISITS = 20  # of a colleague in that time
 FRAMES = 3  # the fewest with which Walk searches
 LEAST_PHOTOGRAPHS = 15
-NUAA = "415a750:db/"
 
 
 class Person(NamedTuple):
@@ -81,16 +79,6 @@ def spread(items: list[Any], most: int) -> list[Any]:
     return items if len(items) <= most else [items[i * len(items) // most] for i in range(most)]
 
 
-def nuaa_sittings() -> dict[str, list[list[str]]]:
-    """Returns the frames of each odd-numbered person's sittings, in the order of time."""
-    sittings: dict[str, dict[str, list[str]]] = collections.defaultdict(lambda: collections.defaultdict(list))
-    lists = (webcams.blob(CLONES, webcams.NUAA, NUAA + "client_%s_raw.txt" % part).decode() for part in ("train", "test"))
-    for path in sorted(re.findall(r"\d{4}/\d{4}(?:_\d+){4}\.jpg", " ".join(lists)), key=lambda path: int(path[:-4].split("_")[4])):
-        if int(path[:4]) % 2:
-            sittings[path[:4]][path.split("_")[3]].append(NUAA + "ClientRaw/" + path)
-    return {person: [own[number] for number in sorted(own)] for person, own in sorted(sittings.items())}
-
-
 def print_visits(title: str, visits: list[tuple[Person, Result]]) -> None:
     print("  %s: %d visits, %d named, %d with a wrong name, %d stopped by the limit" % (
         title, len(visits), sum(got.name == who.name for who, got in visits), sum(got.name not in ("", who.name) for who, got in visits),
@@ -115,7 +103,7 @@ class Strangers(Doorway):
     def filmed(self) -> list[Person]:
         """The first frame is enrolled. The tries come from the longest sitting, because ten minutes change neither hair nor room."""
         people = []
-        for name, sittings in nuaa_sittings().items():
+        for name, sittings in webcams.nuaa_sittings(CLONES).items():
             reference = self.template(webcams.blob(CLONES, webcams.NUAA, sittings[0].pop(0)))
             frames = [webcams.blob(CLONES, webcams.NUAA, path) for path in max(sittings, key=len)]
             people.append(Person(name, reference, spread([frames[at - FRAMES:at] for at in range(FRAMES, len(frames), FRAMES)], TRIES)))
@@ -155,7 +143,7 @@ class Strangers(Doorway):
         tries, searches = [len(who.tries) for who in people], [sum(one.searches for one in results) for results in intrusions]
         entered = sorted(len(results) for results in intrusions if results[-1].name)
         print("%s: %d of %d strangers got in, at the tries %s" % (title, len(entered), len(people), entered))
-        for name, numbers in ("tries at hand", tries), ("searches", searches):
+        for name, numbers in ("tries at hand", tries), ("searched tries", searches):
             print("  %s: %d to %d, median %g, %d in all" % (name, min(numbers), max(numbers), statistics.median(numbers), sum(numbers)))
         print_visits("colleagues after a stranger", after)
         print_visits("colleagues who come often", often)

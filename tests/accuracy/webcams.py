@@ -3,15 +3,18 @@
 webcams.csv lists each capture's repository on GitHub and its frames, which meet a gate's min_quality. A frame is the id of a blob, or ID@N in a video.
 The projects' own labels were corrected by sight, so the kinds are model-labelled. Most projects state no licence: never copy their pictures.
 """
+import collections
 import csv
 import functools
 import os
+import re
 import subprocess
 import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
 NUAA = "imironica/liveness"
+NUAA_FILES = "415a750:db/"
 
 
 class Capture(NamedTuple):
@@ -26,6 +29,16 @@ def blob(clones: str, repository: str, name: str) -> bytes:
     if not os.path.exists(clone):
         subprocess.run(["git", "clone", "--bare", "https://github.com/" + repository, clone], check=True)
     return subprocess.check_output(["git", "-C", clone, "cat-file", "blob", name])
+
+
+def nuaa_sittings(clones: str, kind: str = "client") -> dict[str, list[list[str]]]:
+    """Returns the frames of each odd-numbered person's sittings, in the order of time. The kind `imposter` has their prints."""
+    sittings: dict[str, dict[str, list[str]]] = collections.defaultdict(lambda: collections.defaultdict(list))
+    lists = (blob(clones, NUAA, NUAA_FILES + "%s_%s_raw.txt" % (kind, part)).decode() for part in ("train", "test"))
+    for path in sorted(re.findall(r"\d{4}/\d{4}(?:_\d+){4}\.jpg", " ".join(lists)), key=lambda path: int(path[:-4].split("_")[4])):
+        if int(path[:4]) % 2:
+            sittings[path[:4]][path.split("_")[3]].append(NUAA_FILES + kind.title() + "Raw/" + path)
+    return {person: [own[number] for number in sorted(own)] for person, own in sorted(sittings.items())}
 
 
 def video_frames(video: bytes, numbers: list[int], suffix: str = ".jpg") -> dict[int, bytes]:

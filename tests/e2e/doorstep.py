@@ -34,6 +34,14 @@ def rtsp_camera(case: unittest.TestCase, port: int, path: str, password: str = P
     return server
 
 
+def play_once(camera: "subprocess.Popen[bytes]", path: str) -> list[float]:
+    """Interrupts the film of an RTSP camera with another. Returns when each of its frames was sent."""
+    assert camera.stdin and camera.stdout
+    camera.stdin.write(path.encode() + b"\n")
+    camera.stdin.flush()
+    return [float(at) for at in camera.stdout.readline().split()]
+
+
 def http_device(case: unittest.TestCase, answer: Callable[[str], Iterable[bytes]]) -> str:
     """Answers each request with the parts that `answer` returns for its path. Returns HOST:PORT."""
     class Handler(http.server.BaseHTTPRequestHandler):

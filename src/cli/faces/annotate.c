@@ -25,6 +25,7 @@ struct annotation {
 	const char *colour;
 	char *faces[MAX_PICTURES]; /* with the length of the picture before them */
 	struct probe probes[MAX_PICTURES];
+	struct bytes pictures[MAX_PICTURES];
 	size_t n;
 };
 
@@ -52,6 +53,12 @@ static void annotation_describe(struct annotation *a, Biomatch__V1__Decision dec
 										: "warn";
 }
 
+static void annotation_print_box(FILE *out, const char *mark, const Biomatch__V1__Box *box)
+{
+	fprintf(out, "%s%.1f,%.1f,%.1f,%.1f", mark, (double)box->x, (double)box->y,
+		(double)box->width, (double)box->height);
+}
+
 static char *annotation_faces(size_t len, const Biomatch__V1__ProbeReport *report)
 {
 	char *text = NULL;
@@ -66,8 +73,7 @@ static char *annotation_faces(size_t len, const Biomatch__V1__ProbeReport *repor
 
 		if (!face->box)
 			continue;
-		fprintf(out, ";%.1f,%.1f,%.1f,%.1f", (double)face->box->x, (double)face->box->y,
-			(double)face->box->width, (double)face->box->height);
+		annotation_print_box(out, ";", face->box);
 		for (size_t j = 0; j < face->n_landmarks; j++)
 			fprintf(out, ",%.1f,%.1f", (double)face->landmarks[j]->x,
 				(double)face->landmarks[j]->y);
@@ -92,7 +98,7 @@ static int annotation_add(struct annotation *a, const char *file,
 		error = BM_EIMGFORMAT;
 	if (!error && !a->faces[a->n])
 		error = BM_ENOMEM;
-	a->n++;
+	a->pictures[a->n++] = (struct bytes){probe->data, probe->len};
 	return error;
 }
 
@@ -154,7 +160,8 @@ static int annotation_run(const struct cli *cli, const struct annotation *a)
 	if (pid < 0)
 		return cli_fail_file(cli, "start biomatch-annotate", BM_EIO);
 	/* Where it has ended already, its status says more than a broken pipe. */
-	for (size_t i = 0; i < a->n && !file_write_full(to, a->probes[i].data, a->probes[i].len);)
+	for (size_t i = 0;
+	     i < a->n && !file_write_full(to, a->pictures[i].data, a->pictures[i].len);)
 		i++;
 	close(to);
 	error = annotation_save(from, path);
@@ -183,5 +190,27 @@ int annotate_write(const struct cli *cli, Biomatch__V1__Decision decision,
 	result = error ? cli_fail_file(cli, "draw into the picture", error)
 		       : annotation_run(cli, &a);
 	annotation_deinit(&a);
+	return result;
+}
+
+int annotate_write_frame(const struct cli *cli, struct bytes jpeg, bool is_fit,
+			 const Biomatch__V1__Box *area, const Biomatch__V1__Box *faces, size_t n)
+{
+	struct annotation a = {.colour = is_fit ? "good" : "bad", .pictures = {jpeg}, .n = 1};
+	size_t len;
+	FILE *out = memstream_open(a.faces, &len);
+	int result;
+
+	if (!out)
+		return cli_fail_file(cli, "draw into the picture", BM_ENOMEM);
+	snprintf(a.text, sizeof(a.text), "%s", is_fit ? "fit" : "not fit");
+	fprintf(out, "%zu:", jpeg.len);
+	for (size_t i = 0; i < n; i++)
+		annotation_print_box(out, ";", &faces[i]);
+	if (area)
+		annotation_print_box(out, "=", area);
+	result = fclose(out) ? cli_fail_file(cli, "draw into the picture", BM_ENOMEM)
+			     : annotation_run(cli, &a);
+	free(*a.faces);
 	return result;
 }

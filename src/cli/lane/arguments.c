@@ -10,6 +10,8 @@
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define ZONE_NUMBERS    5
 #define ZONE_PIXELS_MAX 65535
+/* A side of --aspect is at most this many times the other. */
+#define ASPECT_MAX 4
 
 static int cameras_refuse(const char *message)
 {
@@ -119,6 +121,20 @@ bool cameras_set_zone(struct camera *c, const char *text)
 		return false;
 	cameras_apply_zone(c, numbers);
 	return true;
+}
+
+bool cameras_set_aspect(struct camera *c, const char *text)
+{
+	char copy[16], *rest = copy;
+	uint64_t width, height;
+
+	if (snprintf(copy, sizeof(copy), "%s", text) >= (int)sizeof(copy) ||
+	    parse_uint(strsep(&rest, ":"), 1, VIDEO_SIDE_MAX, &width) || !rest ||
+	    parse_uint(rest, 1, VIDEO_SIDE_MAX, &height))
+		return false;
+	c->aspect[0] = (unsigned)width;
+	c->aspect[1] = (unsigned)height;
+	return width <= ASPECT_MAX * height && height <= ASPECT_MAX * width;
 }
 
 static int cameras_add_zone(struct camera *cameras, size_t n, const char *text)

@@ -19,6 +19,8 @@
 #define RECONNECT_FIRST_MS   200
 #define RECONNECT_LONGEST_MS 5000
 
+_Static_assert(VIDEO_ANSWER_MAX <= CAMERA_FRAME_MAX, "a compressed frame fits in its buffer");
+
 int64_t camera_reconnect_ns(unsigned earlier_failures)
 {
 	return clock_monotonic_ns() +
@@ -39,6 +41,11 @@ unsigned camera_count_refusal(unsigned *refusals)
 	return pause;
 }
 
+void camera_say(const struct camera *c, const char *text)
+{
+	fprintf(stderr, "biomatch: camera %s: %s\n", c->name, text);
+}
+
 void camera_warn(const struct camera *c, const char *format, ...)
 {
 	char text[sizeof(c->failure)];
@@ -47,7 +54,9 @@ void camera_warn(const struct camera *c, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	fprintf(stderr, "biomatch: camera %s: %s\n", c->name, text);
+	camera_say(c, text);
+	if (c->sight)
+		sight_note_trouble(c->sight, text, clock_monotonic_ns());
 }
 
 void camera_fail(struct camera *c, enum exit_code code, const char *format, ...)
@@ -160,6 +169,63 @@ static bool camera_is_other_format(const struct camera *c, struct bytes input)
 	return c->received > CAMERA_FRAME_MAX && c->splitter.state == MJPEG_OUTSIDE;
 }
 
+static bool camera_start_converter(struct camera *c)
+{
+	const char *why = converter_start(&c->converter);
+
+	if (why)
+		camera_fail(c, EXIT_LOCAL, "cannot run biomatch-video: %s", why);
+	return !why;
+}
+
+/* Returns whether the converter has an answer. */
+static bool camera_convert(struct camera *c, struct video_order order, const uint8_t *frame)
+{
+	if (converter_ask(&c->converter, order, frame))
+		return true;
+	camera_warn(c, "biomatch-video has failed on a frame; starting it again");
+	converter_stop(&c->converter);
+	if (!camera_start_converter(c))
+		(void)eventfd_write(c->stop_fd, 1);
+	return false;
+}
+
+static void camera_note_size(struct camera *c, const struct video_order *frame)
+{
+	const float width = (float)frame->width, height = (float)frame->height;
+	const Biomatch__V1__Box *area = c->zone.box;
+	const char *remark = "";
+	char text[128];
+
+	if (frame->width == c->width && frame->height == c->height)
+		return;
+	c->width = frame->width;
+	c->height = frame->height;
+	c->doorway->is_astray = area && (area->x >= width || area->y >= height);
+	if (c->doorway->is_astray)
+		remark = "; " DOORWAY_ASTRAY;
+	else if (area && (area->x + area->width > width || area->y + area->height > height))
+		remark = "; a part of --area is outside the picture";
+	snprintf(text, sizeof(text), "the picture has %u x %u pixels%s", c->width, c->height,
+		 remark);
+	camera_say(c, text);
+}
+
+/* A frame that cannot be decoded is sent, so that the service says what is wrong with it. */
+static bool camera_wants_jpeg(struct camera *c)
+{
+	const struct video_order order = {.work = VIDEO_SHRINK, .len = (uint32_t)c->splitter.len};
+	const struct video_order *shrunk = &c->converter.answer;
+	struct doorway_luma luma;
+
+	if (!camera_convert(c, order, c->splitter.frame) || !shrunk->len)
+		return true;
+	camera_note_size(c, shrunk);
+	luma = (struct doorway_luma){c->converter.data, VIDEO_SHRUNK(shrunk->width),
+				     VIDEO_SHRUNK(shrunk->height), VIDEO_SCALE};
+	return doorway_wants(c->doorway, &luma, c->begun_ns);
+}
+
 static bool camera_is_wanted(struct camera *c)
 {
 	const int64_t start_ns = clock_monotonic_ns();
@@ -169,8 +235,7 @@ static bool camera_is_wanted(struct camera *c)
 		return true;
 	if (c->begun_ns < c->look_ns)
 		return false;
-	is_wanted = doorway_wants_jpeg(
-		c->doorway, (struct bytes){c->splitter.frame, c->splitter.len}, c->begun_ns);
+	is_wanted = camera_wants_jpeg(c);
 	/* A slow machine keeps half of its time for reading, so that no backlog grows. */
 	c->look_ns = c->begun_ns + MAX(c->spacing_ns, 2 * (clock_monotonic_ns() - start_ns));
 	return is_wanted;
@@ -194,15 +259,21 @@ static bool camera_on_event(struct camera *c, enum mjpeg_event event)
 	return true;
 }
 
-void camera_put(struct camera *c, struct bytes jpeg, int64_t captured_ns)
+void camera_put(struct camera *c, struct video_order frame, const uint8_t *planes,
+		int64_t captured_ns)
 {
-	if (!jpeg.len) {
+	const struct doorway_luma luma = {planes, frame.width, frame.height, 1};
+
+	camera_note_size(c, &frame);
+	if (!doorway_wants(c->doorway, &luma, captured_ns) || !camera_convert(c, frame, planes)) {
+		c->frames++;
+	} else if (!c->converter.answer.len) {
 		(void)camera_on_event(c, MJPEG_TOO_LARGE);
-		return;
+	} else {
+		c->splitter.len = c->converter.answer.len;
+		memcpy(c->splitter.frame, c->converter.data, c->splitter.len);
+		camera_publish(c, captured_ns);
 	}
-	memcpy(c->splitter.frame, jpeg.data, jpeg.len);
-	c->splitter.len = jpeg.len;
-	camera_publish(c, captured_ns);
 }
 
 bool camera_feed(struct camera *c, struct bytes input)
@@ -245,7 +316,9 @@ static void *camera_run(void *camera)
 
 	c->first_ns = clock_monotonic_ns();
 	c->first_wall_ms = clock_wall_ms();
-	c->read(c);
+	if (!c->doorway || camera_start_converter(c))
+		c->read(c);
+	converter_stop(&c->converter);
 	if (!c->result && !c->frames && camera_wait(c, -1, 0))
 		camera_fail_frameless(c);
 	if (c->result)

@@ -12,8 +12,10 @@
 
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "cli/cli.h"
+#include "converter.h"
 #include "doorway.h"
 #include "mjpeg.h"
+#include "sight.h"
 
 /* The limits of Walk. */
 #define CAMERAS_MAX      16
@@ -37,6 +39,8 @@ struct camera {
 	void (*read)(struct camera *camera);
 	bool is_recording;
 	struct doorway *doorway; /* chooses a door's frames; NULL in a lane */
+	struct sight *sight;     /* gets the warnings of a door; NULL in a lane */
+	unsigned aspect[2];      /* of --aspect; 0 without it */
 	int64_t spacing_ns;      /* the least time between two frames that a door looks at */
 	int ready_fd;            /* the lane's eventfd: a frame has come, or a source has ended */
 	int stop_fd;             /* the lane's eventfd that ends all cameras */
@@ -45,7 +49,9 @@ struct camera {
 
 	/* These belong to the thread until it has ended. */
 	struct mjpeg splitter;
-	uint64_t received; /* bytes */
+	struct converter converter;
+	uint32_t width, height; /* of a door's frames */
+	uint64_t received;      /* bytes */
 	uint64_t frames, damaged, too_large;
 	int64_t first_ns, first_wall_ms;
 	int64_t begun_ns; /* when the splitter's frame began to arrive */
@@ -62,6 +68,8 @@ struct camera {
 int cameras_parse(const struct options *o, struct camera *cameras) BM_MUST_CHECK;
 /* Returns false unless the text is X,Y,WIDTH,HEIGHT[,FACE]. */
 bool cameras_set_zone(struct camera *c, const char *text);
+/* Returns false unless the text is WIDTH:HEIGHT. */
+bool cameras_set_aspect(struct camera *c, const char *text);
 
 /* For the lane. camera_start fails with BM_ENOMEM; camera_stop stops the other cameras, too. */
 int camera_start(struct camera *c, int ready_fd, int stop_fd) BM_MUST_CHECK;
@@ -82,8 +90,9 @@ void camera_read_http(struct camera *c);
 
 /* For the sources. camera_feed and camera_wait return false if the source has to stop. */
 bool camera_feed(struct camera *c, struct bytes input);
-/* For a source of whole frames, of CAMERA_FRAME_MAX at most. An empty one counts as too large. */
-void camera_put(struct camera *c, struct bytes jpeg, int64_t captured_ns);
+/* For a door's source of decoded frames. */
+void camera_put(struct camera *c, struct video_order frame, const uint8_t *planes,
+		int64_t captured_ns);
 /* Waits until fd (-1 for none) can be read, or until the deadline. */
 bool camera_wait(const struct camera *c, int fd, int64_t deadline_ns);
 /*
@@ -91,6 +100,8 @@ bool camera_wait(const struct camera *c, int fd, int64_t deadline_ns);
  * be old, and is left out if it has no end marker. Returns false if the source has to stop.
  */
 bool camera_end_input(struct camera *c, bool is_broken);
+/* Both write to the log. A warning also says why a door may be blind. */
+void camera_say(const struct camera *c, const char *text);
 void camera_warn(const struct camera *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Records a failure that ends the command. */

@@ -3,10 +3,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 
 #include "base/clock.h"
+#include "base/unit_status.h"
 #include "feed.h"
+#include "fitting.h"
 #include "opener.h"
+#include "visits.h"
 
 #define DOOR_CAMERA          "BIOMATCH_CAMERA"
 #define DOOR_FPS             10
@@ -20,35 +24,60 @@
 struct door {
 	struct camera camera;
 	struct doorway doorway;
+	struct sight sight;
 	struct latch latch;
 	struct opener opener;
 	int64_t present_until_ns;
-	uint64_t late; /* the last passage that the log has reported as too old */
+	int64_t started_ns;
+
+	pthread_mutex_t lock; /* guards the rest against the ticker */
+	struct visits visits;
+	struct fitting fitting;
 };
 
-static void door_log_shut(uint64_t passage, const char *why)
-{
-	char text[256];
+static const char door_late[] =
+	"the frame is older than --max-age; check the load of the service and of this machine";
 
-	text_clean(why, text, sizeof(text));
-	fprintf(stderr, "biomatch: passage %" PRIu64 ": shut: %s\n", passage, text);
+/* With --annotate, the door only tries its camera, and never opens. */
+static bool door_is_fitting(const struct door *door)
+{
+	return door->camera.options->annotate;
+}
+
+static bool door_is_fresh(const struct door *door, int64_t captured_ns)
+{
+	return clock_monotonic_ns() - captured_ns <=
+	       door->camera.options->max_age_ms * CLOCK_NS_PER_MS;
+}
+
+static void door_log_shut(void *ctx, const struct visit *visit)
+{
+	struct door *door = ctx;
+
+	if (visit->passage)
+		fprintf(stderr, "biomatch: passage %" PRIu64 ": shut: %s\n", visit->passage,
+			visit->why);
+	else
+		fprintf(stderr, "biomatch: no passage: shut: %s\n", visit->why);
+	fitting_note_fault(&door->fitting, visit->why, visit->passage);
 }
 
 /* If the door cannot open now, a later frame of the same passage may open it. */
 static void door_consider(struct door *door)
 {
 	struct latch_passage *passage = latch_due(&door->latch);
-	const int64_t age_ns = clock_monotonic_ns() - door->latch.captured_ns;
+	const char *why = NULL;
 
 	if (!passage)
 		return;
-	if (age_ns <= door->camera.options->max_age_ms * CLOCK_NS_PER_MS) {
-		passage->has_opened = opener_start(&door->opener, passage);
-	} else if (door->late != passage->number) {
-		door->late = passage->number;
-		door_log_shut(passage->number, "the frame is older than --max-age; check the load "
-					       "of the service and of this machine");
-	}
+	if (!door_is_fresh(door, door->latch.captured_ns))
+		why = door_late;
+	else if (door_is_fitting(door))
+		door->fitting.praise = "the door would have opened";
+	else if (!opener_start(&door->opener, passage))
+		why = "the command of the last opening was still running";
+	passage->has_opened = !why;
+	visits_note(&door->visits, passage->number, why);
 }
 
 static void door_on_break(void *ctx)
@@ -56,47 +85,95 @@ static void door_on_break(void *ctx)
 	struct door *door = ctx;
 
 	memset(&door->latch, 0, sizeof(door->latch));
-	door->late = 0;
 	door->doorway.is_empty = false;
+	sight_note_trouble(&door->sight,
+			   "the service is away or refuses this door; run biomatch doctor there",
+			   clock_monotonic_ns());
+	pthread_mutex_lock(&door->lock);
+	visits_end(&door->visits);
+	pthread_mutex_unlock(&door->lock);
 }
 
-static void door_on_frame(void *ctx, const Biomatch__V1__WalkFrame *frame, int64_t captured_ns)
+static void door_note_sight(struct door *door, bool is_refused, int64_t captured_ns)
 {
+	const int64_t now_ns = clock_monotonic_ns();
+
+	if (is_refused)
+		sight_note_trouble(&door->sight, "the service refuses the frames; the log says why",
+				   now_ns);
+	else if (door->doorway.is_astray)
+		sight_note_trouble(&door->sight, DOORWAY_ASTRAY, now_ns);
+	else if (!door_is_fresh(door, captured_ns))
+		sight_note_trouble(&door->sight, door_late, now_ns);
+	else
+		sight_note_frame(&door->sight, captured_ns);
+}
+
+static void door_on_frame(void *ctx, const Biomatch__V1__WalkFrame *frame,
+			  const struct camera_frame *sent)
+{
+	const int64_t captured_ns = sent->captured_ns;
 	struct door *door = ctx;
 
 	for (size_t i = 0; i < frame->n_faces; i++) {
-		const Biomatch__V1__Box *box = frame->faces[i]->box;
-
-		if (box && doorway_contains(&door->doorway, box->x + box->width / 2,
-					    box->y + box->height / 2))
+		if (doorway_has_face(&door->doorway, frame->faces[i]->box))
 			door->present_until_ns = captured_ns + DOOR_PRESENT_NS;
 	}
 	door->doorway.is_empty = !frame->error && captured_ns >= door->present_until_ns;
+	door_note_sight(door, frame->error, captured_ns);
 	latch_see(&door->latch, frame, captured_ns);
+	pthread_mutex_lock(&door->lock);
+	if (door_is_fitting(door))
+		fitting_see(&door->fitting, frame, sent);
+	visits_see(&door->visits, frame, captured_ns < door->doorway.moving_until_ns,
+		   clock_monotonic_ns());
 	door_consider(door);
-}
-
-static const char *door_refusal(const Biomatch__V1__Passage *answer)
-{
-	if (answer->error)
-		return answer->error->reason;
-	if (answer->reason)
-		return enum_text(&biomatch__v1__reason__descriptor, (int)answer->reason, "REASON_");
-	return enum_text(&biomatch__v1__decision__descriptor, (int)answer->decision, "DECISION_");
+	pthread_mutex_unlock(&door->lock);
 }
 
 static void door_on_passage(void *ctx, const Biomatch__V1__Passage *answer)
 {
 	struct door *door = ctx;
 
-	if (!answer->next)
-		door_log_shut(answer->passage, answer->error
-						       ? door_refusal(answer)
-						       : "the service names no step; upgrade it");
-	else if (answer->next->step != BIOMATCH__V1__STEP__STEP_GO_ON)
-		door_log_shut(answer->passage, door_refusal(answer));
 	latch_hear(&door->latch, answer);
+	pthread_mutex_lock(&door->lock);
+	if (answer->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH &&
+	    door_is_fresh(door, door->latch.captured_ns))
+		door->fitting.praise = "a face was seen well, though it is not enrolled";
+	visits_hear(&door->visits, answer, clock_monotonic_ns());
 	door_consider(door);
+	pthread_mutex_unlock(&door->lock);
+}
+
+static void door_report_sight(struct door *door, int64_t now_ns)
+{
+	const enum sight_news news = sight_check(&door->sight, now_ns);
+	char why[SIGHT_TEXT_MAX], text[SIGHT_TEXT_MAX + 64] = "watching the doorway";
+
+	if (!news)
+		return;
+	if (news == SIGHT_BLIND) {
+		(void)sight_has_trouble(&door->sight, why);
+		snprintf(text, sizeof(text), "blind for over a minute: %s", why);
+	}
+	if (news != SIGHT_FIRST)
+		fprintf(stderr, "biomatch: %s\n", text);
+	unit_status_set(text);
+}
+
+static void door_on_tick(void *ctx)
+{
+	struct door *door = ctx;
+	const int64_t now_ns = clock_monotonic_ns();
+	const bool is_over =
+		now_ns - door->started_ns > door->camera.options->timeout_ms * CLOCK_NS_PER_MS;
+
+	door_report_sight(door, now_ns);
+	pthread_mutex_lock(&door->lock);
+	visits_check(&door->visits, now_ns);
+	if (door_is_fitting(door) && (door->fitting.praise || is_over))
+		(void)eventfd_write(door->camera.stop_fd, 1);
+	pthread_mutex_unlock(&door->lock);
 }
 
 /*
@@ -132,26 +209,37 @@ static const char *door_set_up(struct door *door, struct options *o)
 	if (!c->read || strpbrk(c->source, "\r\n"))
 		return "give the camera as the first argument or in " DOOR_CAMERA
 		       ": one line that begins with rtsp://, rtsps://, http://, https:// or /dev/";
-	if (!*door->opener.command)
+	if (!*door->opener.command && !o->annotate)
 		return "give the command that opens as the second argument or in " OPENER_COMMAND;
 	if (o->camera_ca && c->read != camera_read_http)
 		return "--camera-ca applies only to https://; leave it out";
 	if (o->area && !cameras_set_zone(c, o->area))
 		return "write --area=X,Y,WIDTH,HEIGHT[,FACE] in whole pixels, as in "
 		       "--area=320,0,640,720";
+	if (o->aspect && c->read == camera_read_http)
+		return "--aspect does not apply to MJPEG over HTTP; give the camera's RTSP address";
+	if (o->aspect && !cameras_set_aspect(c, o->aspect))
+		return "write the true shape of the camera's view, as in --aspect=16:9";
 	o->max_age_ms = o->max_age_ms ?: DOOR_MAX_AGE_MS;
 	c->options = o;
 	c->doorway = &door->doorway;
+	c->sight = &door->sight;
 	c->spacing_ns = CLOCK_NS_PER_SEC / (o->fps ?: DOOR_FPS) * (100 - DOOR_EARLY_PERCENT) / 100;
 	door->doorway.area = c->zone.box;
+	door->visits.doorway = &door->doorway;
+	door->visits.report = door_log_shut;
+	door->visits.ctx = door;
+	door->started_ns = door->sight.seen_ns = clock_monotonic_ns();
 	door->opener.timeout_ms = o->open_timeout_ms ?: DOOR_OPEN_TIMEOUT_MS;
 	return NULL;
 }
 
 static int door_serve(struct cli *cli, struct door *door)
 {
-	const struct feed_listener listener = {door_on_break, door_on_frame, door_on_passage, door};
+	const struct feed_listener listener = {door_on_break, door_on_frame, door_on_passage,
+					       door_on_tick, door};
 	const char *wrong = door_set_up(door, &cli->options);
+	int result;
 
 	if (wrong) {
 		fprintf(stderr, "biomatch door: %s\nTry 'biomatch door --help'.\n", wrong);
@@ -160,21 +248,32 @@ static int door_serve(struct cli *cli, struct door *door)
 	(void)unsetenv(OPENER_SUBJECT);
 	/* Faces must not pass through a proxy that was set for downloads, as ffmpeg's TLS would. */
 	(void)unsetenv("http_proxy");
-	return feed_run(cli, &door->camera, 1, &listener);
+	result = feed_run(cli, &door->camera, 1, &listener);
+	visits_end(&door->visits);
+	if (door_is_fitting(door) && (!result || door->fitting.len)) {
+		const int verdict = fitting_finish(&door->fitting, cli, &door->camera);
+
+		return result ?: verdict;
+	}
+	return result;
 }
 
 int run_door(struct cli *cli)
 {
 	char *address = door_take_secret(&cli->options, 0, DOOR_CAMERA);
 	struct door door = {.camera = {.name = "door", .source = address},
+			    .sight.lock = PTHREAD_MUTEX_INITIALIZER,
+			    .lock = PTHREAD_MUTEX_INITIALIZER,
+			    .fitting.jpeg = malloc(CAMERA_FRAME_MAX),
 			    .opener.command = door_take_secret(&cli->options, 1, OPENER_COMMAND)};
-	const int result = address && door.opener.command
+	const int result = address && door.opener.command && door.fitting.jpeg
 				   ? door_serve(cli, &door)
 				   : cli_fail_file(cli, "start the door", BM_ENOMEM);
 
 	opener_finish(&door.opener);
 	doorway_deinit(&door.doorway);
 	free(door.opener.command);
+	free(door.fitting.jpeg);
 	free(address);
 	return result;
 }

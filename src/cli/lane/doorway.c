@@ -3,7 +3,6 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <turbojpeg.h>
 
 #include "base/clock.h"
 
@@ -18,14 +17,17 @@
 #define DOORWAY_MOVEMENT_NS (700 * CLOCK_NS_PER_MS)
 /* These frames keep the stream open, and find a face that no change has announced. */
 #define DOORWAY_IDLE_NS (5 * CLOCK_NS_PER_SEC)
-/* At this scale a JPEG decoder needs only the mean of each block. */
-#define DOORWAY_JPEG_SCALE 8
 
-bool doorway_contains(const struct doorway *d, float x, float y)
+static bool doorway_contains(const struct doorway *d, float x, float y)
 {
 	const Biomatch__V1__Box *a = d->area;
 
 	return !a || (x >= a->x && x <= a->x + a->width && y >= a->y && y <= a->y + a->height);
+}
+
+bool doorway_has_face(const struct doorway *d, const Biomatch__V1__Box *box)
+{
+	return box && doorway_contains(d, box->x + box->width / 2, box->y + box->height / 2);
 }
 
 void doorway_deinit(struct doorway *d)
@@ -101,9 +103,9 @@ bool doorway_wants(struct doorway *d, const struct doorway_luma *luma, int64_t a
 {
 	const size_t n = doorway_measure(d, luma);
 
-	if (n < DOORWAY_CELLS)
+	if (n < DOORWAY_CELLS && !d->is_astray)
 		return true;
-	if (doorway_differs(d, n)) {
+	if (n && doorway_differs(d, n)) {
 		memcpy(d->reference, d->cells, n * sizeof(*d->cells));
 		if (at_ns - d->changed_ns <= DOORWAY_MOVEMENT_NS)
 			d->moving_until_ns = at_ns + DOORWAY_MOVEMENT_NS;
@@ -113,43 +115,4 @@ bool doorway_wants(struct doorway *d, const struct doorway_luma *luma, int64_t a
 	}
 	d->due_ns = at_ns + DOORWAY_IDLE_NS;
 	return true;
-}
-
-/* Returns the samples, which the caller frees, or NULL. */
-static uint8_t *doorway_decode(tjhandle decoder, struct bytes jpeg, struct doorway_luma *out)
-{
-	int width = 0, height = 0, subsampling, colours;
-	uint8_t *samples;
-
-	/* Cameras' frames often cause warnings. After an error, the size stays 0. */
-	(void)tjDecompressHeader3(decoder, jpeg.data, jpeg.len, &width, &height, &subsampling,
-				  &colours);
-	if (width < DOORWAY_CELL || height < DOORWAY_CELL || width > DOORWAY_SIDE_MAX ||
-	    height > DOORWAY_SIDE_MAX)
-		return NULL;
-	width = (width + DOORWAY_JPEG_SCALE - 1) / DOORWAY_JPEG_SCALE;
-	height = (height + DOORWAY_JPEG_SCALE - 1) / DOORWAY_JPEG_SCALE;
-	samples = calloc((size_t)width, (size_t)height);
-	if (samples &&
-	    tjDecompress2(decoder, jpeg.data, jpeg.len, samples, width, width, height, TJPF_GRAY,
-			  0) &&
-	    tjGetErrorCode(decoder) != TJERR_WARNING) {
-		free(samples);
-		return NULL;
-	}
-	*out = (struct doorway_luma){samples, (size_t)width, (size_t)height, DOORWAY_JPEG_SCALE};
-	return samples;
-}
-
-bool doorway_wants_jpeg(struct doorway *d, struct bytes jpeg, int64_t at_ns)
-{
-	tjhandle decoder = tjInitDecompress();
-	struct doorway_luma luma;
-	uint8_t *samples = decoder ? doorway_decode(decoder, jpeg, &luma) : NULL;
-	const bool is_wanted = !samples || doorway_wants(d, &luma, at_ns);
-
-	free(samples);
-	if (decoder)
-		(void)tjDestroy(decoder);
-	return is_wanted;
 }

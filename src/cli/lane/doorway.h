@@ -5,7 +5,7 @@
  * A frame is compared with the last one that differed, so a slow approach adds up. Only the mean
  * brightness of cells is compared, which averages a sensor's noise out.
  *
- * Thread: the camera's. Any thread may set is_empty.
+ * Thread: the camera's. Any thread may use the atomic fields.
  */
 #ifndef CLI_LANE_DOORWAY_H
 #define CLI_LANE_DOORWAY_H
@@ -13,19 +13,19 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "base/bytes.h"
 #include "biomatch/v1/common.pb-c.h"
 
-/* The longest side of a frame, in pixels. */
-#define DOORWAY_SIDE_MAX 8192
+#define DOORWAY_ASTRAY "--area is outside the picture; correct it"
 
 /* The caller sets area, and zeroes the rest. */
 struct doorway {
 	const Biomatch__V1__Box *area; /* NULL for the whole picture */
 	atomic_bool is_empty;          /* the service's latest answers show no face */
+	atomic_bool is_astray;         /* no part of the area is in the picture */
+	_Atomic int64_t moving_until_ns;
 	float *cells, *reference;
 	size_t n;
-	int64_t changed_ns, moving_until_ns, due_ns;
+	int64_t changed_ns, due_ns;
 };
 
 /* The luma plane of a frame. Each sample covers scale by scale pixels; scale is 1 or 8. */
@@ -34,10 +34,10 @@ struct doorway_luma {
 	size_t width, height, scale;
 };
 
-/* Each returns true if the frame is to be sent, also if it cannot be compared. */
+/* Returns true if the frame is to be sent, also if it cannot be compared. */
 bool doorway_wants(struct doorway *d, const struct doorway_luma *luma, int64_t at_ns);
-bool doorway_wants_jpeg(struct doorway *d, struct bytes jpeg, int64_t at_ns);
-bool doorway_contains(const struct doorway *d, float x, float y);
+/* Returns whether the middle of a face is in the area. The box may be NULL. */
+bool doorway_has_face(const struct doorway *d, const Biomatch__V1__Box *box);
 void doorway_deinit(struct doorway *d);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "base/ticker.h"
 #include "net/wire/wire.h"
 
 /* The service drops frames beyond 4 MB that are unanswered. The rest is for the other fields. */
@@ -20,6 +21,7 @@
 /* With these pauses between streams, a lane is back within three seconds of its service. */
 #define FEED_PAUSE_FIRST_MS   200
 #define FEED_PAUSE_LONGEST_MS 1000
+#define FEED_TICK_MS          250
 
 static const struct method walk_method = {"/biomatch.v1.LaneService/Walk",
 					  &biomatch__v1__walk_response__descriptor, false};
@@ -28,7 +30,6 @@ static const struct method walk_method = {"/biomatch.v1.LaneService/Walk",
 struct flight {
 	uint64_t number; /* of that frame in the stream; 0 for none */
 	size_t len;
-	int64_t captured_ns;
 	uint64_t used, refused;
 	char reported[64]; /* the reason of the last refusal in the log */
 };
@@ -40,6 +41,7 @@ struct feed {
 	struct flight flights[CAMERAS_MAX];
 	size_t n, turn;
 	int ready_fd;
+	struct ticker ticker;
 
 	struct camera_frame frame;
 	Biomatch__V1__WalkRequest request;
@@ -108,7 +110,6 @@ static const ProtobufCMessage *feed_next_request(struct feed *f)
 			break;
 		flight->number = ++f->sent;
 		flight->len = f->frame.len;
-		flight->captured_ns = f->frame.captured_ns;
 		f->turn++;
 		feed_make_request(f, c);
 		return &f->request.base;
@@ -177,7 +178,7 @@ static int feed_take_frame(struct feed *f, const Biomatch__V1__WalkFrame *frame)
 			continue;
 		f->flights[i].number = 0;
 		if (f->listener)
-			f->listener->on_frame(f->listener->ctx, frame, f->flights[i].captured_ns);
+			f->listener->on_frame(f->listener->ctx, frame, &f->frame);
 		if (f->cli->options.sightings && feed_print(f, &frame->base, f->cameras[i].name))
 			return EXIT_LOCAL;
 		if (frame->error)
@@ -333,7 +334,14 @@ static int feed_start(struct feed *f, size_t n)
 		if (camera_start(&f->cameras[f->n], f->ready_fd, stop_fd))
 			return cli_fail_file(f->cli, "start a camera", BM_ENOMEM);
 	}
-	return EXIT_DONE;
+	if (!f->listener)
+		return EXIT_DONE;
+	f->ticker = (struct ticker){.name = "door",
+				    .pause_ms = FEED_TICK_MS,
+				    .tick = f->listener->on_tick,
+				    .ctx = f->listener->ctx};
+	return ticker_start(&f->ticker) ? cli_fail_file(f->cli, "start the door", BM_ENOMEM)
+					: EXIT_DONE;
 }
 
 /* Stops a camera and reports what became of its frames. Returns an exit code. */
@@ -341,16 +349,18 @@ static int feed_stop_camera(struct feed *f, size_t i)
 {
 	const struct flight *flight = &f->flights[i];
 	struct camera *c = &f->cameras[i];
+	char text[256];
 
 	camera_stop(c);
 	if (c->result)
 		return cli_fail(f->cli, c->result, &(struct failure){.message = c->failure});
+	snprintf(text, sizeof(text),
+		 "frames: %" PRIu64 " used, %" PRIu64 " dropped, %" PRIu64 " refused, %" PRIu64
+		 " damaged, %" PRIu64 " too large",
+		 flight->used, c->frames - flight->used - flight->refused, flight->refused,
+		 c->damaged, c->too_large);
 	if (f->has_worked)
-		camera_warn(c,
-			    "frames: %" PRIu64 " used, %" PRIu64 " dropped, %" PRIu64
-			    " refused, %" PRIu64 " damaged, %" PRIu64 " too large",
-			    flight->used, c->frames - flight->used - flight->refused,
-			    flight->refused, c->damaged, c->too_large);
+		camera_say(c, text);
 	return flight->refused && !flight->used ? EXIT_SERVICE : EXIT_DONE;
 }
 
@@ -363,6 +373,7 @@ int feed_run(struct cli *cli, struct camera *cameras, size_t n,
 	if (curl_global_init(CURL_GLOBAL_DEFAULT))
 		return cli_fail_file(cli, "set up libcurl", BM_ENOMEM);
 	result = feed_start(&f, n) ?: feed_run_streams(&f);
+	ticker_stop(&f.ticker);
 	for (size_t i = 0; i < f.n; i++) {
 		const int stopped = feed_stop_camera(&f, i);
 

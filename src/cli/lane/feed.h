@@ -4,12 +4,15 @@
 
 #include "camera.h"
 
-/* Gets the service's answers. With a listener, passages are printed only for --json. */
+/* Gets the answers for a single camera. With a listener, passages are printed only for --json. */
 struct feed_listener {
 	/* The stream has broken. The next one numbers its passages from 1 again. */
 	void (*on_break)(void *ctx);
-	void (*on_frame)(void *ctx, const Biomatch__V1__WalkFrame *frame, int64_t captured_ns);
+	void (*on_frame)(void *ctx, const Biomatch__V1__WalkFrame *frame,
+			 const struct camera_frame *sent);
 	void (*on_passage)(void *ctx, const Biomatch__V1__Passage *passage);
+	/* Runs several times a second, on a thread of its own. */
+	void (*on_tick)(void *ctx);
 	void *ctx;
 };
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "blindfold.h"
 #include "camera.h"
 #include "frame_clock.h"
 #include "subprocess.h"
@@ -24,14 +25,20 @@
 #define FFMPEG_PIPE_BYTES (1 << 20)
 /* A backlog that lasts this long is dropped with its connection. */
 #define FFMPEG_LATE_NS (3 * CLOCK_NS_PER_SEC)
+/* The log says why if the age of frames stays unknown for this long. */
+#define FFMPEG_UNSURE_NS (5 * CLOCK_NS_PER_SEC)
 /* Seventy years. Sums of such timestamps do not overflow in nanoseconds. */
 #define FFMPEG_STAMP_MAX_MS (INT64_C(1) << 41)
 
-/* The filter `metadata` prints a timestamp only for a frame that has the key. */
+/*
+ * The filter `metadata` prints a timestamp only for a frame that has the key. `scale` stretches a
+ * squeezed picture until its pixels are square.
+ */
 #define FFMPEG_FILTERS                                                                             \
 	"settb=1/1000,select='not(between(pts-prev_selected_pts,0,%d))',"                          \
 	"metadata=add:key=door:value=1,metadata=print:key=door:direct=1:file='pipe\\:3',"          \
-	"setpts=N/TB,format=yuv420p|yuvj420p,crop=iw:ih"
+	"setpts=N/TB,format=yuv420p|yuvj420p,crop=iw:ih,%s"                                        \
+	"scale='round(iw*max(sar,1)/2)*2':'round(ih/min(sar,1)/2)*2'"
 /* Each further thread of the decoder would hold one frame back. */
 #define FFMPEG_FIRST                                                                               \
 	"ffmpeg", "-nostdin", "-loglevel", "error", "-copyts", "-filter_threads", "1", "-threads", \
@@ -43,7 +50,8 @@
 /* The descriptors of ffmpeg. */
 enum { FFMPEG_PLAYLIST, FFMPEG_FRAMES, FFMPEG_MESSAGES, FFMPEG_STAMPS };
 
-static const char ffmpeg_refused[] = "the login was refused; check the user and the password";
+static const char ffmpeg_refused[] = "the login was refused; if the camera's digest is SHA-256, "
+				     "set it to MD5, and otherwise check the user and the password";
 static const char ffmpeg_late[] =
 	"frames stay older than --max-age; check the network, or choose a smaller stream";
 
@@ -70,7 +78,11 @@ struct ffmpeg {
 	struct camera *camera;
 	int fds[SUBPROCESS_FDS]; /* our ends of its pipes */
 	struct y4m frame;
-	struct frame_clock clock;
+	struct frame_clock *clock;
+	int64_t frames;             /* that the filters have passed */
+	int64_t arrived_ns, age_ns; /* of the last frame */
+	int64_t unsure_ns;   /* when to report that ages are unknown; 0 while they are known */
+	double speed;        /* of the timestamps, if frames have aged gradually; else 0 */
 	int64_t deadline_ns; /* for the next frame */
 	int64_t late_ns;     /* since when frames are too old; 0 if the last one was not */
 	const char *cause;   /* why the run has ended; NULL if that is unknown */
@@ -99,7 +111,7 @@ static bool ffmpeg_write_playlist(int fd, const char *address)
 
 static pid_t ffmpeg_spawn(const struct camera *c, const int fds[SUBPROCESS_FDS])
 {
-	char filters[sizeof(FFMPEG_FILTERS) + 16];
+	char aspect[32] = "", filters[sizeof(FFMPEG_FILTERS) + sizeof(aspect) + 16];
 	/* clang-format off */
 	const char *const device[] = {FFMPEG_FIRST, "-f", "v4l2", "-i", c->source,
 		"-vf", filters, FFMPEG_LAST};
@@ -107,8 +119,12 @@ static pid_t ffmpeg_spawn(const struct camera *c, const int fds[SUBPROCESS_FDS])
 		"-protocol_whitelist", "pipe,tcp,tls,rtp", "-i", "pipe:0", "-vf", filters, FFMPEG_LAST};
 	/* clang-format on */
 
-	snprintf(filters, sizeof(filters), FFMPEG_FILTERS, (int)(c->spacing_ns / CLOCK_NS_PER_MS));
-	return subprocess_start(*c->source == '/' ? device : network, (const char *[]){NULL}, fds);
+	if (*c->aspect)
+		snprintf(aspect, sizeof(aspect), "setdar=%u/%u,", c->aspect[0], c->aspect[1]);
+	snprintf(filters, sizeof(filters), FFMPEG_FILTERS, (int)(c->spacing_ns / CLOCK_NS_PER_MS),
+		 aspect);
+	return subprocess_start(SUBPROCESS_BLINDFOLDED, *c->source == '/' ? device : network,
+				(const char *[]){NULL}, fds);
 }
 
 /* Returns the process id, or -1. */
@@ -203,46 +219,85 @@ static bool ffmpeg_read_stamp(struct ffmpeg *f, int64_t *stamp_ns)
 
 	if (ms > FFMPEG_STAMP_MAX_MS || ms < -FFMPEG_STAMP_MAX_MS)
 		return false;
+	/* For a new format, ffmpeg starts its filters again, but forces it into the old shape. */
+	if (f->frames++ && !strncmp(line, "frame:0 ", strlen("frame:0 "))) {
+		f->cause = "the picture's format has changed";
+		return false;
+	}
 	*stamp_ns = ms * CLOCK_NS_PER_MS;
 	return ffmpeg_read_line(f, FFMPEG_STAMPS, line);
 }
 
 static void ffmpeg_offer(struct ffmpeg *f, int64_t captured_ns)
 {
-	const struct doorway_luma luma = {f->frame.planes, (size_t)f->frame.width,
-					  (size_t)f->frame.height, 1};
-
 	if (!f->has_worked)
-		camera_warn(f->camera, "connected");
+		camera_say(f->camera, "connected");
 	f->has_worked = true;
 	f->late_ns = 0;
-	if (doorway_wants(f->camera->doorway, &luma, captured_ns))
-		camera_put(f->camera, y4m_compress(&f->frame, CAMERA_FRAME_MAX), captured_ns);
+	camera_put(f->camera, f->frame.order, f->frame.planes, captured_ns);
+}
+
+static void ffmpeg_note_unsure(struct ffmpeg *f, int64_t stamp_ns, int64_t now_ns)
+{
+	f->unsure_ns = f->unsure_ns ?: now_ns + FFMPEG_UNSURE_NS;
+	if (now_ns < f->unsure_ns || !f->clock->arrived_ns)
+		return;
+	f->unsure_ns = CLOCK_FOREVER;
+	camera_warn(f->camera,
+		    "the timestamps run at %.2f times real time, so the door waits until no "
+		    "backlog can explain that; if it lasts, give --ignore-timestamps",
+		    frame_clock_speed(f->clock, stamp_ns, now_ns));
+}
+
+/* The frames behind a stall may catch up. Frames that have aged gradually will not. */
+static void ffmpeg_note_late(struct ffmpeg *f, int64_t stamp_ns, int64_t now_ns)
+{
+	const bool is_gradual =
+		!f->late_ns && f->age_ns > f->camera->options->max_age_ms * CLOCK_NS_PER_MS / 4 * 3;
+
+	f->late_ns = f->late_ns ?: now_ns;
+	if (is_gradual)
+		f->speed = frame_clock_speed(f->clock, stamp_ns, now_ns);
+	if (is_gradual || now_ns - f->late_ns > FFMPEG_LATE_NS)
+		f->cause = ffmpeg_late;
+}
+
+static void ffmpeg_judge_stamp(struct ffmpeg *f, int64_t stamp_ns, int64_t now_ns)
+{
+	int64_t captured_ns;
+
+	if (!frame_clock_convert(f->clock, stamp_ns, now_ns, &captured_ns)) {
+		ffmpeg_note_unsure(f, stamp_ns, now_ns);
+		return;
+	}
+	f->unsure_ns = 0;
+	if (now_ns - captured_ns <= f->camera->options->max_age_ms * CLOCK_NS_PER_MS)
+		ffmpeg_offer(f, captured_ns);
 	else
-		f->camera->frames++;
+		ffmpeg_note_late(f, stamp_ns, now_ns);
+	f->age_ns = now_ns - captured_ns;
 }
 
 static bool ffmpeg_take_frame(struct ffmpeg *f)
 {
 	const struct options *o = f->camera->options;
-	int64_t stamp_ns, now_ns, captured_ns;
 	char line[FFMPEG_LINE_MAX];
+	int64_t stamp_ns, now_ns;
 
 	if (!ffmpeg_read_line(f, FFMPEG_FRAMES, line) || strcmp(line, "FRAME") ||
-	    !ffmpeg_read(f, FFMPEG_FRAMES, f->frame.planes, f->frame.len) ||
+	    !ffmpeg_read(f, FFMPEG_FRAMES, f->frame.planes, f->frame.order.len) ||
 	    !ffmpeg_read_stamp(f, &stamp_ns))
 		return false;
 	now_ns = clock_monotonic_ns();
 	f->deadline_ns = now_ns + o->timeout_ms * CLOCK_NS_PER_MS;
 	f->cause = NULL;
-	if (!frame_clock_convert(&f->clock, stamp_ns, now_ns, &captured_ns))
-		return true;
-	if (now_ns - captured_ns <= o->max_age_ms * CLOCK_NS_PER_MS)
-		ffmpeg_offer(f, captured_ns);
-	else if (!f->late_ns)
-		f->late_ns = now_ns;
-	else if (now_ns - f->late_ns > FFMPEG_LATE_NS)
-		f->cause = ffmpeg_late;
+	/* As in MJPEG, the frames behind a pause may be as old as that pause. */
+	if (o->ignore_timestamps && f->arrived_ns &&
+	    now_ns - f->arrived_ns > o->max_age_ms * CLOCK_NS_PER_MS)
+		f->cause = "the frames paused for longer than --max-age";
+	else
+		ffmpeg_judge_stamp(f, o->ignore_timestamps ? now_ns : stamp_ns, now_ns);
+	f->arrived_ns = now_ns;
 	return !f->cause;
 }
 
@@ -268,6 +323,7 @@ static const char *ffmpeg_run(struct ffmpeg *f)
 
 	if (pid < 0)
 		return "ffmpeg cannot be started; check the limits of memory, files and processes";
+	frame_clock_connect(f->clock, clock_monotonic_ns());
 	ffmpeg_take_frames(f);
 	if (subprocess_end(pid) == SUBPROCESS_NOT_FOUND)
 		camera_fail(f->camera, EXIT_LOCAL, "cannot run ffmpeg; install the package ffmpeg");
@@ -275,17 +331,20 @@ static const char *ffmpeg_run(struct ffmpeg *f)
 		;
 	if (f->cause)
 		return f->cause;
-	return f->frame.len ? "the stream has ended"
-			    : "no video came; try the address with ffprobe";
+	return f->frame.planes ? "the stream has ended"
+			       : "no video came; try the address with ffprobe";
 }
 
 void camera_read_ffmpeg(struct camera *c)
 {
 	unsigned failures = 0, refusals = 0;
 	const char *reported = NULL;
+	struct frame_clock clock = {0};
 
+	if (blindfold_is_missing())
+		camera_say(c, "ffmpeg can read the door's key; enable Landlock in the kernel");
 	for (int64_t due_ns = 0; camera_wait(c, -1, due_ns);) {
-		struct ffmpeg f = {.camera = c, .fds = {-1, -1, -1, -1}};
+		struct ffmpeg f = {.camera = c, .clock = &clock, .fds = {-1, -1, -1, -1}};
 		const char *cause = ffmpeg_run(&f);
 		unsigned minutes;
 
@@ -298,6 +357,12 @@ void camera_read_ffmpeg(struct camera *c)
 		minutes = cause == ffmpeg_refused ? camera_count_refusal(&refusals) : 0;
 		if (minutes)
 			camera_warn(c, "%s. The next login is in %u minutes", cause, minutes);
+		else if (f.speed > 0)
+			camera_warn(
+				c,
+				"%s. The timestamps run at %.2f times real time, not %.2f; if that "
+				"is the camera's fault, give --ignore-timestamps; connecting again",
+				cause, f.speed, 1 + clock.excess);
 		else if (f.has_worked || cause != reported)
 			camera_warn(c, "%s; connecting again", cause);
 		reported = cause;

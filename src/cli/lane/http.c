@@ -48,7 +48,7 @@ static size_t camera_http_on_body(char *data, size_t size, size_t n, void *trans
 		return 0;
 	if (c->frames + c->too_large > before) {
 		if (*t->reported)
-			camera_warn(c, "connected");
+			camera_say(c, "connected");
 		*t->reported = '\0';
 		t->failures = t->refusals = 0;
 		t->has_frame = true;

@@ -22,23 +22,32 @@ static struct latch_passage *latch_oldest(struct latch *latch)
 	return oldest;
 }
 
-void latch_see(struct latch *latch, const Biomatch__V1__WalkFrame *frame, int64_t captured_ns)
+const Biomatch__V1__Sighting *latch_find_nearest(const Biomatch__V1__WalkFrame *frame)
 {
-	float widest = 0;
+	const Biomatch__V1__Sighting *nearest = NULL;
 
-	latch->nearest = 0;
-	latch->captured_ns = captured_ns;
 	for (size_t i = 0; !frame->error && i < frame->n_faces; i++) {
 		const Biomatch__V1__Sighting *face = frame->faces[i];
-		struct latch_passage *passage = latch_find(latch, face->passage);
+
+		/* A face without a passage is outside the zone, or too small. */
+		if (face->passage && face->box &&
+		    face->box->width > (nearest ? nearest->box->width : 0))
+			nearest = face;
+	}
+	return nearest;
+}
+
+void latch_see(struct latch *latch, const Biomatch__V1__WalkFrame *frame, int64_t captured_ns)
+{
+	const Biomatch__V1__Sighting *nearest = latch_find_nearest(frame);
+
+	latch->nearest = nearest && !nearest->by_place ? nearest->passage : 0;
+	latch->captured_ns = captured_ns;
+	for (size_t i = 0; !frame->error && i < frame->n_faces; i++) {
+		struct latch_passage *passage = latch_find(latch, frame->faces[i]->passage);
 
 		if (passage)
 			passage->seen_ns = captured_ns;
-		/* A face without a passage is outside the zone, or too small. */
-		if (!face->passage || !face->box || face->box->width <= widest)
-			continue;
-		widest = face->box->width;
-		latch->nearest = face->by_place ? 0 : face->passage;
 	}
 }
 

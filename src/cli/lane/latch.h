@@ -27,6 +27,8 @@ struct latch {
 	int64_t captured_ns; /* of the latest frame */
 };
 
+/* Returns the widest face that has a passage, or NULL. */
+const Biomatch__V1__Sighting *latch_find_nearest(const Biomatch__V1__WalkFrame *frame);
 void latch_see(struct latch *latch, const Biomatch__V1__WalkFrame *frame, int64_t captured_ns);
 void latch_hear(struct latch *latch, const Biomatch__V1__Passage *answer);
 /* Returns the passage to open for if the latest frame is fresh, or NULL. Set its has_opened. */

@@ -24,7 +24,7 @@ static pid_t opener_spawn(const struct opener *opener)
 	if (asprintf(&command, OPENER_COMMAND "=%s", opener->command) < 0)
 		return -1;
 	snprintf(subject, sizeof(subject), OPENER_SUBJECT "=%s", opener->passage.subject);
-	pid = subprocess_start(argv, (const char *[]){command, subject, NULL},
+	pid = subprocess_start(SUBPROCESS_TRUSTED, argv, (const char *[]){command, subject, NULL},
 			       (const int[]){-1, -1, -1, -1});
 	free(command);
 	return pid;

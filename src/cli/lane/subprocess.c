@@ -10,6 +10,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "blindfold.h"
+#include "cli/core/local.h"
+
 static const char **subprocess_environment(const char *const variables[])
 {
 	size_t own = 0, added = 0;
@@ -42,18 +45,26 @@ static bool subprocess_prepare(pid_t parent, const int fds[SUBPROCESS_FDS])
 	       !prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent;
 }
 
-pid_t subprocess_start(const char *const argv[], const char *const variables[],
-		       const int fds[SUBPROCESS_FDS])
+pid_t subprocess_start(enum subprocess_kind kind, const char *const argv[],
+		       const char *const variables[], const int fds[SUBPROCESS_FDS])
 {
 	const char **environment = subprocess_environment(variables);
+	const int blindfold = kind == SUBPROCESS_BLINDFOLDED ? blindfold_open() : -1;
 	const pid_t parent = getpid(), pid = environment ? fork() : -1;
 
 	if (!pid) {
-		if (subprocess_prepare(parent, fds))
+		if ((blindfold >= 0 && !blindfold_put_on(blindfold)) ||
+		    !subprocess_prepare(parent, fds))
+			_exit(SUBPROCESS_NOT_FOUND);
+		if (kind == SUBPROCESS_OWN)
+			local_exec(argv[0], argv);
+		else
 			execvpe(argv[0], (char *const *)(uintptr_t)argv,
 				(char *const *)(uintptr_t)environment);
 		_exit(SUBPROCESS_NOT_FOUND);
 	}
+	if (blindfold >= 0)
+		close(blindfold);
 	free(environment);
 	return pid;
 }

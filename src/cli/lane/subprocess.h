@@ -11,12 +11,18 @@
 /* The exit status if the program cannot be run, as in a shell. */
 #define SUBPROCESS_NOT_FOUND 127
 
+enum subprocess_kind {
+	SUBPROCESS_TRUSTED,
+	SUBPROCESS_BLINDFOLDED, /* see blindfold.h */
+	SUBPROCESS_OWN,         /* a program of this project, which gets no further variables */
+};
+
 /*
  * fds become the program's descriptors from 0 on; -1 is /dev/null. variables are NAME=VALUE, end
  * with NULL, and are added to the environment. Returns the process id, or -1 with errno.
  */
-pid_t subprocess_start(const char *const argv[], const char *const variables[],
-		       const int fds[SUBPROCESS_FDS]);
+pid_t subprocess_start(enum subprocess_kind kind, const char *const argv[],
+		       const char *const variables[], const int fds[SUBPROCESS_FDS]);
 /* Kills the rest of the process group. Returns the program's exit status, or 128 plus a signal. */
 int subprocess_end(pid_t pid);
 

@@ -63,6 +63,13 @@ void passage_begin_search(struct passage *passage, struct evidence *out)
 	out->bar = out->finding = BM_ENOROOM;
 }
 
+void passage_put_off_search(struct passage *passage)
+{
+	passage->terms.searches = 1;
+	passage->searches--;
+	passage->evidence.searches--;
+}
+
 void passage_end_search(struct passage *passage, bool is_answered, int error, int64_t now_ns)
 {
 	passage->state = is_answered ? PASSAGE_ANSWERED : PASSAGE_OPEN;

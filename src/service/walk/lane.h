@@ -37,10 +37,10 @@ struct errand {
 	/* Of a frame. */
 	uint64_t number;
 	size_t bytes;
-	/* Of a search. The passage stays until that has ended; its number and terms never change.
-	 */
+	/* Of a search. Until that has ended, the passage stays, with its number and its terms. */
 	struct passage *passage;
 	bool is_last;
+	bool is_put_off;            /* see passage_put_off_search */
 	struct evidence evidence[]; /* one, as it was when the search began */
 };
 

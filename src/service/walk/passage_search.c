@@ -20,6 +20,7 @@
 struct passage_search {
 	struct probe probe, frames[POLICY_MAX_FRAMES];
 	struct search search;
+	struct search planned; /* the same, without any result */
 };
 
 /* It has as many frames as the passage has searches: each is an attempt. */
@@ -37,6 +38,12 @@ static void passage_search_fill_probe(const struct errand *errand, struct passag
 			evidence->hashes[(evidence->faces - 1 - i) % POLICY_MAX_FRAMES];
 }
 
+/* Returns whether the passage has a search that only early_search gives it. */
+static bool passage_search_has_spare(const struct service_call *call)
+{
+	return call->purpose->max_frames == 1 && errand_of(call)->passage->terms.searches == 2;
+}
+
 static int passage_search_plan(struct service_call *call, const struct evidence *evidence)
 {
 	struct passage_search *state = call->state;
@@ -45,10 +52,16 @@ static int passage_search_plan(struct service_call *call, const struct evidence 
 
 	if (error)
 		return error;
-	if (evidence->bar || call->attempts.wait_ms)
+	if (evidence->bar || call->attempts.wait_ms) {
+		/* The entry must find its subject in a gallery that is too large for two searches.
+		 */
+		if (passage_search_has_spare(call))
+			state->probe.n_frames = 1;
 		return search_for_entry(call, &state->search,
 					probe_face(call->pack, &state->probe));
+	}
 	state->search.attempts = MAX(evidence->searches, number);
+	state->planned = state->search;
 	call->search = &state->search;
 	return 0;
 }
@@ -73,6 +86,37 @@ static int passage_search_prepare(struct service_call *call)
 	state->search.further = search_past_links;
 	state->search.gives_name = true;
 	return errand->evidence->faces ? passage_search_plan(call, errand->evidence) : 0;
+}
+
+/* The calibration cannot support two searches. The only one is kept for a good picture. */
+static int passage_search_fall_back(struct service_call *call)
+{
+	struct errand *errand = errand_of(call);
+	struct passage_search *state = call->state;
+	int error = 0;
+
+	call->error = (struct wire_error){0};
+	state->probe.n_frames = 1;
+	state->search = state->planned;
+	errand->is_last |= evidence_is_good(errand->evidence, call->pack);
+	if (errand->is_last) {
+		search_galleries(call->service, &call, 1, &error);
+	} else {
+		errand->is_put_off = true;
+		call->search = NULL;
+		attempts_return_search(call);
+	}
+	return error;
+}
+
+static void passage_search_scan(struct service *service, struct service_call *const *calls,
+				size_t n, int *errors)
+{
+	search_galleries(service, calls, n, errors);
+	for (size_t i = 0; i < n; i++) {
+		if (errors[i] == BM_ETARGET && passage_search_has_spare(calls[i]))
+			errors[i] = passage_search_fall_back(calls[i]);
+	}
 }
 
 /* A copy of the reference bars the passage, or further frames could hide it in the template. */
@@ -197,7 +241,7 @@ const struct rpc walk_search_rpc = {
 	.audit = true,
 	.state_size = sizeof(struct passage_search),
 	.prepare = passage_search_prepare,
-	.scan = search_galleries,
+	.scan = passage_search_scan,
 	.scan_alike = search_alike,
 	.decide = passage_search_decide,
 };

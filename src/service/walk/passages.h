@@ -187,6 +187,8 @@ int passages_see(struct passages *passages, const struct sightings *frame) BM_MU
 bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing, bool *is_last);
 /* A passage that is due is searched by this evidence, until passage_end_search. */
 void passage_begin_search(struct passage *passage, struct evidence *out);
+/* Takes back an early search that the calibration cannot support. The passage keeps one search. */
+void passage_put_off_search(struct passage *passage);
 /* error is that of the search, which answers the passage; 0 for none. */
 void passage_end_search(struct passage *passage, bool is_answered, int error, int64_t now_ns);
 /* Whether a search that finds nobody means that the person is not there to be found. */

@@ -109,6 +109,8 @@ static void lane_end_search(struct errand *errand, Biomatch__V1__Passage *answer
 	/* Under the lock, so that a frame which the lane sends after the answer meets that state.
 	 */
 	pthread_mutex_lock(&lane->lock);
+	if (errand->is_put_off && !error)
+		passage_put_off_search(passage);
 	passage_end_search(passage, is_answered, error, clock_monotonic_ns());
 	if (is_answered) {
 		lane_send_passage(lane, passage->number, passage->evidence.replaces, answer, error,

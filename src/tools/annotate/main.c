@@ -6,6 +6,7 @@
  * Standard input holds the pictures one after the other, of the given lengths. A FACE is
  * ";x,y,width,height,x1,y1,..." with its landmarks, in pixels. The pictures are drawn side by side
  * under the text. The process enters the face workers' sandbox before it reads them.
+ * A door's area may follow the faces, as "=x,y,width,height". It is drawn in yellow.
  */
 #include <cairo.h>
 #include <fontconfig/fontconfig.h>
@@ -115,8 +116,9 @@ static void annotate_draw_faces(cairo_t *cr, const struct shot *shot)
 	/* Faces are given in pixels of the file. */
 	cairo_scale(cr, shrink, shrink);
 	cairo_set_line_width(cr, 3 / scale);
-	while (*at == ';') {
-		at++;
+	while (*at == ';' || *at == '=') {
+		if (*at++ == '=')
+			annotate_set_colour(cr, (struct colour){1, 1, 0});
 		for (int i = 0; i < 4; i++) {
 			if (!annotate_next_number(&at, &box[i]))
 				return;

@@ -1,0 +1,19 @@
+/*
+ * Hides the credentials of a door's systemd unit from a program, with Landlock. The kernel then
+ * also denies that program the memory and the environment of the door's other processes.
+ *
+ * Thread: any.
+ */
+#ifndef CLI_LANE_BLINDFOLD_H
+#define CLI_LANE_BLINDFOLD_H
+
+#include <stdbool.h>
+
+/* Returns whether there are credentials, and the kernel cannot hide them. */
+bool blindfold_is_missing(void);
+/* Returns a descriptor, or -1 if there are no credentials or the kernel cannot hide them. */
+int blindfold_open(void);
+/* For a child before its exec. Returns false if that fails. */
+bool blindfold_put_on(int blindfold);
+
+#endif
