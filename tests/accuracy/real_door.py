@@ -40,7 +40,7 @@ from served import picture, read  # noqa: E402
 from shots import decoded, encoded, mirrored  # noqa: E402
 
 OTHERS = int(os.environ.get("OTHERS", 0))
-QUALITY = "-preset superfast -tune zerolatency -crf 20 -g 10"
+QUALITY = "-preset superfast -tune zerolatency -crf 20 -g 30"
 STAY, PAUSE = 40, 15  # frames of each visit before the webcam, and between two visits
 
 
@@ -74,10 +74,10 @@ class Measure(Doorway):
     def enrol(self, subject: str, data: bytes) -> bool:
         return bool(self.prepare("Enrol", subject_id=subject, reference=picture(data)).encounter_id)
 
-    def play(self, frames: list[bytes]) -> Run:
+    def play(self, frames: list[bytes], rate: int = 10) -> Run:
         port, empty = own_port(self), [scene(size=decoded(frames[0]).size)]
-        video = film(self.path("film"), frames + empty * STAY, QUALITY)
-        camera = rtsp_camera(self, port, film(self.path("empty"), empty, QUALITY))
+        video = film(self.path("film"), frames + empty * 4 * rate, QUALITY, rate)
+        camera = rtsp_camera(self, port, film(self.path("empty"), empty, QUALITY, rate), rate=rate)
         self.write("opened", "")
         with open(self.path("journal"), "wb") as journal, ThreadPoolExecutor(1) as pool:
             door = spawn(self, BUILD + "/biomatch", "door", "rtsp://%s@127.0.0.1:%d/main" % (LOGIN, port),
@@ -95,7 +95,7 @@ class Measure(Doorway):
         return Run(shown, answers.result(), [(float(at), name) for at, name in map(str.split, read(self.path("opened")).decode().splitlines())])
 
     def test_walkers(self) -> None:
-        """An opening counts until the first frame without the person. It is wrong if the door last saw somebody else as the nearest."""
+        """An opening counts until the first labelled frame without the person. It is wrong if the door last saw somebody else as the nearest."""
         def who(at: float, face: dict[str, Any]) -> str:
             def distance(one: footage.Label) -> float:
                 return float(sum(abs(face["box"].get(side, 0) - getattr(one, side)) for side in ("x", "y", "width", "height")))
@@ -107,12 +107,12 @@ class Measure(Doorway):
             frames = [(at, answer["faces"]) for at, answer in run.answers if at < until and answer.get("faces")]
             return {who(at, max(faces, key=lambda face: face["box"]["width"])) for at, faces in frames[-2:]}
 
-        numbers = footage.DOORWAY_FRAMES[::3]
+        numbers = range(150, 807)
         enrolled = {str(one.person) for one in footage.labels()
                     if one.reference and self.enrol(str(one.person), mirrored(encoded(footage.head(CLONES, one))))}
-        run = self.play([footage.doorway(CLONES, number) for number in numbers])
+        run = self.play([footage.doorway(CLONES, number) for number in numbers], footage.RATE)
         shown = dict(zip(numbers, run.shown))
-        left = {str(one.person): shown.get(one.frame + 3, 0) for one in sorted(footage.labels())}
+        left = {str(one.person): shown[one.frame + 3] for one in sorted(footage.labels())}
         first = {who(at, face): at for at, face in reversed(run.usable())}
         opened = {name: at for at, name in reversed(run.openings)}
         print_waits("walkers", [at - first[name] for name, at in opened.items() if at <= left[name]], len(enrolled))

@@ -5,13 +5,14 @@ import glob
 import os
 import queue
 import signal
+import socket
 import subprocess
 import time
 import unittest
 from collections.abc import Iterator
 
-from doorstep import LOGIN, film, http_device, rtsp_camera, spawn
-from facefirst import scene, tableau
+from doorstep import LOGIN, film, http_device, order_film, rtsp_camera, spawn
+from facefirst import opened, scene, tableau
 from harness import BUILD, WAIT, needs, own_port, wait_for
 from served import POLICY, Served, picture, read
 
@@ -23,17 +24,18 @@ SIZE = (400, 300)
 # Its frames keep coming, but their timestamps stand still: a backlog that grows.
 LAGGING_FFMPEG = """#!/bin/sh
 echo 'YUV4MPEG2 W64 H64'
-while printf 'frame:0 pts:0\\ndoor=1\\n' >&3 && printf 'FRAME\\n%6144s' ''; do sleep 0.2; done
+n=0
+while printf 'frame:%d pts:0\\ndoor=1\\n' $n >&3 && printf 'FRAME\\n%6144s' ''; do n=$((n + 1)); sleep 0.2; done
 """
 
 
-def command_lines(pid: int) -> list[bytes]:
+def command_lines(pid: int) -> dict[int, bytes]:
     """Those of a process and its children."""
-    found = [read("/proc/%d/cmdline" % pid)]
+    found = {pid: read("/proc/%d/cmdline" % pid)}
     for folder in glob.glob("/proc/[0-9]*"):
         with contextlib.suppress(OSError):
             if b"\nPPid:\t%d\n" % pid in read(folder + "/status"):
-                found.append(read(folder + "/cmdline"))
+                found[int(os.path.basename(folder))] = read(folder + "/cmdline")
     return found
 
 
@@ -96,6 +98,50 @@ class DoorCommand(Served):
         self.kills_a_hanging_command()
         self.drops_backlogs_and_silent_cameras()
         self.refuses_mistakes()
+        self.decodes_in_another_process()
+        self.hides_its_credentials_from_ffmpeg()
+        self.tries_the_camera()
+
+    def decodes_in_another_process(self) -> None:
+        systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        systemd.bind("")
+        systemd.settimeout(WAIT)
+        door = self.door(self.camera(), NOTE, "--area=0,0,500,300,290", NOTIFY_SOCKET="@" + systemd.getsockname()[1:].decode())
+        self.show(self.frames[0])
+        self.assertEqual(systemd.recv(1000), b"STATUS=watching the doorway")
+        self.assertNotIn(b"jpeg.so", read("/proc/%d/maps" % door.pid))
+        decoder, = (pid for pid, line in command_lines(door.pid).items() if line == b"biomatch-video\0")
+        self.assertIn(b"NoNewPrivs:\t1", read("/proc/%d/status" % decoder))
+        os.kill(decoder, signal.SIGKILL)
+        self.show(self.frames[1])
+        self.show(scene(size=(320, 240)))
+        self.stop(door, 0)
+        for text in "400 x 300 pixels; a part of --area is outside", "starting it again", "320 x 240", "shut: the face was too small":
+            self.assertIn(text, self.log())
+
+    def hides_its_credentials_from_ffmpeg(self) -> None:
+        self.write("ffmpeg", LAGGING_FFMPEG.replace("n=0", "n=0; cat policy.yaml pki/lane.key >seen"))
+        door = self.door("/dev/null", NOTE, "--ignore-timestamps", PATH=self.dir + ":" + os.environ["PATH"],
+                         CREDENTIALS_DIRECTORY=self.path("pki"))
+        self.says("64 x 64")
+        door.kill()
+        door.wait()
+        self.assertIn(b"purposes", read(self.path("seen")))
+        self.assertEqual(b"PRIVATE KEY" in read(self.path("seen")), "enable Landlock" in self.log())
+
+    def tries_the_camera(self) -> None:
+        door = self.door(self.camera(), NOTE, "--annotate=fit.png", "--area=10,10,380,280")
+        self.connections.get(timeout=WAIT).put(self.frames[2])
+        self.assertEqual(door.wait(WAIT), 0, self.log())
+        self.stop(door, 0)
+        self.assertIn("the camera is fit", self.log())
+        self.assertEqual(opened(read(self.path("fit.png"))).getpixel((390, 200)), (255, 255, 0))
+        door = self.door(self.camera(), "--annotate=unfit.png", "--area=400,0,100,100")
+        self.show(self.frames[2])
+        door.terminate()
+        self.assertEqual(door.wait(WAIT), 1, self.log())
+        self.assertIn("not fit: --area is outside the picture", self.log())
+        self.assertEqual(opened(read(self.path("unfit.png"))).width, SIZE[0])
 
     def opens_once_for_the_nearest_face(self) -> None:
         door = self.door(BIOMATCH_CAMERA=self.camera(), BIOMATCH_OPEN=NOTE + "; exit 7", BIOMATCH_SUBJECT="inherited")
@@ -150,6 +196,7 @@ class DoorCommand(Served):
     def refuses_mistakes(self) -> None:
         for words, status, text in ((["sesame.mp4", "true"], 2, "rtsp://"), (["/dev/null\nfile sesame", "true"], 2, "one line"),
                                     (["/dev/null"], 2, "BIOMATCH_OPEN"), (["/dev/null", "true", "--area=1,2"], 2, "X,Y,WIDTH"),
+                                    (["/dev/null", "true", "--aspect=16"], 2, "16:9"),
                                     (["/dev/null", "true"], 6, "install the package ffmpeg")):
             self.assertEqual(self.door(*words, PATH=self.path("pki")).wait(WAIT), status, self.log())
             self.assertIn(text, self.log())
@@ -161,16 +208,22 @@ class DoorCommand(Served):
         camera = rtsp_camera(self, port, film(self.path("empty"), [scene(size=SIZE)] * 2))
         door = self.door("rtsp://%s@127.0.0.1:%d/main" % (LOGIN, port), NOTE)
         self.says('"faces"')
-        listed = b" ".join(command_lines(door.pid))
+        listed = b" ".join(command_lines(door.pid).values())
         self.assertIn(b"ffmpeg", listed)
         self.assertNotIn(b"sesame", listed)
+        order_film(camera, film(self.path("upright"), [scene(size=SIZE[::-1])] * 5))
+        self.says("the picture's format has changed")
         camera.kill()
         self.says("the connection was refused")
-        rtsp_camera(self, port, film(self.path("ada"), self.frames))
+        rtsp_camera(self, port, film(self.path("ada"), self.frames, "-crf 12 -s 400x450 -aspect 4:3"))
         self.says(": opened")
         self.stop(door, 1)
+        self.assertIn("the picture has 600 x 450 pixels", self.log())
+        door = self.door("rtsp://%s@127.0.0.1:%d/main" % (LOGIN, port), "true", "--aspect=16:9")
+        self.says("the picture has 800 x 450 pixels")
+        self.stop(door, 0)
         door = self.door("rtsp://%s-wrong@127.0.0.1:%d/main" % (LOGIN, port), NOTE)
-        self.says("check the user and the password. The next login is in 3 minutes")
+        self.says("SHA-256, set it to MD5, and otherwise check the user and the password. The next login is in 3 minutes")
         self.stop(door, 0)
 
 

@@ -128,7 +128,7 @@ class Doors(Folder, unittest.TestCase):
         door.terminate()
         status, journal = door.wait(WAIT), read(self.path("journal")).decode()
         self.assertEqual((status, switched), (0, ["/relay/0?turn=on&timer=3"]), journal)
-        self.assertIn(text.splitlines()[-2], re.sub(r"\d+", "1", journal))
+        self.assertIn(text.split("```text\n")[-1].splitlines()[0], re.sub(r"\d+", "1", journal))
         self.assertNotRegex(journal, "sesame|E1001")
 
 

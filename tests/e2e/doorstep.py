@@ -2,6 +2,7 @@
 import contextlib
 import http.server
 import os
+import select
 import subprocess
 import sys
 import threading
@@ -20,25 +21,31 @@ def spawn(case: unittest.TestCase, *command: str, **options: Any) -> "subprocess
     return process
 
 
-def film(path: str, frames: Iterable[bytes], quality: str = "-crf 12") -> str:
+def film(path: str, frames: Iterable[bytes], quality: str = "-crf 12", rate: int = 10) -> str:
     """Encodes JPEG frames as a camera does."""
-    options = "-loglevel error -r 10 -f mjpeg -i - -pix_fmt yuv420p -c:v libx264 -threads 1 -preset ultrafast -aud 1 -f h264 -y "
+    options = f"-loglevel error -r {rate} -f mjpeg -i - -pix_fmt yuv420p -c:v libx264 -threads 1 -preset ultrafast -aud 1 -f h264 -y "
     subprocess.run(["ffmpeg", *(options + quality).split(), path], input=b"".join(frames), check=True)
     return path
 
 
-def rtsp_camera(case: unittest.TestCase, port: int, path: str, password: str = PASSWORD) -> "subprocess.Popen[bytes]":
-    server = spawn(case, sys.executable, "-B", os.path.join(os.path.dirname(__file__), "rtsp_server.py"), str(port), password, path,
+def rtsp_camera(case: unittest.TestCase, port: int, path: str, password: str = PASSWORD, rate: int = 10) -> "subprocess.Popen[bytes]":
+    server = spawn(case, sys.executable, "-B", os.path.join(os.path.dirname(__file__), "rtsp_server.py"), str(port), password, path, str(rate),
                    stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert server.stdout and server.stdout.readline() == b"ready\n"
     return server
 
 
-def play_once(camera: "subprocess.Popen[bytes]", path: str) -> list[float]:
-    """Interrupts the film of an RTSP camera with another. Returns when each of its frames was sent."""
-    assert camera.stdin and camera.stdout
+def order_film(camera: "subprocess.Popen[bytes]", path: str) -> None:
+    """Interrupts the film of an RTSP camera with another."""
+    assert camera.stdin
     camera.stdin.write(path.encode() + b"\n")
     camera.stdin.flush()
+
+
+def play_once(camera: "subprocess.Popen[bytes]", path: str) -> list[float]:
+    """Waits for such a film's end, and returns when each of its frames was sent."""
+    order_film(camera, path)
+    assert camera.stdout and select.select([camera.stdout], [], [], 120)[0], "the film was cut off; the machine may be too busy"
     return [float(at) for at in camera.stdout.readline().split()]
 
 

@@ -1,6 +1,6 @@
-"""rtsp_server.py PORT PASSWORD FILM: GStreamer's RTSP server as a camera at rtsp://door:PASSWORD@127.0.0.1:PORT/main.
+"""rtsp_server.py PORT PASSWORD FILM [RATE]: GStreamer's RTSP server as a camera at rtsp://door:PASSWORD@127.0.0.1:PORT/main.
 
-It repeats a film of H.264 with delimiters, at ten frames a second, and ends with its standard input. A line there names a
+It repeats a film of H.264 with delimiters, by default at ten frames a second, and ends with its standard input. A line there names a
 film that is played once in between. A line with the times of its frames is printed after it.
 """
 import itertools
@@ -44,13 +44,13 @@ def take_order(_source: Any, _condition: Any, loop: Any) -> bool:
     return True
 
 
-def play(_factory: Any, media: Any, film: str) -> None:
+def play(_factory: Any, media: Any, film: str, rate: int) -> None:
     sensor, frames = media.get_element().get_by_name("sensor"), programme(film)
 
     def capture() -> bool:
         sensor.emit("push-buffer", Gst.Buffer.new_wrapped(DELIMITER + next(frames)))
         return True
-    timer = GLib.timeout_add(100, capture)
+    timer = GLib.timeout_add(1000 // rate, capture)
     media.connect("unprepared", lambda _: GLib.source_remove(timer))
 
 
@@ -62,11 +62,11 @@ def login(password: str) -> Any:
     return auth
 
 
-def main(port: str, password: str, film: str) -> None:
+def main(port: str, password: str, film: str, rate: str = "10") -> None:
     Gst.init(None)
     factory = GstRtspServer.RTSPMediaFactory(launch=PIPELINE, protocols=GstRtsp.RTSPLowerTrans.TCP)
     factory.add_role_from_structure(Gst.Structure.new_from_string("door,media.factory.access=true,media.factory.construct=true"))
-    factory.connect("media-configure", play, film)
+    factory.connect("media-configure", play, film, int(rate))
     server, loop = GstRtspServer.RTSPServer(address="127.0.0.1", service=port), GLib.MainLoop()
     server.set_auth(login(password))
     server.get_mount_points().add_factory("/main", factory)

@@ -8,13 +8,17 @@ import grpc
 
 from doorway import Doorway, doors_policy, identify, walk
 from drawn import Crowd, Seal
+from facefirst import Walk, scene
 from guarded import send
+from harness import wait_for
 from messages import common
 from refusals import word
 from served import PEOPLE, Client, picture, read, refused
-from shots import anew
+from shots import anew, decoded, encoded
 
 ADA, PORTRAIT, FAY = (read("%s/%s.jpg" % (PEOPLE, name)) for name in ("ada/01", "ada/02", "fay/01"))
+# The only search of a passage waits for a better picture than this.
+ORDINARY = encoded(decoded(ADA).reduce(4))
 STOPPED, ATTACK = "ATTEMPTS_EXCEEDED", "PRESENTATION_ATTACK"
 
 
@@ -36,7 +40,8 @@ def passage(door: Client) -> Any:
 
 
 class Searches(Doorway):
-    policy = (doors_policy(pad_threshold=0.001, pad_room=1, decide_within="10m")
+    # A stream's end may come before the early search or after it, so the first steps count without that search.
+    policy = (doors_policy("early_search", pad_threshold=0.001, pad_room=1, decide_within="10m")
               .replace('"limit": 10', '"limit": 2').replace('"limit": 5', '"limit": 2').replace('"window": "10m"', '"window": "1d"'))
 
     def expect(self, expected: str, *answers: Any) -> None:
@@ -113,12 +118,31 @@ class Searches(Doorway):
             self.decide(stopped.case_id, "SAME")
             self.expect("MATCH", verify(door, live(ADA)))
 
+    def check_a_large_gallery_keeps_one_search(self) -> None:
+        """This target supports two searches among two pictures, but only one among seven."""
+        self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
+        self.write("policy.yaml", doors_policy(pad_threshold=0.001, pad_room=1, decide_within="10m", target_fpir=0.00002))
+        self.open_service()
+        door, seal = self.new_door(), Seal(self.path("store.key"))
+        stream = Walk(door, purpose="door", gallery="people")
+        for _ in range(3):
+            stream.show(anew(ORDINARY))
+        wait_for(lambda: stream.show(scene(size=(160, 120))) and stream.passages, "the early search")
+        answers = list(stream.end())
+        for number, face in enumerate(Crowd(1).people(5)):
+            self.prepare("Enrol", subject_id="drawn%d" % number, reference=seal.probe(face))
+        answers += [passage(door), *walk(door, map(anew, [ORDINARY] * 5))]
+        self.assertEqual([(word(one), one.basis.attempts) for one in answers], [("MATCH", 2), ("MATCH", 1), ("MATCH", 1)])
+        walk(door, [anew(ADA)], verdict=common.CAMERA_VERDICT_ATTACK)
+        self.assertEqual(self.latest_events(1), [("Walk", ATTACK)])
+
     def test_doors(self) -> None:
         """The steps share one daemon, and the second enrols Ada."""
         self.check_what_counts()
         self.check_the_bound_outlasts_streams()
         self.check_refusals_are_in_the_history()
         self.check_a_wrong_number_stops_one_door()
+        self.check_a_large_gallery_keeps_one_search()
         self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
 
 

@@ -101,6 +101,37 @@ static void searches_wait_for_more_faces(void **state)
 	assert_true(passage_is_due(passage, terms.within_ns, false, &is_last) && is_last);
 }
 
+/* After a miss, and after a search that was put off, the last one waits for a good picture. */
+static void an_early_search_leaves_the_last(void **state)
+{
+	static float weights[1];
+	static const struct pack judging = {
+		.dim = PACK_MAX_DIM, .recognisability = {.weights = weights, .certain = 0.9f}};
+	struct lane *lane = *state;
+	struct evidence evidence;
+	bool is_last;
+
+	for (int is_put_off = 0; is_put_off < 2; is_put_off++) {
+		struct passage *passage = see(lane, is_put_off, 0);
+
+		passage->terms.searches = 2;
+		passage->terms.pack = &judging;
+		assert_true(passage_is_due(passage, 0, false, &is_last) && !is_last);
+		passage_begin_search(passage, &evidence);
+		if (is_put_off)
+			passage_put_off_search(passage);
+		passage_end_search(passage, false, 0, 0);
+		passage->evidence.faces = 3;
+		passage->weight = 3;
+		assert_false(passage_is_due(passage, 0, false, &is_last));
+		assert_true(passage_is_due(passage, terms.within_ns, false, &is_last) && is_last);
+		passage->evidence.likeness.recognisability = 1;
+		assert_true(passage_is_due(passage, 0, false, &is_last) && is_last);
+		passage_begin_search(passage, &evidence);
+		assert_int_equal(evidence.searches, is_put_off ? 1 : 2);
+	}
+}
+
 static void a_name_returns_only_with_its_face(void **state)
 {
 	struct lane *lane = *state;
@@ -275,6 +306,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_covered_face_carries_a_passage_for_a_second,
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(searches_wait_for_more_faces, setup, teardown),
+		cmocka_unit_test_setup_teardown(an_early_search_leaves_the_last, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_name_returns_only_with_its_face, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_double_of_a_named_person_never_gets_the_name,
 						setup, teardown),
