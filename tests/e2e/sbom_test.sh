@@ -21,7 +21,7 @@ jq -e '[.packages[] | (.versionInfo | length > 0) and has("downloadLocation") an
 	fail "a package's fields"
 
 for program in biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-packs \
-	biomatch-preview biomatch-try; do
+	biomatch-preview biomatch-try biomatch-video; do
 	sum=$(sha256sum "$build/$program" | cut -d' ' -f1)
 	jq -e --arg sum "$sum" '[.packages[].checksums[]?.checksumValue] | index($sum) != null' "$sbom" >/dev/null ||
 		fail "$program is not in it" >&2

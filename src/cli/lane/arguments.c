@@ -125,12 +125,13 @@ bool cameras_set_zone(struct camera *c, const char *text)
 
 bool cameras_set_aspect(struct camera *c, const char *text)
 {
-	char copy[16], *rest = copy;
+	const int len = (int)strcspn(text, ":");
 	uint64_t width, height;
+	char first[8];
 
-	if (snprintf(copy, sizeof(copy), "%s", text) >= (int)sizeof(copy) ||
-	    parse_uint(strsep(&rest, ":"), 1, VIDEO_SIDE_MAX, &width) || !rest ||
-	    parse_uint(rest, 1, VIDEO_SIDE_MAX, &height))
+	if (!text[len] || snprintf(first, sizeof(first), "%.*s", len, text) >= (int)sizeof(first) ||
+	    parse_uint(first, 1, VIDEO_SIDE_MAX, &width) ||
+	    parse_uint(text + len + 1, 1, VIDEO_SIDE_MAX, &height))
 		return false;
 	c->aspect[0] = (unsigned)width;
 	c->aspect[1] = (unsigned)height;

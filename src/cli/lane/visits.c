@@ -7,7 +7,7 @@
 
 /* A person has left after this time without a sighting. */
 #define VISITS_GONE_NS (3 * CLOCK_NS_PER_SEC)
-/* A person who stays gets the line after this time. A missing answer is awaited as long. */
+/* A person who stays gets the line after this time. */
 #define VISITS_WAIT_NS (8 * CLOCK_NS_PER_SEC)
 /* A shorter movement is a change of light. A face that shrinks within this time is leaving. */
 #define VISITS_MOMENT_NS (1500 * CLOCK_NS_PER_MS)
@@ -29,7 +29,7 @@ static void visits_settle(const struct visits *v, struct visit *visit)
 	    (visit == &v->movement && visit->last_ns - visit->first_ns < VISITS_MOMENT_NS))
 		return;
 	if (visit->passage && !visit->is_answered)
-		visit_explain(visit, "the service did not answer in time");
+		visit_explain(visit, "the connection to the service ended before the answer");
 	visit->is_settled = true;
 	v->report(v->ctx, visit);
 }
@@ -165,11 +165,11 @@ static bool visits_may_continue(const struct visits *v, const struct visit *visi
 	return false;
 }
 
+/* The service answers every passage, unless the stream ends. */
 static bool visits_is_due(const struct visits *v, const struct visit *visit, int64_t now_ns)
 {
-	if (!visit->is_answered)
-		return now_ns - visit->last_ns >= VISITS_WAIT_NS;
-	return (now_ns - visit->last_ns >= VISITS_GONE_NS ||
+	return visit->is_answered &&
+	       (now_ns - visit->last_ns >= VISITS_GONE_NS ||
 		visit->last_ns - visit->first_ns >= VISITS_WAIT_NS) &&
 	       !visits_may_continue(v, visit);
 }

@@ -49,7 +49,9 @@ int main(void)
 
 	video_warm_up();
 	error = sandbox_enter(MAX_MEMORY, why);
-	error = video_reply((struct video_order){.len = (uint32_t)strlen(why)}, why) ?: error;
+	order = (struct video_order){.len = (uint32_t)strlen(why)};
+	if (video_reply(order, why))
+		return EXIT_FAILURE;
 	while (!error && !file_read_full(STDIN_FILENO, &order, sizeof(order)))
 		error = video_serve(order);
 	return error ? EXIT_FAILURE : EXIT_SUCCESS;

@@ -202,11 +202,11 @@ static void show(struct journal *j, int frames, size_t n, uint64_t far, uint64_t
 	Biomatch__V1__Sighting faces[] = {{.passage = far, .box = &boxes[0]},
 					  {.passage = near, .box = &boxes[1]}};
 	Biomatch__V1__Sighting *list[] = {&faces[0], &faces[1]};
+	const Biomatch__V1__WalkFrame frame = {.n_faces = n, .faces = list};
 
 	for (int i = 0; i < frames; i++) {
 		j->now_ns += 100 * MS;
-		visits_see(&j->visits, &(Biomatch__V1__WalkFrame){.n_faces = n, .faces = list},
-			   true, j->now_ns);
+		visits_see(&j->visits, &frame, true, j->now_ns);
 		visits_check(&j->visits, j->now_ns);
 	}
 }
