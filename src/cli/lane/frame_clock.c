@@ -28,7 +28,7 @@ static double frame_clock_slope(struct frame_mark from, struct frame_mark to)
 
 double frame_clock_speed(const struct frame_clock *clock, int64_t stamp_ns, int64_t now_ns)
 {
-	return frame_clock_slope(clock->first, (struct frame_mark){stamp_ns, now_ns});
+	return frame_clock_slope(clock->settled, (struct frame_mark){stamp_ns, now_ns});
 }
 
 void frame_clock_connect(struct frame_clock *clock, int64_t now_ns)
@@ -101,6 +101,8 @@ bool frame_clock_convert(struct frame_clock *clock, int64_t stamp_ns, int64_t no
 
 	if (!clock->arrived_ns)
 		clock->first = clock->checked = frame;
+	if (now_ns - clock->first.arrived_ns < FRAME_CLOCK_SETTLE_NS)
+		clock->settled = frame;
 	real_ns = (int64_t)((double)(stamp_ns - clock->first.stamp_ns) / (1 + clock->excess));
 	is_known = frame_clock_place(clock, real_ns, now_ns, captured_ns);
 	/* Only the fastest frames count, so a recovery from a stall is never taken for speed. */

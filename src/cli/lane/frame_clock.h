@@ -21,7 +21,8 @@ struct frame_mark {
 struct frame_clock {
 	double excess; /* the believed speed of the timestamps, less 1 */
 	int64_t connected_ns;
-	struct frame_mark first;
+	struct frame_mark first,
+		settled; /* the burst of a new connection is between these frames */
 	struct frame_mark steady, checked; /* the speed has been steady between these frames */
 	int64_t arrived_ns;                /* of the last frame; 0 for none */
 	int64_t offset_ns;                 /* the least difference between arrival and timestamp */
@@ -31,7 +32,7 @@ struct frame_clock {
 
 /* Begins a connection. Only the believed speed is kept. */
 void frame_clock_connect(struct frame_clock *clock, int64_t now_ns);
-/* Returns the speed of the timestamps since the first frame; 1 is real time. */
+/* Returns the speed of the timestamps in this connection; 1 is real time. */
 double frame_clock_speed(const struct frame_clock *clock, int64_t stamp_ns, int64_t now_ns);
 /*
  * Returns false if the frame's age is unknown: at first, and while frames come faster than they

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -104,6 +105,7 @@ static void a_backlog_shows_as_age(void **state)
 		assert_int_equal(age_ms(&clock, at, 3000 + at / 2), -1);
 	for (; at < 7000; at += 100)
 		(void)age_ms(&clock, at, at);
+	assert_in_range(lround(100 * frame_clock_speed(&clock, 6000 * MS, 6000 * MS)), 199, 201);
 	/* A day with jitter, and a camera whose clock loses nine seconds. */
 	for (; at < CLOCK_DAY_MS; at += 1000)
 		assert_in_range(age_ms(&clock, at - at / 10000, at + at % 7 * 20), 0, 130);
