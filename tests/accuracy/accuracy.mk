@@ -83,7 +83,8 @@ endif
 
 accuracy-doors: all
 	for others in 0 1980 3000; do echo "$$others others:"; \
-		OTHERS=$$others TMPDIR=/dev/shm tests/accuracy/real_door.py $B "$(CLONES)" || exit; done
+		OTHERS=$$others TMPDIR=/dev/shm tests/accuracy/real_door.py $B $(FACES) "$(CLONES)" walkers webcam || exit; done
+	TMPDIR=/dev/shm tests/accuracy/real_door.py $B $(FACES) "$(CLONES)" strangers
 	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"
 
 accuracy-commissioning: all

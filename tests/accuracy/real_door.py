@@ -1,14 +1,16 @@
 #!/usr/bin/python3 -B
 """Real video at the real `biomatch door`, under config/doors.yaml and over RTSP: the figures of docs/doors.md#how-soon-it-opens.
 
-Usage: real_door.py BUILD_DIR CLONES [PART...]
+Usage: real_door.py BUILD_DIR FACES CLONES [PART...]
 
+FACES   is Labeled Faces in the Wild, with a folder for each person
 CLONES  gets a clone of each repository with footage
 
-The parts are walkers and webcam. They play in real time, and need two free cores. The variable OTHERS adds so many computed
+The parts are walkers, webcam and strangers. They play in real time, and need two free cores. The variable OTHERS adds so many computed
 templates to the gallery; with 3000, a passage has only one search.
 """
 import collections
+import glob
 import json
 import os
 import re
@@ -25,9 +27,9 @@ import numpy
 import footage
 import webcams
 
-if len(sys.argv) < 3:
+if len(sys.argv) < 4:
     sys.exit(__doc__)
-CLONES = os.path.abspath(sys.argv.pop(2))
+FACES, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[2:]]
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
 
@@ -40,6 +42,8 @@ from served import picture, read  # noqa: E402
 from shots import decoded, encoded, mirrored  # noqa: E402
 
 OTHERS = int(os.environ.get("OTHERS", 0))
+STAFF = 1000  # among whom strangers are searched
+WALK = range(150, 807)  # the frames of the doorway
 QUALITY = "-preset superfast -tune zerolatency -crf 20 -g 30"
 STAY, PAUSE = 40, 15  # frames of each visit before the webcam, and between two visits
 
@@ -107,11 +111,10 @@ class Measure(Doorway):
             frames = [(at, answer["faces"]) for at, answer in run.answers if at < until and answer.get("faces")]
             return {who(at, max(faces, key=lambda face: face["box"]["width"])) for at, faces in frames[-2:]}
 
-        numbers = range(150, 807)
         enrolled = {str(one.person) for one in footage.labels()
                     if one.reference and self.enrol(str(one.person), mirrored(encoded(footage.head(CLONES, one))))}
-        run = self.play([footage.doorway(CLONES, number) for number in numbers], footage.RATE)
-        shown = dict(zip(numbers, run.shown))
+        run = self.play([footage.doorway(CLONES, number) for number in WALK], footage.RATE)
+        shown = dict(zip(WALK, run.shown))
         left = {str(one.person): shown[one.frame + 3] for one in sorted(footage.labels())}
         first = {who(at, face): at for at, face in reversed(run.usable())}
         opened = {name: at for at, name in reversed(run.openings)}
@@ -139,6 +142,12 @@ class Measure(Doorway):
             self.assertTrue(self.enrol(name, mirrored(webcams.blob(CLONES, webcams.NUAA, sittings[0][0]))))
         self.visit("people who stand", people)
         self.visit("their prints", webcams.nuaa_sittings(CLONES, "imposter"))
+
+    def test_strangers(self) -> None:
+        staff = sum(self.enrol(name, read(min(glob.glob(os.path.join(FACES, name, "*"))))) for name in sorted(os.listdir(FACES))[:STAFF])
+        run = self.play([footage.doorway(CLONES, number) for number in WALK], footage.RATE)
+        print("strangers who walk, among %d people: %d openings" % (staff, len(run.openings)), flush=True)
+        self.visit("strangers who stand", webcams.nuaa_sittings(CLONES))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,6 @@ import numpy
 
 from doorstep import LOGIN, film, http_device, rtsp_camera, spawn
 from drawn import DIM, Seal
-from facefirst import opened, saved
 from harness import BUILD, PACK, ROOT, WAIT, Folder, needs, own_port, run, wait_for
 from messages import enrolment
 from served import ENROLMENT, PEOPLE, Client, read
@@ -113,8 +112,9 @@ class Doors(Folder, unittest.TestCase):
         (init, *others, _), _, (install, enable) = (block[1].splitlines() for block in pages.blocks(text))
         # The long times here and below are for slow machines.
         self.shell(init, r"sed -i 's/^    pad: refer/&\n    decide_within: 10m/' policy.yaml", *others)
-        live = opened(read(self.path("live.jpg")))
-        rtsp_camera(self, port, film(self.path("film"), (saved(live.rotate(i / 10).crop((0, 0, 390, 410))) for i in range(-15, 16))))
+        # The film is long, because the service refuses frames that come again.
+        swaying = "-crf 12 -vf crop=390:410:0:0,format=yuv420p,loop=900:1,setpts=N/10/TB,rotate=sin(t)/40"
+        rtsp_camera(self, port, film(self.path("film"), [read(self.path("live.jpg"))], swaying))
         conf = pages.files(text)["1.conf"] + "OPTIONS='--timeout=1h --max-age=1h --open-timeout=1h --server-name=doors.example.org'\n"
         for old, new in (("doors.example.org:8443", "127.0.0.1:%d" % self.port), ("door:PASSWORD", LOGIN),
                          ("camera.example", "127.0.0.1:%d" % port),
