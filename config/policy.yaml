@@ -157,6 +157,9 @@
 #                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
 #                    duplicates and walk.
+#   identify_for     Whom the next step of Identify tells to go on. admission: a person who is found. duplicates: an
+#                    applicant who is not found; never state that for a gate. See docs/lanes.md#the-next-step. One of
+#                    admission, duplicates. Default: admission. For enrol.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
 #                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, cases,

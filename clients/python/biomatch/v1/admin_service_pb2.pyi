@@ -23,6 +23,25 @@ LETTER_CASE_UPPER: LetterCase
 LETTER_CASE_LOWER: LetterCase
 """A to Z become a to z."""
 
+class UnconvertedCause(_protobuf.Enum[_types.UnconvertedCauseName]):
+    """Why a reference has no template of the second model."""
+    UNCONVERTED_CAUSE_UNSPECIFIED: _t.ClassVar[UnconvertedCause]
+    UNCONVERTED_CAUSE_WAITING: _t.ClassVar[UnconvertedCause]
+    UNCONVERTED_CAUSE_NO_PICTURE: _t.ClassVar[UnconvertedCause]
+    UNCONVERTED_CAUSE_DAMAGED: _t.ClassVar[UnconvertedCause]
+    UNCONVERTED_CAUSE_UNREADABLE: _t.ClassVar[UnconvertedCause]
+
+UNCONVERTED_CAUSE_UNSPECIFIED: UnconvertedCause
+"""Not used."""
+UNCONVERTED_CAUSE_WAITING: UnconvertedCause
+"""The daemon that answers has not tried its picture yet."""
+UNCONVERTED_CAUSE_NO_PICTURE: UnconvertedCause
+"""No picture is stored."""
+UNCONVERTED_CAUSE_DAMAGED: UnconvertedCause
+"""The stored picture fails its checksum."""
+UNCONVERTED_CAUSE_UNREADABLE: UnconvertedCause
+"""The second model could read no face in the picture. It is tried again within an hour."""
+
 class HistoryOrder(_protobuf.Enum[_types.HistoryOrderName]):
     """How one change log relates to another."""
     HISTORY_ORDER_UNSPECIFIED: _t.ClassVar[HistoryOrder]
@@ -536,15 +555,24 @@ class StageModelResponse(_protobuf.Message, _checks.Base):
 class GetModelsRequest(_protobuf.Message, _checks.Base):
     """Asks for the models in use."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    UNCONVERTED_IN_FIELD_NUMBER: _t.ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
+    unconverted_in: str
+    """Also lists this gallery's references that lack a template of the second model. The purpose must have the
+    gallery, and the operation `read` or `list`."""
+    page_token: str
+    """The next_page_token of the response before. Empty at first."""
     def __init__(
         self,
         *,
         purpose: _checks.Lenient[str | None] = ...,
+        unconverted_in: _checks.Lenient[str | None] = ...,
+        page_token: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "unconverted_in", "page_token"]]) -> None: ...
 
 class ModelTrial(_protobuf.Message, _checks.Base):
     """How two models decided about the same verifications of one class of endpoints. Counted by the daemon that
@@ -624,6 +652,74 @@ class ModelForecast(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["missed_by_serving", "missed_by_staged"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "target_fmr", "verifications", "missed_by_serving", "missed_by_staged"]]) -> None: ...
 
+class ModelGallery(_protobuf.Message, _checks.Base):
+    """What the two models do in a gallery, at the daemon that answers."""
+    NAME_FIELD_NUMBER: _t.ClassVar[int]
+    REFERENCES_FIELD_NUMBER: _t.ClassVar[int]
+    ALL_REFERENCES_FIELD_NUMBER: _t.ClassVar[int]
+    VERIFIED_BY_FIELD_NUMBER: _t.ClassVar[int]
+    SEARCHED_BY_FIELD_NUMBER: _t.ClassVar[int]
+    MEASURED_FIELD_NUMBER: _t.ClassVar[int]
+    UNSUPPORTED_PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    name: str
+    """The gallery."""
+    references: int
+    """References that have a template of the second model."""
+    all_references: int
+    """All references."""
+    @property
+    def verified_by(self) -> _protobuf.Scalars[str]:
+        """The models that verify. Of two, the later one covers what the earlier one cannot."""
+    @property
+    def searched_by(self) -> _protobuf.Scalars[str]:
+        """The models that search and check for duplicates, in the same order."""
+    measured: bool
+    """Whether the gallery has a measurement of the second model."""
+    unsupported_purpose: str
+    """A purpose whose searches only the first model supports. While there is one, that model cannot be dropped."""
+    def __init__(
+        self,
+        *,
+        name: _checks.Lenient[str | None] = ...,
+        references: _checks.Lenient[int | None] = ...,
+        all_references: _checks.Lenient[int | None] = ...,
+        verified_by: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        searched_by: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        measured: _checks.Lenient[bool | None] = ...,
+        unsupported_purpose: _checks.Lenient[str | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["name", "references", "all_references", "verified_by", "searched_by", "measured", "unsupported_purpose"]]) -> None: ...
+
+class UnconvertedReference(_protobuf.Message, _checks.Base):
+    """A reference that has no template of the second model."""
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    CAUSE_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_COVERED_FIELD_NUMBER: _t.ClassVar[int]
+    HELD_FIELD_NUMBER: _t.ClassVar[int]
+    subject_id: str
+    """The subject."""
+    encounter_id: str
+    """The encounter."""
+    cause: UnconvertedCause
+    """Why it has none."""
+    subject_covered: bool
+    """Whether the second model knows the subject by another reference that is in use."""
+    held: bool
+    """Whether a legal hold forbids deleting it."""
+    def __init__(
+        self,
+        *,
+        subject_id: _checks.Lenient[str | None] = ...,
+        encounter_id: _checks.Lenient[str | None] = ...,
+        cause: _checks.Lenient[UnconvertedCause | _types.UnconvertedCauseName | None] = ...,
+        subject_covered: _checks.Lenient[bool | None] = ...,
+        held: _checks.Lenient[bool | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "encounter_id", "cause", "subject_covered", "held"]]) -> None: ...
+
 class StagedModel(_protobuf.Message, _checks.Base):
     """A second model."""
     MODEL_FIELD_NUMBER: _t.ClassVar[int]
@@ -636,6 +732,8 @@ class StagedModel(_protobuf.Message, _checks.Base):
     LOST_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     TRIALS_FIELD_NUMBER: _t.ClassVar[int]
     DECIDES_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
+    PICTURES_TRIED_FIELD_NUMBER: _t.ClassVar[int]
     PROPOSAL_FIELD_NUMBER: _t.ClassVar[int]
     FORECASTS_FIELD_NUMBER: _t.ClassVar[int]
     model: str
@@ -649,7 +747,8 @@ class StagedModel(_protobuf.Message, _checks.Base):
     """All references."""
     @property
     def complete_at(self) -> _protobuf.Timestamp:
-        """When all would have one if it continued as fast as since staged_at; unset while there is none."""
+        """When all would have one if it continued as fast as since staged_at. It is unset while there is none, and
+        if stored pictures cannot complete the conversion."""
     configured: bool
     """Whether the daemon that answers is configured with its pack and makes templates."""
     policy_fault: str
@@ -663,7 +762,12 @@ class StagedModel(_protobuf.Message, _checks.Base):
     def trials(self) -> _protobuf.Messages[ModelTrial]:
         """How it compares, by class of endpoints."""
     decides: bool
-    """Whether it decides verifications."""
+    """Whether it is past the cut-over. `galleries` says what it decides."""
+    @property
+    def galleries(self) -> _protobuf.Messages[ModelGallery]:
+        """The galleries that the purpose has."""
+    pictures_tried: bool
+    """Whether the daemon that answers has tried every stored picture since its start. A standby tries none."""
     @property
     def proposal(self) -> ModelProposal:
         """Who has asked for that and waits for a second person; unset if nobody does."""
@@ -683,11 +787,13 @@ class StagedModel(_protobuf.Message, _checks.Base):
         lost_protections: _checks.Lenient[_t.Iterable[str] | None] = ...,
         trials: _checks.Lenient[_t.Iterable[ModelTrial | _types.ModelTrialDict] | None] = ...,
         decides: _checks.Lenient[bool | None] = ...,
+        galleries: _checks.Lenient[_t.Iterable[ModelGallery | _types.ModelGalleryDict] | None] = ...,
+        pictures_tried: _checks.Lenient[bool | None] = ...,
         proposal: _checks.Lenient[ModelProposal | _types.ModelProposalDict | None] = ...,
         forecasts: _checks.Lenient[_t.Iterable[ModelForecast | _types.ModelForecastDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["staged_at", "complete_at", "proposal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "staged_at", "references", "all_references", "complete_at", "configured", "policy_fault", "lost_protections", "trials", "decides", "proposal", "forecasts"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "staged_at", "references", "all_references", "complete_at", "configured", "policy_fault", "lost_protections", "trials", "decides", "galleries", "pictures_tried", "proposal", "forecasts"]]) -> None: ...
 
 class ModelProposal(_protobuf.Message, _checks.Base):
     """Somebody wants the second model to decide."""
@@ -819,12 +925,19 @@ class GetModelsResponse(_protobuf.Message, _checks.Base):
     """The models in use."""
     MODEL_FIELD_NUMBER: _t.ClassVar[int]
     STAGED_FIELD_NUMBER: _t.ClassVar[int]
+    UNCONVERTED_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     model: str
     """The model that decides, as "pack/version"."""
     @property
     def staged(self) -> StagedModel:
         """The second one; unset if none is staged."""
+    @property
+    def unconverted(self) -> _protobuf.Messages[UnconvertedReference]:
+        """A page of the list that unconverted_in asks for. It may be empty although more pages follow."""
+    next_page_token: str
+    """Continues that list; empty at its end."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -833,10 +946,12 @@ class GetModelsResponse(_protobuf.Message, _checks.Base):
         *,
         model: _checks.Lenient[str | None] = ...,
         staged: _checks.Lenient[StagedModel | _types.StagedModelDict | None] = ...,
+        unconverted: _checks.Lenient[_t.Iterable[UnconvertedReference | _types.UnconvertedReferenceDict] | None] = ...,
+        next_page_token: _checks.Lenient[str | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["staged", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "staged", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["model", "staged", "unconverted", "next_page_token", "receipt"]]) -> None: ...
 
 class DropModelRequest(_protobuf.Message, _checks.Base):
     """Asks to end a model."""

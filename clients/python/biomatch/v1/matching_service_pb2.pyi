@@ -623,6 +623,7 @@ class IdentifyRequest(_protobuf.Message, _checks.Base):
     MAX_CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     FILTER_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
+    NEAREST_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks; it must allow identification."""
     @property
@@ -639,6 +640,9 @@ class IdentifyRequest(_protobuf.Message, _checks.Base):
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
+    nearest: int
+    """Asks for a list of this many nearest people, 1 to 256, in place of a decision. The purpose must allow
+    `nearest`, and needs no other operation. Not together with max_candidates."""
     def __init__(
         self,
         *,
@@ -648,9 +652,10 @@ class IdentifyRequest(_protobuf.Message, _checks.Base):
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["probe", "filter", "rehearsal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "galleries", "probe", "max_candidates", "filter", "rehearsal"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "galleries", "probe", "max_candidates", "filter", "rehearsal", "nearest"]]) -> None: ...
 
 class Candidate(_protobuf.Message, _checks.Base):
     """A subject found by a search, at its best encounter."""
@@ -700,6 +705,7 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
+    NEAREST_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH if there is a candidate, NO_MATCH if there is none, REFER if the search could not be made, or a
     subject outside it fits better than the first candidate."""
@@ -732,6 +738,10 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
     def next(self) -> _common.NextStep:
         """What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for
         duplicates (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people."""
+    @property
+    def nearest(self) -> _protobuf.Messages[Candidate]:
+        """The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+        mostly strangers, and have no band. An answer with a list has no decision."""
     def __init__(
         self,
         *,
@@ -746,9 +756,10 @@ class IdentifyResponse(_protobuf.Message, _checks.Base):
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
         next: _checks.Lenient[_common.NextStep | _types.NextStepDict | None] = ...,
+        nearest: _checks.Lenient[_t.Iterable[Candidate | _types.CandidateDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "receipt", "next"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "candidates", "basis", "probe", "times", "retry_after_ms", "hint", "rehearsed", "receipt", "next"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "reason", "candidates", "basis", "probe", "times", "retry_after_ms", "hint", "rehearsed", "receipt", "next", "nearest"]]) -> None: ...
 
 class IdentifySubjectRequest(_protobuf.Message, _checks.Base):
     """Asks who else looks like a subject."""
@@ -758,6 +769,7 @@ class IdentifySubjectRequest(_protobuf.Message, _checks.Base):
     GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     MAX_CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     FILTER_FIELD_NUMBER: _t.ClassVar[int]
+    NEAREST_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
@@ -772,6 +784,9 @@ class IdentifySubjectRequest(_protobuf.Message, _checks.Base):
     @property
     def filter(self) -> IdentifyFilter:
         """Narrows the search."""
+    nearest: int
+    """Asks for a list of this many nearest people, 1 to 256, in place of a decision. The purpose must allow
+    `nearest`, and needs no other operation. Not together with max_candidates."""
     def __init__(
         self,
         *,
@@ -781,9 +796,10 @@ class IdentifySubjectRequest(_protobuf.Message, _checks.Base):
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["filter"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "galleries", "max_candidates", "filter"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "galleries", "max_candidates", "filter", "nearest"]]) -> None: ...
 
 class IdentifySubjectResponse(_protobuf.Message, _checks.Base):
     """The result of a search with what is stored."""
@@ -792,6 +808,7 @@ class IdentifySubjectResponse(_protobuf.Message, _checks.Base):
     BASIS_FIELD_NUMBER: _t.ClassVar[int]
     TIMES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEAREST_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH if there is a candidate, NO_MATCH if there is none."""
     @property
@@ -806,6 +823,10 @@ class IdentifySubjectResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def nearest(self) -> _protobuf.Messages[Candidate]:
+        """The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+        mostly strangers, and have no band. An answer with a list has no decision."""
     def __init__(
         self,
         *,
@@ -814,9 +835,10 @@ class IdentifySubjectResponse(_protobuf.Message, _checks.Base):
         basis: _checks.Lenient[_common.MatchBasis | _types.MatchBasisDict | None] = ...,
         times: _checks.Lenient[_common.StageTimes | _types.StageTimesDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        nearest: _checks.Lenient[_t.Iterable[Candidate | _types.CandidateDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "times", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "candidates", "basis", "times", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "candidates", "basis", "times", "receipt", "nearest"]]) -> None: ...
 
 class IdentifyEncounterRequest(_protobuf.Message, _checks.Base):
     """Asks who else looks like the subject of an encounter."""
@@ -827,6 +849,7 @@ class IdentifyEncounterRequest(_protobuf.Message, _checks.Base):
     GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     MAX_CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     FILTER_FIELD_NUMBER: _t.ClassVar[int]
+    NEAREST_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
@@ -843,6 +866,9 @@ class IdentifyEncounterRequest(_protobuf.Message, _checks.Base):
     @property
     def filter(self) -> IdentifyFilter:
         """Narrows the search."""
+    nearest: int
+    """Asks for a list of this many nearest people, 1 to 256, in place of a decision. The purpose must allow
+    `nearest`, and needs no other operation. Not together with max_candidates."""
     def __init__(
         self,
         *,
@@ -853,9 +879,10 @@ class IdentifyEncounterRequest(_protobuf.Message, _checks.Base):
         galleries: _checks.Lenient[_t.Iterable[str] | None] = ...,
         max_candidates: _checks.Lenient[int | None] = ...,
         filter: _checks.Lenient[IdentifyFilter | _types.IdentifyFilterDict | None] = ...,
+        nearest: _checks.Lenient[int | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["filter"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "encounter_id", "galleries", "max_candidates", "filter"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "encounter_id", "galleries", "max_candidates", "filter", "nearest"]]) -> None: ...
 
 class IdentifyEncounterResponse(_protobuf.Message, _checks.Base):
     """The result of a search with what is stored."""
@@ -864,6 +891,7 @@ class IdentifyEncounterResponse(_protobuf.Message, _checks.Base):
     BASIS_FIELD_NUMBER: _t.ClassVar[int]
     TIMES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    NEAREST_FIELD_NUMBER: _t.ClassVar[int]
     decision: _common.Decision
     """MATCH if there is a candidate, NO_MATCH if there is none."""
     @property
@@ -878,6 +906,10 @@ class IdentifyEncounterResponse(_protobuf.Message, _checks.Base):
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
+    @property
+    def nearest(self) -> _protobuf.Messages[Candidate]:
+        """The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are
+        mostly strangers, and have no band. An answer with a list has no decision."""
     def __init__(
         self,
         *,
@@ -886,9 +918,10 @@ class IdentifyEncounterResponse(_protobuf.Message, _checks.Base):
         basis: _checks.Lenient[_common.MatchBasis | _types.MatchBasisDict | None] = ...,
         times: _checks.Lenient[_common.StageTimes | _types.StageTimesDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
+        nearest: _checks.Lenient[_t.Iterable[Candidate | _types.CandidateDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "times", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "candidates", "basis", "times", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["decision", "candidates", "basis", "times", "receipt", "nearest"]]) -> None: ...
 
 class FindDuplicatesRequest(_protobuf.Message, _checks.Base):
     """Asks who is in a gallery under two names."""
