@@ -206,7 +206,7 @@ class MoveTest(Place):
         wait_for(is_shared, "a search that the nodes share")
 
     def take_way_out(self) -> None:
-        self.assertRegex(self.nodes[0].ask_as("admin", "administration", "model", "drop", OLD).stderr, "(?s)MODEL_INCOMPLETE.*model status --gallery")
+        self.assertRegex(self.nodes[0].ask_as("admin", "administration", "model", "drop", OLD).stderr, "model status --gallery.*MODEL_INCOMPLETE")
         for subject in DAMAGED, MISSING:
             self.enrol(subject, portrait(subject), "id-application", who="counter")
         wait_for(lambda: (staged := self.call("Admin.GetModels", "administration").staged).all_references == staged.references + 2, "the others")

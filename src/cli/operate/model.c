@@ -231,7 +231,18 @@ static void model_print_unconverted(const Biomatch__V1__UnconvertedReference *on
 	       text_id(one->subject_id, subject), text_id(one->encounter_id, encounter));
 }
 
-/* Prints a line for each unconverted reference of a gallery, or a JSON object. */
+static int model_print_line(const ProtobufCMessage *message)
+{
+	json_t *line = message_json(message);
+	const bool has_failed = !line ||
+				json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII) ||
+				putchar('\n') == EOF;
+
+	json_decref(line);
+	return has_failed ? EXIT_LOCAL : EXIT_DONE;
+}
+
+/* Prints a line for each unconverted reference of a gallery, as text or as JSON. */
 static int model_list_all(struct cli *cli, Biomatch__V1__GetModelsRequest request)
 {
 	char token[256] = "";
@@ -255,7 +266,7 @@ static int model_list_all(struct cli *cli, Biomatch__V1__GetModelsRequest reques
 					.message = "this daemon cannot list them; upgrade it"});
 		for (size_t i = 0; !result && i < page->n_unconverted; i++) {
 			if (cli->options.json)
-				result = json_tell(message_json(&page->unconverted[i]->base));
+				result = model_print_line(&page->unconverted[i]->base);
 			else
 				model_print_unconverted(page->unconverted[i]);
 		}
