@@ -43,10 +43,9 @@ struct outcome {
 	uint64_t compared;
 	struct outcome_score *scores; /* in the call's arena */
 	size_t n_scores;
-	const char *
-		*score_models; /* one for each score if a second model has searched; else NULL */
-	const char *encounter; /* that was made; NULL for the one that the request names */
-	uint32_t erased;       /* encounters, or entries of the audit log */
+	const char **score_models;    /* of each score; NULL unless a second model searched */
+	const char *encounter;        /* that was made; NULL for the one that the request names */
+	uint32_t erased;              /* encounters, or entries of the audit log */
 	const char *encounter_status; /* static: as an update has left it; NULL for other calls */
 	bool subject_stays;           /* after one of its encounters was deleted */
 	char **left_galleries;        /* that an encounter has left */

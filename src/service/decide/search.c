@@ -309,8 +309,7 @@ static int search_end(struct service_call *call, int64_t began_ns, int error)
 
 	if (call->search && call->search->is_for_entry)
 		return search_end_for_entry(call, error);
-	/* A write's search ends in the writer. Before that, the first model compares its document.
-	 */
+	/* The first model compares a write's document, before the writer ends the search. */
 	if (call->admission)
 		call->decider = NULL;
 	call->times.match_ns += now_ns - began_ns;

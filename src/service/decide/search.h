@@ -53,8 +53,7 @@ struct search {
 
 	struct gallery_info *galleries; /* of the names, by the first model */
 	struct search_part *parts;      /* by enum search_model */
-	/* These two are of the model that has found the first candidate, or else the preferred one.
-	 */
+	/* These two are of the first candidate's model, or else of the preferred one. */
 	struct strictness how;
 	struct model_view view;
 	struct found *found; /* best first */

@@ -17,8 +17,7 @@
 struct bars_elsewhere {
 	int64_t first_ms, last_ms; /* when those that refer have begun; 0 if none refers */
 	uint32_t rank;             /* the highest among their officers */
-	/* One that refers, or else an older one, or NULL. Its candidate is the first id, if known.
-	 */
+	/* One that refers, else an older one, or NULL. Its candidate is the first id. */
 	Biomatch__V1__StandingReferral *shown;
 };
 /* Adds them to *out, which begins as all zeros. */
