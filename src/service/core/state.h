@@ -87,7 +87,6 @@ struct service {
 	struct rate_counts *rate_counts;
 	struct recent *recent; /* captures */
 	struct reflection *reflection;
-	struct retakes *retakes;
 	struct roll *roll;
 	struct sign_in *sign_in; /* NULL without a provider */
 	struct upright *upright;
