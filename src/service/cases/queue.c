@@ -35,6 +35,7 @@ struct case_queue {
 
 	/* For the rest. The writer takes it, so nobody reads the store under it. */
 	pthread_mutex_t lock;
+	uint64_t newest; /* the change to which it has caught up, or is catching up */
 	struct queue_part *parts;
 	struct case_line claims; /* by their end; a place's value is a queue_desk */
 	struct case_line gates;  /* by their erasure; a place's value is the gate's queue_desk */
@@ -315,6 +316,9 @@ static int queue_catch_up(const struct queue_reading *reading)
 
 	if (error)
 		return error;
+	pthread_mutex_lock(&queue->lock);
+	queue->newest = head.sequence;
+	pthread_mutex_unlock(&queue->lock);
 	/* If the clock was set back, cases that had expired wait again. */
 	if (!queue->seen_ms || reading->now_ms < queue->seen_ms ||
 	    changes_find(reading->txn, &queue->seen) ||
@@ -356,12 +360,10 @@ bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struc
 
 	if (case_is_undecided(txn, place->id) || txn->error || changes_head(txn, &head))
 		return false;
-	pthread_mutex_lock(&queue->reading);
 	pthread_mutex_lock(&queue->lock);
-	if (head.sequence == queue->seen.sequence)
+	if (head.sequence == queue->newest)
 		case_queue_remove(queue, place, NULL);
 	pthread_mutex_unlock(&queue->lock);
-	pthread_mutex_unlock(&queue->reading);
 	return true;
 }
 
