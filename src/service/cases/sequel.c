@@ -17,14 +17,17 @@ int sequel_open(struct service *service)
 	return service->closing ? 0 : BM_ENOMEM;
 }
 
-static void sequel_add(const struct service_call *call, const char *id, bool has_passed)
+/* Returns false if the note is lost. */
+static bool sequel_add(const struct service_call *call, const char *id, bool has_passed)
 {
 	struct sequel note = {.ms = clock_wall_ms(), .has_passed = has_passed};
 
 	snprintf(note.case_id, sizeof(note.case_id), "%s", id);
 	snprintf(note.endpoint, sizeof(note.endpoint), "%s", call->client.uri);
-	if (!backlog_add(call->service->closing, &note))
-		log_warning("case_note_lost", "peer=%s", call->client.uri);
+	if (backlog_add(call->service->closing, &note))
+		return true;
+	log_warning("case_note_lost", "peer=%s", call->client.uri);
+	return false;
 }
 
 /*
@@ -124,8 +127,8 @@ static int sequel_note_others(struct service_call *call, bool has_matched)
 		traveller = (struct gallery_target){named->gallery, named->subject};
 	while (!error && found) {
 		error = gate_case_next_left(call, &txn, traveller, &place, &found);
-		if (found)
-			sequel_add(call, place.id, false);
+		if (found && !sequel_add(call, place.id, false))
+			break;
 	}
 	db_abort(&txn);
 	return error;
