@@ -239,7 +239,8 @@ static void expect_line(struct journal *j, const char *words)
 static void each_shut_visit_has_one_line(void **state)
 {
 	struct doorway doorway = {0};
-	struct journal j = {.visits = {&doorway, write_line, &j}, .now_ns = 9000 * MS};
+	struct journal j = {.visits = {.doorway = &doorway, .report = write_line, .ctx = &j},
+			    .now_ns = 9000 * MS};
 
 	(void)state;
 	show(&j, 300, 1, 0, 0);
