@@ -352,7 +352,7 @@ static int estate_check_nearest(const struct policy *policy, const struct policy
 {
 	int error = 0;
 
-	for (size_t i = 0; policy_has_operation(p, POLICY_NEAREST) && i < p->n_classes; i++) {
+	for (size_t i = 0; p->operations >> POLICY_NEAREST & 1 && i < p->n_classes; i++) {
 		const struct policy_purpose *serving = estate_find_serving(policy, p->classes[i]);
 
 		if (serving)

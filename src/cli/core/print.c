@@ -245,11 +245,6 @@ const char *share_text(const Biomatch__V1__MeasuredShare *share, const char *non
 	return out;
 }
 
-static void print_compared(const Biomatch__V1__MatchBasis *basis)
-{
-	print_fact("compared", "%llu, model %s", (unsigned long long)basis->compared, basis->model);
-}
-
 void print_basis(const Biomatch__V1__MatchBasis *basis, const char *rate_name)
 {
 	if (!basis)
@@ -258,7 +253,7 @@ void print_basis(const Biomatch__V1__MatchBasis *basis, const char *rate_name)
 		   basis->calibration_id);
 	if (basis->refer_rate > 0)
 		print_fact("refers up to", "%s %g", rate_name, basis->refer_rate);
-	print_compared(basis);
+	print_fact("compared", "%llu, model %s", (unsigned long long)basis->compared, basis->model);
 }
 
 static void print_liveness(const Biomatch__V1__Liveness *liveness)
@@ -364,22 +359,6 @@ void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n)
 	if (n)
 		table_print(table);
 	table_free(table);
-}
-
-int print_nearest(const struct cli *cli, const ProtobufCMessage *reply,
-		  Biomatch__V1__Candidate *const *people, size_t n,
-		  const Biomatch__V1__MatchBasis *basis, const Biomatch__V1__Receipt *receipt)
-{
-	if (cli->options.json)
-		return print_json(reply) ? EXIT_LOCAL : EXIT_DONE;
-	print_fact("nearest", "%zu, without a threshold; this is no match", n);
-	if (basis)
-		print_compared(basis);
-	print_receipt(receipt);
-	if (n)
-		putchar('\n');
-	print_candidates(people, n);
-	return EXIT_DONE;
 }
 
 void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage)
