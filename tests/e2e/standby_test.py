@@ -37,7 +37,8 @@ class VerdictTest(Pair):
         gate = start_gate(self, [self.a.port, self.b.port], "watched", "ada", "-", *glob.glob(self.path("crowd?")))
         self.assertIn("wait for the officer\n", gate.stdout)
         self.enrol(self.a, "later")
-        wait_for(lambda: self.holds(self.b, "later"), "the standby to have the case")
+        wait_for(lambda: self.b.office.call(ADMIN + "GetGallery", admin.GetGalleryRequest(purpose="office", name="people"),
+                                            admin.GetGalleryResponse).gallery.subjects == 3, "the standby to have the case")
         self.a.kill()
         self.promote(self.b)
         service, officer = "/biomatch.v1.CaseService/", {"purpose": "desk", "officer": "Ho", "rank": 1}
