@@ -289,6 +289,7 @@ class Example(Place):
         def classes(operation: str) -> set[str]:
             return {kind for purpose in self.having(operation) for kind in purpose["classes"]}
         promises = {"gives this operation to administrators": classes("backup") == {"backup"},
+                    "has `nearest`": not classes("nearest"),
                     "does": not any("count_groups" in purpose for purpose in self.purposes.values()),
                     "has `template`, and only registrars have `list`": (classes("template"), classes("list")) == (set(), {"registrar"})}
         pages = [ROOT + "/README.md", ROOT + "/SECURITY.md", *glob.glob(ROOT + "/docs/*.md")]
