@@ -90,7 +90,7 @@ static const struct edit lasting[] = {
 	{"  retention: 180d", "  retention: 180s", "arrival: retention 3 minutes, was 180 days"},
 	{"reserve_ids: 10y", "reserve_ids: 120m", "reserved for 2 hours, was 3650 days"},
 	{"refer_for: 7d}", "refer_for: 3m}", "in refer_for, m is minutes"},
-	{"keep: 30d,", "keep: 1m,", "in keep, m is minutes"},
+	{"keep: 30d,", "keep: 12m,", "in keep, m is minutes"},
 	{"\npurposes:", "\nkeep_audit: 24m\npurposes:", "keep_audit 24 minutes, was not stated"},
 	{"  target_fmr: 0.0005", "  target_fmr: 0.05", "departure: FMR 0.05 (one stranger in 20)"},
 	{"target_fmr: 0.0001,", "target_fmr: 0.01,",
