@@ -30,14 +30,17 @@ analyse_flags = $(CPPFLAGS) $(INCLUDES) $(filter -m% -D%,$(CFLAGS_$(basename $(n
                 $(if $(filter %.c,$<),-std=gnu11,-std=c++17) \
                 $(if $(filter tests/%,$<),-DBUILD_DIR='"$B"' -isystem tests/lint/include -Itests/support -include errors.h)
 PATTERN_RULES := tests/lint/patterns tests/lint/older.txt .clang-tidy .cppcheck
+PATH_RULES    := tests/lint/paths .clang-tidy
 # In its depend mode, ccache compares whole files, with the comments that silence a finding. It stores no failure.
-PATTERN_CACHE := $(if $(shell command -v ccache),CCACHE_DEPEND=1 CCACHE_EXTRAFILES=$(subst $() ,:,$(PATTERN_RULES)) \
+ANALYSIS_CACHE := $(if $(shell command -v ccache),CCACHE_DEPEND=1 \
 	CCACHE_COMPILERCHECK='stat -Lc %s.%Y $(shell command -v cppcheck; command -v clang-tidy)' ccache)
-find_patterns = CC=$(CC) $(PATTERN_CACHE) tests/lint/patterns $1 $(analyse_flags) -MD -MF $(@:.ok=.d) -c $< -o $@
+# The arguments are the rules, which begin with their script, and further flags.
+analyse_by = CC=$(CC) CCACHE_EXTRAFILES=$(subst $() ,:,$1) $(ANALYSIS_CACHE) $(firstword $1) $2 $(analyse_flags) \
+	-MD -MF $(@:.ok=.d) -c $< -o $@
 $B/analyse/%.ok: % $(PATTERN_RULES) | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
-	$(Q)$(call find_patterns)
+	$(Q)$(call analyse_by,$(PATTERN_RULES))
 
 # clang-tidy spends most of its time on headers, so the sources of a folder form one unit, unless they have flags of their own.
 # The unit has their text, and does not include them, because some checks look only at the main file.
@@ -49,15 +52,13 @@ $(UNITED_SOURCES): $B/analyse/%.united.c: FORCE
 	@$(call replace,$@.new,$@)
 $(UNITED_SOURCES:=.ok): $B/analyse/%.united.c.ok: $B/analyse/%.united.c $(PATTERN_RULES) | $(GEN)/stamp
 	@echo '  ANALYSE $*/'
-	$(Q)$(call find_patterns,-iquote $*)
+	$(Q)$(call analyse_by,$(PATTERN_RULES),-iquote $*)
 
 # The analysis of paths takes most of the time.
-$B/analyse/%.paths.ok: % .clang-tidy | $(GEN)/stamp
+$B/analyse/%.paths.ok: % $(PATH_RULES) | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
-	$(Q)$(CC) $(analyse_flags) -MM -MP -MT $@ -MF $(@:.ok=.d) $<
-	$(Q)clang-tidy --quiet --checks='-bugprone-*,-cert-*,-concurrency-*' $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; }
-	@touch $@
+	$(Q)$(call analyse_by,$(PATH_RULES))
 
 # The example in C++ includes the messages in that language.
 $(GEN)/cpp/stamp: $(addprefix proto/,$(PROTOS))
