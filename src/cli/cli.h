@@ -230,6 +230,8 @@ void filter_init(struct filter *f, struct options *o);
 /* json.c */
 /* Prints a reply as protobuf's JSON, with the names of the .proto. */
 int print_json(const ProtobufCMessage *message) BM_MUST_CHECK;
+/* print_line.c: the same in one line, for an item of a long list. */
+int print_json_line(const struct cli *cli, const ProtobufCMessage *message) BM_MUST_CHECK;
 /* Prints a value; what would drive a terminal is escaped. An exit code. */
 int json_print(const json_t *root, size_t flags);
 /* Prints a value and a newline, and releases the value, which may be NULL. An exit code. */

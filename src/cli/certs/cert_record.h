@@ -69,6 +69,11 @@ bool cert_record_revokes(const struct cert_record *record, const X509 *cert);
 /* Returns whether the record or a list of this CA has revoked the entry. */
 bool cert_entry_is_revoked(const struct cert_record *record, const X509 *ca,
 			   const struct cert_entry *entry);
+static inline bool cert_entry_is_personal(const struct cert_entry *entry)
+{
+	return *entry->person.title || *entry->person.staff_id;
+}
+
 /* Returns whether two holders are one person: by staff id if both have one, or else by name. */
 bool cert_same_person(const struct cert_person *a, const struct cert_person *b);
 

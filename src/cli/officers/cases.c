@@ -45,18 +45,6 @@ static const char *cases_reason(const Biomatch__V1__Case *found)
 					  "REASON_");
 }
 
-static int cases_print_json(const struct cli *cli, const ProtobufCMessage *message)
-{
-	json_t *line = message_json(message);
-
-	if (!line)
-		return cli_fail_file(cli, "print the cases", BM_ENOMEM);
-	json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
-	json_decref(line);
-	putchar('\n');
-	return EXIT_DONE;
-}
-
 /* For a program, which gets a line for each case, with tabs: there may be many. */
 static void cases_print_line(const Biomatch__V1__Case *found)
 {
@@ -107,7 +95,7 @@ static int cases_list_state(struct cli *cli, Biomatch__V1__CaseState state, stru
 		page = (const Biomatch__V1__ListCasesResponse *)reply;
 		for (size_t i = 0; !result && i < page->n_cases; i++) {
 			if (cli->options.json)
-				result = cases_print_json(cli, &page->cases[i]->base);
+				result = print_json_line(cli, &page->cases[i]->base);
 			else if (table)
 				cases_add_row(table, page->cases[i]);
 			else
@@ -696,7 +684,7 @@ static int cases_print_referral(const struct cli *cli,
 	char subject[TEXT_ID_LEN], until[32];
 
 	if (cli->options.json)
-		return cases_print_json(cli, &referral->base);
+		return print_json_line(cli, &referral->base);
 	time_format(referral->until, until);
 	printf("%s\t%s\t%s\t%s\t%s", referral->gallery, text_id(referral->subject_id, subject),
 	       until, cases_referral_cause(referral), referral->case_id);

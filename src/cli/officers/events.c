@@ -36,25 +36,13 @@ static void events_print_line(const Biomatch__V1__HistoryEvent *event)
 	putchar('\n');
 }
 
-static int events_print_json(const struct cli *cli, const Biomatch__V1__HistoryEvent *event)
-{
-	json_t *line = message_json(&event->base);
-
-	if (!line)
-		return cli_fail_file(cli, "print the history", BM_ENOMEM);
-	json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
-	json_decref(line);
-	putchar('\n');
-	return EXIT_DONE;
-}
-
 static int events_print_page(const struct cli *cli, const Biomatch__V1__ListHistoryResponse *page)
 {
 	int result = EXIT_DONE;
 
 	for (size_t i = 0; !result && i < page->n_events; i++) {
 		if (cli->options.json)
-			result = events_print_json(cli, page->events[i]);
+			result = print_json_line(cli, &page->events[i]->base);
 		else
 			events_print_line(page->events[i]);
 	}

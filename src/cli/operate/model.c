@@ -243,17 +243,6 @@ static void model_print_unconverted(const Biomatch__V1__UnconvertedReference *on
 	       text_id(one->subject_id, subject), text_id(one->encounter_id, encounter));
 }
 
-static int model_print_line(const ProtobufCMessage *message)
-{
-	json_t *line = message_json(message);
-	const bool has_failed = !line ||
-				json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII) ||
-				putchar('\n') == EOF;
-
-	json_decref(line);
-	return has_failed ? EXIT_LOCAL : EXIT_DONE;
-}
-
 /* Prints a line for each unconverted reference of a gallery, as text or as JSON. */
 static int model_list_all(struct cli *cli, Biomatch__V1__GetModelsRequest request)
 {
@@ -278,7 +267,7 @@ static int model_list_all(struct cli *cli, Biomatch__V1__GetModelsRequest reques
 					.message = "this daemon cannot list them; upgrade it"});
 		for (size_t i = 0; !result && i < page->n_unconverted; i++) {
 			if (cli->options.json)
-				result = model_print_line(&page->unconverted[i]->base);
+				result = print_json_line(cli, &page->unconverted[i]->base);
 			else
 				model_print_unconverted(page->unconverted[i]);
 		}

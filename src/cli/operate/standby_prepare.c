@@ -225,17 +225,23 @@ static int twin_certify_leader(const struct twin *t, const char *ca)
 }
 
 /* Nothing uses this certificate before an emergency, so nobody would notice that it has ended. */
-static int twin_certify_promoter(const struct twin *t, const char *ca, const char *folder,
-				 const char *uri)
+/* Makes a certificate that lasts ten years, unless --days says otherwise. */
+static int twin_certify_lasting(const struct twin *t, const char *ca, const char *base,
+				const char *uri)
 {
 	struct cli cli = {.options = t->cli->options};
 
-	if (keyfile_exists(PATH_IN(folder, INIT_PROMOTER ".key")))
-		return EXIT_DONE;
 	if (!cli.options.days)
 		cli.options.days = INIT_LONG_DAYS;
-	return cert_run(&cli, run_cert_endpoint,
-			(const char *[]){ca, PATH_IN(folder, INIT_PROMOTER), uri}, 3);
+	return cert_run(&cli, run_cert_endpoint, (const char *[]){ca, base, uri}, 3);
+}
+
+static int twin_certify_promoter(const struct twin *t, const char *ca, const char *folder,
+				 const char *uri)
+{
+	if (keyfile_exists(PATH_IN(folder, INIT_PROMOTER ".key")))
+		return EXIT_DONE;
+	return twin_certify_lasting(t, ca, PATH_IN(folder, INIT_PROMOTER), uri);
 }
 
 /* The standby's log begins as a copy of the leader's, so its timer has to trust both keys. */
@@ -258,19 +264,6 @@ static int twin_write_archive_keys(const struct twin *t)
 	free(leaders);
 	free(own);
 	return error ? cert_fail_path(t->cli, "write", to, error) : EXIT_DONE;
-}
-
-static int twin_certify_archiver(const struct twin *t, const char *ca)
-{
-	struct cli cli = {.options = t->cli->options};
-
-	if (!cli.options.days)
-		cli.options.days = INIT_LONG_DAYS;
-	return cert_run(&cli, run_cert_endpoint,
-			(const char *[]){ca, PATH_IN(t->to, INIT_ARCHIVER),
-					 t->archivers.uris[t->archivers.n - 1]},
-			3)
-		       ?: twin_write_archive_keys(t);
 }
 
 static int twin_make_keys(const struct twin *t)
@@ -297,7 +290,9 @@ static int twin_make_keys(const struct twin *t)
 	if (!result && t->promoters.n > 1)
 		result = twin_certify_promoter(t, ca, t->from, t->promoters.uris[0]);
 	if (!result && t->archivers.n)
-		result = twin_certify_archiver(t, ca);
+		result = twin_certify_lasting(t, ca, PATH_IN(t->to, INIT_ARCHIVER),
+					      t->archivers.uris[t->archivers.n - 1])
+				 ?: twin_write_archive_keys(t);
 	return result ? result : twin_make_copy_key(cli);
 }
 

@@ -24,13 +24,8 @@ static int register_print_page(const struct cli *cli,
 		const Biomatch__V1__ListedSubject *subject = page->subjects[i];
 
 		if (cli->options.json) {
-			json_t *line = message_json(&subject->base);
-
-			if (!line)
-				return cli_fail_file(cli, "print the subjects", BM_ENOMEM);
-			json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
-			json_decref(line);
-			putchar('\n');
+			if (print_json_line(cli, &subject->base))
+				return EXIT_LOCAL;
 			continue;
 		}
 		fputs(text_id(subject->subject_id, id), stdout);

@@ -36,8 +36,8 @@ static bool fetching_is_personal(const char *file)
 {
 	X509 *cert = cert_read_file(file);
 	struct cert_entry entry;
-	const bool is_personal = cert && cert_entry_init(&entry, cert, cert) &&
-				 (*entry.person.title || *entry.person.staff_id);
+	const bool is_personal =
+		cert && cert_entry_init(&entry, cert, cert) && cert_entry_is_personal(&entry);
 
 	X509_free(cert);
 	return is_personal;

@@ -19,7 +19,7 @@ bool schedule_covers(const struct cert_entry *entry, const STACK_OF(X509) * cas)
 {
 	const X509 *ca = cert_find_ca(cas, entry->ca);
 
-	return ca && !*entry->person.title && !*entry->person.staff_id &&
+	return ca && !cert_entry_is_personal(entry) &&
 	       (entry->until_s - entry->from_s >= SCHEDULE_YEAR_S ||
 		llabs(entry->until_s - utc_from_asn1(X509_get0_notAfter(ca))) < -CERT_BACKDATE_S);
 }
