@@ -134,7 +134,8 @@ former:
 # Whatever has threads, and the whole daemon as it starts and stops under load.
 THREADED := loopback $(addprefix unit/,alerts base/ batch client console db/db_test gallery metrics net passport service writer) \
             e2e/stop_test e2e/walk_test e2e/walk_command_test e2e/try_test e2e/osia_test e2e/mosip_test e2e/lasting_nodes_test \
-            e2e/evidence_test e2e/notices_test e2e/log_upkeep_test e2e/log_cut_test
+            e2e/evidence_test e2e/notices_test e2e/log_upkeep_test e2e/log_cut_test e2e/remeasure_test e2e/join_test \
+            e2e/cert_renew_test e2e/door_command_test
 test-threads:
 	SEARCH_GALLERIES=5 $(MAKE) --no-print-directory MODE=tsan check T="$(THREADED)"
 
