@@ -12,7 +12,7 @@
 
 static int offline_drop_audit(struct handover *handover, const struct conf *conf)
 {
-	const char *owner = handover->owner.node;
+	const char *owner = handover->owner.name;
 	int error = 0;
 
 	if (*owner) {

@@ -197,14 +197,13 @@ static json_t *status_hour(struct alerts *alerts)
 
 /* Signs of life come every second. */
 #define NODE_BEHIND_MS 5000
-#define NODE_SILENT_MS 10000
 
 static const char *status_node_state(const struct sharedlog_node *node)
 {
-	return node->silent_ms >= NODE_SILENT_MS ? "silent"
-	       : !node->is_ready                 ? "not ready"
-	       : node->age_ms >= NODE_BEHIND_MS  ? "behind"
-						 : "serving";
+	return node->silent_ms >= SHAREDLOG_SILENT_MS ? "silent"
+	       : !node->is_ready                      ? "not ready"
+	       : node->age_ms >= NODE_BEHIND_MS       ? "behind"
+						      : "serving";
 }
 
 static json_t *status_node(const struct sharedlog_node *node, uint64_t head)

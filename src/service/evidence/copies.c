@@ -18,7 +18,7 @@
 
 struct copy {
 	char node[AUDIT_NODE_LEN];
-	struct chain chain; /* as last listed; all zeros if it was not */
+	struct sharedlog_node chain; /* as last listed; all zeros if it was not */
 	struct db *db;
 	uint64_t last;
 	unsigned users;
@@ -71,32 +71,33 @@ static struct copy *copies_find(struct audit_copies *copies, const char *node)
 }
 
 static void copies_note_chain(const struct audit_copies *copies, struct copy *copy,
-			      const struct chain *chain)
+			      const struct sharedlog_node *chain)
 {
-	if (chain->beat != copy->chain.beat) {
+	if (chain->seen_us != copy->chain.seen_us) {
 		copy->shipped_ns = copy->beat_after_ns;
 		copy->beat_after_ns = copies->listed.before_ns;
 	}
 	copy->chain = *chain;
 }
 
-static void copies_note_listing(struct audit_copies *copies, const struct chain *chains, size_t n)
+static void copies_note_listing(struct audit_copies *copies, const struct sharedlog_node *chains,
+				size_t n)
 {
 	bool is_listed[AUDIT_MAX_LOGS] = {0};
 
-	for (const struct chain *chain = chains; chain < chains + n; chain++) {
-		struct copy *copy = copies_find(copies, chain->node);
+	for (const struct sharedlog_node *chain = chains; chain < chains + n; chain++) {
+		struct copy *copy = copies_find(copies, chain->name);
 
 		if (copy) {
 			copies_note_chain(copies, copy, chain);
 			is_listed[copy - copies->at] = true;
-		} else if (!strcmp(chain->node, copies->service->options.cluster.node)) {
+		} else if (chain->is_own) {
 			copies->own_id = chain->id;
 		}
 	}
 	for (size_t i = 0; i < copies->n; i++) {
 		if (!is_listed[i])
-			copies->at[i].chain = (struct chain){0};
+			copies->at[i].chain = (struct sharedlog_node){0};
 	}
 }
 
@@ -104,7 +105,7 @@ static int copies_list(struct audit_copies *copies, int64_t deadline_ns)
 {
 	const struct service_options *options = &copies->service->options;
 	const struct copies_reach now = {writer_position(options->writer), clock_monotonic_ns()};
-	struct chain chains[SHAREDLOG_MAX_NODES + 1];
+	struct sharedlog_node chains[SHAREDLOG_MAX_NODES + 1];
 	struct writer_log_stat log;
 	size_t n;
 
@@ -232,7 +233,7 @@ static int copies_run_job(struct job_step *step)
 
 static uint64_t copies_lacking(const struct copy *copy)
 {
-	const struct chain *chain = &copy->chain;
+	const struct sharedlog_node *chain = &copy->chain;
 
 	return chain->last > copy->last ? chain->last - MAX(copy->last + 1, chain->first) + 1 : 0;
 }
@@ -277,7 +278,7 @@ static bool copies_is_awaited(const struct copy *copy, struct copies_reach wante
 	if (copies_reaches(copy->reach, wanted) || copy->error || lacking > COPIES_FAR_BEHIND)
 		return false;
 	return lacking || copy->reach.position < wanted.position ||
-	       copy->chain.silent_ms < CHAINS_SILENT_MS;
+	       copy->chain.silent_ms < SHAREDLOG_SILENT_MS;
 }
 
 static bool copies_are_awaited(struct audit_copies *copies, struct copies_reach wanted)

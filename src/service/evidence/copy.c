@@ -124,7 +124,7 @@ static int copy_take_row(void *ctx, uint64_t sequence, struct bytes row)
 /* Finds the copy's last entry, and whether the copy has the chain's last one. */
 static int copy_look(struct copy_step *step, bool *has_end)
 {
-	const struct chain *chain = step->chain;
+	const struct sharedlog_node *chain = step->chain;
 	uint8_t hash[AUDIT_HASH_LEN];
 	struct bytes packed;
 	struct db_txn txn;
@@ -147,7 +147,7 @@ static int copy_look(struct copy_step *step, bool *has_end)
 
 int copy_fill(struct copy_step *step)
 {
-	const struct chain *chain = step->chain;
+	const struct sharedlog_node *chain = step->chain;
 	struct copy_filling filling;
 	bool has_end = false;
 	int error = copy_look(step, &has_end);
@@ -173,14 +173,14 @@ int copy_fill(struct copy_step *step)
 /* A node prunes its own rows of the shared log. If it is silent, the others do. */
 static int copy_prune(struct copy_step *step, struct db_txn *txn, uint64_t *pruned)
 {
-	const struct chain *chain = step->chain;
+	const struct sharedlog_node *chain = step->chain;
 	uint64_t first, last, left, kept = chain->first;
 	int error = audit_range(txn, &first, &last);
 
 	if (!error && step->kept_from.sequence > kept &&
 	    !audit_find_checkpoint(txn, &step->kept_from)) {
 		kept = step->kept_from.sequence;
-		if (chain->is_retired || chain->silent_ms >= CHAINS_SILENT_MS)
+		if (chain->is_retired || chain->silent_ms >= SHAREDLOG_SILENT_MS)
 			error = chains_prune(step->log, chain, kept, step->deadline_ns);
 	}
 	if (error || !last || kept <= first)

@@ -21,7 +21,8 @@ int copy_set_aside(const char *folder, const char *node, char out[AUDIT_NODE_LEN
 struct copy_step {
 	struct db *db;
 	struct sharedlog *log;
-	const struct chain *chain;      /* its id is 0 if the shared log does not have the node */
+	const struct sharedlog_node
+		*chain;                 /* its id is 0 if the shared log does not have the node */
 	struct audit_receipt kept_from; /* an administrator's order to prune; or all zeros */
 	int64_t deadline_ns;
 	/* Results. */

@@ -15,7 +15,7 @@ static struct copies_reach evidence_wanted(const struct service_call *call,
 	const int64_t now_ns = clock_monotonic_ns();
 	const int64_t before_ns[] = {
 		[EVIDENCE_CHANGES] = COPIES_NEVER,
-		[EVIDENCE_RECENT] = now_ns - CHAINS_SILENT_MS * CLOCK_NS_PER_MS,
+		[EVIDENCE_RECENT] = now_ns - SHAREDLOG_SILENT_MS * CLOCK_NS_PER_MS,
 		[EVIDENCE_ALL] = now_ns,
 	};
 

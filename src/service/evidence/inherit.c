@@ -48,7 +48,7 @@ static int inherit_entries(struct db_txn *from, struct db *copy, uint64_t first,
 /* The upkeep also enlarges the copy's map. */
 static int inherit_keep_up(struct db *copy)
 {
-	const struct chain unlisted = {0};
+	const struct sharedlog_node unlisted = {0};
 	struct copy_step step = {.db = copy, .chain = &unlisted, .more = true};
 	int error = 0;
 

@@ -38,7 +38,7 @@ static int retire_check_name(struct service_call *call, const char *node)
 	return error;
 }
 
-static int retire_end_chain(struct service_call *call, const struct chain *chain)
+static int retire_end_chain(struct service_call *call, const struct sharedlog_node *chain)
 {
 	const struct service_options *options = &call->service->options;
 	struct retirement *retirement = call->state;
@@ -62,7 +62,7 @@ static int retire_end_chain(struct service_call *call, const struct chain *chain
 }
 
 /* The retirement itself adds two entries. */
-static int retire_chain(struct service_call *call, const struct chain *chain)
+static int retire_chain(struct service_call *call, const struct sharedlog_node *chain)
 {
 	struct retirement *retirement = call->state;
 	const uint64_t shipped = chain->last - (chain->is_retired ? 2 : 0);
@@ -81,7 +81,7 @@ static int retire_node(struct service_call *call, struct outcome *outcome)
 {
 	struct retirement *retirement = call->state;
 	const char *node = call_text(call, "node");
-	struct chain chain;
+	struct sharedlog_node chain;
 	int error = retire_check_name(call, node);
 
 	biomatch__v1__retire_node_response__init(&retirement->out);

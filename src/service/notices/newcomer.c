@@ -12,7 +12,7 @@ static struct roster_state newcomer_latest_state(const struct sharedlog_members 
 		const struct bytes notice = members->list[i].notice;
 		struct roster_state state = {0};
 
-		if (notice.len && !members->list[i].is_retired)
+		if (notice.len && !members->list[i].node.is_retired)
 			memcpy(&state, notice.data, MIN(notice.len, sizeof(state)));
 		if (state.at_us > latest.at_us)
 			latest = state;

@@ -21,7 +21,7 @@ static bool prepared_lacks(const struct prepared *prepared, const struct roster_
 
 static bool prepared_is_silent(const struct roster_node *node, int64_t now_us)
 {
-	return (now_us - node->seen_us) / 1000 >= ROSTER_FRESH_MS;
+	return (now_us - node->seen_us) / 1000 >= SHAREDLOG_SILENT_MS;
 }
 
 /* The node may have loaded the file a moment ago. */

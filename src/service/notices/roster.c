@@ -60,18 +60,20 @@ static void roster_take(const struct sharedlog_member *from, int64_t now_us,
 {
 	memcpy(&node->state, from->notice.data, MIN(from->notice.len, sizeof(node->state)));
 	/* The server's clock was set back since this post, so its age is unknown. */
-	if ((MAX(node->state.at_us, node->state.counted_us) - now_us) / 1000 >= ROSTER_FRESH_MS) {
+	if ((MAX(node->state.at_us, node->state.counted_us) - now_us) / 1000 >=
+	    SHAREDLOG_SILENT_MS) {
 		node->state.counted_us = 0;
-		now_us = node->state.at_us + INT64_C(1000) * ROSTER_FRESH_MS;
+		now_us = node->state.at_us + INT64_C(1000) * SHAREDLOG_SILENT_MS;
 	}
-	node->name = from->name;
-	node->is_retired = from->is_retired;
-	node->seen_us = from->seen_us;
+	node->name = from->node.name;
+	node->is_own = from->node.is_own;
+	node->is_retired = from->node.is_retired;
+	node->seen_us = from->node.seen_us;
 	node->posted_ns = clock_monotonic_ns() - (now_us - node->state.at_us) * CLOCK_NS_PER_US;
 	/* A version that posts nothing may have run since. */
-	node->has_stopped =
-		node->state.has_stopped &&
-		(node->is_retired || (node->seen_us - node->state.at_us) / 1000 < ROSTER_FRESH_MS);
+	node->has_stopped = node->state.has_stopped &&
+			    (node->is_retired ||
+			     (node->seen_us - node->state.at_us) / 1000 < SHAREDLOG_SILENT_MS);
 }
 
 int roster_read(struct service *service, int64_t deadline_ns, struct arena *arena,
@@ -88,10 +90,8 @@ int roster_read(struct service *service, int64_t deadline_ns, struct arena *aren
 	nodes = arena_alloc(arena, (members.n + 1) * sizeof(*nodes));
 	if (!nodes)
 		return BM_ENOMEM;
-	for (size_t i = 0; i < members.n; i++) {
+	for (size_t i = 0; i < members.n; i++)
 		roster_take(&members.list[i], members.now_us, &nodes[i]);
-		nodes[i].is_own = !strcmp(nodes[i].name, cluster->node);
-	}
 	*out = (struct roster){members.now_us, nodes, members.n};
 	return 0;
 }
@@ -109,7 +109,8 @@ int64_t roster_fresh_ms(const struct roster_node *node)
 {
 	const int64_t age_ms = (clock_monotonic_ns() - node->posted_ns) / CLOCK_NS_PER_MS;
 
-	return node->is_retired || node->state.has_stopped ? 0 : MAX(ROSTER_FRESH_MS - age_ms, 0);
+	return node->is_retired || node->state.has_stopped ? 0
+							   : MAX(SHAREDLOG_SILENT_MS - age_ms, 0);
 }
 
 bool roster_is_joined(const struct service *service)

@@ -12,8 +12,7 @@
 #include "store/backup/kept.h"
 #include "store/sharedlog/notices.h"
 
-#define ROSTER_NOTICE   "state"
-#define ROSTER_FRESH_MS 10000
+#define ROSTER_NOTICE "state"
 
 /* Larger values, which are posted and read only when they have changed. */
 enum roster_topic { ROSTER_FIGURES, ROSTER_SIGHTINGS, ROSTER_TOPICS = 4 };

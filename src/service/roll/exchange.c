@@ -182,7 +182,7 @@ static int exchange_make_notice(struct service *service, struct arena *arena, st
 static int exchange_take_notice(struct service *service, const struct roster_node *node)
 {
 	const int64_t lease_ms = roster_fresh_ms(node);
-	const int64_t seen_ms = clock_wall_ms() - (ROSTER_FRESH_MS - lease_ms);
+	const int64_t seen_ms = clock_wall_ms() - (SHAREDLOG_SILENT_MS - lease_ms);
 	ProtobufCMessage *message = NULL;
 	struct arena arena = {0};
 	int error = wire_unpack_trusted(&biomatch__node__v1__sightings__descriptor, &arena,

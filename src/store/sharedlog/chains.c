@@ -1,6 +1,5 @@
 #include "chains.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -15,13 +14,9 @@
 /* A commit this soon after a node's claim is its own: a successor waits CHAINS_STOPPED_MS. */
 #define CHAINS_OWN_MS 2000
 
-#define CHAINS_BEAT "(extract(epoch FROM n.seen) * 1000000)::bigint"
 #define CHAINS_SELECT                                                                              \
-	"SELECT n.name, n.node, "                                                                  \
-	"coalesce((SELECT min(sequence) FROM biomatch.audit a WHERE a.node = n.node), 0), "        \
-	"n.audit_sequence, n.audit_hash, greatest(n.audited, ~n.audited), " CHAINS_BEAT            \
-	", " NODE_SILENT ", (n.audited < 0)::int, "                                                \
-	"(n.version = '" NODE_RETIRED "')::int FROM biomatch.node n "
+	"SELECT (SELECT min(sequence) FROM biomatch.audit a WHERE a.node = n.node), " NODE_COLUMNS \
+	" FROM biomatch.node n "
 
 static const char chains_select_one[] = CHAINS_SELECT "WHERE n.name = $1::text";
 static const char chains_select_rows[] =
@@ -95,7 +90,7 @@ int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline
 	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
 }
 
-int chains_read(struct sharedlog *log, const struct chain *chain, uint64_t after,
+int chains_read(struct sharedlog *log, const struct sharedlog_node *chain, uint64_t after,
 		int64_t deadline_ns, int (*take)(void *ctx, uint64_t sequence, struct bytes row),
 		void *ctx)
 {
@@ -115,26 +110,16 @@ int chains_read(struct sharedlog *log, const struct chain *chain, uint64_t after
 	return error;
 }
 
-static struct chain chains_of_row(const PGresult *rows, int i)
+static struct sharedlog_node chains_of_row(const struct sharedlog *log, const PGresult *rows, int i)
 {
-	const struct bytes hash = pg_bytes(rows, i, 4);
-	struct chain chain = {.id = pg_int(rows, i, 1),
-			      .first = pg_int(rows, i, 2),
-			      .last = pg_int(rows, i, 3),
-			      .written = pg_int(rows, i, 5),
-			      .beat = pg_int(rows, i, 6),
-			      .silent_ms = (int64_t)pg_int(rows, i, 7),
-			      .has_stopped = pg_int(rows, i, 8),
-			      .is_retired = pg_int(rows, i, 9)};
+	struct sharedlog_node chain = node_of_row(log, rows, i, 1);
 
-	snprintf(chain.node, sizeof(chain.node), "%s", PQgetvalue(rows, i, 0));
-	if (hash.len == sizeof(chain.hash))
-		memcpy(chain.hash, hash.data, hash.len);
+	chain.first = pg_int(rows, i, 0);
 	return chain;
 }
 
 int chains_list(struct sharedlog *log, int64_t deadline_ns,
-		struct chain out[SHAREDLOG_MAX_NODES + 1], size_t *n)
+		struct sharedlog_node out[SHAREDLOG_MAX_NODES + 1], size_t *n)
 {
 	struct pg_params params = {0};
 	PGresult *rows;
@@ -144,12 +129,12 @@ int chains_list(struct sharedlog *log, int64_t deadline_ns,
 	error = side_query(log, CHAINS_SELECT "ORDER BY n.node DESC LIMIT $1::bigint", &params,
 			   deadline_ns, &rows);
 	for (*n = 0; (int)*n < PQntuples(rows) && *n <= SHAREDLOG_MAX_NODES; ++*n)
-		out[*n] = chains_of_row(rows, (int)*n);
+		out[*n] = chains_of_row(log, rows, (int)*n);
 	PQclear(rows);
 	return error;
 }
 
-int chains_prune(struct sharedlog *log, const struct chain *chain, uint64_t first,
+int chains_prune(struct sharedlog *log, const struct sharedlog_node *chain, uint64_t first,
 		 int64_t deadline_ns)
 {
 	struct pg_params params = {0};
@@ -159,7 +144,7 @@ int chains_prune(struct sharedlog *log, const struct chain *chain, uint64_t firs
 	return side_query(log, chains_prune_rows, &params, deadline_ns, NULL);
 }
 
-static int chains_find(struct sharedlog *log, const char *node, struct chain *out)
+static int chains_find(struct sharedlog *log, const char *node, struct sharedlog_node *out)
 {
 	struct pg_params params = {0};
 	PGresult *rows;
@@ -168,7 +153,7 @@ static int chains_find(struct sharedlog *log, const char *node, struct chain *ou
 	pg_add_text(&params, node);
 	error = side_query(log, chains_select_one, &params, clock_monotonic_ns() + CHAINS_ANSWER_NS,
 			   &rows);
-	*out = PQntuples(rows) ? chains_of_row(rows, 0) : (struct chain){0};
+	*out = PQntuples(rows) ? chains_of_row(log, rows, 0) : (struct sharedlog_node){0};
 	PQclear(rows);
 	return error;
 }
@@ -177,14 +162,15 @@ static int chains_find(struct sharedlog *log, const char *node, struct chain *ou
  * One commit may have been under way when a daemon ended, so only a second shows that it runs. The
  * silence is measured here, because by the server's clock every node is silent after an outage.
  */
-static int chains_watch(struct sharedlog *log, const char *node, int64_t lost_ms, struct chain *out)
+static int chains_watch(struct sharedlog *log, const char *node, int64_t lost_ms,
+			struct sharedlog_node *out)
 {
 	int64_t since_ns = clock_monotonic_ns();
 	int beats = 0, error = chains_find(log, node, out);
 
 	while (!error && out->id && !out->is_retired) {
 		const int64_t enough_ms = out->has_stopped ? CHAINS_STOPPED_MS : lost_ms;
-		const uint64_t beat = out->beat;
+		const int64_t seen_us = out->seen_us;
 
 		if (beats == 2)
 			return BM_ELOCKED;
@@ -194,15 +180,15 @@ static int chains_watch(struct sharedlog *log, const char *node, int64_t lost_ms
 					 clock_monotonic_ns() + CHAINS_ANSWER_NS);
 		(void)poll(NULL, 0, CHAINS_LOOK_MS);
 		error = error ?: chains_find(log, node, out);
-		if (out->beat != beat && !beats++)
+		if (out->seen_us != seen_us && !beats++)
 			since_ns = clock_monotonic_ns();
 	}
 	return error;
 }
 
-int chains_await_end(struct sharedlog *log, const char *node, struct chain *out)
+int chains_await_end(struct sharedlog *log, const char *node, struct sharedlog_node *out)
 {
-	return chains_watch(log, node, CHAINS_SILENT_MS, out);
+	return chains_watch(log, node, SHAREDLOG_SILENT_MS, out);
 }
 
 int chains_refuse_name(struct sharedlog *log, const char *why)
@@ -225,7 +211,7 @@ int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns)
 		log->node ? (now_ns - log->claimed_ns) / CLOCK_NS_PER_MS : INT64_MAX;
 	struct pg_params params = {0};
 	PGresult *found = NULL;
-	struct chain chain;
+	struct sharedlog_node chain;
 	int error;
 
 	if (away_ms < CHAINS_STOPPED_MS) {
@@ -258,8 +244,9 @@ int chains_claim_name(struct sharedlog *log, int64_t *deadline_ns)
 }
 
 /* With the highest feature, a retired node never holds up an upgrade. */
-int chains_retire(struct sharedlog *log, const struct chain *chain, const struct bytes entries[2],
-		  const uint8_t hash[CHANGES_HASH_LEN], int64_t deadline_ns)
+int chains_retire(struct sharedlog *log, const struct sharedlog_node *chain,
+		  const struct bytes entries[2], const uint8_t hash[CHANGES_HASH_LEN],
+		  int64_t deadline_ns)
 {
 	struct pg_params params = {0};
 	struct pg_array rows;
@@ -270,7 +257,7 @@ int chains_retire(struct sharedlog *log, const struct chain *chain, const struct
 	for (unsigned i = 0; i < 2; i++)
 		chains_seal_row(log, chain->last + 1 + i, entries[i], &rows);
 	pg_add_int(&params, chain->id);
-	pg_add_int(&params, chain->beat);
+	pg_add_int(&params, (uint64_t)chain->seen_us);
 	pg_add_int(&params, chain->last);
 	pg_add_bytes(&params, (struct bytes){hash, CHANGES_HASH_LEN});
 	pg_add_array(&params, &rows);
@@ -280,7 +267,7 @@ int chains_retire(struct sharedlog *log, const struct chain *chain, const struct
 		"biomatch.append_audit(n.node, $3::bigint, n.audit_hash, $3::bigint + 1, "
 		"$4::bytea, $5::bytea[]), "
 		"biomatch.join_node(n.name, '" NODE_RETIRED "', 2147483647) "
-		"FROM biomatch.node n WHERE n.node = $1::bigint AND " CHAINS_BEAT " = $2::bigint",
+		"FROM biomatch.node n WHERE n.node = $1::bigint AND " NODE_SEEN " = $2::bigint",
 		&params, deadline_ns, &done);
 	if (!error && !PQntuples(done))
 		error = BM_ELOCKED;

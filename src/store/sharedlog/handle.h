@@ -15,8 +15,14 @@
 
 /* The version of a retired node. Its row stays, because its audit entries refer to it. */
 #define NODE_RETIRED "retired"
-/* Milliseconds since the node n has committed. A clock that was set back hides no silence. */
-#define NODE_SILENT "(abs(extract(epoch FROM clock_timestamp() - n.seen)) * 1000)::bigint"
+#define NODE_SEEN    "(extract(epoch FROM n.seen) * 1000000)::bigint"
+/* Every list selects these columns of the node n. A clock that was set back hides no silence. */
+#define NODE_COLUMNS                                                                               \
+	"n.node, n.name, n.version, n.ready::int, n.applied, n.audited, n.audit_sequence, "        \
+	"n.audit_hash, (extract(epoch FROM clock_timestamp() - n.fresh) * 1000)::bigint, "         \
+	"(abs(extract(epoch FROM clock_timestamp() - n.seen)) * 1000)::bigint, " NODE_SEEN
+/* Reads row i, in which NODE_COLUMNS begin at the column `at`. */
+struct sharedlog_node node_of_row(const struct sharedlog *log, const PGresult *rows, int i, int at);
 /* The key of the advisory lock on the node's name in $1. */
 #define NODE_LOCK "hashtext('biomatch'), hashtext($1::text)"
 

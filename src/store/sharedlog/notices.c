@@ -136,11 +136,10 @@ int sharedlog_members(struct sharedlog *log, const char *notice, int64_t deadlin
 		      struct arena *arena, struct sharedlog_members *out)
 {
 	static const char command[] =
-		"SELECT key, (SELECT sealed FROM biomatch.request WHERE request = key), name, "
-		"(version = '" NODE_RETIRED "')::int, (extract(epoch FROM seen) * 1e6)::bigint, "
-		"(extract(epoch FROM now()) * 1e6)::bigint FROM (SELECT *, textsend('" NOTICE_PREFIX
-		"' || name) || decode('00', 'hex') || $1::bytea AS key FROM biomatch.node) n "
-		"ORDER BY name";
+		"SELECT key, (SELECT sealed FROM biomatch.request WHERE request = key), "
+		"(extract(epoch FROM now()) * 1e6)::bigint, " NODE_COLUMNS
+		" FROM (SELECT *, textsend('" NOTICE_PREFIX "' || name) || decode('00', 'hex') || "
+		"$1::bytea AS key FROM biomatch.node) n ORDER BY name";
 	struct pg_params params = {0};
 	PGresult *found = NULL;
 	int error;
@@ -155,13 +154,9 @@ int sharedlog_members(struct sharedlog *log, const char *notice, int64_t deadlin
 	for (int i = 0; !error && i < PQntuples(found); i++) {
 		struct sharedlog_member *member = &out->list[out->n++];
 
-		member->name =
-			arena_strndup(arena, PQgetvalue(found, i, 2), pg_bytes(found, i, 2).len);
-		member->is_retired = pg_int(found, i, 3);
-		member->seen_us = (int64_t)pg_int(found, i, 4);
-		out->now_us = (int64_t)pg_int(found, i, 5);
-		error = member->name ? notice_open(log, found, i, arena, &member->notice)
-				     : BM_ENOMEM;
+		member->node = node_of_row(log, found, i, 3);
+		out->now_us = (int64_t)pg_int(found, i, 2);
+		error = notice_open(log, found, i, arena, &member->notice);
 	}
 	PQclear(found);
 	return error;

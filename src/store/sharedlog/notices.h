@@ -42,9 +42,7 @@ struct sharedlog_members {
 	int64_t now_us;
 	size_t n;
 	struct sharedlog_member {
-		const char *name;
-		bool is_retired;
-		int64_t seen_us;
+		struct sharedlog_node node;
 		struct bytes notice; /* of the name that was asked for; empty for none */
 	} * list;
 };

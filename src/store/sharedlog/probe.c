@@ -54,7 +54,7 @@ static int probe_count_row(void *ctx, uint64_t sequence, struct bytes row)
 	return 0;
 }
 
-static int probe_store_key(struct sharedlog *log, const struct chain *chains, size_t n,
+static int probe_store_key(struct sharedlog *log, const struct sharedlog_node *chains, size_t n,
 			   int64_t deadline_ns, const char **why)
 {
 	struct probe_rows rows = {0};
@@ -69,9 +69,9 @@ static int probe_store_key(struct sharedlog *log, const struct chain *chains, si
 }
 
 /* The start checks the name again, so this trusts the server's clock and seldom has to wait. */
-static int probe_name(struct sharedlog *log, struct chain chain, const char **why)
+static int probe_name(struct sharedlog *log, struct sharedlog_node chain, const char **why)
 {
-	const bool may_run = !chain.has_stopped && chain.silent_ms < CHAINS_SILENT_MS;
+	const bool may_run = !chain.has_stopped && chain.silent_ms < SHAREDLOG_SILENT_MS;
 	const int error = may_run ? chains_await_end(log, log->options.node, &chain) : 0;
 
 	if (error == BM_ELOCKED)
@@ -84,7 +84,7 @@ static int probe_name(struct sharedlog *log, struct chain chain, const char **wh
 
 int sharedlog_probe(struct sharedlog *log, int64_t deadline_ns, const char **why)
 {
-	struct chain chains[SHAREDLOG_MAX_NODES + 1];
+	struct sharedlog_node chains[SHAREDLOG_MAX_NODES + 1];
 	size_t n = 0;
 	int error;
 
@@ -93,7 +93,7 @@ int sharedlog_probe(struct sharedlog *log, int64_t deadline_ns, const char **why
 	if (!error)
 		error = probe_store_key(log, chains, n, deadline_ns, why);
 	for (size_t i = 0; !error && i < n; i++) {
-		if (!strcmp(chains[i].node, log->options.node))
+		if (chains[i].is_own)
 			error = probe_name(log, chains[i], why);
 	}
 	if (error == BM_ELOG)

@@ -260,35 +260,15 @@ void sharedlog_describe(struct sharedlog *log, const struct sharedlog_descriptio
 	log->described = *state;
 }
 
-/* Behind the columns of the head. */
-static void sharedlog_take_nodes(struct sharedlog_view *view, const PGresult *found)
-{
-	view->n_nodes = (size_t)PQntuples(found);
-	for (int i = 0; i < PQntuples(found); i++) {
-		struct sharedlog_node *node = &view->nodes[i];
-
-		*node = (struct sharedlog_node){
-			.is_own = !i,
-			.is_ready = pg_int(found, i, 12),
-			.applied = pg_int(found, i, 13),
-			.audit_waiting = pg_int(found, i, 14),
-			.age_ms = (int64_t)pg_int(found, i, 15),
-			.silent_ms = (int64_t)pg_int(found, i, 16),
-		};
-		snprintf(node->name, sizeof(node->name), "%s", PQgetvalue(found, i, 10));
-		snprintf(node->version, sizeof(node->version), "%s", PQgetvalue(found, i, 11));
-	}
-}
-
 /* All nodes of a log have dated keys, or none. */
 static int sharedlog_take_dated(struct sharedlog *log)
 {
 	struct sharedlog_dated *dated = &log->reading->view.dated;
 
-	dated->number = pg_int(log->reading->head, 0, 17);
-	dated->oldest = pg_int(log->reading->head, 0, 18);
-	dated->age_ms = (int64_t)pg_int(log->reading->head, 0, 19);
-	dated->since_ms = (int64_t)pg_int(log->reading->head, 0, 22);
+	dated->number = pg_int(log->reading->head, 0, 9);
+	dated->oldest = pg_int(log->reading->head, 0, 10);
+	dated->age_ms = (int64_t)pg_int(log->reading->head, 0, 11);
+	dated->since_ms = (int64_t)pg_int(log->reading->head, 0, 14);
 	log->reading->view.needs_forgotten_key =
 		dated->oldest < keys_oldest_dated(log->options.keys);
 	pthread_mutex_lock(&log->dated_lock);
@@ -305,16 +285,18 @@ static int sharedlog_take_head(struct sharedlog *log)
 	struct sharedlog_view *view = &log->reading->view;
 	int error;
 
-	if (!PQntuples(log->reading->head) || pg_int(log->reading->head, 0, 9) != log->node)
+	view->n_nodes = (size_t)PQntuples(log->reading->head);
+	for (size_t i = 0; i < view->n_nodes; i++)
+		view->nodes[i] = node_of_row(log, log->reading->head, (int)i, 15);
+	if (!view->n_nodes || view->nodes[0].id != log->node)
 		return BM_ECORRUPT;
-	sharedlog_take_nodes(view, log->reading->head);
-	if (!strcmp(view->nodes[0].version, NODE_RETIRED))
+	if (view->nodes[0].is_retired)
 		return sharedlog_refuse_retired(log);
 	view->audit.sequence = pg_int(log->reading->head, 0, 0);
 	view->audit.hash = pg_bytes(log->reading->head, 0, 1);
 	log->attempts_next = pg_int(log->reading->head, 0, 8);
-	log->configured = pg_int(log->reading->head, 0, 20);
-	view->common_feature = pg_int(log->reading->head, 0, 21);
+	log->configured = pg_int(log->reading->head, 0, 12);
+	view->common_feature = pg_int(log->reading->head, 0, 13);
 	view->is_begun = !PQgetisnull(log->reading->head, 0, 2);
 	if (!view->is_begun)
 		return 0;
@@ -366,15 +348,12 @@ static void sharedlog_ask(struct sharedlog *log, uint64_t after, size_t max)
 		"SELECT n.audit_sequence, n.audit_hash, h.sequence, h.epoch, h.hash, "
 		"h.base_sequence, h.base_epoch, h.base_hash, "
 		"pg_snapshot_xmin(pg_current_snapshot())::text::bigint, "
-		"n.node, n.name, n.version, n.ready::int, n.applied, "
-		"greatest(0, n.audited - n.audit_sequence), "
-		"(extract(epoch FROM clock_timestamp() - n.fresh) * 1000)::bigint, " NODE_SILENT
-		", (SELECT dated FROM biomatch.meta), (SELECT dated_oldest FROM biomatch.meta), "
+		"(SELECT dated FROM biomatch.meta), (SELECT dated_oldest FROM biomatch.meta), "
 		"(SELECT extract(epoch FROM now() - dated_since) * 1000 FROM "
 		"biomatch.meta)::bigint, pg_conf_load_time(), "
 		"(SELECT min(feature) FROM biomatch.node), "
-		"(SELECT extract(epoch FROM dated_since) * 1000 FROM biomatch.meta)::bigint "
-		"FROM biomatch.node n LEFT JOIN biomatch.head h ON true "
+		"(SELECT extract(epoch FROM dated_since) * 1000 FROM biomatch.meta)::bigint"
+		", " NODE_COLUMNS " FROM biomatch.node n LEFT JOIN biomatch.head h ON true "
 		"WHERE n.node = $1::bigint OR n.version <> '" NODE_RETIRED "' "
 		"ORDER BY n.node <> $1::bigint, n.name LIMIT $2::bigint",
 		&node);

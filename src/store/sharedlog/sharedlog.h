@@ -87,13 +87,25 @@ struct sharedlog_description {
 };
 void sharedlog_describe(struct sharedlog *log, const struct sharedlog_description *state);
 
-/* A daemon that shares the log, as it last described itself. */
 #define SHAREDLOG_MAX_NODES 64
+/* A node counts as silent after this long without a commit, and its posts as out of date. */
+#define SHAREDLOG_SILENT_MS 10000
+
+/* A daemon that shares the log, as it described itself with its last commit. */
 struct sharedlog_node {
 	char name[68], version[32];
-	bool is_own, is_ready;
-	uint64_t applied, audit_waiting; /* changes; entries of its audit log that are not here */
-	int64_t age_ms, silent_ms;       /* of its data, and of the description, when it was read */
+	bool is_own, is_ready, is_retired;
+	bool has_stopped;          /* in order, with that commit */
+	uint64_t id;               /* nodes that joined earlier have lower ones */
+	uint64_t applied;          /* its last change */
+	int64_t seen_us;           /* the time of that commit, by the server's clock */
+	int64_t age_ms, silent_ms; /* of its data, and of the description, when it was read */
+
+	/* Its audit log. Only the functions of chains.h read `first`. */
+	uint64_t first, last;           /* the entries that are here; 0 for none */
+	uint8_t hash[CHANGES_HASH_LEN]; /* of the last */
+	uint64_t written;               /* the node's own last entry, when it began that commit */
+	uint64_t audit_waiting;         /* the entries that it has yet to ship */
 };
 
 /* The dated key that new content is under, the oldest that is in use, and the age of the first. */

@@ -10,7 +10,7 @@ void sharedlog_prune_audit(struct sharedlog *log, uint64_t first)
 
 int sharedlog_tidy(struct sharedlog *log, int64_t deadline_ns)
 {
-	const struct chain own = {.id = log->node};
+	const struct sharedlog_node own = {.id = log->node};
 	struct pg_params params = {0};
 	int error, unpruned, unforgotten;
 

@@ -15,7 +15,7 @@ struct handover_look {
 	struct handover *handover;
 	struct db_txn txn;
 	int64_t deadline_ns;
-	struct chain chains[SHAREDLOG_MAX_NODES + 1];
+	struct sharedlog_node chains[SHAREDLOG_MAX_NODES + 1];
 	size_t n;
 	char noted[AUDIT_NODE_LEN];
 	uint64_t shared; /* the last entry that the store and a chain both have; 0 for none */
@@ -33,7 +33,7 @@ static int handover_compare_row(void *ctx, uint64_t sequence, struct bytes row)
 	return look->txn.error ?: HANDOVER_ENOUGH;
 }
 
-static int handover_compare(struct handover_look *look, const struct chain *chain)
+static int handover_compare(struct handover_look *look, const struct sharedlog_node *chain)
 {
 	const uint64_t end = MIN(look->handover->last, chain->last);
 	int result = 0;
@@ -45,13 +45,13 @@ static int handover_compare(struct handover_look *look, const struct chain *chai
 	return MIN(result, 0);
 }
 
-static struct chain handover_find_chain(const struct handover_look *look, const char *node)
+static struct sharedlog_node handover_find_chain(const struct handover_look *look, const char *node)
 {
 	for (size_t i = 0; i < look->n; i++) {
-		if (!strcmp(look->chains[i].node, node))
+		if (!strcmp(look->chains[i].name, node))
 			return look->chains[i];
 	}
-	return (struct chain){0};
+	return (struct sharedlog_node){0};
 }
 
 /*
@@ -89,7 +89,7 @@ static void handover_plan_by_name(const struct handover_look *look)
 	handover->owner = handover_find_chain(look, look->noted);
 	handover->drops = handover->owner.id || handover->own.last;
 	if (handover->drops)
-		memcpy(handover->owner.node, look->noted, sizeof(look->noted));
+		memcpy(handover->owner.name, look->noted, sizeof(look->noted));
 }
 
 static int handover_decide(struct handover_look *look)
@@ -133,7 +133,7 @@ static void handover_take_name(const struct handover *handover, struct db_txn *t
 	audit_set_node(txn, handover->node);
 	if (!handover->own.last)
 		audit_fork_forget(txn);
-	else if (*handover->owner.node)
+	else if (*handover->owner.name)
 		audit_fork_note(txn, &(struct audit_fork){.now_ms = clock_wall_ms(),
 							  .returned_to_ms = AUDIT_FORK_REBUILT});
 }

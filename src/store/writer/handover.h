@@ -23,9 +23,10 @@ struct handover {
 	const char *node;
 
 	/* The plan. */
-	struct chain own;   /* all zeros for a new name */
-	struct chain owner; /* the other node whose log the store has; all zeros if there is none */
-	uint64_t last;      /* the number of the store's last entry */
+	struct sharedlog_node own; /* all zeros for a new name */
+	struct sharedlog_node
+		owner; /* the other node whose log the store has; all zeros if there is none */
+	uint64_t last; /* the number of the store's last entry */
 	bool drops;
 };
 

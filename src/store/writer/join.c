@@ -210,7 +210,7 @@ static int join_hand_over(struct joining *joining)
 	*handover = (struct handover){
 		.db = joining->writer->db, .log = joining->log, .node = joining->node};
 	error = handover_plan(handover, joining->deadline_ns);
-	if (*handover->owner.node && handover->owner.last < handover->last)
+	if (*handover->owner.name && handover->owner.last < handover->last)
 		return error;
 	while (!error && handover->drops) {
 		joining->task = (struct writer_task){.run = join_drop_audit};
