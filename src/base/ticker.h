@@ -13,7 +13,7 @@
 
 struct ticker {
 	const char *name;
-	int pause_ms;
+	int pause_ms; /* the function may change it */
 	void (*tick)(void *ctx);
 	void *ctx;
 	/* ticker_start sets the rest. */

@@ -3,12 +3,12 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memstream.h"
+#include "base/ticker.h"
 #include "base/utc.h"
 #include "calendar.h"
 #include "ops.h"
@@ -19,7 +19,7 @@
 #include "store/writer/writer.h"
 #include "watch/alerts/alerts.h"
 
-#define READ_EVERY_S 15
+#define READ_EVERY_MS 15000
 /* A page that is opened several times need not read the metrics each time. */
 #define FRESH_MS 1500
 
@@ -28,10 +28,7 @@ struct status {
 	struct alerts *alerts;
 	pthread_mutex_t reading; /* held while the metrics are read, of read_ms */
 	int64_t read_ms;         /* when the newest reading was taken */
-	pthread_mutex_t lock;    /* of what follows; never held for long */
-	pthread_cond_t ending;
-	bool ends;
-	pthread_t thread;
+	struct ticker ticker;
 };
 
 static int status_read(struct status *status)
@@ -58,8 +55,9 @@ static int status_read(struct status *status)
 	return error;
 }
 
-static void status_refresh(struct status *status)
+static void status_refresh(void *ctx)
 {
+	struct status *status = ctx;
 	int error = 0;
 
 	pthread_mutex_lock(&status->reading);
@@ -70,30 +68,9 @@ static void status_refresh(struct status *status)
 		log_warning("status_not_read", "reason=%s", bm_error_reason(error));
 }
 
-static void *status_run(void *arg)
-{
-	struct status *status = arg;
-	struct timespec until;
-	bool ends;
-
-	do {
-		status_refresh(status);
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += READ_EVERY_S;
-		pthread_mutex_lock(&status->lock);
-		while (!status->ends &&
-		       !pthread_cond_timedwait(&status->ending, &status->lock, &until))
-			;
-		ends = status->ends;
-		pthread_mutex_unlock(&status->lock);
-	} while (!ends);
-	return NULL;
-}
-
 int status_open(const struct ops *ops, struct status **out)
 {
 	struct status *status = calloc(1, sizeof(*status));
-	pthread_condattr_t monotonic;
 	int error = status ? alerts_open(&status->alerts) : BM_ENOMEM;
 
 	if (error) {
@@ -102,14 +79,10 @@ int status_open(const struct ops *ops, struct status **out)
 	}
 	status->ops = ops;
 	pthread_mutex_init(&status->reading, NULL);
-	pthread_mutex_init(&status->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&status->ending, &monotonic);
-	pthread_condattr_destroy(&monotonic);
-	if (pthread_create(&status->thread, NULL, status_run, status)) {
-		alerts_close(status->alerts);
-		free(status);
+	status->ticker = (struct ticker){
+		.name = "status", .pause_ms = READ_EVERY_MS, .tick = status_refresh, .ctx = status};
+	if (ticker_start(&status->ticker)) {
+		status_close(status);
 		return BM_ENOMEM;
 	}
 	*out = status;
@@ -118,14 +91,8 @@ int status_open(const struct ops *ops, struct status **out)
 
 void status_close(struct status *status)
 {
-	pthread_mutex_lock(&status->lock);
-	status->ends = true;
-	pthread_cond_signal(&status->ending);
-	pthread_mutex_unlock(&status->lock);
-	pthread_join(status->thread, NULL);
+	ticker_stop(&status->ticker);
 	alerts_close(status->alerts);
-	pthread_cond_destroy(&status->ending);
-	pthread_mutex_destroy(&status->lock);
 	pthread_mutex_destroy(&status->reading);
 	free(status);
 }

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/ticker.h"
 #include "notices.h"
 #include "service/core/route.h"
 
@@ -18,13 +19,12 @@ struct notices {
 	struct batch_pool *pool;
 	const struct notices_topic *topics[ROSTER_TOPICS];
 	notices_counter *counter;
-	pthread_t thread;
-	bool is_running;
-	_Atomic int64_t stopped_ns;
+	struct ticker ticker;
+	_Atomic int64_t stopped_ns; /* 0 unless the thread has run and was stopped */
 
 	/* The thread's own. */
 	struct roster_state posted;
-	int64_t began_us, count_ns; /* the first turn; when the counts are due */
+	int64_t began_us, due_ns, count_ns; /* the first turn; the next; when the counts are due */
 	bool has_lost;
 	int error;
 
@@ -234,24 +234,17 @@ static int notices_turn(struct notices *notices, bool is_last)
 }
 
 /* A daemon that has not joined may be using the name of another one, so it posts nothing. */
-static void *notices_run(void *arg)
+static void notices_tick(void *ctx)
 {
-	struct notices *notices = arg;
-	struct service *service = notices->service;
-	int64_t due_ns = 0;
+	struct notices *notices = ctx;
+	const struct service *service = notices->service;
+	const int64_t now_ns = clock_monotonic_ns();
+	const bool is_joined = roster_is_joined(service);
 
-	pthread_setname_np(pthread_self(), "notices");
-	do {
-		const int64_t now_ns = clock_monotonic_ns();
-		const bool is_joined = roster_is_joined(service);
-
-		if (sharedlog_take_prompt(service->options.cluster.log, SHAREDLOG_POST) ||
-		    !is_joined)
-			due_ns = notices->count_ns = 0;
-		if (is_joined && now_ns >= due_ns && notices_turn(notices, false) != BM_EBUSY)
-			due_ns = now_ns + NOTICES_TURN_NS;
-	} while (notices_rest(service));
-	return NULL;
+	if (sharedlog_take_prompt(service->options.cluster.log, SHAREDLOG_POST) || !is_joined)
+		notices->due_ns = notices->count_ns = 0;
+	if (is_joined && now_ns >= notices->due_ns && notices_turn(notices, false) != BM_EBUSY)
+		notices->due_ns = now_ns + NOTICES_TURN_NS;
 }
 
 int notices_open(struct service *service)
@@ -273,6 +266,10 @@ int notices_open(struct service *service)
 	if (!notices)
 		return BM_ENOMEM;
 	notices->service = service;
+	notices->ticker = (struct ticker){.name = "notices",
+					  .pause_ms = NOTICES_REST_MS,
+					  .tick = notices_tick,
+					  .ctx = notices};
 	pthread_mutex_init(&notices->lock, NULL);
 	return batch_pool_open(&pool, &notices->pool);
 }
@@ -282,25 +279,25 @@ void notices_start(struct service *service)
 {
 	struct notices *notices = service->notices;
 
-	if (notices && !notices->is_running)
-		notices->is_running = !pthread_create(&notices->thread, NULL, notices_run, notices);
+	if (notices && !notices->ticker.runs && !atomic_load(&notices->stopped_ns))
+		(void)!ticker_start(&notices->ticker);
 }
 
 void notices_stop(struct service *service)
 {
 	struct notices *notices = service->notices;
 
-	if (!notices || !notices->is_running || atomic_load(&notices->stopped_ns))
+	if (!notices || !notices->ticker.runs)
 		return;
 	atomic_store(&notices->stopped_ns, clock_monotonic_ns());
-	pthread_join(notices->thread, NULL);
+	ticker_stop(&notices->ticker);
 }
 
 void notices_leave(struct service *service)
 {
 	struct notices *notices = service->notices;
 
-	if (!notices->is_running || !roster_is_joined(service))
+	if (!atomic_load(&notices->stopped_ns) || !roster_is_joined(service))
 		return;
 	/* The last writes to the disk do not count against a server that answers. */
 	if (notices->error != BM_ELOG)

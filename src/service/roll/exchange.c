@@ -3,14 +3,12 @@
  * carries sightings both ways, because a leader need not know its standby's address. The nodes of a
  * cluster post theirs as a notice; only those of 1.3.0 still call.
  */
-#include <poll.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/steady.h"
+#include "base/ticker.h"
 #include "net/client/lasting.h"
 #include "roll_state.h"
 #include "service/notices/notices.h"
@@ -23,7 +21,7 @@
 struct roll_peer {
 	struct service *service;
 	struct biomatch_options options;
-	pthread_t thread;
+	struct ticker ticker;
 	atomic_bool is_heard;
 
 	/* The thread's own. */
@@ -79,7 +77,7 @@ static int exchange_call(struct roll_peer *peer, Biomatch__Node__V1__Sightings *
 	int error;
 
 	request->purpose = (char *)(uintptr_t)peer->service->options.leader.purpose;
-	biomatch_client_set_wake(peer->client, peer->service->roll->stop_fd);
+	biomatch_client_set_wake(peer->client, peer->ticker.stop_fd);
 	error = biomatch_client_call(peer->client, rpc->path, &request->base, rpc->request,
 				     SIGHTINGS_LEASE_MS, &peer->arena, reply, &status);
 	if (!error && *reply)
@@ -134,9 +132,9 @@ static bool exchange_is_needed(struct service *service)
 	return has_estate;
 }
 
-/* Returns the milliseconds until the next turn. */
-static int exchange_turn(struct roll_peer *peer)
+static void exchange_turn(void *ctx)
 {
+	struct roll_peer *peer = ctx;
 	const int error = exchange_is_needed(peer->service) ? exchange_all(peer) : 0;
 
 	atomic_store(&peer->is_heard, !error);
@@ -146,20 +144,7 @@ static int exchange_turn(struct roll_peer *peer)
 	peer->has_complained = error != 0;
 	if (error && peer->client)
 		client_reset(peer->client);
-	return error == BM_EDENIED ? EXCHANGE_DENIED_MS : EXCHANGE_EVERY_MS;
-}
-
-static void *exchange_run(void *arg)
-{
-	struct roll_peer *peer = arg;
-	struct pollfd stop = {.fd = peer->service->roll->stop_fd, .events = POLLIN};
-	int wait_ms = 0;
-
-	pthread_setname_np(pthread_self(), "roll");
-	while (poll(&stop, 1, wait_ms) <= 0)
-		wait_ms = exchange_turn(peer);
-	biomatch_client_close(peer->client);
-	return NULL;
+	peer->ticker.pause_ms = error == BM_EDENIED ? EXCHANGE_DENIED_MS : EXCHANGE_EVERY_MS;
 }
 
 static int exchange_make_notice(struct service *service, struct arena *arena, struct bytes *out)
@@ -211,8 +196,7 @@ int exchange_start(struct service *service)
 		notices_add_topic(service, ROSTER_SIGHTINGS, &topic);
 	if (!leader->target)
 		return 0;
-	service->roll->stop_fd = eventfd(0, EFD_CLOEXEC);
-	peer = service->roll->stop_fd < 0 ? NULL : calloc(1, sizeof(*peer));
+	peer = service->roll->peer = calloc(1, sizeof(*peer));
 	if (!peer)
 		return BM_ENOMEM;
 	peer->service = service;
@@ -223,25 +207,19 @@ int exchange_start(struct service *service)
 						  .server_name = leader->server_name,
 						  .connect_ms = EXCHANGE_EVERY_MS};
 	arena_init(&peer->arena, EXCHANGE_MEMORY);
-	if (pthread_create(&peer->thread, NULL, exchange_run, peer)) {
-		free(peer);
-		return BM_ENOMEM;
-	}
-	service->roll->peer = peer;
-	return 0;
+	peer->ticker = (struct ticker){.name = "roll", .tick = exchange_turn, .ctx = peer};
+	return ticker_start(&peer->ticker);
 }
 
 void exchange_stop(struct service *service)
 {
-	struct roll *roll = service->roll;
+	struct roll_peer *peer = service->roll->peer;
 
-	if (roll->stop_fd < 0)
+	if (!peer)
 		return;
-	(void)eventfd_write(roll->stop_fd, 1);
-	if (roll->peer)
-		pthread_join(roll->peer->thread, NULL);
-	free(roll->peer);
-	close(roll->stop_fd);
+	ticker_stop(&peer->ticker);
+	biomatch_client_close(peer->client);
+	free(peer);
 }
 
 bool exchange_is_partial(struct service *service)

@@ -38,7 +38,6 @@ static int roll_open(struct service *service)
 	if (!roll)
 		return BM_ENOMEM;
 	pthread_mutex_init(&roll->reading, NULL);
-	roll->stop_fd = -1;
 	roll->sightings = sightings_new();
 	return roll->sightings ? exchange_start(service) : BM_ENOMEM;
 }

@@ -10,7 +10,6 @@ struct roll {
 	pthread_mutex_t reading; /* held while the CA's record is read; guards the stamp */
 	uint64_t stamp;          /* of the record that was read last */
 	struct roll_peer *peer;  /* the other daemon of a pair, or NULL */
-	int stop_fd;             /* becomes readable when the peer's thread has to end */
 };
 
 /* issued.c: reads the record of `biomatch cert` if it has changed, and logs a failure. */
