@@ -1,13 +1,11 @@
 #include "calendar.h"
 
-#include <openssl/err.h>
-#include <openssl/pem.h>
 #include <stdlib.h>
 
+#include "base/certs.h"
 #include "base/clock.h"
 #include "base/conf/conf.h"
 #include "base/log.h"
-#include "base/pem.h"
 #include "base/utc.h"
 #include "days_left.h"
 #include "metrics.gen.h"
@@ -26,24 +24,21 @@ static void calendar_add_file(struct ends *list, enum ends_what what, const char
 			      enum calendar_file form)
 {
 	struct ends_thing thing = {.what = what, .group = path, .name = path};
-	FILE *file = path ? fopen(path, "re") : NULL;
-	X509 *cert;
+	STACK_OF(X509) *certs = path ? certs_read(path) : NULL;
 
-	if (!file)
+	if (!certs)
 		return;
-	for (unsigned i = 0; (cert = PEM_read_X509(file, NULL, pem_no_pass_phrase, NULL)); i++) {
+	for (int i = form == CALENDAR_ISSUERS ? 1 : 0; i < sk_X509_num(certs); i++) {
+		const X509 *cert = sk_X509_value(certs, i);
 		const int64_t ends_ms = 1000 * utc_from_asn1(X509_get0_notAfter(cert));
 
-		if ((i || form != CALENDAR_ISSUERS) &&
-		    (!thing.ends_ms || (ends_ms > thing.ends_ms) == (form == CALENDAR_TRUSTED))) {
+		if (!thing.ends_ms || (ends_ms > thing.ends_ms) == (form == CALENDAR_TRUSTED)) {
 			thing.ends_ms = ends_ms;
 			thing.lifetime_ms =
 				ends_ms - 1000 * utc_from_asn1(X509_get0_notBefore(cert));
 		}
-		X509_free(cert);
 	}
-	ERR_clear_error();
-	fclose(file);
+	certs_free(certs);
 	ends_add(list, &thing);
 }
 

@@ -4,12 +4,11 @@
 #include <libgen.h>
 #include <limits.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <string.h>
 
 #include "base/certname.h"
-#include "base/pem.h"
+#include "base/certs.h"
 #include "policy/members.h"
 
 #define LOCKOUT_STEP "; correct it, or ask for that with biomatch reload --force"
@@ -38,23 +37,14 @@ int lockout_check_sender(const struct policy *policy, const char *uri,
 	return BM_ECONF;
 }
 
-static X509 *lockout_read_certificate(const char *path)
-{
-	FILE *file = fopen(path, "re");
-	X509 *cert = file ? PEM_read_X509_AUX(file, NULL, pem_no_pass_phrase, NULL) : NULL;
-
-	if (file)
-		fclose(file);
-	return cert;
-}
-
 static bool lockout_read_name(const struct conf *conf, const char *path, char out[CERTNAME_MAX])
 {
-	X509 *cert = lockout_read_certificate(path);
+	STACK_OF(X509) *chain = certs_read(path);
+	X509 *cert = sk_X509_value(chain, 0);
 	const bool is_read =
 		cert && !certname_endpoint(cert, conf->server.endpoint_names, out) && *out;
 
-	X509_free(cert);
+	certs_free(chain);
 	ERR_clear_error();
 	return is_read;
 }
@@ -114,7 +104,8 @@ int lockout_check_names(X509 *in_use, const char *path, char message[DAEMON_MESS
 {
 	GENERAL_NAMES *names = X509_get_ext_d2i(in_use, NID_subject_alt_name, NULL, NULL);
 	/* The server reports a file that cannot be read. */
-	X509 *next = lockout_read_certificate(path);
+	STACK_OF(X509) *chain = certs_read(path);
+	X509 *next = sk_X509_value(chain, 0);
 	char lost[2 * CERTNAME_MAX] = "", text[CERTNAME_MAX];
 
 	for (int i = 0; next && i < sk_GENERAL_NAME_num(names); i++) {
@@ -125,7 +116,7 @@ int lockout_check_names(X509 *in_use, const char *path, char message[DAEMON_MESS
 			snprintf(lost + len, sizeof(lost) - len, "%s%s", len ? ", " : "", text);
 	}
 	GENERAL_NAMES_free(names);
-	X509_free(next);
+	certs_free(chain);
 	ERR_clear_error();
 	if (!*lost)
 		return 0;

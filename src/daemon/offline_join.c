@@ -84,7 +84,7 @@ static int offline_check_machine(const struct conf *conf, char *message)
 	struct offline_store offline = {.message = message};
 	int error;
 
-	if (strcmp(conf->store.log, "postgresql") != 0)
+	if (!offline_shares_log(conf))
 		return offline_refuse_join(message, BM_ECONF, "store.log",
 					   "--join needs the value postgresql; copy the section "
 					   "store from a running node, and change the node's name");

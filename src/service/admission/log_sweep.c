@@ -1,5 +1,6 @@
 /* The job that erases the faces which earlier versions leave in a shared log (sweep.h). */
 #include "service/core/items.h"
+#include "service/notices/roster.h"
 #include "store/gallery/unowned.h"
 #include "store/sharedlog/sweep.h"
 
@@ -8,20 +9,12 @@
 _Static_assert(GALLERY_ITEM_MAX == CHANGES_TAG_MAX, "an item's name is its change's tag");
 
 /* Only a store that follows the log can say which of the log's items have ended. */
-static bool log_sweep_may_run(const struct service *service)
-{
-	struct writer_log_stat log;
-
-	writer_log_stat(service->options.writer, &log);
-	return service->options.cluster.log && log.connected && log.knows_head && !log.diverged;
-}
-
 static bool log_sweep_is_due(void *ctx, struct db_txn *txn)
 {
 	const struct service *service = ctx;
 
 	(void)txn;
-	return log_sweep_may_run(service) &&
+	return roster_is_joined(service) &&
 	       sweep_is_due(service->options.cluster.log, writer_position(service->options.writer));
 }
 
@@ -30,7 +23,7 @@ static uint64_t log_sweep_backlog(void *ctx, struct db_txn *txn)
 	const struct service *service = ctx;
 
 	(void)txn;
-	if (!log_sweep_may_run(service))
+	if (!roster_is_joined(service))
 		return 0;
 	return sweep_backlog(service->options.cluster.log,
 			     writer_position(service->options.writer));
@@ -78,7 +71,7 @@ static int log_sweep_step(struct job_step *step)
 				    .find_item = log_sweep_find_item,
 				    .has_item = log_sweep_has_item};
 
-	if (!log_sweep_may_run(service))
+	if (!roster_is_joined(service))
 		return BM_ELOG;
 	step->rest_ms = LOG_SWEEP_REST_MS;
 	return log_sweep_find_last(service, &rules.last)

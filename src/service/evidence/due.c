@@ -55,12 +55,6 @@ static void due_lower_by_nodes(struct due_limit *limit, const struct roster *ros
 	}
 }
 
-static int due_take(void *found, struct bytes packed)
-{
-	*(struct bytes *)found = packed;
-	return AUDIT_PAGE_FULL;
-}
-
 /*
  * Finds the first entry that is not known to be older than a time. It searches from the oldest
  * entry on, so one that a wrong clock has dated too early makes no younger ones before it due.
@@ -70,7 +64,7 @@ static int due_find_end(struct db_txn *txn, int64_t before_ms, uint64_t *oldest,
 	const struct audit_filter young = {.from_ms = before_ms, .before_ms = INT64_MAX};
 	struct bytes found;
 	struct audit_search search = {.filter = &young,
-				      .take = due_take,
+				      .take = audit_take_first,
 				      .ctx = &found,
 				      .max_looks = DUE_LOOKS,
 				      .until_ns = CLOCK_FOREVER};
@@ -94,7 +88,7 @@ static int due_find_checkpoint(struct db_txn *txn, int64_t before_ms, struct aud
 	int error;
 
 	search.filter = &filter;
-	search.take = due_take;
+	search.take = audit_take_first;
 	search.ctx = found;
 	search.until_ns = CLOCK_FOREVER;
 	error = audit_search(txn, &search);

@@ -170,12 +170,6 @@ int evidence_note_ends(const struct evidence *evidence)
 	return error;
 }
 
-static int pages_take_one(void *found, struct bytes packed)
-{
-	*(struct bytes *)found = packed;
-	return AUDIT_PAGE_FULL;
-}
-
 /* Finds the endpoint's last answered call of this RPC at this node. *out may stay NULL. */
 static int pages_find_last_call(const struct evidence *evidence, ProtobufCMessage **out)
 {
@@ -191,7 +185,7 @@ static int pages_find_last_call(const struct evidence *evidence, ProtobufCMessag
 					    .endpoint = call->client.uri};
 	struct bytes found = {0};
 	struct audit_search search = {.filter = &filter,
-				      .take = pages_take_one,
+				      .take = audit_take_first,
 				      .ctx = &found,
 				      .newest_first = true,
 				      .max_looks = PAGES_LOOKS,
@@ -228,7 +222,7 @@ int evidence_would_skip(const struct evidence *evidence, const struct audit_filt
 	ProtobufCMessage *page = NULL;
 	struct bytes found = {0};
 	struct audit_search search = {.filter = filter,
-				      .take = pages_take_one,
+				      .take = audit_take_first,
 				      .ctx = &found,
 				      .max_looks = PAGES_LOOKS,
 				      .until_ns = CLOCK_FOREVER};

@@ -359,3 +359,9 @@ int audit_search(struct db_txn *txn, struct audit_search *search)
 	free(s.sorted.at);
 	return error == AUDIT_PAGE_FULL ? 0 : error;
 }
+
+int audit_take_first(void *found, struct bytes entry)
+{
+	*(struct bytes *)found = entry;
+	return AUDIT_PAGE_FULL;
+}

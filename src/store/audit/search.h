@@ -29,6 +29,8 @@ struct audit_filter {
 
 /* take returns this if it has no room for the entry. The search ends before that entry. */
 #define AUDIT_PAGE_FULL 1
+/* A take that ends the search at the first match, and sets the struct bytes `found` to it. */
+int audit_take_first(void *found, struct bytes entry);
 
 struct audit_search {
 	const struct audit_filter *filter;

@@ -6,13 +6,9 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "store/db/db.h"
 
 #define KEPT_FILE_MAX 4096
-
-static uint64_t kept_sum(const void *record, size_t len)
-{
-	return bytes_checksum((const uint8_t *)record + sizeof(uint64_t), len - sizeof(uint64_t));
-}
 
 struct kept kept_read(const char *path)
 {
@@ -22,16 +18,15 @@ struct kept kept_read(const char *path)
 
 	if (file_read(path, KEPT_FILE_MAX, &data, &len))
 		return kept;
-	memcpy(&kept, data, MIN(len, sizeof(kept)));
-	if (len < sizeof(kept.sum) || kept.sum != kept_sum(data, len))
-		kept = (struct kept){0};
+	if (!db_record_check((struct bytes){data, len}, sizeof(kept.sum)))
+		memcpy(&kept, data, MIN(len, sizeof(kept)));
 	free(data);
 	return kept;
 }
 
 int kept_write(const char *path, struct kept *kept)
 {
-	kept->sum = kept_sum(kept, sizeof(*kept));
+	db_record_stamp(kept, sizeof(*kept));
 	return file_replace(path, kept, sizeof(*kept), 0600);
 }
 

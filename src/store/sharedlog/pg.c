@@ -647,11 +647,15 @@ int pg_query(struct pg *pg, const char *command, const struct pg_params *params,
 	PGresult *result;
 	int error;
 
+	pg->doubted = false;
 	pg_send(pg, command, params);
 	pg_sync(pg);
 	error = pg_result(pg, deadline_ns, &result) ?: pg_skip(pg, deadline_ns);
 	if (error == BM_EBUSY)
 		error = pg_fail(pg, "the server did not answer in time");
+	/* A statement that asks for a standby gets only a warning if its wait is cancelled. */
+	if (!error && pg->doubted)
+		error = pg_fail(pg, pg->error);
 	if (error || !out)
 		PQclear(result);
 	else

@@ -12,26 +12,6 @@ static const char side_session[] =
 	"('client_connection_check_interval', '1s'), ('tcp_keepalives_idle', '2'), "
 	"('tcp_keepalives_interval', '1'), ('tcp_keepalives_count', '3')) AS setting(name, value)";
 
-/* A statement that asks for a standby gets only a warning if its wait is cancelled. */
-static int side_run(struct side *side, const char *command, const struct pg_params *params,
-		    int64_t deadline_ns, PGresult **out)
-{
-	PGresult *result = NULL;
-	int error = pg_query(&side->pg, command, params, deadline_ns, &result);
-
-	if (!error && side->pg.doubted)
-		error = pg_fail(&side->pg, side->pg.error);
-	if (error || !out)
-		PQclear(result);
-	else
-		*out = result;
-	if (error && clock_monotonic_ns() >= side->quiet_ns) {
-		side->quiet_ns = clock_monotonic_ns() + SIDE_LOGS_APART_NS;
-		log_notice("log_statement_failed", "reason=%s", side->pg.error);
-	}
-	return error;
-}
-
 int side_query(struct sharedlog *log, const char *command, const struct pg_params *params,
 	       int64_t deadline_ns, PGresult **out)
 {
@@ -45,8 +25,13 @@ int side_query(struct sharedlog *log, const char *command, const struct pg_param
 	if (!side->pg.conn)
 		error = pg_open(&side->pg, log->options.conninfo, deadline_ns)
 				?: pg_query(&side->pg, side_session, NULL, deadline_ns, NULL);
-	if (!error)
-		error = side_run(side, command, params, deadline_ns, out);
+	if (!error) {
+		error = pg_query(&side->pg, command, params, deadline_ns, out);
+		if (error && clock_monotonic_ns() >= side->quiet_ns) {
+			side->quiet_ns = clock_monotonic_ns() + SIDE_LOGS_APART_NS;
+			log_notice("log_statement_failed", "reason=%s", side->pg.error);
+		}
+	}
 	timed_lock_release(&side->lock);
 	return error ? BM_ELOG : 0;
 }
