@@ -56,15 +56,15 @@ struct kept kept_of_store(const char *store_dir)
 	const struct dirent *entry;
 	struct kept all = {0};
 
+	/* A summary that is damaged or cannot be listed may stand for a backup of any age. */
 	if (!entries)
-		return all;
+		return (struct kept){.oldest_ms = 1};
 	while ((entry = readdir(entries))) {
 		struct kept one;
 
 		if (fnmatch(KEPT_PREFIX "????????????????", entry->d_name, 0))
 			continue;
 		one = kept_read(PATH_IN(store_dir, entry->d_name));
-		/* A damaged summary may stand for a backup of any age. */
 		one.oldest_ms = MAX(one.oldest_ms, 1);
 		if (all.oldest_ms)
 			kept_join(&all, &one);

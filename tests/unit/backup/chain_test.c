@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "store/backup/kept.h"
 #include "store/db/watch.h"
 #include "tempdir.h"
 
@@ -368,6 +369,13 @@ static void test_status(void **state)
 	assert_int_equal(backup_status_read(t.dir).good_ms, good_ms);
 }
 
+static void test_summaries_that_cannot_be_listed_count_as_old_backups(void **state)
+{
+	(void)state;
+	assert_int_equal(kept_of_store(t.dir).oldest_ms, 0);
+	assert_int_equal(kept_of_store(PATH_IN(t.dir, "missing")).oldest_ms, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -381,6 +389,7 @@ int main(void)
 		TEST(test_a_snapshot_stays_while_the_store_reuses_its_pages),
 		TEST(test_a_new_snapshot_is_already_kept_by_another_process),
 		TEST(test_status),
+		TEST(test_summaries_that_cannot_be_listed_count_as_old_backups),
 	};
 
 	return cmocka_run_group_tests_name("chain", tests, NULL, NULL);
