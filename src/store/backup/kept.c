@@ -6,13 +6,9 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "store/db/db.h"
 
 #define KEPT_FILE_MAX 4096
-
-static uint64_t kept_sum(const void *record, size_t len)
-{
-	return bytes_checksum((const uint8_t *)record + sizeof(uint64_t), len - sizeof(uint64_t));
-}
 
 struct kept kept_read(const char *path)
 {
@@ -22,16 +18,15 @@ struct kept kept_read(const char *path)
 
 	if (file_read(path, KEPT_FILE_MAX, &data, &len))
 		return kept;
-	memcpy(&kept, data, MIN(len, sizeof(kept)));
-	if (len < sizeof(kept.sum) || kept.sum != kept_sum(data, len))
-		kept = (struct kept){0};
+	if (!db_record_check((struct bytes){data, len}, sizeof(kept.sum)))
+		memcpy(&kept, data, MIN(len, sizeof(kept)));
 	free(data);
 	return kept;
 }
 
 int kept_write(const char *path, struct kept *kept)
 {
-	kept->sum = kept_sum(kept, sizeof(*kept));
+	db_record_stamp(kept, sizeof(*kept));
 	return file_replace(path, kept, sizeof(*kept), 0600);
 }
 
@@ -61,15 +56,15 @@ struct kept kept_of_store(const char *store_dir)
 	const struct dirent *entry;
 	struct kept all = {0};
 
+	/* A summary that is damaged or cannot be listed may stand for a backup of any age. */
 	if (!entries)
-		return all;
+		return (struct kept){.oldest_ms = 1};
 	while ((entry = readdir(entries))) {
 		struct kept one;
 
 		if (fnmatch(KEPT_PREFIX "????????????????", entry->d_name, 0))
 			continue;
 		one = kept_read(PATH_IN(store_dir, entry->d_name));
-		/* A damaged summary may stand for a backup of any age. */
 		one.oldest_ms = MAX(one.oldest_ms, 1);
 		if (all.oldest_ms)
 			kept_join(&all, &one);
