@@ -151,7 +151,7 @@ DEPS_fsck := base audit changes db gallery wire
 DEPS_dump := base audit changes db gallery wire
 
 DEPS_policy    := base conf text pack batch quality
-HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h
+HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h shipped.h
 
 DEPS_step    := wire
 HEADERS_step := step.h attack.h
@@ -203,7 +203,7 @@ DEPS_preview := sandbox base face
 
 DEPS_video := sandbox base face
 
-DEPS_try := base client launch protojson wire
+DEPS_try := base client launch policy protojson wire
 LIBS_try := -ljansson -levent_extra -levent_core
 
 DEPS_hub := base outbound pack

@@ -124,6 +124,8 @@ enum {
 	KEY_FOLDER,
 	KEY_PICTURES,
 	KEY_PORT,
+	KEY_SERVICE_PORT,
+	KEY_IN_CONTAINER,
 	KEY_NO_BROWSER,
 	KEY_SOURCE,
 	KEY_INTO,
@@ -168,16 +170,19 @@ const struct argp_option connect_options[] = {
 };
 
 const struct command commands[] = {
-	{"try", "[FOLDER]", "Start a private service, and open a page for your own photographs and camera",
-	 0, 1, 0, (const struct argp_option[]){
+	{"try", "[FOLDER]\n--policy=NAME [-- COMMAND...]", "Start a private service, for your own photographs and camera or for your tests",
+	 0, CLI_MAX_EXPECTED, 0, (const struct argp_option[]){
+		{"policy", KEY_POLICY, "FILE", 0, "Start a throw-away service under this file, or under doors, example or hongkong", 0},
 		{"port", KEY_PORT, "N", 0, "The port of the page [8440, or a free one]", 0},
+		{"service-port", KEY_SERVICE_PORT, "N", 0, "The port of the service, if it is free [any]", 0},
 		{"no-browser", KEY_NO_BROWSER, NULL, 0, "Print the page's address, and open no browser", 0},
-		{"pack", KEY_PACK, "NAME", 0, "The model pack, as `biomatch packs` lists it [sface if it can be fetched]", 0},
+		{"in-container", KEY_IN_CONTAINER, NULL, 0, "Serve the page on the container's network; publish its port on 127.0.0.1 alone", 0},
+		{"pack", KEY_PACK, "NAME", 0, "A pack that 'biomatch packs' lists, or the path of its directory [sface, or else faceplugin]", 0},
 		{0}},
-	 run_try, NULL, "try\ntry my-trial --no-browser --port=9000", "", "Start here"},
+	 run_try, NULL, "try\ntry my-trial --no-browser --port=9000\ntry --policy=hongkong -- sh test.sh", "", "Start here"},
 	{"evaluate", "PAIRS.csv", "Play logged captures and references through a private service, and report who gets through",
 	 1, 1, 0, (const struct argp_option[]){
-		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
 		{"purpose", KEY_PURPOSE, "NAME", 0, "The purpose whose decisions are played [the only one that fits]", 0},
 		{"pack", KEY_PACK, "NAME", 0, "The model pack, by its name or directory [that of this machine's service, or sface]", 0},
 		{"second-policy", KEY_SECOND_POLICY, "FILE", 0, "Play the list under this policy, too, and show who is treated differently", 0},
@@ -194,7 +199,7 @@ const struct command commands[] = {
 		{"encoding", KEY_ENCODING, "NAME", 0, "Of a list that is neither UTF-8 nor UTF-16, as in windows-1252 or big5-hkscs", 0},
 		{"jobs", KEY_JOBS, "N", 0, "Pairs that are played at a time [two for each core]", 0},
 		{0}},
-	 run_evaluate, NULL, "evaluate pairs.csv --policy=hongkong.yaml --purpose=departure\nevaluate pairs.csv --policy=now.yaml --second-policy=next.yaml --purpose=departure --by=site", "", "Start here"},
+	 run_evaluate, NULL, "evaluate pairs.csv --policy=hongkong --purpose=departure\nevaluate pairs.csv --policy=now.yaml --second-policy=next.yaml --purpose=departure --by=site", "", "Start here"},
 	{"init", "[NAME...]", "Make keys and certificates for a new service with these host names",
 	 0, CLI_MAX_ARGS - 4, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
@@ -660,7 +665,7 @@ const struct command commands[] = {
 	{"policy close", "PURPOSE...", "Take purposes out of the policy's file, as after an import",
 	 1, CLI_MAX_ARGS, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
 		{"force", KEY_FORCE, NULL, 0, "Close a purpose although its cases wait; their faces will not be stored", 0},
 		{0}},
 	 run_policy_close, NULL, "policy close register-import", "", "Policy"},
@@ -815,7 +820,7 @@ const struct command commands[] = {
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "List who would get a certificate, and write nothing", 0},
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
 		{0}},
 	 run_cert_officers, NULL, "cert officers officers.csv officers\ncert officers registrars.csv officers --class=registrar", "", "Certificates and keys"},
@@ -829,7 +834,7 @@ const struct command commands[] = {
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "List the endpoints that would get a certificate, and write nothing", 0},
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
 		{0}},
 	 run_cert_estate, NULL, "cert estate certificates --requests=requests\ncert estate certificates --site=lo-wu --class=echannel-departure\ncert estate certificates --renew", "", "Certificates and keys"},
@@ -837,7 +842,7 @@ const struct command commands[] = {
 	 0, 0, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "The policy [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
 		{"seen", KEY_SEEN, "FILE", 0, "A saved copy of a daemon's page /certificates, for a CA without a network", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "List what would be renewed, and write nothing", 0},
 		{0}},

@@ -354,6 +354,12 @@ options:
     value: N
     max: 65535
     help: The port of the page [8440, or a free one]
+  service-port:
+    value: N
+    max: 65535
+    help: The port of the service, if it is free [any]
+  in-container:
+    help: Serve the page on the container's network; publish its port on 127.0.0.1 alone
   no-browser:
     help: Print the page's address, and open no browser
   source:
@@ -381,7 +387,7 @@ options:
     help: The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]
   policy:
     value: FILE
-    help: The policy [policy.file of the configuration]
+    help: A policy's file, or doors, example or hongkong [policy.file of the configuration]
   seen:
     value: FILE
     help: A saved copy of a daemon's page /certificates, for a CA without a network
@@ -1698,14 +1704,22 @@ commands:
       newly doubtful policy, or a server certificate that drops a name, is refused without `--confirm`.
 
   try:
-    usage: "[FOLDER]"
-    summary: Start a private service, and open a page for your own photographs and camera
+    usage: ["[FOLDER]", "--policy=NAME [-- COMMAND...]"]
+    arguments: [0, CLI_MAX_EXPECTED]
+    summary: Start a private service, for your own photographs and camera or for your tests
     run: run_try
     needs: nothing
-    options: [port, no-browser, pack]
+    options:
+      - policy: Start a throw-away service under this file, or under doors, example or hongkong
+      - port
+      - service-port
+      - no-browser
+      - in-container
+      - pack: A pack that 'biomatch packs' lists, or the path of its directory [sface, or else faceplugin]
     examples:
       - try
       - try my-trial --no-browser --port=9000
+      - try --policy=hongkong -- sh test.sh
     manual: >-
       Starts a service for you alone, without root or configuration, on 127.0.0.1. It opens a page on which you compare
       two pictures, search a folder, and use your camera as a gate and as a lane. It also prints lines for the command
@@ -1714,6 +1728,12 @@ commands:
       Keys and templates are stored in FOLDER, by default `~/.local/share/biomatch/try` (XDG_DATA_HOME), and are used
       again at the next start. Delete the folder to erase them. A folder keeps the pack of its first start. If the trial
       is running already, the command opens its page. The browser is started by BROWSER, or else by `xdg-open`.
+
+      With `--policy`, the service has that policy, its galleries, a certificate for each class, and two officers. All
+      is in a temporary folder, which is removed at the end. COMMAND gets BIOMATCH_TARGET, BIOMATCH_CA, BIOMATCH_PROFILES
+      and BIOMATCH_TRIAL, which names that folder. Input, output, signals and exit status are the command's. As in a
+      shell, the status is 126 if it cannot be run, 127 if it is not found, and 128 plus the number of a signal that has
+      ended it. Without COMMAND, `try` prints the variables and waits.
 
   evaluate:
     usage: PAIRS.csv
@@ -1738,7 +1758,7 @@ commands:
       - encoding
       - jobs: Pairs that are played at a time [two for each core]
     examples:
-      - evaluate pairs.csv --policy=hongkong.yaml --purpose=departure
+      - evaluate pairs.csv --policy=hongkong --purpose=departure
       - evaluate pairs.csv --policy=now.yaml --second-policy=next.yaml --purpose=departure --by=site
     manual: >-
       The list has a row for each try, with files in the columns `capture` and `reference`. It may have the columns

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/core/local.h"
+#include "cli/launch/launch.h"
 #include "command.h"
 
 #define DEFAULT_TIMEOUT_MS 30000
@@ -21,6 +22,31 @@ static struct options default_options(void)
 		.session = getenv("BIOMATCH_SESSION"),
 		.timeout_ms = DEFAULT_TIMEOUT_MS,
 	};
+}
+
+/* Returns what a command lacks if it would turn to this machine's installed service, or NULL. */
+static const char *main_lacks_own_service(const struct command *command, const struct options *o)
+{
+	if (command->run == run_top || command->run == run_estate)
+		return o->n_args ? NULL : "leave the trial, or give HOST:PORT";
+	if (o->config || (command->run == run_cert_fetch && !o->all))
+		return NULL;
+	for (const struct argp_option *option = command->options; option->name; option++) {
+		if (!strcmp(option->name, "config"))
+			return "leave the trial, or give --config";
+	}
+	return NULL;
+}
+
+/* A test under `try --policy` must not reach the real service by a default. */
+static int main_stay_in_trial(const struct command *command, const struct cli *cli)
+{
+	const struct failure failure = {.message = LAUNCH_TRIAL
+					" is set, but this command would use the installed service",
+					.hint = main_lacks_own_service(command, &cli->options)};
+
+	return getenv(LAUNCH_TRIAL) && failure.hint ? cli_fail(cli, EXIT_USAGE, &failure)
+						    : EXIT_DONE;
 }
 
 /* Whether "calibrate" is about a gallery, which the service has. */
@@ -62,7 +88,7 @@ int main(int argc, char **argv)
 		return help_answer(argc, argv);
 	options_parse(command, argc - words, argv + words, &cli.options);
 	cli.call = command->call;
-	result = outputs_check(command, &cli);
+	result = main_stay_in_trial(command, &cli) ?: outputs_check(command, &cli);
 	if (!result && command->needs & NEEDS_CONNECTION && command->run != run_cert_fetch)
 		result = cli_open(&cli);
 	if (result == EXIT_DONE)

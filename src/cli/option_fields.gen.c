@@ -105,6 +105,8 @@ const struct option_field option_fields[] = {
 	{"folder", OPTION_KIND_OF(folder), offsetof(struct options, folder), ~0u},
 	{"pictures", OPTION_KIND_OF(pictures), offsetof(struct options, pictures), ~0u},
 	{"port", OPTION_KIND_OF(port), offsetof(struct options, port), 65535},
+	{"service-port", OPTION_KIND_OF(service_port), offsetof(struct options, service_port), 65535},
+	{"in-container", OPTION_KIND_OF(in_container), offsetof(struct options, in_container), ~0u},
 	{"no-browser", OPTION_KIND_OF(no_browser), offsetof(struct options, no_browser), ~0u},
 	{"source", OPTION_KIND_OF(source), offsetof(struct options, source), ~0u},
 	{"into", OPTION_KIND_OF(into), offsetof(struct options, into), ~0u},

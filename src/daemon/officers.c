@@ -3,14 +3,9 @@
 #include <string.h>
 
 #include "base/embed.h"
+#include "base/officers_page.h"
 
-/* clang-format off */
-#define SCRIPTS(X) \
-	X(calls) X(captures) X(claim) X(corrections) X(desk) X(dialog) X(events) X(filters) \
-	X(findings) X(interruption) X(keys) X(language) X(lists) X(messages) X(officers) \
-	X(outlook) X(person) X(pictures) X(rows) X(sentences) X(sign_in) X(texts) X(tone) X(view) \
-	X(words)
-/* clang-format on */
+#define SCRIPTS(X)         X(calls) OFFICERS_MODULES(X)
 #define EMBED_SCRIPT(name) EMBED(name##_js, "src/daemon/officers/" #name ".js");
 #define SERVE_SCRIPT(name) {"/" #name ".js", MEDIA_SCRIPT, name##_js},
 

@@ -6,6 +6,7 @@
 
 #include "base/conf/yaml.h"
 #include "local.h"
+#include "policy/shipped.h"
 
 /* Returns the path in an option of the configuration, or else the usual one beside that file. */
 static void policy_file_find(const char *config, const char *section, const char *key,
@@ -68,11 +69,23 @@ struct policy *policy_file_read(const char *path, char message[POLICY_MESSAGE_LE
 	return policy_open(path, NULL, &policy, message) ? NULL : policy;
 }
 
-int policy_file_open(const struct cli *cli, const char *path, struct policy **out)
+int policy_file_resolve(const struct cli *cli, const char *name, char out[PATH_MAX])
 {
-	char message[POLICY_MESSAGE_LEN] = "out of memory";
+	char message[POLICY_MESSAGE_LEN];
+
+	if (policy_locate(name, out, message))
+		return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
+	return EXIT_DONE;
+}
+
+int policy_file_open(const struct cli *cli, const char *name, struct policy **out)
+{
+	char path[PATH_MAX], message[POLICY_MESSAGE_LEN] = "out of memory";
 	const char *hint = "the service's own policy needs sudo; --policy names another one";
 
+	*out = NULL;
+	if (policy_file_resolve(cli, name, path))
+		return EXIT_LOCAL;
 	*out = policy_file_read(path, message);
 	if (*out)
 		return EXIT_DONE;

@@ -11,7 +11,9 @@
 void policy_file_locate(const char *config, char out[PATH_MAX]);
 /* Returns NULL, and a message, if the file cannot be used. */
 struct policy *policy_file_read(const char *path, char message[POLICY_MESSAGE_LEN]);
-/* The same, but prints the message and returns an exit code. */
-int policy_file_open(const struct cli *cli, const char *path, struct policy **out) BM_MUST_CHECK;
+/* Finds a file or a shipped policy (policy_locate). Prints a failure, and returns an exit code. */
+int policy_file_resolve(const struct cli *cli, const char *name, char out[PATH_MAX]) BM_MUST_CHECK;
+/* Resolves and reads a policy. Prints a failure, and returns an exit code. */
+int policy_file_open(const struct cli *cli, const char *name, struct policy **out) BM_MUST_CHECK;
 
 #endif

@@ -1,7 +1,5 @@
 #include "stage.h"
 
-#include <errno.h>
-#include <ftw.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -16,34 +14,17 @@
  */
 #define STAGE_KEY "one key for each evaluation run."
 
-static int stage_remove_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-	(void)st;
-	(void)kind;
-	(void)at;
-	return remove(path);
-}
-
-static bool stage_remove(const char *path)
-{
-	return !nftw(path, stage_remove_entry, 8, FTW_DEPTH | FTW_PHYS) || errno == ENOENT;
-}
-
 int stage_open(struct stage *stage)
 {
-	const char *tmp = getenv("TMPDIR");
-	char path[PATH_MAX];
-
 	*stage = (struct stage){.store = memfd_create("store", MFD_CLOEXEC)};
 	/* A core dump would hold pictures. */
 	if (stage->store < 0 || fchmod(stage->store, 0600) ||
 	    setrlimit(RLIMIT_CORE, &(struct rlimit){0}))
 		return launch_fail("a store in memory cannot be made: %m");
-	if (!mkdtemp(file_join(path, tmp && *tmp ? tmp : "/tmp", "biomatch-evaluate-XXXXXX")))
-		return launch_fail("a temporary folder cannot be made: %m; set TMPDIR");
-	strcpy(stage->folder, path);
-	if (chdir(path))
-		return launch_fail("%s cannot be entered: %m; set TMPDIR", path);
+	if (launch_make_folder("biomatch-evaluate-XXXXXX", stage->folder))
+		return BM_EIO;
+	if (chdir(stage->folder))
+		return launch_fail("%s cannot be entered: %m; set TMPDIR", stage->folder);
 	return launch_write("store.key", STAGE_KEY) ?: launch_make_keys();
 }
 
@@ -52,7 +33,7 @@ int stage_clear(const struct stage *stage, const char *pack)
 	char store[64];
 
 	snprintf(store, sizeof(store), "/proc/%d/fd/%d", getpid(), stage->store);
-	if (ftruncate(stage->store, 0) || !stage_remove("store") || !stage_remove("pack") ||
+	if (ftruncate(stage->store, 0) || !launch_remove("store") || !launch_remove("pack") ||
 	    mkdir("store", 0700) || symlink(store, "store/data.mdb") || symlink(pack, "pack"))
 		return launch_fail("%s cannot be written: %m; set TMPDIR", stage->folder);
 	return 0;
@@ -90,6 +71,6 @@ void stage_close(struct stage *stage)
 	stage_halt(stage);
 	if (stage->store >= 0)
 		close(stage->store);
-	if (*stage->folder && (chdir("/") || !stage_remove(stage->folder)))
+	if (*stage->folder && (chdir("/") || !launch_remove(stage->folder)))
 		fprintf(stderr, "%s cannot be removed: %m. It holds no face.\n", stage->folder);
 }

@@ -32,25 +32,35 @@ static bool biomatchd_last_line(const char *path, char line[BIOMATCHD_LINE])
 }
 
 /* Programs have the printed address in them, so the last start's port is used while it is free. */
-static unsigned biomatchd_port(void)
+static unsigned biomatchd_port(const struct launch_daemon *daemon)
 {
 	char address[BIOMATCHD_LINE], message[256];
 	struct listening probe;
 
-	if (!biomatchd_last_line("target", address) || listen_open(address, &probe, message))
+	if (daemon->port)
+		snprintf(address, sizeof(address), LAUNCH_HOST ":%u", daemon->port);
+	else if (!biomatchd_last_line("target", address))
+		return 0;
+	if (listen_open(address, &probe, message))
 		return 0;
 	listen_close(&probe);
 	return probe.port;
 }
 
 /* On a busy laptop a late answer is better than a refusal, so the limits on time are long. */
-static int biomatchd_configure(void)
+static int biomatchd_configure(const struct launch_daemon *daemon)
 {
+	/* These are meant for the unit in which the terminal runs. */
+	static const char *const foreign[] = {"CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"};
 	char face[PATH_MAX];
 	int error = child_locate("biomatch-face", face);
 
 	if (error)
 		return error;
+	for (size_t i = 0; i < sizeof(foreign) / sizeof(foreign[0]); i++) {
+		if (unsetenv(foreign[i]))
+			return launch_fail("%s cannot be unset: %m", foreign[i]);
+	}
 	if ((mkdir("store", 0700) && errno != EEXIST) || (unlink("port") && errno != ENOENT) ||
 	    (unlink("biomatch-face") && errno != ENOENT) || symlink(face, "biomatch-face"))
 		return launch_fail("the folder cannot be written: %m");
@@ -76,21 +86,15 @@ static int biomatchd_configure(void)
 			    "  run: 1m\n"
 			    "  pack: pack\n"
 			    "  program: biomatch-face\n",
-			    biomatchd_port());
+			    biomatchd_port(daemon));
 }
 
 static int biomatchd_spawn(struct launch_daemon *daemon)
 {
 	static const char *const argv[] = {"biomatchd", "--config=./biomatchd.yaml",
 					   "--port-file=port", NULL};
-	/* These are meant for the unit in which the terminal runs. */
-	static const char *const foreign[] = {"CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"};
 	int log, error;
 
-	for (size_t i = 0; i < sizeof(foreign) / sizeof(foreign[0]); i++) {
-		if (unsetenv(foreign[i]))
-			return launch_fail("%s cannot be unset: %m", foreign[i]);
-	}
 	log = open(BIOMATCHD_LOG, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (log < 0)
 		return launch_fail(BIOMATCHD_LOG " cannot be written: %m");
@@ -134,6 +138,9 @@ static int biomatchd_wait(struct launch_daemon *daemon)
 		usleep(BIOMATCHD_POLL_US);
 	}
 	snprintf(daemon->target, sizeof(daemon->target), LAUNCH_HOST ":%.5s", port);
+	if (daemon->port && strtoul(port, NULL, 10) != daemon->port)
+		launch_say("Port %u is not free, so the service is at %s.", daemon->port,
+			   daemon->target);
 	return launch_write("target", "%s\n", daemon->target);
 }
 
@@ -175,9 +182,21 @@ int biomatchd_create_gallery(const struct launch_daemon *daemon, const char *nam
 	return error;
 }
 
+int biomatchd_create_store(const struct launch_daemon *daemon)
+{
+	static const char *const argv[] = {"biomatchd", "--config=./biomatchd.yaml",
+					   "--create-store", NULL};
+	const int error = biomatchd_configure(daemon);
+	char line[PATH_MAX];
+
+	if (error || child_ask(argv, line))
+		return error;
+	return launch_fail("the service cannot start with this policy and pack; see above");
+}
+
 int biomatchd_start(struct launch_daemon *daemon)
 {
-	return biomatchd_configure() ?: biomatchd_spawn(daemon) ?: biomatchd_wait(daemon);
+	return biomatchd_configure(daemon) ?: biomatchd_spawn(daemon) ?: biomatchd_wait(daemon);
 }
 
 int biomatchd_stop(struct launch_daemon *daemon)

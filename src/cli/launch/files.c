@@ -1,9 +1,36 @@
-/* The files that a private daemon needs: its keys and its model pack. */
+/* The files that a private daemon needs: its folder, its keys and its model pack. */
+#include <errno.h>
+#include <ftw.h>
 #include <stdarg.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "launch.h"
+
+int launch_make_folder(const char *pattern, char out[PATH_MAX])
+{
+	const char *tmp = getenv("TMPDIR");
+	char parent[PATH_MAX];
+
+	if (realpath(tmp && *tmp ? tmp : "/tmp", parent) &&
+	    mkdtemp(file_join(out, parent, pattern)))
+		return 0;
+	*out = '\0';
+	return launch_fail("a temporary folder cannot be made: %m; set TMPDIR");
+}
+
+static int launch_remove_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	(void)st;
+	(void)kind;
+	(void)at;
+	return remove(path);
+}
+
+bool launch_remove(const char *path)
+{
+	return !nftw(path, launch_remove_entry, 8, FTW_DEPTH | FTW_PHYS) || errno == ENOENT;
+}
 
 int launch_make_keys(void)
 {

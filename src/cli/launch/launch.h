@@ -20,11 +20,14 @@
 #define LAUNCH_HOST       "127.0.0.1"
 #define LAUNCH_TIMEOUT_MS 180000
 #define LAUNCH_DAYS       "--days=3650"
+/* This variable names the folder of `try --policy` to its command. */
+#define LAUNCH_TRIAL "BIOMATCH_TRIAL"
 
 struct launch_daemon {
 	const char *folder; /* errors name the log in it; NULL if the folder will be removed */
 	char target[32];    /* the daemon's address */
 	pid_t pid;          /* 0 if it does not run */
+	unsigned port;      /* is used if it is free; 0 for the last start's, or any */
 };
 
 /* say.c */
@@ -49,6 +52,10 @@ bool child_ask(const char *const argv[], char line[PATH_MAX]) BM_MUST_CHECK;
 int child_preview(struct bytes picture, unsigned side, char **bmp, size_t *len) BM_MUST_CHECK;
 
 /* files.c */
+/* Makes a private folder in TMPDIR, as mkdtemp does, and returns its absolute path. */
+int launch_make_folder(const char *pattern, char out[PATH_MAX]) BM_MUST_CHECK;
+/* Removes a file or a whole folder, if it exists. Returns false with errno, without printing. */
+bool launch_remove(const char *path) BM_MUST_CHECK;
 /* Makes the keys that are missing. lane.pem is for the class and the deployment "trial". */
 int launch_make_keys(void) BM_MUST_CHECK;
 /* Finds or fetches a pack, and returns its directory. name and source may be NULL. */
@@ -58,6 +65,8 @@ int launch_write(const char *name, const char *format, ...) BM_MUST_CHECK
 	__attribute__((format(printf, 2, 3)));
 
 /* biomatchd.c */
+/* Makes the store with the policy's galleries, before the first start. */
+int biomatchd_create_store(const struct launch_daemon *daemon) BM_MUST_CHECK;
 /* Configures and starts the daemon, and waits until it serves. */
 int biomatchd_start(struct launch_daemon *daemon) BM_MUST_CHECK;
 /* Fails if the daemon has ended. */

@@ -15,36 +15,15 @@
 
 #define INIT_POLICY_MAX ((size_t)1 << 20)
 
-/* A name that is no file stands for a shipped policy, of an installation or of a checkout. */
-static const char *init_policy_find(const char *name, char out[PATH_MAX])
-{
-	static const char *const places[] = {"../share/biomatch", "../../config"};
-	char self[PATH_MAX] = "";
-	struct stat st;
-
-	if (strchr(name, '/') || (!stat(name, &st) && !S_ISDIR(st.st_mode)) ||
-	    readlink("/proc/self/exe", self, sizeof(self) - 1) <= 0)
-		return name;
-	*basename(self) = '\0';
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(out, PATH_MAX, "%.3000s%s/%.256s.yaml", self, places[i], name);
-		if (!access(out, F_OK))
-			return out;
-	}
-	return name;
-}
-
 int init_policy_begin(const struct cli *cli, const char *config, struct init_policy *out)
 {
 	const struct options *o = &cli->options;
-	char shipped[PATH_MAX];
 	int result;
 
 	*out = (struct init_policy){0};
 	policy_file_locate(config, out->path);
 	snprintf(out->kept, sizeof(out->kept), "%s.before", out->path);
-	result = policy_file_open(cli, o->policy ? init_policy_find(o->policy, shipped) : out->path,
-				  &out->policy);
+	result = policy_file_open(cli, o->policy ?: out->path, &out->policy);
 	if (result || policy_find_administrator(out->policy, out->administrator))
 		return result;
 	snprintf(out->administrator, sizeof(out->administrator),

@@ -7,6 +7,7 @@
 #include "base/parse.h"
 #include "biomatch/v1/policy_service.pb-c.h"
 #include "cli/command.h"
+#include "cli/core/policy_file.h"
 
 #define POLICY_FILE_MAX ((size_t)256 << 10)
 
@@ -116,11 +117,14 @@ static int policy_propose(struct cli *cli, Biomatch__V1__ProposePolicyRequest re
 int run_policy_propose(struct cli *cli)
 {
 	Biomatch__V1__ProposePolicyRequest request = BIOMATCH__V1__PROPOSE_POLICY_REQUEST__INIT;
-	char *text = NULL;
+	char path[PATH_MAX], *text = NULL;
 	uint8_t *data;
 	size_t len;
-	int result, error = file_read(cli->options.args[0], POLICY_FILE_MAX, &data, &len);
+	int error, result = policy_file_resolve(cli, cli->options.args[0], path);
 
+	if (result)
+		return result;
+	error = file_read(path, POLICY_FILE_MAX, &data, &len);
 	if (!error) {
 		text = strndup((const char *)data, len);
 		free(data);

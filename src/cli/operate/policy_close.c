@@ -212,12 +212,17 @@ static int shut_report(const struct options *o, const char *path, const char *ve
 int run_policy_close(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	char own[PATH_MAX];
+	char own[PATH_MAX], found[PATH_MAX];
 	const char *path = o->policy ? o->policy : own;
 	struct policy *policy;
 	int result;
 
 	policy_file_locate(local_config(o), own);
+	if (policy_file_resolve(cli, path, found))
+		return EXIT_LOCAL;
+	if (strcmp(found, path) != 0)
+		return cert_fail(cli, found, "a shipped policy is not changed",
+				 "copy it, and name the copy with --policy");
 	result = policy_file_open(cli, path, &policy);
 	if (result)
 		return result;

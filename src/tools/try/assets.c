@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/embed.h"
+#include "base/officers_page.h"
 #include "web.h"
 
 /* clang-format off */
@@ -9,11 +10,6 @@
 	X(album) X(camera) X(compare) X(drawings) X(files) X(gate) X(lane) \
 	X(people) X(photo) X(rate) X(referral) X(search) X(service) X(slot) \
 	X(try) X(view) X(wire) X(words)
-#define DESK_SCRIPTS(X) \
-	X(captures) X(claim) X(corrections) X(desk) X(dialog) X(events) X(filters) \
-	X(findings) X(interruption) X(keys) X(language) X(lists) X(messages) X(officers) \
-	X(outlook) X(person) X(pictures) X(rows) X(sentences) X(sign_in) X(texts) X(tone) X(view) \
-	X(words)
 /* clang-format on */
 
 #define EMBED_OWN(name)  EMBED(assets_own_##name, "src/tools/try/page/" #name ".js");
@@ -22,7 +18,7 @@
 #define SERVE_DESK(name) {TRY_DESK "/" #name ".js", MEDIA_SCRIPT, assets_desk_##name},
 
 OWN_SCRIPTS(EMBED_OWN)
-DESK_SCRIPTS(EMBED_DESK)
+OFFICERS_MODULES(EMBED_DESK)
 EMBED(assets_try_html, "src/tools/try/page/try.html");
 EMBED_STYLE(assets_try_css, "src/tools/try/page/try.css");
 EMBED(assets_icon_svg, "src/daemon/page/icon.svg");
@@ -41,9 +37,8 @@ static const struct asset assets[] = {{"/", MEDIA_HTML, assets_try_html},
 				      {TRY_DESK "/icon.svg", MEDIA_SVG, assets_icon_svg},
 				      {TRY_DESK "/calls.js", MEDIA_SCRIPT, assets_calls_js},
 				      {TRY_DESK "/reasons.gen.js", MEDIA_SCRIPT, assets_reasons_js},
-				      {TRY_DESK "/purpose", MEDIA_TEXT, "casework"},
 				      {TRY_DESK "/registrar-purpose", MEDIA_TEXT, "registrar"},
-				      OWN_SCRIPTS(SERVE_OWN) DESK_SCRIPTS(SERVE_DESK)};
+				      OWN_SCRIPTS(SERVE_OWN) OFFICERS_MODULES(SERVE_DESK)};
 
 const struct asset *assets_find(const char *path)
 {

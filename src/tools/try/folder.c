@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/installed.h"
 #include "try.h"
 
 /* This file also marks the folder as a trial's. */
@@ -132,14 +133,47 @@ int folder_make_keys(void)
 	return error;
 }
 
-static int folder_link_pack(const char *folder, const char *name, const char *source)
+int folder_link_tools(void)
 {
+	char path[PATH_MAX];
+
+	if (child_locate("biomatch", path))
+		return BM_EIO;
+	if (mkdir("bin", 0700) || symlink(path, "bin/biomatch"))
+		return launch_fail("bin/biomatch cannot be made: %m; set TMPDIR");
+	if (!installed_find("../share/biomatch", "sample", path) &&
+	    !installed_find("..", "samples", path))
+		launch_say("The sample photographs are not installed; 'make setup' fetches them.");
+	else if (symlink(path, "samples"))
+		return launch_fail("the samples cannot be linked: %m; set TMPDIR");
+	return 0;
+}
+
+/* If the user can have no cache, the download goes through the trial's folder. */
+static int folder_fetch_pack(const struct trial *trial, const char *name, const char *source,
+			     char dir[PATH_MAX])
+{
+	const char *home = getenv("HOME") ?: "";
+
+	if (access(home, W_OK) && access(PATH_IN(home, ".cache"), R_OK) &&
+	    setenv("XDG_CACHE_HOME", trial->folder, 0))
+		return launch_fail("out of memory");
+	launch_say("Getting the face models%s ...",
+		   trial->policy ? "" : ", for this first start only");
+	return launch_fetch_pack(name, source, dir);
+}
+
+static int folder_link_pack(const struct trial *trial, const char *name, const char *source)
+{
+	const char *folder = trial->folder;
 	const size_t len = strlen(folder);
 	char line[PATH_MAX];
-	int error;
+	int error = 0;
 
-	launch_say("Getting the face models, for this first start only ...");
-	error = launch_fetch_pack(name, source, line);
+	if (name && *name == '/')
+		snprintf(line, sizeof(line), "%s", name);
+	else
+		error = folder_fetch_pack(trial, name, source, line);
 	if (error)
 		return error;
 	/* A relative link lets the folder be moved. */
@@ -153,14 +187,15 @@ int folder_choose_pack(struct trial *trial, const char *name, const char *source
 {
 	char path[PATH_MAX];
 	struct stat st;
-	int error = lstat("pack", &st) ? folder_link_pack(trial->folder, name, source) : 0;
+	int error = lstat("pack", &st) ? folder_link_pack(trial, name, source) : 0;
 
 	if (error)
 		return error;
 	if (!realpath("pack", path))
 		return launch_fail("the pack of %s is gone; " FOLDER_HINT, trial->folder);
 	snprintf(trial->pack, sizeof(trial->pack), "%s", basename(path));
-	if (name && (strncmp(trial->pack, name, strlen(name)) || trial->pack[strlen(name)] != '-'))
+	if (name && strcmp(name, path) != 0 &&
+	    (strncmp(trial->pack, name, strlen(name)) || trial->pack[strlen(name)] != '-'))
 		return launch_fail("%s keeps its pack, %s; " FOLDER_HINT, trial->folder,
 				   trial->pack);
 	return 0;

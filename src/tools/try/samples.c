@@ -19,7 +19,7 @@ EMBED(samples_java, "src/tools/try/samples/java.in");
 EMBED(samples_go, "src/tools/try/samples/go.in");
 EMBED(samples_c, "src/tools/try/samples/c.in");
 
-static void samples_quote_word(FILE *to, const char *text)
+void samples_quote_word(FILE *to, const char *text)
 {
 	const char *quote = text[strspn(text, SAMPLES_PLAIN)] ? "'" : "";
 

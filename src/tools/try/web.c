@@ -3,6 +3,7 @@
 #include <openssl/crypto.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 #define WEB_PORT         8440
 #define WEB_MAX_BODY     (41 << 20) /* two pictures */
@@ -70,11 +71,14 @@ static void web_reply(struct evhttp_request *http, int status, const char *type,
 	evhttp_send_reply(http, status, NULL, NULL);
 }
 
-static void web_get(struct evhttp_request *http, const char *path)
+/* The trial's own page needs its own purposes, so another policy has only the officers' page. */
+static void web_get(const struct trial *trial, struct evhttp_request *http, const char *path)
 {
 	const struct asset *asset = assets_find(path);
 
-	if (asset)
+	if (trial->casework && !strcmp(path, TRY_DESK "/purpose"))
+		web_reply(http, HTTP_OK, WEB_TEXT, trial->casework);
+	else if (asset && (!trial->policy || !strncmp(path, TRY_DESK, strlen(TRY_DESK))))
 		web_reply(http, HTTP_OK, asset->type, asset->text);
 	else
 		web_reply(http, HTTP_NOTFOUND, WEB_TEXT, "There is no such page.");
@@ -95,7 +99,7 @@ static void web_on_request(struct evhttp_request *http, void *ctx)
 	else if (!web_is_own_origin(web_header(http, "Origin"), host))
 		web_reply(http, WEB_FORBIDDEN, WEB_TEXT, refusal);
 	else if (evhttp_request_get_command(http) == EVHTTP_REQ_GET)
-		web_get(http, path);
+		web_get(web->trial, http, path);
 	else if (!web_has_secret(web, web_header(http, "Authorization")))
 		web_reply(http, WEB_UNAUTHORISED, WEB_TEXT, refusal);
 	else if (!strcmp(path, "/about"))
@@ -133,13 +137,18 @@ static int web_watch_signals(struct web *web)
 	return biomatchd_check(&web->trial->daemon);
 }
 
-int web_listen(struct web *web, unsigned port)
+/* A published port arrives at the container's network interface, and not at its loopback. */
+int web_listen(struct web *web, unsigned port, bool in_container)
 {
 	char address[32], message[256];
 
-	snprintf(address, sizeof(address), LAUNCH_HOST ":%u", port ?: WEB_PORT);
+	if (in_container && access("/.dockerenv", F_OK) && access("/run/.containerenv", F_OK))
+		return launch_fail("this is no container of Docker or podman, so other machines "
+				   "could reach the page; leave out --in-container");
+	snprintf(address, sizeof(address), "%s:%u", in_container ? "0.0.0.0" : LAUNCH_HOST,
+		 port ?: WEB_PORT);
 	if (!listen_open(address, &web->listening, message) ||
-	    (!port && !listen_open(LAUNCH_HOST ":0", &web->listening, message)))
+	    (!port && !in_container && !listen_open(LAUNCH_HOST ":0", &web->listening, message)))
 		return 0;
 	return launch_fail("%s; choose another port with --port", message);
 }

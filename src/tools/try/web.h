@@ -26,7 +26,7 @@ struct web {
 };
 
 /* Takes this port. For 0, takes the usual one or else any that is free. */
-int web_listen(struct web *web, unsigned port) BM_MUST_CHECK;
+int web_listen(struct web *web, unsigned port, bool in_container) BM_MUST_CHECK;
 /* about is the JSON that the page gets first. It has to last until web_run returns. */
 int web_start(struct web *web, struct trial *trial, const char *about) BM_MUST_CHECK;
 /* Serves until a signal ends the trial. Fails if the daemon ends first. */

@@ -45,15 +45,17 @@ static bool welcome_open_page(const json_t *about)
 {
 	char path[PATH_MAX + sizeof(WELCOME_FILE)];
 
+	if (!*welcome_text(about, "url"))
+		return false;
 	if (!welcome_is_set("BROWSER") && !welcome_is_set("DISPLAY") &&
 	    !welcome_is_set("WAYLAND_DISPLAY"))
 		return false;
-	if (launch_write(WELCOME_FILE,
+	snprintf(path, sizeof(path), "%s/" WELCOME_FILE, welcome_text(about, "folder"));
+	if (launch_write(path,
 			 "<!doctype html>\n<title>biomatch</title>\n"
 			 "<meta http-equiv=\"refresh\" content=\"0; url=%s\">\n",
 			 welcome_text(about, "url")))
 		return false;
-	snprintf(path, sizeof(path), "%s/" WELCOME_FILE, welcome_text(about, "folder"));
 	return welcome_launch(path);
 }
 
@@ -71,6 +73,8 @@ static void welcome_print(const json_t *about, bool is_running, bool is_open)
 	       "Its purpose and its gallery are called trial. It uses the pack %s.\n"
 	       "Its data is in %s; delete that folder to erase it.\n\n",
 	       welcome_text(about, "pack"), welcome_text(about, "folder"));
+	if (json_is_true(json_object_get(about, "in_container")))
+		puts("Those lines and that folder are inside the container.");
 	if (!is_open && welcome_is_set("SSH_CONNECTION"))
 		printf("On your own computer, first run: ssh -N -L %d:" LAUNCH_HOST
 		       ":%d THIS-MACHINE\n",
@@ -87,11 +91,40 @@ static void welcome_print(const json_t *about, bool is_running, bool is_open)
 		puts("Ctrl-C ends the trial.");
 }
 
+void welcome_summarise(FILE *to, const json_t *about)
+{
+	fprintf(to, "A throw-away service runs at %s, with the policy %s and the pack %s.\n",
+		welcome_text(about, "target"), welcome_text(about, "policy"),
+		welcome_text(about, "pack"));
+	if (*welcome_text(about, "url"))
+		fprintf(to, "The officers' page: %s\n", welcome_text(about, "url"));
+}
+
+static void welcome_print_endpoints(const json_t *about)
+{
+	const json_t *uri;
+	const char *name;
+
+	puts("\nEach name is a --profile of biomatch. Programs use $" LAUNCH_TRIAL "/" TRY_ENDPOINTS
+	     "/NAME.pem and NAME.key.\n");
+	json_object_foreach(json_object_get(about, "endpoints"), name, uri)
+	{
+		printf("%-27s %s\n", name, json_string_value(uri));
+	}
+	puts("\nTo connect, paste these lines into another shell:");
+	environment_print(welcome_text(about, "folder"), json_object_get(about, "environment"));
+	puts("\nSample photographs are in $" LAUNCH_TRIAL "/samples.");
+	welcome_summarise(stdout, about);
+	puts("Ctrl-C ends the trial, and erases its data.");
+}
+
 int welcome_show(const json_t *about, bool is_running, bool wants_browser)
 {
 	const bool is_open = wants_browser && welcome_open_page(about);
 
-	if (!launch_json)
+	if (!launch_json && json_object_get(about, "policy"))
+		welcome_print_endpoints(about);
+	else if (!launch_json)
 		welcome_print(about, is_running, is_open);
 	else if (!json_dumpf(about, stdout, 0))
 		putchar('\n');

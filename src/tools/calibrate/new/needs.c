@@ -6,6 +6,7 @@
 
 #include "base/conf/yaml.h"
 #include "new.h"
+#include "policy/shipped.h"
 
 #define NEEDS_ETC          "/etc/biomatchd"
 #define NEEDS_DEFAULT_PACK "packs/faceplugin-0.0.1"
@@ -53,8 +54,6 @@ static void needs_find(struct draft *d)
 		snprintf(d->in_use_dir, PATH_MAX, "%s", o->in_use);
 		d->in_use_doubt = NULL;
 	}
-	if (o->policy)
-		snprintf(d->policy_path, PATH_MAX, "%s", o->policy);
 }
 
 /* The base is the pack in use, unless --detector names another. So the new pack keeps its liveness.
@@ -97,6 +96,8 @@ int needs_open(struct draft *d)
 	needs_find(d);
 	if (needs_open_packs(d))
 		return BM_EPACK;
+	if (d->options->policy && policy_locate(d->options->policy, d->policy_path, message))
+		return complain(BM_ECONF, "%s", message);
 	if (!d->options->policy && !realpath(strcpy(given, d->policy_path), d->policy_path))
 		return 0;
 	if (!d->options->policy && access(d->policy_path, R_OK))

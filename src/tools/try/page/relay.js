@@ -7,7 +7,7 @@ function takeSecret() {
   history.replaceState(null, '', location.pathname);
 }
 
-const trialEnded = () => Promise.reject(new CallError('The trial has ended. Run “biomatch try” again; your data is kept.'));
+const trialEnded = () => Promise.reject(new CallError('The trial has ended. Run “biomatch try” again; without --policy, your data is kept.'));
 
 /** @type {(path: string, body?: Blob) => Promise<ArrayBuffer>} */
 async function relay(path, body) {
