@@ -76,11 +76,10 @@ struct options {
 	bool is_step; /* of another command, which prints the one JSON object */
 	const char *pack, *source, *into, *liveness;
 	bool is_default, no_browser, in_container;
-	unsigned port;
+	unsigned port, service_port;
 	const char *second_policy, *second_purpose, *second_pack, *folder;
 	struct list by, passed, stopped;
 	bool pictures;
-	unsigned service_port;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first, entries, with_subjects;

@@ -89,6 +89,9 @@ def fault(words: Sequence[str], purposes: Sequence[str], mention: bool) -> str:
     arguments = 0
     while rest:
         name, equals, value = rest.pop(0).partition("=")
+        if name == "--":
+            arguments += len(rest)
+            break
         if not name.startswith("--"):
             arguments += 1
             continue

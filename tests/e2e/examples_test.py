@@ -55,8 +55,8 @@ class JavaScript(Served):
 
 
 class Guide(unittest.TestCase):
-    def test_it_begins_with_the_loop_of_the_example(self):
-        loop = re.search(r"```\w*\n(.*?)```", read(ROOT + "/docs/integrate.md").decode(), re.S)[1]
+    def test_it_shows_the_loop_of_the_example(self):
+        loop = re.search(r"```python\n(.*?)```", read(ROOT + "/docs/integrate.md").decode(), re.S)[1]
         self.assertIn(loop, read(EXAMPLES + "/python/gate.py").decode())
 
     def test_no_example_has_rules_of_its_own(self):

@@ -1,12 +1,13 @@
 #!/usr/bin/python3 -B
 # Needs: node
 # Build: release
-"""Integrators' pages, followed as they are printed, with the shipped policy and the keys of `biomatch init`."""
+"""Integrators' pages, followed as they are printed, with the service of `biomatch try`."""
 import re
+import subprocess
 import sys
 import unittest
 
-from harness import ROOT, WAIT, run
+from harness import BUILD, PACK, ROOT, WAIT, own_port, run
 from served import read
 from shipped import Shipped, pages
 
@@ -22,9 +23,27 @@ def unreachable() -> str:
     return "" if done.returncode == 0 else re.sub(r"npm error (code )?", "", done.stderr.partition("\n")[0])
 
 
+class Trial(Shipped):
+    """The service of the shell that the first answer opens. There is no installed one, and no stand-in for sudo."""
+
+    def provide(self, more: str, prepare: object, port: int) -> None:
+        self.port = port
+        line, = re.findall(r"(?m)^biomatch try (.* -- bash)$", pages.read("docs/integrate.md#the-first-answer"))
+        shell = subprocess.Popen([BUILD + "/biomatch", "try", "--pack=" + PACK, *line.replace("8443", str(port)).split()],
+                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.addCleanup(shell.communicate, timeout=WAIT)
+        assert shell.stdin and shell.stdout
+        print("env | grep ^BIOMATCH_ | paste -s", file=shell.stdin, flush=True)
+        self.variables = dict(re.findall(r"(\w+)=([^\t\n]*)", shell.stdout.readline()))
+
+    def differing(self) -> tuple[tuple[str, str], ...]:
+        """The page shows what its test prints, without the progress of `try`."""
+        return (*super().differing(), ("-- sh -e verdict.sh", f"--pack={PACK} -- sh -e verdict.sh 2>try.log || cat try.log"))
+
+
 class Pages(unittest.TestCase):
     def setUp(self) -> None:
-        self.service = Shipped(self.addCleanup)
+        self.service = Trial(self.addCleanup, port=own_port(self))
         self.service.clone()
 
     def test_pages(self) -> None:

@@ -8,7 +8,7 @@ import tempfile
 from collections.abc import Callable, Sequence
 
 from harness import BUILD, MODEL, PACK, ROOT, WAIT, Daemon, Folder, run
-from served import PEOPLE, read
+from served import PEOPLE
 
 sys.path.insert(0, os.path.join(ROOT, "tests"))
 import pages  # noqa: E402  pylint: disable=wrong-import-position
@@ -65,6 +65,10 @@ class Shipped(Folder):
         for name in ("store", "bin", "home"):
             os.mkdir(self.path(name))
         self.home = home or self.path("home")
+        self.variables: dict[str, str] = {}
+        self.provide(more, prepare, port)
+
+    def provide(self, more: str, prepare: "Callable[[Shipped], None] | None", port: int) -> None:
         for name, person in (("document", "01"), ("live", "02")):
             shutil.copy("%s/ada/%s.jpg" % (PEOPLE, person), "%s/%s.jpg" % (self.home, name))
         if prepare:
@@ -74,12 +78,13 @@ class Shipped(Folder):
         done = run(BUILD + "/biomatch", "init", "--config", self.path("biomatchd.yaml"))
         assert done.returncode == 0, done.stderr
         self.daemon = Daemon(self)
-        cleanup(self.daemon.process.wait)
+        self.port = self.daemon.port
+        self.addCleanup(self.daemon.process.wait)
         self.write("pid", str(self.daemon.process.pid))
         for name, text in (("sudo", SUDO), ("systemctl", SYSTEMCTL), ("biomatchd", DAEMON % (BUILD, self.path("biomatchd.yaml")))):
             self.write("bin/" + name, text)
             os.chmod(self.path("bin/" + name), 0o755)
-        cleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
+        self.addCleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
 
     def clone(self, *parts: str) -> None:
         """What a clone would have if everything here were committed. Parts limit it to these paths."""
@@ -98,7 +103,7 @@ class Shipped(Folder):
 
     def differing(self) -> tuple[tuple[str, str], ...]:
         """What a page says, and what it is here. A client waits longer where other tests run beside it."""
-        return (("localhost:8443", "localhost:%d" % self.daemon.port), ("/usr/local/share/biomatch/packs/NEXT", self.path("next")),
+        return (("localhost:8443", "localhost:%d" % self.port), ("/usr/local/share/biomatch/packs/NEXT", self.path("next")),
                 ("https://git.example.org/biomatchd.git", "file://%s/biomatchd" % self.home),
                 ("sface/1.0.0", MODEL), ("/home/chan/", self.home + "/"), ("/etc/biomatchd/", self.dir + "/"),
                 ('.key")', '.key", one_try=%d, all_tries=%d)' % (WAIT, WAIT)),
@@ -119,7 +124,7 @@ class Shipped(Folder):
         path = ":".join((self.path("bin"), BUILD, ROOT + "/build/node/node_modules/.bin", "/usr/bin", os.environ["PATH"],
                          ROOT + "/build/npm/usr/bin"))
         printed = pages.run([before + self.here(block.group(1)) + after for block in found], self.dir, self.home,
-                            {**os.environ, "PATH": path}, 10 * WAIT)
+                            {**os.environ, **self.variables, "PATH": path}, 10 * WAIT)
         return [self.there(text) for text in printed]
 
     def follow(self, page: str) -> str:
@@ -136,10 +141,9 @@ class Shipped(Folder):
         return "".join(pages.differences(found, printed))
 
     def admit(self) -> None:
-        """The certificate and the gallery of docs/integrate.md, for a page that goes on from there."""
-        blocks = pages.blocks(read(ROOT + "/docs/integrate.md").decode())
-        certificate, gallery = (next(block.group(1) for block in blocks if word in block.group(1)) for word in ("cert endpoint", "gallery create"))
-        pages.run([self.here(certificate + gallery.split("venv/bin/python")[0])], self.dir, self.home,
+        """The certificate and the gallery for a page that goes on from the first answer of docs/integrate.md."""
+        block, = pages.blocks(pages.read("docs/install.md#a-certificate-for-the-examples"))
+        pages.run([self.here(block.group(1))], self.dir, self.home,
                   {**os.environ, "PATH": "%s:%s:%s" % (self.path("bin"), BUILD, os.environ["PATH"])}, WAIT)
 
     def enrol(self, subject: str) -> None:
