@@ -75,8 +75,8 @@ struct options {
 	bool renew, update, all;
 	bool is_step; /* of another command, which prints the one JSON object */
 	const char *pack, *source, *into, *liveness;
-	bool is_default, no_browser;
-	unsigned port;
+	bool is_default, no_browser, in_container;
+	unsigned port, service_port;
 	const char *second_policy, *second_purpose, *second_pack, *folder;
 	struct list by, passed, stopped;
 	bool pictures;
