@@ -71,13 +71,27 @@ def tables(source: Row) -> Iterator[str]:
     yield from c_block("const struct command commands[] =", [*map(command_row, commands, commands.values()), "{0}"])
 
 
-def first_words(source: Row) -> Iterator[str]:
-    commands = source["commands"]
+def hints(source: Row, files: Files) -> Iterator[tuple[str, str, str]]:
+    """Yields each word that may be tried as a command, with a command line and its summary."""
+    known = {name: ("biomatch " + name, command["summary"]) for name, command in source["commands"].items()}
+    known |= {"--" + name: ("biomatchd --" + name, option["help"]) for name, option in program_options(files["src/daemon/main.c"]).items()}
+    for words, targets in source["hints"].items():
+        for target in targets:
+            if isinstance(target, str) and target not in known:
+                raise SourceError(f"{SOURCE}: the hint {target} is neither a command nor an option of biomatchd")
+            line, summary = known[target] if isinstance(target, str) else next(iter(target.items()))
+            yield from ((word, line, summary) for word in words.split())
+    yield from ((name.split()[-1].lstrip("-"), line, summary) for name, (line, summary) in known.items())
+
+
+def known_words(source: Row, files: Files) -> Iterator[str]:
+    rows = dict.fromkeys(hints(source, files))
+    words = dict.fromkeys([name.split()[0] for name in source["commands"]] + [row[0] for row in rows])
     yield '#include "command.h"'
     yield from c_block("const struct command_group command_groups[] =",
                        [*(f"{{{c_text(name)}, {c_text(summary)}}}" for name, summary in source["groups"].items()), "{0}"])
-    yield from c_block("const char *const command_first_words[] =",
-                       map(c_text, [*dict.fromkeys(name.split()[0] for name in commands), None]))
+    yield from c_block("const struct command_hint command_hints[] =", [*("{" + ", ".join(map(c_text, row)) + "}" for row in rows), "{0}"])
+    yield from c_block("const char *const command_words[] =", map(c_text, [*words, None]))
 
 
 def sentence(text: str) -> str:
@@ -166,7 +180,7 @@ def generate(files: Files) -> None:
     source = read()
     options, commands = source["options"], source["commands"]
     files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
-    files.put_c("src/cli/command_groups.gen.c", SOURCE, first_words(source))
+    files.put_c("src/cli/command_groups.gen.c", SOURCE, known_words(source, files))
     files.put_c("src/cli/option_fields.gen.c", SOURCE, fields(options))
     files.put_section("biomatch.1", "SYNOPSIS", SOURCE,
                       (f".Nm\n.{mdoc_form(name, form)}" for name, command in commands.items() for form in descriptions(command)))

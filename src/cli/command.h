@@ -77,9 +77,15 @@ struct command_group {
 	const char *name, *summary;
 };
 
+/* A word that people try as a command, and a command line that does what they may mean. */
+struct command_hint {
+	const char *word, *line, *summary;
+};
+
 /* Each ends with a row without a name. */
 extern const struct command_group command_groups[];
-extern const char *const command_first_words[];
+extern const struct command_hint command_hints[];
+extern const char *const command_words[]; /* the first words, and then those of the hints */
 extern const struct command commands[];
 extern const struct argp_option common_options[], connect_options[], purpose_options[];
 

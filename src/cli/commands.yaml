@@ -427,6 +427,36 @@ topics:
 # These commands make calls of several operations. Without --purpose, all use the purpose that allows this one.
 leading_operations: {enrol: enrol, duplicates: duplicates}
 
+# Words that people try as commands, and what the error then suggests, the likeliest first: a command, an option of
+# biomatchd, or another program with its summary. The last words of commands and the daemon's options need no entry.
+hints:
+  delete remove rm: [subject delete, subject delete-encounter, gallery delete, cert revoke, node retire, model drop]
+  erase forget purge unenrol unenroll: [subject delete, retention run]
+  import enroll register: [enrol]
+  add new create: [enrol, gallery create, cert endpoint]
+  search find recognise recognize: [identify, subject show, audit query]
+  match authenticate: [verify, compare, identify]
+  detect quality: [analyse]
+  person people user users: [subject show, subject list, subject delete]
+  ls: [subject list, gallery list, cases list, policy list, cert list]
+  show get info: [subject show, gallery show, cases show, policy show, cert list, model status]
+  dedup deduplicate: [duplicates]
+  unlock unblock: [cases referrals, cases lift]
+  certificate certificates issue tls: [cert endpoint, cert officers, cert list, cert revoke]
+  setup install: [init]
+  demo test: [try, evaluate]
+  status ping: [health, doctor, top]
+  check validate: [doctor, --check-config, --fsck, audit verify]
+  config configure: [init, --check-config, reload]
+  stats metrics monitor: [top, report]
+  snapshot save: [backup, --backup]
+  recover repair: [--fsck, --mend, --restore]
+  failover switchover: [standby promote]
+  start serve run: [systemctl start biomatchd: Start the installed service, try]
+  stop: [systemctl stop biomatchd: Stop the installed service]
+  restart: [reload, systemctl restart biomatchd: Restart the installed service]
+  log logs: [journalctl -u biomatchd: Show the log of the installed service, audit query]
+
 # The first words of commands that have two.
 groups:
   subject: "The stored data of a person: show, export, hold, delete"

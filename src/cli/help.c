@@ -74,20 +74,63 @@ static void help_print_group(FILE *out, const struct command_group *group)
 	fprintf(out, "\n'biomatch %s COMMAND --help' has options and examples.\n", group->name);
 }
 
-/* What may have been meant: first words, or the second ones of a group. */
+/* What may have been meant: any known word, or a second word of the group. */
 static const char *help_guess(const struct command_group *group, const char *word)
 {
 	const char *names[MAX_GROUP + 1];
 	size_t n = 0;
 
 	if (!group)
-		return spelling_nearest(word, command_first_words);
+		return spelling_nearest(word, command_words);
 	for (const struct command *c = commands; c->name && n < MAX_GROUP; c++) {
 		if (help_first_is(c, group->name))
 			names[n++] = c->name + help_first_len(c) + 1;
 	}
 	names[n] = NULL;
 	return spelling_nearest(word, names);
+}
+
+static bool help_is_first_word(const char *word)
+{
+	for (const struct command *c = commands; c->name; c++) {
+		if (help_first_is(c, word))
+			return true;
+	}
+	return false;
+}
+
+/* Prints the word's hints whose lines have this start. Returns whether there are any. */
+static bool help_print_hints(const char *word, const char *start)
+{
+	bool found = false;
+
+	for (const struct command_hint *h = command_hints; h->word; h++) {
+		if (!spelling_alike(word, h->word) || strncmp(h->line, start, strlen(start)) != 0)
+			continue;
+		fprintf(stderr, "%s\n  %-35s%s", found ? "" : "; did you mean:", h->line,
+			h->summary);
+		found = true;
+	}
+	return found;
+}
+
+static void help_suggest(const char *word)
+{
+	const char *meant = help_guess(NULL, word);
+
+	if (meant && (help_is_first_word(meant) || !help_print_hints(meant, "")))
+		fprintf(stderr, "; did you mean '%s'?", meant);
+}
+
+/* A known word is no typing error: "subject import" does not mean "subject export". */
+static void help_suggest_in_group(const struct command_group *group, const char *word)
+{
+	const char *meant = help_guess(group, word);
+	char start[64];
+
+	snprintf(start, sizeof(start), "biomatch %s ", group->name);
+	if (!help_print_hints(word, start) && !help_print_hints(word, "") && meant)
+		fprintf(stderr, "; did you mean '%s %s'?", group->name, meant);
 }
 
 static bool help_asks_for_help(const char *word)
@@ -99,7 +142,7 @@ static bool help_asks_for_help(const char *word)
 int help_answer(int argc, char **argv)
 {
 	const struct command_group *group;
-	const char *word, *meant;
+	const char *word;
 
 	if (argc < 2 || help_asks_for_help(argv[1])) {
 		help_print_all(argc < 2 ? stderr : stdout);
@@ -111,12 +154,12 @@ int help_answer(int argc, char **argv)
 		return argc < 3 ? EXIT_USAGE : EXIT_DONE;
 	}
 	word = argv[group ? 2 : 1];
-	meant = help_guess(group, word);
 	fprintf(stderr, "biomatch: there is no command '%s%s%s'", group ? group->name : "",
 		group ? " " : "", word);
-	if (meant)
-		fprintf(stderr, "; did you mean '%s%s%s'?", group ? group->name : "",
-			group ? " " : "", meant);
+	if (group)
+		help_suggest_in_group(group, word);
+	else
+		help_suggest(word);
 	fprintf(stderr, "\nTry 'biomatch %s%s--help'.\n", group ? group->name : "",
 		group ? " " : "");
 	return EXIT_USAGE;

@@ -6,6 +6,7 @@
 #include "base/memstream.h"
 #include "base/parse.h"
 #include "base/repeats.h"
+#include "base/short_help.h"
 #include "base/text/spelling.h"
 #include "command.h"
 
@@ -180,7 +181,7 @@ static error_t options_parse_option(int key, char *arg, struct argp_state *state
 
 static const struct argp no_argp;
 static const struct argp common_argp = {
-	common_options, options_parse_option, NULL, NULL, NULL, NULL, NULL};
+	common_options, options_parse_option, NULL, NULL, short_help_children, NULL, NULL};
 static const struct argp connect_argp = {
 	connect_options, options_parse_option, NULL, NULL, NULL, NULL, NULL};
 static const struct argp purpose_argp = {
@@ -222,8 +223,8 @@ static const char *options_option_missing(const struct command *command, const s
 	if (command->needs & NEEDS_CONNECTION && !o->all) {
 		if (!o->target)
 			return "where is the service? Give --target=HOST:PORT, BIOMATCH_TARGET or "
-			       "a "
-			       "profile";
+			       "a profile.\nIf you have no service yet, 'biomatch try' starts one, "
+			       "and prints these settings.";
 		if (!o->certificate)
 			return "which certificate is this endpoint's? Give --cert=FILE, "
 			       "BIOMATCH_CERT or a profile";

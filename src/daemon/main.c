@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/parse.h"
 #include "base/repeats.h"
+#include "base/short_help.h"
 #include "base/unfinished.h"
 #include "base/version.h"
 #include "choice.h"
@@ -494,10 +495,10 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 int main(int argc, char **argv)
 {
 	static const struct argp argp = {
-		option_list, main_parse_option,
-		NULL,        "Answers Verify, Compare, Identify and Enrol over gRPC.",
-		NULL,        NULL,
-		NULL,
+		.options = option_list,
+		.parser = main_parse_option,
+		.doc = "Answers Verify, Compare, Identify and Enrol over gRPC.",
+		.children = short_help_children,
 	};
 	struct arguments a = {.config = DEFAULT_CONFIG};
 	char message[CONF_MESSAGE_LEN], version[128];

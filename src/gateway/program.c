@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/pkcs11.h"
 #include "base/repeats.h"
+#include "base/short_help.h"
 #include "base/version.h"
 #include "endpoint.h"
 
@@ -52,8 +53,9 @@ static void program_parse(const struct endpoint_program *program, int argc, char
 		{"check-config", 'n', NULL, 0, "Check the configuration, then end", 0},
 		{0},
 	};
-	const struct argp argp = {options, program_parse_option, NULL, program->about, NULL, NULL,
-				  NULL};
+	const struct argp argp = {
+		options, program_parse_option, NULL, program->about, short_help_children, NULL,
+		NULL};
 
 	snprintf(version, sizeof(version), "biomatch-%s %s", program->name, bm_version);
 	snprintf(config, sizeof(config), "/etc/biomatch-%s/%s.yaml", program->name, program->name);

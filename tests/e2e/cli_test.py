@@ -3,6 +3,7 @@
 """What the command line says about mistakes, and what it does with folders."""
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -10,7 +11,7 @@ import unittest
 
 from PIL import Image
 
-from harness import BUILD, ROOT, WAIT, moved_clock, needs, run, wait_for
+from harness import BUILD, ROOT, WAIT, help_of, moved_clock, needs, run, wait_for
 from served import GROUP, PEOPLE, Served, picture, read
 
 
@@ -36,6 +37,27 @@ class HelpTest(unittest.TestCase):
         self.assertLessEqual(len(first), 8)
         self.assertLessEqual(max(map(len, others)), 25)
 
+    def test_short_help(self):
+        names = re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)  ", help_of("biomatch"), re.M)
+        lines = {"biomatch " + words for name in names for words in (name, name.split()[0])}
+        for line in sorted(lines | {"biomatch", "biomatchd", "biomatch-osia", "biomatch-mosip"}):
+            program, *words = line.split()
+            done = run(BUILD + "/" + program, *words, "-h", env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"})
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn("Usage: " + line, done.stdout)
+        for script, usage in ("fetch-models", "biomatch-fetch-models [FILE]"), ("install-bundle", "install KEYRING"):
+            self.assertIn(usage, run(ROOT + "/scripts/" + script, "-h").stdout)
+
+    def test_other_words_lead_to_the_command(self):
+        for words, first in {"restore": "biomatchd --restore", "restroe": "biomatchd --restore", "--fsck": "biomatchd --fsck",
+                             "import": "biomatch enrol", "enroll": "biomatch enrol", "subject import": "biomatch enrol",
+                             "revoke": "biomatch cert revoke", "help promote": "biomatch standby promote",
+                             "delete": "biomatch subject delete", "remove": "biomatch subject delete",
+                             "gallery remove": "biomatch gallery delete", "stop": "systemctl stop biomatchd"}.items():
+            done = biomatch(*words.split())
+            self.assertEqual((done.returncode, done.stdout), (2, ""), words)
+            self.assertIn("did you mean:\n  %s  " % first, done.stderr)
+
     def test_mistakes(self):
         for command, said in ((("idnetify",), "no command 'idnetify'; did you mean 'identify'?"),
                               (("gallery", "crate"), "no command 'gallery crate'; did you mean 'gallery create'?"),
@@ -43,6 +65,7 @@ class HelpTest(unittest.TestCase):
                               (("health", "--crt=x"), "no option --crt; did you mean --cert?"),
                               (("enrol", "people"), "it takes GALLERY SUBJECT FILE, or GALLERY FOLDER"),
                               (("enrol", "a", "b", "--captured=soon"), '--captured: "soon" is not a time'),
+                              (("compare", "a.jpg", "b.jpg"), "'biomatch try' starts one"),
                               (("health",), "Give --target=HOST:PORT, BIOMATCH_TARGET or a profile")):
             done = biomatch(*command)
             self.assertEqual(done.returncode, 2, command)
@@ -125,6 +148,11 @@ class AnnotateTest(Served):
         self.assertEqual(self.colours("match.png")[0], self.colours("both.png")[0])
         self.assertNotEqual(self.colours("match.png")[0], self.colours("no.png")[0])
         self.assertGreater(self.colours("both.png")[2][0], 1.5 * self.colours("match.png")[2][0])
+
+    def test_scores_beyond_the_calibration(self):
+        ada = PEOPLE + "/ada/02.jpg"
+        self.assertRegex(self.asks("compare", ada, PEOPLE + "/bea/01.jpg").stdout, r"\nscore .*, usual for a stranger\n")
+        self.assertRegex(self.asks("compare", ada, PEOPLE + "/ada/01.jpg").stdout, r"\nscore .*, reached by at most \S+ of strangers\n")
 
     def test_what_cannot_be_drawn(self):
         self.write("there.png", "mine")

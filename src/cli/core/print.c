@@ -226,11 +226,19 @@ void print_hint(const Biomatch__V1__Hint *hint)
 		print_fact("hint", "%s", hint->texts[0]->text);
 }
 
+/* Calibrations begin at this false match rate. */
+#define PRINT_LARGEST_FMR 0.1
+
+/* A score beyond an end of the calibration has the rate of that end, which is only a bound. */
 void print_raw(const Biomatch__V1__RawScore *raw)
 {
-	if (raw)
-		print_fact("score", "%.4f, threshold %.4f, reached by %.1e of strangers",
-			   (double)raw->score, (double)raw->threshold, raw->fmr);
+	if (raw && raw->fmr >= PRINT_LARGEST_FMR)
+		print_fact("score", "%.4f, threshold %.4f, usual for a stranger",
+			   (double)raw->score, (double)raw->threshold);
+	else if (raw)
+		print_fact("score", "%.4f, threshold %.4f, reached by %s%.1e of strangers",
+			   (double)raw->score, (double)raw->threshold,
+			   raw->score >= raw->threshold ? "at most " : "", raw->fmr);
 	if (raw && raw->deduction > 0)
 		print_fact("neighbours", "explain %.4f of the score; the threshold includes that",
 			   (double)raw->deduction);

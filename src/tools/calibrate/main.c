@@ -15,6 +15,7 @@
 #include "base/parse.h"
 #include "base/processors.h"
 #include "base/repeats.h"
+#include "base/short_help.h"
 #include "calibrate.h"
 #include "face/face.h"
 #include "match/score/score.h"
@@ -453,7 +454,7 @@ int main(int argc, char **argv)
 		"PACK PICTURES\nPACK BONA_FIDE ATTACKS\nPACK PICTURES FAULTY\n--new=PACK "
 		"--recogniser=MODEL PICTURES",
 		"Measure or make a model pack on labelled pictures, a directory for each person.",
-		NULL,
+		short_help_children,
 		NULL,
 		NULL};
 	struct options o = {.jobs = processors_count(), .fresh.faults = NEW_FAULTS};
