@@ -4,7 +4,6 @@ The site has docs/README.md, the generated reference, and every file that their 
 """
 import argparse
 import html.parser
-import json
 import logging
 import os
 import re
@@ -21,6 +20,7 @@ import mkdocs.exceptions
 import yaml
 
 import reference
+import search_index
 from text import Row, SourceError
 
 INDEX = Path("docs/README.md")
@@ -133,16 +133,6 @@ def run_mkdocs(pages: Path, index: str, site: Path) -> None:
         path.unlink()
 
 
-def prepare_search(site: Path) -> None:
-    """Leaves listings and history out of the index, and writes the two scripts that theme/main.html explains."""
-    index = json.loads((site / "search/search_index.json").read_bytes())
-    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith(("files/", "project/CHANGELOG"))]
-    worker, = site.glob("assets/javascripts/workers/search.*.js")
-    for name, text in {"search_index.json": json.dumps(index), "search_index.js": f"var __index = {json.dumps(index)};",
-                       "worker.js": f"var __worker = {json.dumps(worker.read_text(encoding='utf-8'))};"}.items():
-        (site / "search" / name).write_text(text + "\n", encoding="utf-8")
-
-
 class Page(html.parser.HTMLParser):
     """The anchors of a built page, and its addresses with their tags."""
 
@@ -182,7 +172,7 @@ def build(output: Path) -> None:
         generated, pages, site = generated_pages(), Path(scratch, "pages"), Path(scratch, "site")
         collect(generated, pages)
         run_mkdocs(pages, generated[INDEX], site)
-        prepare_search(site)
+        search_index.write(site)
         if faults := list(broken_links(site)):
             raise SourceError("\n".join(faults))
         shutil.rmtree(output, ignore_errors=True)

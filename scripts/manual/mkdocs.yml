@@ -18,9 +18,7 @@ theme:
       scheme: slate
       toggle: {icon: material/weather-sunny, name: Use light colours}
 extra_css: [manual.css]
-plugins:
-  - search:
-      separator: '[\s\-.,:=/(){}]+' # so that map_size finds store.map_size
+plugins: [search] # for the search box; scripts/generate/search_index.py replaces the index and the ranking
 markdown_extensions:
   - def_list
   - sane_lists

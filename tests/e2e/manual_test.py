@@ -50,6 +50,15 @@ class SiteTest(unittest.TestCase):
     def test_code_stays_in_its_step(self) -> None:
         self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "cameras.html"))
 
+    @needs("node")
+    def test_questions_in_the_readers_words(self) -> None:
+        done = run("node", "scripts/manual/ask.mjs", str(self.site), "tests/e2e/manual_questions.txt", "tests/e2e/manual_terms.txt", cwd=ROOT)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        questions, terms = (int(found) / int(asked) for found, asked in re.findall(r"^(\d+) of (\d+) answered", done.stdout, re.M))
+        self.assertGreaterEqual(questions, 10 / 12, done.stdout)
+        self.assertEqual(terms, 1, done.stdout)
+        self.assertNotRegex(done.stdout, "delete a person.*gallery")
+
     @needs("browser", "node")
     def test_search_from_a_disk(self) -> None:
         done = run("node", ROOT + "/tests/e2e/manual.mjs", str(self.site / "reference/alerts.html"),
