@@ -59,6 +59,10 @@ class Guide(unittest.TestCase):
         loop = re.search(r"```\w*\n(.*?)```", read(ROOT + "/docs/integrate.md").decode(), re.S)[1]
         self.assertIn(loop, read(EXAMPLES + "/python/gate.py").decode())
 
+    def test_the_readme_has_that_loop(self):
+        loop, = re.findall(r"```python\n(.*?)```", read(ROOT + "/README.md").decode(), re.S)
+        self.assertIn(loop, read(EXAMPLES + "/python/gate.py").decode())
+
     def test_no_example_has_rules_of_its_own(self):
         found = run("git", "grep", "-E", r"REASON_|DECISION_|FINDING_|(Reason|Decision|Finding)\.[A-Z]", "docs/examples", cwd=ROOT)
         self.assertEqual((found.returncode, found.stdout), (1, ""), found.stderr)

@@ -186,6 +186,8 @@ class PacksTest(Folder, unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertRegex(done.stderr, r"\A\Z" if FALLBACK in done.stdout else r"\AMinivision's .* one network is used.*\n\Z")
         self.assertTrue(done.stdout.endswith(": %s/biomatch try\n" % BUILD), done.stdout)
+        for line in Path(ROOT, "README.md").read_text().split("```text\n")[1].split("```")[0].splitlines():
+            self.assertIn("\n%s  " % line, done.stdout)
         return done.stdout
 
     def test_demo_with_and_without_the_hub(self):
