@@ -87,9 +87,9 @@ const typed = (failure) => (failure.details === undefined ? failure : new Biomat
 const isLastResort = (status) => status.metadata.get('biomatch-last-resort').length > 0;
 
 // Whether the failure of a further try becomes the error of the call.
-function replaces(failure, earlier, paused) {
+function replaces(failure, earlier, paused, short) {
   if (failure.code === 'DEADLINE_EXCEEDED') // the last try may be too short to get the real error again
-    return !earlier.retryable;
+    return short ? !earlier.retryable : earlier.code !== 'UNAVAILABLE' || earlier.reason !== '';
   return failure.retryable || paused;
 }
 
@@ -227,7 +227,7 @@ class Client {
         return answer;
       if (!endsChoice(failure))
         throw failure;
-      if (!error || replaces(failure, error, !tried.size))
+      if (!error || replaces(failure, error, !tried.size, timeout < this.#oneTry))
         error = failure;
       tried.add(target);
       if (left() > 0)

@@ -170,6 +170,13 @@ def last_try_does_not_hide_the_error(scene: Scene) -> None:
 
 
 @case(timed=True)
+def whole_try_without_answer_is_reported(scene: Scene) -> None:
+    scene.open(tap := scene.tap(Plan(scene.fault("FOLLOWS_ANOTHER"))), one_try=scene.short, all_tries=3 * scene.short)
+    tap.frozen = True
+    same("the call", scene.call(verify()), SILENT)
+
+
+@case(timed=True)
 def stopped_service_is_unavailable(scene: Scene) -> None:
     (tap := scene.tap()).stop()
     scene.open(tap, all_tries=scene.short)

@@ -46,12 +46,13 @@ func (c *Client) repeat(ctx context.Context, m method, request, response any) er
 	tried := map[int]bool{} // Since the last pause.
 	var last, failure *Error
 	for {
+		isShort := time.Until(deadline) < c.oneTry
 		// Only the first try is watched: on a slow link, the request itself can hold up a health check.
 		err := c.try(ctx, m, address, last == nil && len(c.pool.config.Addresses) > 1, request, response)
 		if !errors.As(err, &failure) || !endsChoice(failure) {
 			return err
 		}
-		if last == nil || replaces(failure, last, len(tried) == 0) {
+		if last == nil || replaces(failure, last, len(tried) == 0, isShort) {
 			last = failure
 		}
 		tried[address] = true
@@ -78,10 +79,12 @@ func (c *Client) repeat(ctx context.Context, m method, request, response any) er
 }
 
 // replaces reports whether the failure of a further try becomes the error of the call.
-func replaces(failure, earlier *Error, hasPaused bool) bool {
+func replaces(failure, earlier *Error, hasPaused, isShort bool) bool {
 	if failure.Code == codes.DeadlineExceeded {
-		// The last try may be too short to get the real error again.
-		return !earlier.Retryable()
+		if isShort { // The last try may be too short to get the real error again.
+			return !earlier.Retryable()
+		}
+		return earlier.Code != codes.Unavailable || earlier.Reason != ""
 	}
 	return failure.Retryable() || hasPaused
 }

@@ -126,12 +126,13 @@ class Router(abc.ABC):
         tried: set[str] = set()  # since the last pause
         error: Error | None = None
         while True:
+            short = end - time.monotonic() < self._one_try
             try:
                 return await self._once(target, path, packed, response, end, watched)
             except Error as failure:
                 if not ends_choice(failure):
                     raise
-                if not error or _replaces(failure, error, paused=not tried):
+                if not error or _replaces(failure, error, paused=not tried, short=short):
                     error = failure
             tried.add(target)
             watched = False  # on a slow link, the request itself can hold up a health check
@@ -249,10 +250,10 @@ class Router(abc.ABC):
         return call
 
 
-def _replaces(failure: Error, earlier: Error, paused: bool) -> bool:
+def _replaces(failure: Error, earlier: Error, paused: bool, short: bool) -> bool:
     """Whether the failure of a further try becomes the error of the call."""
     if failure.code is grpc.StatusCode.DEADLINE_EXCEEDED:  # the last try may be too short to get the real error again
-        return not earlier.retryable
+        return not earlier.retryable if short else earlier.code is not grpc.StatusCode.UNAVAILABLE or bool(earlier.reason)
     return failure.retryable or paused
 
 

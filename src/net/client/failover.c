@@ -144,6 +144,7 @@ struct tries {
 	int64_t end_ns;
 	uint32_t pause_ms;
 	uint32_t tried; /* a bit for each address that has failed since the last pause */
+	bool is_short;  /* the present try has less time than one_try */
 	struct biomatch_status failure; /* its code is GRPC_OK before the first one */
 };
 
@@ -156,11 +157,12 @@ static void failover_sleep_until(int64_t due_ns)
 /* Returns true if the failure of a try becomes that of the call. */
 static bool failover_replaces(const struct tries *tries, const struct biomatch_status *status)
 {
+	if (status->code != GRPC_DEADLINE_EXCEEDED)
+		return biomatch_status_is_retryable(status) || !tries->tried;
 	/* The last try may be too short to get the real error again. */
-	if (status->code == GRPC_DEADLINE_EXCEEDED)
-		return tries->failure.code == GRPC_OK ||
-		       !biomatch_status_is_retryable(&tries->failure);
-	return biomatch_status_is_retryable(status) || !tries->tried;
+	if (tries->is_short && tries->failure.code != GRPC_OK)
+		return !biomatch_status_is_retryable(&tries->failure);
+	return tries->failure.code != GRPC_UNAVAILABLE || *tries->failure.reason;
 }
 
 /* Returns false at once if no try can follow the pause. */
@@ -218,6 +220,7 @@ static ProtobufCMessage *failover_call(struct biomatch_service *service, uint32_
 	do {
 		const uint32_t left_ms = (uint32_t)clock_poll_timeout(tries.end_ns) ?: 1;
 
+		tries.is_short = left_ms < service->one_try_ms;
 		/* The pauses of this loop replace those of the client. */
 		choice->client->retry_ns = 0;
 		choice->client->position = service->position;

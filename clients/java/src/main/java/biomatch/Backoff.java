@@ -30,6 +30,10 @@ final class Backoff {
     return left().toMillis() <= 0;
   }
 
+  boolean shortensTry() {
+    return left().compareTo(oneTry) < 0;
+  }
+
   Duration nextTry() {
     Duration left = left();
     return left.compareTo(oneTry) < 0 ? left : oneTry;

@@ -35,12 +35,13 @@ final class Repeats<R> extends Loop<R> {
     if (address == null) {
       return chooseAnd(this::attempt);
     }
+    boolean isShort = backoff.shortensTry();
     var answer = ask.at(address, last == null);
     return answer.exceptionallyCompose(failure -> {
       if (!(Tasks.cause(failure) instanceof BiomatchException e && Failover.endsChoice(e))) {
         return answer;
       }
-      if (last == null || replacesLast(e)) {
+      if (last == null || replacesLast(e, isShort)) {
         last = e;
       }
       triedSincePause.add(address);
@@ -75,10 +76,12 @@ final class Repeats<R> extends Loop<R> {
     });
   }
 
-  private boolean replacesLast(BiomatchException error) {
+  private boolean replacesLast(BiomatchException error, boolean isShort) {
     if (error.code() == Status.Code.DEADLINE_EXCEEDED) {
       // The last try may be too short to get the real error again.
-      return !last.isRetryable();
+      return isShort
+          ? !last.isRetryable()
+          : last.code() != Status.Code.UNAVAILABLE || !last.reasonName().isEmpty();
     }
     return error.isRetryable() || triedSincePause.isEmpty();
   }
