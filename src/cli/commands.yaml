@@ -1295,8 +1295,7 @@ commands:
       PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED, a barred id DUPLICATE, a merged id RESERVED, and an undecided write
       WAITING. A referral stops MATCHES and writes, only WRITES, writes of one FACE, that FACE_AT_GATES, the ENROLMENT of
       a barred id, or OTHER_FACES than a reserved id's holder. Without SUBJECT, only those that stop MATCHES are listed.
-      A sixth column says what the referral stops. A terminal gets a table, which always has it. In a pipe or a file,
-      MATCHES and a barred id have that column only with `--wide`.
+      A terminal gets a table with a sixth column for that. In a pipe or a file, that column needs `--wide`.
 
   cases lift:
     usage: GALLERY SUBJECT
@@ -2080,7 +2079,7 @@ commands:
     examples: cert list test-ca --before=+30d
     manual: >-
       Lists the CA and the certificates in its record `CA.issued`, by the time at which they end. The state is `valid`,
-      `expiring` (in the last fifth of its lifetime, and its last 30 days), `replaced` (still accepted, but the name has a
+      `expiring` (in the last fifth of its lifetime, and its last 45 days), `replaced` (still accepted, but the name has a
       later one), `expired` or `revoked`.
 
   cert key:

@@ -60,9 +60,9 @@ class Writes(Served):
     def test_a_narrow_referral_says_what_it_stops(self) -> None:
         self.cli(0, "enrol", "people", "ada", ADA)
         case = case_in(self.cli(3, "enrol", "people", "ada", BEA))
-        self.assertIn("\tWAITING\t%s\tWRITES\n" % case, self.desk("referrals", "people", "ada"))
+        self.assertIn("\tWAITING\t%s\n" % case, self.desk("referrals", "people", "ada"))
         self.decide(case, "different")
-        self.assertCountEqual(re.findall(case + "\t(.*)", self.desk("referrals", "people", "ada")), ["WRITES", "FACE"])
+        self.assertCountEqual(re.findall(case + "\t(.*)\t", self.desk("referrals", "people", "ada", "--wide")), ["WRITES", "FACE"])
 
     def test_suspicions_and_bars(self) -> None:
         encounter = re.findall(r"encounter +(\S+)", self.cli(0, "enrol", "people", "ada", ADA))[0]

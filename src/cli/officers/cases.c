@@ -702,8 +702,6 @@ static int cases_print_referral(const struct cli *cli,
 	       until, cases_referral_cause(referral), referral->case_id);
 	if (cli->options.wide)
 		printf("\t%s\t%s", cases_referral_scope(referral), referral->endpoint);
-	else if (referral->stops >= BIOMATCH__V1__REFERRAL_STOPS__REFERRAL_STOPS_OTHER_FACES)
-		printf("\t%s", cases_referral_scope(referral));
 	putchar('\n');
 	return EXIT_DONE;
 }
