@@ -158,8 +158,9 @@
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
 #                    duplicates and walk.
 #   identify_for     Whom the next step of Identify tells to go on. admission: a person who is found. duplicates: an
-#                    applicant who is not found; never state that for a gate. See docs/lanes.md#the-next-step. One of
-#                    admission, duplicates. Default: admission. For enrol.
+#                    applicant who is not found; never state that for a gate. unstated: the step is that of admission,
+#                    but reports count a match as a duplicate. See docs/lanes.md#the-next-step. One of unstated,
+#                    admission, duplicates. Default: unstated. For enrol.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
 #                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, cases,
@@ -220,6 +221,9 @@
 #                    subject is referred at every gate for refer_for. If the gallery has a standing, a clear attack or
 #                    used-up attempts do the same until an officer decides. See docs/cases.md. Default: none. For
 #                    verify, compare, enrol, verify_document and update.
+#   proxied          true: several gates call under one certificate, as behind a proxy that terminates TLS. A call of
+#                    this purpose then cancels no other traveller's verdict, so each gate itself must check that its
+#                    traveller is still inside. Default: false. For verify, identify and walk.
 #   morphs           {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
 #                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are

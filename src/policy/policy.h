@@ -133,6 +133,8 @@ struct policy_reference_ages {
 	} steps[POLICY_MAX_AGE_STEPS];
 };
 
+enum policy_identify_for { POLICY_FOR_UNSTATED, POLICY_FOR_ADMISSION, POLICY_FOR_DUPLICATES };
+
 struct policy_purpose {
 	const char *name;
 	const char *legal_basis;
@@ -215,11 +217,12 @@ struct policy_purpose {
 	bool better_fit;       /* a narrow match is followed by a search */
 	bool renewals;         /* subjects who need a new reference are listed */
 	bool compare_cameras;
-	bool identifies_duplicates;
 	const char *const *languages; /* of hints, among policy_languages; none for the default */
 	size_t n_languages;
 	bool rehearsal;       /* callers choose the answer */
 	bool audits_one_node; /* queries and histories list only the entries of this node */
+	bool proxied;         /* several gates call under one certificate */
+	enum policy_identify_for identify_for;
 };
 
 /* Whether its thresholds come from what was measured on the galleries, not from the pack. */

@@ -317,13 +317,13 @@ identify_for:
   words: Identify is for
   quiet: true
   kind: choice
-  choices: [admission, duplicates]
-  field: identifies_duplicates
+  choices: [unstated, admission, duplicates]
   for: enrol
   grave: true
   text: >-
     Whom the next step of Identify tells to go on. admission: a person who is found. duplicates: an applicant who is not
-    found; never state that for a gate. See docs/lanes.md#the-next-step.
+    found; never state that for a gate. unstated: the step is that of admission, but reports count a match as a
+    duplicate. See docs/lanes.md#the-next-step.
 raw_scores:
   words: exact scores
   kind: flag
@@ -458,6 +458,15 @@ cases:
     VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
     every gate for refer_for. If the gallery has a standing, a clear attack or used-up attempts do the same until an
     officer decides. See docs/cases.md.
+proxied:
+  words: verdicts outlast other travellers
+  quiet: true
+  kind: flag
+  for: [verify, identify, walk]
+  grave: true
+  text: >-
+    true: several gates call under one certificate, as behind a proxy that terminates TLS. A call of this purpose then
+    cancels no other traveller's verdict, so each gate itself must check that its traveller is still inside.
 morphs:
   words: searches for morphs in
   quiet: true

@@ -15,7 +15,8 @@ from screens import Terminal
 GO_ON, AGAIN, WAIT, OFFICER = common.STEP_GO_ON, common.STEP_CAPTURE_AGAIN, common.STEP_WAIT_FOR_CASE, common.STEP_CALL_OFFICER
 DESK = SEARCH + "operations: [verify, compare, identify, enrol], target_fmr: 0.0001, refer_fmr: 0.05, cases: {keep: 30d, open: [faces_differ, %s}"
 PURPOSES = {"stated": DESK % "dead_end], within: 30m", "unstated": DESK % "dead_end]",
-            "mixed": DESK % "duplicate, refer]", "applying": "identify_for: duplicates, " + DESK % "duplicate]"}
+            "mixed": DESK % "duplicate, refer]", "applying": "identify_for: duplicates, " + DESK % "duplicate]",
+            "proxy": "proxied: true, " + DESK % "refer]"}
 TWO = ("Chan", "Wong")
 
 
@@ -99,6 +100,17 @@ class CountersTest(Refusals):
         for face, step in (self.stranger, GO_ON), (self.unused.pop(), OFFICER):
             self.expect("NO_MATCH", "Identify", "mixed", probe=self.shot(face), galleries=["people"])
             self.assertEqual(self.ahead(case), step)
+
+    def test_gates_behind_a_proxy_keep_their_verdicts(self) -> None:
+        self.put(self.third, subject_id="next")
+        case = self.gate(self.stranger, "proxy").attempt_case_id
+        self.assertEqual((self.gate(self.third, "proxy", subject_id="next").next.step, self.ahead(case, "proxy")), (GO_ON, WAIT))
+        self.decide(case, "SAME")
+        self.expect("MATCH", "Identify", "proxy", probe=self.shot(self.third), galleries=["people"])
+        self.assertEqual(self.ahead(case, "proxy"), GO_ON)
+        # Another face under the same id still ends the verdict.
+        self.gate(self.unused.pop(), "proxy")
+        self.assertEqual(self.ahead(case, "proxy"), OFFICER)
 
     def test_every_step_leads_somewhere(self) -> None:
         with self.subTest("a search for duplicates, and searches that may be a gate's"):

@@ -67,6 +67,7 @@ class TravellersTest(Lanes):
     policy = POLICY + DESK + MONTHLY + "".join(PURPOSE % row for row in (
         ("channel", "channel", "lane", "verify", PEOPLE + COMPARES),
         ("door", "door", "lane", "identify", PEOPLE + SEARCHES),
+        ("lobby", "lobby", "lane", "identify, enrol", PEOPLE + SEARCHES + ", identify_for: admission"),
         ("counter", "counter", "lane", "verify, verify_document, enrol", PEOPLE + COMPARES),
         ("kiosk", "kiosk", "kiosk", "compare, identify, enrol", PEOPLE + COMPARES + ", " + SEARCHES),
         ("single", "single", "kiosk", "compare, verify_document, enrol", PEOPLE + COMPARES + ", " + SEARCHES
@@ -178,8 +179,10 @@ class TravellersTest(Lanes):
         kiosk.searches(self.bea)
         kiosk.compares(self.elsa, self.elsa)
         self.assertEqual(kiosk.enrols("alias", self.elsa, refuse_duplicates=True).outcome, enrolment.ENROL_OUTCOME_DUPLICATE)
+        # An endpoint that may enrol, but searches for admission, has found no duplicate.
+        Endpoint(self, "hall", "lobby").searches(self.bea)
         self.restart()
-        self.assertEqual(self.funnels(), {"kiosk, hall": (5, 2, 3, {"DUPLICATE": 2})})
+        self.assertEqual(self.funnels(), {"kiosk, hall": (5, 2, 3, {"DUPLICATE": 2}), "lobby, hall": (1, 1, 1, {})})
 
     def test_one_call(self):
         kiosk, chip = Endpoint(self, "hall", "single"), dg2(self.elsa)

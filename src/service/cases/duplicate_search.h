@@ -11,7 +11,7 @@
  */
 static inline bool duplicate_search_is(const struct service_call *call)
 {
-	return call->purpose->identifies_duplicates && !call->request.n_subjects &&
+	return call->purpose->identify_for == POLICY_FOR_DUPLICATES && !call->request.n_subjects &&
 	       !call->request.expected_list;
 }
 

@@ -150,7 +150,8 @@ void sequel_note(struct service_call *call, int error)
 		return;
 	if (!error || error == BM_EATTACK)
 		sequel_report(sequel_note_own(call, has_matched));
-	if (attempts_sole_subject(call) || (!error && outcome->verdict))
+	if (!call->purpose->proxied &&
+	    (attempts_sole_subject(call) || (!error && outcome->verdict)))
 		sequel_report(sequel_note_others(call, has_matched));
 }
 

@@ -92,8 +92,9 @@ struct probe {
 	int shortfall;        /* the finding of a poor picture that is compared all the same */
 	struct probe *frames; /* of a probe of several; the rest is then what they make */
 	size_t n_frames;
-	size_t n_unread; /* frames after those, which were not needed and have only a hash */
-	unsigned weight; /* of a frame that was used */
+	size_t n_unread;       /* frames after those, which were not needed and have only a hash */
+	unsigned weight;       /* of a frame that was used */
+	uint32_t document_sum; /* tells travellers apart; 0 until travellers/ has needed it */
 };
 
 /* Returns a probe's face by the call's pack, also if it is referred. It may have no embedding. */

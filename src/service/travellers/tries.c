@@ -75,15 +75,11 @@ static bool tries_is_answer(const struct service_call *call, int error)
 	       !tries_follows_verdict(call) && call->outcome.reason != BM_ENEWER;
 }
 
-static bool tries_allows(const struct service_call *call, enum policy_operation operation)
-{
-	return call->purpose->operations & UINT64_C(1) << operation;
-}
-
-/* Before an enrolment, a search is passed by finding nobody. */
+/* Before an enrolment, a search is passed by finding nobody. Older policies lack identify_for. */
 static bool tries_seeks_duplicates(const struct service_call *call, enum traveller_step step)
 {
-	return step == TRAVELLER_SEARCH && tries_allows(call, POLICY_ENROL) &&
+	return step == TRAVELLER_SEARCH && policy_has_operation(call->purpose, POLICY_ENROL) &&
+	       call->purpose->identify_for != POLICY_FOR_ADMISSION &&
 	       !call->request.expected_list && !call->request.n_subjects;
 }
 
@@ -144,6 +140,21 @@ static int tries_name_subject(const struct service_call *call, const char *subje
 	return error;
 }
 
+/* The document has no hash if the capture was unusable. So it is summed here, once in a call. */
+static uint32_t tries_sum_document(struct probe *document)
+{
+	const struct probe *first;
+	const size_t n = probe_pictures(document, &first);
+	uint64_t sum = 0;
+
+	if (document->document_sum)
+		return document->document_sum;
+	for (const struct probe *one = first; one < first + n; one++)
+		sum = tries_mix(sum, one->sealed.len ? one->sealed : one->picture);
+	document->document_sum = (uint32_t)sum;
+	return document->document_sum;
+}
+
 /*
  * Unlike in same_request_digest, a write with another request id is no repeat, even if it has the
  * same pictures. This also runs on the writer's thread, so it must not hash the captures again.
@@ -152,15 +163,13 @@ static void tries_read_pictures(const struct service_call *call, struct travelle
 {
 	uint64_t sum = 0;
 
-	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+	for (struct probe *probe = call->request.probes; probe; probe = probe->next) {
 		const struct probe *first;
 		const size_t n = probe_pictures(probe, &first);
 
+		if (probe->role == PROBE_GIVEN)
+			out->document += tries_sum_document(probe);
 		for (const struct probe *one = first; one < first + n; one++) {
-			if (probe->role == PROBE_GIVEN)
-				out->document =
-					tries_mix(out->document,
-						  one->sealed.len ? one->sealed : one->picture);
 			if (one->hash)
 				sum = tries_mix(sum, (struct bytes){one->hash, AUDIT_HASH_LEN});
 		}
@@ -202,7 +211,8 @@ int tries_read_request(const struct service_call *call, struct traveller_try *ou
 				      .now_ns = clock_monotonic_ns()};
 	out->spot = tries_mix(out->is_unreported, bytes_of_text(call->client.uri));
 	out->question = tries_mix(out->purpose, bytes_of_text(call->rpc->path)) ?: 1;
-	out->is_last_step = out->step == TRAVELLER_ENROL || !tries_allows(call, POLICY_ENROL);
+	out->is_last_step =
+		out->step == TRAVELLER_ENROL || !policy_has_operation(call->purpose, POLICY_ENROL);
 	error = subject ? tries_name_subject(call, subject, &out->subject) : 0;
 	/* Each rehearsed answer has its own count, so that no scene cuts the next one short. */
 	if (script)
