@@ -66,13 +66,17 @@ static int needs_open_packs(struct draft *d)
 	int error;
 
 	snprintf(d->base_dir, PATH_MAX, "%s", detector ?: d->in_use_dir);
-	error = pack_open_draft(d->base_dir, detector != NULL, &d->base, message);
+	error = pack_open_draft(d->base_dir, true, &d->base, message);
 	if (error && detector)
 		return complain(BM_EPACK,
 				"%s; --detector=PACK names the directory of a pack whose detector "
 				"is used, and neither a network's file nor a model on a hub",
 				message);
-	if (error || pack_open_draft(d->in_use_dir, true, &d->in_use, message))
+	if (!error && strcmp(d->base_dir, d->in_use_dir) != 0)
+		error = pack_open_draft(d->in_use_dir, true, &d->in_use, message);
+	else
+		d->in_use = d->base;
+	if (error)
 		return complain(BM_EPACK, "%s; --in-use=PACK names the pack to compare with",
 				message);
 	if (d->in_use_doubt)

@@ -287,7 +287,8 @@ static void new_free(struct draft *d)
 	pictures_free(&d->pictures);
 	if (d->policy)
 		policy_close(d->policy);
-	pack_close(d->in_use);
+	if (d->in_use != d->base)
+		pack_close(d->in_use);
 	pack_close(d->pack);
 	pack_close(d->base);
 }

@@ -120,8 +120,8 @@ struct draft {
 	size_t n_faults, n_faulty; /* kinds of faults, and people */
 	struct gate_total gate;
 	char in_use_dir[PATH_MAX], policy_path[PATH_MAX];
-	struct policy *policy; /* NULL if none was found */
-	struct pack *in_use;
+	struct policy *policy;    /* NULL if none was found */
+	struct pack *in_use;      /* may be base itself */
 	const char *in_use_doubt; /* why the service may use another pack, or NULL */
 	struct looks in_use_looks;
 	struct accuracy in_use_accuracy;
