@@ -223,14 +223,15 @@ class PicturesTest(Lists):
 
     @needs("dlib")
     def test_the_example_with_dlib(self) -> None:
-        self.store("keep", "people", "applicant", picture(self.ada[1]))
-        self.store("load", "people", "unkept", picture(self.strangers[1]))
+        self.store("keep", "people", "@applicant", picture(self.ada[1]))
+        self.store("load", "people", "=1+1", picture(self.strangers[1]))
         done = run("env", "PYTHONPATH=%s/clients/python:%s/build/dlib" % (ROOT, ROOT), "DLIB_MODELS=%s/build/dlib/models" % ROOT, sys.executable, "-B",
                    ROOT + "/docs/examples/python/second_look.py", "localhost:%d" % self.daemon.port, self.path("pki/ca.pem"), self.path("pki/matcher"),
-                   "second-look", "people", input="nobody\n\napplicant\n")
+                   "second-look", "people", input="\ufeff+nobody\r\n\n@applicant\n")
         rows = list(csv.DictReader(done.stdout.splitlines()))
         self.assertEqual([(row["applicant"], row["person"], row["problem"]) for row in rows], [
-            ("nobody", "", "NO_REFERENCE"), ("applicant", "ada", ""), ("applicant", "bea", ""), ("applicant", "unkept", "IMAGE_NOT_KEPT")], done.stderr)
+            ("'+nobody", "", "NO_REFERENCE"), ("'@applicant", "ada", ""), ("'@applicant", "bea", ""),
+            ("'@applicant", "'=1+1", "IMAGE_NOT_KEPT")], done.stderr)
         self.assertGreater(float(rows[1]["score"]), float(rows[2]["score"]))
         self.assertEqual(done.returncode, 4)
 

@@ -4,13 +4,24 @@
 The applicants' ids come on standard input, one a line. The exit status is 4 if an applicant could not be checked.
 """
 import csv
+import functools
 import io
 import os
 import sys
+from typing import Any
 
 import biomatch
 
 NEAREST = 256
+
+
+@functools.cache
+def load_dlib() -> tuple[Any, Any, Any]:
+    import dlib
+
+    folder = os.environ["DLIB_MODELS"]
+    return (dlib.get_frontal_face_detector(), dlib.shape_predictor(folder + "/shape_predictor_5_face_landmarks.dat"),
+            dlib.face_recognition_model_v1(folder + "/dlib_face_recognition_resnet_model_v1.dat"))
 
 
 def rescore(applicant: bytes, portraits: list[bytes]) -> list[float | None]:
@@ -18,13 +29,10 @@ def rescore(applicant: bytes, portraits: list[bytes]) -> list[float | None]:
 
     REPLACE THIS FUNCTION with calls of your vendor's matcher. dlib is only a stand-in, and no gain is claimed for it.
     """
-    import dlib
     import numpy
     from PIL import Image
 
-    detect = dlib.get_frontal_face_detector()
-    landmarks = dlib.shape_predictor(os.environ["DLIB_MODELS"] + "/shape_predictor_5_face_landmarks.dat")
-    network = dlib.face_recognition_model_v1(os.environ["DLIB_MODELS"] + "/dlib_face_recognition_resnet_model_v1.dat")
+    detect, landmarks, network = load_dlib()
 
     def template(jpeg: bytes) -> numpy.ndarray | None:
         pixels = numpy.array(Image.open(io.BytesIO(jpeg)).convert("RGB"))
@@ -59,19 +67,24 @@ def second_look(client: biomatch.Client, purpose: str, gallery: str, applicant: 
     return sorted(rows, key=lambda row: (row[2] is None, -(row[2] or 0), row[1]))
 
 
+def cell(subject: str) -> str:
+    """Puts an apostrophe before an id that a spreadsheet would run as a formula."""
+    return "'" + subject if subject.lstrip("'").startswith(tuple("=+-@\t\r")) else subject
+
+
 def main(targets: str, ca: str, endpoint: str, purpose: str, gallery: str) -> int:
     table, status = csv.writer(sys.stdout, lineterminator="\n"), 0
     table.writerow(["applicant", "person", "rank", "score", "problem"])
     with biomatch.Client(targets, ca=ca, cert=endpoint + ".pem", key=endpoint + ".key", one_try=120, all_tries=300) as client:
-        for applicant in filter(None, map(str.strip, sys.stdin)):
+        for applicant in filter(None, (line.decode("utf-8-sig").strip() for line in sys.stdin.buffer)):
             try:
                 rows = second_look(client, purpose, gallery, applicant)
             except biomatch.Error as error:
-                table.writerow([applicant, "", "", "", error.reason or error.code.name])
+                table.writerow([cell(applicant), "", "", "", error.reason or error.code.name])
                 print(error, file=sys.stderr)
                 status = 4
                 continue
-            table.writerows((applicant, *row) for row in rows)
+            table.writerows((cell(applicant), cell(person), *rest) for person, *rest in rows)
             if rows and rows[0][2] is None:
                 status = 4
     return status
