@@ -20,8 +20,7 @@ jq -e '([.packages[].SPDXID] + ["SPDXRef-DOCUMENT"]) as $ids
 jq -e '[.packages[] | (.versionInfo | length > 0) and has("downloadLocation") and has("licenseConcluded")] | all' "$sbom" >/dev/null ||
 	fail "a package's fields"
 
-for program in biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-packs \
-	biomatch-preview biomatch-try biomatch-video; do
+sed -n 's/^MAIN_\(biomatch[a-z-]*\) .*/\1/p' deps.mk | while read -r program; do
 	sum=$(sha256sum "$build/$program" | cut -d' ' -f1)
 	jq -e --arg sum "$sum" '[.packages[].checksums[]?.checksumValue] | index($sum) != null' "$sbom" >/dev/null ||
 		fail "$program is not in it" >&2
