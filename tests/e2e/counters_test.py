@@ -16,7 +16,7 @@ GO_ON, AGAIN, WAIT, OFFICER = common.STEP_GO_ON, common.STEP_CAPTURE_AGAIN, comm
 DESK = SEARCH + "operations: [verify, compare, identify, enrol], target_fmr: 0.0001, refer_fmr: 0.05, cases: {keep: 30d, open: [faces_differ, %s}"
 PURPOSES = {"stated": DESK % "dead_end], within: 30m", "unstated": DESK % "dead_end]",
             "mixed": DESK % "duplicate, refer]", "applying": "identify_for: duplicates, " + DESK % "duplicate]",
-            "proxy": "proxied: true, " + DESK % "refer]"}
+            "proxy": "proxied: true, " + DESK % "refer]", "portal": DESK % "refer], within: 7d", "day": DESK % "refer], within: 1d"}
 TWO = ("Chan", "Wong")
 
 
@@ -111,6 +111,13 @@ class CountersTest(Refusals):
         # Another face under the same id still ends the verdict.
         self.gate(self.unused.pop(), "proxy")
         self.assertEqual(self.ahead(case, "proxy"), OFFICER)
+
+    def test_office_work_outlasts_the_next_call(self) -> None:
+        self.put(self.third, subject_id="next")
+        for purpose, step in ("portal", GO_ON), ("day", OFFICER), ("mixed", OFFICER):
+            case = self.gate(self.stranger, purpose).attempt_case_id
+            self.gate(self.third, purpose, subject_id="next")
+            self.assertEqual(self.ahead(self.decide(case, "SAME").case_id, purpose), step, purpose)
 
     def test_every_step_leads_somewhere(self) -> None:
         with self.subTest("a search for duplicates, and searches that may be a gate's"):

@@ -30,8 +30,6 @@ class UpgradedSface(Upgraded, Sface):
             tar.extractall(self.dir)
         self.known = json.loads(read(self.path("sface.json")))
         self.environment = soon_after(self.known["made"])
-        for kept in self.known["seen"]["cases"].values():
-            self.expect_overtaken(kept["case"])
         self.check_archive()
         self.check_store()
         self.decide_cases()

@@ -255,11 +255,6 @@ class Upgraded(ReleasedPlace):
         self.known: Answer = json.loads(read(self.path("known.json")))
         self.environment = soon_after(self.known["made"])
 
-    def expect_overtaken(self, case: Answer) -> None:
-        """The test's own travellers use the gate at which "nobody" has left a case. Releases before 1.5.0 did not note that."""
-        if case["subject_id"] == "nobody" and "overtaken" in self.interface.message("biomatch.v1.Case").DESCRIPTOR.fields_by_name:
-            case["overtaken"] = True
-
 
 class Writer(ReleasedPlace):
     """The release that makes it."""

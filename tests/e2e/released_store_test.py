@@ -47,8 +47,6 @@ class Store(Upgraded):
         """Lists, look-alikes, renewals and cases, if the release had them."""
         if "lanes" in self.known:
             self.maxDiff = None
-            for case, _picture in self.known["lanes"]["case files"].values():
-                self.expect_overtaken(case)
             self.assertEqual(self.observe_lanes(), self.known["lanes"])
 
     def prove(self, log: str, receipts: list[str]) -> None:

@@ -200,7 +200,7 @@ static int queue_place_at_gate(struct case_queue *queue, const char *id,
 	struct case_place place = {.ms = case_id_ms(id)};
 
 	snprintf(place.id, sizeof(place.id), "%s", id);
-	if (!message || !prospect_may_open_gate(message)) {
+	if (!message || !prospect_may_open_gate(message) || urgency_is_office_work(message)) {
 		case_line_remove(&queue->gates, &place);
 		return 0;
 	}

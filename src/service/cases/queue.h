@@ -42,7 +42,7 @@ bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
 		struct case_place *place);
 /* The same among the cases that are claimed at an endpoint. */
 bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place);
-/* The same among the cases whose verdict could open this endpoint's gate. */
+/* The same among the cases whose verdict could open this endpoint's gate, except office work. */
 bool queue_next_at_gate(struct case_queue *queue, const char *endpoint, struct case_place *place);
 /* Sets waiting, sites and opened_for. */
 int queue_describe(struct service_call *call, const struct queue_filter *filter,

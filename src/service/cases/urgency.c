@@ -13,6 +13,14 @@ static bool urgency_is_unstated(const struct policy *policy, const Biomatch__V1_
 	       (!message->write || message->write->kind == WRITE_KIND(ENROL));
 }
 
+bool urgency_is_office_work(const Biomatch__V1__Case *message)
+{
+	const int64_t by_ms = case_ms(message->decide_by);
+
+	return by_ms - case_queued_ms(message) > URGENCY_OFFICE_MS &&
+	       by_ms != case_id_ms(message->case_id);
+}
+
 struct urgency urgency_of(const struct policy *policy, const Biomatch__V1__Case *message,
 			  int64_t now_ms)
 {

@@ -20,5 +20,7 @@ struct urgency {
 
 struct urgency urgency_of(const struct policy *policy, const Biomatch__V1__Case *message,
 			  int64_t now_ms);
+/* Returns whether the case's purpose has stated a `within` for which nobody stays at a gate. */
+bool urgency_is_office_work(const Biomatch__V1__Case *message);
 
 #endif
