@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Under config/doors.yaml: bounded searches for one face, refusals in the history, and tries with a colleague's number."""
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -40,8 +41,7 @@ def passage(door: Client) -> Any:
 
 
 class Searches(Doorway):
-    # A stream's end may come before the early search or after it, so the first steps count without that search.
-    policy = (doors_policy("early_search", pad_threshold=0.001, pad_room=1, decide_within="10m")
+    policy = (doors_policy(pad_threshold=0.001, pad_room=1, decide_within="10m")
               .replace('"limit": 10', '"limit": 2').replace('"limit": 5', '"limit": 2').replace('"window": "10m"', '"window": "1d"'))
 
     def expect(self, expected: str, *answers: Any) -> None:
@@ -78,7 +78,11 @@ class Searches(Doorway):
 
     def check_the_bound_outlasts_streams(self) -> None:
         door = self.new_door()
-        self.assertEqual([(word(one), one.basis.attempts) for one in (passage(door), passage(door))], [("NO_MATCH", 1), ("NO_MATCH", 2)])
+        # A passage's two searches count as one. The stream stays open, so that both are made.
+        for attempts in 2, 4:
+            with_two = Walk(door, purpose="door", gallery="people")
+            wait_for(lambda: with_two.show(anew(ADA)) and with_two.passages, "the last search")
+            self.assertEqual([(word(one), one.basis.attempts) for one in with_two.end()], [("NO_MATCH", attempts)])
         self.prepare("Enrol", subject_id="ada", reference=picture(PORTRAIT))
         stopped = passage(door)
         self.expect(STOPPED, stopped, identify(door, live(ADA)))
@@ -121,7 +125,8 @@ class Searches(Doorway):
     def check_a_large_gallery_keeps_one_search(self) -> None:
         """This target supports two searches among two pictures, but only one among seven."""
         self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
-        self.write("policy.yaml", doors_policy(pad_threshold=0.001, pad_room=1, decide_within="10m", target_fpir=0.00002))
+        self.write("policy.yaml", doors_policy(pad_threshold=0.001, pad_room=1, decide_within="10m", target_fpir=0.00002)
+                   .replace('"extract"', '"extract", "expect"'))
         self.open_service()
         door, seal = self.new_door(), Seal(self.path("store.key"))
         stream = Walk(door, purpose="door", gallery="people")
@@ -135,6 +140,14 @@ class Searches(Doorway):
         self.assertEqual([(word(one), one.basis.attempts) for one in answers], [("MATCH", 2), ("MATCH", 1), ("MATCH", 1)])
         walk(door, [anew(ADA)], verdict=common.CAMERA_VERDICT_ATTACK)
         self.assertEqual(self.latest_events(1), [("Walk", ATTACK)])
+        # Two searches of this list would have to leave out its older references.
+        for _ in range(3):
+            self.prepare("Enrol", subject_id="ada", reference=live(PORTRAIT))
+        self.prepare("Expect", name="staff", subject_ids=["ada", "drawn0", "drawn1"], until={"seconds": int(time.time()) + 3600})
+        stream = Walk(self.new_door(), purpose="door", gallery="people", expected_list="staff")
+        for _ in range(3):
+            stream.show(anew(ADA))
+        self.assertEqual([(word(one), one.basis.attempts, one.basis.compared) for one in stream.end()], [("MATCH", 1, 6)])
 
     def test_doors(self) -> None:
         """The steps share one daemon, and the second enrols Ada."""

@@ -12,6 +12,7 @@
 #include "service/decide/hint.h"
 #include "service/decide/naming.h"
 #include "service/decide/report.h"
+#include "service/decide/search_plan.h"
 #include "service/standing/attempts.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
@@ -20,7 +21,7 @@ struct passage_search {
 	struct probe probe, frames[POLICY_MAX_FRAMES];
 	struct search search;
 	struct fusion second;
-	struct search planned; /* the same, without any result */
+	struct search planned; /* the same as the only search, without any result */
 };
 
 /* It has as many frames as the passage has searches: each is an attempt. */
@@ -55,11 +56,55 @@ static bool passage_search_has_spare(const struct service_call *call)
 	return call->purpose->max_frames == 1 && errand_of(call)->passage->terms.searches == 2;
 }
 
+/* Returns whether a pack's calibration supports one search of these references, but not two. */
+static bool passage_search_fits_once(const struct search_part *part, double fpir)
+{
+	return part->named && part->named->n > strictness_room(part->view.pack, fpir, 2) &&
+	       part->named->n <= strictness_room(part->view.pack, fpir, 1);
+}
+
+/*
+ * A plan that is short of calibration need not fail: it may leave out the second model, or a list's
+ * older references. Returns BM_ETARGET if the spare search has had that price.
+ */
+static int passage_search_check_spare(struct service_call *call, struct gallery_snapshot *snapshot,
+				      void *unused)
+{
+	struct passage_search *state = call->state;
+	struct search single = state->planned;
+	int error;
+
+	state->probe.n_frames = 1;
+	error = search_plan(call, snapshot, &single);
+	state->probe.n_frames = 2;
+	call->decider = state->search.view.pack;
+	for (enum search_model model = SEARCH_FIRST; !error && model < SEARCH_MODELS; model++) {
+		if (search_plan_has(&single, model, 0) &&
+		    (!search_plan_has(&state->search, model, 0) ||
+		     passage_search_fits_once(&single.parts[model], call->purpose->target_fpir)))
+			error = BM_ETARGET;
+	}
+	return error ?: search_past_links(call, snapshot, unused);
+}
+
+/* The early search and the last one share one rate, so they count once against the face's limit. */
+static int passage_search_count(struct service_call *call, unsigned *number)
+{
+	struct passage_search *state = call->state;
+	struct passage *passage = errand_of(call)->passage;
+	int error = 0;
+
+	if (!passage->counted || !passage_search_has_spare(call))
+		error = attempts_take_search(call, &state->probe, &passage->counted);
+	*number = passage->counted;
+	return error;
+}
+
 static int passage_search_plan(struct service_call *call, const struct evidence *evidence)
 {
 	struct passage_search *state = call->state;
 	unsigned number = 0;
-	const int error = evidence->bar ? 0 : attempts_take_search(call, &state->probe, &number);
+	const int error = evidence->bar ? 0 : passage_search_count(call, &number);
 
 	if (error)
 		return error;
@@ -73,6 +118,10 @@ static int passage_search_plan(struct service_call *call, const struct evidence 
 	passage_search_add_second(errand_of(call), state);
 	state->search.attempts = MAX(evidence->searches, number);
 	state->planned = state->search;
+	if (passage_search_has_spare(call)) {
+		state->search.attempts = MAX(evidence->searches, 2 * number);
+		state->search.further = passage_search_check_spare;
+	}
 	call->search = &state->search;
 	return 0;
 }
@@ -229,6 +278,9 @@ static int passage_search_decide(struct service_call *call, struct outcome *outc
 	finding = error ? error : passage_search_judge(call, outcome);
 	if (error || (finding && !report_reason(finding)))
 		return finding;
+	/* A referred subject uses no search, also if this one is not the passage's last. */
+	if (finding == BM_EEARLIER)
+		attempts_return_search(call);
 	outcome->response = &out->base;
 	if (!finding && found && search->n_found) {
 		out->decision = DECISION(MATCH);

@@ -100,6 +100,7 @@ struct passage {
 	struct passage_terms terms;
 	enum passage_state state;
 	unsigned searches;         /* that it has had */
+	unsigned counted;          /* by attempts_take_search; only its running search uses this */
 	int64_t first_ns, last_ns; /* when frames of it arrived */
 	int64_t due_ns;            /* when it is answered at the latest */
 	uint64_t predecessor; /* the passage before it at its place, never seen beside it; or 0 */
