@@ -21,12 +21,15 @@ enum video_work {
 	VIDEO_SHRINK,        /* from JPEG to its luma plane, at VIDEO_SCALE */
 	VIDEO_COMPRESS,      /* from planar 4:2:0 to JPEG */
 	VIDEO_COMPRESS_FULL, /* the same, if the planes use all values from 0 to 255 */
+	VIDEO_RECOMPRESS,    /* from JPEG to JPEG, for pixel_shape */
 };
 
 struct video_order {
 	uint32_t work;
 	uint32_t width, height; /* of the whole frame */
 	uint32_t len;
+	/* A pixel's width over its height, or 0. Compression stretches the pixels to squares. */
+	float pixel_shape;
 };
 
 #endif

@@ -2,6 +2,7 @@
 """`biomatch door` while its camera, its service and its command fail. doors_test.py follows the manual."""
 import contextlib
 import glob
+import json
 import os
 import queue
 import signal
@@ -12,7 +13,7 @@ import unittest
 from collections.abc import Iterator
 
 from doorstep import LOGIN, film, http_device, order_film, rtsp_camera, spawn
-from facefirst import opened, scene, tableau
+from facefirst import opened, saved, scene, tableau
 from harness import BUILD, WAIT, needs, own_port, wait_for
 from served import POLICY, Served, picture, read
 
@@ -101,6 +102,7 @@ class DoorCommand(Served):
         self.decodes_in_another_process()
         self.hides_its_credentials_from_ffmpeg()
         self.tries_the_camera()
+        self.counts_the_cameras_own_pixels()
 
     def decodes_in_another_process(self) -> None:
         systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
@@ -128,6 +130,27 @@ class DoorCommand(Served):
         door.wait()
         self.assertIn(b"purposes", read(self.path("seen")))
         self.assertEqual(b"PRIVATE KEY" in read(self.path("seen")), "enable Landlock" in self.log())
+        if "enable Landlock" not in self.log():
+            os.remove(self.path("seen"))
+            door = self.door("/dev/null", NOTE, PATH=self.dir + ":" + os.environ["PATH"], CREDENTIALS_DIRECTORY=self.path("missing"))
+            self.says("key cannot be hidden")
+            self.stop(door, 0)
+            self.assertFalse(os.path.exists(self.path("seen")))
+
+    def counts_the_cameras_own_pixels(self) -> None:
+        """The area would miss the face if it counted the stretched pixels."""
+        squeezed = saved(opened(scene((self.ada[1], 480, 20), size=(800, 300))).resize(SIZE))
+        door = self.door(self.camera(), "--aspect=8:3", "--area=200,10,190,280", "--annotate=wide.png")
+        self.connections.get(timeout=WAIT).put(squeezed)
+        self.assertEqual(door.wait(WAIT), 0, self.log())
+        self.assertIn("the door would have opened", self.log())
+        self.assertEqual(opened(read(self.path("wide.png"))).getpixel((780, 200)), (255, 255, 0))
+        box, = (json.loads(line[line.index("{"):])["faces"][0]["box"] for line in self.log().splitlines() if '"faces"' in line)
+        self.assertTrue(200 < box["x"] < 400 - box["width"], box)
+        door = self.door(self.camera(), NOTE, "--aspect=8:3", "--area=200,10,190,280,%d" % (box["width"] * 1.2))
+        self.show(squeezed)
+        self.stop(door, 0)
+        self.assertIn("too small, at %.0f pixels" % box["width"], self.log())
 
     def tries_the_camera(self) -> None:
         door = self.door(self.camera(), NOTE, "--annotate=fit.png", "--area=10,10,380,280")
@@ -218,10 +241,11 @@ class DoorCommand(Served):
         rtsp_camera(self, port, film(self.path("ada"), self.frames, "-crf 12 -s 400x450 -aspect 4:3"))
         self.says(": opened")
         self.stop(door, 1)
-        self.assertIn("the picture has 600 x 450 pixels", self.log())
-        door = self.door("rtsp://%s@127.0.0.1:%d/main" % (LOGIN, port), "true", "--aspect=16:9")
-        self.says("the picture has 800 x 450 pixels")
-        self.stop(door, 0)
+        self.assertIn("the picture has 400 x 450 pixels", self.log())
+        for width, options in (600, []), (630, ["--aspect=7:5"]):
+            door = self.door("rtsp://%s@127.0.0.1:%d/main" % (LOGIN, port), "--annotate=%d.png" % width, *options)
+            self.assertEqual(door.wait(WAIT), 0, self.log())
+            self.assertEqual(opened(read(self.path("%d.png" % width))).width, width)
         door = self.door("rtsp://%s-wrong@127.0.0.1:%d/main" % (LOGIN, port), NOTE)
         self.says("SHA-256, set it to MD5, and otherwise check the user and the password. The next login is in 3 minutes")
         self.stop(door, 0)

@@ -133,8 +133,7 @@ bool cameras_set_aspect(struct camera *c, const char *text)
 	    parse_uint(first, 1, VIDEO_SIDE_MAX, &width) ||
 	    parse_uint(text + len + 1, 1, VIDEO_SIDE_MAX, &height))
 		return false;
-	c->aspect[0] = (unsigned)width;
-	c->aspect[1] = (unsigned)height;
+	c->aspect = (float)width / (float)height;
 	return width <= ASPECT_MAX * height && height <= ASPECT_MAX * width;
 }
 

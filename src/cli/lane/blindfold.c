@@ -1,6 +1,7 @@
 #include "blindfold.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/landlock.h>
@@ -53,14 +54,22 @@ int blindfold_open(void)
 	return rules;
 }
 
+/* Any other error, as from a filter of system calls, does not show that the kernel lacks it. */
 bool blindfold_is_missing(void)
 {
-	return getenv(BLINDFOLD_FOLDER) && syscall(SYS_landlock_create_ruleset, NULL, (size_t)0,
-						   LANDLOCK_CREATE_RULESET_VERSION) < 0;
+	return getenv(BLINDFOLD_FOLDER) &&
+	       syscall(SYS_landlock_create_ruleset, NULL, (size_t)0,
+		       LANDLOCK_CREATE_RULESET_VERSION) < 0 &&
+	       (errno == ENOSYS || errno == EOPNOTSUPP);
+}
+
+bool blindfold_is_required(void)
+{
+	return getenv(BLINDFOLD_FOLDER) && !blindfold_is_missing();
 }
 
 bool blindfold_put_on(int blindfold)
 {
-	return !prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) &&
+	return blindfold >= 0 && !prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) &&
 	       !syscall(SYS_landlock_restrict_self, blindfold, 0);
 }

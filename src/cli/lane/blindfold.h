@@ -11,9 +11,11 @@
 
 /* Returns whether there are credentials, and the kernel cannot hide them. */
 bool blindfold_is_missing(void);
-/* Returns a descriptor, or -1 if there are no credentials or the kernel cannot hide them. */
+/* Returns whether there are credentials, and the kernel may be able to hide them. */
+bool blindfold_is_required(void);
+/* Returns a descriptor, or -1. */
 int blindfold_open(void);
-/* For a child before its exec. Returns false if that fails. */
+/* For a child before its exec. Returns false if that fails, or if blindfold_open has failed. */
 bool blindfold_put_on(int blindfold);
 
 #endif

@@ -133,9 +133,10 @@ static void camera_publish(struct camera *c, int64_t at_ns)
 	pthread_mutex_lock(&c->lock);
 	spare = c->newest.data;
 	c->newest = (struct camera_frame){c->splitter.frame, c->splitter.len,
-					  MAX(at_ms, c->newest.captured_ms + 1), at_ns};
+					  MAX(at_ms, c->newest.captured_ms + 1), at_ns, c->stretch};
 	pthread_mutex_unlock(&c->lock);
 	c->splitter.frame = spare;
+	c->stretch = STRETCH_NONE;
 	c->frames++;
 	(void)eventfd_write(c->ready_fd, 1);
 }
@@ -211,10 +212,26 @@ static void camera_note_size(struct camera *c, const struct video_order *frame)
 	camera_say(c, text);
 }
 
+/* Makes the splitter's frame, with square pixels. Returns false, and leaves it, if that fails. */
+static bool camera_compress(struct camera *c, struct video_order order, const uint8_t *frame)
+{
+	const float width = (float)c->width, height = (float)c->height;
+	const struct video_order *made = &c->converter.answer;
+
+	if (c->aspect > 0)
+		order.pixel_shape = c->aspect * height / width;
+	if (!camera_convert(c, order, frame) || !made->len)
+		return false;
+	c->stretch = (struct stretch){(float)made->width / width, (float)made->height / height};
+	c->splitter.len = made->len;
+	memcpy(c->splitter.frame, c->converter.data, made->len);
+	return true;
+}
+
 /* A frame that cannot be decoded is sent, so that the service says what is wrong with it. */
 static bool camera_wants_jpeg(struct camera *c)
 {
-	const struct video_order order = {.work = VIDEO_SHRINK, .len = (uint32_t)c->splitter.len};
+	struct video_order order = {.work = VIDEO_SHRINK, .len = (uint32_t)c->splitter.len};
 	const struct video_order *shrunk = &c->converter.answer;
 	struct doorway_luma luma;
 
@@ -223,7 +240,12 @@ static bool camera_wants_jpeg(struct camera *c)
 	camera_note_size(c, shrunk);
 	luma = (struct doorway_luma){c->converter.data, VIDEO_SHRUNK(shrunk->width),
 				     VIDEO_SHRUNK(shrunk->height), VIDEO_SCALE};
-	return doorway_wants(c->doorway, &luma, c->begun_ns);
+	if (!doorway_wants(c->doorway, &luma, c->begun_ns))
+		return false;
+	order.work = VIDEO_RECOMPRESS;
+	if (c->aspect > 0)
+		(void)camera_compress(c, order, c->splitter.frame);
+	return true;
 }
 
 static bool camera_is_wanted(struct camera *c)
@@ -265,15 +287,13 @@ void camera_put(struct camera *c, struct video_order frame, const uint8_t *plane
 	const struct doorway_luma luma = {planes, frame.width, frame.height, 1};
 
 	camera_note_size(c, &frame);
-	if (!doorway_wants(c->doorway, &luma, captured_ns) || !camera_convert(c, frame, planes)) {
+	if (!doorway_wants(c->doorway, &luma, captured_ns))
 		c->frames++;
-	} else if (!c->converter.answer.len) {
-		(void)camera_on_event(c, MJPEG_TOO_LARGE);
-	} else {
-		c->splitter.len = c->converter.answer.len;
-		memcpy(c->splitter.frame, c->converter.data, c->splitter.len);
+	else if (camera_compress(c, frame, planes))
 		camera_publish(c, captured_ns);
-	}
+	else /* Only the answer about a frame that is too large has a size without bytes. */
+		(void)camera_on_event(c,
+				      c->converter.answer.width ? MJPEG_TOO_LARGE : MJPEG_DAMAGED);
 }
 
 bool camera_feed(struct camera *c, struct bytes input)
@@ -340,6 +360,7 @@ int camera_start(struct camera *c, int ready_fd, int stop_fd)
 {
 	c->ready_fd = ready_fd;
 	c->stop_fd = stop_fd;
+	c->stretch = STRETCH_NONE;
 	c->taken_fd = eventfd(0, EFD_CLOEXEC);
 	c->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 	c->splitter = (struct mjpeg){.frame = malloc(CAMERA_FRAME_MAX), .room = CAMERA_FRAME_MAX};

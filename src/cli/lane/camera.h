@@ -16,6 +16,7 @@
 #include "doorway.h"
 #include "mjpeg.h"
 #include "sight.h"
+#include "stretch.h"
 
 /* The limits of Walk. */
 #define CAMERAS_MAX      16
@@ -27,6 +28,7 @@ struct camera_frame {
 	size_t len;    /* 0 if there is no frame */
 	int64_t captured_ms;
 	int64_t captured_ns; /* the same by the monotonic clock */
+	struct stretch stretch;
 };
 
 struct camera {
@@ -40,7 +42,7 @@ struct camera {
 	bool is_recording;
 	struct doorway *doorway; /* chooses a door's frames; NULL in a lane */
 	struct sight *sight;     /* gets the warnings of a door; NULL in a lane */
-	unsigned aspect[2];      /* of --aspect; 0 without it */
+	float aspect;            /* of --aspect; 0 without it */
 	int64_t spacing_ns;      /* the least time between two frames that a door looks at */
 	int ready_fd;            /* the lane's eventfd: a frame has come, or a source has ended */
 	int stop_fd;             /* the lane's eventfd that ends all cameras */
@@ -49,6 +51,7 @@ struct camera {
 
 	/* These belong to the thread until it has ended. */
 	struct mjpeg splitter;
+	struct stretch stretch; /* of the splitter's frame */
 	struct converter converter;
 	uint32_t width, height; /* of a door's frames */
 	uint64_t received;      /* bytes */

@@ -55,6 +55,8 @@ bool converter_ask(struct converter *v, struct video_order order, const uint8_t 
 	if (!v->pid || file_write_full(v->fd, &order, sizeof(order)) ||
 	    file_write_full(v->fd, frame, order.len) || !converter_receive(v))
 		return false;
+	if (got->len && (!got->width || !got->height))
+		return false;
 	return order.work != VIDEO_SHRINK ||
 	       got->len == VIDEO_SHRUNK(got->width) * VIDEO_SHRUNK(got->height);
 }

@@ -216,8 +216,6 @@ static const char *door_set_up(struct door *door, struct options *o)
 	if (o->area && !cameras_set_zone(c, o->area))
 		return "write --area=X,Y,WIDTH,HEIGHT[,FACE] in whole pixels, as in "
 		       "--area=320,0,640,720";
-	if (o->aspect && c->read == camera_read_http)
-		return "--aspect does not apply to MJPEG over HTTP; give the camera's RTSP address";
 	if (o->aspect && !cameras_set_aspect(c, o->aspect))
 		return "write the true shape of the camera's view, as in --aspect=16:9";
 	o->max_age_ms = o->max_age_ms ?: DOOR_MAX_AGE_MS;

@@ -46,6 +46,8 @@ struct feed {
 	struct camera_frame frame;
 	Biomatch__V1__WalkRequest request;
 	Biomatch__V1__Image image;
+	Biomatch__V1__Zone zone;
+	Biomatch__V1__Box box;
 	Google__Protobuf__Timestamp captured_at;
 
 	uint64_t sent;                       /* frames of this stream */
@@ -82,7 +84,11 @@ static void feed_make_request(struct feed *f, struct camera *c)
 	f->request.camera = c->name;
 	f->request.captured_at = &f->captured_at;
 	f->request.image = &f->image;
-	f->request.zone = c->zone.box ? &c->zone : NULL;
+	f->box = stretch_apply(f->frame.stretch, &c->box);
+	f->zone = c->zone;
+	f->zone.box = &f->box;
+	f->zone.min_face_width *= f->frame.stretch.across;
+	f->request.zone = c->zone.box ? &f->zone : NULL;
 }
 
 static size_t feed_room(const struct feed *f)
@@ -173,6 +179,9 @@ static int feed_note_refusal(struct feed *f, size_t camera, const Biomatch__V1__
 
 static int feed_take_frame(struct feed *f, const Biomatch__V1__WalkFrame *frame)
 {
+	/* Only a door stretches. It has one camera, so this answer is about the last frame. */
+	for (size_t i = 0; i < frame->n_faces; i++)
+		stretch_undo(f->frame.stretch, frame->faces[i]->box);
 	for (size_t i = 0; i < f->n; i++) {
 		if (f->flights[i].number != frame->number)
 			continue;
@@ -220,6 +229,7 @@ static int feed_take(void *feed, const ProtobufCMessage *message)
 		return feed_take_frame(f, news->frame);
 	if (news->news_case != BIOMATCH__V1__WALK_RESPONSE__NEWS_PASSAGE)
 		return EXIT_DONE;
+	stretch_undo(f->frame.stretch, news->passage->box);
 	if (news->passage->error)
 		feed_note_undecided(f, news->passage->error);
 	if (f->listener)

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/unit_status.h"
 #include "blindfold.h"
 #include "camera.h"
 #include "frame_clock.h"
@@ -26,19 +27,15 @@
 /* A backlog that lasts this long is dropped with its connection. */
 #define FFMPEG_LATE_NS (3 * CLOCK_NS_PER_SEC)
 /* The log says why if the age of frames stays unknown for this long. */
-#define FFMPEG_UNSURE_NS (5 * CLOCK_NS_PER_SEC)
+#define FFMPEG_UNSURE_NS (2 * CLOCK_NS_PER_SEC)
 /* Seventy years. Sums of such timestamps do not overflow in nanoseconds. */
 #define FFMPEG_STAMP_MAX_MS (INT64_C(1) << 41)
 
-/*
- * The filter `metadata` prints a timestamp only for a frame that has the key. `scale` stretches a
- * squeezed picture until its pixels are square.
- */
+/* The filter `metadata` prints a timestamp only for a frame that has the key. */
 #define FFMPEG_FILTERS                                                                             \
 	"settb=1/1000,select='not(between(pts-prev_selected_pts,0,%d))',"                          \
 	"metadata=add:key=door:value=1,metadata=print:key=door:direct=1:file='pipe\\:3',"          \
-	"setpts=N/TB,format=yuv420p|yuvj420p,crop=iw:ih,%s"                                        \
-	"scale='round(iw*max(sar,1)/2)*2':'round(ih/min(sar,1)/2)*2'"
+	"setpts=N/TB,format=yuv420p|yuvj420p,crop=iw:ih"
 /* Each further thread of the decoder would hold one frame back. */
 #define FFMPEG_FIRST                                                                               \
 	"ffmpeg", "-nostdin", "-loglevel", "error", "-copyts", "-filter_threads", "1", "-threads", \
@@ -111,7 +108,7 @@ static bool ffmpeg_write_playlist(int fd, const char *address)
 
 static pid_t ffmpeg_spawn(const struct camera *c, const int fds[SUBPROCESS_FDS])
 {
-	char aspect[32] = "", filters[sizeof(FFMPEG_FILTERS) + sizeof(aspect) + 16];
+	char filters[sizeof(FFMPEG_FILTERS) + 16];
 	/* clang-format off */
 	const char *const device[] = {FFMPEG_FIRST, "-f", "v4l2", "-i", c->source,
 		"-vf", filters, FFMPEG_LAST};
@@ -119,10 +116,7 @@ static pid_t ffmpeg_spawn(const struct camera *c, const int fds[SUBPROCESS_FDS])
 		"-protocol_whitelist", "pipe,tcp,tls,rtp", "-i", "pipe:0", "-vf", filters, FFMPEG_LAST};
 	/* clang-format on */
 
-	if (*c->aspect)
-		snprintf(aspect, sizeof(aspect), "setdar=%u/%u,", c->aspect[0], c->aspect[1]);
-	snprintf(filters, sizeof(filters), FFMPEG_FILTERS, (int)(c->spacing_ns / CLOCK_NS_PER_MS),
-		 aspect);
+	snprintf(filters, sizeof(filters), FFMPEG_FILTERS, (int)(c->spacing_ns / CLOCK_NS_PER_MS));
 	return subprocess_start(SUBPROCESS_BLINDFOLDED, *c->source == '/' ? device : network,
 				(const char *[]){NULL}, fds);
 }
@@ -244,9 +238,12 @@ static void ffmpeg_note_unsure(struct ffmpeg *f, int64_t stamp_ns, int64_t now_n
 		return;
 	f->unsure_ns = CLOCK_FOREVER;
 	camera_warn(f->camera,
-		    "the timestamps run at %.2f times real time, so the door waits until no "
-		    "backlog can explain that; if it lasts, give --ignore-timestamps",
+		    "the timestamps run at about %.1f times real time, so the door is blind until "
+		    "no backlog can explain that; if it lasts, give --ignore-timestamps",
 		    frame_clock_speed(f->clock, stamp_ns, now_ns));
+	/* The answer to the first frame replaces this status. */
+	if (!f->camera->frames)
+		unit_status_set("blind while it measures the camera's fast timestamps");
 }
 
 /* The frames behind a stall may catch up. Frames that have aged gradually will not. */
@@ -320,12 +317,18 @@ static void ffmpeg_take_frames(struct ffmpeg *f)
 static const char *ffmpeg_run(struct ffmpeg *f)
 {
 	const pid_t pid = ffmpeg_start(f);
+	int status;
 
 	if (pid < 0)
 		return "ffmpeg cannot be started; check the limits of memory, files and processes";
 	frame_clock_connect(f->clock, clock_monotonic_ns());
 	ffmpeg_take_frames(f);
-	if (subprocess_end(pid) == SUBPROCESS_NOT_FOUND)
+	status = subprocess_end(pid);
+	if (status == SUBPROCESS_NOT_BLINDFOLDED)
+		return "ffmpeg is not started, because the door's key cannot be hidden from it; "
+		       "let "
+		       "the unit and its container use Landlock's system calls";
+	if (status == SUBPROCESS_NOT_FOUND)
 		camera_fail(f->camera, EXIT_LOCAL, "cannot run ffmpeg; install the package ffmpeg");
 	while (ffmpeg_read_messages(f))
 		;

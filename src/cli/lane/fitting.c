@@ -14,13 +14,14 @@ void fitting_see(struct fitting *f, const Biomatch__V1__WalkFrame *frame,
 	for (size_t i = 0; i < frame->n_faces && n < FITTING_FACES; i++) {
 		if (!frame->faces[i]->box)
 			continue;
-		faces[n] = *frame->faces[i]->box;
-		widest = fmaxf(widest, faces[n++].width);
+		faces[n++] = stretch_apply(sent->stretch, frame->faces[i]->box);
+		widest = fmaxf(widest, frame->faces[i]->box->width);
 	}
 	if (frame->error || widest < f->widest)
 		return;
 	f->widest = widest;
 	f->n_faces = n;
+	f->stretch = sent->stretch;
 	f->len = sent->len;
 	memcpy(f->faces, faces, n * sizeof(*faces));
 	memcpy(f->jpeg, sent->data, sent->len);
@@ -53,6 +54,7 @@ static const char *fitting_explain(const struct fitting *f, const struct camera 
 int fitting_finish(const struct fitting *f, const struct cli *cli, const struct camera *camera)
 {
 	const int result = f->praise ? EXIT_DONE : EXIT_NO;
+	const Biomatch__V1__Box area = stretch_apply(f->stretch, &camera->box);
 	FILE *out = cli->options.json ? stderr : stdout;
 	char trouble[SIGHT_TEXT_MAX];
 
@@ -62,7 +64,7 @@ int fitting_finish(const struct fitting *f, const struct cli *cli, const struct 
 		fitting_explain(f, camera, trouble));
 	if (f->len)
 		return annotate_write_frame(cli, (struct bytes){f->jpeg, f->len}, f->praise,
-					    camera->zone.box, f->faces, f->n_faces)
+					    camera->zone.box ? &area : NULL, f->faces, f->n_faces)
 			       ?: result;
 	fputs("no frame was saved\n", out);
 	return result;

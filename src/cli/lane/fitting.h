@@ -17,6 +17,7 @@ struct fitting {
 	size_t len;
 	Biomatch__V1__Box faces[FITTING_FACES];
 	size_t n_faces;
+	struct stretch stretch;
 	float widest;
 	const char *praise;         /* why the camera is fit; NULL until then */
 	char fault[SIGHT_TEXT_MAX]; /* why the door has stayed shut */

@@ -78,6 +78,10 @@ void refusal_of_passage(const Biomatch__V1__Passage *answer, char out[REFUSAL_MA
 		snprintf(out, REFUSAL_MAX, "the service names no step; upgrade it");
 	} else if (answer->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH) {
 		snprintf(out, REFUSAL_MAX, "NO_MATCH: the face was seen well, and is not enrolled");
+	} else if (!answer->reason) {
+		snprintf(out, REFUSAL_MAX, "%s: the service does not let this person go on",
+			 enum_text(&biomatch__v1__decision__descriptor, (int)answer->decision,
+				   "DECISION_"));
 	} else {
 		refusal_write(answer->reason, refusal_hint(answer), out);
 	}

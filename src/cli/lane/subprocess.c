@@ -49,12 +49,14 @@ pid_t subprocess_start(enum subprocess_kind kind, const char *const argv[],
 		       const char *const variables[], const int fds[SUBPROCESS_FDS])
 {
 	const char **environment = subprocess_environment(variables);
-	const int blindfold = kind == SUBPROCESS_BLINDFOLDED ? blindfold_open() : -1;
+	const bool hides = kind == SUBPROCESS_BLINDFOLDED && blindfold_is_required();
+	const int blindfold = hides ? blindfold_open() : -1;
 	const pid_t parent = getpid(), pid = environment ? fork() : -1;
 
 	if (!pid) {
-		if ((blindfold >= 0 && !blindfold_put_on(blindfold)) ||
-		    !subprocess_prepare(parent, fds))
+		if (hides && !blindfold_put_on(blindfold))
+			_exit(SUBPROCESS_NOT_BLINDFOLDED);
+		if (!subprocess_prepare(parent, fds))
 			_exit(SUBPROCESS_NOT_FOUND);
 		if (kind == SUBPROCESS_OWN)
 			local_exec(argv[0], argv);

@@ -10,6 +10,8 @@
 #define SUBPROCESS_FDS 4
 /* The exit status if the program cannot be run, as in a shell. */
 #define SUBPROCESS_NOT_FOUND 127
+/* The status of a program that was not run, because it could have read the credentials. */
+#define SUBPROCESS_NOT_BLINDFOLDED 125
 
 enum subprocess_kind {
 	SUBPROCESS_TRUSTED,

@@ -37,7 +37,7 @@ static void video_warm_up(void)
 {
 	uint8_t planes[16 * 16 * 3 / 2] = {0};
 
-	(void)video_convert((struct video_order){VIDEO_COMPRESS, 16, 16, sizeof(planes)}, planes,
+	(void)video_convert((struct video_order){VIDEO_COMPRESS, 16, 16, sizeof(planes), 0}, planes,
 			    answer);
 }
 
