@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Under config/doors.yaml: bounded searches for one face, refusals in the history, and tries with a colleague's number."""
+import os
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -11,11 +12,13 @@ from doorway import Doorway, doors_policy, identify, walk
 from drawn import Crowd, Seal
 from facefirst import Walk, scene
 from guarded import send
-from harness import wait_for
+from harness import PACK, wait_for
 from messages import common
 from refusals import word
 from served import PEOPLE, Client, picture, read, refused
 from shots import anew, decoded, encoded
+from staging import Staged
+from turned import copy_pack
 
 ADA, PORTRAIT, FAY = (read("%s/%s.jpg" % (PEOPLE, name)) for name in ("ada/01", "ada/02", "fay/01"))
 # The only search of a passage waits for a better picture than this.
@@ -157,6 +160,31 @@ class Searches(Doorway):
         self.check_a_wrong_number_stops_one_door()
         self.check_a_large_gallery_keeps_one_search()
         self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
+
+
+class TwoModels(Staged):
+    """The first model supports two searches at this target, and the second model only one."""
+    workers = 1
+    policy = Staged.policy + ("  - {name: door, legal_basis: test, classes: [lane], operations: [walk], galleries: [people], priority: lane,"
+                              " target_fpir: 0.00000015, gallery_size: 1, max_candidates: 2, early_search: true, decide_within: 10m}\n")
+
+    def configuration(self, more: str = "") -> str:
+        if not os.path.exists(self.path("first")):
+            copy_pack(self.path("first"), [("non_mates: ", "non_mates: 99"), ("  band_stranger:", "    - {fmr: 5e-8, score: 0.6}\n  band_stranger:")])
+        return str(super().configuration(more).replace("pack: " + PACK, "pack: first"))
+
+    def test_the_early_search_does_not_displace_the_second_model(self) -> None:
+        def searched() -> tuple[str, int]:
+            basis = walk(self.lane, [ADA])[0].basis
+            return basis.model, basis.attempts
+        self.register("ada", PORTRAIT)
+        self.assertEqual(searched()[1], 2)
+        self.assertEqual(self.model("stage").returncode, 0)
+        self.staged(1)
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        for officer in "admin", "second":
+            send(Client(self, self.daemon.port, officer), "CutOverModel", purpose="office", officer=officer, model="turned/2.0", coverage=100)
+        wait_for(lambda: searched() == ("turned/2.0", 1), "the second model's only search")
 
 
 if __name__ == "__main__":
