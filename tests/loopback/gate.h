@@ -15,7 +15,8 @@ struct gate {
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	bool entered, released, done;
-	void (*change)(struct loopback *l, struct db_txn *txn); /* NULL for none */
+	void (*change)(struct loopback *l, struct db_txn *txn);      /* NULL for none */
+	void (*last_change)(struct loopback *l, struct db_txn *txn); /* after the release */
 	struct loopback *l;
 };
 
@@ -44,6 +45,8 @@ static int gate_apply(struct writer_job *job, struct gallery_store *store, struc
 		g->change(g->l, txn);
 	gate_set(g, &g->entered);
 	gate_wait(g, &g->released);
+	if (g->last_change)
+		g->last_change(g->l, txn);
 	return 0;
 }
 

@@ -109,7 +109,8 @@ static void call_behind(struct loopback *l, struct exchange *x, const char *path
 {
 	struct gate gate;
 
-	gate_submit(l, &gate, other);
+	gate_close(l, &gate);
+	gate.last_change = other;
 	exchange_open(l, x, path, endpoint, CLOCK_FOREVER);
 	exchange_message(x, request);
 	service_call_half_close(x->call);
@@ -301,27 +302,82 @@ static void check_old_and_new(const struct photograph *photo, Biomatch__V1__Cand
 	}
 }
 
-static void check_late_search(struct photograph *photo)
+static struct exchange enrolment;
+
+/* A round whose commit the shared log has lost is undone, and its jobs run again. */
+static void undo_enrolment(struct loopback *l, struct db_txn *txn)
+{
+	struct writer_job *job = &enrolment.call->job;
+	struct db_txn lost;
+
+	assert_int_equal(db_begin_nested(txn, &lost), 0);
+	change(staging, &lost, GALLERY_PUT, "lost", 0);
+	change(staging, &lost, GALLERY_STAGE, "lost", 0);
+	assert_int_equal(job->apply(job, l->store, &lost), 0);
+	db_abort(&lost);
+	plant_newcomers(l, txn);
+}
+
+/* The other change comes between the enrolment's search and its write. */
+static const Biomatch__V1__EnrolResponse *
+enrol_after(struct photograph *photo, void (*other)(struct loopback *l, struct db_txn *txn))
 {
 	Biomatch__V1__EnrolRequest request = BIOMATCH__V1__ENROL_REQUEST__INIT;
-	const Biomatch__V1__EnrolResponse *reply;
+	struct exchange *x = &enrolment;
 	ProtobufCMessage *message;
-	struct exchange x;
 
 	request.purpose = (char *)"gate";
 	request.gallery = (char *)"people";
 	request.subject_id = (char *)"applicant";
 	request.reference = &photo->probe;
 	request.refuse_duplicates = true;
-	call_behind(photo->l, &x, "/biomatch.v1.EnrolmentService/Enrol", LOOPBACK_LANE,
-		    &request.base, plant_newcomers);
-	assert_int_equal(x.status, GRPC_OK);
-	assert_int_equal(wire_unpack(&biomatch__v1__enrol_response__descriptor, &x.arena,
-				     (struct bytes){x.data, x.len}, &message),
+	call_behind(photo->l, x, "/biomatch.v1.EnrolmentService/Enrol", LOOPBACK_LANE,
+		    &request.base, other);
+	assert_int_equal(x->status, GRPC_OK);
+	assert_int_equal(wire_unpack(&biomatch__v1__enrol_response__descriptor, &x->arena,
+				     (struct bytes){x->data, x->len}, &message),
 			 0);
-	reply = (const void *)message;
+	return (const void *)message;
+}
+
+static void check_late_search(struct photograph *photo)
+{
+	const Biomatch__V1__EnrolResponse *reply = enrol_after(photo, undo_enrolment);
+
 	check_old_and_new(photo, reply->candidates, reply->n_candidates, STRANGERS);
-	exchange_close(&x);
+	exchange_close(&enrolment);
+}
+
+static void drop_second(struct loopback *l, struct db_txn *txn)
+{
+	const struct gallery_change drop = {.kind = GALLERY_DROP_MODEL};
+	const struct gallery_change back = {.kind = GALLERY_ROLL_BACK};
+	struct gallery_outcome outcome;
+
+	change(staging, txn, GALLERY_PUT, "late", 0.99f);
+	change(staging, txn, GALLERY_STAGE, "late", 0);
+	assert_int_equal(gallery_apply(l->store, txn, &back, &outcome), 0);
+	assert_int_equal(gallery_apply(l->store, txn, &drop, &outcome), 0);
+}
+
+/* The writer searches only the newcomer, so ada stays the second model's candidate. */
+static void test_dropped_during_enrolment(void **state)
+{
+	static struct photograph photo;
+	const Biomatch__V1__EnrolResponse *reply;
+
+	staging = &photo;
+	open_two_models(*state, &photo, plant_ada);
+	let_second_decide(&photo);
+	reply = enrol_after(&photo, drop_second);
+	assert_int_equal(reply->n_candidates, 2);
+	for (size_t i = 0; i < 2; i++)
+		assert_string_equal(reply->candidates[i]->model,
+				    strcmp(reply->candidates[i]->subject_id, "ada")
+					    ? photo.l->pack->model
+					    : photo.second.model);
+	exchange_close(&enrolment);
+	free(photo.data);
 }
 
 static const Biomatch__V1__IdentifyResponse *search_both(struct photograph *photo,
@@ -484,6 +540,7 @@ int main(void)
 		LOOPBACK_TEST(test_refused_once),
 		LOOPBACK_TEST(test_beginning),
 		LOOPBACK_TEST(test_both_search),
+		LOOPBACK_TEST(test_dropped_during_enrolment),
 	};
 
 	if (score_init(NULL))

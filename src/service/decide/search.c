@@ -206,31 +206,37 @@ static void search_conclude(struct service_call *call, struct search *search)
 }
 
 /*
- * Brings the parts up to the snapshot, and returns the first row that each has not seen. If the
- * gallery or the second model has been replaced, all rows are unseen, under a new plan.
+ * Brings the parts up to the snapshot. If the second model has ended, its results stay, and the
+ * first model searches the newcomers alone. If the gallery has been replaced, the search begins
+ * anew.
  */
-static int search_find_unseen(struct service_call *call, struct gallery_snapshot *snapshot,
-			      struct search *search, uint64_t unseen[SEARCH_MODELS], bool *anew)
+static int search_update_parts(struct service_call *call, struct gallery_snapshot *snapshot,
+			       struct search *search, bool anew)
 {
-	struct gallery_info gallery, now;
-	const int error = find_gallery(call, snapshot, search->names[0], search->field, &gallery);
+	struct search_part *second = &search->parts[SEARCH_SECOND];
+	struct gallery_info now;
+	const int error = find_gallery(call, snapshot, search->names[0], search->field, &now);
 
-	for (size_t i = 0; !error && i < SEARCH_MODELS && search->parts[i].view.pack; i++) {
-		const struct search_part *part = &search->parts[i];
-
-		if (match_templates_of(part->view.pack, snapshot, &gallery, &now) ||
-		    now.set != part->galleries->set) {
-			*anew = true;
-			return search_plan(call, snapshot, search);
-		}
-		unseen[i] = part->galleries->next_row;
-		*part->galleries = now;
+	if (error)
+		return error;
+	if (anew || now.set != search->galleries->set) {
+		search->compared = search->n_found = 0;
+		search->parts[SEARCH_FIRST].unseen_row = second->unseen_row = 0;
 	}
-	return error;
+	if (now.set != search->galleries->set)
+		return search_plan(call, snapshot, search);
+	*search->galleries = now;
+	if (second->view.pack) {
+		if (match_templates_of(second->view.pack, snapshot, search->galleries, &now) ||
+		    now.set != second->galleries->set)
+			now.set = 0;
+		*second->galleries = now;
+	}
+	return 0;
 }
 
 static int search_newcomers(struct service_call *call, struct gallery_snapshot *snapshot,
-			    struct search *search, enum search_model model, uint64_t from_row)
+			    struct search *search, enum search_model model)
 {
 	struct search_part *part = &search->parts[model];
 	struct gallery_search how;
@@ -242,7 +248,7 @@ static int search_newcomers(struct service_call *call, struct gallery_snapshot *
 		return part->error;
 	sieve_open(&sieve, call, part->galleries, &part->how);
 	how = search_options(call, search, model, 0, &sieve);
-	how.from_row = from_row;
+	how.from_row = part->unseen_row;
 	how.fast = false;
 	how.stop = NULL;
 	gallery_identify(snapshot, part->galleries, (struct gallery_search *[]){&how}, 1, NULL);
@@ -253,14 +259,10 @@ int search_catch_up(struct service_call *call, struct db_txn *txn, struct search
 {
 	struct gallery_snapshot *snapshot =
 		gallery_snapshot_of(call->service->options.store, txn, &call->arena);
-	uint64_t unseen[SEARCH_MODELS] = {0};
-	int error =
-		snapshot ? search_find_unseen(call, snapshot, search, unseen, &anew) : BM_ENOMEM;
+	int error = snapshot ? search_update_parts(call, snapshot, search, anew) : BM_ENOMEM;
 
-	if (anew)
-		search->compared = search->n_found = 0;
 	for (enum search_model model = SEARCH_FIRST; !error && model < SEARCH_MODELS; model++)
-		error = search_newcomers(call, snapshot, search, model, anew ? 0 : unseen[model]);
+		error = search_newcomers(call, snapshot, search, model);
 	if (!error)
 		search_conclude(call, search);
 	return error;
@@ -328,8 +330,13 @@ static void search_pass(struct gallery_snapshot *snapshot, struct service_call *
 			search_gallery(snapshot, calls, n, at, search_rounds[i], errors);
 	}
 	for (size_t i = 0; n_names && i < n; i++) {
-		if (!errors[i])
-			search_conclude(calls[i], calls[i]->search);
+		struct search_part *parts = calls[i]->search->parts;
+
+		if (errors[i])
+			continue;
+		search_conclude(calls[i], calls[i]->search);
+		for (size_t m = 0; m < SEARCH_MODELS && parts[m].view.pack; m++)
+			parts[m].unseen_row = parts[m].galleries->next_row;
 	}
 }
 

@@ -20,6 +20,7 @@ struct search_part {
 	int error; /* why the model has no threshold; it counts only if the model is needed */
 	struct gallery_info *galleries; /* by its templates; `set` is 0 if it leaves one out */
 	struct gallery_named *named;    /* of each gallery, if the search is_named */
+	uint64_t unseen_row;            /* search_catch_up begins here */
 	float dropped; /* the best score that only the correction kept from matching; 0 for none */
 };
 enum search_model { SEARCH_FIRST, SEARCH_SECOND, SEARCH_MODELS };
@@ -96,7 +97,7 @@ int search_alone(struct service_call *call,
 void search_share(void *ctx, void (*part)(void *arg), void *arg);
 /*
  * In the writer's transaction: adds what was stored since a search of one gallery. With `anew`, the
- * whole gallery is searched again.
+ * whole gallery is searched again. This may be repeated after a transaction that was undone.
  */
 int search_catch_up(struct service_call *call, struct db_txn *txn, struct search *search,
 		    bool anew) BM_MUST_CHECK;
