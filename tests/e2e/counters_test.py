@@ -73,7 +73,11 @@ class CountersTest(Refusals):
         terminal = Terminal(self, BUILD + "/biomatch", "cases", "referrals", "others", "alias", "--purpose=desk",
                             *self.client_options(self.daemon.port, "admin"))
         terminal.wait_for(r"stops .*people alias .* DUPLICATE .* ENROLMENT")
+        for step in "ClaimCase", "ReleaseCase":
+            Officer(self.office, "Ho", 3).ask(step, merge)
+        self.assertEqual(self.senior("GetCase", merge).found.min_rank, 3)
         self.senior("LiftReferral", **alias)
+        self.assertEqual(Officer(self.office, "Lee", 2).ask("ClaimCase", merge).claimed.min_rank, 0)
         self.verify("MATCH", self.holder, **alias)
 
     def test_a_withdrawn_finding_leaves_the_suspicion(self) -> None:
@@ -99,6 +103,13 @@ class CountersTest(Refusals):
         for face, step in (self.stranger, GO_ON), (self.unused.pop(), OFFICER):
             self.expect("NO_MATCH", "Identify", "mixed", probe=self.shot(face), galleries=["people"])
             self.assertEqual(self.ahead(case), step)
+
+    def test_an_overtaken_traveller_blocks_no_gate(self) -> None:
+        self.put(self.third, subject_id="next")
+        case = self.gate(self.stranger).attempt_case_id
+        self.assertEqual((self.ahead(case), self.waiting()), (WAIT, 1))
+        self.verify("MATCH", self.third, subject_id="next")
+        self.assertEqual((self.queue(), self.waiting()), ([case], 0))
 
     def test_every_step_leads_somewhere(self) -> None:
         with self.subTest("a search for duplicates, and searches that may be a gate's"):

@@ -42,7 +42,7 @@ static int cases_open(struct service *service)
 		       : BM_ENOMEM;
 }
 
-/* Otherwise the first gate would wait for this. After a failure, the next reader tries again. */
+/* This spares the next gate, and the writer, a long catch-up. After a failure, they try again. */
 static void cases_fill_queue(struct service *service)
 {
 	struct db_txn txn;
@@ -64,6 +64,7 @@ const struct feature cases_feature = {
 	.jobs = FEATURE_JOBS(&old_cases_job, &old_captures_job, &closed_cases_job, &conversion_job),
 	.open = cases_open,
 	.listening = cases_fill_queue,
+	.tick = cases_fill_queue,
 	.drain = waits_drain,
 	.close = cases_close,
 	.call_refers = opening_refer,

@@ -1,6 +1,8 @@
 /* What the RPCs about cases share, and GetCase. */
 #include "casework.h"
 
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "holder.h"
 #include "offer.h"
@@ -27,17 +29,17 @@ static int case_find_bars(struct service_call *call, struct db_txn *txn,
 }
 
 /* The bar may be newer than the case, and only the officer's purpose says who is a senior. */
-int case_raise_rank(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+int case_find_rank(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
+		   uint32_t *out)
 {
 	struct bars_elsewhere bars;
 	const int error = case_find_bars(call, txn, message, &bars);
 
-	if (bars.last_ms && message->min_rank < case_senior_rank(call, bars.rank))
-		message->min_rank = case_senior_rank(call, bars.rank);
+	*out = MAX(message->min_rank, bars.last_ms ? case_senior_rank(call, bars.rank) : 0);
 	return error;
 }
 
-/* Notes in the message where the case stands, who may decide it, and what that officer is asked. */
+/* Notes in the message where the case stands, and what its officer is asked. */
 static int case_examine(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
 {
 	const int error = case_find_file(call->service, txn, message);
@@ -51,7 +53,7 @@ static int case_examine(struct service_call *call, struct db_txn *txn, Biomatch_
 		message->question = QUESTION(FURTHER_FACE);
 	else
 		message->question = case_reason_row(message->reason).question;
-	return error ?: case_raise_rank(call, txn, message);
+	return error;
 }
 
 int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
@@ -151,6 +153,8 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	struct case_question *question = call_alloc(call, sizeof(*question));
 	int error = question ? case_examine(call, txn, message) : BM_ENOMEM;
 
+	if (!error)
+		error = case_find_rank(call, txn, message, &message->min_rank);
 	if (error)
 		return error;
 	*question = case_question_row(message->question);
@@ -278,21 +282,24 @@ int case_check_waiting(struct service_call *call, const Biomatch__V1__Case *mess
 	return case_waits(message->state) ? 0 : BM_ECASEDECIDED;
 }
 
-static int case_check_officer(struct service_call *call, const Biomatch__V1__Case *message)
+static int case_check_officer(struct service_call *call, const Biomatch__V1__Case *message,
+			      uint32_t rank)
 {
 	const Biomatch__V1__CaseOpinion *own = case_own_opinion(call, message);
 
 	if (own)
 		return officer_check_other(call, own->officer, own->officer_key, BM_ECASEOFFICER);
-	return call->request.officer->rank < message->min_rank ? BM_ECASERANK : 0;
+	return call->request.officer->rank < rank ? BM_ECASERANK : 0;
 }
 
-int case_check_work(struct service_call *call, const Biomatch__V1__Case *message)
+int case_check_work(struct service_call *call, struct db_txn *txn,
+		    const Biomatch__V1__Case *message)
 {
-	int error = case_check_waiting(call, message);
+	uint32_t rank = 0;
+	int error = case_check_waiting(call, message) ?: case_find_rank(call, txn, message, &rank);
 
 	if (!error)
-		error = case_check_officer(call, message);
+		error = case_check_officer(call, message, rank);
 	if (!error && message->state == CASE_STATE(CLAIMED) && !case_is_mine(call, message))
 		error = BM_ECASECLAIMED;
 	return error;
@@ -302,7 +309,7 @@ int case_check_work(struct service_call *call, const Biomatch__V1__Case *message
 static bool case_is_own_verdict(const struct service_call *call, const Biomatch__V1__Case *message)
 {
 	if (!call->purpose->own_reviews || message->needs_second_officer ||
-	    message->finding == FINDING(ATTACK) || call->request.officer->rank < message->min_rank)
+	    message->finding == FINDING(ATTACK))
 		return false;
 	for (size_t i = 0; i < message->n_opinions; i++) {
 		if (!officer_is(call, message->opinions[i]->officer,
@@ -312,15 +319,16 @@ static bool case_is_own_verdict(const struct service_call *call, const Biomatch_
 	return officer_is(call, message->officer, message->officer_key);
 }
 
-int case_check_review(struct service_call *call, const Biomatch__V1__Case *message)
+int case_check_review(struct service_call *call, struct db_txn *txn,
+		      const Biomatch__V1__Case *message)
 {
-	int error;
+	uint32_t rank = 0;
+	int error =
+		message->decided_at ? case_find_rank(call, txn, message, &rank) : BM_ECASEUNDECIDED;
 
-	if (!message->decided_at)
-		return BM_ECASEUNDECIDED;
-	if (case_is_own_verdict(call, message))
-		return 0;
-	error = case_check_officer(call, message);
+	if (error || (call->request.officer->rank >= rank && case_is_own_verdict(call, message)))
+		return error;
+	error = case_check_officer(call, message, rank);
 	/* A case that an earlier version has decided has an officer, but no opinion. */
 	if (!error && !call->purpose->office_of_one)
 		error = officer_check_other(call, message->officer, message->officer_key,

@@ -16,9 +16,9 @@ int case_find_first(struct service_call *call, struct outcome *outcome);
 /* Reads the case again in the writer's transaction, which shows who was first. */
 int case_find_in(struct service_call *call, struct db_txn *txn,
 		 Biomatch__V1__Case **out) BM_MUST_CHECK;
-/* Raises `min_rank` to a senior's if a bar refers the id. The functions above include that. */
-int case_raise_rank(struct service_call *call, struct db_txn *txn,
-		    Biomatch__V1__Case *message) BM_MUST_CHECK;
+/* Finds `min_rank`, or a senior's if a bar refers the id. Never store that: a bar may end. */
+int case_find_rank(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
+		   uint32_t *out) BM_MUST_CHECK;
 /* Makes a case fit for a response. It hides a first opinion, so never store the case afterwards. */
 int case_present(struct service_call *call, struct db_txn *txn,
 		 Biomatch__V1__Case *message) BM_MUST_CHECK;
@@ -45,8 +45,10 @@ uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned);
 int case_check_senior(struct service_call *call, uint32_t concerned) BM_MUST_CHECK;
 int case_check_waiting(struct service_call *call, const Biomatch__V1__Case *message) BM_MUST_CHECK;
 /* Checks that the officer may claim or decide. BM_ECASECLAIMED means that nothing else is wrong. */
-int case_check_work(struct service_call *call, const Biomatch__V1__Case *message) BM_MUST_CHECK;
-int case_check_review(struct service_call *call, const Biomatch__V1__Case *message) BM_MUST_CHECK;
+int case_check_work(struct service_call *call, struct db_txn *txn,
+		    const Biomatch__V1__Case *message) BM_MUST_CHECK;
+int case_check_review(struct service_call *call, struct db_txn *txn,
+		      const Biomatch__V1__Case *message) BM_MUST_CHECK;
 /*
  * Returns whether the caller may see the pictures of the call: they have claimed or decided the
  * case.

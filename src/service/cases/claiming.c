@@ -61,7 +61,7 @@ static int claiming_check_ending(struct service_call *call, const Biomatch__V1__
 static int claim_case_for_review(struct service_call *call, struct db_txn *txn,
 				 Biomatch__V1__Case *message)
 {
-	const int error = case_check_review(call, message);
+	const int error = case_check_review(call, txn, message);
 
 	if (error)
 		return error;
@@ -83,7 +83,7 @@ static int claim_case(struct service_call *call, struct db_txn *txn, struct outc
 		return claim_case_for_review(call, txn, out->claimed)
 			       ?: outlook_list(call, txn, out->claimed, &out->outlooks,
 					       &out->n_outlooks);
-	error = case_check_work(call, out->claimed);
+	error = case_check_work(call, txn, out->claimed);
 	if (error == BM_ECASECLAIMED && request->take_over)
 		error = claiming_check_ending(call, out->claimed);
 	if (!error)
@@ -111,7 +111,7 @@ static int renew_claim(struct service_call *call, struct db_txn *txn, struct out
 	int error = out ? case_find_in(call, txn, &message) : BM_ENOMEM;
 
 	if (!error)
-		error = case_check_work(call, message);
+		error = case_check_work(call, txn, message);
 	if (!error)
 		error = case_is_mine(call, message) ? claiming_extend(call, txn, message)
 						    : BM_ECASEOPEN;
@@ -207,11 +207,12 @@ static int next_case_read(struct service_call *call, struct db_txn *txn, const c
 			  Biomatch__V1__Case **out)
 {
 	int error = case_read_if(call, txn, id, next_case_suits, call, out);
+	uint32_t rank;
 
 	if (error || !*out)
 		return error;
-	error = case_raise_rank(call, txn, *out);
-	if (call->request.officer->rank < (*out)->min_rank)
+	error = case_find_rank(call, txn, *out, &rank);
+	if (call->request.officer->rank < rank)
 		*out = NULL;
 	return error;
 }

@@ -82,6 +82,12 @@ static bool effects_refuses_anew(const struct service_call *call, const Biomatch
 	       policy_findings_about_face(call->policy->policy, decided->gallery);
 }
 
+bool effects_is_adverse(const struct policy *policy, const Biomatch__V1__Case *decided)
+{
+	return case_refuses(decided) && !(decided->finding == FINDING(TURNED_AWAY) &&
+					  policy_findings_about_face(policy, decided->gallery));
+}
+
 static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
 			      const Biomatch__V1__Case *decided)
 {
@@ -91,8 +97,7 @@ static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
 				     EFFECTS_BARRED_MS);
 	if (!case_is_of_gate(decided) || !decided->refer_seconds)
 		return 0;
-	if (decided->finding == FINDING(TURNED_AWAY) &&
-	    policy_findings_about_face(call->policy->policy, decided->gallery))
+	if (!effects_is_adverse(call->policy->policy, decided))
 		return effects_end_finding(call, txn, decided);
 	return effects_end_finding(call, txn, decided)
 ?: holder_keep_refused(call, txn, decided) ?: effects_refer(call, txn, decided,

@@ -4,12 +4,13 @@
 #include "base/clock.h"
 #include "effects.h"
 #include "policy/galleries.h"
-#include "service/decide/dead_ends.h"
+#include "prospect.h"
 #include "service/standing/referrals.h"
 #include "store/gallery/faces.h"
 
 /* The facts that are the same for every finding. */
 struct outlook_facts {
+	const struct policy *policy;
 	const Biomatch__V1__Case *message;
 	bool has_standing, is_about_face;
 	bool can_write;  /* a write waits, and neither the policy nor a bar rules it out */
@@ -61,13 +62,9 @@ static int outlook_find_superseded(struct service_call *call, struct db_txn *txn
 	return error;
 }
 
-/* No verdict gives a barred id its first face, except the review that ends the bar. */
 static int outlook_find_write(struct service_call *call, struct db_txn *txn,
-			      const Biomatch__V1__Case *message, const struct gallery_faces *has,
-			      bool *out)
+			      const Biomatch__V1__Case *message, bool *out)
 {
-	struct referrals_walk walk =
-		referrals_barring(call, txn, message->gallery, message->subject_id);
 	const bool is_enrolment = message->write && message->write->kind == WRITE_KIND(ENROL);
 	const struct policy_purpose *purpose;
 
@@ -75,9 +72,7 @@ static int outlook_find_write(struct service_call *call, struct db_txn *txn,
 	       !policy_decide(call->policy->policy, message->endpoint, message->opened_for,
 			      is_enrolment ? POLICY_ENROL : POLICY_UPDATE, message->gallery,
 			      &purpose);
-	while (*out && is_enrolment && !has->n && referrals_next(&walk))
-		*out = referrals_is_of_case(&walk, message->case_id);
-	return walk.error;
+	return *out ? prospect_of_write(call, txn, message, out) : 0;
 }
 
 static int outlook_find_erasure(struct service_call *call, struct db_txn *txn,
@@ -116,12 +111,6 @@ static bool outlook_has_stored(const Biomatch__V1__Case *message, const struct g
 }
 
 /* In this and the next functions, `trial` is the case with the finding as its verdict. */
-static bool outlook_is_adverse(const struct outlook_facts *facts, const Biomatch__V1__Case *trial)
-{
-	return case_refuses(trial) &&
-	       !(facts->is_about_face && trial->finding == FINDING(TURNED_AWAY));
-}
-
 static uint32_t outlook_refer_seconds(const struct outlook_facts *facts,
 				      const Biomatch__V1__Case *trial)
 {
@@ -130,7 +119,8 @@ static uint32_t outlook_refer_seconds(const struct outlook_facts *facts,
 			    (facts->is_about_face && trial->finding != facts->message->finding);
 
 	if (case_is_of_gate(trial))
-		return is_new && outlook_is_adverse(facts, trial) ? trial->refer_seconds : 0;
+		return is_new && effects_is_adverse(facts->policy, trial) ? trial->refer_seconds
+									  : 0;
 	if (!facts->has_stored || case_allows(trial))
 		return 0;
 	return trial->refer_seconds ?: (uint32_t)(keep_ms / 1000);
@@ -146,7 +136,7 @@ static bool outlook_ends(const struct outlook_facts *facts, const Biomatch__V1__
 	if (!referral->finding)
 		return clears && case_ms(referral->since) <= case_latest_ms(trial);
 	if (is_own)
-		return case_is_of_gate(trial) ? !outlook_is_adverse(facts, trial)
+		return case_is_of_gate(trial) ? !effects_is_adverse(facts->policy, trial)
 					      : case_allows(trial);
 	return trial->finding == FINDING(SAME) && trial->same_frees_holder &&
 	       case_lists(trial->earlier_case_ids, trial->n_earlier_case_ids, referral->case_id);
@@ -183,13 +173,11 @@ static void outlook_describe(const struct outlook_facts *facts, const Biomatch__
 	const bool is_late = trial->overtaken || case_ms(trial->decide_by) <= clock_wall_ms();
 	const bool refuses = facts->has_standing && *trial->subject_id && case_refuses(trial) &&
 			     !case_refuses(facts->message);
-	const bool only_clears = trial->write_not_kept || dead_ends_only_clears(trial);
-	const bool is_awaited = (case_is_of_gate(trial) || trial->is_application) &&
-				!trial->write && !trial->decided_at && !is_late;
+	const struct step_facts allowed = prospect_of_verdict(trial);
 
 	out->finding = trial->finding;
-	out->passes = is_awaited && !only_clears && trial->finding == FINDING(SAME);
-	out->retries = only_clears && case_allows(trial);
+	out->passes = allowed.has_passed && !trial->decided_at && !is_late;
+	out->retries = allowed.is_cleared;
 	out->applies_write = facts->can_write && case_allows(trial);
 	out->erases = facts->erases && case_allows(trial) && trial->finding != FINDING(FILE_WRONG);
 	out->bars = refuses && case_matter(trial) == CASE_OF_DUPLICATE;
@@ -205,6 +193,7 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 	const bool is_last =
 		message->decided_at || message->n_opinions > 1 || call->purpose->office_of_one;
 	struct outlook_facts facts = {
+		.policy = policy,
 		.message = message,
 		.has_standing = policy_standing(policy, message->gallery) != NULL,
 		.is_about_face = policy_findings_about_face(policy, message->gallery)};
@@ -214,7 +203,7 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 
 	if (*message->subject_id)
 		error = outlook_load(call, txn, message->gallery, message->subject_id, &has)
-				?: outlook_find_write(call, txn, message, &has, &facts.can_write);
+				?: outlook_find_write(call, txn, message, &facts.can_write);
 	if (!error && (facts.can_write || !message->write))
 		error = outlook_find_erasure(call, txn, message, &has, &facts.erases);
 	*out = call_alloc(call, CASE_FINDINGS_MAX * sizeof(**out));

@@ -32,7 +32,7 @@ static bool prospect_only_clears(const Biomatch__V1__Case *message)
 	return message->write_not_kept || dead_ends_only_clears(message);
 }
 
-static struct step_facts prospect_of_verdict(const Biomatch__V1__Case *message)
+struct step_facts prospect_of_verdict(const Biomatch__V1__Case *message)
 {
 	if (message->write)
 		return (struct step_facts){.has_passed =
@@ -44,17 +44,19 @@ static struct step_facts prospect_of_verdict(const Biomatch__V1__Case *message)
 					   (case_is_of_gate(message) || message->is_application)};
 }
 
-/* No verdict gives a barred id its first face. */
-static int prospect_of_write(struct service_call *call, struct db_txn *txn,
-			     const Biomatch__V1__Case *message, bool *can_help)
+/* No verdict gives a barred id its first face, except the review that ends the bar. */
+int prospect_of_write(struct service_call *call, struct db_txn *txn,
+		      const Biomatch__V1__Case *message, bool *can_help)
 {
 	struct referrals_walk walk =
 		referrals_barring(call, txn, message->gallery, message->subject_id);
 
-	if (message->write->kind != WRITE_KIND(ENROL) || !referrals_next(&walk))
-		return walk.error;
-	return gallery_is_enrolled(call->service->options.store, txn, message->gallery,
-				   message->subject_id, can_help);
+	while (message->write->kind == WRITE_KIND(ENROL) && referrals_next(&walk)) {
+		if (!referrals_is_of_case(&walk, message->case_id))
+			return gallery_is_enrolled(call->service->options.store, txn,
+						   message->gallery, message->subject_id, can_help);
+	}
+	return walk.error;
 }
 
 int prospect_weigh(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message,

@@ -1,6 +1,6 @@
 /*
  * What an endpoint can expect of a case. The step WAIT_FOR_CASE and the answer of AwaitCase both
- * come from here, so nobody is told to wait in vain.
+ * come from here, so an endpoint waits only if a verdict can help.
  */
 #ifndef SERVICE_CASES_PROSPECT_H
 #define SERVICE_CASES_PROSPECT_H
@@ -13,6 +13,11 @@ bool prospect_may_open_gate(const Biomatch__V1__Case *message);
 /* Returns the state of the case for the call's endpoint. */
 Biomatch__V1__CaseState prospect_state(const struct service_call *call,
 				       const Biomatch__V1__Case *message);
+/* Returns what a verdict in time allows. */
+struct step_facts prospect_of_verdict(const Biomatch__V1__Case *message);
+/* Sets *can_help to false if a bar rules out the case's write. It must be true before. */
+int prospect_of_write(struct service_call *call, struct db_txn *txn,
+		      const Biomatch__V1__Case *message, bool *can_help) BM_MUST_CHECK;
 /* Finds what the verdict allows this endpoint. Before it, has_case says whether one can help. */
 int prospect_weigh(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message,
 		   struct step_facts *out) BM_MUST_CHECK;

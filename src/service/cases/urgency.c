@@ -19,14 +19,15 @@ struct urgency urgency_of(const struct policy *policy, const Biomatch__V1__Case 
 	const int64_t queued_ms = case_queued_ms(message), by_ms = case_ms(message->decide_by);
 	const int64_t kept_ms = case_id_ms(message->case_id),
 		      gone_ms = queued_ms + URGENCY_PRESENT_MS;
+	const bool is_there = !message->passed_at && !message->overtaken;
 
 	if (!case_is_queued(message, now_ms))
 		return (struct urgency){0};
 	if (now_ms >= by_ms)
 		return (struct urgency){kept_ms, kept_ms, false};
 	if (by_ms - queued_ms <= URGENCY_OFFICE_MS)
-		return (struct urgency){by_ms, by_ms, !message->passed_at};
+		return (struct urgency){by_ms, by_ms, is_there};
 	if (now_ms < gone_ms && urgency_is_unstated(policy, message))
-		return (struct urgency){queued_ms + URGENCY_DUE_MS, gone_ms, !message->passed_at};
+		return (struct urgency){queued_ms + URGENCY_DUE_MS, gone_ms, is_there};
 	return (struct urgency){by_ms, by_ms, false};
 }

@@ -167,10 +167,11 @@ static bool decide_case_pass_on(const struct service_call *call, Biomatch__V1__C
 	return true;
 }
 
-static int decide_case_check(struct service_call *call, const Biomatch__V1__Case *message)
+static int decide_case_check(struct service_call *call, struct db_txn *txn,
+			     const Biomatch__V1__Case *message)
 {
 	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
-	const int error = case_check_work(call, message);
+	const int error = case_check_work(call, txn, message);
 
 	if (error || message->state != CASE_STATE(CLAIMED))
 		return error ? error : BM_ECASEOPEN;
@@ -188,7 +189,7 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 
 	verdict->decided = NULL;
 	if (!error)
-		error = decide_case_check(call, out->decided);
+		error = decide_case_check(call, txn, out->decided);
 	if (!error)
 		error = opinion_give(call, &verdict->request, out->decided);
 	if (!error && !decide_case_pass_on(call, out->decided))
@@ -300,7 +301,7 @@ static int review_case(struct service_call *call, struct db_txn *txn, struct out
 	int error = out ? case_find_in(call, txn, &out->reviewed) : BM_ENOMEM;
 
 	if (!error)
-		error = case_check_review(call, out->reviewed);
+		error = case_check_review(call, txn, out->reviewed);
 	if (!error)
 		error = opinion_recall(call, out->reviewed);
 	if (!error)
