@@ -28,6 +28,8 @@ static void scattered_seal(const struct nation_store *o, struct db_txn *txn, uin
 static void scattered_search(const struct nation_store *o, struct db_txn *txn, uint64_t number)
 {
 	float face[PACK_MAX_DIM];
+	struct gallery_snapshot *view;
+	struct gallery_info gallery;
 	struct arena arena;
 	struct gallery_search search = {.probe = face,
 					.dim = o->pack->dim,
@@ -37,7 +39,9 @@ static void scattered_search(const struct nation_store *o, struct db_txn *txn, u
 
 	arena_init(&arena, 16 << 20);
 	nation_face("arrivals", number, search.dim, face);
-	gallery_identify_in(o->store, txn, "arrivals", &search);
+	view = gallery_snapshot_of(o->store, txn, &arena);
+	must(view ? gallery_find(view, "arrivals", &gallery) : BM_ENOMEM, "gallery");
+	gallery_identify(view, &gallery, (struct gallery_search *[]){&search}, 1, NULL);
 	must(search.error, "search");
 	arena_deinit(&arena);
 }

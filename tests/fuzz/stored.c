@@ -152,6 +152,7 @@ static void check_logs(struct gallery_snapshot *view, struct arena *arena)
 static void search(struct gallery_snapshot *view, struct arena *arena)
 {
 	float v[STORE_DIM];
+	struct gallery_info gallery;
 	struct gallery_search how = {.probe = v,
 				     .dim = STORE_DIM,
 				     .threshold = 0.5f,
@@ -159,7 +160,8 @@ static void search(struct gallery_snapshot *view, struct arena *arena)
 				     .arena = arena};
 
 	filled_vector(5, v);
-	gallery_identify_in(filled.store, &view->txn, "g", &how);
+	if (!gallery_find(view, "g", &gallery))
+		gallery_identify(view, &gallery, (struct gallery_search *[]){&how}, 1, NULL);
 	for (size_t i = 0; !how.error && i < how.result.n; i++)
 		REQUIRE(how.result.candidates[i].score >= 0.5f);
 }

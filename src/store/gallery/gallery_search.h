@@ -46,11 +46,10 @@ struct gallery_search {
 	const float *probe;      /* unit length, as the model gave it */
 	uint64_t from_reference; /* the row whose embedding is the probe instead; 0 for none */
 	size_t dim;
-	const uint8_t *digest; /* of the probe's pack: BM_EMODEL for another; NULL: it is known */
-	float recognisability; /* of the probe, 0..1 */
-	float threshold;       /* candidates reach it, with pack_margin */
-	size_t max_candidates; /* 1 or more */
-	int64_t now_ms;        /* encounters expired by then are left out */
+	float recognisability;               /* of the probe, 0..1 */
+	float threshold;                     /* candidates reach it, with pack_margin */
+	size_t max_candidates;               /* 1 or more */
+	int64_t now_ms;                      /* encounters expired by then are left out */
 	const struct gallery_filter *filter; /* NULL for none */
 	const char *other_than; /* leaves out this subject, and its look-alikes; NULL for none */
 	bool with_lookalikes;   /* these may be found */
@@ -210,12 +209,5 @@ void gallery_pass_add(struct gallery_pass *pass, size_t i, const struct gallery_
 		      uint64_t compared);
 /* Gives every search its error or result. */
 void gallery_pass_close(struct gallery_pass *pass);
-
-/*
- * Searches inside the write transaction, for the duplicate check: sees every
- * change applied before. Same contract as gallery_identify.
- */
-void gallery_identify_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
-			 struct gallery_search *search);
 
 #endif

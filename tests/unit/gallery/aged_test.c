@@ -38,6 +38,7 @@ static bool is_found(struct test_store *s, uint64_t person)
 	float face[STORE_DIM];
 	struct arena arena;
 	struct db_txn txn;
+	struct gallery_info gallery;
 	struct gallery_search search = {.probe = face,
 					.dim = STORE_DIM,
 					.threshold = 0.99f,
@@ -48,7 +49,9 @@ static bool is_found(struct test_store *s, uint64_t person)
 	test_vector(&(uint64_t){person}, face, STORE_DIM);
 	arena_init(&arena, 16 << 20);
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
-	gallery_identify_in(s->store, &txn, "g", &search);
+	assert_int_equal(gallery_find_in(&txn, "g", &gallery), 0);
+	gallery_identify(gallery_snapshot_of(s->store, &txn, &arena), &gallery,
+			 (struct gallery_search *[]){&search}, 1, NULL);
 	assert_int_equal(search.error, 0);
 	assert_null(txn.joined);
 	db_abort(&txn);

@@ -340,6 +340,7 @@ static void search_and_compare(struct test_store *s, struct oracle *o, uint64_t 
 {
 	bool inside = o->group.handle && test_random(state) % 2;
 	struct gallery_snapshot *snapshot = NULL;
+	struct gallery_info gallery;
 	struct arena arena;
 
 	if (!inside) {
@@ -356,7 +357,9 @@ static void search_and_compare(struct test_store *s, struct oracle *o, uint64_t 
 	}
 	arena_init(&arena, 1 << 20);
 	search->arena = &arena;
-	gallery_identify_in(s->store, &o->group, "g", search);
+	assert_int_equal(gallery_find_in(&o->group, "g", &gallery), 0);
+	gallery_identify(gallery_snapshot_of(s->store, &o->group, &arena), &gallery, &search, 1,
+			 NULL);
 	assert_int_equal(search->error, 0);
 	compare(s, o, search, &search->result);
 	arena_deinit(&arena);

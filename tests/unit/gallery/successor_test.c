@@ -135,7 +135,6 @@ static void assert_known(const struct life *life, struct test_store *s, const ch
 	float v[STORE_DIM];
 	struct gallery_search search = {.probe = v,
 					.dim = life->packs[pack].dim,
-					.digest = life->packs[pack].digest,
 					.threshold = 0.99f,
 					.max_candidates = 2,
 					.now_ms = NOW_MS,
@@ -161,10 +160,6 @@ static void assert_known(const struct life *life, struct test_store *s, const ch
 	assert_string_equal(search.result.candidates[0].subject, subject);
 	assert_float_equal(search.result.candidates[0].recognisability, (float)(pack + 1) / 4,
 			   1e-4);
-	/* A template of another model is none, however long it is. */
-	search.digest = life->packs[(pack + 1) % 3].digest;
-	gallery_identify(snapshot, &info, &list, 1, NULL);
-	assert_int_equal(search.error, BM_EMODEL);
 	gallery_snapshot_close(snapshot);
 	arena_deinit(&arena);
 }

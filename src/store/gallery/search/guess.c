@@ -2,6 +2,9 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <sys/param.h>
+
+#include "store/gallery/segments/row.h"
 
 /* A guess allows for this many standard deviations. */
 #define GUESS_SIGMAS 2
@@ -22,14 +25,24 @@ static bool guesses_have_room(struct guesses *guesses)
 }
 
 /* If rows are in a random order, the number of final hits among those so far is binomial. */
-float guesses_make(struct guesses *guesses, const struct hits *hits, double done, uint64_t last_row)
+float guesses_make(struct guesses *guesses, const struct gallery_pass *pass,
+		   const struct segment_head *head, const struct hits *hits)
 {
-	const double share = fmin(done, 1), expected = (double)hits->max * share;
-	const size_t rank = (size_t)ceil(expected + GUESS_SIGMAS * sqrt(expected * (1 - share)));
+	const uint64_t end = MIN(pass->rows.before, row_under(pass->gallery->next_row, 0));
+	const uint64_t reached = MIN(row_under(head->last_row, 0) + 1, end);
+	double share, expected;
+	size_t rank;
 
+	/* While a gallery moves to another key, row numbers do not show how far the scan is. */
+	if (pass->generations[0] != pass->generations[1])
+		return hits_bar(hits);
+	guesses->rows = guesses->rows ?: MAX(end - row_under(head->first_row, 0), 1);
+	share = 1 - (double)(end - reached) / (double)guesses->rows;
+	expected = (double)hits->max * share;
+	rank = (size_t)ceil(expected + GUESS_SIGMAS * sqrt(expected * (1 - share)));
 	if (rank >= hits->n || !guesses_have_room(guesses))
 		return hits_bar(hits);
-	guesses->list[guesses->n++] = (struct guess){last_row, hits->list[rank].score};
+	guesses->list[guesses->n++] = (struct guess){head->last_row, hits->list[rank].score};
 	return hits->list[rank].score;
 }
 

@@ -8,7 +8,8 @@
 #ifndef STORE_GALLERY_GUESS_H
 #define STORE_GALLERY_GUESS_H
 
-#include "hits.h"
+#include "scan.h"
+#include "store/gallery/segments/segment.h"
 
 /* A zeroed one is empty. */
 struct guesses {
@@ -17,14 +18,12 @@ struct guesses {
 		float bar;
 	} * list;
 	size_t n, room;
+	uint64_t rows; /* from the first segment to the end of the pass */
 };
 
-/*
- * Returns the bar for a segment, and remembers it. The hits are of the share `done` of all rows. If
- * memory runs out, the bar is the certain one.
- */
-float guesses_make(struct guesses *guesses, const struct hits *hits, double done,
-		   uint64_t last_row);
+/* Returns the bar for a segment, and remembers it. Without a guess, it is the certain one. */
+float guesses_make(struct guesses *guesses, const struct gallery_pass *pass,
+		   const struct segment_head *head, const struct hits *hits);
 /* Takes out a segment whose bar was above the certain one. Returns false if none is left. */
 bool guesses_take_wrong(struct guesses *guesses, const struct hits *hits, uint64_t *last_row);
 void guesses_deinit(struct guesses *guesses);

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "base/priority.h"
@@ -66,8 +65,7 @@ struct scan {
 	long faults;        /* the thread's major page faults at the last check */
 	uint64_t ahead_row; /* segments before it have been asked for from disk */
 	struct guesses guesses;
-	float guess;           /* the bar that is guessed for this segment; -INFINITY for none */
-	uint64_t first_number; /* of the first segment's first row */
+	float guess; /* the bar that is guessed for this segment; -INFINITY for none */
 };
 
 static bool scan_is_among(const uint64_t *list, size_t n, uint64_t value)
@@ -579,24 +577,6 @@ static struct heads_plane *scan_find_heads(const struct scan *scan)
 			     pass->bulk);
 }
 
-/* While a gallery moves to another key, the numbers of rows do not show how far the scan is. */
-static void scan_guess(struct scan *scan)
-{
-	const struct gallery_pass *pass = scan->pass;
-	const struct segment_head *head = &scan->segment.head;
-	const uint64_t end = MIN(pass->rows.before, row_under(pass->gallery->next_row, 0));
-	const uint64_t reached = row_under(head->last_row, 0) + 1;
-
-	if (!scan_is_list(scan) || pass->generations[0] != pass->generations[1])
-		return;
-	if (!scan->taken)
-		scan->first_number = row_under(head->first_row, 0);
-	scan->guess = guesses_make(&scan->guesses, &scan->best[0],
-				   (double)(reached - scan->first_number) /
-					   (double)(end - scan->first_number),
-				   head->last_row);
-}
-
 static int scan_taken(struct scan *scan)
 {
 	struct heads_plane *plane = scan_find_heads(scan);
@@ -630,7 +610,9 @@ static int scan_segments(struct scan *scan)
 
 	(void)scan_has_faulted(scan);
 	while (!error && scan_is_asked(scan) && take_segment(scan)) {
-		scan_guess(scan);
+		if (scan_is_list(scan))
+			scan->guess = guesses_make(&scan->guesses, scan->pass, &scan->segment.head,
+						   &scan->best[0]);
 		scan->compared += scan->segment.head.live;
 		error = scan_taken(scan);
 	}

@@ -163,8 +163,6 @@ static int search_prepare(struct gallery_pass *pass, struct seek *seek)
 	const struct gallery_search *search = seek->search;
 	int error = catalog_fits(pass->store, pass->gallery, search->dim);
 
-	if (search->digest && memcmp(search->digest, pass->gallery->digest, PACK_SHA256_LEN) != 0)
-		error = BM_EMODEL;
 	assert(search->max_candidates >= 1);
 	if (error)
 		return error;
@@ -249,36 +247,17 @@ static void pass_end(struct gallery_pass *pass)
 	pthread_mutex_destroy(&pass->lock);
 }
 
-static void search_rows(struct gallery_store *store, struct db_txn *txn,
-			const struct gallery_record *gallery,
-			struct gallery_search *const *searches, size_t m,
-			const struct gallery_crew *crew)
-{
-	static const struct gallery_rows all = {0, UINT64_MAX};
-	struct gallery_pass pass;
-
-	pass_init(&pass, store, txn, gallery, searches, m, crew);
-	gallery_pass_scan(&pass, &all);
-	pass_end(&pass);
-}
-
 void gallery_identify(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		      struct gallery_search *const *searches, size_t m,
 		      const struct gallery_crew *crew)
 {
-	struct gallery_record record = catalog_record(gallery);
+	static const struct gallery_rows all = {0, UINT64_MAX};
+	const struct gallery_record record = catalog_record(gallery);
+	struct gallery_pass pass;
 
-	search_rows(snapshot->store, &snapshot->txn, &record, searches, m, crew);
-}
-
-void gallery_identify_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
-			 struct gallery_search *search)
-{
-	struct gallery_record record;
-
-	search->error = catalog_find(txn, gallery, &record);
-	if (!search->error)
-		search_rows(store, txn, &record, &search, 1, NULL);
+	pass_init(&pass, snapshot->store, &snapshot->txn, &record, searches, m, crew);
+	gallery_pass_scan(&pass, &all);
+	pass_end(&pass);
 }
 
 /* A pass that lasts, with its gallery. */
