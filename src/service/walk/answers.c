@@ -13,14 +13,14 @@
 /* Less than any one face weighs. */
 #define ANSWERS_SOME_WEIGHT 0.05f
 
-bool evidence_is_good(const struct evidence *evidence, const struct pack *pack)
+bool evidence_is_good(const struct passage_evidence *evidence, const struct pack *pack)
 {
 	return evidence->faces && pack_uncertainty(pack, evidence->likeness.recognisability) < 0.5f;
 }
 
 bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing, bool *is_last)
 {
-	const struct evidence *evidence = &passage->evidence;
+	const struct passage_evidence *evidence = &passage->evidence;
 	const bool is_over = closing || evidence->bar || now_ns >= passage->due_ns;
 	const float wanted =
 		powf(ANSWERS_GROWTH, (float)passage->searches) - 1 + ANSWERS_SOME_WEIGHT;
@@ -36,9 +36,9 @@ bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing,
 	       (!*is_last || evidence_is_good(evidence, passage->terms.pack));
 }
 
-void passage_begin_search(struct passage *passage, struct evidence *out)
+void passage_begin_search(struct passage *passage, struct passage_evidence *out)
 {
-	struct evidence *evidence = &passage->evidence;
+	struct passage_evidence *evidence = &passage->evidence;
 	bool has_template;
 
 	/* Its time is over. Too few faces for a match can bar it only as a clear attack. */

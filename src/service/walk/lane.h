@@ -40,8 +40,8 @@ struct errand {
 	/* Of a search. Until that has ended, the passage stays, with its number and its terms. */
 	struct passage *passage;
 	bool is_last;
-	bool is_put_off;            /* see passage_put_off_search */
-	struct evidence evidence[]; /* one, as it was when the search began */
+	bool is_put_off;                    /* see passage_put_off_search */
+	struct passage_evidence evidence[]; /* one, as it was when the search began */
 };
 
 static inline struct errand *errand_of(const struct service_call *call)

@@ -26,7 +26,7 @@ struct passage_search {
 /* It has as many frames as the passage has searches: each is an attempt. */
 static void passage_search_fill_probe(const struct errand *errand, struct passage_search *state)
 {
-	const struct evidence *evidence = errand->evidence;
+	const struct passage_evidence *evidence = errand->evidence;
 
 	state->probe = (struct probe){.embedding = evidence->likeness.embedding,
 				      .recognisability = evidence->likeness.recognisability,
@@ -55,7 +55,7 @@ static bool passage_search_has_spare(const struct service_call *call)
 	return call->purpose->max_frames == 1 && errand_of(call)->passage->terms.searches == 2;
 }
 
-static int passage_search_plan(struct service_call *call, const struct evidence *evidence)
+static int passage_search_plan(struct service_call *call, const struct passage_evidence *evidence)
 {
 	struct passage_search *state = call->state;
 	unsigned number = 0;
@@ -174,7 +174,7 @@ static int passage_search_name(struct service_call *call, struct outcome *outcom
 /* 0 for a decision, else a finding or an error. */
 static int passage_search_judge(struct service_call *call, struct outcome *outcome)
 {
-	const struct evidence *evidence = errand_of(call)->evidence;
+	const struct passage_evidence *evidence = errand_of(call)->evidence;
 
 	if (evidence->bar)
 		return evidence->bar;
@@ -204,7 +204,7 @@ static int passage_search_describe(struct service_call *call, Biomatch__V1__Pass
 
 static int passage_search_refer(struct service_call *call, int finding, Biomatch__V1__Passage *out)
 {
-	const struct evidence *evidence = errand_of(call)->evidence;
+	const struct passage_evidence *evidence = errand_of(call)->evidence;
 	const struct probe *probe = &((struct passage_search *)call->state)->probe;
 
 	out->decision = DECISION(REFER);

@@ -315,7 +315,7 @@ static bool passage_terms_differ(const struct passage_terms *a, const struct pas
 
 bool passage_is_outdated(const struct passage *passage, const struct sightings *frame)
 {
-	const struct evidence *evidence = &passage->evidence;
+	const struct passage_evidence *evidence = &passage->evidence;
 
 	if (passage->state != PASSAGE_ANSWERED || *passage->name)
 		return false;
@@ -361,7 +361,7 @@ static void passage_add_face(struct passage *passage, const struct sightings *fr
 	const struct pack *pack = passage->terms.pack;
 	const float uncertainty = pack_uncertainty(pack, face->recognisability);
 	const float weight = 1 - (1 - LEAST_WEIGHT) * uncertainty;
-	struct evidence *evidence = &passage->evidence;
+	struct passage_evidence *evidence = &passage->evidence;
 	struct likeness *own = &evidence->likeness;
 
 	/* Poor faces resemble each other, and would lead a name over to somebody else. */
@@ -398,7 +398,7 @@ static bool sighting_has_attack_verdict(const struct sighting *face)
  */
 static void passage_judge(struct passage *passage, const struct sighting *face)
 {
-	struct evidence *evidence = &passage->evidence;
+	struct passage_evidence *evidence = &passage->evidence;
 
 	if (evidence->bar == BM_EATTACK)
 		return;
@@ -463,7 +463,7 @@ static void passage_move(struct passage *passage, const struct sightings *frame,
 static void passage_take(struct passage *passage, const struct sightings *frame,
 			 const struct sighting *face)
 {
-	struct evidence *evidence = &passage->evidence;
+	struct passage_evidence *evidence = &passage->evidence;
 	const bool counts = sighting_makes_template(face);
 
 	if (face->at.frame > evidence->last.frame && (counts || !evidence->faces))
@@ -534,7 +534,7 @@ static void passage_note_company(struct passage *passage, const struct sightings
 /* A face that looks presented is read until it is barred or looks live. */
 static bool sighting_is_certain(const struct sighting *face, const struct sightings *frame)
 {
-	const struct evidence *evidence = &face->passage->evidence;
+	const struct passage_evidence *evidence = &face->passage->evidence;
 
 	return !(face->by_place && evidence->faces) &&
 	       (face->finding != BM_EATTACK || evidence->bar == BM_EATTACK) &&

@@ -78,7 +78,7 @@ struct track {
 };
 
 /* What a search of a passage goes by, and what its answer says. */
-struct evidence {
+struct passage_evidence {
 	unsigned faces; /* in the template; with 0 there is none */
 	struct likeness likeness;
 	uint8_t hashes[POLICY_MAX_FRAMES][AUDIT_HASH_LEN]; /* of the last frames with these */
@@ -105,7 +105,7 @@ struct passage {
 	uint64_t predecessor; /* the passage before it at its place, never seen beside it; or 0 */
 	uint64_t naming;      /* 1 if it got the lane's first name, and so on */
 	unsigned doubted_faces, owed_faces; /* see WALK_DOUBTED_FACES and WALK_OWED_FACES */
-	struct evidence evidence;
+	struct passage_evidence evidence;
 	struct fusion *second; /* its faces by a second model that decides; owned, or NULL */
 	float weight;          /* of all its faces */
 	float mass, sum[PACK_MAX_DIM]; /* of its template, in which poorer looks fade */
@@ -189,13 +189,13 @@ int passages_see(struct passages *passages, const struct sightings *frame) BM_MU
 /* Whether an open passage is to be searched now; *is_last: and answered, whatever is found. */
 bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing, bool *is_last);
 /* A passage that is due is searched by this evidence, until passage_end_search. */
-void passage_begin_search(struct passage *passage, struct evidence *out);
+void passage_begin_search(struct passage *passage, struct passage_evidence *out);
 /* Takes back an early search that the calibration cannot support. The passage keeps one search. */
 void passage_put_off_search(struct passage *passage);
 /* error is that of the search, which answers the passage; 0 for none. */
 void passage_end_search(struct passage *passage, bool is_answered, int error, int64_t now_ns);
 /* Whether a search that finds nobody means that the person is not there to be found. */
-bool evidence_is_good(const struct evidence *evidence, const struct pack *pack);
+bool evidence_is_good(const struct passage_evidence *evidence, const struct pack *pack);
 /*
  * Gives a passage a name. Returns 0, or why it cannot have it. If another passage has had the name
  * in the same crossing, this one replaces it.

@@ -19,7 +19,7 @@
 
 /* With every passage in a search, and the frames that wait. */
 _Static_assert(WALK_MAX_PASSAGES *(sizeof(struct passage) + sizeof(struct errand) +
-				   sizeof(struct evidence)) +
+				   sizeof(struct passage_evidence)) +
 			       sizeof(struct lane) + WALK_WINDOW_BYTES <=
 		       8000000,
 	       "a lane's state takes at most 8 MB");
@@ -123,7 +123,7 @@ static void lane_end_search(struct errand *errand, Biomatch__V1__Passage *answer
 	pthread_mutex_unlock(&lane->lock);
 }
 
-#define SEARCH_ERRAND_SIZE (sizeof(struct errand) + sizeof(struct evidence))
+#define SEARCH_ERRAND_SIZE (sizeof(struct errand) + sizeof(struct passage_evidence))
 
 static void lane_on_searched(void *ctx, enum grpc_status status, const char *text,
 			     struct bytes details)

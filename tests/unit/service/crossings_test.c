@@ -55,7 +55,7 @@ static int setup(void **state)
 
 static void search(bool closing)
 {
-	struct evidence evidence;
+	struct passage_evidence evidence;
 	bool is_last;
 
 	for (struct passage *one = lane.passages.first; one; one = one->next) {

@@ -108,7 +108,7 @@ static void an_early_search_leaves_the_last(void **state)
 	static const struct pack judging = {
 		.dim = PACK_MAX_DIM, .recognisability = {.weights = weights, .certain = 0.9f}};
 	struct lane *lane = *state;
-	struct evidence evidence;
+	struct passage_evidence evidence;
 	bool is_last;
 
 	for (int is_put_off = 0; is_put_off < 2; is_put_off++) {

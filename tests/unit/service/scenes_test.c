@@ -38,7 +38,7 @@ struct scene {
 	struct {
 		unsigned first, unmarked; /* the former: who began its template */
 		int name;                 /* plus 1 */
-		struct evidence searched;
+		struct passage_evidence searched;
 		bool is_last, was_barred; /* the latter: an unmarked face had looked like a print
 					     before */
 	} log[PASSAGES];
@@ -186,7 +186,7 @@ static void show(struct scene *scene)
 
 static void end_search(struct scene *scene, struct passage *passage)
 {
-	const struct evidence *searched = &scene->log[passage->number].searched;
+	const struct passage_evidence *searched = &scene->log[passage->number].searched;
 	const int error = draw(scene, 20) ? 0 : BM_EBUSY;
 	int *name = &scene->log[passage->number].name;
 
