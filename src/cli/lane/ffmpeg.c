@@ -326,8 +326,7 @@ static const char *ffmpeg_run(struct ffmpeg *f)
 	status = subprocess_end(pid);
 	if (status == SUBPROCESS_NOT_BLINDFOLDED)
 		return "ffmpeg is not started, because the door's key cannot be hidden from it; "
-		       "let "
-		       "the unit and its container use Landlock's system calls";
+		       "check the unit's limits and its filter of system calls";
 	if (status == SUBPROCESS_NOT_FOUND)
 		camera_fail(f->camera, EXIT_LOCAL, "cannot run ffmpeg; install the package ffmpeg");
 	while (ffmpeg_read_messages(f))
@@ -345,7 +344,8 @@ void camera_read_ffmpeg(struct camera *c)
 	struct frame_clock clock = {0};
 
 	if (blindfold_is_missing())
-		camera_say(c, "ffmpeg can read the door's key; enable Landlock in the kernel");
+		camera_say(c, "ffmpeg can read the door's key; enable Landlock in the kernel and "
+			      "container");
 	for (int64_t due_ns = 0; camera_wait(c, -1, due_ns);) {
 		struct ffmpeg f = {.camera = c, .clock = &clock, .fds = {-1, -1, -1, -1}};
 		const char *cause = ffmpeg_run(&f);
