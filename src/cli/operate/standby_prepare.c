@@ -224,7 +224,6 @@ static int twin_certify_leader(const struct twin *t, const char *ca)
 	return EXIT_DONE;
 }
 
-/* Nothing uses this certificate before an emergency, so nobody would notice that it has ended. */
 /* Makes a certificate that lasts ten years, unless --days says otherwise. */
 static int twin_certify_lasting(const struct twin *t, const char *ca, const char *base,
 				const char *uri)
@@ -236,6 +235,7 @@ static int twin_certify_lasting(const struct twin *t, const char *ca, const char
 	return cert_run(&cli, run_cert_endpoint, (const char *[]){ca, base, uri}, 3);
 }
 
+/* Nothing uses this certificate before an emergency, so nobody would notice that it has ended. */
 static int twin_certify_promoter(const struct twin *t, const char *ca, const char *folder,
 				 const char *uri)
 {
