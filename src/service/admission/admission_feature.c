@@ -8,8 +8,6 @@
 #include "service/core/feature.h"
 #include "service/core/items.h"
 
-extern const struct job log_sweep_job;
-
 static const char *const admission_prefixes[] = {REMEMBERED_CASE_PREFIX, MATCHED_PREFIX, NULL};
 
 static bool admission_has_old_faces(void *ctx, struct db_txn *txn)
@@ -32,6 +30,6 @@ static const struct job old_faces_job = {
 
 const struct feature admission_feature = {
 	.rpcs = (const struct rpc *const[]){NULL},
-	.jobs = FEATURE_JOBS(&old_faces_job, &log_sweep_job),
+	.jobs = FEATURE_JOBS(&old_faces_job),
 	.document_compared = matched_note,
 };

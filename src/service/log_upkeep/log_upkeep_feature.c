@@ -71,10 +71,13 @@ static void log_upkeep_list_ends(struct service *service, struct ends *list)
 						    .stops_travellers = true});
 }
 
+extern const struct job log_sweep_job;
+
 static const struct rpc *const rpcs[] = {NULL};
 
 const struct feature log_upkeep_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&log_sweep_job),
 	.open = log_upkeep_open,
 	.close = cutting_close,
 	.list_ends = log_upkeep_list_ends,
