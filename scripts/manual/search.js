@@ -11,7 +11,7 @@ const scope = globalThis;
 const SETUP = 0, READY = 1, RESULT = 3;
 const NAME = /\b\w+(_|[a-z][A-Z])\w+/g;
 const FILLERS = new Set('anybody anyone everybody everyone give made make need now one something still use want without'.split(' '));
-const TITLE = 1.5, LEAD = 0.3, WHOLE_PAGE = 2, SYNONYM = 0.8, PREFIX = 0.5, EXACT_NAME = 3; // factors for scores
+const TITLE = 1.5, LEAD = 0.7, WHOLE_PAGE = 1, SYNONYM = 0.8, PREFIX = 0.5, EXACT_NAME = 3; // factors for scores
 const MAX_HITS = 100, LEAD_WORDS = 20, EXCERPT = 200;
 
 /** @type {Map<string, Section>} */
@@ -26,8 +26,9 @@ let pageIndex;
 const pageOf = (/** @type {string} */ location) => location.split('#')[0];
 const sectionAt = (/** @type {string} */ location) => /** @type {Section} */ (sections.get(location));
 /** @type {(text: string) => string[]} */
-const wordsOf = (text) => text.toLowerCase().replace(/n['’]t\b|['’]s\b/g, '').match(/\w+/g) ?? [];
-const isTelling = (/** @type {string} */ word) => !FILLERS.has(word) && Boolean(scope.lunr.stopWordFilter(word));
+const wordsOf = (text) => text.toLowerCase().replace(/\w+n['’]t\b|\bcannot\b/g, 'not').replace(/['’]s\b/g, '').match(/\w+/g) ?? [];
+// A negation tells a fault from a task: "the daemon does not start".
+const isTelling = (/** @type {string} */ word) => word === 'not' || (!FILLERS.has(word) && Boolean(scope.lunr.stopWordFilter(word)));
 const stem = (/** @type {string} */ word) => String(scope.lunr.stemmer(new scope.lunr.Token(word)));
 
 /** Names such as BiomatchStoreFull and map_size also count by their parts. @param {string} text */
