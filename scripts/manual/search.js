@@ -1,18 +1,19 @@
 // The worker behind the manual's search box. It follows lunr.js in one script, and answers the messages of Material.
 // Material's own worker suits no whole questions: one word in a heading outweighs all others, and version 8 has no boosts.
 
-/** @typedef {{location: string, title: string, text: string, boost: number}} Section */
+/** @typedef {{location: string, title: string, text: string, links: string, boost: number}} Section `links` has the texts of the links to it. */
 /** @typedef {Map<string, number>} Idea The stems that stand for a word or phrase of a question, with their weights. */
-/** @typedef {{invertedIndex: object, query(make: (query: any) => void): {ref: string, score: number}[]}} Index */
-/** @typedef {{id: string, title: string[], text: string[]}} Stems */
+/** @typedef {Map<string, Map<string, number>>} Index For each stem, the score of each location that has it. */
+/** @typedef {{id: string, title: string[], lead: string[], text: string[]}} Stems */
 
 /** @type {any} */
 const scope = globalThis;
 const SETUP = 0, READY = 1, RESULT = 3;
-const NAME = /\b\w+(_|[a-z][A-Z])\w+/g;
+const WORD = /(--\w[\w-]*|\w+)/g, NAME = /--\w[\w-]*|\b\w+(_|[a-z][A-Z])\w+/g;
 const FILLERS = new Set('anybody anyone everybody everyone give made make need now one something still use want without'.split(' '));
-const TITLE = 1.5, LEAD = 0.7, WHOLE_PAGE = 1, SYNONYM = 0.8, PREFIX = 0.5, EXACT_NAME = 3; // factors for scores
-const MAX_HITS = 100, LEAD_WORDS = 20, EXCERPT = 200;
+const TITLE = 6, LEAD = 2, SATURATION = 6, LENGTH = 0.5; // BM25F: the weights of two fields, k1 and b
+const WHOLE_PAGE = 1, SYNONYM = 0.8, PREFIX = 0.5, EXACT_NAME = 3; // factors for scores
+const MAX_HITS = 100, LEAD_WORDS = 12, EXCERPT = 200;
 
 /** @type {Map<string, Section>} */
 let sections;
@@ -26,25 +27,32 @@ let pageIndex;
 const pageOf = (/** @type {string} */ location) => location.split('#')[0];
 const sectionAt = (/** @type {string} */ location) => /** @type {Section} */ (sections.get(location));
 /** @type {(text: string) => string[]} */
-const wordsOf = (text) => text.toLowerCase().replace(/\w+n['’]t\b|\bcannot\b/g, 'not').replace(/['’]s\b/g, '').match(/\w+/g) ?? [];
+const wordsOf = (text) => text.toLowerCase().replace(/\w+n['’]t\b|\bcannot\b/g, 'not').replace(/['’]s\b/g, '').match(WORD) ?? [];
 // A negation tells a fault from a task: "the daemon does not start".
 const isTelling = (/** @type {string} */ word) => word === 'not' || (!FILLERS.has(word) && Boolean(scope.lunr.stopWordFilter(word)));
 const stem = (/** @type {string} */ word) => String(scope.lunr.stemmer(new scope.lunr.Token(word)));
 
-/** Names such as BiomatchStoreFull and map_size also count by their parts. @param {string} text */
+/** Names such as BiomatchStoreFull, map_size and --dry-run also count by their parts. @param {string} text */
 function stemsOf(text) {
-  const parts = (text.match(NAME) ?? []).join(' ').replace(/_|(?<=[a-z])(?=[A-Z])/g, ' ');
+  const parts = (text.match(NAME) ?? []).join(' ').replace(/[-_]|(?<=[a-z])(?=[A-Z])/g, ' ');
   return wordsOf(`${text} ${parts}`).filter(isTelling).map(stem);
 }
 
-/** @param {Iterable<Stems>} entries @returns {Index} */
+/** A word's score has a ceiling, so that one word in a heading cannot outweigh the others. @param {Stems[]} entries */
 function indexOf(entries) {
-  const builder = new scope.lunr.Builder();
-  builder.b(0.4); // BM25, with less penalty for long sections and more gain from repeated words
-  builder.k1(2);
-  for (const [name, boost] of Object.entries({ title: TITLE, lead: LEAD, text: 1 })) builder.field(name, { boost });
-  for (const entry of entries) builder.add({ ...entry, lead: entry.text.slice(0, LEAD_WORDS) });
-  return builder.build();
+  /** @type {Index} */
+  const index = new Map(), mean = entries.reduce((sum, { text }) => sum + text.length, 0) / entries.length;
+  for (const { id, title, lead, text } of entries) {
+    const count = (/** @type {string[]} */ stems, /** @type {number} */ weight) => stems.forEach((term) => {
+      const counts = index.get(term) ?? new Map();
+      index.set(term, counts.set(id, (counts.get(id) ?? 0) + weight));
+    });
+    count(title, TITLE);
+    count(lead, LEAD);
+    count(text, 1 / (1 - LENGTH + LENGTH * text.length / mean));
+  }
+  for (const counts of index.values()) counts.forEach((n, id) => counts.set(id, Math.log(1 + entries.length / counts.size) * n / (n + SATURATION)));
+  return index;
 }
 
 /** @param {{docs: Section[], config: {synonyms: string[][][]}}} site */
@@ -52,15 +60,18 @@ function setUp({ docs, config }) {
   sections = new Map(docs.map((section) => [section.location, section]));
   synonyms = config.synonyms.flatMap(([from, to = from]) => from.map((phrase) => (
     { phrase: wordsOf(phrase).map(stem), others: to.flatMap(wordsOf).map(stem) })));
-  const entries = docs.map(({ location, title, text }) => ({ id: location, title: stemsOf(title), text: stemsOf(text) }));
+  const entries = docs.map(({ location, title, text, links }) => {
+    const stems = stemsOf(text);
+    return { id: location, title: stemsOf(title), lead: [...stems.slice(0, LEAD_WORDS), ...new Set(stemsOf(links))], text: stems };
+  });
   /** @type {Map<string, Stems>} */
   const pages = new Map();
-  for (const { id, title, text } of entries) {
-    if (id === pageOf(id)) pages.set(id, { id, title: [...new Set([...title, ...stemsOf(id.replace('.html', ''))])], text: [] });
+  for (const { id, title, lead, text } of entries) {
+    if (id === pageOf(id)) pages.set(id, { id, title, lead, text: [] });
     pages.get(pageOf(id))?.text.push(...text, ...title);
   }
   sectionIndex = indexOf(entries);
-  pageIndex = indexOf(pages.values());
+  pageIndex = indexOf([...pages.values()]);
 }
 
 /** @param {string} question @returns {Idea[]} */
@@ -72,8 +83,8 @@ function ideasOf(question) {
       for (const idea of ideas.slice(at, at + phrase.length)) others.forEach((other) => idea.set(other, idea.get(other) ?? SYNONYM));
     }
     // An unknown word may be unfinished, and already longer than its stem.
-    if (ideas[at].size === 1 && !(own in sectionIndex.invertedIndex)) {
-      for (const known of Object.keys(sectionIndex.invertedIndex)) {
+    if (ideas[at].size === 1 && !sectionIndex.has(own)) {
+      for (const known of sectionIndex.keys()) {
         if (known.startsWith(own) || (known.length > 4 && own.startsWith(known))) ideas[at].set(known, PREFIX);
       }
     }
@@ -87,18 +98,18 @@ function boostOf({ title, boost }, question) {
   return name && !title.includes(' ') && wordsOf(question).includes(name) ? EXACT_NAME : boost;
 }
 
-/** Each idea counts by its best stem, and an entry gains if it has several ideas. @param {Index} index @param {Idea[]} ideas */
+/** The ideas add up. Each counts mostly by its best stem. @param {Index} index @param {Idea[]} ideas */
 function scoresOf(index, ideas) {
   /** @type {Map<string, number[]>} */
   const found = new Map();
   ideas.forEach((idea, at) => idea.forEach((weight, term) => {
-    for (const { ref, score } of index.query((query) => query.term(term))) {
+    for (const [ref, score] of index.get(term) ?? []) {
       const scores = found.get(ref) ?? ideas.map(() => 0);
-      scores[at] = Math.max(scores[at], weight * score);
+      scores[at] = Math.hypot(scores[at], weight * score);
       found.set(ref, scores);
     }
   }));
-  return new Map([...found].map(([ref, scores]) => [ref, scores.reduce((a, b) => a + b) * Math.sqrt(scores.filter(Boolean).length)]));
+  return new Map([...found].map(([ref, scores]) => [ref, scores.reduce((a, b) => a + b)]));
 }
 
 /** Returns the best sections. A section gains if its whole page fits the question. @param {string} question @param {Idea[]} ideas */
@@ -111,7 +122,7 @@ function rank(question, ideas) {
 
 /** Returns HTML for the text around its first wanted word. @param {string} text @param {Set<string>} wanted */
 function excerpt(text, wanted) {
-  const parts = text.replace(/\s+/g, ' ').split(/(\w+)/), isWanted = (/** @type {string} */ part) => wanted.has(stem(part.toLowerCase()));
+  const parts = text.replace(/\s+/g, ' ').split(WORD), isWanted = (/** @type {string} */ part) => wanted.has(stem(part.toLowerCase()));
   const first = Math.max(0, parts.findIndex(isWanted) - 20);
   let html = first ? '… ' : '';
   for (const part of parts.slice(first)) {
