@@ -381,6 +381,8 @@ static void ending_send_reply(struct service_call *call)
 
 static int ending_pack(struct service_call *call)
 {
+	/* A job whose round the shared log has lost runs again, and has a reply already. */
+	ending_wipe(&call->reply, call->reply_len);
 	return FEATURES_ASK(call->service, call_responds, call)
 		       ?: wire_pack(call->outcome.response, &call->reply, &call->reply_len);
 }
