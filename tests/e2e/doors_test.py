@@ -113,7 +113,8 @@ class Doors(Folder, unittest.TestCase):
         # The long times here and below are for slow machines.
         self.shell(init, r"sed -i 's/^    pad: refer/&\n    decide_within: 10m/' policy.yaml", *others)
         # The film is long, because the service refuses frames that come again.
-        swaying = "-crf 12 -vf crop=390:410:0:0,format=yuv420p,loop=900:1,setpts=N/10/TB,rotate=sin(t)/40"
+        # Mirrored and sharpened, the synthetic face stays above the threshold of liveness, at whichever frame the door begins.
+        swaying = "-crf 12 -vf crop=390:410:0:0,format=yuv420p,loop=900:1,setpts=N/10/TB,rotate=(1+sin(t))/80,hflip,unsharp"
         rtsp_camera(self, port, film(self.path("film"), [read(self.path("live.jpg"))], swaying))
         conf = pages.files(text)["1.conf"] + "OPTIONS='--timeout=1h --max-age=1h --open-timeout=1h --server-name=doors.example.org'\n"
         for old, new in (("doors.example.org:8443", "127.0.0.1:%d" % self.port), ("door:PASSWORD", LOGIN),
