@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import signal
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -13,7 +14,7 @@ from pathlib import Path
 
 import yaml
 
-from harness import BUILD, FACEPLUGIN, ROOT, WAIT, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, WAIT, own_port, run, wait_for
 
 BIOMATCH = BUILD + "/biomatch"
 BARE = """version: own-1
@@ -59,6 +60,17 @@ class TryPolicyTest(unittest.TestCase):
     def test_two_runs_at_once_end_as_a_shell_would(self) -> None:
         for process, status in (self.start("doors", "--", "./missing"), 127), (self.start("doors", "--", "/dev/null"), 126):
             self.assertEqual(self.end(process, status), "")
+
+    def test_a_port_that_is_taken_during_the_start_is_given_up(self) -> None:
+        port = own_port(self)
+        with socket.socket() as other:
+            other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            other.bind(("127.0.0.1", port))
+            process = self.start("doors", "--service-port=%d" % port, "--", "biomatch", "health")
+            wait_for(lambda: any(self.tmp.glob("*/biomatchd.log")), "the daemon's start")
+            with contextlib.suppress(OSError):  # On a busy machine, the daemon may be first.
+                other.listen()
+            self.assertIn("SERVING", self.end(process, 0))
 
     def test_the_service_answers_until_a_signalled_command_has_ended(self) -> None:
         script = "trap 'biomatch gallery list; kill -PIPE $$' TERM; echo ready; while sleep 0.1; do :; done"

@@ -4,11 +4,12 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/listen.h"
+#include "base/parse.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "launch.h"
 
@@ -34,21 +35,17 @@ static bool biomatchd_last_line(const char *path, char line[BIOMATCHD_LINE])
 /* Programs have the printed address in them, so the last start's port is used while it is free. */
 static unsigned biomatchd_port(const struct launch_daemon *daemon)
 {
-	char address[BIOMATCHD_LINE], message[256];
-	struct listening probe;
+	char address[BIOMATCHD_LINE], host[PARSE_HOST_MAX + 1];
+	uint16_t port;
 
-	if (daemon->port)
-		snprintf(address, sizeof(address), LAUNCH_HOST ":%u", daemon->port);
-	else if (!biomatchd_last_line("target", address))
-		return 0;
-	if (listen_open(address, &probe, message))
-		return 0;
-	listen_close(&probe);
-	return probe.port;
+	if (daemon->port || !biomatchd_last_line("target", address) ||
+	    parse_address(address, host, &port))
+		return daemon->port;
+	return port;
 }
 
 /* On a busy laptop a late answer is better than a refusal, so the limits on time are long. */
-static int biomatchd_configure(const struct launch_daemon *daemon)
+static int biomatchd_configure(unsigned port)
 {
 	/* These are meant for the unit in which the terminal runs. */
 	static const char *const foreign[] = {"CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"};
@@ -86,15 +83,17 @@ static int biomatchd_configure(const struct launch_daemon *daemon)
 			    "  run: 1m\n"
 			    "  pack: pack\n"
 			    "  program: biomatch-face\n",
-			    biomatchd_port(daemon));
+			    port);
 }
 
-static int biomatchd_spawn(struct launch_daemon *daemon)
+static int biomatchd_spawn(struct launch_daemon *daemon, unsigned port)
 {
 	static const char *const argv[] = {"biomatchd", "--config=./biomatchd.yaml",
 					   "--port-file=port", NULL};
-	int log, error;
+	int log, error = biomatchd_configure(port);
 
+	if (error)
+		return error;
 	log = open(BIOMATCHD_LOG, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (log < 0)
 		return launch_fail(BIOMATCHD_LOG " cannot be written: %m");
@@ -116,27 +115,39 @@ static int biomatchd_fail(const struct launch_daemon *daemon, int status)
 			   daemon->folder);
 }
 
+static bool biomatchd_has_ended(struct launch_daemon *daemon, int *status)
+{
+	if (!waitpid(daemon->pid, status, WNOHANG))
+		return false;
+	daemon->pid = 0;
+	return true;
+}
+
 int biomatchd_check(struct launch_daemon *daemon)
 {
 	int status = 0;
 
-	if (!waitpid(daemon->pid, &status, WNOHANG))
-		return 0;
-	daemon->pid = 0;
-	return biomatchd_fail(daemon, status);
+	return biomatchd_has_ended(daemon, &status) ? biomatchd_fail(daemon, status) : 0;
 }
 
-static int biomatchd_wait(struct launch_daemon *daemon)
+/* Another program can take a port at any moment, so only a start shows whether it is free. */
+int biomatchd_start(struct launch_daemon *daemon)
 {
+	unsigned wanted = biomatchd_port(daemon);
+	int status = 0, error = biomatchd_spawn(daemon, wanted);
 	char port[BIOMATCHD_LINE];
 
-	while (!biomatchd_last_line("port", port)) {
-		const int error = biomatchd_check(daemon);
-
-		if (error)
-			return error;
+	while (!error && !biomatchd_last_line("port", port)) {
 		usleep(BIOMATCHD_POLL_US);
+		if (!biomatchd_has_ended(daemon, &status))
+			continue;
+		if (!wanted || !WIFEXITED(status) || WEXITSTATUS(status) != EX_UNAVAILABLE)
+			return biomatchd_fail(daemon, status);
+		wanted = 0;
+		error = biomatchd_spawn(daemon, wanted);
 	}
+	if (error)
+		return error;
 	snprintf(daemon->target, sizeof(daemon->target), LAUNCH_HOST ":%.5s", port);
 	if (daemon->port && strtoul(port, NULL, 10) != daemon->port)
 		launch_say("Port %u is not free, so the service is at %s.", daemon->port,
@@ -182,21 +193,16 @@ int biomatchd_create_gallery(const struct launch_daemon *daemon, const char *nam
 	return error;
 }
 
-int biomatchd_create_store(const struct launch_daemon *daemon)
+int biomatchd_create_store(void)
 {
 	static const char *const argv[] = {"biomatchd", "--config=./biomatchd.yaml",
 					   "--create-store", NULL};
-	const int error = biomatchd_configure(daemon);
+	const int error = biomatchd_configure(0);
 	char line[PATH_MAX];
 
 	if (error || child_ask(argv, line))
 		return error;
 	return launch_fail("the service cannot start with this policy and pack; see above");
-}
-
-int biomatchd_start(struct launch_daemon *daemon)
-{
-	return biomatchd_configure(daemon) ?: biomatchd_spawn(daemon) ?: biomatchd_wait(daemon);
 }
 
 int biomatchd_stop(struct launch_daemon *daemon)

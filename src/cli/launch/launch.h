@@ -66,7 +66,7 @@ int launch_write(const char *name, const char *format, ...) BM_MUST_CHECK
 
 /* biomatchd.c */
 /* Makes the store with the policy's galleries, before the first start. */
-int biomatchd_create_store(const struct launch_daemon *daemon) BM_MUST_CHECK;
+int biomatchd_create_store(void) BM_MUST_CHECK;
 /* Configures and starts the daemon, and waits until it serves. */
 int biomatchd_start(struct launch_daemon *daemon) BM_MUST_CHECK;
 /* Fails if the daemon has ended. */

@@ -118,7 +118,7 @@ static int try_serve(struct trial *trial, struct web *web, const struct try_opti
 static int try_start_under_policy(struct trial *trial)
 {
 	if (launch_write("policy.yaml", "%s", policy_yaml(trial->policy)) || folder_link_tools() ||
-	    biomatchd_create_store(&trial->daemon) || biomatchd_start(&trial->daemon))
+	    biomatchd_create_store() || biomatchd_start(&trial->daemon))
 		return BM_EIO;
 	return endpoints_write_profiles(trial);
 }
