@@ -145,8 +145,6 @@ static const char *const sharedlog_session[] = {
 	"SET statement_timeout = 0",
 	"SET default_transaction_isolation = 'read committed'",
 	"SET client_min_messages = warning",
-	/* Frees the lock of a daemon that died between two commands; stalled.c does the rest. */
-	"SET idle_in_transaction_session_timeout = '2s'",
 	/*
 	 * A backend that waits for a standby does not notice that its client has gone. Those after
 	 * it wait for this node's row, and there they do.
@@ -165,6 +163,21 @@ static const char *const sharedlog_session[] = {
 	("LISTEN " PG_PROMPT_CHANNEL),
 };
 
+/*
+ * Frees the lock of a daemon that died between two commands; stalled.c does the rest. The server
+ * cannot tell such a daemon from one that works on a large write, so patience raises the limit.
+ */
+static void sharedlog_limit_idling(struct sharedlog *log)
+{
+	struct pg_params params = {0};
+
+	pg_add_int(&params, log->options.patience_ms);
+	pg_send(&log->pg,
+		"SELECT set_config('idle_in_transaction_session_timeout', "
+		"greatest(2000, $1::bigint * 2 / 5)::text, false)",
+		&params);
+}
+
 static int sharedlog_refuse_retired(struct sharedlog *log)
 {
 	return chains_refuse_name(log, "this node was retired; keep its store, and start with an "
@@ -181,6 +194,7 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 
 	for (size_t i = 0; i < n; i++)
 		pg_send(pg, sharedlog_session[i], NULL);
+	sharedlog_limit_idling(log);
 	pg_send(pg, "SELECT version, feature FROM biomatch.meta", NULL);
 	pg_add_text(&params, log->options.node);
 	pg_add_text(&params, bm_version);
@@ -192,7 +206,7 @@ static int sharedlog_greet(struct sharedlog *log, int64_t deadline_ns)
 		"WHERE name = $1::text AND version = '" NODE_RETIRED "')",
 		&params);
 	pg_sync(pg);
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n + 1; i++) {
 		error = pg_skip(pg, deadline_ns);
 		if (error)
 			return error;

@@ -296,11 +296,24 @@ static void test_other_sessions_are_left_alone(void **state)
 	relay_close();
 }
 
+static void test_a_slow_write_has_its_share_of_patience(void **state)
+{
+	const struct sharedlog_view *view;
+
+	(void)state;
+	relay_connect();
+	assert_int_equal(sharedlog_lock(cut, INT64_MAX, NULL, 0, soon(), &view), 0);
+	await_count("SELECT count(*) " CUT_OFF " AND now() - state_change < '3s'", 0);
+	assert_int_equal(sharedlog_commit(cut, view->head.sequence, soon()), 0);
+	relay_settle();
+	relay_close();
+}
+
 static int init(void **state)
 {
 	static char direct[256], relayed[256];
 	struct sharedlog_options options[] = {
-		{.conninfo = relayed, .node = "cut"},
+		{.conninfo = relayed, .node = "cut", .patience_ms = 60000},
 		{.conninfo = direct, .node = "other", .patience_ms = PATIENCE_MS}};
 	const uint8_t key[KEYS_MASTER_LEN] = {7};
 	char path[128];
@@ -349,6 +362,7 @@ int main(void)
 		cmocka_unit_test(test_short_waits),
 		cmocka_unit_test(test_wait_for_the_standby_is_left_alone),
 		cmocka_unit_test(test_other_sessions_are_left_alone),
+		cmocka_unit_test(test_a_slow_write_has_its_share_of_patience),
 	};
 
 	return cmocka_run_group_tests_name("stalled", tests, init, deinit);
