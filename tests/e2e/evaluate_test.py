@@ -54,7 +54,7 @@ class Evaluated(Place):
         return [BUILD + "/biomatch", "evaluate", "pairs.csv", "--pack=" + PACK, *own, *options]
 
     def printed(self, *options, status=0):
-        done = run(*self.command(*options), **self.where)
+        done = run(*self.command(*options), timeout=5 * WAIT, **self.where)  # One command reads hundreds of pictures.
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         self.assertEqual(os.listdir(self.path("tmp")), [])
         return done.stderr if status else done.stdout

@@ -75,9 +75,9 @@ def require(*wanted):
         raise unittest.SkipTest(reason)
 
 
-def run(*command, **options):
+def run(*command, timeout=WAIT, **options):
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False,
-                          timeout=WAIT, **options)
+                          timeout=timeout, **options)
 
 
 def install_pack(folder, weights):
