@@ -86,8 +86,9 @@ class RemoteToken(Token):
         os.killpg(self.server.pid, number)
 
     def stop(self):
+        """The socket goes first, because p11-kit's client leaks a connection that a dying server has accepted."""
         if self.server:
+            os.unlink(self.socket)
             self.send(signal.SIGKILL)
             self.server.wait()
-            os.unlink(self.socket)
         self.server = None

@@ -69,7 +69,7 @@ class TokenFaultsTest(Office):
         self.token.send(signal.SIGSTOP)
         self.biomatch("cert", "revoke", "pki/ca", "pki/lane.pem")
         wait_for(lambda: self.daemon.events("peer_no_longer_trusted") and self.daemon.events("certificates_refused"), "the revocation")
-        self.assertEqual(self.daemon.stop(), 0)
+        self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
 
     def test_refused_pin(self) -> None:
         self.move_in("pki/server.key")
@@ -105,7 +105,7 @@ class TokenFaultsTest(Office):
             self.expect_failing("audit")
         self.expect_failing()
         wait_for(lambda: self.daemon.events("audit_checkpoint"), "the job's checkpoint")
-        self.assertEqual(self.daemon.stop(), 0)
+        self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
         checked = run(BUILD + "/biomatchd", "--config=biomatchd.yaml", "--fsck", "--public-key=audit.pem", cwd=self.dir)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
 
