@@ -540,16 +540,12 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 static struct daemon *daemon_new_daemon(const struct conf *conf)
 {
 	struct daemon *d = calloc(1, sizeof(*d));
-	pthread_condattr_t monotonic;
 
 	if (!d)
 		return NULL;
 	d->conf = conf;
 	pthread_mutex_init(&d->reloads.lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&d->reloads.done, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	pthread_cond_init(&d->reloads.done, NULL);
 	return d;
 }
 

@@ -142,7 +142,7 @@ int daemon_ask_reload(void *ctx, const struct service_reload *asked,
 		soon.tv_nsec += LOOK_NS;
 		soon.tv_sec += soon.tv_nsec / 1000000000;
 		soon.tv_nsec %= 1000000000;
-		pthread_cond_timedwait(&reloads->done, &reloads->lock, &soon);
+		pthread_cond_clockwait(&reloads->done, &reloads->lock, CLOCK_MONOTONIC, &soon);
 	}
 	error = reloads->made < wish ? BM_ECANCELLED
 				     : daemon_copy_parts(reloads, asked->arena, out, n);

@@ -10,17 +10,12 @@
 void core_init(struct net_core *core, const struct net_options *options,
 	       const struct net_handler *handler)
 {
-	pthread_condattr_t monotonic;
-
 	core->options = *options;
 	core->handler = *handler;
 	atomic_init(&core->patience_ms, options->stall_ms);
 	pthread_mutex_init(&core->tls_lock, NULL);
 	pthread_mutex_init(&core->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&core->emptied, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	pthread_cond_init(&core->emptied, NULL);
 }
 
 void core_deinit(struct net_core *core)
@@ -77,7 +72,7 @@ void core_wait_until_empty(struct net_core *core, uint32_t wait_ms, bool (*hurry
 		int64_t look = end - now < CORE_LOOK_NS ? end : now + CORE_LOOK_NS;
 		struct timespec until = {look / CLOCK_NS_PER_SEC, look % CLOCK_NS_PER_SEC};
 
-		(void)pthread_cond_timedwait(&core->emptied, &core->lock, &until);
+		(void)pthread_cond_clockwait(&core->emptied, &core->lock, CLOCK_MONOTONIC, &until);
 		now = clock_monotonic_ns();
 	}
 	pthread_mutex_unlock(&core->lock);

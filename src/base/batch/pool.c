@@ -191,7 +191,7 @@ static void thread_pause(struct batch_thread *thread)
 	if (pool_is_unready(pool))
 		pool_drop_all(pool, BM_ENOWORKER);
 	while (!pool->closing && clock_monotonic_ns() < until)
-		pthread_cond_timedwait(&pool->pause, &pool->lock, &ts);
+		pthread_cond_clockwait(&pool->pause, &pool->lock, CLOCK_MONOTONIC, &ts);
 }
 
 /* Under the lock, let go of for the call. False after a failure and its pause. */
@@ -347,7 +347,6 @@ static struct batch_pool *batch_new(const struct batch_pool_options *options)
 {
 	struct batch_pool *pool =
 		calloc(1, sizeof(*pool) + (options->threads + 1) * sizeof(pool->threads[0]));
-	pthread_condattr_t monotonic;
 
 	if (!pool)
 		return NULL;
@@ -357,10 +356,7 @@ static struct batch_pool *batch_new(const struct batch_pool_options *options)
 	pthread_cond_init(&pool->work, NULL);
 	pthread_cond_init(&pool->begun, NULL);
 	crew_init(&pool->crew, &pool->lock);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&pool->pause, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	pthread_cond_init(&pool->pause, NULL);
 	return pool;
 }
 
