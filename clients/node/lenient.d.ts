@@ -2219,6 +2219,8 @@ export type ErrorCounts = Answer<{
    * message for each of the two. They are counted among the decisions, too, whose messages leave this empty.
    */
   get staged_model(): string; set staged_model(value: any);
+  /** As in GetErrorRatesResponse. */
+  series: any;
 }>;
 
 export type CameraFinding = Answer<{
@@ -2246,6 +2248,8 @@ export type TravellerCount = Answer<{
   get result(): string; set result(value: any);
   /** How many they were. */
   travellers: any;
+  /** As in GetErrorRatesResponse. */
+  series: any;
 }>;
 
 export type GetErrorRatesResponse = Answer<{
@@ -2266,6 +2270,13 @@ export type GetErrorRatesResponse = Answer<{
   get coverage(): Coverage; set coverage(value: any);
   /** With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date. */
   get nodes(): List<string>; set nodes(value: any);
+  /**
+   * The series in which this daemon counts: a random number, which a restore replaces. Messages of another series
+   * came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take each series
+   * only from the one that has most of it. Series 0 is always added: it is that of a cluster, and of the counts
+   * from before 1.5.0.
+   */
+  series: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;

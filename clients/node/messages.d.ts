@@ -4816,6 +4816,8 @@ export interface ErrorCounts {
    * message for each of the two. They are counted among the decisions, too, whose messages leave this empty.
    */
   staged_model: string;
+  /** As in GetErrorRatesResponse. */
+  series: string;
 }
 
 /** A camera whose pictures differed from those of its siblings. */
@@ -4845,6 +4847,8 @@ export interface TravellerCount {
   result: string;
   /** How many they were. */
   travellers: string;
+  /** As in GetErrorRatesResponse. */
+  series: string;
 }
 
 /** The error rates of a month, as counts. */
@@ -4866,6 +4870,13 @@ export interface GetErrorRatesResponse {
   coverage: Coverage | null;
   /** With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date. */
   nodes: string[];
+  /**
+   * The series in which this daemon counts: a random number, which a restore replaces. Messages of another series
+   * came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take each series
+   * only from the one that has most of it. Series 0 is always added: it is that of a cluster, and of the counts
+   * from before 1.5.0.
+   */
+  series: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

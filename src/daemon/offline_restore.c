@@ -11,6 +11,7 @@
 #include "base/utc.h"
 #include "choice.h"
 #include "offline_node.h"
+#include "service/rates/series.h"
 #include "store/audit/damage.h"
 #include "store/audit/fork.h"
 #include "store/backup/nightly.h"
@@ -149,6 +150,7 @@ static int offline_mark_restored(struct restoring *r)
 	changes_mark_restored(&txn);
 	r->had_peer = changes_origin(&txn).doubt == CHANGES_RESTORED_PAIRED;
 	audit_fork_note(&txn, &r->fork);
+	series_end(&txn);
 	if (!error && !offline_shares_log(r->conf))
 		error = audit_fork_enter(&txn);
 	if (!error)

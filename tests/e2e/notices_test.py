@@ -107,11 +107,23 @@ class NoticesTest(Served):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
         self.cross(self.a)
         self.expect(self.a)
+        self.a.daemon.wait_until_idle("error_rates", "travellers")  # The copy has these counts, too.
         b = Site(self, "b", follow(self.a)).copy_from(self.a)
         b.serve(BUILD)
         self.cross(b)
         self.assertEqual(self.report(self.a), (1, 1, {"unknown_daemons": True}))
+        self.assertEqual(self.report(b), (2, 2, {"unknown_daemons": True}))
         self.expect(self.a, b)
+        # After a restore of the leader, both have only copies of its former counts, and the later copy is used.
+        self.cross(self.a, 2)
+        self.a.stop()
+        self.a.offline("--backup=" + self.a.path("backup"), "--key=" + self.path("backup.pub"))
+        self.a.empty_store()
+        self.a.offline("--restore=" + self.a.path("backup"), "--key=" + self.path("backup.key"))
+        self.a.serve(BUILD)
+        self.cross(self.a)
+        self.expect(self.a, b)
+        self.expect(b, self.a)
 
     def test_cluster(self) -> None:
         self.cross(self.a, 2)  # before there is a cluster

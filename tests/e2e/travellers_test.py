@@ -270,9 +270,9 @@ class TravellersTest(Lanes):
         self.offline("--restore=backup", "--key=backup.key")
         self.daemon = self.start()
         self.assertEqual(self.funnels(), planted)
-        # Stored counts and those in memory add up, and so do nodes.
+        # Stored counts and those in memory add up, and so do nodes. What two nodes have from one backup counts once.
         self.plant()
-        self.assertEqual(self.funnels("localhost:%d" % self.daemon.port), {"channel, hall": (12, 4, 8, {"NO_REFERENCE": 4})})
+        self.assertEqual(self.funnels("localhost:%d" % self.daemon.port), {"channel, hall": (9, 3, 6, {"NO_REFERENCE": 3})})
 
     def test_months_are_kept_for_five_years(self):
         planted = self.plant()

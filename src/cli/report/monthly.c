@@ -9,7 +9,9 @@
 #include "base/file.h"
 #include "base/memstream.h"
 #include "cli/command.h"
+#include "copies.h"
 #include "funnel.h"
+#include "net/wire/wire.h"
 
 static const struct method rates_method = {"/biomatch.v1.AdminService/GetErrorRates",
 					   &biomatch__v1__get_error_rates_response__descriptor,
@@ -216,6 +218,27 @@ static int monthly_take(struct monthly *monthly, bool is_earlier,
 	return error ?: monthly_keep_cameras(monthly, response) ?: funnels_add(monthly, response);
 }
 
+static int monthly_keep(struct monthly *monthly, int before, const ProtobufCMessage *reply)
+{
+	Biomatch__V1__GetErrorRatesResponse *copy = wire_copy(reply, &monthly->arena);
+
+	if (copy)
+		monthly->answers[before][monthly->n_answers[before]++] = copy;
+	return copy ? 0 : BM_ENOMEM;
+}
+
+static int monthly_take_all(struct monthly *monthly)
+{
+	int error = 0;
+
+	for (size_t before = 0; before < MONTHLY_TREND; before++) {
+		copies_remove(monthly->answers[before], monthly->n_answers[before]);
+		for (size_t i = 0; i < monthly->n_answers[before] && !error; i++)
+			error = monthly_take(monthly, before, monthly->answers[before][i]);
+	}
+	return error;
+}
+
 static int monthly_result(struct cli *cli, int error)
 {
 	return error ? cli_fail(cli, EXIT_SERVICE,
@@ -245,7 +268,7 @@ static int monthly_ask(struct cli *cli, struct monthly *monthly,
 		if (request.all_nodes)
 			error = monthly_cover(cli, monthly, before, response);
 		if (!error && (request.all_nodes || !monthly_has_counted(monthly, response->node)))
-			error = monthly_take(monthly, before, response);
+			error = monthly_keep(monthly, before, reply);
 		snprintf(node->name, sizeof(node->name), "%s", response->node);
 		receipt_format(response->receipt, node->receipt);
 		arena_reset(&cli->arena);
@@ -311,6 +334,9 @@ static int monthly_ask_all(struct cli *cli, struct monthly *monthly)
 	result = cli->options.n_args ? monthly_ask_named(cli, monthly, &all) : EXIT_DONE;
 	if (!result)
 		result = monthly_ask(cli, monthly, all, &monthly->nodes[0]);
+	if (!result)
+		result = monthly_result(cli, monthly_take_all(monthly));
+	arena_deinit(&monthly->arena);
 	if (!result && monthly->n)
 		qsort(monthly->views, monthly->n, sizeof(*monthly->views), monthly_order);
 	funnels_sort(monthly);

@@ -60,6 +60,10 @@ struct monthly {
 	size_t n, room;
 	struct monthly_node nodes[MONTHLY_NODES];
 	size_t n_nodes;
+	/* The answers for the month and for those before it, until all daemons have been asked. */
+	Biomatch__V1__GetErrorRatesResponse *answers[MONTHLY_TREND][MONTHLY_NODES];
+	size_t n_answers[MONTHLY_TREND];
+	struct arena arena;
 	json_t *counted;  /* in a cluster: the names of the nodes whose counts are up to date */
 	json_t *coverage; /* what may be missing, as in the message Coverage; NULL for nothing */
 	struct monthly_camera *cameras;

@@ -254,8 +254,12 @@ int all_nodes_add(struct service_call *call, const struct all_nodes *all,
 
 	if (error)
 		return error;
-	for (size_t i = 0; i < out->n_counts; i++)
+	for (size_t i = 0; i < out->n_counts; i++) {
 		out->counts[i]->node = (char *)(uintptr_t) "";
+		out->counts[i]->series = 0;
+	}
+	for (size_t i = 0; i < out->n_travellers; i++)
+		out->travellers[i]->series = 0;
 	out->n_nodes = 1;
 	out->nodes = all_nodes_join(&call->arena, &out->node, &out->n_nodes, all->others.nodes,
 				    all->others.n_nodes);

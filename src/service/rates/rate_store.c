@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/steady.h"
 #include "face/pack/pack.h"
+#include "series.h"
 #include "store/db/damage.h"
 #include "store/db/db.h"
 
@@ -212,7 +213,7 @@ static int rate_store_put(struct db_txn *txn, const struct rate_store_key *key,
 }
 
 static int rate_store_add_in(struct ledger *ledger, struct db_txn *txn, struct arena *arena,
-			     const struct rate_store_cell *cell)
+			     const struct rate_store_cell *cell, uint64_t series)
 {
 	Biomatch__V1__ErrorCounts kind = BIOMATCH__V1__ERROR_COUNTS__INIT, *stored = &kind;
 	struct rate_store_key key;
@@ -221,6 +222,7 @@ static int rate_store_add_in(struct ledger *ledger, struct db_txn *txn, struct a
 	int error;
 
 	rate_store_write_kind(&cell->kind, &kind);
+	kind.series = series;
 	error = rate_store_make_key(&kind, &key);
 	if (!error)
 		(void)damage_mend(txn, DB_RATES, rate_store_bytes(&key));
@@ -243,15 +245,23 @@ static int rate_store_add_in(struct ledger *ledger, struct db_txn *txn, struct a
 	return error ? error : rate_store_put(txn, &key, stored);
 }
 
-int rate_store_add(struct ledger *ledger, struct db_txn *txn, const struct rate_store_cell *cell)
+static int rate_store_add_to(struct ledger *ledger, struct db_txn *txn,
+			     const struct rate_store_cell *cell, uint64_t series)
 {
 	struct arena arena;
 	int error;
 
 	arena_init(&arena, RATE_STORE_MEMORY);
-	error = rate_store_add_in(ledger, txn, &arena, cell);
+	error = rate_store_add_in(ledger, txn, &arena, cell, series);
 	arena_deinit(&arena);
 	return error;
+}
+
+int rate_store_add(struct ledger *ledger, struct db_txn *txn, const struct rate_store_cell *cell)
+{
+	uint64_t series;
+
+	return series_use(ledger, txn, &series) ?: rate_store_add_to(ledger, txn, cell, series);
 }
 
 static int rate_store_read(struct arena *arena, struct bytes key, struct bytes value,
@@ -286,7 +296,7 @@ static int rate_store_add_difference(struct db_txn *txn, struct bytes key,
 	rates_negate(&less);
 	rates_add(&cell.counts, &less);
 	rate_store_read_kind(later->rates, &cell.kind);
-	return rate_store_add(NULL, txn, &cell);
+	return rate_store_add_to(NULL, txn, &cell, later->rates->series);
 }
 
 void rate_store_share(struct service *service, const struct job *job)
@@ -310,6 +320,7 @@ int rate_store_list(struct service_call *call, struct db_txn *txn, const char *m
 	if (!out->counts)
 		return BM_ENOMEM;
 	rate_store_adopt_kind(call->service, &own);
+	out->series = call->service->ledger ? 0 : series_get(txn);
 	memcpy(from.data, month, RATE_SAMPLE_MONTH_LEN);
 	db_each_open(txn, DB_RATES, rate_store_bytes(&from), RATE_SAMPLE_MONTH_LEN, &each);
 	while (!error && db_each_next(&each)) {
@@ -329,7 +340,8 @@ int rate_store_list_more(struct service_call *call, const struct rate_store_cell
 		struct rate_store_kind kind;
 
 		rate_store_read_kind(out->counts[i], &kind);
-		if (rate_store_same_kind(&kind, &cell->kind))
+		if (out->counts[i]->series == out->series &&
+		    rate_store_same_kind(&kind, &cell->kind))
 			break;
 	}
 	if (i == out->n_counts) {
@@ -337,7 +349,7 @@ int rate_store_list_more(struct service_call *call, const struct rate_store_cell
 		if (!out->counts[i])
 			return BM_ENOMEM;
 		rate_store_write_kind(&cell->kind, out->counts[i]);
-		out->n_counts++;
+		out->counts[out->n_counts++]->series = out->series;
 	}
 	return rate_store_sum(&call->arena, &cell->counts, out->counts[i]);
 }

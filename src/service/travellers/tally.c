@@ -1,17 +1,19 @@
 /*
- *   rates  "travellers/", month, node, site, class, result -> struct tally_record
+ *   rates  "travellers/", month, node, site, class, result, series -> struct tally_record
  *
- * Each of the five names ends with a NUL. The keys of error rates begin with their month, so
- * versions without this feature never meet these records.
+ * Each name ends with a NUL. The series is hexadecimal, and left out if it is 0. The keys of error
+ * rates begin with their month, so versions without this feature never meet these records.
  */
 #include "tally.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/log.h"
 #include "base/steady.h"
 #include "service/rates/rate_store.h"
+#include "service/rates/series.h"
 #include "store/db/damage.h"
 
 #define TALLY_PREFIX  "travellers/"
@@ -20,7 +22,15 @@
 #define TALLY_ROWS    2048
 #define TALLY_RECORDS 8192
 
-enum tally_name { TALLY_MONTH, TALLY_NODE, TALLY_SITE, TALLY_CLASS, TALLY_RESULT, TALLY_NAMES };
+enum tally_name {
+	TALLY_MONTH,
+	TALLY_NODE,
+	TALLY_SITE,
+	TALLY_CLASS,
+	TALLY_RESULT,
+	TALLY_SERIES,
+	TALLY_NAMES
+};
 
 struct tally_key {
 	size_t len;
@@ -32,9 +42,9 @@ struct tally_record {
 };
 
 struct tally_row {
-	struct tally_key key;
-	uint64_t travellers; /* that are not on disk */
-	uint64_t written;    /* of these, in the transaction under way */
+	struct tally_key key; /* without the series */
+	uint64_t travellers;  /* that are not on disk */
+	uint64_t written;     /* of these, in the transaction under way */
 };
 
 struct tally {
@@ -85,7 +95,7 @@ void tally_add(struct tally *tally, const struct traveller_place *place, const c
 	size_t i = 0;
 
 	rate_sample_month(place->wall_ms, month);
-	key = tally_make_key(names, TALLY_NAMES);
+	key = tally_make_key(names, TALLY_SERIES);
 	pthread_mutex_lock(&tally->lock);
 	while (i < tally->n && !tally_begins_with(&tally->rows[i].key, &key))
 		i++;
@@ -140,11 +150,17 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 {
 	const char *month = row->key.text + strlen(TALLY_PREFIX);
 	struct tally_record record = {0};
+	struct tally_key key = row->key;
 	struct bytes value;
-	int error;
+	uint64_t series;
+	int error = series_use(tally->service->ledger, txn, &series);
 
-	(void)damage_mend(txn, DB_RATES, tally_bytes(&row->key));
-	if (db_get(txn, DB_RATES, tally_bytes(&row->key), &value)) {
+	if (error)
+		return error;
+	if (series)
+		key.len += (size_t)snprintf(key.text + key.len, 17, "%" PRIx64, series) + 1;
+	(void)damage_mend(txn, DB_RATES, tally_bytes(&key));
+	if (db_get(txn, DB_RATES, tally_bytes(&key), &value)) {
 		error = tally_load(value, &record);
 		if (error)
 			return error;
@@ -155,11 +171,11 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 		tally->lost += row->travellers;
 		return txn->error;
 	}
-	error = ledger_touch(tally->service->ledger, txn, tally_bytes(&row->key));
+	error = ledger_touch(tally->service->ledger, txn, tally_bytes(&key));
 	if (error)
 		return error;
 	record.travellers += row->travellers;
-	db_put_record(txn, DB_RATES, tally_bytes(&row->key), &record, sizeof(record));
+	db_put_record(txn, DB_RATES, tally_bytes(&key), &record, sizeof(record));
 	return txn->error;
 }
 
@@ -242,6 +258,7 @@ static int tally_describe(struct arena *arena, struct bytes key, uint64_t travel
 	count->endpoint_class = names[TALLY_CLASS];
 	count->result = names[TALLY_RESULT];
 	count->travellers = travellers;
+	count->series = strtoull(names[TALLY_SERIES], NULL, 16);
 	*out = (struct ledger_record){.month = names[TALLY_MONTH],
 				      .node = names[TALLY_NODE],
 				      .size = (int64_t)travellers,

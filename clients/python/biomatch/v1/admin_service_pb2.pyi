@@ -2421,6 +2421,7 @@ class ErrorCounts(_protobuf.Message, _checks.Base):
     GROUP_FIELD_NUMBER: _t.ClassVar[int]
     NODE_FIELD_NUMBER: _t.ClassVar[int]
     STAGED_MODEL_FIELD_NUMBER: _t.ClassVar[int]
+    SERIES_FIELD_NUMBER: _t.ClassVar[int]
     month: str
     """The month."""
     model: str
@@ -2450,6 +2451,8 @@ class ErrorCounts(_protobuf.Message, _checks.Base):
     """The second model, if these are counts of its trial: of the verifications that both models have scored,
     with a message for each of the two. They are counted among the decisions, too, whose messages leave this
     empty."""
+    series: int
+    """As in GetErrorRatesResponse."""
     def __init__(
         self,
         *,
@@ -2466,9 +2469,10 @@ class ErrorCounts(_protobuf.Message, _checks.Base):
         group: _checks.Lenient[str | None] = ...,
         node: _checks.Lenient[str | None] = ...,
         staged_model: _checks.Lenient[str | None] = ...,
+        series: _checks.Lenient[int | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["month", "model", "calibration_id", "endpoint_class", "site", "supplier", "targets", "counts", "allowed", "attribute", "group", "node", "staged_model"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["month", "model", "calibration_id", "endpoint_class", "site", "supplier", "targets", "counts", "allowed", "attribute", "group", "node", "staged_model", "series"]]) -> None: ...
 
 class CameraFinding(_protobuf.Message, _checks.Base):
     """A camera whose pictures differed from those of its siblings."""
@@ -2506,6 +2510,7 @@ class TravellerCount(_protobuf.Message, _checks.Base):
     ENDPOINT_CLASS_FIELD_NUMBER: _t.ClassVar[int]
     RESULT_FIELD_NUMBER: _t.ClassVar[int]
     TRAVELLERS_FIELD_NUMBER: _t.ClassVar[int]
+    SERIES_FIELD_NUMBER: _t.ClassVar[int]
     site: str
     """The endpoint's site."""
     endpoint_class: str
@@ -2515,6 +2520,8 @@ class TravellerCount(_protobuf.Message, _checks.Base):
     as in "NO_MATCH" or "LOW_QUALITY"."""
     travellers: int
     """How many they were."""
+    series: int
+    """As in GetErrorRatesResponse."""
     def __init__(
         self,
         *,
@@ -2522,9 +2529,10 @@ class TravellerCount(_protobuf.Message, _checks.Base):
         endpoint_class: _checks.Lenient[str | None] = ...,
         result: _checks.Lenient[str | None] = ...,
         travellers: _checks.Lenient[int | None] = ...,
+        series: _checks.Lenient[int | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["site", "endpoint_class", "result", "travellers"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["site", "endpoint_class", "result", "travellers", "series"]]) -> None: ...
 
 class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
     """The error rates of a month, as counts."""
@@ -2535,6 +2543,7 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
     TRAVELLERS_FIELD_NUMBER: _t.ClassVar[int]
     COVERAGE_FIELD_NUMBER: _t.ClassVar[int]
     NODES_FIELD_NUMBER: _t.ClassVar[int]
+    SERIES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     node: str
     """The daemon that answers."""
@@ -2558,6 +2567,11 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
     @property
     def nodes(self) -> _protobuf.Scalars[str]:
         """With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date."""
+    series: int
+    """The series in which this daemon counts: a random number, which a restore replaces. Messages of another
+    series came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take
+    each series only from the one that has most of it. Series 0 is always added: it is that of a cluster, and
+    of the counts from before 1.5.0."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -2571,10 +2585,11 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
         travellers: _checks.Lenient[_t.Iterable[TravellerCount | _types.TravellerCountDict] | None] = ...,
         coverage: _checks.Lenient[_common.Coverage | _types.CoverageDict | None] = ...,
         nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        series: _checks.Lenient[int | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["coverage", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["node", "counts", "by_reference_age", "cameras", "travellers", "coverage", "nodes", "receipt"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["node", "counts", "by_reference_age", "cameras", "travellers", "coverage", "nodes", "series", "receipt"]]) -> None: ...
 
 class RetireNodeRequest(_protobuf.Message, _checks.Base):
     """Retires a node of a cluster."""

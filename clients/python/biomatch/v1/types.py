@@ -2351,6 +2351,7 @@ ErrorCountsDict = _t.TypedDict("ErrorCountsDict", {
     "group": "_checks.Lenient[str | None]",
     "node": "_checks.Lenient[str | None]",
     "staged_model": "_checks.Lenient[str | None]",
+    "series": "_checks.Lenient[int | None]",
 }, total=False)
 
 CameraFindingDict = _t.TypedDict("CameraFindingDict", {
@@ -2366,6 +2367,7 @@ TravellerCountDict = _t.TypedDict("TravellerCountDict", {
     "endpoint_class": "_checks.Lenient[str | None]",
     "result": "_checks.Lenient[str | None]",
     "travellers": "_checks.Lenient[int | None]",
+    "series": "_checks.Lenient[int | None]",
 }, total=False)
 
 GetErrorRatesResponseDict = _t.TypedDict("GetErrorRatesResponseDict", {
@@ -2376,6 +2378,7 @@ GetErrorRatesResponseDict = _t.TypedDict("GetErrorRatesResponseDict", {
     "travellers": "_checks.Lenient[_t.Iterable[_admin_service.TravellerCount | TravellerCountDict] | None]",
     "coverage": "_checks.Lenient[_common.Coverage | CoverageDict | None]",
     "nodes": "_checks.Lenient[_t.Iterable[str] | None]",
+    "series": "_checks.Lenient[int | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
