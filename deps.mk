@@ -123,7 +123,7 @@ DEPS_audit    := base wire db keys
 HEADERS_audit := archive.h audit.h check.h damage.h fork.h index.h logs.h search.h
 
 DEPS_backup    := base db keys
-HEADERS_backup := backup.h kept.h nightly.h
+HEADERS_backup := backup.h kept.h nightly.h series.h
 
 DEPS_changes    := base db keys
 HEADERS_changes := changes.h mend.h requests.h

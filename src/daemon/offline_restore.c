@@ -11,10 +11,10 @@
 #include "base/utc.h"
 #include "choice.h"
 #include "offline_node.h"
-#include "service/rates/series.h"
 #include "store/audit/damage.h"
 #include "store/audit/fork.h"
 #include "store/backup/nightly.h"
+#include "store/backup/series.h"
 #include "store/changes/changes.h"
 
 /* The chain has filled the message if one of its files is at fault. */

@@ -1,6 +1,6 @@
 /*
  * The counts that several daemons have, because the store of one was restored from the backup of
- * another (service/rates/series.h).
+ * another (store/backup/series.h).
  */
 #ifndef CLI_COPIES_H
 #define CLI_COPIES_H

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/steady.h"
 #include "face/pack/pack.h"
-#include "series.h"
+#include "store/backup/series.h"
 #include "store/db/damage.h"
 #include "store/db/db.h"
 
@@ -259,9 +259,10 @@ static int rate_store_add_to(struct ledger *ledger, struct db_txn *txn,
 
 int rate_store_add(struct ledger *ledger, struct db_txn *txn, const struct rate_store_cell *cell)
 {
-	uint64_t series;
+	uint64_t series = 0;
+	const int error = ledger ? 0 : series_use(txn, &series);
 
-	return series_use(ledger, txn, &series) ?: rate_store_add_to(ledger, txn, cell, series);
+	return error ?: rate_store_add_to(ledger, txn, cell, series);
 }
 
 static int rate_store_read(struct arena *arena, struct bytes key, struct bytes value,

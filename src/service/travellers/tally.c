@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "base/steady.h"
 #include "service/rates/rate_store.h"
-#include "service/rates/series.h"
+#include "store/backup/series.h"
 #include "store/db/damage.h"
 
 #define TALLY_PREFIX  "travellers/"
@@ -152,8 +152,8 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 	struct tally_record record = {0};
 	struct tally_key key = row->key;
 	struct bytes value;
-	uint64_t series;
-	int error = series_use(tally->service->ledger, txn, &series);
+	uint64_t series = 0;
+	int error = tally->service->ledger ? 0 : series_use(txn, &series);
 
 	if (error)
 		return error;

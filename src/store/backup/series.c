@@ -22,12 +22,12 @@ uint64_t series_get(struct db_txn *txn)
 	return record.number;
 }
 
-int series_use(const struct ledger *ledger, struct db_txn *txn, uint64_t *out)
+int series_use(struct db_txn *txn, uint64_t *out)
 {
 	struct series_record record;
 
-	*out = ledger ? 0 : series_get(txn);
-	if (ledger || *out)
+	*out = series_get(txn);
+	if (*out)
 		return txn->error;
 	if (RAND_bytes((unsigned char *)&record.number, sizeof(record.number)) != 1)
 		return BM_EINTERNAL;
