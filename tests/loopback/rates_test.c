@@ -235,19 +235,24 @@ static void test_written_meanwhile(void **state)
 	assert_int_equal(cell.totals[RATES_MATCH], n + 1);
 }
 
-/* Puts a copy of the one record beside it, as another node has counted it. */
+/* Puts a copy of the lane's record beside it, as another node has counted it. */
 static void copy_record(struct db_txn *txn, void *node)
 {
 	static uint8_t record[16384];
-	Biomatch__V1__ErrorCounts *counts;
+	Biomatch__V1__ErrorCounts *counts = NULL;
 	uint8_t key[64] = {0};
 	struct db_each each;
 	char *own;
 
 	db_each_open_all(txn, DB_RATES, &each);
-	assert_true(db_each_next(&each));
-	counts = biomatch__v1__error_counts__unpack(NULL, each.value.len - 8, each.value.data + 8);
-	assert_non_null(counts);
+	/* The record of the reference's age may come first, because the keys are checksums. */
+	do {
+		biomatch__v1__error_counts__free_unpacked(counts, NULL);
+		assert_true(db_each_next(&each));
+		counts = biomatch__v1__error_counts__unpack(NULL, each.value.len - 8,
+							    each.value.data + 8);
+		assert_non_null(counts);
+	} while (*counts->attribute);
 	memcpy(key, each.key.data, each.key.len);
 	key[each.key.len - 1] ^= 1;
 	own = counts->node;
