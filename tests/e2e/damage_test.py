@@ -112,7 +112,7 @@ class Damage(Served):
         self.desk.enrol("first", self.face)
         self.lane.verify("first", self.face)
         self.daemon.stop()
-        key = re.search(rb"travellers/(?:[^\0]*\0){5}", read(self.path("store/data.mdb")))[0]
+        key = re.search(rb"travellers/(?:[^\0]*\0){6}", read(self.path("store/data.mdb")))[0]
         self.spoil(key, [1, 1], len(key))
         self.serve()
         for subject in "first", "the-next-traveller":
