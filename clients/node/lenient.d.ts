@@ -2271,10 +2271,10 @@ export type GetErrorRatesResponse = Answer<{
   /** With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date. */
   get nodes(): List<string>; set nodes(value: any);
   /**
-   * The series in which this daemon counts: a random number, which a restore replaces. Messages of another series
-   * came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take each series
-   * only from the one that has most of it. Series 0 is always added: it is that of a cluster, and of the counts
-   * from before 1.5.0.
+   * With by_series: the series in which this daemon counts, a random number that a restore replaces. Messages of
+   * another series came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take
+   * each series only from the one that has most of it. Always add series 0, which is that of a cluster and of
+   * releases before 1.5.0.
    */
   series: any;
   /** The entry that this call left in the audit log. */

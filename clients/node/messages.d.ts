@@ -2208,6 +2208,9 @@ export interface GetErrorRatesRequest {
   /** With all_nodes: other nodes to leave out, because the caller has asked them directly. */
   without_nodes?: readonly string[] | null | undefined;
   withoutNodes?: readonly string[] | null | undefined;
+  /** True to keep the series of counts apart, which a sum over both daemons of a pair needs. */
+  by_series?: boolean | null | undefined;
+  bySeries?: boolean | null | undefined;
 }
 
 /** Retires a node of a cluster. */
@@ -4871,10 +4874,10 @@ export interface GetErrorRatesResponse {
   /** With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date. */
   nodes: string[];
   /**
-   * The series in which this daemon counts: a random number, which a restore replaces. Messages of another series
-   * came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take each series
-   * only from the one that has most of it. Series 0 is always added: it is that of a cluster, and of the counts
-   * from before 1.5.0.
+   * With by_series: the series in which this daemon counts, a random number that a restore replaces. Messages of
+   * another series came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take
+   * each series only from the one that has most of it. Always add series 0, which is that of a cluster and of
+   * releases before 1.5.0.
    */
   series: string;
   /** The entry that this call left in the audit log. */

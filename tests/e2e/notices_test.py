@@ -122,8 +122,12 @@ class NoticesTest(Served):
         self.a.offline("--restore=" + self.a.path("backup"), "--key=" + self.path("backup.key"))
         self.a.serve(BUILD)
         self.cross(self.a)
+        self.a.daemon.wait_until_idle("error_rates", "travellers")
         self.expect(self.a, b)
         self.expect(b, self.a)
+        # A program that knows no series gets one message for each kind.
+        self.assertEqual([[bool(one.series) for one in rates(self.a, by_series=apart).counts if not one.group] for apart in (False, True)],
+                         [[False], [True, True]])
 
     def test_cluster(self) -> None:
         self.cross(self.a, 2)  # before there is a cluster

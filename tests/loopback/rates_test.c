@@ -279,7 +279,8 @@ static void test_counts_of_another_node(void **state)
 	while (!stored(l))
 		loopback_tick(l);
 	loopback_write(l, copy_record, alone);
-	assert_int_equal(read_rates(l, "lane", &cell), 2);
+	assert_int_equal(read_rates(l, "lane", &cell), 1);
+	assert_int_equal(cell.totals[RATES_MATCH], 2);
 	loopback_write(l, copy_record, other);
 	assert_int_equal(read_rates(l, "lane", &cell), 1);
 	assert_int_equal(cell.totals[RATES_MATCH], 1);

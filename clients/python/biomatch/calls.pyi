@@ -929,6 +929,7 @@ class Calls:
         month: _checks.Lenient[str | None] = ...,
         all_nodes: _checks.Lenient[bool | None] = ...,
         without_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        by_series: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.GetErrorRatesResponse:
         """Returns what the error rates of a month follow from, if the purpose allows `report`. `biomatch report`
         makes figures, tables and a page of it."""
@@ -2117,6 +2118,7 @@ class AsyncCalls:
         month: _checks.Lenient[str | None] = ...,
         all_nodes: _checks.Lenient[bool | None] = ...,
         without_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        by_series: _checks.Lenient[bool | None] = ...,
     ) -> _admin_service.GetErrorRatesResponse:
         """Returns what the error rates of a month follow from, if the purpose allows `report`. `biomatch report`
         makes figures, tables and a page of it."""

@@ -329,6 +329,7 @@ static int monthly_ask_all(struct cli *cli, struct monthly *monthly)
 	all.purpose = (char *)(uintptr_t)cli->options.purpose;
 	all.month = monthly->month;
 	all.all_nodes = true;
+	all.by_series = cli->options.n_args > 0;
 	all.without_nodes = without;
 	monthly->n_nodes = 1;
 	result = cli->options.n_args ? monthly_ask_named(cli, monthly, &all) : EXIT_DONE;

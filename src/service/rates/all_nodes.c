@@ -254,14 +254,46 @@ int all_nodes_add(struct service_call *call, const struct all_nodes *all,
 
 	if (error)
 		return error;
-	for (size_t i = 0; i < out->n_counts; i++) {
+	for (size_t i = 0; i < out->n_counts; i++)
 		out->counts[i]->node = (char *)(uintptr_t) "";
-		out->counts[i]->series = 0;
-	}
-	for (size_t i = 0; i < out->n_travellers; i++)
-		out->travellers[i]->series = 0;
 	out->n_nodes = 1;
 	out->nodes = all_nodes_join(&call->arena, &out->node, &out->n_nodes, all->others.nodes,
 				    all->others.n_nodes);
 	return out->nodes ? 0 : BM_ENOMEM;
+}
+
+/* Adds a message to the one of its kind, or else to the list, which has room for it. */
+static int all_nodes_join_kind(struct arena *arena, Biomatch__V1__ErrorCounts *more,
+			       Biomatch__V1__GetErrorRatesResponse *out)
+{
+	for (size_t i = 0; i < out->n_counts; i++) {
+		if (!all_nodes_order_rates(&more, &out->counts[i]))
+			return all_nodes_add_rates(arena, more, out->counts[i]);
+	}
+	out->counts[out->n_counts++] = more;
+	return 0;
+}
+
+int all_nodes_join_series(struct service_call *call, Biomatch__V1__GetErrorRatesResponse *out)
+{
+	Biomatch__V1__ErrorCounts *const *parts = out->counts;
+	const size_t n = out->n_counts;
+	int error = 0;
+
+	out->counts = call_alloc(call, (n + 1) * sizeof(*out->counts));
+	if (!out->counts)
+		return BM_ENOMEM;
+	out->series = out->n_counts = 0;
+	for (size_t i = 0; i < n; i++) {
+		if (!parts[i]->series)
+			out->counts[out->n_counts++] = parts[i];
+	}
+	for (size_t i = 0; i < n && !error; i++) {
+		if (parts[i]->series)
+			error = all_nodes_join_kind(&call->arena, parts[i], out);
+		parts[i]->series = 0;
+	}
+	for (size_t i = 0; i < out->n_travellers; i++)
+		out->travellers[i]->series = 0;
+	return error;
 }

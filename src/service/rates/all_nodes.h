@@ -15,5 +15,8 @@ int all_nodes_read(struct service_call *call, struct all_nodes *out) BM_MUST_CHE
 /* Adds the others' counts to this node's, so that each kind has one message. */
 int all_nodes_add(struct service_call *call, const struct all_nodes *all,
 		  Biomatch__V1__GetErrorRatesResponse *out) BM_MUST_CHECK;
+/* Adds up the series of each kind, so that the answer has one message for it. */
+int all_nodes_join_series(struct service_call *call,
+			  Biomatch__V1__GetErrorRatesResponse *out) BM_MUST_CHECK;
 
 #endif

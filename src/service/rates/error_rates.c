@@ -129,6 +129,8 @@ static int error_rates_read(struct service_call *call, struct db_txn *txn, struc
 		return error;
 	out->node = error_rates_node(call);
 	error = out->node ? error_rates_cover(call, txn, out) : BM_ENOMEM;
+	if (!error && (!request->by_series || error_rates_wants_all(call)))
+		error = all_nodes_join_series(call, out);
 	if (!error)
 		error = error_rates_hide_few(call, out);
 	if (!error)

@@ -2385,6 +2385,7 @@ class GetErrorRatesRequest(_protobuf.Message, _checks.Base):
     MONTH_FIELD_NUMBER: _t.ClassVar[int]
     ALL_NODES_FIELD_NUMBER: _t.ClassVar[int]
     WITHOUT_NODES_FIELD_NUMBER: _t.ClassVar[int]
+    BY_SERIES_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `report`."""
     month: str
@@ -2395,6 +2396,8 @@ class GetErrorRatesRequest(_protobuf.Message, _checks.Base):
     @property
     def without_nodes(self) -> _protobuf.Scalars[str]:
         """With all_nodes: other nodes to leave out, because the caller has asked them directly."""
+    by_series: bool
+    """True to keep the series of counts apart, which a sum over both daemons of a pair needs."""
     def __init__(
         self,
         *,
@@ -2402,9 +2405,10 @@ class GetErrorRatesRequest(_protobuf.Message, _checks.Base):
         month: _checks.Lenient[str | None] = ...,
         all_nodes: _checks.Lenient[bool | None] = ...,
         without_nodes: _checks.Lenient[_t.Iterable[str] | None] = ...,
+        by_series: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "month", "all_nodes", "without_nodes"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "month", "all_nodes", "without_nodes", "by_series"]]) -> None: ...
 
 class ErrorCounts(_protobuf.Message, _checks.Base):
     """The verifications of one kind in a month, counted."""
@@ -2568,10 +2572,10 @@ class GetErrorRatesResponse(_protobuf.Message, _checks.Base):
     def nodes(self) -> _protobuf.Scalars[str]:
         """With all_nodes, in a cluster: the node that answers, and the others whose counts are up to date."""
     series: int
-    """The series in which this daemon counts: a random number, which a restore replaces. Messages of another
-    series came with a backup, so the other daemon of a pair may have them, too. In a sum of daemons, take
-    each series only from the one that has most of it. Series 0 is always added: it is that of a cluster, and
-    of the counts from before 1.5.0."""
+    """With by_series: the series in which this daemon counts, a random number that a restore replaces. Messages
+    of another series came with a backup, so the other daemon of a pair may have them, too. In a sum of
+    daemons, take each series only from the one that has most of it. Always add series 0, which is that of a
+    cluster and of releases before 1.5.0."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""

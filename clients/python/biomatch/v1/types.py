@@ -2335,6 +2335,7 @@ GetErrorRatesRequestDict = _t.TypedDict("GetErrorRatesRequestDict", {
     "month": "_checks.Lenient[str | None]",
     "all_nodes": "_checks.Lenient[bool | None]",
     "without_nodes": "_checks.Lenient[_t.Iterable[str] | None]",
+    "by_series": "_checks.Lenient[bool | None]",
 }, total=False)
 
 ErrorCountsDict = _t.TypedDict("ErrorCountsDict", {
