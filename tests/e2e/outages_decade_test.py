@@ -116,8 +116,10 @@ class Decade(unittest.TestCase):
         self.expect(lambda: [end for end in self.ends() if end["due"]], [], "what the chores have left")
 
     def next_leap(self) -> int:
-        """The operator looks on the last day on which a chore may be announced."""
-        return max(1, min(LEAP, DAYS - self.site.clock.day(), *(int(self.days_left(end) - NOTICE - 0.5) for end in self.ends())))
+        """The operator looks on the last day on which a chore may be announced.
+
+        The last leap is as long as the others. After less than a week, the change log would hold two played days, and seem to grow."""
+        return max(1, min([LEAP, *(int(self.days_left(end) - NOTICE - 0.5) for end in self.ends())]))
 
     def check_level(self, sizes: dict[int, Counter[str]]) -> None:
         """Compares the peaks before and in the last quarter of the time. Steady growth makes the later one a third higher."""
