@@ -1,5 +1,6 @@
 #include "servers.h"
 
+#include <dlfcn.h>
 #include <openssl/ssl.h>
 #include <stdlib.h>
 
@@ -9,14 +10,45 @@
 
 #define SERVERS_EVERY_MS 60000
 
+/* libpq may use another OpenSSL than this program, and only that one can read its objects. */
+static struct {
+	pthread_once_t once;
+	bool is_found;
+	__typeof__(&SSL_is_init_finished) SSL_is_init_finished;
+	__typeof__(&SSL_get0_verified_chain) SSL_get0_verified_chain;
+	__typeof__(&SSL_get_certificate) SSL_get_certificate;
+	__typeof__(&OPENSSL_sk_num) OPENSSL_sk_num;
+	__typeof__(&OPENSSL_sk_value) OPENSSL_sk_value;
+	__typeof__(&X509_get0_notBefore) X509_get0_notBefore;
+	__typeof__(&X509_get0_notAfter) X509_get0_notAfter;
+} pq_tls = {.once = PTHREAD_ONCE_INIT};
+
+#define SERVERS_FIND(library, name) (pq_tls.name = (__typeof__(pq_tls.name))dlsym(library, #name))
+
+/* A handle's search covers the libraries that it needs. It stays open until the process ends. */
+static void servers_find_tls(void)
+{
+	Dl_info info;
+	void *libpq = RTLD_DEFAULT;
+
+	if (dladdr((void *)PQsslStruct, &info))
+		libpq = dlopen(info.dli_fname, RTLD_NOW | RTLD_NOLOAD);
+	pq_tls.is_found =
+		SERVERS_FIND(libpq, SSL_is_init_finished) &&
+		SERVERS_FIND(libpq, SSL_get0_verified_chain) &&
+		SERVERS_FIND(libpq, SSL_get_certificate) && SERVERS_FIND(libpq, OPENSSL_sk_num) &&
+		SERVERS_FIND(libpq, OPENSSL_sk_value) && SERVERS_FIND(libpq, X509_get0_notBefore) &&
+		SERVERS_FIND(libpq, X509_get0_notAfter);
+}
+
 static void servers_take_earlier(struct servers_certificate *to, const X509 *cert)
 {
-	const int64_t ends_ms = cert ? 1000 * utc_from_asn1(X509_get0_notAfter(cert)) : 0;
+	const int64_t ends_ms = cert ? 1000 * utc_from_asn1(pq_tls.X509_get0_notAfter(cert)) : 0;
 
 	if (!ends_ms || (to->ends_ms && to->ends_ms <= ends_ms))
 		return;
 	to->ends_ms = ends_ms;
-	to->lifetime_ms = ends_ms - 1000 * utc_from_asn1(X509_get0_notBefore(cert));
+	to->lifetime_ms = ends_ms - 1000 * utc_from_asn1(pq_tls.X509_get0_notBefore(cert));
 }
 
 static void servers_keep(struct servers *servers, const struct servers_certificate *one)
@@ -37,15 +69,16 @@ void servers_note(void *ctx, PGconn *conn)
 {
 	struct servers_certificate server = {0}, own = {.name = "for this node (sslcert)"};
 	const SSL *ssl = PQsslStruct(conn, "OpenSSL");
-	const STACK_OF(X509) * chain;
+	const OPENSSL_STACK *chain;
 
-	if (!ssl || !SSL_is_init_finished(ssl))
+	if (!ssl || pthread_once(&pq_tls.once, servers_find_tls) || !pq_tls.is_found ||
+	    !pq_tls.SSL_is_init_finished(ssl))
 		return;
-	chain = SSL_get0_verified_chain(ssl);
+	chain = (const OPENSSL_STACK *)pq_tls.SSL_get0_verified_chain(ssl);
 	snprintf(server.name, sizeof(server.name), "at %s:%s", PQhost(conn), PQport(conn));
-	for (int i = 0; i < sk_X509_num(chain); i++)
-		servers_take_earlier(&server, sk_X509_value(chain, i));
-	servers_take_earlier(&own, SSL_get_certificate(ssl));
+	for (int i = 0; i < pq_tls.OPENSSL_sk_num(chain); i++)
+		servers_take_earlier(&server, pq_tls.OPENSSL_sk_value(chain, i));
+	servers_take_earlier(&own, pq_tls.SSL_get_certificate(ssl));
 	servers_keep(ctx, &server);
 	servers_keep(ctx, &own);
 }
