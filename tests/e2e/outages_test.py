@@ -131,11 +131,12 @@ class Machine(Outages):
         self.go(335 * DAY)
 
     def replace_ca(self) -> None:
-        """The next CA signs the names that the former one did."""
+        """The next CA signs the names that the former one did. These and its list outlast the next case."""
         for name in ("ca.pem", "ca.key"):
             os.remove(self.path("pki/" + name))
         self.cert("ca", self.path("pki/ca"))
-        self.renew("--signer=pki/ca", "pki/server.pem", "pki/lane.pem", "pki/admin.pem")
+        self.publish("-crldays", "3600")
+        self.renew("--signer=pki/ca", "--days=3000", "pki/server.pem", "pki/lane.pem", "pki/admin.pem")
         self.daemon.process.send_signal(signal.SIGHUP)
 
 
