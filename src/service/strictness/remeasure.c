@@ -60,10 +60,11 @@ static bool remeasure_stops(void *ctx)
 	return atomic_load((const atomic_bool *)ctx);
 }
 
-static int remeasure_begin(const struct remeasure_turn *turn, const struct gallery_info *gallery,
+static int remeasure_begin(struct remeasure *all, const struct remeasure_turn *turn,
+			   const struct gallery_info *gallery,
 			   const Biomatch__Node__V1__Measurement *stored)
 {
-	struct remeasure_run *run = turn->service->remeasure->run = calloc(1, sizeof(*run));
+	struct remeasure_run *run = all->run = calloc(1, sizeof(*run));
 
 	if (!run)
 		return BM_ENOMEM;
@@ -111,11 +112,11 @@ static int remeasure_pass(struct service *service, struct remeasure_run *run)
 }
 
 /* Begins or continues the run. It makes at least one pass, unless the run is complete. */
-static int remeasure_search(const struct remeasure_turn *turn, const struct gallery_info *gallery,
+static int remeasure_search(struct remeasure *all, const struct remeasure_turn *turn,
+			    const struct gallery_info *gallery,
 			    const Biomatch__Node__V1__Measurement *stored)
 {
-	struct remeasure *all = turn->service->remeasure;
-	int error = all->run ? 0 : remeasure_begin(turn, gallery, stored);
+	int error = all->run ? 0 : remeasure_begin(all, turn, gallery, stored);
 
 	while (!error && !all->run->fresh.complete) {
 		error = remeasure_pass(turn->service, all->run);
@@ -141,7 +142,7 @@ static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_i
 		return 0;
 	*fault = (struct remeasure_fault){.mark = mark};
 	turn->has_continued = true;
-	error = remeasure_search(turn, gallery, stored);
+	error = remeasure_search(all, turn, gallery, stored);
 	if (error && error != BM_ECANCELLED && all->run) {
 		fault->error = error;
 		fault->until_ns = clock_monotonic_ns() + REMEASURE_BACK_OFF * all->run->spent_ns;
