@@ -179,9 +179,9 @@ class FindingsWriter(Findings, Writer):
     def revoke(self) -> None:
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/stolen"), "biomatch://example/hall/lane/2", "--days=36500")
         self.assertIn("stolen", self.admitted())
-        changes = self.daemon.metrics()["biomatch_changes_total"]
         self.cert("revoke", self.path("pki/ca"), self.path("pki/stolen.pem"))
-        wait_for(lambda: self.daemon.metrics()["biomatch_changes_total"] > changes, "the list to be stored")
+        wait_for(lambda: "stolen" not in self.admitted(), "the list to be loaded")
+        self.daemon.wait_until_idle("revocations")
         self.end()
         os.unlink(self.path("pki/ca.crl"))
         self.serve()
