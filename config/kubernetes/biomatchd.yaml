@@ -44,7 +44,7 @@ spec:
       containers:
         - name: biomatchd
           # Where make image put it for your cluster.
-          image: registry.example/biomatchd:1.5.0
+          image: registry.example/biomatchd:1.6.0
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
