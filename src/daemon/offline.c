@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/disk.h"
+#include "base/file.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/priority.h"
@@ -106,6 +107,16 @@ int offline_open_snapshot(struct offline_store *offline, const struct conf *conf
 	return error ? error : offline_open_galleries(offline, dir);
 }
 
+int offline_end_snapshot(struct offline_store *offline, int error)
+{
+	if (!offline->live || !db_has_foreign_lock(offline->live))
+		return error;
+	snprintf(offline->message, DAEMON_MESSAGE_LEN,
+		 "%.300s: the store's files were replaced while they were read; run this again",
+		 db_path(offline->live));
+	return BM_ELOCKED;
+}
+
 int offline_open_recipient(struct offline_store *offline, const char *path, bool is_private,
 			   struct envelope_key **out)
 {
@@ -125,12 +136,19 @@ int offline_open_recipient(struct offline_store *offline, const char *path, bool
 	return error;
 }
 
-/* A link is made only where there is nothing: whatever came meanwhile stays. */
+/*
+ * A link is made only where there is nothing: whatever came meanwhile stays, with its lock.mdb.
+ * Otherwise that file is the former store's, and a backup of that store may still use it.
+ */
 int offline_move_in(struct offline_store *offline, const struct conf *conf,
 		    const struct staging_dir *staging)
 {
-	int fd, error = link(staging->data, staging->target) ? BM_EIO : 0;
+	const char *lock = PATH_IN(conf->store.path, "lock.mdb");
+	int fd, error;
 
+	if (access(staging->target, F_OK) && unlink(lock) && errno != ENOENT)
+		return offline_fail_file(offline, BM_EIO, lock);
+	error = link(staging->data, staging->target) ? BM_EIO : 0;
 	if (error)
 		return offline_fail_file(offline, error, staging->target);
 	fd = open(conf->store.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

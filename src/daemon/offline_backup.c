@@ -224,6 +224,7 @@ static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 		error = offline_check(offline, conf->store.path);
 	if (!error)
 		error = offline_write_backup(job);
+	error = offline_end_snapshot(offline, error);
 	offline_close_store(offline);
 	if (!error)
 		error = offline_keep_outputs(job);

@@ -199,7 +199,7 @@ int offline_fsck(const struct conf *conf, const struct offline_trust *files, boo
 	if (!error)
 		error = offline_open_snapshot(&offline, conf, conf->store.path);
 	if (!error)
-		error = offline_check(&offline, conf->store.path);
+		error = offline_end_snapshot(&offline, offline_check(&offline, conf->store.path));
 	if (!error)
 		printf("%s: good, %" PRIu64 " audit entries%s\n", conf->store.path, offline.entries,
 		       files->n ? ", signatures judged" : "");

@@ -88,6 +88,7 @@ int offline_dump(const struct conf *conf, const char *file, const char *public_k
 		error = offline_write_dump(&feed, fd, file);
 	if (salvage)
 		error = offline_end_salvage(&offline, error, &feed.counts, &loss);
+	error = offline_end_snapshot(&offline, error);
 	if (!error)
 		error = offline_fail_file(&offline, unfinished_keep(file, fd), file);
 	if (!error)

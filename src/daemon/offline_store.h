@@ -41,6 +41,11 @@ int offline_open_store(struct offline_store *offline, const struct conf *conf,
 /* Opens the inputs and a snapshot of the store. */
 int offline_open_snapshot(struct offline_store *offline, const struct conf *conf,
 			  const char *dir) BM_MUST_CHECK;
+/*
+ * Returns the error of the work on a snapshot, unless the store was replaced meanwhile. Then
+ * neither a success nor a fault can be believed.
+ */
+int offline_end_snapshot(struct offline_store *offline, int error) BM_MUST_CHECK;
 void offline_close_store(struct offline_store *offline);
 int offline_open_recipient(struct offline_store *offline, const char *path, bool is_private,
 			   struct envelope_key **out) BM_MUST_CHECK;

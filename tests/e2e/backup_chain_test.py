@@ -203,6 +203,34 @@ class BackupChainTest(Served):
         self.assertNotEqual(self.digest(), digest)
         self.assert_restores("link", digest)
 
+    def test_store_is_replaced_beside_a_backup(self):
+        """The backup has its snapshot while it waits for its index. Meanwhile a store is restored, and then the former one is put back."""
+        def restores_and_subjects():
+            daemon = self.start()
+            entries = self.ask_for(daemon, "audit", "query", "--operation=restore", "--json", "--purpose=office").stdout
+            status = self.ask(daemon, "subject", "show", "people", "later", "--purpose=office")
+            self.assertEqual(daemon.stop(), 0)
+            self.offline("--fsck")
+            return entries.count('"restore"'), status == 0
+
+        self.assertEqual(self.back_up("whole").returncode, 0)
+        self.lane.enrol("later", self.probe)
+        self.assertEqual(self.daemon.stop(), 0)
+        os.rename(self.path("index"), self.path("index.real"))
+        os.mkfifo(self.path("index"))
+        with subprocess.Popen(self.command("--backup=" + self.path("backups/link"), "--incremental=" + self.path("index"),
+                                           "--key=" + self.path("backup.pub")), stderr=subprocess.PIPE, text=True) as backup:
+            with open(self.path("index"), "wb") as pipe, open(self.path("index.real"), "rb") as index:
+                os.rename(self.path("store/data.mdb"), self.path("store/former.mdb"))
+                self.offline("--restore=" + self.path("backups/whole"), "--key=" + self.path("backup.key"))
+                self.offline("--fsck")
+                self.assertEqual(restores_and_subjects(), (1, False))
+                os.rename(self.path("store/former.mdb"), self.path("store/data.mdb"))
+                self.assertEqual(restores_and_subjects(), (0, True))
+                pipe.write(index.read())
+            self.assertIn("the store's files were replaced while they were read", backup.stderr.read())
+        self.assertEqual((backup.returncode, os.listdir(self.path("backups"))), (75, ["whole"]))
+
     def test_age_and_failure_are_reported(self):
         def seen():
             metrics = self.daemon.metrics()

@@ -106,6 +106,12 @@ void db_close(struct db *db);
  * look-up costs a page, so walk each table in its own order. Close *out before live.
  */
 int db_snapshot_open(struct db *live, struct db **out) BM_MUST_CHECK;
+/*
+ * Returns whether lock.mdb and data.mdb disagree about the last commit, because one of them was
+ * replaced. Nothing then keeps a writer from the pages of a snapshot, so a program beside the
+ * daemon asks this about the live store before it trusts what it has read.
+ */
+bool db_has_foreign_lock(const struct db *db);
 /* Returns the directory that the store was opened in. */
 const char *db_path(const struct db *db);
 /* Returns the name of a table in the file. */

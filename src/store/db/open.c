@@ -233,6 +233,31 @@ static int db_take_over_writing(MDB_env *env)
 	return rc;
 }
 
+static int db_read_locked_commit(MDB_env *env, size_t *out)
+{
+	MDB_txn *txn;
+	const int rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
+
+	if (rc)
+		return rc;
+	*out = mdb_txn_id(txn);
+	mdb_txn_abort(txn);
+	return 0;
+}
+
+bool db_has_foreign_lock(const struct db *db)
+{
+	size_t before, after;
+	MDB_envinfo file;
+
+	/* Such an error is no sign of another file, and the next read reports it. */
+	if (db_read_locked_commit(db->env, &before) || mdb_env_info(db->env, &file) ||
+	    db_read_locked_commit(db->env, &after))
+		return false;
+	/* Beside a reader, the daemon may have written a commit and not yet entered it. */
+	return file.me_last_txnid < before || file.me_last_txnid > after + (db->writes ? 0 : 1);
+}
+
 /*
  * Pages that follow each other in a table are anywhere in the file, so the kernel reads nothing
  * ahead. Readers of long values call db_prefetch.
@@ -263,6 +288,37 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 		rc = errno;
 	return rc == MDB_INVALID ? fault_note(db, FAULT_UNSAFE, TREE_MAIN " (meta page)", PAGE_NONE)
 				 : rc;
+}
+
+/*
+ * LMDB resets lock.mdb only if no program has it open. After data.mdb was replaced beside a backup,
+ * it would choose the meta page by the former file's last commit. The owner of daemon.lock then
+ * leaves that lock.mdb to the backup, and makes a new one. A reader must not, because it could
+ * remove the new file of a daemon that starts at this moment.
+ */
+static int db_open_own_env(struct db *db, const char *dir, const struct db_options *options,
+			   char message[256])
+{
+	int rc = open_env(db, dir, options, db->writes);
+
+	if (!rc && db_has_foreign_lock(db)) {
+		if (!db->writes) {
+			snprintf(message, 256,
+				 "%.100s: data.mdb was replaced while another program has the "
+				 "former store open; start the daemon first, or end that program",
+				 dir);
+			return BM_ELOCKED;
+		}
+		log_notice(
+			"store_replaced", "reason=%s",
+			"another program has the former data.mdb open, so lock.mdb is made anew");
+		mdb_env_close(db->env);
+		db->env = NULL;
+		rc = unlinkat(db->dir_fd, "lock.mdb", 0) ? errno : open_env(db, dir, options, true);
+	}
+	if (rc)
+		snprintf(message, 256, "%.160s: %s", dir, mdb_strerror(rc));
+	return env_error(rc);
 }
 
 static int db_inspect_env(struct db *db, char message[256])
@@ -458,7 +514,7 @@ static int db_check_library(char message[256])
 static int open_db(struct db *db, const char *dir, const struct db_options *options, bool writes,
 		   char message[256])
 {
-	int rc, error = db_check_library(message);
+	int error = db_check_library(message);
 
 	if (!error)
 		error = db_open_dir(dir, &db->dir_fd, message);
@@ -466,10 +522,7 @@ static int open_db(struct db *db, const char *dir, const struct db_options *opti
 		error = lock_dir(dir, &db->lock_fd, message);
 	if (error)
 		return error;
-	rc = open_env(db, dir, options, writes);
-	error = env_error(rc);
-	if (rc)
-		snprintf(message, 256, "%.160s: %s", dir, mdb_strerror(rc));
+	error = db_open_own_env(db, dir, options, message);
 	if (!error)
 		error = db_inspect_env(db, message);
 	if (!error)

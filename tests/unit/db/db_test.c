@@ -396,6 +396,59 @@ static void test_places_for_readers(void **state)
 	db_close(db);
 }
 
+static void assert_last_value(struct db *db, const char *expected)
+{
+	struct bytes value;
+	struct db_txn txn;
+
+	assert_int_equal(db_begin_read(db, &txn), 0);
+	assert_true(db_get(&txn, DB_META, text("key"), &value));
+	assert_int_equal(value.len, strlen(expected));
+	assert_memory_equal(value.data, expected, value.len);
+	db_abort(&txn);
+}
+
+/* Leaves a data.mdb after this many commits, of which the last stores the value. */
+static void write_store(int commits, const char *value)
+{
+	struct db *db = open_db(1 << 20);
+
+	for (int i = 1; i <= commits; i++)
+		commit_one(db, i == commits ? value : "earlier");
+	db_close(db);
+}
+
+/* An operator puts a saved file back, while a program still reads the former one. */
+static void test_file_replaced_beside_a_reader(void **state)
+{
+	const char *data = PATH_IN(dir, "data.mdb"), *saved = PATH_IN(dir, "saved.mdb");
+
+	(void)state;
+	for (int ahead = -3; ahead <= 3; ahead++) {
+		char message[256] = "";
+		struct beside beside;
+		struct db *db;
+
+		write_store(5 + ahead, "saved");
+		assert_int_equal(rename(data, saved), 0);
+		write_store(5, "former");
+		beside_start(&beside);
+		assert_int_equal(rename(saved, data), 0);
+		if (ahead < 0 || ahead > 1) {
+			assert_int_equal(db_open_reader(dir, 1 << 20, &db, message), BM_ELOCKED);
+			assert_non_null(strstr(message, "another program has the former store"));
+		}
+		db = open_db(1 << 20);
+		assert_last_value(db, "saved");
+		commit_one(db, "next");
+		assert_last_value(db, "next");
+		assert_false(db_has_foreign_lock(db));
+		db_close(db);
+		beside_kill(&beside);
+		assert_int_equal(unlink(data), 0);
+	}
+}
+
 static void test_stat(void **state)
 {
 	struct db *db = open_db(1 << 20);
@@ -548,6 +601,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_slow_reader_does_not_use_up_the_room, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_places_for_readers, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_file_replaced_beside_a_reader, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(test_stat, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_map_full, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_map_grows, setup, teardown),
