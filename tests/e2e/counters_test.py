@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: modules
 """People at counters are served as those at gates: their place in the queue, a second identity, and steps that lead somewhere."""
+import json
 import os
 import unittest
 import unittest.mock
@@ -22,7 +23,8 @@ TWO = ("Chan", "Wong")
 
 class CountersTest(Refusals):
     policy = (Refusals.policy + "".join(PURPOSE % one for one in PURPOSES.items())
-              + PURPOSE.replace("priority: lane", "priority: bulk") % ("back", PURPOSES["unstated"]))
+              + PURPOSE.replace("priority: lane", "priority: bulk") % ("back", PURPOSES["unstated"])
+              + PURPOSE.replace("priority: lane", "priority: bulk") % ("postal", DESK % "refer]"))
     idle_workers = True
 
     def setUp(self) -> None:
@@ -114,14 +116,17 @@ class CountersTest(Refusals):
         self.assertEqual(self.ahead(case, "proxy"), GO_ON)
         # Another face under the same id still ends the verdict.
         self.gate(self.unused.pop(), "proxy")
-        self.assertEqual(self.ahead(case, "proxy"), OFFICER)
+        self.assertEqual((self.ahead(case, "proxy"), self.daemon.events("verdict_overtaken")), (OFFICER, 0))
 
     def test_office_work_outlasts_the_next_call(self) -> None:
         self.put(self.third, subject_id="next")
-        for purpose, step in ("portal", GO_ON), ("day", OFFICER), ("mixed", OFFICER):
+        for purpose, then, step in (("portal", "portal", GO_ON), ("postal", "postal", GO_ON), ("postal", "mixed", GO_ON),
+                                    ("day", "day", OFFICER), ("mixed", "mixed", OFFICER), ("mixed", "postal", OFFICER)):
             case = self.gate(self.stranger, purpose).attempt_case_id
-            self.gate(self.third, purpose, subject_id="next")
-            self.assertEqual(self.ahead(self.decide(case, "SAME").case_id, purpose), step, purpose)
+            self.gate(self.third, then, subject_id="next")
+            self.assertEqual(self.ahead(self.decide(case, "SAME").case_id, purpose), step, (purpose, then))
+        warnings = [json.loads(line) for line in self.daemon.log().splitlines() if '"verdict_overtaken"' in line]
+        self.assertEqual([(one["purpose"], "proxied: true" in one["reason"]) for one in warnings], [("day", True), ("mixed", True)])
 
     def test_an_overtaken_traveller_blocks_no_gate(self) -> None:
         self.put(self.third, subject_id="next")

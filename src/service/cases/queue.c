@@ -194,13 +194,14 @@ static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *
 }
 
 /* Under the lock. The message is NULL if the case is gone. */
-static int queue_place_at_gate(struct case_queue *queue, const char *id,
-			       const Biomatch__V1__Case *message)
+static int queue_place_at_gate(struct case_queue *queue, const struct policy *policy,
+			       const char *id, const Biomatch__V1__Case *message)
 {
 	struct case_place place = {.ms = case_id_ms(id)};
 
 	snprintf(place.id, sizeof(place.id), "%s", id);
-	if (!message || !prospect_may_open_gate(message) || urgency_is_office_work(message)) {
+	if (!message || !prospect_may_open_gate(message) ||
+	    urgency_is_office_work(policy, message)) {
 		case_line_remove(&queue->gates, &place);
 		return 0;
 	}
@@ -228,9 +229,9 @@ static int queue_note(const struct queue_reading *reading, const char *id)
 	if (!error)
 		error = case_queue_place(queue, message,
 					 urgency_of(reading->policy, message, reading->now_ms))
-				?: queue_place_at_gate(queue, id, message);
+				?: queue_place_at_gate(queue, reading->policy, id, message);
 	else if (error == BM_ECASE || error == BM_ECORRUPT)
-		error = queue_place_at_gate(queue, id, NULL);
+		error = queue_place_at_gate(queue, reading->policy, id, NULL);
 	pthread_mutex_unlock(&queue->lock);
 	arena_deinit(&arena);
 	return error;

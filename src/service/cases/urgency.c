@@ -13,10 +13,13 @@ static bool urgency_is_unstated(const struct policy *policy, const Biomatch__V1_
 	       (!message->write || message->write->kind == WRITE_KIND(ENROL));
 }
 
-bool urgency_is_office_work(const Biomatch__V1__Case *message)
+bool urgency_is_office_work(const struct policy *policy, const Biomatch__V1__Case *message)
 {
+	const struct policy_purpose *purpose = policy_find(policy, message->opened_for);
 	const int64_t by_ms = case_ms(message->decide_by);
 
+	if (purpose && purpose->priority == BATCH_BULK)
+		return true;
 	return by_ms - case_queued_ms(message) > URGENCY_OFFICE_MS &&
 	       by_ms != case_id_ms(message->case_id);
 }

@@ -20,7 +20,10 @@ struct urgency {
 
 struct urgency urgency_of(const struct policy *policy, const Biomatch__V1__Case *message,
 			  int64_t now_ms);
-/* Returns whether the case's purpose has stated a `within` for which nobody stays at a gate. */
-bool urgency_is_office_work(const Biomatch__V1__Case *message);
+/*
+ * Returns whether nobody stays at a gate for this case: its purpose is bulk work, or has stated a
+ * long `within`. An office sends one photograph after the other, and fetches the verdicts later.
+ */
+bool urgency_is_office_work(const struct policy *policy, const Biomatch__V1__Case *message);
 
 #endif

@@ -3,16 +3,20 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "captures.h"
 #include "offer.h"
 #include "prospect.h"
 #include "service/core/ending.h"
 #include "service/core/timers.h"
+#include "urgency.h"
 
 #define WAITS_TICK_MS    100
 #define WAITS_DEFAULT_MS 20000
 #define WAITS_LONGEST_MS 60000
 #define WAITS_MAX        4096
+#define WAITS_WARNED     256
+#define WAITS_DAY_MS     (INT64_C(24) * 3600 * 1000)
 
 /* The state of a call. */
 struct case_wait {
@@ -29,7 +33,8 @@ struct case_waits {
 	struct timer timer; /* it is set, or fires, while n is not 0 */
 	struct service *service;
 	atomic_bool drains;
-	pthread_mutex_t lock; /* for the rest */
+	_Atomic uint64_t warned[WAITS_WARNED]; /* hashes of endpoint, purpose and day */
+	pthread_mutex_t lock;                  /* for the rest */
 	struct case_wait *first;
 	size_t n; /* includes the calls that the timer has taken off the list */
 };
@@ -101,6 +106,28 @@ static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *
 							 : BM_ENOMEM;
 }
 
+/*
+ * A single gate asks no more about a traveller after it has served the next one. So this endpoint
+ * is probably several gates, which cancel each other's verdicts. One line a day says so.
+ */
+static void waits_warn_of_proxy(const struct service_call *call, const Biomatch__V1__Case *message)
+{
+	const char *peer = call->client.uri, *purpose = message->opened_for;
+	uint64_t hash;
+
+	if (!message->overtaken || message->passed_at || call->purpose->proxied ||
+	    strcmp(message->endpoint, peer) != 0 ||
+	    urgency_is_office_work(call->policy->policy, message))
+		return;
+	hash = bytes_checksum(peer, strlen(peer)) + bytes_checksum(purpose, strlen(purpose)) +
+	       (uint64_t)(clock_wall_ms() / WAITS_DAY_MS);
+	if (atomic_exchange(&call->service->case_waits->warned[hash % WAITS_WARNED], hash) == hash)
+		return;
+	log_warning("verdict_overtaken", "peer=%s purpose=%s reason=%s", peer, purpose,
+		    "this endpoint awaits a verdict, but has sent another traveller since; if "
+		    "several gates share its certificate, give their purposes `proxied: true`");
+}
+
 static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
 	const struct service_call *call = wait->call;
@@ -110,6 +137,7 @@ static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message
 	if (!captures_come_from(message, call->client.uri) ||
 	    strcmp(message->opened_for, request->purpose) != 0)
 		return BM_ECASE;
+	waits_warn_of_proxy(call, message);
 	wait->response.state = state;
 	wait->goes_on = case_waits(state) &&
 			(!request->known_state || request->known_state == state) &&
