@@ -649,7 +649,7 @@ audit_scope:
   for: [audit, history]
   text: >-
     node: in a cluster, QueryAudit and ListHistory list only the calls of the node that answers, as programs of 1.3.0
-    expect. Today's commands and the officers' page still cover all nodes. See docs/compatibility.md#one-exception.
+    expect. Today's commands and the officers' page still cover all nodes. See docs/compatibility.md#audit-queries-in-a-cluster.
 rehearsal:
   words: rehearsal
   quiet: true
