@@ -346,8 +346,8 @@ include tests/tests.mk
 tests: ## build every test
 unit: ## run the unit and loopback tests of this MODE, and replay the fuzzers' corpora
 e2e: ## run the end-to-end tests against the real daemon
-check: ## run one test, or a few by parts of their names: T=batch
-test: ## set up, build and run the quick tests, with the real daemon (five minutes)
+check: ## run the tests of the files that have changed, also SINCE=COMMIT; or some by parts of their names: T=batch
+test: ## set up, build and run the quick tests, with the real daemon (four minutes)
 test-all: ## set up, build and run every test: with a browser, Java, brokers, PostgreSQL and the released versions
 former: ## build the released versions, for the tests that run beside them: build/former/
 test-threads: ## run the tests of all that has threads under ThreadSanitizer
@@ -377,7 +377,7 @@ layers: ## prove that no module reaches above its edges
 compile_commands.json: ## say how each file is compiled, for clangd and other tools of editors
 analyse: ## static analysis by clang-tidy and cppcheck; ANALYSED="FILE..." for some files
 analyse-patterns: ## the quick part of analyse: without clang-tidy's analysis of paths
-analyse-paths: ## the slow part of analyse
+analyse-paths: ## the slow part of analyse; SINCE=COMMIT for the sources that have changed
 objects: ## compile every source, for the warnings of CC
 lint-c: ## layer, circle, format, length and name checks
 lint: ## those, and the checks of generated files, scripts, clients, protos and units

@@ -112,10 +112,13 @@ unit: tests
 e2e: all $(SHIMS)
 	tests/run $B e2e
 
+ifneq ($(filter check,$(MAKECMDGOALS)),)
+override T := $(or $T,$(shell tests/changed $(SINCE)))
+endif
 # The programs of tests that a word of T names a part of.
 TEST_BIN = $(UNIT_BIN) $(FUZZ_BIN) $B/tests/crash/powercut_test
 check: all $(foreach w,$T,$(foreach t,$(TEST_BIN),$(if $(findstring $w,$(t:$B/tests/%=%)),$t))) $(SHIMS)
-	$(if $T,,$(error say which tests, as in "make check T=batch"))
+	$(if $T,,$(error no test concerns what has changed; name some, as in "make check T=batch"))
 	tests/run $B $T
 
 test:

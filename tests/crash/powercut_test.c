@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * Power cuts: a driver runs the real writer under the shim, and every image that
  * a power cut could have left is opened with the real code.

@@ -1,6 +1,5 @@
 #!/usr/bin/python3 -B
 # Build: release
-# Tier: quick
 """Scripts, units and configurations written for earlier releases meet the same exit statuses."""
 from __future__ import annotations
 

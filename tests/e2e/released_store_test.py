@@ -1,6 +1,5 @@
 #!/usr/bin/python3 -B
 # Build: release
-# Tier: quick
 """What users stored and exported with earlier releases opens whole: each has left a place, and what was seen there."""
 from __future__ import annotations
 

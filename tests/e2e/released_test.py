@@ -1,6 +1,5 @@
 #!/usr/bin/python3 -B
 # Build: release
-# Tier: quick
 """What users built on earlier releases is still there: names, metrics, configuration, policies, and a store.
 
 tests/released has what each release offered; docs/compatibility.md promises that it stays.

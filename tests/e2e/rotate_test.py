@@ -1,6 +1,5 @@
 #!/usr/bin/python3 -B
 # Build: release
-# Tier: quick
 """A gallery moves to another key while it is used, through kills, and answers as before."""
 import concurrent.futures
 import itertools

@@ -100,6 +100,39 @@ class RunnerTest(unittest.TestCase):
         self.assertTrue(self.run_tests(words).endswith("\n3 passed, 0 failed, 0 skipped\n"))
         self.assertEqual(self.never_ran(), [])
 
+    def test_a_run_continues(self):
+        self.write("tests/e2e/good_test.sh", "")
+        self.write("tests/e2e/bad_test.sh", "exit 1")
+        self.assertIn("\n1 passed, 1 failed", self.run_tests(status=1, TEST_CONTINUE="yes"))
+        self.assertIn("\n0 passed, 1 failed", self.run_tests(status=1, TEST_CONTINUE="yes"))
+        self.write("tests/e2e/bad_test.sh", "")
+        self.assertIn("\n1 passed, 0 failed", self.run_tests(TEST_CONTINUE="yes"))
+        self.write("tests/e2e/good_test.sh", "exit 1")
+        self.assertIn("\n0 passed, 1 failed", self.run_tests(status=1, TEST_CONTINUE="yes"))
+
+    def test_the_tests_of_changed_files(self):
+        def chosen(*paths):
+            done = run(ROOT + "/tests/changed", "--", *paths)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stdout.split()
+
+        decide = chosen("src/service/decide/verify.c")
+        self.assertLessEqual({"loopback/service_test", "e2e/naming_test.py", "unit/service/step_test"}, set(decide))
+        self.assertNotIn("e2e/cases_test.py", decide)
+        self.assertIn("e2e/counters_test.py", chosen("src/service/cases/sequel.c"))
+        self.assertEqual({os.path.dirname(name) for name in chosen("src/store/gallery/search/heads.c")}, {"unit/gallery"})
+        self.assertEqual(chosen("tests/unit/db/db_test.c", "tests/e2e/gone_test.py"), ["unit/db/db_test"])
+        self.assertIn("e2e/outages_decade_test.py", chosen("tests/e2e/outages_hosts.py"))
+        self.assertLessEqual({"e2e/docs_test.py", "e2e/doors_test.py"}, set(chosen("docs/doors.md")))
+        self.assertIn("unit/db/db_test", chosen("Makefile"))
+        # It fails if a feature names a test that does not exist.
+        self.assertGreater(len(chosen(*(os.path.relpath(path, ROOT) for path in glob.glob(ROOT + "/src/service/*/*_feature.c")))), 64)
+
+    def test_the_quick_tier_has_every_module(self):
+        for folder in glob.glob(ROOT + "/tests/unit/*"):
+            texts = [pathlib.Path(path).read_text("utf-8") for path in glob.glob(folder + "/*_test.c")]
+            self.assertLess(sum("Tier: full" in text for text in texts), len(texts), folder)
+
     def test_python_that_names_no_case(self):
         self.write("tests/e2e/some_test.py", PYTHON % 1)
         self.assertIn(" 3 skipped\n", self.run_tests(SKIP="1"))

@@ -1,3 +1,4 @@
+/* Tier: full */
 /* The service makes the heads of a gallery in the background, once a search has asked for them. */
 #include "forged.h"
 

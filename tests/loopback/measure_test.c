@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * How strictly a gallery is searched is measured on the gallery itself. The people are drawn, so
  * the true rates are known.

@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * Planted verifications, made of templates whose scores are known: each is counted where it lies,
  * whether it was written to the store meanwhile or not.

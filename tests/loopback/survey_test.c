@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * With `calibration: gallery`, comparisons hold their rate on the service's own people. These are
  * drawn: some far apart, and some crowded into so few dimensions that the pack's threshold fails.

@@ -10,7 +10,8 @@ A test declares its needs, its tier and its build in comments of their own, in a
 belongs to it only if it says so. If only some cases in Python have a need, they get the decorator `@needs("root")`.
 
 "Build: release" is for tests of pages, packages, clients, whole machines and accuracy, in which a sanitizer has little to
-find, and for end-to-end tests that take long. The first job of CI runs them without one, and the job `sanitizers` with one.
+find, and for end-to-end tests that take long. The first job of CI runs them without one, and the job `sanitizers` runs most
+of them with one.
 """
 import collections
 import functools
@@ -80,11 +81,15 @@ NEEDS = {
 }
 
 
+def source(name):
+    """The file of a test, which is named as tests/run names it."""
+    return os.path.join("tests", name if name.startswith("e2e/") else name + ".c")
+
+
 @functools.cache
 def declared(name):
-    """The needs, the tier and the build of a test, which is named as tests/run names it."""
-    end_to_end = name.startswith("e2e/")
-    path = os.path.join("tests", name if end_to_end else name + ".c")
+    """The needs, the tier and the build of a test."""
+    end_to_end, path = name.startswith("e2e/"), source(name)
     with open(os.path.join(ROOT, path), encoding="utf-8") as file:
         said = dict(re.findall(r"^(?:#|//|/\*) (Needs|Tier|Build): (.*?)(?: \*/)?$", file.read(), re.M))
     wanted = sorted(said.get("Needs", "").replace(",", " ").split())

@@ -1,3 +1,4 @@
+/* Tier: full */
 /* Error rates of labelled templates, held against counting by hand. */
 #include <setjmp.h>
 #include <stdarg.h>

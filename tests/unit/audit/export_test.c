@@ -1,3 +1,4 @@
+/* Tier: full */
 #include "log.h"
 
 #define ENTRIES 40

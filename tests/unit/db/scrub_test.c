@@ -1,3 +1,4 @@
+/* Tier: full */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,3 +1,4 @@
+/* Tier: full */
 /* Real pictures made worse step by step: the component concerned must fall with every step. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* Tier: full */
 /* Heads: made when searches ask for them, true to their gallery, and without effect on answers. */
 #define STORE_DIM 256
 

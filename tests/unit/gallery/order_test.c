@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * A key rotation keeps the rows of a gallery in order, whichever of them are deleted. A gallery
  * that an earlier version left out of order can be read, and is repaired when the store is opened.

@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * A gallery against a list in memory that is searched by brute force: the same
  * subjects, encounters, order and bits of the score after any history of puts,

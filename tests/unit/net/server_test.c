@@ -1,3 +1,4 @@
+/* Tier: full */
 /* The server from outside: who may connect, what is taken for abuse, and how it ends. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* Tier: full */
 /* Heads: every kernel finds the rows the portable one finds, and no row is lost by any axes. */
 #include <math.h>
 #include <stdlib.h>

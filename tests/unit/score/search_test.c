@@ -1,3 +1,4 @@
+/* Tier: full */
 /* Whole searches over codes against an exhaustive scan: same rows, order and bits. */
 #include <math.h>
 #include <stdlib.h>

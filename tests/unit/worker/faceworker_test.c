@@ -1,3 +1,4 @@
+/* Tier: full */
 /* The worker process: what it finds, what it survives, and the walls around it. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,3 +1,4 @@
+/* Tier: full */
 /*
  * The bytes that a person takes in the file, and the bytes that a change writes, at two sizes. The
  * templates have 128 values. The change log and the remembered replies have the share that they
