@@ -1,4 +1,5 @@
-# Runs the four jobs of .ci/run side by side. CONTRIBUTING.md describes them.
+# Runs the five jobs of .ci/run side by side. A job that is named skips no stage.
+# CONTRIBUTING.md describes them.
 name: CI
 
 on:
@@ -16,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [tests, sanitizers, analysis, packages]
+        job: [tests, sanitizers, analysis, packages, endurance]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:

@@ -69,7 +69,9 @@ $(CPP_EXAMPLE): $(GEN)/cpp/stamp
 $(CPP_EXAMPLE): private CPPFLAGS += -isystem $(GEN)/cpp
 
 analyse-patterns: $(UNITED_SOURCES:=.ok) $(patsubst %,$B/analyse/%.ok,$(filter-out $(UNITED),$(ANALYSED)))
-analyse-paths: $(patsubst %,$B/analyse/%.paths.ok,$(filter-out $(OLDER),$(ANALYSED)))
+# With SINCE=COMMIT, only the sources that have changed since.
+PATHS_OF := $(if $(SINCE),$(filter $(shell git diff --name-only $(SINCE) --),$(ANALYSED)),$(ANALYSED))
+analyse-paths: $(patsubst %,$B/analyse/%.paths.ok,$(filter-out $(OLDER),$(PATHS_OF)))
 analyse: analyse-patterns analyse-paths
 
 objects: $(SOURCES:src/%=$B/obj/%.o)
