@@ -1,9 +1,11 @@
 #!/usr/bin/python3 -B
 # Build: release
 """Chains of backups by the command line and by the timer's script, a backup that is stopped, and who learns of failures."""
+import contextlib
 import fcntl
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -208,10 +210,10 @@ class BackupChainTest(Served):
         def restores_and_subjects():
             daemon = self.start()
             entries = self.ask_for(daemon, "audit", "query", "--operation=restore", "--json", "--purpose=office").stdout
-            status = self.ask(daemon, "subject", "show", "people", "later", "--purpose=office")
+            people = self.ask_for(daemon, "gallery", "list", "--json", "--purpose=office").stdout
             self.assertEqual(daemon.stop(), 0)
             self.offline("--fsck")
-            return entries.count('"restore"'), status == 0
+            return entries.count('"restore"'), int(re.search(r'"subjects": *"?(\d+)', people)[1])
 
         self.assertEqual(self.back_up("whole").returncode, 0)
         self.lane.enrol("later", self.probe)
@@ -220,14 +222,15 @@ class BackupChainTest(Served):
         os.mkfifo(self.path("index"))
         with subprocess.Popen(self.command("--backup=" + self.path("backups/link"), "--incremental=" + self.path("index"),
                                            "--key=" + self.path("backup.pub")), stderr=subprocess.PIPE, text=True) as backup:
-            with open(self.path("index"), "wb") as pipe, open(self.path("index.real"), "rb") as index:
+            with open(self.path("index"), "wb", buffering=0) as pipe, open(self.path("index.real"), "rb") as index:
                 os.rename(self.path("store/data.mdb"), self.path("store/former.mdb"))
                 self.offline("--restore=" + self.path("backups/whole"), "--key=" + self.path("backup.key"))
                 self.offline("--fsck")
-                self.assertEqual(restores_and_subjects(), (1, False))
+                self.assertEqual(restores_and_subjects(), (1, 1))
                 os.rename(self.path("store/former.mdb"), self.path("store/data.mdb"))
-                self.assertEqual(restores_and_subjects(), (0, True))
-                pipe.write(index.read())
+                self.assertEqual(restores_and_subjects(), (0, 2))
+                with contextlib.suppress(BrokenPipeError):  # it may stop at the first page that has changed
+                    pipe.write(index.read())
             self.assertIn("the store's files were replaced while they were read", backup.stderr.read())
         self.assertEqual((backup.returncode, os.listdir(self.path("backups"))), (75, ["whole"]))
 
