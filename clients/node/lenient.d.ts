@@ -1983,6 +1983,8 @@ export type StreamChangesResponse = Answer<{
   get history(): PeerHistory; set history(value: any);
   /** The sender's time, unless it doubts its clock. A standby that doubts its own uses this one. */
   sent_at: any;
+  /** True if a restore may have brought erased people back into the sender's store, and so into the standby's. */
+  get awaits_replay(): boolean; set awaits_replay(value: any);
 }>;
 
 export type PromoteStandbyResponse = Answer<{
@@ -2667,6 +2669,10 @@ export type ListRestoresResponse = Answer<{
   get has_receipts(): exact.Bytes; set has_receipts(value: any);
   /** True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
   get repeats_protections(): boolean; set repeats_protections(value: any);
+  /** True if a restore may have brought erased people back, and the service still warns of that. */
+  get awaits_replay(): boolean; set awaits_replay(value: any);
+  /** With awaits_replay: the time of the last change that the restored backup had, if that is known. */
+  lost_since: any;
   /** The entry that this call left in the audit log. */
   receipt: any;
 }>;

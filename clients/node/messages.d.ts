@@ -483,6 +483,12 @@ export type LostAction =
   | 'LOST_ACTION_ACTIVATE'
   | 'LOST_ACTION_PROTECT';
 
+/** Why the warning after a restore ends. The audit log keeps it. */
+export type ReplayEnd =
+  | 'REPLAY_END_UNSPECIFIED'
+  | 'REPLAY_END_COMPLETE'
+  | 'REPLAY_END_DECLARED';
+
 /** What a person has to do about a lost entry. */
 export type RecoveryTaskKind =
   | 'RECOVERY_TASK_KIND_UNSPECIFIED'
@@ -2516,6 +2522,8 @@ export interface RepeatErasuresRequest {
   /** True to change nothing. */
   dry_run?: boolean | null | undefined;
   dryRun?: boolean | null | undefined;
+  /** Ends the warning that a replay is awaited. Such a request has no entries, and is no dry run. */
+  end?: ReplayEnd | null | undefined;
 }
 
 /**
@@ -4562,6 +4570,8 @@ export interface StreamChangesResponse {
   history: PeerHistory | null;
   /** The sender's time, unless it doubts its clock. A standby that doubts its own uses this one. */
   sent_at: Timestamp | null;
+  /** True if a restore may have brought erased people back into the sender's store, and so into the standby's. */
+  awaits_replay: boolean;
 }
 
 /** The standby is the leader. */
@@ -5303,6 +5313,10 @@ export interface ListRestoresResponse {
   has_receipts: Bytes;
   /** True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
   repeats_protections: boolean;
+  /** True if a restore may have brought erased people back, and the service still warns of that. */
+  awaits_replay: boolean;
+  /** With awaits_replay: the time of the last change that the restored backup had, if that is known. */
+  lost_since: Timestamp | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

@@ -268,7 +268,7 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalled
 
       - alert: BiomatchBackupOld
-        expr: biomatch_backup_age_seconds > 129600
+        expr: (biomatch_register_backup_age_seconds or biomatch_backup_age_seconds) > 129600
         for: 60m
         labels: {severity: warning}
         annotations:
@@ -282,6 +282,13 @@ groups:
         annotations:
           summary: "The last backup has failed."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupfailed
+
+      - alert: BiomatchReplayAwaited
+        expr: biomatch_replay_awaited > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "After a restore, erased people may be back until the audit log is replayed."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreplayawaited
 
       - alert: BiomatchAuditFeedStopped
         expr: biomatch_audit_feed_stopped > 0

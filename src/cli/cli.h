@@ -66,7 +66,7 @@ struct options {
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
 	struct list opened_for;
 	bool queue, take_over, review, stored;
-	bool force, confirm;
+	bool force, confirm, close;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw, enrol_erased, wide;
 	const char *config; /* of the service on this machine */
 	const char *use_key;

@@ -60,6 +60,7 @@ enum {
 	KEY_ENCOUNTER,
 	KEY_FORCE,
 	KEY_CONFIRM,
+	KEY_CLOSE,
 	KEY_REQUEST_ID,
 	KEY_REPORT,
 	KEY_LIST,
@@ -738,13 +739,14 @@ const struct command commands[] = {
 		{0}},
 	 run_audit_verify, NULL, "audit verify audit.log --public-key=audit.pem", "", "Audit log"},
 	{"audit replay", "FILE...", "Repeat the erasures and protections that a restore has undone",
-	 1, CLI_MAX_EXPECTED, NEEDS_BOTH, (const struct argp_option[]){
+	 0, CLI_MAX_EXPECTED, NEEDS_BOTH, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "Print the result and keep nothing", 0},
 		{"from", KEY_FROM, "TIME", 0, "The time that the store went back to, if not by a restore", 0},
 		{"force", KEY_FORCE, NULL, 0, "Also delete galleries if the files are not from the restored log", 0},
+		{"close", KEY_CLOSE, NULL, 0, "Replay nothing, and declare that the warning after the restore is settled", 0},
 		{0}},
-	 run_audit_replay, NULL, "audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run\naudit replay /mnt/archive audit.log --public-key=audit.pem", "", "Audit log"},
+	 run_audit_replay, NULL, "audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run\naudit replay /mnt/archive audit.log --public-key=audit.pem\naudit replay --close", "", "Audit log"},
 	{"audit show", "FILE [SEQUENCE]", "List the entries of an export, or show one",
 	 1, 2, 0, (const struct argp_option[]){
 		{0}},

@@ -145,6 +145,8 @@ options:
     help: Promote a standby that is stale, pruned or diverged; what it lacks is lost
   confirm:
     help: Confirm that the doubtful settings are meant; another person still has to approve
+  close:
+    help: Replay nothing, and declare that the warning after the restore is settled
   request-id:
     value: ID
     help: Id under which the write can be repeated [random]
@@ -1550,7 +1552,7 @@ commands:
 
   audit replay:
     usage: FILE...
-    arguments: [1, CLI_MAX_EXPECTED]
+    arguments: [0, CLI_MAX_EXPECTED]
     summary: Repeat the erasures and protections that a restore has undone
     run: run_audit_replay
     options:
@@ -1558,9 +1560,11 @@ commands:
       - dry-run
       - from: The time that the store went back to, if not by a restore
       - force: Also delete galleries if the files are not from the restored log
+      - close
     examples:
       - audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run
       - audit replay /mnt/archive audit.log --public-key=audit.pem
+      - audit replay --close
     manual: >-
       Reads the audit entries that were made after the backup, and erases the same subjects, encounters and galleries
       again. It follows encounters through lost merges and moves. Encounters that were enrolled later stay, so the
@@ -1579,6 +1583,9 @@ commands:
       or to release, a subject whose erasure is held or unclear, or entries that are damaged or missing in the files.
       An erasure is unclear if the subject was merged or moved after the restore, for example. An encounter that a lost
       enrolment had superseded stays until that enrolment is sent again.
+
+      After a restore, the service warns that erased people may be back. A replay ends that warning if it prints no
+      warning itself, and leaves no erasure held, unclear or damaged. `--close`, without files, ends it on your word.
 
   audit show:
     usage: FILE [SEQUENCE]

@@ -41,6 +41,7 @@ const struct option_field option_fields[] = {
 	{"encounter", OPTION_KIND_OF(encounter), offsetof(struct options, encounter), ~0u},
 	{"force", OPTION_KIND_OF(force), offsetof(struct options, force), ~0u},
 	{"confirm", OPTION_KIND_OF(confirm), offsetof(struct options, confirm), ~0u},
+	{"close", OPTION_KIND_OF(close), offsetof(struct options, close), ~0u},
 	{"request-id", OPTION_KIND_OF(request_id), offsetof(struct options, request_id), ~0u},
 	{"report", OPTION_KIND_OF(report), offsetof(struct options, report), ~0u},
 	{"list", OPTION_KIND_OF(lists), offsetof(struct options, lists), ~0u},

@@ -43,8 +43,8 @@ struct arguments {
 	struct nightly_rules nightly;
 	struct repeats repeats;
 	bool check, fsck, digest, salvage, mend, erase_damaged, log_init, log_seed, log_upgrade;
-	bool create;
-	const char *copied;
+	bool create, dry_run;
+	const char *copied, *to_copy;
 };
 
 enum {
@@ -57,6 +57,7 @@ enum {
 	KEY_NIGHTLY,
 	KEY_NIGHTS,
 	KEY_WHOLE_EVERY,
+	KEY_PLAN_COPY,
 	KEY_CONFIRM_COPY,
 	KEY_CREATE,
 	KEY_RESTORE,
@@ -73,6 +74,7 @@ enum {
 	KEY_PUBLIC_KEY,
 	KEY_LOG_INIT,
 	KEY_LOG_SEED,
+	KEY_DRY_RUN,
 	KEY_LOG_UPGRADE,
 	KEY_CONFIRM_CLOCK
 };
@@ -94,6 +96,8 @@ static const struct argp_option option_list[] = {
 	{"nights", KEY_NIGHTS, "N", 0, "The number of backups that --nightly keeps", 0},
 	{"whole-every", KEY_WHOLE_EVERY, "N", 0,
 	 "Let --nightly write only the changes, except in every Nth backup", 0},
+	{"plan-copy", KEY_PLAN_COPY, "DIR", 0,
+	 "For biomatchd-copy: list the newest backup of DIR, which is sealed to --key", 0},
 	{"confirm-copy", KEY_CONFIRM_COPY, "DIR", 0,
 	 "Confirm that another machine has the newest backup of DIR, by the output of its "
 	 "sha256sum on standard input",
@@ -129,6 +133,8 @@ static const struct argp_option option_list[] = {
 	 "Make an empty shared log in store.postgresql, then end", 0},
 	{"log-seed", KEY_LOG_SEED, NULL, 0,
 	 "Bring what the store holds to an empty shared log, then end; no daemon may serve it", 0},
+	{"dry-run", KEY_DRY_RUN, NULL, 0,
+	 "Let --log-seed only print the SQL that has to empty the log first, if any", 0},
 	{"log-upgrade", KEY_LOG_UPGRADE, NULL, 0,
 	 "Bring the shared log and its schema to this version, or print the SQL for that, then end",
 	 0},
@@ -196,6 +202,12 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_LOG_SEED:
 		a->log_seed = true;
 		return 0;
+	case KEY_DRY_RUN:
+		a->dry_run = true;
+		return 0;
+	case KEY_PLAN_COPY:
+		a->to_copy = value;
+		return 0;
 	case KEY_LOG_UPGRADE:
 		a->log_upgrade = true;
 		return 0;
@@ -259,7 +271,7 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case ARGP_KEY_END:
 		main_check_join(state, a);
 		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load +
-			 !!a->join.target;
+			 !!a->join.target + !!a->to_copy;
 		if (a->check + a->create + a->mend + a->fsck + a->log_init + a->log_seed +
 			    a->log_upgrade + !!a->day + !!a->copied + sealed >
 		    1)
@@ -275,11 +287,13 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		if (a->nightly.dir ? !a->nightly.keep : a->nightly.keep || a->nightly.chain)
 			argp_error(state, "--nightly needs --nights; that and --whole-every are "
 					  "for nothing else");
-		if (a->salvage && (!sealed || a->load || a->join.target))
+		if (a->salvage && (!sealed || a->load || a->join.target || a->to_copy))
 			argp_error(state,
 				   "--salvage is for --backup, --nightly, --restore and --dump");
 		if (a->erase_damaged && !a->mend)
 			argp_error(state, "--erase-damaged is for --mend");
+		if (a->dry_run && !a->log_seed)
+			argp_error(state, "--dry-run is for --log-seed");
 		if (a->digest && !a->fsck)
 			argp_error(state, "--digest is for --fsck");
 		return 0;
@@ -439,12 +453,14 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_create(conf, message);
 	else if (a->day)
 		error = timekeeper_confirm(conf->store.path, a->day, message);
+	else if (a->to_copy)
+		error = offline_plan_copy(conf, a->to_copy, a->key, message);
 	else if (a->copied)
 		error = offline_confirm_copy(conf, a->copied, message);
 	else if (a->log_init)
 		error = offline_log_init(conf, message);
 	else if (a->log_seed)
-		error = offline_log_seed(conf, message);
+		error = offline_log_seed(conf, a->dry_run, message);
 	else if (a->log_upgrade)
 		error = offline_log_upgrade(conf, message);
 	else if (a->backup || a->nightly.dir)
@@ -513,7 +529,7 @@ int main(int argc, char **argv)
 	process_harden();
 	pages_exit_on_faults(process_exit_status(BM_ECORRUPT));
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
-	if (!a.copied)
+	if (!a.copied && !a.to_copy)
 		process_drop_input();
 	error = a.restore ? conf_open_for_restore(a.config, &conf, message)
 			  : conf_open(a.config, &conf, message);

@@ -40,6 +40,8 @@ extern const struct metric metric_store_disk_left_bytes;
 extern const struct metric metric_store_readers;
 extern const struct metric metric_store_oldest_reader_commits;
 extern const struct metric metric_backup_age_seconds;
+extern const struct metric metric_register_backup_age_seconds;
+extern const struct metric metric_replay_awaited;
 extern const struct metric metric_backup_failed;
 extern const struct metric metric_audit_entries_total;
 extern const struct metric metric_audit_unindexed_entries;

@@ -118,6 +118,12 @@ biomatch_store_oldest_reader_commits:
 biomatch_backup_age_seconds:
   kind: gauge
   help: Seconds since the last good backup of this store ended; since 1970 if there was none.
+biomatch_register_backup_age_seconds:
+  kind: gauge
+  help: The same, but on a node without nightly backups, another node's backup counts, too.
+biomatch_replay_awaited:
+  kind: gauge
+  help: 1 if a restore may have brought erased people back, until a replay has ended that.
 biomatch_backup_failed:
   kind: gauge
   help: 1 if a backup has failed or was killed, and none has succeeded since.

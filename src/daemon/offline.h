@@ -59,6 +59,10 @@ struct offline_target {
 int offline_backup(const struct conf *conf, const struct offline_target *target,
 		   const char *public_key, bool salvage,
 		   char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Prints what biomatchd-copy has to copy, and which of the vault's registers this store continues.
+ */
+int offline_plan_copy(const struct conf *conf, const char *dir, const char *public_key,
+		      char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Records that the timer's newest backup is on another machine, by the sums on standard input. */
 int offline_confirm_copy(const struct conf *conf, const char *dir,
 			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
@@ -81,7 +85,11 @@ int offline_create(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM
 int offline_log_init(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Allows what this version can write to it, once every node knows that. */
 int offline_log_upgrade(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
-/* Brings the store's changes and remembered answers to a shared log that has none. */
-int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/*
+ * Brings the store's changes and remembered answers to a shared log that has none. If the log has
+ * to be emptied first, it prints the SQL for that. A dry run does no more.
+ */
+int offline_log_seed(const struct conf *conf, bool is_dry_run,
+		     char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
 #endif

@@ -13,6 +13,7 @@
 #include "base/unfinished.h"
 #include "disks.h"
 #include "offline_store.h"
+#include "store/audit/fork.h"
 #include "store/backup/nightly.h"
 #include "store/changes/changes.h"
 
@@ -27,8 +28,8 @@ struct backup_job {
 	int fd;
 	struct envelope_key *recipient;
 	struct backup_plan plan;
-	struct kept_place place;
-	bool has_place;
+	struct kept_end end;
+	bool has_end;
 };
 
 /* The backup file is opened last, because it is committed first. */
@@ -173,33 +174,81 @@ static void offline_print_backup(const struct backup_job *job)
 			    "remove the index to begin a new chain");
 }
 
-/* This comes before the backup, so that a store that fails its check keeps no former key alive. */
+/* A log that was cut once needs the key, even if the option was removed since. */
+bool offline_seals_dated(const struct conf *conf, const struct nightly *nightly)
+{
+	return offline_shares_log(conf) && conf->store.postgresql.dated_key &&
+	       (conf->store.postgresql.keep || nightly_has_dated(nightly));
+}
+
 static int offline_seal_dated(struct backup_job *job, const struct conf *conf)
 {
 	const char *key = conf->store.postgresql.dated_key;
-	int error;
+	const int error = job->nightly && offline_seals_dated(conf, job->nightly)
+				  ? nightly_seal_dated(job->nightly, key, job->recipient)
+				  : 0;
 
-	if (!job->nightly || !offline_shares_log(conf) || !key)
-		return 0;
-	/* A log that was cut once needs the key, even if the option was removed since. */
-	if (!conf->store.postgresql.keep && !nightly_has_dated(job->nightly))
-		return 0;
-	error = nightly_seal_dated(job->nightly, key, job->recipient);
 	return offline_fail_file(&job->offline, error, error == BM_EKEY ? key : NIGHTLY_DATED_KEY);
 }
 
-/* A damaged store may have no place. Its backup then holds the cut of the log up. */
-static void offline_note_place(struct backup_job *job)
+/*
+ * A replacement machine whose daemon has started before its restore has such a store. Its backups
+ * would push the good ones out of the timer's directory.
+ */
+static int offline_refuse_stranger(struct offline_store *offline, const char *dir)
 {
+	char node[AUDIT_NODE_LEN];
+	struct changes_contact contact;
+	struct db_txn txn;
+	bool is_known;
+
+	if (db_begin_read(offline->db, &txn))
+		return 0;
+	/* It has joined or seeded the log, or it was restored. Damage is for the check to report.
+	 */
+	is_known = audit_get_node(&txn, node) || changes_contact(&txn, &contact) ||
+		   audit_fork_is_noted(&txn) || changes_origin(&txn).doubt || txn.error;
+	db_abort(&txn);
+	if (is_known)
+		return 0;
+	snprintf(offline->message, DAEMON_MESSAGE_LEN,
+		 "%.200s: this store has never followed the shared log, so it gets no nightly "
+		 "backup; "
+		 "on a new machine, move data.mdb aside and use --restore or --join; a first node "
+		 "needs --log-seed",
+		 dir);
+	return BM_EBACKUP;
+}
+
+/* A store that fails its check must not keep a former dated key alive, so the key comes first. */
+static int offline_open_source(struct backup_job *job, const struct conf *conf)
+{
+	int error = offline_open_snapshot(&job->offline, conf, conf->store.path);
+
+	if (!error && job->nightly && offline_shares_log(conf))
+		error = offline_refuse_stranger(&job->offline, conf->store.path);
+	return error && error != BM_ECORRUPT ? error : offline_seal_dated(job, conf) ?: error;
+}
+
+/* A damaged store may have no end. Its backup then holds the cut of the log up. */
+static void offline_note_end(struct backup_job *job)
+{
+	struct audit_receipt audit;
 	struct changes_place head;
 	struct db_txn txn;
 
 	if (db_begin_read(job->offline.db, &txn))
 		return;
-	job->has_place = changes_exist(&txn) && !changes_head(&txn, &head);
-	if (job->has_place) {
-		job->place.sequence = head.sequence;
-		memcpy(job->place.hash, head.hash, sizeof(job->place.hash));
+	job->has_end = changes_exist(&txn) && !changes_head(&txn, &head);
+	if (job->has_end) {
+		job->end = (struct kept_end){.place.sequence = head.sequence,
+					     .epoch = head.epoch,
+					     .recipient = envelope_key_sum(job->recipient)};
+		memcpy(job->end.place.hash, head.hash, sizeof(head.hash));
+	}
+	if (job->has_end && !audit_head(&txn, &audit)) {
+		job->end.audit_sequence = audit.sequence;
+		memcpy(job->end.audit_hash, audit.hash, sizeof(audit.hash));
 	}
 	db_abort(&txn);
 }
@@ -213,11 +262,9 @@ static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 	if (!error)
 		error = offline_open_recipient(offline, public_key, false, &job->recipient);
 	if (!error)
-		error = offline_seal_dated(job, conf);
+		error = offline_open_source(job, conf);
 	if (!error)
-		error = offline_open_snapshot(offline, conf, conf->store.path);
-	if (!error && offline_shares_log(conf))
-		offline_note_place(job);
+		offline_note_end(job);
 	if (!error && *job->paths.former_index)
 		error = offline_open_index(job);
 	if (!error)
@@ -267,8 +314,8 @@ int offline_backup(const struct conf *conf, const struct offline_target *target,
 		error = offline_make_backup(&job, conf, public_key);
 	backup_status_end(conf->store.path, begun, !error && !job.offline.faults);
 	if (!error && target->nightly) {
-		error = nightly_add(job.nightly, &job.plan.written,
-				    job.has_place ? &job.place : NULL, job.offline.faults > 0);
+		error = nightly_add(job.nightly, &job.plan.written, job.has_end ? &job.end : NULL,
+				    offline_shares_log(conf), job.offline.faults > 0);
 		error = offline_fail_file(&job.offline, error,
 					  "the backup is made, but older ones cannot be pruned");
 	}

@@ -9,6 +9,7 @@
 #include "base/unfinished.h"
 #include "choice.h"
 #include "offline_salvage.h"
+#include "store/audit/fork.h"
 #include "store/dump/dump.h"
 
 /* The source of a dump. The second thread closes its end of the pipe. */
@@ -130,6 +131,17 @@ static int offline_read_dump(struct feed *feed, const struct conf *conf, const c
 	return offline_fail_sorting(offline, error, file);
 }
 
+/* A dump does not say when it was written. */
+static int offline_note_load(struct offline_store *offline, const char *dir)
+{
+	struct db_txn txn;
+	const int error = db_begin_write(offline->db, &txn);
+
+	if (!error)
+		audit_note_loss(&txn, 0, false);
+	return offline_fail(offline, error ?: db_commit(&txn), dir);
+}
+
 /* Loads the dump into a new store in the staging directory. */
 static int offline_load_staging(struct feed *feed, const struct conf *conf,
 				const struct staging_dir *staging, const char *file)
@@ -148,7 +160,7 @@ static int offline_load_staging(struct feed *feed, const struct conf *conf,
 		return offline_fail_file(offline, BM_EIO, file);
 	error = offline_read_dump(feed, conf, file);
 	close(feed->in);
-	return error;
+	return error ?: offline_note_load(offline, staging->dir);
 }
 
 /* A dump names its model in its first gallery. The load begins again with that model's pack. */
@@ -200,6 +212,10 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	unfinished_remove();
 	if (!error)
 		offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);
+	if (!error)
+		puts("repeat the erasures since the dump with `biomatch audit replay --from`; if "
+		     "there "
+		     "were none, run `biomatch audit replay --close`");
 	if (!error && *pack)
 		puts(pack);
 	return error;

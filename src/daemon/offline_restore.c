@@ -56,6 +56,7 @@ struct restoring {
 	struct audit_fork fork;
 	uint64_t entries, mended;
 	bool had_peer;
+	bool is_live; /* the backup comes from a running node, so nothing is lost */
 };
 
 static int offline_restore_staging(struct restoring *r, const char *file,
@@ -94,7 +95,8 @@ static int offline_restore_dated(struct restoring *r, const char *file,
 		return offline_fail_file(&r->offline, error, own);
 	snprintf(r->offline.message, DAEMON_MESSAGE_LEN,
 		 "%.160s is missing, and %.160s cannot be opened with this key; copy the first "
-		 "from another node, or the second from the backups",
+		 "from another node, or the second from the backups; if neither exists, see "
+		 "docs/fire.md",
 		 own, sealed);
 	return BM_ECONF;
 }
@@ -139,6 +141,11 @@ bool offline_shares_log(const struct conf *conf)
 	return !strcmp(conf->store.log, "postgresql");
 }
 
+static bool offline_stands_alone(const struct conf *conf)
+{
+	return !offline_shares_log(conf) && !conf->follow.leader;
+}
+
 static int offline_mark_restored(struct restoring *r)
 {
 	struct db_txn txn;
@@ -150,6 +157,8 @@ static int offline_mark_restored(struct restoring *r)
 	changes_mark_restored(&txn);
 	r->had_peer = changes_origin(&txn).doubt == CHANGES_RESTORED_PAIRED;
 	audit_fork_note(&txn, &r->fork);
+	if (!r->is_live)
+		audit_note_loss(&txn, r->fork.last_change_ms, !offline_stands_alone(r->conf));
 	series_end(&txn);
 	if (!error && !offline_shares_log(r->conf))
 		error = audit_fork_enter(&txn);
@@ -178,7 +187,9 @@ static int offline_finish_staging(struct restoring *r)
 static void offline_print_restored(const struct restoring *r)
 {
 	const int64_t seconds = r->fork.returned_to_ms / 1000;
-	const bool stands_alone = !offline_shares_log(r->conf) && !r->conf->follow.leader;
+	const char *when = offline_shares_log(r->conf) ? "if PostgreSQL was lost, too, "
+			   : r->conf->follow.leader    ? "unless it catches up, "
+						       : "";
 	char time[UTC_SIZE] = "its beginning";
 
 	if (seconds)
@@ -188,9 +199,11 @@ static void offline_print_restored(const struct restoring *r)
 		       r->mended);
 	printf("%s: restored and checked, %" PRIu64 " audit entries\n", r->conf->store.path,
 	       r->entries);
-	printf("the store returns to %s%s\n", time,
-	       stands_alone ? "; repeat later erasures with `biomatch audit replay`" : "");
-	if (stands_alone && r->had_peer)
+	printf("the store returns to %s", time);
+	if (!r->is_live)
+		printf("; %srepeat later erasures with `biomatch audit replay`", when);
+	putchar('\n');
+	if (offline_stands_alone(r->conf) && r->had_peer)
 		puts("this store had a peer: it answers nothing until its standby shows that it "
 		     "has no more, "
 		     "or until `biomatch standby promote --force`");
@@ -219,7 +232,7 @@ static int offline_complete_restore(struct restoring *r)
 int offline_restore_stream(const struct conf *conf, int fd, const struct envelope_key *key,
 			   char message[DAEMON_MESSAGE_LEN])
 {
-	struct restoring r = {.offline.message = message, .conf = conf};
+	struct restoring r = {.offline.message = message, .conf = conf, .is_live = true};
 	int error = offline_make_staging(&r.offline, conf, &r.staging);
 	char path[32];
 

@@ -31,6 +31,9 @@ int offline_fail_file(struct offline_store *offline, int error, const char *path
 int offline_fail_sorting(struct offline_store *offline, int error, const char *what);
 
 bool offline_shares_log(const struct conf *conf);
+struct nightly;
+/* Returns whether the dated key travels with the backups of this directory. */
+bool offline_seals_dated(const struct conf *conf, const struct nightly *nightly);
 
 /* Opens the keys and the packs. */
 int offline_open_inputs(struct offline_store *offline, const struct conf *conf) BM_MUST_CHECK;

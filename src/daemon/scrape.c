@@ -215,11 +215,14 @@ static void scrape_write_room(const struct ops *ops, FILE *out)
 static void scrape_write_backup(const struct ops *ops, FILE *out)
 {
 	const struct backup_status status = backup_status_read(db_path(ops->db));
-	const int64_t age_ms = clock_wall_ms() - status.good_ms;
+	const int64_t now_ms = clock_wall_ms(), others_ms = service_others_backup_ms(ops->service);
+	const double age_s = fmax((double)(now_ms - status.good_ms) / 1000, 0);
 
-	metrics_write_value(out, &metric_backup_age_seconds,
-			    age_ms > 0 ? (double)age_ms / 1000 : 0);
+	metrics_write_value(out, &metric_backup_age_seconds, age_s);
+	metrics_write_value(out, &metric_register_backup_age_seconds,
+			    fmin(age_s, fmax((double)(now_ms - others_ms) / 1000, 0)));
 	metrics_write_value(out, &metric_backup_failed, status.failed);
+	metrics_write_value(out, &metric_replay_awaited, service_awaits_replay(ops->service));
 }
 
 /* The head of the audit log; it stops when nothing is decided, or nothing can be. */

@@ -15,7 +15,7 @@
 #include "store/changes/requests.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
-#include "store/sharedlog/sharedlog.h"
+#include "store/sharedlog/probe.h"
 
 /* Longer than for a write: no endpoint is waiting. */
 #define SEED_PATIENCE_NS (120 * CLOCK_NS_PER_SEC)
@@ -256,18 +256,130 @@ static int seed_run(struct seed *seed)
 	return error;
 }
 
-/* The next backup then shows the other nodes that its audit log is this node's. */
-static int seed_name_audit(struct seed *seed, const char *node)
+/*
+ * The next backup then shows the other nodes that its audit log is this node's. If the store was
+ * restored, the log now lacks all that the store lacks.
+ */
+static int seed_mark_store(struct seed *seed, const char *node)
 {
 	const int error = db_begin_write(seed->db, &seed->txn);
+	struct audit_replay_due due;
 
 	if (error)
 		return error;
 	audit_set_node(&seed->txn, node);
+	due = audit_replay_due(&seed->txn);
+	if (due.pending || due.round % 2)
+		due.pending = AUDIT_HAS_LOST;
+	audit_set_replay_due(&seed->txn, due);
 	return db_commit(&seed->txn);
 }
 
-int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+/*
+ * A restored log holds people who were erased since, so its changes and replies go. Audit logs and
+ * notices stay. The SQL fails if the log has grown, since it may be kept and run again by mistake.
+ */
+static void seed_print_emptying(FILE *out, uint64_t log_end, uint64_t store_end)
+{
+	fprintf(out,
+		"BEGIN;\nLOCK biomatch.head;\n"
+		"DO $$ BEGIN IF (SELECT sequence FROM biomatch.head) <> %" PRIu64 " THEN\n"
+		"  RAISE 'the log has changed; run biomatchd --log-seed --dry-run again'; END IF; "
+		"END $$;\n"
+		"UPDATE biomatch.request SET sealed = NULL, wrap = NULL, dated = NULL "
+		"WHERE length(request) <= 32;\n"
+		"TRUNCATE biomatch.head, biomatch.entry;\n",
+		log_end);
+	/* Otherwise the positions of lost nodes would cut the new ones off. */
+	if (log_end > store_end)
+		fputs("UPDATE biomatch.node SET applied = 0;\n", out);
+	fputs("COMMIT;\n", out);
+}
+
+/* Sets *fault to why the store cannot simply follow the log, or to NULL if it can. */
+static int seed_judge_log(struct seed *seed, const struct sharedlog_view **view, const char **fault)
+{
+	const struct changes_place *head = &seed->head;
+	const char *why;
+	int error = sharedlog_read(seed->log, head->sequence, 0, seed_deadline(), view);
+
+	*fault = NULL;
+	if (error || !(*view)->is_begun)
+		return error;
+	if ((*view)->head.sequence < head->sequence)
+		*fault = "is older than this store";
+	else if ((*view)->base.sequence > head->sequence)
+		*fault = "begins after this store ends";
+	if (*fault)
+		return 0;
+	error = sharedlog_probe_dated(seed->log, seed_deadline(), &why);
+	if (error == BM_ECONF) {
+		*fault = "is not under this node's dated key";
+		return 0;
+	}
+	/* The entry at the store's place comes first, unless the log begins there. */
+	if (!error)
+		error = sharedlog_read(seed->log, head->sequence - (head->sequence > 0), 1,
+				       seed_deadline(), view);
+	if (!error && head->sequence && memcmp(&(*view)->base, head, sizeof(*head)) != 0 &&
+	    !((*view)->n && !memcmp(&(*view)->entries[0].place, head, sizeof(*head))))
+		*fault = "has another history than this store";
+	return error;
+}
+
+/* Says on standard error what the log needs, and prints the SQL that empties it if that is due. */
+static int seed_advise(struct seed *seed)
+{
+	const struct sharedlog_view *view;
+	const char *fault;
+	int error = db_begin_read(seed->db, &seed->txn);
+
+	if (error)
+		return error;
+	error = changes_head(&seed->txn, &seed->head);
+	db_abort(&seed->txn);
+	error = error ?: seed_judge_log(seed, &view, &fault);
+	if (error)
+		return error;
+	if (!view->is_begun) {
+		fputs("biomatchd: the log is empty, and can be seeded\n", stderr);
+	} else if (!fault) {
+		fputs("biomatchd: the log has all changes of this store, so it needs no seeding; "
+		      "start the daemon\n",
+		      stderr);
+	} else {
+		fprintf(stderr,
+			"biomatchd: the log %s; to replace its %" PRIu64 " changes by this store's "
+			"%" PRIu64 ", let the database's administrator run the printed SQL first\n",
+			fault, view->head.sequence, seed->head.sequence);
+		seed_print_emptying(stdout, view->head.sequence, seed->head.sequence);
+	}
+	return 0;
+}
+
+/* A new connection follows a refusal, which leaves the log's head locked. */
+static void seed_explain(struct seed *seed, int error, const char *path)
+{
+	if (error == BM_EPRUNED)
+		snprintf(seed->message, DAEMON_MESSAGE_LEN,
+			 "LOG_DIVERGED: the log is older than the changes or the dated key that "
+			 "this "
+			 "node keeps; empty it first, as in " SEED_PAGE);
+	else if (error == BM_EDIVERGED)
+		snprintf(seed->message, DAEMON_MESSAGE_LEN,
+			 "LOG_DIVERGED: the log holds changes that this store does not have; seed "
+			 "an "
+			 "empty one only if those are to be given up");
+	else
+		(void)seed_fail(seed, error, path);
+	if (error != BM_EPRUNED && error != BM_EDIVERGED)
+		return;
+	sharedlog_disconnect(seed->log);
+	if (sharedlog_connect(seed->log, seed_deadline()) || seed_advise(seed))
+		fputs("biomatchd: for the SQL that empties the log, add --dry-run\n", stderr);
+}
+
+int offline_log_seed(const struct conf *conf, bool is_dry_run, char message[DAEMON_MESSAGE_LEN])
 {
 	struct seed seed = {.message = message};
 	int error = seed_need_log(conf, message);
@@ -276,28 +388,24 @@ int offline_log_seed(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		return error;
 	error = seed_open(&seed, conf);
 	if (!error) {
-		error = seed_run(&seed) ?: seed_name_audit(&seed, conf->store.postgresql.node);
-		if (error == BM_EPRUNED)
-			snprintf(message, DAEMON_MESSAGE_LEN,
-				 "LOG_DIVERGED: the log is older than the changes or the dated key "
-				 "that this node keeps; empty it first, as in " SEED_PAGE);
-		else if (error == BM_EDIVERGED)
-			snprintf(message, DAEMON_MESSAGE_LEN,
-				 "LOG_DIVERGED: the log holds changes that this store does not "
-				 "have; "
-				 "seed an empty one");
-		else if (error)
-			(void)seed_fail(&seed, error, conf->store.path);
+		error = is_dry_run ? seed_advise(&seed)
+				   : seed_run(&seed) ?: seed_mark_store(&seed, conf->store.postgresql.node);
+		if (error)
+			seed_explain(&seed, error, conf->store.path);
 	}
 	sharedlog_close(seed.log);
 	db_close(seed.db);
 	keys_close(seed.keys);
-	if (!error)
-		printf("%s: the log has %" PRIu64 " changes and %" PRIu64 " answers more\n",
-		       conf->store.path, seed.changes, seed.requests);
-	if (!error && seed.continues && seed.changes)
+	if (error || is_dry_run)
+		return error;
+	printf("%s: the log has %" PRIu64 " changes and %" PRIu64 " answers more\n",
+	       conf->store.path, seed.changes, seed.requests);
+	if (seed.continues && seed.changes) {
 		fputs("biomatchd: the log was not empty; if it was restored, it still holds the "
-		      "data that these changes have erased; see " SEED_PAGE "\n",
+		      "data that these changes have erased; run this SQL then, and seed again; "
+		      "see " SEED_PAGE "\n",
 		      stderr);
-	return error;
+		seed_print_emptying(stderr, seed.head.sequence, seed.head.sequence);
+	}
+	return 0;
 }

@@ -29,6 +29,11 @@ struct service_holds {
 };
 void service_cut_holds(struct service *service, struct service_holds *out);
 
+/* Returns when another node's newest backup began. Returns 0 if this daemon's timer keeps some. */
+int64_t service_others_backup_ms(struct service *service);
+/* Returns whether a restore, here or at another daemon, may have brought erased people back. */
+bool service_awaits_replay(const struct service *service);
+
 /* Writes the other nodes' metrics of travellers and sites, with the further label `peer`. */
 void service_write_other_figures(struct service *service, FILE *out);
 

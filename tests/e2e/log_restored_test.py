@@ -81,11 +81,10 @@ class RestoredTest(Upkept):
         self.refused(UNAVAILABLE, "LOG_UNAVAILABLE", "", self.call, site, "Enrol", subject_id="refused", reference=self.face())
 
     def follow_the_manual(self, site: Site) -> None:
-        self.psql(re.findall(r"(?s)```sql(.*?)```", WAY_BACK)[0])
-        for program, word in re.findall(r"(?m)^ +sudo (\w+) (\S+)", WAY_BACK):
+        for program, words in re.findall(r"(?m)^ +sudo (\w+) (.+)", WAY_BACK):
             if program == "systemctl":
-                {"stop": Site.stop, "start": self.serve}[word](site)
-            elif "-- Step" in (printed := site.offline(word)):
+                {"stop": Site.stop, "start": self.serve}[words.split()[0]](site)
+            elif re.search("-- Step|TRUNCATE", printed := site.offline(*words.split())):
                 self.psql(printed)
 
     @contextlib.contextmanager
@@ -136,10 +135,13 @@ class RestoredTest(Upkept):
             self.assertEqual((b.last_resort(), b.ask("outage", "extend", "12").returncode), ("CUT_OFF", 0))
             self.assert_no_write(b)
             a.stop()
-            self.assertIn("empty it first", a.biomatchd("--log-seed").stderr)
+            refusal = a.biomatchd("--log-seed")
+            self.assertIn("empty it first", refusal.stderr)
+            self.assertIn("TRUNCATE", refusal.stdout)
             self.cross(*self.serve(a))
             self.follow_the_manual(a)
             self.enrol(b, "afterwards")
+        self.assertIn("the log has changed", self.postgres.psql(refusal.stdout, "primary").stderr)
         self.assertEqual((self.psql(erased), b.daemon.metrics()["biomatch_log_diverged"]), ("", 0))
         self.assertEqual(len(set(digests(a, b)[1])), 1)
         self.assertIn("hall-3", self.psql("SELECT name FROM biomatch.node JOIN biomatch.audit USING (node) WHERE version = 'retired'"))

@@ -556,6 +556,32 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupold
       - {eval_time: 85m, alertname: BiomatchBackupOld, exp_alerts: []}
 
+  - name: BiomatchBackupOld spares a node whose register another node backs up
+    interval: 1m
+    input_series:
+      - series: 'biomatch_backup_age_seconds{instance="a:8444",job="biomatchd"}'
+        values: '1800000000x79'
+      - series: 'biomatch_register_backup_age_seconds{instance="a:8444",job="biomatchd"}'
+        values: '3600+60x79'
+    alert_rule_test:
+      - {eval_time: 75m, alertname: BiomatchBackupOld, exp_alerts: []}
+
+  - name: BiomatchReplayAwaited
+    interval: 1m
+    input_series:
+      - series: 'biomatch_replay_awaited{instance="a:8444",job="biomatchd"}'
+        values: '0x4 1x9 0x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchReplayAwaited, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BiomatchReplayAwaited
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: After a restore, erased people may be back until the audit log is replayed.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreplayawaited
+      - {eval_time: 20m, alertname: BiomatchReplayAwaited, exp_alerts: []}
+
   - name: BiomatchRecordsDamaged
     interval: 1m
     input_series:

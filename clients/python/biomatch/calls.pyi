@@ -1201,6 +1201,7 @@ class Calls:
         handles: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
         restore_entry: _checks.Lenient[int | None] = ...,
         dry_run: _checks.Lenient[bool | None] = ...,
+        end: _checks.Lenient[_recovery_service.ReplayEnd | _types.ReplayEndName | None] = ...,
     ) -> _recovery_service.RepeatErasuresResponse:
         """Erases what lost entries had erased, repeats their protections, and reports their legal holds."""
 
@@ -2390,5 +2391,6 @@ class AsyncCalls:
         handles: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
         restore_entry: _checks.Lenient[int | None] = ...,
         dry_run: _checks.Lenient[bool | None] = ...,
+        end: _checks.Lenient[_recovery_service.ReplayEnd | _types.ReplayEndName | None] = ...,
     ) -> _recovery_service.RepeatErasuresResponse:
         """Erases what lost entries had erased, repeats their protections, and reports their legal holds."""

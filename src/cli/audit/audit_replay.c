@@ -5,8 +5,28 @@
 #include <stdlib.h>
 
 /*
- * Lists the store's restores. With --from, it only asks whether the service can repeat protections.
+ * A node that has joined a restored one has the same loss, but its own audit log has no such
+ * restore, or a later one. So the time that the service names counts, too.
  */
+static void replay_cover_loss(struct replay *replay)
+{
+	const struct audit_restores *restores = &replay->restores;
+	const int64_t since_ms = replay->lost_since_ms;
+
+	for (size_t i = 0; i < restores->n; i++) {
+		if (restores->at[i].time_ms >= since_ms &&
+		    replay_since_ms(replay, &restores->at[i]) <= since_ms)
+			return;
+	}
+	if (restores->n && restores->at[restores->n - 1].time_ms >= since_ms) {
+		restores->at[restores->n - 1].last_change_ms = since_ms;
+	} else {
+		replay->restores.n = 0;
+		replay->cli->options.from_s = since_ms / 1000;
+	}
+}
+
+/* Lists the store's restores. With --from or --close, it only asks for the service's state. */
 static int replay_list_restores(struct replay *replay)
 {
 	struct audit_restores *restores = &replay->restores;
@@ -20,12 +40,16 @@ static int replay_list_restores(struct replay *replay)
 		if (result)
 			return result;
 		replay->service_protects = page->repeats_protections;
-		if (cli->options.from_s)
+		replay->is_awaited = page->awaits_replay;
+		replay->lost_since_ms = audit_time_ms(page->lost_since);
+		if (cli->options.from_s || cli->options.close)
 			return EXIT_DONE;
 		request.first = page->next;
 		result = audit_restores_add(cli, page->entries, page->n_entries, restores);
 	} while (!result && request.first);
-	if (result || restores->n)
+	if (!result && replay->lost_since_ms)
+		replay_cover_loss(replay);
+	if (result || restores->n || cli->options.from_s)
 		return result;
 	return audit_failf(
 		cli, EXIT_NO, 0,
@@ -50,38 +74,79 @@ static int replay_print(const struct replay *replay)
 				   "protections: %" PRIu64, replay->protections);
 		if (reaches)
 			print_fact("up to", "%s; the files have no later lost entry", reaches);
+		if (replay->is_awaited && !o->dry_run)
+			print_fact("still open",
+				   "the service warns until a replay leaves no erasure "
+				   "undone, or until `audit replay --close`");
 		return EXIT_DONE;
 	}
-	root = json_pack("{s:I,s:I,s:I,s:s*,s:O,s:O,s:I,s:O}", "encounters",
+	root = json_pack("{s:I,s:I,s:I,s:s*,s:O,s:O,s:I,s:O,s:b}", "encounters",
 			 (json_int_t)replay->encounters, "subjects", (json_int_t)replay->subjects,
 			 "galleries", (json_int_t)replay->galleries, "up_to", reaches, "tasks",
 			 replay->tasks, "warnings", replay->warnings, "protections",
-			 (json_int_t)replay->protections, "not_repeated", replay->listed);
+			 (json_int_t)replay->protections, "not_repeated", replay->listed,
+			 "awaits_replay", replay->is_awaited);
 	result = json_print(root, 0);
 	json_decref(root);
 	return result;
 }
 
+/* Lost enrolments and holds do not count here: the warning is about erased people alone. */
+static bool replay_is_complete(const struct replay *replay)
+{
+	const struct options *o = &replay->cli->options;
+
+	if (o->dry_run || replay->leaves_erasure || json_array_size(replay->warnings))
+		return false;
+	return !replay->lost_since_ms || o->from_s * 1000 <= replay->lost_since_ms;
+}
+
+static int replay_files(struct replay *replay)
+{
+	int result = replay_read(replay) ?: replay_send(replay) ?: replay_list(replay);
+
+	if (!result && replay->is_awaited && replay_is_complete(replay))
+		result = replay_end(replay, BIOMATCH__V1__REPLAY_END__REPLAY_END_COMPLETE);
+	if (!result)
+		result = replay_print(replay);
+	if (!result && (json_array_size(replay->tasks) || json_array_size(replay->warnings) ||
+			json_array_size(replay->listed)))
+		result = EXIT_REFER;
+	return result;
+}
+
+static int replay_close(struct replay *replay)
+{
+	const bool was_awaited = replay->is_awaited;
+	const int result =
+		was_awaited ? replay_end(replay, BIOMATCH__V1__REPLAY_END__REPLAY_END_DECLARED)
+			    : EXIT_DONE;
+
+	if (result)
+		return result;
+	if (replay->cli->options.json)
+		return json_tell(json_pack("{s:b}", "closed", was_awaited));
+	puts(was_awaited ? "The warning about the restore has ended, and the audit log says so."
+			 : "This daemon awaits no replay.");
+	return EXIT_DONE;
+}
+
 int run_audit_replay(struct cli *cli)
 {
-	struct replay replay = {.cli = cli,
-				.warnings = json_array(),
-				.tasks = json_array(),
-				.groups = json_object(),
-				.listed = json_array()};
-	int result = replay_list_restores(&replay);
+	const struct options *o = &cli->options;
+	struct replay replay = {.cli = cli};
+	int result;
 
+	if (o->close ? o->n_args || o->dry_run || o->from_s : !o->n_args)
+		return audit_failf(cli, EXIT_USAGE, 0,
+				   "give the files of the lost entries, or --close alone");
+	replay.warnings = json_array();
+	replay.tasks = json_array();
+	replay.groups = json_object();
+	replay.listed = json_array();
+	result = replay_list_restores(&replay);
 	if (!result)
-		result = replay_read(&replay);
-	if (!result)
-		result = replay_send(&replay);
-	if (!result)
-		result = replay_list(&replay);
-	if (!result)
-		result = replay_print(&replay);
-	if (!result && (json_array_size(replay.tasks) || json_array_size(replay.warnings) ||
-			json_array_size(replay.listed)))
-		result = EXIT_REFER;
+		result = o->close ? replay_close(&replay) : replay_files(&replay);
 	json_decref(replay.warnings);
 	json_decref(replay.tasks);
 	json_decref(replay.groups);

@@ -37,8 +37,11 @@ struct replay {
 	struct replay_array writes;    /* that are listed if they are lost */
 	json_t *groups, *listed; /* of those writes: all by a key, and those with a lost one */
 	bool service_protects;
-	bool is_same_log;   /* the files join the service's log where it was last restored */
-	int64_t reaches_ms; /* the last lost entry of the files; 0 if they have none */
+	bool is_awaited;       /* the service warns that erased people may be back */
+	int64_t lost_since_ms; /* by the service; 0 if it does not know */
+	bool leaves_erasure;   /* a task is an erasure that was not repeated */
+	bool is_same_log;      /* the files join the service's log where it was last restored */
+	int64_t reaches_ms;    /* the last lost entry of the files; 0 if they have none */
 	json_t *warnings, *tasks;
 	uint64_t encounters, subjects, galleries, protections;
 };
@@ -77,9 +80,13 @@ int replay_note_write(struct replay *replay, const Biomatch__V1__AuditEntry *ent
 		      const uint8_t *hash, const char *advice) BM_MUST_CHECK;
 int replay_list(struct replay *replay) BM_MUST_CHECK;
 
-/* audit_replay_read.c: collects the events of the files that the arguments name. */
+/* audit_replay_read.c: returns when the lost time of a restore, or with NULL of --from, begins. */
+int64_t replay_since_ms(const struct replay *replay, const struct audit_restored *restore);
+/* Collects the events of the files that the arguments name. */
 int replay_read(struct replay *replay) BM_MUST_CHECK;
 /* audit_replay_send.c: has the service find their subjects and repeat them. */
 int replay_send(struct replay *replay) BM_MUST_CHECK;
+/* Ends the service's warning. */
+int replay_end(struct replay *replay, Biomatch__V1__ReplayEnd why) BM_MUST_CHECK;
 
 #endif

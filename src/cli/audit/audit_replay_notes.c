@@ -5,6 +5,8 @@
 
 #include "audit_replay.h"
 
+#define TASK(name) BIOMATCH__V1__RECOVERY_TASK_KIND__RECOVERY_TASK_KIND_##name
+
 int replay_push(const struct replay *replay, struct replay_array *array, const void *element,
 		size_t size)
 {
@@ -92,6 +94,10 @@ int replay_count(struct replay *replay, const Biomatch__V1__RepeatErasuresRespon
 	replay->galleries += response->galleries;
 	replay->protections += response->protections;
 	for (size_t i = 0; i < response->n_tasks; i++) {
+		const Biomatch__V1__RecoveryTaskKind kind = response->tasks[i]->kind;
+
+		replay->leaves_erasure |= kind != TASK(HOLD_LOST) && kind != TASK(RELEASE_LOST) &&
+					  kind != TASK(PROTECTION_LOST);
 		if (!replay->cli->options.json)
 			replay_print_task(response->tasks[i]);
 		if (json_array_append_new(replay->tasks, message_json(&response->tasks[i]->base)))

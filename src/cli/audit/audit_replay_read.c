@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "audit_replay.h"
@@ -22,12 +23,11 @@ struct replay_reading {
 	struct replay *replay;
 	const struct audit_restored *newest; /* NULL with --from */
 	bool has_whole_seconds;              /* the current file */
-	bool has_older;                      /* the files begin before the newest lost time */
-	uint8_t kept[AUDIT_HASH_LEN]; /* the last entry that follows from the newest restore */
-	struct replay_array runs;     /* of the newest lost time */
+	uint8_t kept[AUDIT_HASH_LEN];    /* the last entry that follows from the newest restore */
+	struct replay_array runs, older; /* of the newest lost time, and from before it */
 };
 
-static int64_t replay_since_ms(const struct replay *replay, const struct audit_restored *restore)
+int64_t replay_since_ms(const struct replay *replay, const struct audit_restored *restore)
 {
 	if (!restore)
 		return replay->cli->options.from_s * 1000;
@@ -132,16 +132,12 @@ static bool replay_note_branch(struct replay_reading *r, const Biomatch__V1__Aud
 
 static int replay_note_number(struct replay_reading *r, uint64_t sequence, int64_t ms)
 {
-	struct replay_run *last =
-		r->runs.n ? (struct replay_run *)r->runs.at + r->runs.n - 1 : NULL;
+	struct replay_array *runs = replay_is_before(r, ms, r->newest) ? &r->older : &r->runs;
+	struct replay_run *last = runs->n ? (struct replay_run *)runs->at + runs->n - 1 : NULL;
 	const struct replay_run run = {sequence, sequence, ms + (r->has_whole_seconds ? 999 : 0)};
 
-	if (replay_is_before(r, ms, r->newest)) {
-		r->has_older = true;
-		return EXIT_DONE;
-	}
 	if (!last || last->last + 1 != sequence)
-		return replay_push(r->replay, &r->runs, &run, sizeof(run));
+		return replay_push(r->replay, runs, &run, sizeof(run));
 	*last = (struct replay_run){last->first, sequence, run.last_ms};
 	return EXIT_DONE;
 }
@@ -231,6 +227,22 @@ static int replay_compare_runs(const void *a, const void *b)
 	return (x->first > y->first) - (x->first < y->first);
 }
 
+static int replay_compare_ends(const void *a, const void *b)
+{
+	const struct replay_run *x = a, *y = b;
+
+	return (x->last > y->last) - (x->last < y->last);
+}
+
+/* Each node numbers its own entries. So no gap lies before a run that continues an older entry. */
+static bool replay_continues_older(const struct replay_reading *r, const struct replay_run *run)
+{
+	const struct replay_run before = {.last = run->first - 1};
+
+	return r->older.n &&
+	       bsearch(&before, r->older.at, r->older.n, sizeof(before), replay_compare_ends);
+}
+
 /* Warns of the lost entries that no file has. */
 static int replay_check_runs(struct replay_reading *r)
 {
@@ -243,16 +255,20 @@ static int replay_check_runs(struct replay_reading *r)
 		r->newest ? r->newest->returned_to_ms : replay_since_ms(replay, NULL), time);
 
 	replay_sort(&r->runs, sizeof(*runs), replay_compare_runs);
+	replay_sort(&r->older, sizeof(*runs), replay_compare_ends);
 	runs = r->runs.at;
 	for (size_t i = 0; i < r->runs.n; i++) {
+		/* A lower number may be another node's, so its time has to decide. */
+		if (runs[i].last >= next ||
+		    (r->newest && runs[i].last_ms - 999 > r->newest->returned_to_ms))
+			replay->reaches_ms = MAX(replay->reaches_ms, runs[i].last_ms);
 		if (runs[i].last < next)
 			continue;
-		if (next && runs[i].first > next) {
+		if (next && runs[i].first > next && !replay_continues_older(r, &runs[i])) {
 			first = first ? first : next;
 			missing += runs[i].first - next;
 		}
 		next = runs[i].last + 1;
-		replay->reaches_ms = runs[i].last_ms;
 	}
 	if (r->newest && !replay->is_same_log && replay->reaches_ms <= r->newest->returned_to_ms)
 		replay->reaches_ms = 0;
@@ -264,7 +280,7 @@ static int replay_check_runs(struct replay_reading *r)
 				   "entries that are missing or damaged in the files: %" PRIu64
 				   ", from entry %" PRIu64 " on",
 				   missing, first);
-	if (!replay->is_same_log && !r->has_older)
+	if (!replay->is_same_log && !r->older.n)
 		return replay_warn(replay, "the files do not reach back to %s; add the older ones",
 				   since);
 	return EXIT_DONE;
@@ -322,5 +338,6 @@ int replay_read(struct replay *replay)
 	replay_settle(&r, &replay->events);
 	replay_settle(&r, &replay->gallery_events);
 	free(r.runs.at);
+	free(r.older.at);
 	return result;
 }

@@ -354,6 +354,19 @@ static int replay_send_gallery(struct replay_sending *s, struct replay_event *co
 	return result ? result : replay_call_deletion(s);
 }
 
+int replay_end(struct replay *replay, Biomatch__V1__ReplayEnd why)
+{
+	Biomatch__V1__RepeatErasuresRequest request = BIOMATCH__V1__REPEAT_ERASURES_REQUEST__INIT;
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)replay->cli->options.purpose;
+	request.end = why;
+	result = cli_call(replay->cli, &repeat_method, &request.base, &reply);
+	replay->is_awaited = result != EXIT_DONE;
+	return result;
+}
+
 int replay_send(struct replay *replay)
 {
 	struct replay_event *const *events = replay->gallery_events.at;

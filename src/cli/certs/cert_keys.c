@@ -23,7 +23,9 @@ int run_cert_key(struct cli *cli)
 		return cli_fail_file(cli, "write the store key", error);
 	if (cli->options.json)
 		return json_tell(json_pack("{s:i}", "written", 1));
-	printf("wrote %s; keep a copy in a safe place\n", cli->options.args[0]);
+	/* This command cannot know the key's use. A kept dated key would open erased data. */
+	printf("wrote %s; a store key needs an offline copy, and a dated key must have none\n",
+	       cli->options.args[0]);
 	return EXIT_DONE;
 }
 

@@ -35,14 +35,12 @@
 #include "policy/members.h"
 #include "roll.h"
 
-#define URI_PREFIX         "biomatch://"
-#define ALERTS_LISTED      8   /* more of one name share a line */
-#define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
-#define WAIT_MS            3000
-#define LEAST_SPACE        ((uint64_t)1 << 30)
-#define CONNECTION_FILES   64 /* what the daemon has open beside its connections */
-#define BACKUP_KEY         "/etc/biomatchd/backup.pub"
-#define BACKUP_OLD_SECONDS (36 * 3600) /* as for the alert BiomatchBackupOld */
+#define URI_PREFIX       "biomatch://"
+#define ALERTS_LISTED    8   /* more of one name share a line */
+#define SIZE_USED        0.8 /* as in the alert BiomatchGalleryOutgrows */
+#define WAIT_MS          3000
+#define LEAST_SPACE      ((uint64_t)1 << 30)
+#define CONNECTION_FILES 64 /* what the daemon has open beside its connections */
 
 static void doctor_kernel(struct doctor *d)
 {
@@ -363,71 +361,6 @@ static void doctor_size(struct doctor *d, const char *line)
 		   gallery, 100 * used, limit, purpose);
 }
 
-/* Returns the value of a metric without labels, or -1. */
-static double doctor_metric(const char *metrics, const char *name)
-{
-	char start[80];
-	const int len = snprintf(start, sizeof(start), "\n%s ", name);
-	const char *line = strstr(metrics, start);
-
-	return line ? strtod(line + len, NULL) : -1;
-}
-
-/* Returns the commands for a backup, and for its key if there is none. */
-static const char *doctor_fix_backup(struct doctor *d)
-{
-	const char *path = PATH_IN(d->folder, "backup.pub"), *key = QUOTED(path);
-	char backup[2 * PATH_MAX + 128] = "systemctl start biomatchd-backup";
-
-	if (!doctor_has_units(d))
-		snprintf(backup, sizeof(backup),
-			 "biomatchd --backup=$(date +%%Y%%m%%d-%%H%%M%%S).backup --key=%s%s", key,
-			 d->config_option);
-	if (!access(path, F_OK))
-		return doctor_fix(d, "%s", backup);
-	return doctor_fix(d,
-			  "(test -e backup.key || openssl genpkey -algorithm EC -pkeyopt "
-			  "group:P-256 -out backup.key) && "
-			  "openssl pkey -in backup.key -pubout -out %s && chmod 644 %s && %s  # "
-			  "then move backup.key to another machine",
-			  key, key, backup);
-}
-
-static void doctor_backup(struct doctor *d, const char *metrics)
-{
-	static const char *const is_failed[] = {"systemctl", "--quiet", "is-failed",
-						"biomatchd-backup.service", NULL};
-	static const char *const has_timer[] = {"systemctl", "--quiet", "is-enabled",
-						"biomatchd-backup.timer", NULL};
-	const double age = doctor_metric(metrics, "biomatch_backup_age_seconds");
-	const bool is_old = age > BACKUP_OLD_SECONDS;
-	char last[64] = "there is no good one yet";
-
-	/* Earlier versions of the service do not have this metric. */
-	if (age < 0)
-		return;
-	/* If there has never been a backup, the age counts from 1970. */
-	if (age < (double)time(NULL) / 2)
-		snprintf(last, sizeof(last), "the last good one is %.0f hours old",
-			 floor(age / 3600));
-	if (doctor_has_units(d) && access(BACKUP_KEY, F_OK) && local_run(has_timer))
-		doctor_say(d, is_old ? DOCTOR_LACKS : DOCTOR_WARN, "backup",
-			   is_old ? doctor_fix_backup(d)
-				  : "systemctl disable --now biomatchd-backup.timer  # if another "
-				    "machine takes the backups",
-			   "the timer makes none without " BACKUP_KEY "; %s", last);
-	else if (doctor_metric(metrics, "biomatch_backup_failed") > 0 ||
-		 (doctor_has_units(d) && local_run(is_failed)))
-		doctor_say(d, DOCTOR_LACKS, "backup",
-			   doctor_has_units(d) ? "systemctl start biomatchd-backup || journalctl "
-						 "-n 20 -u biomatchd-backup"
-					       : doctor_fix_backup(d),
-			   "the last one has failed; %s", last);
-	else
-		doctor_say(d, is_old ? DOCTOR_LACKS : DOCTOR_GOOD, "backup", doctor_fix_backup(d),
-			   "%s", last);
-}
-
 static void doctor_failing_job(struct doctor *d, const struct reading *all,
 			       const struct sample *sample)
 {
@@ -477,6 +410,7 @@ static void doctor_reading(struct doctor *d, const char *metrics)
 
 	if (!text || reading_parse(text, &d->metrics))
 		return;
+	doctor_backups(d, metrics);
 	doctor_jobs(d, &d->metrics);
 	doctor_log(d, &d->metrics);
 	doctor_galleries(d, &d->metrics);
@@ -491,7 +425,6 @@ static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 
 	if (fetch_page(host, port, "/metrics", WAIT_MS, &text, &ok))
 		return;
-	doctor_backup(d, text);
 	doctor_reading(d, text);
 	for (const char *line = strtok_r(text, "\n", &rest); ok && line;
 	     line = strtok_r(NULL, "\n", &rest)) {

@@ -15,7 +15,7 @@ static const struct {
 	{"no_backup", "has no nightly backup of the last three days",
 	 "on that node: systemctl start biomatchd-backup"},
 	{"no_copy", "has no current backup that is confirmed on another machine",
-	 "run its copy job, which ends with biomatchd --confirm-copy"},
+	 "on a node that makes the backups: systemctl start biomatchd-copy"},
 	{"old_backup", "keeps a backup from before this version or this log",
 	 "wait until its timer has removed that backup"},
 };

@@ -42,6 +42,9 @@ static const char *cutting_find_cause(const struct roster_node *node, const stru
 		return "away";
 	if (!backups->keep_ms)
 		return "keeps_all";
+	/* One node's backups are enough. But those that a node has must be able to catch up. */
+	if (backups->oldest_ms == INT64_MAX)
+		return NULL;
 	if (backups->newest_ms < stale_ms)
 		return "no_backup";
 	if (backups->copy.began_ms && (backups->copy.began_ms < stale_ms || !log->has_place))
@@ -60,7 +63,8 @@ static int cutting_add_node(struct cutting_plan *plan, struct sharedlog *log,
 	if (error)
 		return error;
 	cutting_hold(&plan->holds, node->name, cutting_find_cause(node, &view));
-	plan->kept = MIN(plan->kept, backups->position);
+	if (backups->oldest_ms != INT64_MAX)
+		plan->kept = MIN(plan->kept, backups->position);
 	if (view.has_place)
 		plan->copied = MAX(plan->copied, copy->sequence);
 	plan->keep_ms = MAX(plan->keep_ms, backups->keep_ms);
@@ -82,7 +86,8 @@ static int cutting_make_plan(struct service *service, struct cutting_plan *plan)
 	}
 	arena_deinit(&arena);
 	if (!plan->copied && !plan->holds.n)
-		cutting_hold(&plan->holds, cluster->node, "no_copy");
+		cutting_hold(&plan->holds, cluster->node,
+			     plan->kept == UINT64_MAX ? "no_backup" : "no_copy");
 	if (!plan->can_cut)
 		cutting_hold(&plan->holds, cluster->node, "schema");
 	return error;

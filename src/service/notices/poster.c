@@ -1,11 +1,13 @@
 /* The thread of notices.h. Each turn reads the roster, posts, and reads what has changed. */
 #include <poll.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/ticker.h"
 #include "notices.h"
+#include "service/cluster.h"
 #include "service/core/route.h"
 
 #define NOTICES_REST_MS  50
@@ -82,6 +84,22 @@ bool notices_are_partial(struct service *service)
 	return is_partial;
 }
 
+int64_t service_others_backup_ms(struct service *service)
+{
+	const struct roster *roster;
+	int64_t newest_ms = 0;
+
+	if (!service->notices || roster_own_backups(service).newest_ms)
+		return 0;
+	roster = notices_lock(service);
+	for (size_t i = 0; i < roster->n; i++) {
+		if (!roster->nodes[i].is_own && !roster->nodes[i].is_retired)
+			newest_ms = MAX(newest_ms, roster->nodes[i].state.backups.newest_ms);
+	}
+	notices_unlock(service);
+	return newest_ms;
+}
+
 struct batch_pool *notices_pool(const struct service *service)
 {
 	return service->notices ? service->notices->pool : service->read;
@@ -134,6 +152,9 @@ static int notices_tell(struct notices *notices, const struct roster *roster, bo
 	memcpy(state.topics, own->state.topics, sizeof(state.topics));
 	roster_describe(notices->service, &state);
 	state.backups = roster_own_backups(notices->service);
+	error = roster_agree_on_replay(notices->service, roster, &state.replay);
+	if (error)
+		return error;
 	/* When the daemon leaves, only the figures outlive their feature. */
 	error = notices_post(notices, &state, is_last ? ROSTER_FIGURES + 1 : ROSTER_TOPICS, arena);
 	if (error || (state.counted_us && !is_last && clock_monotonic_ns() < notices->count_ns))
@@ -205,7 +226,7 @@ static int notices_hear(struct notices *notices, struct roster *roster, struct a
 	if (error)
 		return error;
 	pthread_mutex_lock(&notices->lock);
-	notices->roster = (struct roster){roster->now_us, roster->nodes, n};
+	notices->roster = (struct roster){roster->now_us, roster->nodes, n, roster->started_us};
 	notices->arena = *arena;
 	pthread_mutex_unlock(&notices->lock);
 	*arena = former;

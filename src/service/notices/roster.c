@@ -92,7 +92,7 @@ int roster_read(struct service *service, int64_t deadline_ns, struct arena *aren
 		return BM_ENOMEM;
 	for (size_t i = 0; i < members.n; i++)
 		roster_take(&members.list[i], members.now_us, &nodes[i]);
-	*out = (struct roster){members.now_us, nodes, members.n};
+	*out = (struct roster){members.now_us, nodes, members.n, members.started_us};
 	return 0;
 }
 

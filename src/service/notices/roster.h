@@ -9,6 +9,7 @@
 
 #include "face/pack/pack.h"
 #include "service/core/call.h"
+#include "store/audit/fork.h"
 #include "store/backup/kept.h"
 #include "store/sharedlog/notices.h"
 
@@ -32,6 +33,7 @@ struct roster_state {
 		int64_t newest_ms;
 		struct kept_copy copy;
 	} backups;
+	struct audit_replay_due replay;
 };
 
 struct roster_node {
@@ -47,6 +49,7 @@ struct roster {
 	int64_t now_us;
 	struct roster_node *nodes;
 	size_t n;
+	int64_t started_us; /* when the server last started */
 };
 
 /* Sets what this node uses now: its policy, packs, models and keys. */
@@ -61,6 +64,13 @@ struct roster_node *roster_find(const struct roster *roster, const char *name);
 int64_t roster_fresh_ms(const struct roster_node *node);
 /* Returns whether this node takes part in the log now. */
 bool roster_is_joined(const struct service *service);
+
+/*
+ * Stores and returns whether a replay is awaited, as the nodes see that together. This waits for
+ * the writer, and has to come before a restored node's first post.
+ */
+int roster_agree_on_replay(struct service *service, const struct roster *roster,
+			   struct audit_replay_due *out) BM_MUST_CHECK;
 
 /* Returns until when the next step of a call may wait for PostgreSQL or for other nodes. */
 int64_t roster_deadline(const struct service_call *call);

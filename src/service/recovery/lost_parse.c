@@ -181,6 +181,13 @@ int lost_parse(struct service_call *call, struct lost *lost)
 	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
 	int error = 0;
 
+	if (request->end) {
+		*lost = (struct lost){.call = call};
+		return request->n_entries || request->n_handles || request->dry_run
+			       ? call_fail(call, BM_EINVAL, "end",
+					   "send it in a request of its own")
+			       : 0;
+	}
 	if (!request->n_entries || request->n_entries > LOST_MAX)
 		return call_failf(call, BM_EINVAL, "entries", "1 to %d entries a call", LOST_MAX);
 	if (request->n_handles > LOST_MAX)

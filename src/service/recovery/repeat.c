@@ -9,6 +9,7 @@
 #include "service/core/times.h"
 #include "service/revocations/stored_lists.h"
 #include "service/standing/referrals.h"
+#include "store/audit/fork.h"
 
 static int repeat_prepare(struct service_call *call)
 {
@@ -21,10 +22,14 @@ static int repeat_prepare(struct service_call *call)
 
 static int repeat_read(struct service_call *call, struct outcome *outcome)
 {
+	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
 	struct gallery_snapshot *snapshot;
-	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+	int error;
 
 	(void)outcome;
+	if (request->end)
+		return 0;
+	error = gallery_snapshot_open(call->service->options.store, &snapshot);
 	if (error)
 		return error;
 	error = lost_load(call->state, snapshot);
@@ -268,6 +273,14 @@ static int repeat_apply(struct service_call *call, struct db_txn *txn, struct ou
 
 	if (!out)
 		return BM_ENOMEM;
+	outcome->response = &out->base;
+	if (request->end) {
+		audit_set_replay_due(txn, audit_decide_replay(audit_replay_due(txn), false));
+		outcome->verdict = request->end == BIOMATCH__V1__REPLAY_END__REPLAY_END_COMPLETE
+					   ? "COMPLETE"
+					   : "DECLARED_CLOSED";
+		return txn->error;
+	}
 	out->tasks = call_alloc(call, (lost->n_people * LOST_TASK_KINDS + lost->n_events) *
 					      sizeof(*out->tasks));
 	if (!out->tasks)
@@ -282,7 +295,6 @@ static int repeat_apply(struct service_call *call, struct db_txn *txn, struct ou
 		else if (!event->protection && event->is_lost && !lost->people)
 			error = repeat_for_gallery(call, txn, event, out);
 	}
-	outcome->response = &out->base;
 	outcome->verdict = request->dry_run ? "DRY_RUN" : NULL;
 	outcome->listed = out->n_tasks;
 	return error;

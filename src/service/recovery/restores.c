@@ -1,4 +1,5 @@
 /* ListRestores: for an administrator, who may not query the audit log. */
+#include "awaited.h"
 #include "base/clock.h"
 #include "recovery.h"
 #include "store/audit/search.h"
@@ -50,6 +51,21 @@ static int restores_look_up(struct service_call *call, struct db_txn *txn, Proto
 	return error;
 }
 
+static int restores_describe_loss(struct service_call *call, struct db_txn *txn,
+				  Biomatch__V1__ListRestoresResponse *out)
+{
+	const int64_t since_ms = audit_replay_due(txn).since_ms;
+
+	out->awaits_replay = awaited_replay(call->service, txn);
+	if (!out->awaits_replay || !since_ms)
+		return 0;
+	out->lost_since = call_message(call, &google__protobuf__timestamp__descriptor);
+	if (!out->lost_since)
+		return BM_ENOMEM;
+	wire_set_time(out->lost_since, since_ms);
+	return 0;
+}
+
 static int restores_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__ListRestoresRequest *request = (const void *)call->request.message;
@@ -75,6 +91,8 @@ static int restores_read(struct service_call *call, struct outcome *outcome)
 		return error;
 	error = request->n_receipts ? restores_look_up(call, &txn, &out->has_receipts)
 				    : audit_search(&txn, &search);
+	if (!error)
+		error = restores_describe_loss(call, &txn, out);
 	db_abort(&txn);
 	out->repeats_protections = true;
 	out->next = search.next;

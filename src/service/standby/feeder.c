@@ -12,6 +12,7 @@
 #include "pair.h"
 #include "place.h"
 #include "service/core/ending.h"
+#include "service/recovery/awaited.h"
 #include "store/db/db.h"
 
 #define FEED_STREAMS 16
@@ -115,6 +116,7 @@ static int feed_send(struct feeder *feeder, const struct feed_stream *stream, ui
 		place_to_wire(&head, &place);
 		out.head = &place;
 		out.tally = gallery_tally(&txn);
+		out.awaits_replay = awaited_replay(feeder->service, &txn);
 		wire_set_time(&since, since_ms);
 		out.leads_since = since_ms ? &since : NULL;
 		wire_set_time(&sent, steady_vouch());

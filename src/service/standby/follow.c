@@ -8,6 +8,7 @@
 #include "base/steady.h"
 #include "place.h"
 #include "service/agreement/agreement.h"
+#include "store/audit/fork.h"
 
 /* A standby that answers nothing collects so many changes, or bytes, before it writes them. */
 #define FOLLOW_CHANGES 6144
@@ -27,7 +28,8 @@ struct follow {
 	/* The thread's own. */
 	struct follow_state state;
 	bool peer_compares; /* it is of a version that always says whether it leads */
-	uint64_t here;      /* the last change in the store */
+	bool leader_awaits_replay;
+	uint64_t here; /* the last change in the store */
 	struct changes_batch held;
 	size_t whole;     /* so many of them end with the end of a write */
 	int64_t saved_ns; /* when the state was last stored; 0 if that is due */
@@ -101,6 +103,10 @@ static int follow_apply(struct writer_job *job, struct gallery_store *store, str
 	standing.refusal = follow_refusal_to_store(own->state->refusal);
 	changes_set_standing(txn, &standing);
 	follow_store_origin(own, txn);
+	/* A standby in step has the people that its leader has, and no others. */
+	if (own->is_in_step)
+		audit_set_replay_due(txn, audit_decide_replay(audit_replay_due(txn),
+							      follow->leader_awaits_replay));
 	return txn->error;
 }
 
@@ -240,6 +246,9 @@ static int follow_take(void *ctx, const ProtobufCMessage *message)
 	if (from->sent_at && !wire_time_ms(from->sent_at, &sent_ms))
 		steady_hear(sent_ms);
 	follow->state.is_leaderless = follow->peer_compares && !from->leads_since;
+	if (follow->leader_awaits_replay != from->awaits_replay)
+		follow->saved_ns = 0;
+	follow->leader_awaits_replay = from->awaits_replay;
 	for (size_t i = 0; !error && i < from->n_changes; i++)
 		error = follow_hold(follow, from->changes[i], from->head->sequence);
 	return error ? error : follow_advance(follow, from->head->sequence, from->tally);

@@ -5,6 +5,7 @@
 
 #define FORK_KEY "audit-restore"
 #define NODE_KEY "audit-node"
+#define DUE_KEY  "replay-due"
 
 struct fork_node {
 	uint64_t checksum;
@@ -59,6 +60,46 @@ bool audit_fork_is_noted(struct db_txn *txn)
 void audit_fork_forget(struct db_txn *txn)
 {
 	db_delete(txn, DB_META, bytes_of_text(FORK_KEY));
+}
+
+struct audit_replay_due audit_replay_due(struct db_txn *txn)
+{
+	struct audit_replay_due due = {0};
+	struct bytes noted;
+
+	if (!db_get(txn, DB_META, bytes_of_text(DUE_KEY), &noted))
+		return due;
+	if (db_record_check(noted, sizeof(due)))
+		due.pending = AUDIT_MAY_CATCH_UP;
+	else
+		memcpy(&due, noted.data, sizeof(due));
+	return due;
+}
+
+void audit_set_replay_due(struct db_txn *txn, struct audit_replay_due due)
+{
+	const struct audit_replay_due stored = audit_replay_due(txn);
+
+	due.checksum = stored.checksum;
+	if (memcmp(&due, &stored, sizeof(due)) != 0)
+		db_put_record(txn, DB_META, bytes_of_text(DUE_KEY), &due, sizeof(due));
+}
+
+struct audit_replay_due audit_decide_replay(struct audit_replay_due due, bool is_awaited)
+{
+	return (struct audit_replay_due){.round = due.round + (due.round % 2 != is_awaited),
+					 .since_ms = is_awaited ? due.since_ms : 0};
+}
+
+void audit_note_loss(struct db_txn *txn, int64_t since_ms, bool may_catch_up)
+{
+	struct audit_replay_due due = audit_replay_due(txn);
+
+	/* The backup may be of a store that still awaited the replay of an earlier loss. */
+	if (due.round % 2 == 0)
+		due.since_ms = since_ms;
+	due.pending = AUDIT_MAY_CATCH_UP;
+	audit_set_replay_due(txn, may_catch_up ? due : audit_decide_replay(due, true));
 }
 
 static Google__Protobuf__Timestamp *fork_time(int64_t ms, Google__Protobuf__Timestamp *room)

@@ -31,6 +31,32 @@ void audit_fork_forget(struct db_txn *txn);
  */
 int audit_fork_enter(struct db_txn *txn) BM_MUST_CHECK;
 
+/* A loss that no round covers yet. */
+enum audit_loss {
+	AUDIT_NO_LOSS,
+	AUDIT_MAY_CATCH_UP, /* a restored node or standby has lost nothing if it does */
+	AUDIT_HAS_LOST,     /* the store has seeded a log, whose nodes may know a later round */
+};
+
+/*
+ * Whether a restore may have brought erased people back. A restore begins a round, and a replay
+ * ends it. The nodes of a cluster share this by adopting the highest number.
+ */
+struct audit_replay_due {
+	uint64_t checksum;
+	uint64_t round;   /* odd while a replay is awaited */
+	int64_t since_ms; /* the last change before the loss; 0 if that is not known */
+	uint64_t pending; /* enum audit_loss */
+};
+
+/* A missing record reads as all zeros, and a damaged one as AUDIT_MAY_CATCH_UP. */
+struct audit_replay_due audit_replay_due(struct db_txn *txn);
+/* Writes only if the record has changed. */
+void audit_set_replay_due(struct db_txn *txn, struct audit_replay_due due);
+void audit_note_loss(struct db_txn *txn, int64_t since_ms, bool may_catch_up);
+/* Returns the record without a pending loss, and with a replay that is awaited or is not. */
+struct audit_replay_due audit_decide_replay(struct audit_replay_due due, bool is_awaited);
+
 /*
  * The name of the node that writes this log. It shows a restore whose backup it has. Returns false
  * if the store has no such note, or a damaged one.

@@ -1,4 +1,4 @@
-/* Checks the operator's copy of the newest backup by the sums of its files. */
+/* Lists the newest backup for a copy, and checks such a copy, by the sums of its files. */
 #include <string.h>
 
 #include "base/file.h"
@@ -71,4 +71,59 @@ int nightly_confirm(struct nightly *nightly, const char *sums, bool needs_dated_
 	kept.copy = (struct kept_copy){kept.newest_ms, newest->end.place, kept.dated};
 	snprintf(message, BACKUP_MESSAGE_LEN, "%s", newest->record.file.name);
 	return kept_write(nightly->summary, &kept);
+}
+
+static const struct night *confirm_find_named(const struct nightly *nightly, const char *name)
+{
+	for (size_t i = 0; i < nightly->n; i++) {
+		if (!strncmp(nightly->nights[i].record.file.name, name, NAME_MAX + 1))
+			return &nightly->nights[i];
+	}
+	return NULL;
+}
+
+int nightly_find_newest(struct nightly *nightly, struct kept_newest *out,
+			char message[BACKUP_MESSAGE_LEN])
+{
+	const int error = nightly_recall(nightly);
+	const struct night *newest;
+
+	*out = kept_read(nightly->summary).newest;
+	newest = confirm_find_named(nightly, out->name);
+	if (error)
+		return error;
+	if (!newest || !newest->record.file.size)
+		return confirm_refuse("the directory lacks this store's last backup", message);
+	return nightly_restores(nightly, newest)
+		       ? 0
+		       : confirm_refuse("the newest backup is damaged or lacks a link", message);
+}
+
+static int confirm_list_file(const struct nightly *nightly, const char *word, const char *name,
+			     FILE *out)
+{
+	char hex[FILES_SHA256_HEX];
+	const int error = files_sha256(PATH_IN(nightly->rules.dir, name), hex);
+
+	if (!error)
+		fprintf(out, "%s %s %s\n", word, hex, name);
+	return error;
+}
+
+int nightly_list_chain(struct nightly *nightly, const char *name, FILE *out)
+{
+	const struct night *newest = confirm_find_named(nightly, name);
+	int error = newest ? 0 : BM_EBACKUP;
+
+	for (size_t i = 0; !error && i < nightly->n; i++) {
+		if (nightly_needs(newest, &nightly->nights[i]))
+			error = confirm_list_file(nightly, "file",
+						  nightly->nights[i].record.file.name, out);
+	}
+	return error;
+}
+
+int nightly_list_dated(const struct nightly *nightly, FILE *out)
+{
+	return confirm_list_file(nightly, "key", NIGHTLY_DATED_KEY, out);
 }

@@ -17,6 +17,14 @@ struct kept_place {
 	uint8_t hash[32];
 };
 
+/* The end of a backup's two logs, by which a store can show that it continues that backup. */
+struct kept_end {
+	struct kept_place place;
+	uint64_t epoch, audit_sequence;
+	uint8_t audit_hash[32];
+	uint64_t recipient; /* envelope_key_sum */
+};
+
 /* It is stored as it is, so a later version may only append fields. */
 struct kept {
 	uint64_t sum;
@@ -30,6 +38,13 @@ struct kept {
 		struct kept_place place;
 		uint64_t dated;
 	} copy;
+
+	/* For the copy to the vault. */
+	struct kept_newest {
+		char name[NAME_MAX + 1]; /* empty if its end is not known, as before 1.6.0 */
+		struct kept_end end;
+		uint64_t nights; /* the number of backups that the timer keeps */
+	} newest;
 };
 
 /* A summary that is missing or damaged reads as all zeros. */

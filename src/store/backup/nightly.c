@@ -329,11 +329,17 @@ int64_t nightly_began_ms(const struct night *night)
 }
 
 /* A run that was killed has left a backup without a place. It has at least the changes before. */
-static int nightly_sum_up(const struct nightly *nightly)
+static int nightly_sum_up(const struct nightly *nightly, const struct kept_end *end)
 {
 	struct kept kept = kept_read(nightly->summary);
 	uint64_t position = 0;
 
+	kept.newest = (struct kept_newest){.nights = nightly->rules.keep};
+	if (end) {
+		memcpy(kept.newest.name, nightly->nights[nightly->n - 1].record.file.name,
+		       sizeof(kept.newest.name));
+		kept.newest.end = *end;
+	}
 	kept.oldest_ms = kept.newest_ms = nightly_began_ms(&nightly->nights[nightly->n - 1]);
 	kept.position = UINT64_MAX;
 	for (const struct night *night = nightly->nights; night < nightly->nights + nightly->n;
@@ -358,8 +364,8 @@ static int nightly_add_place(struct nightly *nightly, const struct kept_place *p
 				     NIGHTLY_FIELD(end));
 }
 
-int nightly_add(struct nightly *nightly, const struct backup_file *file,
-		const struct kept_place *place, bool is_salvaged)
+int nightly_add(struct nightly *nightly, const struct backup_file *file, const struct kept_end *end,
+		bool shares_log, bool is_salvaged)
 {
 	int error = nightly_recall(nightly);
 
@@ -369,11 +375,11 @@ int nightly_add(struct nightly *nightly, const struct backup_file *file,
 	nightly->nights[nightly->n++] =
 		(struct night){.record = {*file, is_salvaged}, .state = NIGHT_INTACT};
 	/* The store's disk may be full, and the backups' disk must not follow. */
-	if ((place && nightly_add_place(nightly, place)) ||
+	if ((end && shares_log && nightly_add_place(nightly, &end->place)) ||
 	    nightly_write_records(nightly, nightly->records, NIGHTLY_FIELD(record)))
 		log_warning("backup_not_noted", "error=%s", strerror(errno));
 	error = nightly_drop_indexes(nightly, file) ?: nightly_prune(nightly);
-	if (!error && nightly_sum_up(nightly))
+	if (!error && nightly_sum_up(nightly, end))
 		log_warning("backup_not_noted", "error=%s", strerror(errno));
 	return error;
 }

@@ -12,6 +12,8 @@
 #ifndef STORE_BACKUP_NIGHTLY_H
 #define STORE_BACKUP_NIGHTLY_H
 
+#include <stdio.h>
+
 #include "kept.h"
 
 /* A log that is cut cannot be read without the dated key, so that travels with the backups. */
@@ -40,10 +42,10 @@ int nightly_name(const struct nightly *nightly, bool may_link,
 /*
  * Records the new backup, once, and prunes. These stay: the newest `keep` backups, the newest
  * `keep` that restore without --salvage, and the links that they need. A backup without a recorded
- * checksum counts as intact. `place` is NULL unless the store follows a shared log.
+ * checksum counts as intact. `end` is NULL if the store is too damaged to have one.
  */
-int nightly_add(struct nightly *nightly, const struct backup_file *file,
-		const struct kept_place *place, bool is_salvaged) BM_MUST_CHECK;
+int nightly_add(struct nightly *nightly, const struct backup_file *file, const struct kept_end *end,
+		bool shares_log, bool is_salvaged) BM_MUST_CHECK;
 
 bool nightly_has_dated(const struct nightly *nightly);
 /* Replaces the directory's dated key by that of a node's file. Returns BM_EKEY if that has none. */
@@ -59,5 +61,12 @@ int nightly_restore_dated(const char *sealed_file, const struct envelope_key *ke
  */
 int nightly_confirm(struct nightly *nightly, const char *sums, bool needs_dated_key,
 		    char message[BACKUP_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Finds the newest backup, if it is intact. Returns BM_EBACKUP with the fault in the message. */
+int nightly_find_newest(struct nightly *nightly, struct kept_newest *out,
+			char message[BACKUP_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Writes the files that a restore of that backup reads, each as "file SHA-256 NAME". */
+int nightly_list_chain(struct nightly *nightly, const char *name, FILE *out) BM_MUST_CHECK;
+/* Writes "key SHA-256 NAME" for the sealed dated key. */
+int nightly_list_dated(const struct nightly *nightly, FILE *out) BM_MUST_CHECK;
 
 #endif

@@ -137,7 +137,8 @@ int sharedlog_members(struct sharedlog *log, const char *notice, int64_t deadlin
 {
 	static const char command[] =
 		"SELECT key, (SELECT sealed FROM biomatch.request WHERE request = key), "
-		"(extract(epoch FROM now()) * 1e6)::bigint, " NODE_COLUMNS
+		"(extract(epoch FROM now()) * 1e6)::bigint, "
+		"(extract(epoch FROM pg_postmaster_start_time()) * 1e6)::bigint, " NODE_COLUMNS
 		" FROM (SELECT *, textsend('" NOTICE_PREFIX "' || name) || decode('00', 'hex') || "
 		"$1::bytea AS key FROM biomatch.node) n ORDER BY name";
 	struct pg_params params = {0};
@@ -154,7 +155,8 @@ int sharedlog_members(struct sharedlog *log, const char *notice, int64_t deadlin
 	for (int i = 0; !error && i < PQntuples(found); i++) {
 		struct sharedlog_member *member = &out->list[out->n++];
 
-		member->node = node_of_row(log, found, i, 3);
+		member->node = node_of_row(log, found, i, 4);
+		out->started_us = (int64_t)pg_int(found, i, 3);
 		out->now_us = (int64_t)pg_int(found, i, 2);
 		error = notice_open(log, found, i, arena, &member->notice);
 	}

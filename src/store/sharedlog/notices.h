@@ -39,7 +39,7 @@ int sharedlog_next_notices(struct sharedlog *log, int64_t deadline_ns, struct ar
 
 /* All nodes, including retired ones, by name. Times are those of the server's clock. */
 struct sharedlog_members {
-	int64_t now_us;
+	int64_t now_us, started_us; /* the second is when this server last started */
 	size_t n;
 	struct sharedlog_member {
 		struct sharedlog_node node;

@@ -28,15 +28,14 @@ static const char *probe_judge_dated(struct sharedlog *log, const PGresult *rows
 	return NULL;
 }
 
-static int probe_dated(struct sharedlog *log, int64_t deadline_ns, const char **why)
+int sharedlog_probe_dated(struct sharedlog *log, int64_t deadline_ns, const char **why)
 {
 	PGresult *rows;
 	const int error = side_query(log, probe_select_dated, NULL, deadline_ns, &rows);
 	const char *fault = error ? NULL : probe_judge_dated(log, rows);
 
 	PQclear(rows);
-	if (fault)
-		*why = fault;
+	*why = fault ?: error == BM_ELOG ? log->side.pg.error : "";
 	return fault ? BM_ECONF : error;
 }
 
@@ -88,8 +87,8 @@ int sharedlog_probe(struct sharedlog *log, int64_t deadline_ns, const char **why
 	size_t n = 0;
 	int error;
 
-	*why = "";
-	error = probe_dated(log, deadline_ns, why) ?: chains_list(log, deadline_ns, chains, &n);
+	error = sharedlog_probe_dated(log, deadline_ns, why)
+			?: chains_list(log, deadline_ns, chains, &n);
 	if (!error)
 		error = probe_store_key(log, chains, n, deadline_ns, why);
 	for (size_t i = 0; !error && i < n; i++) {

@@ -12,5 +12,8 @@
 
 /* Checks the connection, the keys and the name. *why has the cause and the next step, or is "". */
 int sharedlog_probe(struct sharedlog *log, int64_t deadline_ns, const char **why) BM_MUST_CHECK;
+/* Checks only that the dated key opens the log. The node's daemon may run meanwhile. */
+int sharedlog_probe_dated(struct sharedlog *log, int64_t deadline_ns,
+			  const char **why) BM_MUST_CHECK;
 
 #endif

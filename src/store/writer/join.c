@@ -74,10 +74,12 @@ static void join_restore_audit(struct writer_task *task)
 		return;
 	joining->error = audit_head(&joining->txn, &head);
 	/* What a lost disk had not shipped is gone, and its numbers are used again. */
-	if (!joining->error && !head.sequence && !audit_fork_is_noted(&joining->txn))
+	if (!joining->error && !head.sequence && !audit_fork_is_noted(&joining->txn)) {
 		audit_fork_note(&joining->txn,
 				&(struct audit_fork){.now_ms = clock_wall_ms(),
 						     .returned_to_ms = AUDIT_FORK_REBUILT});
+		audit_note_loss(&joining->txn, 0, true);
+	}
 	if (!joining->error)
 		joining->error =
 			sharedlog_read_audit(joining->log, head.sequence, joining->deadline_ns,

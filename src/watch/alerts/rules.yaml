@@ -289,7 +289,8 @@ BiomatchStalled:
 BiomatchBackupOld:
   summary: The store has no good backup from the last 36 hours.
   severity: warning
-  what: biomatch_backup_age_seconds
+  what: biomatch_register_backup_age_seconds
+  formerly: biomatch_backup_age_seconds
   test: above 129600
   for: 60m
 
@@ -299,6 +300,12 @@ BiomatchBackupFailed:
   what: biomatch_backup_failed
   test: above 0
   for: 5m
+
+BiomatchReplayAwaited:
+  summary: After a restore, erased people may be back until the audit log is replayed.
+  severity: warning
+  what: biomatch_replay_awaited
+  test: above 0
 
 BiomatchAuditFeedStopped:
   summary: The audit log no longer reaches the SIEM.

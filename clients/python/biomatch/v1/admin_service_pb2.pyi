@@ -1378,6 +1378,7 @@ class StreamChangesResponse(_protobuf.Message, _checks.Base):
     LEADS_SINCE_FIELD_NUMBER: _t.ClassVar[int]
     HISTORY_FIELD_NUMBER: _t.ClassVar[int]
     SENT_AT_FIELD_NUMBER: _t.ClassVar[int]
+    AWAITS_REPLAY_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def changes(self) -> _protobuf.Messages[Change]:
         """In order and without a gap."""
@@ -1397,6 +1398,8 @@ class StreamChangesResponse(_protobuf.Message, _checks.Base):
     @property
     def sent_at(self) -> _protobuf.Timestamp:
         """The sender's time, unless it doubts its clock. A standby that doubts its own uses this one."""
+    awaits_replay: bool
+    """True if a restore may have brought erased people back into the sender's store, and so into the standby's."""
     def __init__(
         self,
         *,
@@ -1406,9 +1409,10 @@ class StreamChangesResponse(_protobuf.Message, _checks.Base):
         leads_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         history: _checks.Lenient[PeerHistory | _types.PeerHistoryDict | None] = ...,
         sent_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        awaits_replay: _checks.Lenient[bool | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["head", "leads_since", "history", "sent_at"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["changes", "head", "tally", "leads_since", "history", "sent_at"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["changes", "head", "tally", "leads_since", "history", "sent_at", "awaits_replay"]]) -> None: ...
 
 class PromoteStandbyRequest(_protobuf.Message, _checks.Base):
     """Asks a standby to become the leader."""

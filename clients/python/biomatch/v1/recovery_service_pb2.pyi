@@ -38,6 +38,19 @@ LOST_ACTION_ACTIVATE: LostAction
 LOST_ACTION_PROTECT: LostAction
 """It changed a protecting record. All lost changes of one record belong into one call."""
 
+class ReplayEnd(_protobuf.Enum[_types.ReplayEndName]):
+    """Why the warning after a restore ends. The audit log keeps it."""
+    REPLAY_END_UNSPECIFIED: _t.ClassVar[ReplayEnd]
+    REPLAY_END_COMPLETE: _t.ClassVar[ReplayEnd]
+    REPLAY_END_DECLARED: _t.ClassVar[ReplayEnd]
+
+REPLAY_END_UNSPECIFIED: ReplayEnd
+"""The warning stays."""
+REPLAY_END_COMPLETE: ReplayEnd
+"""A replay has left no erasure undone."""
+REPLAY_END_DECLARED: ReplayEnd
+"""The operator declares the matter closed."""
+
 class RecoveryTaskKind(_protobuf.Enum[_types.RecoveryTaskKindName]):
     """What a person has to do about a lost entry."""
     RECOVERY_TASK_KIND_UNSPECIFIED: _t.ClassVar[RecoveryTaskKind]
@@ -91,6 +104,8 @@ class ListRestoresResponse(_protobuf.Message, _checks.Base):
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
     HAS_RECEIPTS_FIELD_NUMBER: _t.ClassVar[int]
     REPEATS_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
+    AWAITS_REPLAY_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_SINCE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def entries(self) -> _protobuf.Scalars[bytes]:
@@ -101,6 +116,11 @@ class ListRestoresResponse(_protobuf.Message, _checks.Base):
     """One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0."""
     repeats_protections: bool
     """True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT."""
+    awaits_replay: bool
+    """True if a restore may have brought erased people back, and the service still warns of that."""
+    @property
+    def lost_since(self) -> _protobuf.Timestamp:
+        """With awaits_replay: the time of the last change that the restored backup had, if that is known."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -111,10 +131,12 @@ class ListRestoresResponse(_protobuf.Message, _checks.Base):
         next: _checks.Lenient[int | None] = ...,
         has_receipts: _checks.Lenient[bytes | None] = ...,
         repeats_protections: _checks.Lenient[bool | None] = ...,
+        awaits_replay: _checks.Lenient[bool | None] = ...,
+        lost_since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "has_receipts", "repeats_protections", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["lost_since", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["entries", "next", "has_receipts", "repeats_protections", "awaits_replay", "lost_since", "receipt"]]) -> None: ...
 
 class FindPseudonymsRequest(_protobuf.Message, _checks.Base):
     """Asks for subjects by their pseudonyms in the audit log."""
@@ -281,6 +303,7 @@ class RepeatErasuresRequest(_protobuf.Message, _checks.Base):
     HANDLES_FIELD_NUMBER: _t.ClassVar[int]
     RESTORE_ENTRY_FIELD_NUMBER: _t.ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _t.ClassVar[int]
+    END_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     @property
@@ -293,6 +316,8 @@ class RepeatErasuresRequest(_protobuf.Message, _checks.Base):
     """The number of the restore's entry; 0 if there is none. Later moves are looked for from there on."""
     dry_run: bool
     """True to change nothing."""
+    end: ReplayEnd
+    """Ends the warning that a replay is awaited. Such a request has no entries, and is no dry run."""
     def __init__(
         self,
         *,
@@ -301,9 +326,10 @@ class RepeatErasuresRequest(_protobuf.Message, _checks.Base):
         handles: _checks.Lenient[_t.Iterable[bytes] | None] = ...,
         restore_entry: _checks.Lenient[int | None] = ...,
         dry_run: _checks.Lenient[bool | None] = ...,
+        end: _checks.Lenient[ReplayEnd | _types.ReplayEndName | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "entries", "handles", "restore_entry", "dry_run"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "entries", "handles", "restore_entry", "dry_run", "end"]]) -> None: ...
 
 class RecoveryTask(_protobuf.Message, _checks.Base):
     """Something that is left to a person."""

@@ -483,6 +483,12 @@ LostActionName = _t.Literal[
     "LOST_ACTION_PROTECT",
 ]
 
+ReplayEndName = _t.Literal[
+    "REPLAY_END_UNSPECIFIED",
+    "REPLAY_END_COMPLETE",
+    "REPLAY_END_DECLARED",
+]
+
 RecoveryTaskKindName = _t.Literal[
     "RECOVERY_TASK_KIND_UNSPECIFIED",
     "RECOVERY_TASK_KIND_HOLD_LOST",
@@ -2079,6 +2085,7 @@ StreamChangesResponseDict = _t.TypedDict("StreamChangesResponseDict", {
     "leads_since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "history": "_checks.Lenient[_admin_service.PeerHistory | PeerHistoryDict | None]",
     "sent_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "awaits_replay": "_checks.Lenient[bool | None]",
 }, total=False)
 
 PromoteStandbyRequestDict = _t.TypedDict("PromoteStandbyRequestDict", {
@@ -2923,6 +2930,8 @@ ListRestoresResponseDict = _t.TypedDict("ListRestoresResponseDict", {
     "next": "_checks.Lenient[int | None]",
     "has_receipts": "_checks.Lenient[bytes | None]",
     "repeats_protections": "_checks.Lenient[bool | None]",
+    "awaits_replay": "_checks.Lenient[bool | None]",
+    "lost_since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
@@ -2973,6 +2982,7 @@ RepeatErasuresRequestDict = _t.TypedDict("RepeatErasuresRequestDict", {
     "handles": "_checks.Lenient[_t.Iterable[bytes] | None]",
     "restore_entry": "_checks.Lenient[int | None]",
     "dry_run": "_checks.Lenient[bool | None]",
+    "end": "_checks.Lenient[_recovery_service.ReplayEnd | ReplayEndName | None]",
 }, total=False)
 
 RecoveryTaskDict = _t.TypedDict("RecoveryTaskDict", {

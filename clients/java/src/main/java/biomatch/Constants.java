@@ -868,6 +868,15 @@ public final class Constants {
   /** It changed a protecting record. All lost changes of one record belong into one call. */
   public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_PROTECT =
       biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_PROTECT;
+  /** The warning stays. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.ReplayEnd REPLAY_END_UNSPECIFIED =
+      biomatch.v1.RecoveryServiceOuterClass.ReplayEnd.REPLAY_END_UNSPECIFIED;
+  /** A replay has left no erasure undone. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.ReplayEnd REPLAY_END_COMPLETE =
+      biomatch.v1.RecoveryServiceOuterClass.ReplayEnd.REPLAY_END_COMPLETE;
+  /** The operator declares the matter closed. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.ReplayEnd REPLAY_END_DECLARED =
+      biomatch.v1.RecoveryServiceOuterClass.ReplayEnd.REPLAY_END_DECLARED;
   /** Never sent. */
   public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_UNSPECIFIED =
       biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_UNSPECIFIED;
