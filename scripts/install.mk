@@ -50,6 +50,7 @@ install: all install-dev
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/siem $(wildcard config/siem/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/grafana config/grafana/biomatchd.json
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec systemd/biomatchd-backup
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/sbin systemd/biomatchd-copy
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system $(UNITS)
 	for p in biomatchd biomatch-osia biomatch-mosip; do \
 		install -D -m 644 systemd/$$p.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/$$p.conf; \
@@ -65,9 +66,9 @@ install: all install-dev
 
 uninstall:
 	$(if $(DESTDIR),,systemctl --quiet disable --now biomatchd biomatchd-backup.timer biomatchd-archive.timer biomatchd-cert-renew.timer \
-		biomatch-cert-fetch.timer biomatch-osia biomatch-mosip)
+		biomatchd-copy.timer biomatch-cert-fetch.timer biomatch-osia biomatch-mosip)
 	$(if $(DESTDIR),,systemctl stop 'biomatch-door@*.service' && systemctl --quiet disable biomatch-door@.service || true)
-	cd $(DESTDIR)$(PREFIX) && rm -rf bin/biomatch sbin/biomatchd sbin/biomatch-* libexec/biomatch* lib/biomatch \
+	cd $(DESTDIR)$(PREFIX) && rm -rf bin/biomatch sbin/biomatchd sbin/biomatchd-copy sbin/biomatch-* libexec/biomatch* lib/biomatch \
 		lib/systemd/system/biomatch* lib/sysusers.d/biomatch* lib/tmpfiles.d/biomatch* include/biomatch-1 \
 		share/biomatch share/doc/biomatchd share/man/man[158]/biomatch* share/bash-completion/completions/biomatch \
 		share/zsh/vendor-completions/_biomatch share/fish/vendor_completions.d/biomatch.fish

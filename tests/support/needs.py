@@ -77,6 +77,7 @@ NEEDS = {
     "sface": (files("build/test-packs/sface-1.0.0/manifest.yaml"), "run: scripts/setup sface"),
     "shells": (programs("fish", "zsh"), SETUP),
     "softhsm": (programs("softhsm2-util", "p11-kit"), SETUP),
+    "sshd": (lambda build: programs("ssh", "rsync")(build) and files("build/sshd/usr/sbin/sshd")(build), SETUP),
     "user-namespaces": (has_user_namespaces, "allow them in the kernel"),
 }
 
