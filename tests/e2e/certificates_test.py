@@ -58,6 +58,17 @@ class Life(Office):
         self.revoke(daemon, serial.lower())
         self.assertEqual([self.gets_in(daemon, name) for name in ("pki/admin", "lane", "next")], [False, False, True])
 
+    def test_file_of_a_server_revokes_its_key_alone(self):
+        self.biomatch("cert", "server", "pki/ca", "second", "localhost", "second.example")
+        self.renew("second.pem")
+        self.biomatch("cert", "revoke", "pki/ca", "second.pem")
+        self.assertEqual(sorted(self.states("localhost")), ["revoked", "revoked", "valid"])
+        self.renew()
+        for name in "lane", "next":
+            self.biomatch("cert", "endpoint", "pki/ca", name, LANE)
+        self.biomatch("cert", "revoke", "pki/ca", "lane.pem")
+        self.assertEqual(self.states(LANE), ["revoked", "revoked"])
+
     def test_revoke_refuses_what_it_does_not_know(self):
         self.biomatch("cert", "ca", "other")
         self.biomatch("cert", "endpoint", "other", "guest", LANE)

@@ -18,7 +18,7 @@ struct revoking {
 	STACK_OF(X509) * cas; /* CA.pem, which has two while the CA is being replaced */
 	struct cert_record record;
 	struct cert_entry named[CLI_MAX_ARGS]; /* a certificate for each argument */
-	bool by_serial[CLI_MAX_ARGS];          /* the endpoint's other keys stay valid */
+	bool by_serial[CLI_MAX_ARGS];          /* other keys of the same name stay valid */
 	size_t n_named;
 	bool *chosen; /* for each entry of the record */
 };
@@ -29,9 +29,17 @@ static bool revoke_reaches(const struct revoking *r, const X509 *ca)
 	return ca && !X509_subject_name_cmp(ca, r->ca.cert);
 }
 
-/* A certificate that is older than the record is added to the record. */
-static int revoke_name_file(struct revoking *r, const char *path, struct cert_entry *out)
+/* Servers may share their first name, such as a balancer's, so only its key identifies a server. */
+static bool revoke_shares_name(X509 *cert, const struct cert_entry *entry)
 {
+	return !certname_is_endpoint(entry->name) &&
+	       (X509_get_extended_key_usage(cert) & XKU_SSL_SERVER);
+}
+
+/* A certificate that is older than the record is added to the record. */
+static int revoke_name_file(struct revoking *r, const char *path, size_t at)
+{
+	struct cert_entry *out = &r->named[at];
 	FILE *file = fopen(path, "re");
 	X509 *cert, *signer;
 	int result;
@@ -52,6 +60,7 @@ static int revoke_name_file(struct revoking *r, const char *path, struct cert_en
 				   "revoke it with that CA");
 	else
 		result = cert_record_add(r->cli, &r->record, cert, signer);
+	r->by_serial[at] = !result && revoke_shares_name(cert, out);
 	X509_free(cert);
 	return result;
 }
@@ -70,9 +79,8 @@ static int revoke_name(struct revoking *r, const char *argument)
 			return EXIT_DONE;
 		}
 	}
-	r->by_serial[at] = false;
 	if (!access(argument, F_OK))
-		return revoke_name_file(r, argument, &r->named[at]);
+		return revoke_name_file(r, argument, at);
 	return cert_fail(r->cli, argument,
 			 "is no file, and the CA's record has no such certificate",
 			 "'biomatch cert list' shows the record; name the file of a certificate "
