@@ -55,6 +55,7 @@ install: all install-dev
 	for p in biomatchd biomatch-osia biomatch-mosip; do \
 		install -D -m 644 systemd/$$p.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/$$p.conf; \
 		install -D -m 644 systemd/$$p.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/$$p.conf; done
+	install -D -m 644 systemd/biomatch-client.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/biomatch-client.conf
 	sed -i 's|/usr/local|$(PREFIX)|' $(UNITS:systemd/%=$(DESTDIR)$(PREFIX)/lib/systemd/system/%)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/bash-completion/completions config/completion/biomatch
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/zsh/vendor-completions config/completion/_biomatch
