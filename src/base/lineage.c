@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "bytes.h"
+#include "certs.h"
 
 /* The signature is in a comment, because that extension needs no object identifier of our own. */
 #define LINEAGE_COMMENT       "successor of a biomatch CA: "
@@ -158,6 +159,30 @@ bool lineage_has_successor(const X509 *former, const STACK_OF(X509) * cas)
 			return true;
 	}
 	return false;
+}
+
+bool lineage_inherits(const X509 *ca, const X509 *former)
+{
+	return !ASN1_STRING_cmp(X509_get0_pubkey_bitstr(ca), X509_get0_pubkey_bitstr(former)) ||
+	       lineage_endorses(former, ca);
+}
+
+/* The name alone proves nothing, because all CAs of `biomatch cert ca` have the same. */
+static bool lineage_names_same_issuer(X509 *one, X509 *other)
+{
+	const ASN1_OCTET_STRING *a = X509_get0_authority_key_id(one);
+	const ASN1_OCTET_STRING *b = X509_get0_authority_key_id(other);
+
+	return a && b && !ASN1_OCTET_STRING_cmp(a, b) && !X509_issuer_name_cmp(one, other);
+}
+
+bool lineage_continues(X509 *later, X509 *cert, const STACK_OF(X509) * cas)
+{
+	const X509 *former = certs_find_signer(cas, cert), *ca = certs_find_signer(cas, later);
+
+	if (!former)
+		return lineage_names_same_issuer(later, cert);
+	return ca && lineage_inherits(ca, former);
 }
 
 const char *lineage_renewed_path(const char *ca, char out[PATH_MAX])

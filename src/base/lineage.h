@@ -37,6 +37,13 @@ bool lineage_endorses(const X509 *former, const X509 *next);
 bool lineage_is_successor(const X509 *ca);
 /* Returns whether `former` has endorsed one of these CAs. */
 bool lineage_has_successor(const X509 *former, const STACK_OF(X509) * cas);
+/* Returns whether a CA may renew what `former` has issued: it is that CA, or its successor. */
+bool lineage_inherits(const X509 *ca, const X509 *former);
+/*
+ * Returns whether `later` is from the CA of `cert`, or from its successor. Without the first CA in
+ * `cas`, both must name the same issuer and its key. The CAs need not be trusted.
+ */
+bool lineage_continues(X509 *later, X509 *cert, const STACK_OF(X509) * cas);
 
 /* Names the file in which the CA leaves renewals for the daemon: ca.renewed beside its ca.pem. */
 const char *lineage_renewed_path(const char *ca, char out[PATH_MAX]);

@@ -204,32 +204,53 @@ static void fetching_renew_cas(struct asking *ask, const char *text)
 	certs_free(offered);
 }
 
-/* Writes a draft of the file with its renewal, or reports why not. Close the draft in any case. */
-static bool fetching_draft(struct fetching *run, const char *file, const X509 *renewal,
-			   struct draft *out)
+/* The file of trusted CAs is about servers, and may lack the CAs that the service has offered. */
+static bool fetching_is_from_own_ca(X509 *renewal, X509 *own, const char *ca, const char *offered)
+{
+	STACK_OF(X509) *trusted = certs_read(ca), *others = offered ? certs_parse(offered) : NULL;
+	const bool is_own =
+		lineage_continues(renewal, own, trusted) || lineage_continues(renewal, own, others);
+
+	certs_free(trusted);
+	certs_free(others);
+	return is_own;
+}
+
+/*
+ * Writes a draft of the file with its renewal, or reports why not. Close the draft in any case.
+ * Another CA's certificate is no fault, because daemons of 1.5.0 offer it at every call.
+ */
+static bool fetching_draft(struct fetching *run, const char *file, X509 *renewal, const char *ca,
+			   const char *offered, struct draft *out)
 {
 	X509 *own = draft_open(out, file) ? certs_parse_first(out->text) : NULL;
-	const bool fits = own && renewal && seen_is_renewal(renewal, own);
-	const bool done = fits && draft_change(out, own, renewal) && draft_write(out);
+	bool done = false;
 
-	if (own && !fits)
+	if (own && !(renewal && seen_is_renewal(renewal, own))) {
 		fetching_fail(run, EXIT_SERVICE, file, "it stays",
 			      "the answer is no later certificate with the same key and names");
-	else if (!done)
-		fetching_fail_file(run, file);
+	} else if (own && !fetching_is_from_own_ca(renewal, own, ca, offered)) {
+		if (!run->cli->options.json)
+			printf("kept %s, because the later certificate is from another CA\n", file);
+	} else {
+		done = own && draft_change(out, own, renewal) && draft_write(out);
+		if (!done)
+			fetching_fail_file(run, file);
+	}
 	X509_free(own);
 	return done;
 }
 
-static void fetching_renew_own(struct asking *ask, const char *text)
+static void fetching_renew_own(struct asking *ask, const struct answer *answer)
 {
 	struct biomatch_options trial = *ask->endpoint;
-	X509 *renewal = certs_parse_first(text);
+	const char *file = trial.certificate;
+	X509 *renewal = certs_parse_first(answer->certificate);
 	struct draft draft;
 
 	trial.certificate = draft.path;
-	if (fetching_draft(ask->run, ask->endpoint->certificate, renewal, &draft))
-		fetching_try(ask, &trial, &draft, ask->endpoint->certificate);
+	if (fetching_draft(ask->run, file, renewal, trial.ca, answer->authorities, &draft))
+		fetching_try(ask, &trial, &draft, file);
 	draft_close(&draft);
 	X509_free(renewal);
 }
@@ -259,7 +280,7 @@ void fetching_install_server(struct fetching *run, const char *file, X509 *renew
 {
 	struct draft draft;
 
-	if (fetching_draft(run, file, renewal, &draft)) {
+	if (fetching_draft(run, file, renewal, ca, NULL, &draft)) {
 		const char *fault = fetching_check_server(draft.text, ca);
 
 		if (fault)
@@ -307,7 +328,7 @@ void fetching_endpoint(struct fetching *run, const struct biomatch_options *endp
 		fetching_renew_cas(&ask, answer.authorities);
 	/* The CA takes the use of a renewal as the sign that the endpoint trusts its signer. */
 	if (answer.certificate && json_array_size(run->faults) == faults)
-		fetching_renew_own(&ask, answer.certificate);
+		fetching_renew_own(&ask, &answer);
 	for (size_t i = 0; !result && i < n_servers; i++)
 		fetching_renew_server(&ask, servers[i]);
 	arena_deinit(&ask.arena);

@@ -10,6 +10,7 @@
 #include "cli/certs/cert_crl.h"
 #include "cli/core/local.h"
 #include "cli/issuing/issuing.h"
+#include "policy/posts.h"
 #include "schedule.h"
 #include "seen.h"
 #include "settings.h"
@@ -23,7 +24,7 @@ struct renewing {
 	struct issuing run;
 	struct seen seen;
 	char path[PATH_MAX];  /* of ca.renewed */
-	STACK_OF(X509) * cas; /* CA.pem, which has two while the CA is being replaced */
+	STACK_OF(X509) * cas; /* this CA, and its predecessor while CA.pem still has that */
 	json_t *met;          /* the set of keys that are in use, or out of service */
 	int64_t now_s;
 	bool endpoints_move; /* one of them may not have connected under the present CA yet */
@@ -164,6 +165,27 @@ static bool renewing_is_server(X509 *cert)
 	return X509_get_extended_key_usage(cert) & XKU_SSL_SERVER;
 }
 
+static bool renewing_is_heard(const struct renewing *r, const struct seen_machine *machine)
+{
+	return machine->seen_s >= r->now_s - LINEAGE_SILENT_S;
+}
+
+/*
+ * A machine cannot connect after its certificate's end, so no page can show that it still exists.
+ * Only a daemon needs no connection to fetch. A certificate without uses would pass for a server's.
+ */
+static bool renewing_is_locked_out(const struct renewing *r, const struct seen_machine *machine,
+				   const struct cert_entry *entry)
+{
+	const bool may_be_daemon = (X509_get_extension_flags(machine->cert) & EXFLAG_XKUSAGE) &&
+				   renewing_is_server(machine->cert) &&
+				   !policy_serves_travellers(r->run.policy, entry->name);
+
+	return !may_be_daemon &&
+	       (entry->until_s <= r->now_s || (!machine->is_fetched && machine->used_until_s &&
+					       machine->used_until_s <= r->now_s));
+}
+
 /* Servers move to a new CA last, because an endpoint learns of that CA when it fetches. */
 static int renewing_keep_valid(struct renewing *r, struct seen_machine *machine,
 			       const struct cert_entry *entry)
@@ -176,7 +198,7 @@ static int renewing_keep_valid(struct renewing *r, struct seen_machine *machine,
 
 	r->endpoints_move |= !is_server && (is_former || !machine->is_fetched);
 	if (r->now_s >= schedule_due_s(entry) || (is_former && !(is_server && r->endpoints_move)))
-		return renewing_sign(r, machine, entry);
+		return renewing_is_heard(r, machine) ? renewing_sign(r, machine, entry) : EXIT_DONE;
 	if (holds_servers ||
 	    (!machine->is_fetched && machine->used_until_s < r->now_s + RENEWING_UNFETCHED_S))
 		return issuing_remark(
@@ -196,9 +218,12 @@ static int renewing_judge(struct renewing *r, struct seen_machine *machine,
 
 	if (history.is_withdrawn || cert_record_revokes(&run->record, machine->cert))
 		return EXIT_DONE;
-	if (!history.has_key && renewing_is_former(r, entry) &&
-	    !lineage_endorses(signer, run->ca.cert))
-		return EXIT_DONE;
+	if (renewing_is_locked_out(r, machine, entry))
+		return history.is_replaced || !renewing_is_heard(r, machine)
+			       ? EXIT_DONE
+			       : issuing_remark(run, "", entry->name,
+						"not renewed, because it has ended and cannot "
+						"fetch; revoke it, or use 'biomatch renew'");
 	if (!history.has_key && (history.was_revoked || renewing_is_former(r, entry)))
 		return issuing_remark(
 			run, "", entry->name,
@@ -207,11 +232,6 @@ static int renewing_judge(struct renewing *r, struct seen_machine *machine,
 	if (!run->cli->options.dry_run)
 		result = cert_record_add(run->cli, &run->record, machine->cert, signer);
 	return result ? result : renewing_keep_valid(r, machine, entry);
-}
-
-static bool renewing_is_heard(const struct renewing *r, const struct seen_machine *machine)
-{
-	return machine->seen_s >= r->now_s - LINEAGE_SILENT_S;
 }
 
 static int renewing_note_met(struct renewing *r)
@@ -230,15 +250,14 @@ static int renewing_note_met(struct renewing *r)
 	return EXIT_DONE;
 }
 
-/* An older copy of the CA must not take machines back from its successor. */
+/* A silent machine gets no renewal, but one that it has not fetched must be listed. */
 static int renewing_visit(struct renewing *r, struct seen_machine *machine)
 {
 	const X509 *signer = certs_find_signer(r->cas, machine->cert);
 	struct cert_entry entry;
 
 	if (!signer || machine->is_revoked || !machine->is_listed ||
-	    !renewing_is_heard(r, machine) || X509_check_ca(machine->cert) ||
-	    lineage_endorses(r->run.ca.cert, signer))
+	    (!renewing_is_heard(r, machine) && machine->is_fetched) || X509_check_ca(machine->cert))
 		return EXIT_DONE;
 	if (!cert_entry_init(&entry, machine->cert, signer))
 		return renewing_fail_memory(r);
@@ -332,12 +351,24 @@ static int renewing_report(const struct renewing *r)
 	return result;
 }
 
+/* CA.pem may also have a partner's CA, the office's PKI, or the successor of an older copy. */
+static STACK_OF(X509) * renewing_read_own_cas(const struct issuer *ca)
+{
+	STACK_OF(X509) *cas = cert_read_cas(ca->base);
+
+	for (int i = sk_X509_num(cas) - 1; i >= 0; i--) {
+		if (!lineage_inherits(ca->cert, sk_X509_value(cas, i)))
+			X509_free(sk_X509_delete(cas, i));
+	}
+	return cas;
+}
+
 static int renewing_work(struct renewing *r)
 {
 	const struct issuing *run = &r->run;
 	int result;
 
-	r->cas = cert_read_cas(run->ca.base);
+	r->cas = renewing_read_own_cas(&run->ca);
 	if (!r->cas)
 		return renewing_fail_memory(r);
 	renewing_recall(r);
