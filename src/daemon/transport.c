@@ -61,7 +61,7 @@ static void transport_note_connection(void *ctx, const struct net_peer *peer, bo
 		began);
 	if (!*peer->person)
 		service_note_certificate(((const struct transport *)ctx)->service,
-					 peer->certificate, began);
+					 peer->certificate, peer->uri, began);
 }
 
 static bool transport_keeps(void *ctx, const struct net_peer *peer)

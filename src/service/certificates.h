@@ -25,7 +25,8 @@ int service_certificates(struct service *service,
 /* Returns whether the policy in force has this endpoint, today or later. */
 bool service_lists_endpoint(struct service *service, const char *uri);
 /* The transport reports that a machine's connection has begun or ended. */
-void service_note_certificate(struct service *service, const X509 *certificate, bool began);
+void service_note_certificate(struct service *service, const X509 *certificate, const char *uri,
+			      bool began);
 /* Returns true once after server.certificate has been replaced by its renewal. */
 bool service_certificate_was_fetched(struct service *service);
 

@@ -18,9 +18,10 @@ extern const struct job offer_certificates_job;
 
 static const struct rpc *const rpcs[] = {&fetch_certificate_rpc, &offer_certificates_rpc, NULL};
 
-void service_note_certificate(struct service *service, const X509 *certificate, bool began)
+void service_note_certificate(struct service *service, const X509 *certificate, const char *uri,
+			      bool began)
 {
-	if (machines_note_use(service->certificates, certificate, began ? 1 : -1))
+	if (machines_note_use(service->certificates, certificate, uri, began ? 1 : -1))
 		log_warning("certificate_not_noted", "reason=%s", bm_error_reason(BM_ENOMEM));
 }
 

@@ -15,44 +15,61 @@ static int fetch_certificate_prepare(struct service_call *call)
 			       FETCH_CERTIFICATE_MAX);
 }
 
-static int fetch_certificate_after(struct service_call *call, const char *id, int64_t from_s,
-				   char **out)
+/* A machine that has moved to another CA must not be taken back by a later certificate of ours. */
+static int fetch_certificate_after(struct service_call *call, X509 *cert, char **out)
 {
 	Biomatch__Node__V1__MachineCertificate newest;
-	const int error = machines_find(call->service, id, &call->arena, &newest);
+	char id[LINEAGE_HEX];
+	const int error = cert && lineage_id(cert, id)
+				  ? machines_find(call->service, id, &call->arena, &newest)
+				  : BM_ENOMEM;
+	X509 *later;
 
-	if (!error && newest.from_s > from_s && !machines_is_revoked(call->service, &newest))
+	if (error || newest.from_s <= utc_from_asn1(X509_get0_notBefore(cert)) ||
+	    machines_is_revoked(call->service, &newest))
+		return error;
+	later = certs_parse_first(newest.certificate);
+	if (!later)
+		return BM_ENOMEM;
+	if (machines_is_renewal(call->service->certificates, later, cert))
 		*out = newest.certificate;
-	return error;
+	X509_free(later);
+	return 0;
 }
 
 static int fetch_certificate_of_caller(struct service_call *call, char **out)
 {
 	struct machine *own;
-	const int error = machines_copy_caller(call->service->certificates, call->client.uri,
-					       call->client.serial, &call->arena, &own);
+	int error = machines_copy_caller(call->service->certificates, call->client.uri,
+					 call->client.serial, &call->arena, &own);
+	X509 *cert;
 
-	return error || !own ? error
-			     : fetch_certificate_after(call, own->id, own->facts.from_s, out);
+	if (error || !own)
+		return error;
+	cert = certs_parse_first(own->facts.certificate);
+	error = fetch_certificate_after(call, cert, out);
+	X509_free(cert);
+	return error;
 }
 
-/* A server cannot connect, so the question counts as its use. Nobody can do that for a gate. */
+/*
+ * A server cannot connect, so the question counts as its use. Nobody can do that for a gate, or for
+ * a certificate that has ended, whose server may have been scrapped without a revocation.
+ */
 static int fetch_certificate_of_server(struct service_call *call, const char *text, char **out)
 {
 	struct certificates *all = call->service->certificates;
 	X509 *cert = certs_parse_first(text);
-	char id[LINEAGE_HEX];
-	int error;
+	int error = 0;
 
 	if (!cert)
 		return call_fail(call, BM_EINVAL, "certificate", "it is not a certificate in PEM");
-	error = lineage_id(cert, id) ? 0 : BM_ENOMEM;
-	if (!error && machines_is_signed(all, cert) &&
-	    !(X509_get_extended_key_usage(cert) & XKU_SSL_CLIENT))
-		error = machines_note_use(all, cert, 0);
+	if (machines_is_signed(all, cert) &&
+	    !(X509_get_extended_key_usage(cert) & XKU_SSL_CLIENT) &&
+	    utc_from_asn1(X509_get0_notAfter(cert)) > clock_latest_ms() / 1000)
+		error = machines_note_use(all, cert, "", 0);
 	if (!error)
-		error = fetch_certificate_after(call, id, utc_from_asn1(X509_get0_notBefore(cert)),
-						out);
+		error = fetch_certificate_after(call, cert, out);
 	X509_free(cert);
 	return error;
 }

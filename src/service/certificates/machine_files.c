@@ -94,9 +94,9 @@ static int machines_take_own(struct service *service, STACK_OF(X509) * certs)
 	if (!own || (all->own && !X509_cmp(own, all->own)))
 		return 0;
 	error = all->own ? machines_check_fetched(service, own) : 0;
-	if (error || (error = machines_note_use(all, own, 1)))
+	if (error || (error = machines_note_use(all, own, "", 1)))
 		return error;
-	error = all->own ? machines_note_use(all, all->own, -1) : 0;
+	error = all->own ? machines_note_use(all, all->own, "", -1) : 0;
 	X509_free(all->own);
 	all->own = sk_X509_shift(certs);
 	return error;
@@ -139,4 +139,14 @@ bool machines_is_signed(struct certificates *all, X509 *cert)
 	is_signed = certs_find_signer(all->cas, cert) != NULL;
 	pthread_mutex_unlock(&all->reading);
 	return is_signed;
+}
+
+bool machines_is_renewal(struct certificates *all, X509 *later, X509 *cert)
+{
+	bool is_renewal;
+
+	pthread_mutex_lock(&all->reading);
+	is_renewal = lineage_continues(later, cert, all->cas);
+	pthread_mutex_unlock(&all->reading);
+	return is_renewal;
 }

@@ -29,6 +29,8 @@ void machines_merge(Biomatch__Node__V1__MachineCertificate *into,
 		return;
 	if (from->from_s > into->from_s)
 		*into = *from;
+	into->name = *from->name && (!*before.name || from->seen_s >= before.seen_s) ? from->name
+										     : before.name;
 	machines_merge_use(into, &before);
 	machines_merge_use(into, from);
 }
@@ -101,8 +103,23 @@ static void machines_change(struct machine_note *note, int connections,
 	note->is_pending = true;
 }
 
-static int machines_note(struct certificates *all, const X509 *cert, int connections,
-			 const Biomatch__Node__V1__MachineCertificate *told)
+/* Only a connection shows the endpoint to which server.endpoint_names maps a certificate. */
+static int machines_name_note(struct machine_note *note, const char *uri)
+{
+	char *name;
+
+	if (*note->facts.name || !certname_is_endpoint(uri))
+		return 0;
+	name = strdup(uri);
+	if (!name)
+		return BM_ENOMEM;
+	free(note->facts.name);
+	note->facts.name = name;
+	return 0;
+}
+
+static int machines_note(struct certificates *all, const X509 *cert, const char *uri,
+			 int connections, const Biomatch__Node__V1__MachineCertificate *told)
 {
 	BIGNUM *number = ASN1_INTEGER_to_BN(X509_get0_serialNumber(cert), NULL);
 	char id[LINEAGE_HEX], *serial = number ? BN_bn2hex(number) : NULL;
@@ -116,7 +133,7 @@ static int machines_note(struct certificates *all, const X509 *cert, int connect
 		if (*at || (*at = machines_new_note(cert, id, serial))) {
 			machines_change(*at, connections, told);
 			atomic_store(&all->has_pending, true);
-			error = 0;
+			error = machines_name_note(*at, uri);
 		}
 		pthread_mutex_unlock(&all->lock);
 	}
@@ -126,15 +143,15 @@ static int machines_note(struct certificates *all, const X509 *cert, int connect
 	return error;
 }
 
-int machines_note_use(struct certificates *all, const X509 *cert, int connections)
+int machines_note_use(struct certificates *all, const X509 *cert, const char *uri, int connections)
 {
-	return machines_note(all, cert, connections, NULL);
+	return machines_note(all, cert, uri, connections, NULL);
 }
 
 int machines_note_told(struct certificates *all, const X509 *cert,
 		       const Biomatch__Node__V1__MachineCertificate *told)
 {
-	return machines_note(all, cert, 0, told);
+	return machines_note(all, cert, told->name, 0, told);
 }
 
 static bool machines_copy_text(struct arena *arena, char **text)

@@ -51,8 +51,12 @@ struct machine {
 };
 
 /* machine_notes.c */
-/* Notes that a certificate is in use. `connections` is the change of their number. */
-int machines_note_use(struct certificates *all, const X509 *cert, int connections) BM_MUST_CHECK;
+/*
+ * Notes that a certificate is in use. `uri` is the endpoint of its connection, or "". `connections`
+ * is the change of their number.
+ */
+int machines_note_use(struct certificates *all, const X509 *cert, const char *uri,
+		      int connections) BM_MUST_CHECK;
 /* Notes a certificate for the store, with the use that `told` reports. */
 int machines_note_told(struct certificates *all, const X509 *cert,
 		       const Biomatch__Node__V1__MachineCertificate *told) BM_MUST_CHECK;
@@ -92,5 +96,7 @@ extern const struct job machines_job;
 void machines_read_files(struct service *service);
 /* Returns whether a client CA has signed the certificate. */
 bool machines_is_signed(struct certificates *all, X509 *cert);
+/* Returns whether `later` is from the client CA that has signed `cert`, or from its successor. */
+bool machines_is_renewal(struct certificates *all, X509 *later, X509 *cert);
 
 #endif

@@ -14,6 +14,8 @@
 #define OFFER_PATH     "/biomatch.node.v1.CertificateService/OfferCertificates"
 #define OFFER_CALL_MS  5000
 #define OFFER_AGAIN_MS 2000
+/* No certificate ends after the year 9999. */
+#define OFFER_LAST_END_S INT64_C(253402300799)
 
 static int offer_certificates_prepare(struct service_call *call)
 {
@@ -39,6 +41,7 @@ static int offer_certificates_accept(struct service_call *call, struct outcome *
 		X509 *cert = certs_parse_first(told.certificate);
 
 		told.seen_s = MIN(told.seen_s, clock_wall_ms() / 1000);
+		told.used_until_s = MIN(MAX(told.used_until_s, 0), OFFER_LAST_END_S);
 		if (cert && machines_is_signed(all, cert) &&
 		    told.used_from_s <= utc_from_asn1(X509_get0_notBefore(cert)))
 			error = machines_note_told(all, cert, &told);
