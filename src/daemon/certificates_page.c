@@ -11,7 +11,7 @@ struct certificates_page {
 };
 
 static int certificates_add_row(void *ctx, const Biomatch__Node__V1__MachineCertificate *machine,
-				bool is_revoked)
+				bool is_revoked, bool is_stored)
 {
 	const struct certificates_page *page = ctx;
 	json_t *row = json_pack(
@@ -21,6 +21,7 @@ static int certificates_add_row(void *ctx, const Biomatch__Node__V1__MachineCert
 		machine->used_from_s >= machine->from_s, "revoked", is_revoked, "listed",
 		!*machine->name || service_lists_endpoint(page->service, machine->name));
 
+	(void)is_stored;
 	return json_array_append_new(page->rows, row) ? BM_ENOMEM : 0;
 }
 

@@ -20,7 +20,7 @@ struct service;
 int service_certificates(struct service *service,
 			 int (*visit)(void *ctx,
 				      const Biomatch__Node__V1__MachineCertificate *machine,
-				      bool is_revoked),
+				      bool is_revoked, bool is_stored),
 			 void *ctx) BM_MUST_CHECK;
 /* Returns whether the policy in force has this endpoint, today or later. */
 bool service_lists_endpoint(struct service *service, const char *uri);

@@ -117,6 +117,21 @@ class Estate(Place):
             site.confirm_clock()
         site.start()
 
+    def first_end(self, site: Site) -> tuple[str, str, bool]:
+        """Returns the first lane in the list of ends: its name, its date, and whether it is due."""
+        end, = (end for end in json.loads(site.daemon.page("/status")[1])["ends"] if end["what"] == "endpoint" and "/lane/" in end["name"])
+        return end["name"], end["date"], end["due"]
+
+    def end_of(self, name: str) -> str:
+        return load(self.path(name + ".pem")).not_valid_after.strftime("%FT%TZ")
+
+    def sign_by_hand(self, name: str, life: int, *more: str, days: int = 0) -> None:
+        """OpenSSL signs with the CA's key, and writes no uses into the certificate."""
+        done = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "group:P-256", "-noenc", "-keyout", name + ".key", "-out", name + ".pem",
+                   "-subj", "/CN=" + name, "-days", str(life), "-CA", "pki/ca.pem", "-CAkey", "pki/ca.key", "-addext", "basicConstraints=CA:FALSE", *more,
+                   cwd=self.dir, env={**os.environ, **moved_clock("%+dd" % days)})
+        self.assertEqual(done.returncode, 0, done.stderr)
+
     def expect_served(self, site: Site) -> None:
         self.assertEqual(site.daemon.metrics()['biomatch_certificate_expiry_seconds{certificate="server"}'],
                          ssl.cert_time_to_seconds(load(site.path("pki/server.pem")).not_valid_after.strftime("%b %d %T %Y GMT")))
@@ -272,6 +287,88 @@ class RenewalTest(Estate):
         self.assertEqual(self.fetch(site, "gate1"), ["trusted.pem"])
         self.assertEqual(Path(self.path("trusted.pem")).read_text(), successor)
 
+    def test_move_to_an_offices_pki(self) -> None:
+        """Both timers run between all steps. Our renewals for the server and the second gate are later than the office's."""
+        site, gates = self.single(), [self.gate(1), self.gate(2)]
+        files = [*gates, "pki/server"]
+
+        def timers() -> list[str]:
+            return self.renew(site) + [file for gate in gates for file in self.fetch(site, gate)] + self.fetch_all(site)
+        self.cert("ca", "office")  # It has the same name as ours.
+        office = Path(self.path("office.pem")).read_text()
+        for name in "pki/ca.pem", "trusted.pem":
+            self.write(name, Path(self.path(name)).read_text() + office)
+        self.taken(site)
+        for name, kind, names in ("gate1", "endpoint", [lane(1)]), ("gate2", "endpoint", [lane(2)]), ("pki/server", "server", [SERVER, "127.0.0.1"]):
+            self.command("cert", kind, "office", name + "-next", *names, "--use-key=%s.key" % name, "--days=2y" if name == "gate1" else "--days=300",
+                         days=-1)
+        os.rename(self.path("gate1-next.pem"), self.path("gate1.pem"))
+        for gate in gates:
+            self.fetch(site, gate)
+        self.assertEqual(self.renew(site), [lane(2), SERVER])
+        for name in files[1:]:
+            os.rename(self.path(name + "-next.pem"), self.path(name + ".pem"))
+        self.taken(site)
+        moved = [load(self.path(name + ".pem")) for name in files]
+        self.assertEqual(timers(), [])
+        self.assertEqual(self.call(site, "gate2", "cert", "fetch"), "There is no renewal to fetch.\n")
+        self.assertIn("server.pem, because the later certificate is from another CA",
+                      self.command("cert", "fetch", "--all", "--config=" + site.path("biomatchd.yaml")))
+        self.assertEqual(timers(), [])
+        self.write("pki/ca.pem", office)
+        self.write("trusted.pem", office)
+        site.serve(BUILD)
+        self.assertEqual([self.fetch(site, gate) for gate in gates] + [self.fetch_all(site)], [[], [], []])
+        self.assertEqual([load(self.path(name + ".pem")) for name in files], moved)
+        self.assertEqual(self.first_end(site), (lane(2), self.end_of("gate2"), False))
+
+    def test_page_gets_nothing_foreign_or_ended_signed(self) -> None:
+        """The page calls all of them in use. Only the servers may be daemons, which fetch without a connection."""
+        self.cert("server", "pki/ca", "server", SERVER)
+        self.cert("server", "pki/ca", "node", "node.example", "biomatch://example/hall/standby/1")
+        self.command("cert", "ca", "partner")
+        self.write("pki/ca.pem", Path(self.path("pki/ca.pem")).read_text() + Path(self.path("partner.pem")).read_text())
+        self.command("cert", "endpoint", "pki/ca", "gate3", lane(3))
+        self.command("cert", "server", "partner", "foreign", SERVER, lane(3), "--use-key=gate3.key", "--days=400")
+        self.command("cert", "endpoint", "pki/ca", "unfetched", lane(4))
+        self.cert("server", "pki/ca", "both", "gate.example", lane(5))
+        self.sign_by_hand("bare", 365, "-addext", "subjectAltName=URI:" + lane(2), days=-270)
+        now = int(time.time()) + 300 * 86400
+        self.write("seen.json", json.dumps({"time": now, "clock_doubted": False, "machines": [
+            {"certificate": Path(self.path(name + ".pem")).read_text(), "seen": now, "revoked": False, "listed": True,
+             "fetched": name != "unfetched", "used_until": now + (-86400 if name == "unfetched" else 86400)}
+            for name in (self.gate(1), "bare", "foreign", "unfetched", "both", "server", "node")]}))
+        told = json.loads(self.command("cert", "renew", "--seen=seen.json", "--json", "--signer=pki/ca", "--policy=policy.yaml", days=300, status=3))
+        self.assertEqual(told["renewed"], [SERVER, "biomatch://example/hall/standby/1"])
+        self.assertEqual([row["name"] for row in told["remarks"] if "has ended" in row["why"]], [lane(1), lane(4), lane(2), lane(5)])
+
+    def test_after_the_end(self) -> None:
+        """Two gates are switched off, and a server is scrapped. One gate has a certificate that server.endpoint_names maps."""
+        self.cert("server", "pki/ca", "scrapped", "scrapped.example")
+        self.cert("server", "pki/ca", "pki/server", SERVER)
+        site, gate = Site(self, "one"), self.gate(1)
+        site.server = '  endpoint_names: {"CN=spare-{n}": "biomatch://example/hall/standby/{n}"}\n'
+        site.serve(BUILD)
+        self.sign_by_hand("spare-1", 140)
+        self.fetch(site, gate)
+        self.assertEqual(self.renew(site, status=3), [lane(1), SERVER])
+        self.await_changes(site, 2)
+        self.go(site, 50)
+        stored = site.daemon.metrics()["biomatch_changes_total"]
+        self.command("health", "--target=localhost:%d" % site.port, "--ca=trusted.pem", "--cert=spare-1.pem", "--key=spare-1.key")
+        wait_for(lambda: [row for row in self.known(site) if "standby" in row["name"]], "the mapped name")
+        self.await_changes(site, stored + 1)
+        self.go(site, 92)
+        self.assertEqual(self.first_end(site), (lane(1), self.end_of(gate), True))
+        self.assertIn(self.end_of("spare-1"), [end["date"] for end in json.loads(site.daemon.page("/status")[1])["ends"]])
+        self.renew(site, status=3)
+        self.assertIn((lane(1), True), [(row["name"], "not fetched" in row["why"]) for row in self.told["remarks"]])
+        # The daemon's certificate and its unfetched renewal have both ended.
+        self.go(site, 400)
+        self.assertEqual((self.renew(site), self.fetch_all(site)), ([SERVER], ["one/pki/server.pem"]))
+        self.call(site, "pki/lane", "cert", "fetch", "scrapped.pem")
+        self.assertEqual(self.renew(site), [])
+
     def test_years(self) -> None:
         site, gate = self.single(), self.gate(1)
         self.fetch(site, self.gate(2))
@@ -310,7 +407,15 @@ class RenewalTest(Estate):
         self.assertEqual(len(self.renew(standby)), 5)
         self.await_known(leader, 5, False)
         self.assertEqual(self.fetch_all(standby), ["standby/pki/server.pem", "standby/pki/standby.pem"])
+        # Neither daemon has the CA's record, and no daemon remembers a connection.
+        self.assertEqual(self.fetch(leader, "gate1"), ["gate1.pem"])
+        self.await_known(standby, 2, False)
+        leader.stop()
         standby.stop()
+        standby.start()
+        self.assertEqual(self.first_end(standby), (lane(2), self.end_of("gate2"), False))
+        standby.stop()
+        leader.start()
         self.assertEqual(self.fetch(leader, "gate2") + self.fetch_all(leader), ["gate2.pem", "leader/pki/server.pem"])
 
 
@@ -331,6 +436,7 @@ class ClusterTest(Estate):
         self.await_known(one, 3, True)
         self.assertEqual(self.renew(one, status=3), [lane(1), "one", "two"])
         self.await_known(two, 3, False)
+        self.assertEqual(self.first_end(one), (lane(1), self.end_of("gate1"), False))
         one.stop()
         self.assertEqual(self.fetch(old, "gate1"), [])
         self.assertEqual(self.fetch(two, "gate1") + self.fetch_all(two), ["gate1.pem", "two/pki/server.pem"])

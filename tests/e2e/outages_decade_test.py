@@ -17,7 +17,7 @@ from typing import Any
 
 from harness import WAIT, needs, wait_for
 from outages_hosts import DAY, Host, Server
-from outages_installations import Cluster, Installation, Pair
+from outages_installations import SPARE, Cluster, Installation, Pair
 from served import PEOPLE, dg2, read
 from shots import moved, stamped
 
@@ -86,9 +86,12 @@ class Decade(unittest.TestCase):
     def alerts(self) -> set[str]:
         return {"%(alert)s %(about)s" % alert for server in self.site.servers for alert in server.status()["alerts"] if alert["alert"] not in ONE_FACE}
 
+    def is_chore(self, end: dict[str, Any]) -> bool:
+        return end["what"] in self.site.chores and (end["what"] != "endpoint" or (end["name"], end["more"]) == (SPARE, 0))
+
     def look(self) -> bool:
-        """Returns whether a chore is announced. Only those of the calendar may be, and none of them is a visit to a gate."""
-        self.expect(lambda: [end for end in self.ends() if end["due"] and end["what"] not in self.site.chores], [], "what should renew itself")
+        """Returns whether a chore is announced. Only those of the calendar may be, and only the spare gate needs a person."""
+        self.expect(lambda: [end for end in self.ends() if end["due"] and not self.is_chore(end)], [], "what should renew itself")
         due = [end for end in self.ends() if end["due"]]
         announced = {"BiomatchEndsSoon what " + end["what"] for end in due}
 
@@ -138,13 +141,16 @@ class Decade(unittest.TestCase):
         (site.dir / "dg2").write_bytes(dg2(PASSPORT))
         (site.dir / "sod").write_bytes(site.state.sign(dg2(PASSPORT)))
         events = [(0.2 * DAYS, site.rotate_key, "the store key is rotated"), (0.3 * DAYS, site.rebuild, "a lost machine is rebuilt")]
+        # The spare gate was last on shortly before day 200, so the timer signs a renewal that it does not fetch.
+        events += [(200, site.switch_spare_off, "the spare gate is switched off"), (280, site.restart, "all daemons restart")]
+        events.sort(key=lambda event: event[0])
         sizes: dict[int, Counter[str]] = {}
         has_chores = False
         while True:
             day = site.clock.day()
             site.catch_up()
             self.serve_travellers(len(sizes))
-            if events and day >= events[0][0]:
+            while events and day >= events[0][0]:
                 _, happen, text = events.pop(0)
                 self.say(text)
                 happen()
@@ -157,6 +163,7 @@ class Decade(unittest.TestCase):
                 break
             site.clock.leap(DAY * (LATE if has_chores else self.next_leap()))
         self.assertEqual(set(self.done), set(site.chores))
+        self.call(site.spare, site.first, "health")
         self.assertLessEqual(max(self.done.values()), day / (365 - 45), "the calendar has each chore once a year")
         self.assertEqual([one for one in site.servers[-1].doctor() if one["verdict"] == "WRONG" and one["part"] != "alert"], [])
         self.say("%d days were played; all %d calls were answered; chores: %d, with at least %d days of notice"

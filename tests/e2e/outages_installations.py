@@ -22,6 +22,8 @@ from served import ENROLMENT, Client
 
 CA, OFFICE = "/etc/biomatchd/pki/ca", "biomatch://hongkong/immigration-headquarters/"
 DEVICES = {"gate": "echannel-departure", "counter": "arrival-counter", "registry": "id-registration-counter"}
+# A further gate is switched off for months. Its number makes its renewal due while it still counts as in use.
+SPARE = "biomatch://hongkong/lo-wu/echannel-departure/3"
 RESIDENTS = 620  # the policy's FPIR of 1 % needs 600
 # The residents are drawn templates. The endpoints connect only for their calls, so their site has no opening hours.
 OWN_POLICY = """
@@ -29,6 +31,7 @@ OWN_POLICY = """
 keep_audit: 3 years
 opening: {hours: {lo-wu: irregular}}
 estate:
+  - {site: lo-wu, class: echannel-departure, first: 3, count: 1}
 """
 
 
@@ -53,17 +56,19 @@ class Installation:
         case.enterContext(unittest.mock.patch.dict(os.environ, self.clock.variables))
         self.servers = [Server(case, self.dir / ("hall-%d" % (n + 1))) for n in range(self.size)]
         self.devices = {name: Host(self.dir / name) for name in DEVICES}
+        self.spare, self.spare_is_on = Host(self.dir / "spare"), True
         self.first = self.servers[0]
         self.state = Country(str(self.dir / "state"), days=15 * 365)
-        self.chores = {"person": self.renew_people}  # by the kind of end
+        self.chores = {"person": self.renew_people, "endpoint": self.wake_spare}  # by the kind of end
         self.install_first()
         self.begin()
         self.import_residents()
         for server in self.servers[1:]:
             self.add(server)
-        for name, device in self.devices.items():
-            device.sh("mkdir -p /etc/biomatch; cp ../hall-1/certificates/ca.pem /etc/biomatch; from=../hall-1/certificates/lo-wu/%s/1\n"
-                      "cp $from.pem /etc/biomatch/client.pem; mv $from.key /etc/biomatch/client.key" % DEVICES[name])
+        posts = {device: "lo-wu/%s/1" % DEVICES[name] for name, device in self.devices.items()} | {self.spare: SPARE.split("/", 3)[3]}
+        for device, post in posts.items():
+            device.sh("mkdir -p /etc/biomatch; cp ../hall-1/certificates/ca.pem /etc/biomatch; from=../hall-1/certificates/%s\n"
+                      "cp $from.pem /etc/biomatch/client.pem; mv $from.key /etc/biomatch/client.key" % post)
             (device.root / "etc/biomatch/profiles.yaml").write_text(
                 'default: {target: "%s", ca: ca.pem, cert: client.pem, key: client.key}\n' % ",".join(server.target for server in self.servers))
 
@@ -116,11 +121,29 @@ class Installation:
         self.import_lists(*self.servers)
         for unit in "biomatchd-cert-renew", "biomatchd-backup", "biomatchd-archive", "biomatch-cert-fetch":
             with ThreadPoolExecutor() as pool:
-                list(pool.map(Host.run_unit, (*self.servers, *self.devices.values()), itertools.repeat(unit)))
+                list(pool.map(Host.run_unit, (*self.servers, *self.devices.values(), *[self.spare] * self.spare_is_on), itertools.repeat(unit)))
+
+    def switch_spare_off(self) -> None:
+        self.spare_is_on = False
+
+    def wake_spare(self, command: str) -> None:
+        """The operator switches the gate on, and its timer runs."""
+        self.case.assertIn("cert fetch --all", command)
+        self.case.assertFalse(self.spare_is_on)
+        self.spare_is_on = True
+        self.spare.run_unit("biomatch-cert-fetch")
 
     def renew_people(self, command: str) -> None:
         """The administrator is in no list of officers."""
         self.first.sh(command.replace("# or for one:", "\n").replace("FILE", "/etc/biomatchd/pki/admin.pem"))
+
+    def restart(self) -> None:
+        """All daemons are down at once, so none remembers a connection."""
+        for server in self.servers:
+            self.case.assertEqual(server.daemon.stop(), 0)
+        for server in self.servers:
+            server.start()
+        self.catch_up()
 
     def rebuild(self) -> None:
         self.servers[-1].lose()
