@@ -2093,9 +2093,10 @@ commands:
       two thirds of their life. It writes them to `ca.renewed` beside `server.client_ca`, where the daemon finds them.
       With `--seen`, that file is beside the CA. `biomatchd-cert-renew.timer` runs this command every day.
 
-      It renews no certificate that is personal, revoked, issued for less than a year, or no longer in the estate. It
-      lists machines that have been silent for 90 days or do not fetch their renewals; the exit status is then 3. The
-      status is also 3 while the daemon doubts its clock, and then nothing is renewed.
+      It renews no certificate that is personal, revoked, issued for less than a year, no longer in the estate, or from
+      a CA other than this one and its predecessor. After its end, only a server's is renewed. The command lists
+      machines that have been silent for 90 days or do not fetch their renewals; the exit status is then 3. The status
+      is also 3 while the daemon doubts its clock, and then nothing is renewed.
 
   cert fetch:
     usage: "[FILE...]"
@@ -2107,9 +2108,10 @@ commands:
       - cert fetch --cert=gate.pem --key=gate.key
       - cert fetch --all
     manual: >-
-      Asks the service for the renewal of `--cert`, connects with it, and only then replaces the file. Its owner and mode
-      stay. `--ca` gets a new CA in the same way, if the present one has endorsed it. `--target` may list several
-      addresses, with commas. Each FILE is a server's certificate, whose renewal is checked against `--ca`.
+      Asks the service for the renewal of `--cert`, connects with it, and only then replaces the file. Its owner and
+      mode stay. `--ca` gets a new CA in the same way, if the present one has endorsed it. `--target` may list several
+      addresses, with commas. Each FILE is a server's certificate, whose renewal is checked against `--ca`. A renewal
+      must be from the CA of the present certificate, or from that CA's successor.
 
       `biomatch-cert-fetch.timer` runs this command every day with `--all`. That finds the files of the daemon, and of
       the gateways, doors and profiles in the folders beside the daemon's. It restarts a door whose files have changed.
@@ -2121,10 +2123,11 @@ commands:
     needs: nothing
     examples: cert revoke test-ca biomatch://example/hall/lane/1
     manual: >-
-      Revokes every certificate that the CA has recorded for an endpoint, and all others with one of their keys. ENDPOINT
-      is a name that `cert list` shows, or the file of a certificate. A serial number revokes only the certificates with
-      that key. The command writes the revocation list `CA.crl`, which a service loads by itself if `CA.pem` is its
-      `server.client_ca`. A new key can be certified under the same name afterwards.
+      Revokes every certificate that the CA has recorded for an endpoint, and all others with one of their keys.
+      ENDPOINT is a name that `cert list` shows, or the file of a certificate. A serial number, or the file of a server
+      that is no endpoint, revokes only the certificates with that key. The command writes the revocation list `CA.crl`,
+      which a service loads by itself if `CA.pem` is its `server.client_ca`. A new key can be certified under the same
+      name afterwards.
 
   cert list:
     usage: CA
