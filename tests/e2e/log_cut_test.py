@@ -40,8 +40,9 @@ class CutTest(Upkept):
         a, b, c = self.bring_up_cut(3)
         for subject in "ada", "bea", "cleo":
             self.enrol(a, subject)
+        self.held_by(a, (a, "no_backup"))
         self.back_up(a, b)
-        self.held_by(a, (c, "no_backup"))
+        self.held_by(a, (a, "no_copy"))
         outdated = shutil.copy(*glob.glob(a.path("backups/*.backup")), self.path("outdated"))
         self.call(b, "DeleteSubject", subject_id="bea")
         oldest = self.back_up(a, b, c)

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: postgres, sshd
 # Build: release
 """The years of a contract, with default lifetimes, the shipped timers, and an operator who is two weeks late.
 
@@ -15,7 +16,8 @@ from collections.abc import Callable
 from datetime import datetime
 from typing import Any
 
-from harness import WAIT, needs, wait_for
+from fire import Fire
+from harness import WAIT, wait_for
 from outages_hosts import DAY, Host, Server
 from outages_installations import SPARE, Cluster, Installation, Pair
 from served import PEOPLE, dg2, read
@@ -69,6 +71,23 @@ class Decade(unittest.TestCase):
             self.call(site.first, writer, "cases decide %s different" % case + officer)
             self.call(site.first, writer, "cases lift " + visitor + officer)
             self.call(site.first, writer, "subject delete %s --purpose=administration" % visitor)
+
+    def survive_a_fire(self) -> None:
+        """It comes hours after a night's copy. A resident was erased in between."""
+        site, fire, show = self.site, Fire(self.site), "biomatch subject show residents A0000000 --purpose=administration || true"
+        site.run_timers()
+        if isinstance(site, Cluster):
+            fire.back_postgres_up()
+        site.clock.leap(3)
+        self.assertIn("A0000000", site.first.sh(show))
+        site.first.sh("biomatch subject delete residents A0000000 --purpose=administration")
+        fire.save_feeds()
+        site.first.sh("mv officers.csv officers certificates ../safe")
+        fire.burn()
+        site.first.sh("cd ../safe; mv officers.csv officers certificates ../hall-1")
+        fire.recover_cluster() if isinstance(site, Cluster) else fire.recover_pair()
+        self.assertEqual(site.first.sh(show), "")
+        site.catch_up()
 
     def expect(self, see: Callable[[], object], expected: object, what: str) -> None:
         """A leap raises alerts that end once the jobs and the timers have run."""
@@ -143,6 +162,7 @@ class Decade(unittest.TestCase):
         events = [(0.2 * DAYS, site.rotate_key, "the store key is rotated"), (0.3 * DAYS, site.rebuild, "a lost machine is rebuilt")]
         # The spare gate was last on shortly before day 200, so the timer signs a renewal that it does not fetch.
         events += [(200, site.switch_spare_off, "the spare gate is switched off"), (280, site.restart, "all daemons restart")]
+        events += [(0.45 * DAYS, self.survive_a_fire, "a fire takes all machines")]
         events.sort(key=lambda event: event[0])
         sizes: dict[int, Counter[str]] = {}
         has_chores = False
@@ -178,7 +198,6 @@ class PairTest(Decade):
 
 
 class ClusterTest(Decade):
-    @needs("postgres")
     def test_nothing_ends_by_surprise(self) -> None:
         self.play(Cluster(self))
 

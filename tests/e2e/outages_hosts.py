@@ -22,7 +22,8 @@ from lmdb_file import LmdbFile
 DAY = 86400
 WITHOUT = os.environ.get("WITHOUT", "").split()
 # These commands read /etc/biomatchd/biomatchd.yaml unless they get another file.
-CONFIGURED = r"\b(biomatchd(?= --)|biomatchd-backup --chain.*|biomatch (init|doctor|renew|policy close|standby prepare|cert (estate|officers|renew|fetch))\b)"
+CONFIGURED = (r"\b(biomatchd(?= --)|biomatchd-copy(?= --fetch)|biomatchd-backup --chain.*"
+              r"|biomatch (init|doctor|renew|policy close|standby prepare|cert (estate|officers|renew|fetch))\b)")
 
 
 class Clock:
@@ -52,7 +53,7 @@ class Host:
 
     def __init__(self, root: Path) -> None:
         self.root, self.name = root, root.name
-        self.variables = {"HOME": str(root), "PATH": "%s/usr/local/bin:%s:%s" % (root, BUILD, os.environ["PATH"]),
+        self.variables = {"HOME": str(root), "PATH": "%s/usr/local/bin:%s/usr/local/sbin:%s:%s" % (root, root, BUILD, os.environ["PATH"]),
                           "BIOMATCH_PROFILES": self.here("/etc/biomatch/profiles.yaml")}
         self.install()
 
@@ -60,6 +61,7 @@ class Host:
         for folder, program in ("bin", BUILD + "/biomatch"), ("sbin", BUILD + "/biomatchd"), ("libexec", ROOT + "/systemd/biomatchd-backup"):
             os.makedirs(self.root / "usr/local" / folder)
             os.symlink(program, self.root / "usr/local" / folder / os.path.basename(program))
+        os.symlink(ROOT + "/systemd/biomatchd-copy", self.root / "usr/local/sbin/biomatchd-copy")
         os.symlink("/bin/false", self.root / "usr/local/bin/systemctl")
         os.makedirs(self.root / "etc/biomatchd")
         (self.root / "etc/biomatchd/biomatchd.yaml").write_text("{}")  # on a gate, it only says where /etc is
@@ -75,8 +77,9 @@ class Host:
         return str(done.stdout)
 
     def run_unit(self, name: str) -> None:
-        """Runs a shipped service if its conditions are met, with its credentials, but without its user and its sandbox."""
-        unit = Path(ROOT, "systemd", name + ".service").read_text(encoding="utf-8").replace("\\\n", "")
+        """Runs a shipped service if its conditions are met, with its credentials and the services that it wants, but without its user and its sandbox."""
+        template, _, instance = name.partition("@")
+        unit = Path(ROOT, "systemd", template + "@" * bool(instance) + ".service").read_text(encoding="utf-8").replace("\\\n", "").replace("%i", instance)
         held = self.root / "run" / name
 
         def values(key: str) -> list[str]:
@@ -90,7 +93,14 @@ class Host:
         for credential, source in (line.split(":") for line in values("SetCredential") + values("LoadCredential")):
             (held / credential).write_bytes(b"\n" if source == r"\n" else Path(self.here(source)).read_bytes())
             (held / credential).chmod(0o600)
+        wanted = [one.removesuffix(".service") for one in " ".join(values("Wants")).split() if one.endswith(".service")]
+        later = [one for one in wanted if one + ".service" in " ".join(values("Before")).split()]
+        for one in wanted:
+            if one not in later:
+                self.run_unit(one)
         self.sh("\n".join(values("ExecStart")), (0, *map(int, values("SuccessExitStatus"))), CREDENTIALS_DIRECTORY=str(held))
+        for one in later:
+            self.run_unit(one)
 
     def sizes(self) -> Counter[str]:
         """Returns the rows of each table, and the files and bytes of each folder but the archive. The file `log` stands for the journal."""
@@ -134,9 +144,10 @@ class Server(Host, Folder):
             config.setdefault(section, {}).update(options)
         self.write("biomatchd.yaml", yaml.safe_dump(config))
 
-    def start(self) -> None:
+    def start(self, is_ready: bool = True) -> None:
         self.daemon = Daemon(self)
-        self.await_ready()
+        if is_ready:
+            self.await_ready()
 
     def await_ready(self) -> None:
         wait_for(lambda: fetch("127.0.0.1", self.ops, "/readyz")[0] == 200, self.name + " to be ready")

@@ -5,6 +5,7 @@ import itertools
 import os
 import re
 import shutil
+import sys
 import tempfile
 import unittest
 import unittest.mock
@@ -19,6 +20,10 @@ from messages import enrolment
 from outages_hosts import Clock, Host, Server
 from postgres import Postgres
 from served import ENROLMENT, Client
+from vaults import Vault
+
+sys.path.insert(0, ROOT + "/tests")
+import pages  # noqa: E402
 
 CA, OFFICE = "/etc/biomatchd/pki/ca", "biomatch://hongkong/immigration-headquarters/"
 DEVICES = {"gate": "echannel-departure", "counter": "arrival-counter", "registry": "id-registration-counter"}
@@ -49,6 +54,7 @@ class Installation:
 
     size: int
     writers: list[Server]
+    variables: dict[str, str] = {}  # for PostgreSQL's programs
 
     def __init__(self, case: unittest.TestCase) -> None:
         self.case, self.dir = case, Path(case.enterContext(tempfile.TemporaryDirectory(prefix="biomatch-decade-"))).resolve()
@@ -60,6 +66,7 @@ class Installation:
         self.first = self.servers[0]
         self.state = Country(str(self.dir / "state"), days=15 * 365)
         self.chores = {"person": self.renew_people, "endpoint": self.wake_spare}  # by the kind of end
+        self.vault = Vault(case)
         self.install_first()
         self.begin()
         self.import_residents()
@@ -93,6 +100,8 @@ class Installation:
             cat /etc/biomatchd/audit.pem >>/etc/biomatchd/archive.pub""")
         self.import_lists(self.first)
         self.first.sh("biomatch init --update")
+        self.first.sh(pages.blocks(pages.read("docs/vault.md"))[0][1].replace("backup@vault.example:/srv/biomatch", "'%s'" % self.vault.destination))
+        self.vault.admit(Path(self.first.path("copy/key.pub")))
 
     def import_lists(self, *servers: Server) -> None:
         """The office's own daily job of docs/pictures.md. A state's revocation list lasts 90 days."""
@@ -119,7 +128,7 @@ class Installation:
 
     def run_timers(self) -> None:
         self.import_lists(*self.servers)
-        for unit in "biomatchd-cert-renew", "biomatchd-backup", "biomatchd-archive", "biomatch-cert-fetch":
+        for unit in "biomatchd-cert-renew", "biomatchd-backup", "biomatchd-archive", "biomatchd-copy", "biomatch-cert-fetch":
             with ThreadPoolExecutor() as pool:
                 list(pool.map(Host.run_unit, (*self.servers, *self.devices.values(), *[self.spare] * self.spare_is_on), itertools.repeat(unit)))
 
@@ -159,7 +168,9 @@ class Installation:
         self.first.sh("for gallery in arrivals residents; do biomatch key rotate $gallery --purpose=administration; done")
 
     def sizes(self) -> Counter[str]:
-        return sum((host.sizes() for host in (*self.servers, *self.devices.values())), Counter())
+        kept = self.vault.files("backups/**/*").values()
+        in_vault = Counter({"backups in the vault": len(kept), "bytes of the backups in the vault": sum(map(len, kept))})
+        return sum((host.sizes() for host in (*self.servers, *self.devices.values())), in_vault)
 
 
 class Pair(Installation):
@@ -182,27 +193,45 @@ class Pair(Installation):
 class Cluster(Installation):
     size = 3
 
+    def __init__(self, case: unittest.TestCase, is_dated: bool = True, keeps: bool = True) -> None:
+        self.is_dated, self.keeps = is_dated, keeps
+        super().__init__(case)
+
     def begin(self) -> None:
+        """PostgreSQL's certificate is from another CA. Its port is fixed, so it gets a loopback address that no other test has."""
         self.writers = self.servers
         self.chores["postgresql"] = self.renew_postgres
+        self.address = "127.1.%d.%d" % divmod(own_port(self.case), 256)
+        self.first.sh("biomatch cert ca ../postgresql-ca; biomatch cert server ../postgresql-ca ../postgresql " + self.address)
         self.start_postgres()
-        self.first.sh("biomatch cert key /var/lib/biomatchd/dated.key")
+        self.make_database()
+        if self.is_dated:
+            self.first.sh("biomatch cert key /var/lib/biomatchd/dated.key")
         self.share(self.first)
         self.first.sh("biomatchd --log-seed")
         self.first.start()
 
     def start_postgres(self) -> None:
-        """Its certificate is from another CA. Its port is fixed, so it gets a loopback address that no other test has."""
-        self.postgres, self.address = Postgres(self.case), "127.1.%d.%d" % divmod(own_port(self.case), 256)
-        self.first.sh("biomatch cert ca ../postgresql-ca; biomatch cert server ../postgresql-ca ../postgresql " + self.address)
+        self.postgres = Postgres(self.case)
+        self.variables = {"PGHOST": self.postgres.dir, "PGPORT": "6401", "PGUSER": "postgres"}
         self.certify_postgres()
         self.postgres.ask("ALTER SYSTEM SET ssl = on")
         self.postgres.ask("ALTER SYSTEM SET listen_addresses = '%s'" % self.address)
-        self.postgres.ask("\\i %s/config/postgresql/sharedlog.sql" % ROOT)
-        self.postgres.ask("CREATE ROLE biomatch LOGIN IN ROLE biomatch_node")
         self.postgres.set("wal_sender_timeout", "0")
         self.postgres.kill("primary")
         self.postgres.start("primary", **self.clock.variables)
+
+    def replace_postgres(self) -> None:
+        self.postgres.stop()
+        self.start_postgres()
+
+    def make_database(self) -> None:
+        self.postgres.ask("CREATE DATABASE biomatch")
+        self.ask("\\i %s/config/postgresql/sharedlog.sql" % ROOT)
+        self.ask("CREATE ROLE biomatch LOGIN IN ROLE biomatch_node")
+
+    def ask(self, sql: str) -> str:
+        return self.postgres.ask(sql, database="biomatch")
 
     def certify_postgres(self) -> None:
         data = Path(self.postgres.dir, "primary")
@@ -216,16 +245,17 @@ class Cluster(Installation):
         self.postgres.ask("SELECT pg_reload_conf()")
 
     def share(self, server: Server) -> None:
-        conninfo = "host=%s port=6401 dbname=postgres user=biomatch sslmode=verify-full sslrootcert=%s/postgresql-ca.pem" % (self.address, self.dir)
-        server.configure(documents={"csca": "pki/csca"}, store={"log": "postgresql", "postgresql": {
-            "conninfo": conninfo, "node": server.name, "max_age": "1h", "keep": "30d",
-            "patience": "1m", "dated_key": str(server.store / "dated.key")}})
+        conninfo = "host=%s port=6401 dbname=biomatch user=biomatch sslmode=verify-full sslrootcert=%s/postgresql-ca.pem" % (self.address, self.dir)
+        options = {"conninfo": conninfo, "node": server.name, "max_age": "1h", "patience": "1m"}
+        options |= {"keep": "30d"} if self.keeps else {}
+        options |= {"dated_key": str(server.store / "dated.key")} if self.is_dated else {}
+        server.configure(documents={"csca": "pki/csca"}, store={"log": "postgresql", "postgresql": options})
 
     def add(self, server: Server) -> None:
         self.share(server)
         self.first.sh(f"""cd /etc/biomatchd
-                          cp -rLp --parents store.key policy.yaml backup.pub pki/ca.pem pki/csca {server.dir}
-                          cp -p /var/lib/biomatchd/dated.key {server.store}
+                          cp -rLp --parents store.key policy.yaml pki/ca.pem pki/csca {server.dir}
+                          [ ! -e /var/lib/biomatchd/dated.key ] || cp -p /var/lib/biomatchd/dated.key {server.store}
                           biomatch cert server {CA} {server.dir}/pki/server {server.name}.example localhost
                           biomatch cert endpoint {CA} {server.root}/backup-1 {OFFICE}backup/1
                           biomatch cert audit {server.dir}/audit
@@ -236,21 +266,19 @@ class Cluster(Installation):
 
     def catch_up(self) -> None:
         current = "SELECT dated FROM biomatch.meta WHERE dated_since > now() - interval '22.5 days'"
-        number = int(wait_for(lambda: self.postgres.ask(current), "the next dated key"))
+        number = int(wait_for(lambda: self.ask(current), "the next dated key"))
         for server in self.servers:
             wait_for(lambda: max(int.from_bytes((server.store / "dated.key").read_bytes()[:-32]), 1) >= number, server.name + " to forget a key")
         super().catch_up()
 
     def run_timers(self) -> None:
-        """The office's own job copies the first node's backups."""
+        """Only the first node makes backups."""
         super().run_timers()
-        self.first.sh("""rm -rf ../vault; cp -a /var/lib/biomatchd-backup ../vault
-                         sha256sum ../vault/* | biomatchd --confirm-copy=/var/lib/biomatchd-backup""")
         wait_for(lambda: "biomatch_log_cut_held{" not in self.first.daemon.page("/metrics")[1], "the cut of the log")
 
     def sizes(self) -> Counter[str]:
         found = super().sizes()
-        tables = self.postgres.ask("SELECT tablename FROM pg_tables WHERE schemaname = 'biomatch'").split()
-        counts = self.postgres.ask(";".join("SELECT count(*) FROM biomatch." + table for table in tables)).split()
+        tables = self.ask("SELECT tablename FROM pg_tables WHERE schemaname = 'biomatch'").split()
+        counts = self.ask(";".join("SELECT count(*) FROM biomatch." + table for table in tables)).split()
         found.update({"rows of %s in PostgreSQL" % table: int(count) for table, count in zip(tables, counts, strict=True)})
         return found

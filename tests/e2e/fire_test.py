@@ -1,0 +1,126 @@
+#!/usr/bin/python3 -B
+# Needs: postgres, sshd
+# Build: release
+"""A fire takes three nodes and their PostgreSQL. docs/fire.md brings the register back, without the erased people."""
+from __future__ import annotations
+
+import json
+import unittest
+from pathlib import Path
+
+from fire import Fire
+from harness import wait_for
+from outages_installations import Cluster
+from served import PEOPLE, dg2, read
+from shots import moved, stamped
+
+TRAVELLER, PASSPORT = (read("%s/ada/%s.jpg" % (PEOPLE, name)) for name in ("01", "02"))
+
+
+class SmallCluster(Cluster):
+    def import_residents(self) -> None:
+        pass
+
+
+class FireTest(unittest.TestCase):
+    def begin(self, **options: bool) -> None:
+        self.site = site = SmallCluster(self, **options)
+        (site.dir / "dg2").write_bytes(dg2(PASSPORT))
+        (site.dir / "sod").write_bytes(site.state.sign(dg2(PASSPORT)))
+        self.fire, self.arrival = Fire(site), moved(TRAVELLER)
+        self.enrol("STAYS", "ERASED")
+
+    def show(self, device: str, picture: bytes, command: str, server: int = 0) -> dict:
+        host = self.site.devices[device]
+        (host.root / "live.png").write_bytes(stamped(picture))
+        return json.loads(host.sh("biomatch %s --json --timeout=60s --target=%s" % (command, self.site.servers[server].target), (0, 1, 3)))
+
+    def enrol(self, *names: str) -> None:
+        for name in names:
+            answer = self.show("counter", self.arrival, "enrol arrivals %s live.png --dg2=../dg2 --sod=../sod --purpose=arrival" % name)
+            self.assertEqual(answer["outcome"], "ENROL_OUTCOME_CREATED")
+
+    def back_up(self) -> None:
+        for unit in "biomatchd-backup", "biomatchd-copy":
+            self.site.first.run_unit(unit)
+
+    def erase_and_burn(self) -> None:
+        """The erasure is only in the second node's feed, which has whole seconds."""
+        began = int(self.site.clock.now())
+        wait_for(lambda: self.site.clock.now() > began + 2, "a later second")
+        self.site.first.sh("biomatch subject delete arrivals ERASED --purpose=administration --target=" + self.site.servers[1].target)
+        self.fire.save_feeds()
+        self.fire.burn()
+
+    def known(self, server: int = 0) -> list[str]:
+        target = self.site.servers[server].target
+        return [name for name in ("STAYS", "LATER", "ERASED")
+                if self.site.first.sh("biomatch subject show arrivals %s --purpose=administration --target=%s 2>&- || true" % (name, target))]
+
+    def check(self, *people: str) -> None:
+        for name in "audit.key", "pki/server.key":
+            self.assertEqual(len({Path(server.path(name)).read_bytes() for server in self.site.servers}), 3, name)
+        self.assertEqual([Path(server.path("pki/ca.key")).exists() for server in self.site.servers], [True, False, False])
+        self.assertEqual(len(list(self.site.vault.dir.glob("backups/*"))), 1)
+        for n, server in enumerate(self.site.servers):
+            server.await_ready()
+            self.assertEqual(self.known(n), list(people))
+        self.assertEqual(self.show("gate", TRAVELLER, "verify arrivals STAYS live.png --purpose=departure", 2)["decision"], "DECISION_MATCH")
+
+    def test_a_cut_log_with_a_dated_key_gives_its_later_changes(self) -> None:
+        self.begin()
+        self.back_up()
+        self.enrol("LATER")
+        self.fire.back_postgres_up()
+        self.erase_and_burn()
+        self.fire.recover_cluster()
+        self.check("STAYS", "LATER")
+
+    def test_a_lost_dated_key_and_a_replay_after_the_joins(self) -> None:
+        self.begin(keeps=False)
+        self.back_up()
+        self.enrol("LATER")
+        self.fire.back_postgres_up()
+        self.erase_and_burn()
+        self.fire.restore_first_node()
+        for server in self.site.servers[1:]:
+            self.fire.add_node(server)
+        self.fire.await_warning(1, *self.site.servers)
+        wait_for(lambda: "BiomatchReplayAwaited" in [one["alert"] for one in self.site.servers[1].status()["alerts"]], "the live page's warning")
+        self.assertIn("ERASED", self.known(2))
+        replay = "biomatch audit replay siem/* --purpose=administration --target=" + self.site.servers[2].target
+        self.site.first.sh(replay + " --dry-run", (0, 3))
+        self.fire.await_warning(1, self.site.servers[2])
+        self.assertNotIn("still open", self.site.first.sh(replay, (3,)))
+        self.fire.await_warning(0, *self.site.servers)
+        self.fire.tidy()
+        self.check("STAYS")
+
+    def test_an_older_backup_of_a_cut_log_without_a_dated_key(self) -> None:
+        self.begin(is_dated=False)
+        self.fire.back_postgres_up()
+        self.enrol("LATER")
+        self.back_up()
+        self.erase_and_burn()
+        self.fire.recover_cluster()
+        self.check("STAYS", "LATER")
+
+    def test_neither_postgresqls_backup_nor_the_feed(self) -> None:
+        self.begin(is_dated=False, keeps=False)
+        self.back_up()
+        self.erase_and_burn()
+        self.fire.restore_first_node()
+        first = self.site.first
+        self.assertIn("still open", first.sh(": >empty; biomatch audit replay empty --purpose=administration", (3,)))
+        first.restart()
+        self.fire.await_warning(1, first)
+        first.sh("biomatch subject delete arrivals ERASED --purpose=administration; biomatch audit replay --close --purpose=administration")
+        for server in self.site.servers[1:]:
+            self.fire.add_node(server)
+        self.fire.await_warning(0, *self.site.servers)
+        self.fire.tidy()
+        self.check("STAYS")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
