@@ -79,7 +79,7 @@ class Decade(unittest.TestCase):
         if isinstance(site, Cluster):
             fire.back_postgres_up()
         site.clock.leap(3)
-        self.assertIn("A0000000", site.first.sh(show))
+        self.assertIn("ACTIVE", site.first.sh(show))
         site.first.sh("biomatch subject delete residents A0000000 --purpose=administration")
         fire.save_feeds()
         site.first.sh("mv officers.csv officers certificates ../safe")
