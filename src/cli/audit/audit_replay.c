@@ -92,7 +92,7 @@ static int replay_print(const struct replay *replay)
 }
 
 /* Lost enrolments and holds do not count here: the warning is about erased people alone. */
-static bool replay_is_complete(const struct replay *replay)
+static bool replay_settles_erasures(const struct replay *replay)
 {
 	const struct options *o = &replay->cli->options;
 
@@ -105,7 +105,7 @@ static int replay_files(struct replay *replay)
 {
 	int result = replay_read(replay) ?: replay_send(replay) ?: replay_list(replay);
 
-	if (!result && replay->is_awaited && replay_is_complete(replay))
+	if (!result && replay->is_awaited && replay_settles_erasures(replay))
 		result = replay_end(replay, BIOMATCH__V1__REPLAY_END__REPLAY_END_COMPLETE);
 	if (!result)
 		result = replay_print(replay);

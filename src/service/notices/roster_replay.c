@@ -1,4 +1,4 @@
-/* The nodes agree on whether a restore still awaits its replay (recovery/awaited.h). */
+/* The nodes agree on whether a restore still awaits its replay (core/awaited.h). */
 #include <semaphore.h>
 
 #include "base/clock.h"

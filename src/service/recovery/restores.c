@@ -1,7 +1,7 @@
 /* ListRestores: for an administrator, who may not query the audit log. */
-#include "awaited.h"
 #include "base/clock.h"
 #include "recovery.h"
+#include "service/core/awaited.h"
 #include "store/audit/search.h"
 
 #define RESTORES_PAGE     100

@@ -11,8 +11,8 @@
 #include "base/steady.h"
 #include "pair.h"
 #include "place.h"
+#include "service/core/awaited.h"
 #include "service/core/ending.h"
-#include "service/recovery/awaited.h"
 #include "store/db/db.h"
 
 #define FEED_STREAMS 16

@@ -4,10 +4,10 @@
  *
  * Thread: any.
  */
-#ifndef SERVICE_RECOVERY_AWAITED_H
-#define SERVICE_RECOVERY_AWAITED_H
+#ifndef SERVICE_CORE_AWAITED_H
+#define SERVICE_CORE_AWAITED_H
 
-#include "service/core/call.h"
+#include "call.h"
 #include "store/audit/fork.h"
 
 bool awaited_replay(const struct service *service, struct db_txn *txn);
