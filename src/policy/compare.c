@@ -1,17 +1,17 @@
 /* The review: a line for each setting that is doubtful or whose effect changes, defaults too. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/memstream.h"
-#include "base/utc.h"
+#include "compare_estate.h"
 #include "doubts.h"
 #include "words.h"
 
 enum compare_gravity {
 	COMPARE_NEW_DOUBT,
 	COMPARE_DOUBT,
+	COMPARE_WARNING,
 	COMPARE_GRAVE,
 	COMPARE_PLAIN,
 	COMPARE_GRAVITIES
@@ -69,9 +69,11 @@ static void compare_put_option(struct comparing *c, const struct compared *of,
 		fputs(", was ", out);
 		words_put_value(o, before, out);
 	}
+	if (strcmp(o->words, o->key) != 0 && !strstr(doubts->why, o->key))
+		fprintf(out, " (option %s)", o->key);
 	fputs(doubts->why, out);
 	if (!of->is_gallery && (is_grave || *doubts->why))
-		words_put_users(c->scope.policy, before ? of->before : of->now, out);
+		words_put_users(c->scope.policy, of->now, out);
 	fputc('\n', out);
 }
 
@@ -191,78 +193,16 @@ static int compare_galleries(struct comparing *c)
 	return error;
 }
 
-static bool compare_is_same_region(const struct face_region *a, const struct face_region *b)
+static void compare_renamed_groups(struct comparing *c)
 {
-	return a->left == b->left && a->top == b->top && a->right == b->right &&
-	       a->bottom == b->bottom;
-}
+	for (size_t i = 0; i < c->scope.former->n_groups; i++) {
+		const struct estate_group *g = &c->scope.former->groups[i];
+		const struct doubts doubts = doubts_of_lost_group(&c->scope, g);
 
-static bool compare_has_group(const struct policy *policy, const struct estate_group *group)
-{
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *g = &policy->groups[i];
-
-		if (!strcmp(g->site, group->site) && !strcmp(g->class, group->class) &&
-		    !strcmp(g->supplier, group->supplier) && g->first == group->first &&
-		    g->count == group->count && g->from_ms == group->from_ms &&
-		    g->until_ms == group->until_ms && g->n_retired == group->n_retired &&
-		    compare_is_same_region(&g->region, &group->region) &&
-		    !strcmp(g->camera, group->camera) && g->any_site == group->any_site &&
-		    g->judges_liveness == group->judges_liveness &&
-		    (!g->n_retired ||
-		     !memcmp(g->retired, group->retired, g->n_retired * sizeof(*g->retired))))
-			return true;
-	}
-	return false;
-}
-
-static void compare_put_day(const char *name, int64_t ms, FILE *out)
-{
-	char day[UTC_SIZE];
-
-	if (ms != INT64_MIN && ms != INT64_MAX)
-		fprintf(out, ", %s %s", name, utc_format_day(ms / 1000, day));
-}
-
-static void compare_put_group(struct comparing *c, const struct estate_group *g, const char *what,
-			      struct doubts doubts)
-{
-	FILE *out = compare_begin(c, &doubts, true);
-
-	fprintf(out, "estate: %s %s %s %" PRIu64 " to %" PRIu64, what, g->site, g->class, g->first,
-		g->first + g->count - 1);
-	if (*g->supplier)
-		fprintf(out, ", supplier %s", g->supplier);
-	if (*g->camera)
-		fprintf(out, ", camera %s", g->camera);
-	if (g->any_site)
-		fputs(", at any site", out);
-	if (g->judges_liveness)
-		fputs(", judges liveness", out);
-	if (g->region.right > 0)
-		fprintf(out, ", region %g to %g across and %g to %g down", (double)g->region.left,
-			(double)g->region.right, (double)g->region.top, (double)g->region.bottom);
-	compare_put_day("from", g->from_ms, out);
-	compare_put_day("until", g->until_ms, out);
-	for (size_t j = 0; j < g->n_retired; j++)
-		fprintf(out, "%s%" PRIu64, j ? " " : ", retired ", g->retired[j]);
-	fprintf(out, "%s\n", doubts.why);
-}
-
-static void compare_estates(struct comparing *c, const struct policy *from, const struct policy *to)
-{
-	if (!from->n_groups != !to->n_groups)
-		fprintf(c->lines[COMPARE_GRAVE], "estate: %s\n",
-			to->n_groups ? "only listed endpoints are accepted"
-				     : "every endpoint of the deployment is accepted");
-	for (size_t i = 0; i < from->n_groups; i++) {
-		if (!compare_has_group(to, &from->groups[i]))
-			compare_put_group(c, &from->groups[i], "removed",
-					  doubts_of_lost_group(&c->scope, &from->groups[i]));
-	}
-	for (size_t i = 0; i < to->n_groups; i++) {
-		if (!compare_has_group(from, &to->groups[i]))
-			compare_put_group(c, &to->groups[i], "added", (struct doubts){0});
+		if (*doubts.why)
+			fprintf(compare_begin(c, &doubts, true),
+				"estate: %s %s is no longer listed%s\n", g->site, g->class,
+				doubts.why);
 	}
 }
 
@@ -325,7 +265,9 @@ static int compare_all(struct comparing *c)
 	compare_audit_ages(c);
 	compare_impossible(c);
 	if (former) {
-		compare_estates(c, former, policy);
+		compare_renamed_groups(c);
+		c->review->warnings = compare_warnings(former, policy, c->lines[COMPARE_WARNING]);
+		compare_estates(former, policy, c->lines[COMPARE_GRAVE]);
 		ranks_compare(former, policy, c->lines[COMPARE_GRAVE]);
 		hours_compare(&former->opening, &policy->opening, c->lines[COMPARE_PLAIN]);
 	}
@@ -349,8 +291,8 @@ int policy_review(const struct policy *policy, const struct policy *former,
 			error = BM_ENOMEM;
 	}
 	if (!error &&
-	    asprintf(&out->text, "%s%s%s%s", texts[COMPARE_NEW_DOUBT], texts[COMPARE_DOUBT],
-		     texts[COMPARE_GRAVE], texts[COMPARE_PLAIN]) < 0)
+	    asprintf(&out->text, "%s%s%s%s%s", texts[COMPARE_NEW_DOUBT], texts[COMPARE_DOUBT],
+		     texts[COMPARE_WARNING], texts[COMPARE_GRAVE], texts[COMPARE_PLAIN]) < 0)
 		error = BM_ENOMEM;
 	for (size_t i = 0; i < n; i++)
 		free(texts[i]);

@@ -419,6 +419,12 @@ static bool estate_is_retired(const struct estate_group *group, uint64_t number)
 	return false;
 }
 
+bool estate_lists(const struct estate_group *group, uint64_t number)
+{
+	return number >= group->first && number - group->first < group->count &&
+	       !estate_is_retired(group, number);
+}
+
 static bool estate_covers(const struct estate_group *group, const char *class, uint64_t number,
 			  int64_t now_ms)
 {

@@ -84,6 +84,8 @@ int estate_load(struct policy *policy, const struct yaml_value *list, char *mess
 int estate_check(const struct policy *policy, char *message) BM_MUST_CHECK;
 /* Returns the site that lists an endpoint: its own, or that of its group with any_site. */
 const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer);
+/* Returns whether the group has this number, on whichever days, and has not retired it. */
+bool estate_lists(const struct estate_group *group, uint64_t number);
 /* Returns whether people wait for the group's decisions, and it does not run the service. */
 bool estate_serves(const struct policy *policy, const struct estate_group *group);
 /* Counts the endpoints in service that a purpose is for. It may be another policy's purpose. */

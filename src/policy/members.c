@@ -15,11 +15,7 @@ static bool members_in_range(const struct estate_group *group, uint64_t number)
 
 static bool members_has(const struct estate_group *group, uint64_t number)
 {
-	for (size_t i = 0; i < group->n_retired; i++) {
-		if (group->retired[i] == number)
-			return false;
-	}
-	return members_in_range(group, number) && clock_latest_ms() < group->until_ms;
+	return estate_lists(group, number) && clock_latest_ms() < group->until_ms;
 }
 
 /* A later group may reuse the numbers of an earlier one. Returns n_groups if no group has it. */

@@ -99,9 +99,12 @@ void policy_log_doubts(const struct policy_review *review)
 	const char *at = review->text;
 	char line[POLICY_LINE_LEN];
 
-	for (size_t i = 0; i < review->doubts; i++) {
+	for (size_t i = 0; i < review->doubts + review->warnings; i++) {
 		policy_review_line(&at, line);
-		log_warning("policy_doubtful", "message=%s", line);
+		if (i < review->doubts)
+			log_warning("policy_doubtful", "message=%s", line);
+		else
+			log_warning("policy_warning", "message=%s", line);
 	}
 }
 

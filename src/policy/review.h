@@ -19,6 +19,7 @@ struct policy_review {
 	char *text;        /* one setting a line, the gravest first; the caller frees it */
 	size_t doubts;     /* so many lines at its beginning may be slips of the pen */
 	size_t new_doubts; /* the first of those, which the former policy did not have */
+	size_t warnings;   /* so many lines follow the doubts; they hold no change up */
 };
 
 /*
@@ -30,7 +31,7 @@ int policy_review(const struct policy *policy, const struct policy *former,
 /* Copies a line of a review. *at begins at its text, and moves to the next line. */
 #define POLICY_LINE_LEN 1024
 const char *policy_review_line(const char **at, char out[POLICY_LINE_LEN]);
-/* Logs each doubt as policy_doubtful. */
+/* Logs each doubt as policy_doubtful, and each warning as policy_warning. */
 void policy_log_doubts(const struct policy_review *review);
 
 /*

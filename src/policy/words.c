@@ -67,6 +67,16 @@ static bool words_is_for_gates(const struct policy_purpose *p)
 	       (policy_has_operation(p, POLICY_VERIFY) || policy_has_operation(p, POLICY_WALK));
 }
 
+bool words_is_gate(const struct policy *policy, const struct estate_group *group)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		if (words_is_for_gates(&policy->purposes[i]) &&
+		    policy_is_for(&policy->purposes[i], group->class, group->supplier))
+			return true;
+	}
+	return false;
+}
+
 void words_put_users(const struct policy *policy, const struct policy_purpose *purpose, FILE *out)
 {
 	const uint64_t n = estate_count_users(policy, purpose).all;

@@ -20,7 +20,7 @@ RIGHTS = """  - name: policy
     priority: bulk
 """
 LOOSER = "newly doubtful: gate: FMR 0.01 (one stranger in 100), was 0.001 (one stranger in 1000); target_fmr is a share, so this is 1 %\n"
-STRICTER = "gate: FMR 0.001 (one stranger in 1000), was 0.01 (one stranger in 100)\n"
+STRICTER = "gate: FMR 0.001 (one stranger in 1000), was 0.01 (one stranger in 100) (option target_fmr)\n"
 DENIED, REFUSED = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PRECONDITION
 
 

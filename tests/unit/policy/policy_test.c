@@ -679,23 +679,24 @@ static void test_difference(void **state)
 			  "version v-8, was v-7\n");
 	assert_difference(*state, HEAD GATE,
 			  HEAD GATE
-			  "estate:\n  - {site: a, class: lane, count: 3, until: 2030-12-31}\n"
+			  "estate:\n  - {site: a, class: lane, count: 3, until: 2999-12-31}\n"
 			  "  - {site: a, class: counter, count: 1, first: 9}\n",
-			  "estate: only listed endpoints are accepted\n"
-			  "estate: added a lane 1 to 3, until 2030-12-31\n"
-			  "estate: added a counter 9 to 9\n");
+			  "estate: only listed endpoints are accepted; 4 gates remain: a lane 1 to "
+			  "3, a counter 9\n"
+			  "estate: 3 gates get the settings (until 2999-12-31): a lane 1 to 3\n");
 	/* A text of several lines cannot pass for several changes. */
-	assert_difference(*state, HEAD GATE,
-			  HEAD "  - name: gate\n"
-			       "    legal_basis: \"a\\nwatch: removed\"\n"
-			       "    classes: [lane, counter]\n"
-			       "    operations: [verify]\n"
-			       "    galleries: [people]\n"
-			       "    target_fmr: 0.01\n"
-			       "    priority: lane\n",
-			  "newly doubtful: gate: FMR 0.01 (one stranger in 100), was 0.001 (one "
-			  "stranger in 1000); target_fmr is a share, so this is 1 %\n"
-			  "gate: legal basis a watch: removed, was Ordinance 1\n");
+	assert_difference(
+		*state, HEAD GATE,
+		HEAD "  - name: gate\n"
+		     "    legal_basis: \"a\\nwatch: removed\"\n"
+		     "    classes: [lane, counter]\n"
+		     "    operations: [verify]\n"
+		     "    galleries: [people]\n"
+		     "    target_fmr: 0.01\n"
+		     "    priority: lane\n",
+		"newly doubtful: gate: FMR 0.01 (one stranger in 100), was 0.001 (one "
+		"stranger in 1000); target_fmr is a share, so this is 1 %\n"
+		"gate: legal basis a watch: removed, was Ordinance 1 (option legal_basis)\n");
 }
 
 #define ALL                                                                                        \

@@ -154,7 +154,8 @@ static void test_rights_are_taken_away_at_once(void **state)
 	static const struct edit changes[] = {
 		{LO_WU, LO_WU ", retired: [3, 999]", "999 is not among"},
 		{LO_WU, LO_WU ", until: 2001-01-01", "until 2001-01-01"},
-		{LO_WU, "lo-wu, class: echannel-departure, count: 81", "1 to 81"},
+		{LO_WU, "lo-wu, class: echannel-departure, count: 81",
+		 "1 gate loses departure: lo-wu echannel-departure 82\n"},
 		{"[admin, read, delete]", "[admin]", "operations admin, was"},
 		{"[residents, visitors, drivers]", "[drivers]", "galleries drivers, was"},
 		{"galleries: [\"*\"]", "galleries: [drivers]", "galleries drivers, was *"},
@@ -165,6 +166,58 @@ static void test_rights_are_taken_away_at_once(void **state)
 
 	(void)state;
 	expect_each(HONGKONG, changes, false);
+}
+
+static void test_the_review_counts_endpoints(void **state)
+{
+	static const struct edit changes[] = {
+		{LO_WU, "lo-wu, class: echannel-departure, count: 8",
+		 "74 gates lose departure: lo-wu echannel-departure 9 to 82\n"},
+		{LO_WU, LO_WU ", retired: [7, 9, 11, 13, 15]", "departure 13, and others\n"},
+		{LO_WU, LO_WU ", from: 2999-01-01", "82 gates lose departure"},
+		{LO_WU, LO_WU ", until: 2999-01-01", "(until 2999-01-01): lo-wu"},
+		{LO_WU, LO_WU ", judges_liveness: true", "(judges_liveness): lo-wu"},
+		{"classes: [backup]", "classes: [backup, echannel-departure]",
+		 "376 gates gain backup"},
+		{0},
+	};
+
+	(void)state;
+	expect_each(HONGKONG, changes, false);
+}
+
+#define PURPOSE(more)                                                                              \
+	"\npurposes:\n  - {name: p, legal_basis: l, classes: [echannel-departure], operations: "   \
+	"[verify], target_fmr: 0.001, " more "}\n"
+
+static void test_warnings_hold_nothing_up(void **state)
+{
+	static const struct edit changes[] = {
+		{"    pad: refer\n    pad_bpcer: 0.01\n    pad_room: 1.3\n", "",
+		 "warning: departure: liveness is off (option pad)"},
+		{"    pad: refer\n", "    pad: record\n",
+		 "detection record, was refer (option pad)"},
+		{"    pad: refer\n", "    pad: record\n", "liveness is only recorded"},
+		{"\npurposes:\n", PURPOSE("galleries: [drivers]"),
+		 "p: liveness is off (option pad), unlike under departure"},
+		{"\npurposes:\n", PURPOSE("galleries: [arrivals]"),
+		 "warning: departure: calls without a purpose become ambiguous, and fail; class "
+		 "echannel-departure has the operation verify under p and departure; 376 gates"},
+		{"[arrivals]", "[arrivals, drivers]", "calls without a gallery become ambiguous"},
+		{0},
+	};
+	struct policy *former = shipped(HONGKONG);
+	struct policy *apart =
+		edited(former, "\npurposes:\n", PURPOSE("galleries: [drivers], pad: refer"));
+	struct policy_review review;
+
+	(void)state;
+	expect_each(HONGKONG, changes, false);
+	assert_int_equal(policy_review(apart, former, &facts, &review), 0);
+	assert_int_equal(review.warnings + review.doubts, 0);
+	free(review.text);
+	policy_close(apart);
+	policy_close(former);
 }
 
 static void test_a_removed_purpose_waits_only_for_several_gates(void **state)
@@ -233,6 +286,8 @@ int main(void)
 		cmocka_unit_test(test_slips_are_new_doubts),
 		cmocka_unit_test(test_a_doubt_in_force_is_named_and_holds_nothing_up),
 		cmocka_unit_test(test_rights_are_taken_away_at_once),
+		cmocka_unit_test(test_the_review_counts_endpoints),
+		cmocka_unit_test(test_warnings_hold_nothing_up),
 		cmocka_unit_test(test_a_removed_purpose_waits_only_for_several_gates),
 		cmocka_unit_test(test_shipped_policies_raise_no_doubt),
 		cmocka_unit_test(test_every_option_of_a_gallery_is_reviewed),
