@@ -139,7 +139,7 @@ static void conn_close(struct conn *conn)
 	SSL_free(conn->ssl);
 	if (conn->touched)
 		conn_forget_touch(conn);
-	place_give(core, conn->streams.place);
+	place_give(core, conn->streams.place, &conn->streams.peer);
 	core_close_socket(core, conn->fd);
 	conn_drop_pending(conn);
 	free(conn);
@@ -547,7 +547,7 @@ static void conn_arrive(struct loop_post *post)
 		conn_begin(conn);
 	} else {
 		SSL_free(arrival->ssl);
-		place_give(core, arrival->place);
+		place_give(core, arrival->place, &arrival->peer);
 		core_close_socket(core, arrival->fd);
 	}
 	free(arrival);

@@ -65,13 +65,24 @@ void core_wait_until_empty(struct net_core *core, uint32_t wait_ms, bool (*hurry
  * are scarce. An endpoint is the name in its certificate or, where that has none, the certificate.
  * BM_EBUSY where it has its share.
  */
-int place_take(struct net_core *core, const struct net_peer *peer,
+int place_take(struct net_core *core, const struct net_peer *peer, const SSL *ssl,
 	       struct place **out) BM_MUST_CHECK;
 /* See net_server_peers. */
 void places_see(struct net_core *core, void (*see)(void *ctx, const struct net_peer *peer),
 		void *ctx);
-/* NULL for none. */
-void place_give(struct net_core *core, struct place *place);
+/* The certificate of a connection, with the further ones that the peer has sent. */
+struct shown {
+	struct shown *next;
+	X509 *certificate;
+	STACK_OF(X509) * chain; /* may be NULL */
+	char serial[64];
+	char name[]; /* of the endpoint */
+};
+/* Lists those of the connected endpoints, for shown_free. An endpoint's follow each other. */
+int places_copy(struct net_core *core, struct shown **out) BM_MUST_CHECK;
+void shown_free(struct shown *list);
+/* place is NULL for none. */
+void place_give(struct net_core *core, struct place *place, const struct net_peer *peer);
 /* A call that holds bytes outlives its connection, and ends. */
 void place_keep(struct net_core *core, struct place *place);
 void place_leave(struct net_core *core, struct place *place);

@@ -138,7 +138,7 @@ static void handshake_let_in(struct handshake *hand)
 	const struct net_handler *handler = &lobby->core->handler;
 	struct arrival *arrival = hand->arrival;
 
-	if (place_take(lobby->core, &arrival->peer, &arrival->place)) {
+	if (place_take(lobby->core, &arrival->peer, arrival->ssl, &arrival->place)) {
 		handshake_note_refusal(hand, BM_EBUSY);
 		handshake_close(hand);
 		return;

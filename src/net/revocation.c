@@ -103,7 +103,7 @@ static int revocation_check_complete(X509_STORE *store, X509_STORE *before, cons
 
 static int revocation_attach(X509_STORE *store, X509_STORE *before, struct crls *shared)
 {
-	struct crls *known = before ? crls_attached(before) : shared;
+	struct crls *known = shared || !before ? shared : crls_attached(before);
 	struct crls *crls = known ? crls_ref(known) : crls_new();
 	const int error = crls ? crls_attach(crls, store) : BM_ENOMEM;
 
@@ -133,12 +133,10 @@ int revocation_load(X509_STORE *store, X509_STORE *before, const struct net_opti
 					 message);
 }
 
-static bool revocation_verify_again(X509_STORE *store, SSL *ssl)
+bool tls_verify_client(X509_STORE *store, X509 *certificate, STACK_OF(X509) * chain)
 {
-	X509 *certificate = SSL_get1_peer_certificate(ssl);
 	X509_STORE_CTX *at = X509_STORE_CTX_new();
-	bool trusted = certificate && at &&
-		       X509_STORE_CTX_init(at, store, certificate, SSL_get_peer_cert_chain(ssl)) &&
+	bool trusted = certificate && at && X509_STORE_CTX_init(at, store, certificate, chain) &&
 		       X509_STORE_CTX_set_default(at, "ssl_client");
 
 	if (trusted) {
@@ -147,7 +145,6 @@ static bool revocation_verify_again(X509_STORE *store, SSL *ssl)
 	}
 	ERR_clear_error();
 	X509_STORE_CTX_free(at);
-	X509_free(certificate);
 	return trusted;
 }
 
@@ -156,5 +153,6 @@ bool revocation_trusts(X509_STORE *store, SSL *ssl)
 	/* Under the CAs of the handshake, only the lists can have changed. */
 	if (store == SSL_CTX_get_cert_store(SSL_get_SSL_CTX(ssl)))
 		return !crls_revoke(crls_attached(store), SSL_get0_verified_chain(ssl));
-	return revocation_verify_again(store, ssl);
+	return tls_verify_client(store, SSL_get0_peer_certificate(ssl),
+				 SSL_get_peer_cert_chain(ssl));
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/crls.h"
 #include "base/pkcs11.h"
 #include "base/tlsconf.h"
 #include "lobby.h"
@@ -107,27 +108,58 @@ uint16_t net_server_port(const struct net_server *server)
 	return lobby_port(server->lobby);
 }
 
-int net_server_reload(struct net_server *server, const struct net_options *options,
-		      char message[256])
+static int server_load_tls(struct net_server *server, const struct net_options *options,
+			   SSL_CTX **out, char message[256])
 {
-	SSL_CTX *fresh, *before = core_tls(&server->core);
-	int error = tls_context(options, before, &fresh, message);
+	SSL_CTX *before = core_tls(&server->core);
+	int error = tls_context(options, before, out, message);
 
 	/* With an expired one, nobody could connect any more. */
-	if (!error && tlsconf_is_current(before) && !tlsconf_is_current(fresh)) {
+	if (!error && tlsconf_is_current(before) && !tlsconf_is_current(*out)) {
 		snprintf(message, 256,
 			 "%.120s: has ended or is not valid yet; the former one stays",
 			 options->certificate);
-		SSL_CTX_free(fresh);
+		SSL_CTX_free(*out);
 		error = BM_ETLS;
 	}
 	SSL_CTX_free(before);
+	return error;
+}
+
+int net_server_reload(struct net_server *server, const struct net_options *options,
+		      char message[256])
+{
+	SSL_CTX *fresh;
+	const int error = server_load_tls(server, options, &fresh, message);
+
 	if (error)
 		return error;
 	/* Connections that use the one before hold references of their own. */
 	SSL_CTX_free(core_set_tls(&server->core, fresh));
 	net_server_recheck(server);
 	return 0;
+}
+
+/* The files' revocation lists go into a set of their own, so that they do not come into force. */
+int net_server_try_reload(struct net_server *server, const struct net_options *options,
+			  char message[256])
+{
+	struct net_options trial = *options;
+	SSL_CTX *fresh;
+	int error;
+
+	trial.crls = crls_new();
+	error = trial.crls ? server_load_tls(server, &trial, &fresh, message) : BM_ENOMEM;
+	if (!error)
+		SSL_CTX_free(fresh);
+	crls_unref(trial.crls);
+	return error;
+}
+
+int net_server_review(struct net_server *server, const struct net_options *options, const char *uri,
+		      const char *serial, struct net_review *out)
+{
+	return tls_review(&server->core, options, uri, serial, out);
 }
 
 void net_server_recheck(struct net_server *server)

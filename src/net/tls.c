@@ -98,6 +98,12 @@ static int tls_load_key(SSL_CTX *tls, const char *name, char message[256])
 	return error ? keysource_explain(name, error, message, 256) : 0;
 }
 
+void tls_limit_chains(X509_STORE *store)
+{
+	X509_STORE_set_verify_cb(store, anchor_allow_issuing_ca);
+	X509_STORE_set_depth(store, MAX_INTERMEDIATES);
+}
+
 static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_options *options,
 			  char message[256])
 {
@@ -112,8 +118,7 @@ static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_option
 		return error;
 	if (SSL_CTX_load_verify_locations(tls, options->client_ca, NULL) != 1)
 		return tls_fail(message, options->client_ca, "not usable as client CA");
-	X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(tls), anchor_allow_issuing_ca);
-	X509_STORE_set_depth(SSL_CTX_get_cert_store(tls), MAX_INTERMEDIATES);
+	tls_limit_chains(SSL_CTX_get_cert_store(tls));
 	error = tls_read_client_cas(tls, options->client_ca, message);
 	if (error)
 		return error;

@@ -14,6 +14,8 @@
 /* before is the context in use, NULL at a start. */
 int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **out,
 		char message[256]) BM_MUST_CHECK;
+/* Sets which chains a store of client CAs accepts. */
+void tls_limit_chains(X509_STORE *store);
 /* Reads who is at the other end. */
 int tls_peer(SSL *ssl, struct net_peer *out) BM_MUST_CHECK;
 /*
@@ -42,8 +44,15 @@ X509 *tls_next_ca(X509_STORE *store, int *at);
 bool revocation_locks_out(X509_STORE *store, const X509 *ca);
 /* Returns the number of such CAs. */
 unsigned revocation_count_unlisted(X509_STORE *store);
+/* Returns whether a client's certificate is good now. chain has its further ones, or is NULL. */
+bool tls_verify_client(X509_STORE *store, X509 *certificate, STACK_OF(X509) * chain);
 /* True when the peer's certificate is good under these CAs and lists, now. */
 bool revocation_trusts(X509_STORE *store, SSL *ssl);
+
+/* tls_review.c: see net_server_review. */
+struct net_core;
+int tls_review(struct net_core *core, const struct net_options *options, const char *uri,
+	       const char *serial, struct net_review *out) BM_MUST_CHECK;
 
 /* tls_person.c: adds name and title to the peer that tls_peer has read, if it has both. */
 void tls_read_person(const SSL *ssl, const struct net_options *options, struct net_peer *peer);
