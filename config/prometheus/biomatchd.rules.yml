@@ -23,6 +23,13 @@ groups:
           summary: "The daemon keeps restarting."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrestarts
 
+      - alert: BiomatchGatesRefuse
+        expr: max by (job, site, class, reason) (biomatch_gates_refuse) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The gates refuse everybody, or most travellers."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchgatesrefuse
+
       - alert: BiomatchNotReady
         expr: biomatch_not_ready{reason=~"TEMPLATE_MODEL|SHUTTING_DOWN"} > 0
         for: 5m
@@ -108,7 +115,7 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchroomends
 
       - alert: BiomatchPostgresRoomEnds
-        expr: (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"} or node_filesystem_avail_bytes{job="biomatch-postgresql",fstype!~"tmpfs|ramfs|squashfs"}) and (node_filesystem_avail_bytes < 0.05 * node_filesystem_size_bytes or (node_filesystem_avail_bytes < 40 / 7 * (node_filesystem_avail_bytes offset 7d - node_filesystem_avail_bytes) and node_filesystem_avail_bytes < 40 * quantile_over_time(0.5, (node_filesystem_avail_bytes offset 1d - node_filesystem_avail_bytes)[7d:1d])))
+        expr: (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"} or node_filesystem_avail_bytes{job="biomatch-postgresql",fstype!~"tmpfs|ramfs|squashfs"} or (node_filesystem_avail_bytes{mountpoint=~"/|/var|/var/lib"} unless on () (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"} or node_filesystem_avail_bytes{job="biomatch-postgresql"} or (biomatch_build_info unless on () biomatch_log_age_seconds)))) and (node_filesystem_avail_bytes < 0.05 * node_filesystem_size_bytes or (node_filesystem_avail_bytes < 40 / 7 * (node_filesystem_avail_bytes offset 7d - node_filesystem_avail_bytes) and node_filesystem_avail_bytes < 40 * quantile_over_time(0.5, (node_filesystem_avail_bytes offset 1d - node_filesystem_avail_bytes)[7d:1d])))
         for: 60m
         labels: {severity: warning}
         annotations:

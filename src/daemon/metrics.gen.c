@@ -75,6 +75,7 @@ const struct metric metric_estate_waiting = {"biomatch_estate_waiting", "gauge",
 const struct metric metric_estate_overdue = {"biomatch_estate_overdue", "gauge", "Travellers who have waited longer than the policy's opening.max_wait.", {"site", "class"}};
 const struct metric metric_estate_longest_wait_seconds = {"biomatch_estate_longest_wait_seconds", "gauge", "The longest time that a traveller has waited so far.", {"site", "class"}};
 const struct metric metric_estate_site_away = {"biomatch_estate_site_away", "gauge", "1 if a site is open, and none of its open endpoints is connected.", {"site"}};
+const struct metric metric_gates_refuse = {"biomatch_gates_refuse", "gauge", "1 while most travellers of a site and class are stopped, with the commonest reason. It covers all nodes.", {"site", "class", "reason"}};
 const struct metric metric_node_differs = {"biomatch_node_differs", "gauge", "1 if another node of the cluster uses another policy or pack than this one.", {"peer", "part"}};
 const struct metric metric_estate_partial = {"biomatch_estate_partial", "gauge", "1 if another daemon may serve endpoints and does not report them.", {NULL}};
 const struct metric metric_estate_certificate_expiry_seconds = {"biomatch_estate_certificate_expiry_seconds", "gauge", "When the first certificate of a site and class that is connected expires, Unix time.", {"site", "class"}};

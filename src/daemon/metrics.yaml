@@ -246,6 +246,10 @@ biomatch_estate_site_away:
   kind: gauge
   labels: [site]
   help: 1 if a site is open, and none of its open endpoints is connected.
+biomatch_gates_refuse:
+  kind: gauge
+  labels: [site, class, reason]
+  help: 1 while most travellers of a site and class are stopped, with the commonest reason. It covers all nodes.
 biomatch_node_differs:
   kind: gauge
   labels: [peer, part]

@@ -21,6 +21,9 @@
 /* Pages that are rendered: metrics, liveness, readiness, status, estate and live figures. */
 #define OPS_FACTS 7
 
+/* The most options that the configuration may have. */
+#define OPS_OPTIONS 160
+
 /* The parts that the pages look at; borrowed until the console is closed. */
 struct ops {
 	const struct conf *conf;
@@ -35,6 +38,9 @@ struct ops {
 	int64_t started_ms;
 	/* Set by the main thread: the newest file was refused, the former one is in use. */
 	atomic_bool policy_refused, certificates_refused, documents_refused;
+	/* Set by the main thread, for each of conf_rows: the file has a value that is not in force.
+	 */
+	atomic_bool needs_restart[OPS_OPTIONS];
 	/* The key is in a token, and its last trial signature has failed (tokens.h). */
 	atomic_bool server_key_fails, audit_key_fails;
 	struct console_page pages[OPS_FACTS + PAGE_FILES];

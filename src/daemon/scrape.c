@@ -31,6 +31,7 @@
 #include "store/gallery/misdated.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
+#include "traffic_pages.h"
 
 /* Galleries with series of their own; further ones are added up under "other". */
 #define MAX_GALLERIES 256
@@ -841,6 +842,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_samples(ops, out);
 	scrape_write_cases(ops, out);
 	roll_write_metrics(ops, out);
+	traffic_write_metrics(ops, out);
 	scrape_write_cameras(ops, out);
 	scrape_write_camera_faults(ops, out);
 	scrape_write_commissions(ops, out);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/conf/conf.h"
 #include "base/log.h"
 #include "base/memstream.h"
 #include "base/ticker.h"
@@ -17,6 +18,7 @@
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/trouble.h"
 #include "store/writer/writer.h"
+#include "traffic_pages.h"
 #include "watch/alerts/alerts.h"
 
 #define READ_EVERY_MS 15000
@@ -211,6 +213,18 @@ static json_t *status_nodes(const struct ops *ops)
 			 trouble_read(writer, trouble) ? json_page_text(trouble) : NULL);
 }
 
+static json_t *status_waiting_options(const struct ops *ops)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; conf_rows[i].section; i++) {
+		if (atomic_load(&ops->needs_restart[i]))
+			list = json_page_add(list, json_sprintf("%s.%s", conf_rows[i].section,
+								conf_rows[i].key));
+	}
+	return list;
+}
+
 int status_render(void *ops, FILE *out)
 {
 	struct status *status = ((const struct ops *)ops)->status;
@@ -222,5 +236,7 @@ int status_render(void *ops, FILE *out)
 	page = json_page_add(page, status_nodes(status->ops));
 	page = json_page_add(page, json_pack("{s:o?}", "estate", roll_json(ops, false)));
 	page = json_page_add(page, json_pack("{s:o}", "ends", calendar_json(ops)));
+	page = json_page_add(page, json_pack("{s:o,s:o}", "traffic", traffic_json(ops),
+					     "needs_restart", status_waiting_options(ops)));
 	return json_page_write(page, 200, out);
 }

@@ -32,6 +32,13 @@ bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 		      struct policy_post *out);
 /* Returns whether the estate lists the endpoint, and it serves travellers. */
 bool policy_serves_travellers(const struct policy *policy, const char *peer_uri);
+/*
+ * Returns 0 unless the endpoint serves travellers, on whichever days; that needs no estate.
+ * Otherwise returns how many endpoints of its site and class can be told apart. That is 1 behind a
+ * proxy, and POLICY_PEERS_UNKNOWN without an estate.
+ */
+#define POLICY_PEERS_UNKNOWN UINT32_MAX
+uint32_t policy_count_peers(const struct policy *policy, const struct policy_endpoint *peer);
 /* Returns the longest time that a traveller should wait for an officer. */
 uint64_t policy_max_wait_ms(const struct policy *policy);
 /* Returns false if the policy does not state the sites' time zone. */

@@ -72,6 +72,37 @@ struct roll_table {
 int service_roll(struct service *service, struct arena *arena,
 		 struct roll_table *out) BM_MUST_CHECK;
 
+/* The travellers of a span of time. */
+struct traffic_counts {
+	unsigned passed, stopped;
+};
+
+/* Most travellers of one class at a site are stopped (travellers/stoppage.h). */
+struct traffic_stop {
+	struct traffic_stop *next;
+	char class[64], reason[48]; /* the commonest reason */
+	int64_t since_ms;
+	int64_t reload_ms;      /* of a reload that came just before; 0 for none */
+	char reload_policy[68]; /* the version that was in force after that reload */
+};
+
+#define TRAFFIC_MINUTES 60
+#define TRAFFIC_RECENT  15
+
+struct traffic_site {
+	struct traffic_site *next;
+	char name[64];
+	struct traffic_counts recent;                   /* of the last TRAFFIC_RECENT minutes */
+	struct traffic_counts minutes[TRAFFIC_MINUTES]; /* the present one first */
+	struct traffic_stop *stops;
+};
+
+/* Lists the sites that have had travellers in the last hour, at any daemon, by name. */
+int service_traffic(struct service *service, struct arena *arena,
+		    struct traffic_site **out) BM_MUST_CHECK;
+/* The daemon reports that it has reloaded its files. */
+void service_note_reload(struct service *service);
+
 /* What the roll knows of a certificate. All is 0 for none. */
 struct sighted {
 	int64_t until_ms, lifetime_ms;

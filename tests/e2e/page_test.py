@@ -118,10 +118,10 @@ class PageTest(Served):
         self.assertEqual([row[0] for row in look["workers"]], ["prepare", "face", "read", "scan"])
         self.assertRegex(look["stored"], "№ [1-9]")
 
-    def test_all_is_well(self):
+    def test_no_travellers(self):
         """On a daemon that has done nothing yet."""
         began = int(time.time())
-        for look in look_at(self.daemon, "All is well", "wide-light").values():
+        for look in look_at(self.daemon, "No travellers in the last 15 minutes", "wide-light").values():
             self.assertEqual((look["entries"], look["nodes"]), ([], []))
             self.assertEqual(look["figures"]["Verify p99"], "–")
             # The policy states no zone, so the browser's applies.

@@ -170,8 +170,10 @@ class DutyManagerTest(Estate):
         self.assertEqual({about for name, about in firing if name == "SiteAway"}, {"site macau-ferry-terminal"})
         self.assertRegex(looks["wide-light"]["first"]["text"],
                          r" %d problems critical .* critical .* warnings 8 travellers waiting, up to .* lo-wu long wait "
+                         r"7 travellers in 15 min · 0 %% passed "
                          r"echannel-departure 17 since (%s) · an officer is looking .* echannel-departure 13 [^-]* no officer yet [^-]* and 2 more "
-                         r"airport long wait .* macau-ferry-terminal no connection .* branch-offices closed .* Technical details Runbook$"
+                         r"airport long wait .* macau-ferry-terminal no connection no travellers in 15 min "
+                         r".* branch-offices closed .* Technical details Runbook$"
                          % (len(dict(firing)), minutes))
         self.assertRegex(looks["wide-light"]["roll"][0], r"7 of 82 echannel-departure\s+missing: № 1-10, 18-82")
         for name, words in ("zh-HK", "8 名旅客等候中"), ("zh-CN", "8 名旅客等待中"):

@@ -932,6 +932,24 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtravellerswait
       - {eval_time: 11m, alertname: BiomatchTravellersWait, exp_alerts: []}
 
+  - name: BiomatchGatesRefuse
+    interval: 1m
+    input_series:
+      - series: 'biomatch_gates_refuse{instance="a:8444",job="biomatchd",site="hall",class="gate",reason="FIELD_MISSING"}'
+        values: '0x4 1x4 0x4'
+      - series: 'biomatch_gates_refuse{instance="b:8444",job="biomatchd",site="hall",class="gate",reason="FIELD_MISSING"}'
+        values: '0x4 1x4 0x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchGatesRefuse, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchGatesRefuse
+        exp_alerts:
+          - exp_labels: {severity: critical, job: biomatchd, site: hall, class: gate, reason: FIELD_MISSING}
+            exp_annotations:
+              summary: The gates refuse everybody, or most travellers.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchgatesrefuse
+      - {eval_time: 11m, alertname: BiomatchGatesRefuse, exp_alerts: []}
+
   - name: BiomatchSiteAway
     interval: 1m
     input_series:

@@ -35,6 +35,21 @@ tests:
           - exp_labels: {severity: warning, instance: sudden, job: node, mountpoint: /var/lib/postgresql}
             exp_annotations: *postgres
 
+  - name: BiomatchPostgresRoomEnds, with the data on the root file system and Debian's scrape job
+    interval: 1d
+    input_series:
+      - {series: 'node_filesystem_avail_bytes{instance="db",job="node",mountpoint="/"}', values: '1x9'}
+      - {series: 'node_filesystem_size_bytes{instance="db",job="node",mountpoint="/"}', values: '100x9'}
+      - {series: 'biomatch_build_info{instance="a"}', values: '1x9'}
+      - {series: 'biomatch_log_age_seconds{instance="a"}', values: '_x4 0x5'}  # at first there is no shared log
+    alert_rule_test:
+      - {eval_time: 3d, alertname: BiomatchPostgresRoomEnds, exp_alerts: []}
+      - eval_time: 7d
+        alertname: BiomatchPostgresRoomEnds
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: db, job: node, mountpoint: /}
+            exp_annotations: *postgres
+
   - name: BiomatchStoreFillsUp, with a node of 1.4.0
     interval: 1d
     input_series:

@@ -20,6 +20,9 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#ifdef __x86_64__
+#include <sys/platform/x86.h>
+#endif
 
 #include "base/certname.h"
 #include "base/clock.h"
@@ -61,6 +64,19 @@ static void doctor_kernel(struct doctor *d)
 	else
 		doctor_say(d, DOCTOR_GOOD, "kernel", NULL, "Linux %s, %s", name.release,
 			   name.machine);
+}
+
+static void doctor_processor(struct doctor *d)
+{
+#ifdef __x86_64__
+	if (!CPU_FEATURE_ACTIVE(AVX2) || !CPU_FEATURE_ACTIVE(FMA))
+		doctor_say(
+			d, DOCTOR_WARN, "processor",
+			"in a virtual machine, choose the host's processor type (docs/sizing.md)",
+			"it lacks AVX2 or FMA, so each picture takes several times as long");
+#else
+	(void)d;
+#endif
 }
 
 static void doctor_clock(struct doctor *d)
@@ -287,6 +303,16 @@ static bool doctor_is_fault(const char *name, const char *severity)
 	       strcmp(name, "BiomatchEndIsNear") != 0;
 }
 
+static void doctor_restart(struct doctor *d, const json_t *options)
+{
+	for (size_t i = 0; i < json_array_size(options); i++)
+		doctor_say(d, DOCTOR_WARN, "restart",
+			   doctor_has_units(d) ? "systemctl restart biomatchd"
+					       : "restart the service",
+			   "%s was changed in the file, and waits for a restart",
+			   json_string_value(json_array_get(options, i)) ?: "an option");
+}
+
 /* What the service itself finds wrong: the verdict of its live page. */
 static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 {
@@ -314,6 +340,8 @@ static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 		doctor_say(d, doctor_is_fault(name, severity) ? DOCTOR_WRONG : DOCTOR_WARN, "alert",
 			   fix, "%s %s%s", summary, about, alike > ALERTS_LISTED ? more : "");
 	}
+	doctor_traffic(d, json_object_get(status, "traffic"));
+	doctor_restart(d, json_object_get(status, "needs_restart"));
 	doctor_ends(d, json_object_get(status, "ends"));
 	doctor_log_trouble(d, json_string_value(json_object_get(status, "log_trouble")));
 	doctor_nodes(d, json_object_get(status, "nodes"));
@@ -445,7 +473,9 @@ static void doctor_service(struct doctor *d)
 	    fetch_page(*host ? host : "localhost", port, "/readyz", WAIT_MS, &text, &ready)) {
 		doctor_say(d, DOCTOR_WRONG, "service",
 			   "systemctl start biomatchd; journalctl -u biomatchd says why it ended",
-			   "nothing answers at %s", d->conf->ops.listen);
+			   "nothing answers at %s; a changed ops.listen or ops.enabled waits for a "
+			   "restart",
+			   d->conf->ops.listen);
 		return;
 	}
 	text[strcspn(text, "\n")] = '\0';
@@ -659,6 +689,7 @@ int run_doctor(struct cli *cli)
 	snprintf(d.folder, sizeof(d.folder), "%s", dirname(copy));
 	doctor_prepare_commands(&d);
 	doctor_kernel(&d);
+	doctor_processor(&d);
 	doctor_clock(&d);
 	doctor_configuration(&d);
 	doctor_identity(&d);

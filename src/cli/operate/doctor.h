@@ -55,6 +55,8 @@ X509 *doctor_certificate(struct doctor *d, const char *part, const char *path, c
 
 /* doctor_estate.c. table is the field "estate" of /status, or NULL. */
 void doctor_estate(struct doctor *d, const json_t *table);
+/* traffic is that field of /status, or NULL. */
+void doctor_traffic(struct doctor *d, const json_t *traffic);
 bool doctor_may_have_gallery(const struct reading *metrics, const char *name);
 void doctor_galleries(struct doctor *d, const struct reading *metrics);
 

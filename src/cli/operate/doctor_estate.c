@@ -4,6 +4,7 @@
 
 #include "doctor.h"
 #include "roll.h"
+#include "traffic.h"
 
 #define DOCTOR_GROUPS_NAMED 3
 #define DOCTOR_NAMES_LEN    640
@@ -65,6 +66,24 @@ void doctor_estate(struct doctor *d, const json_t *table)
 			d, DOCTOR_WARN, "estate",
 			"see estate_not_exchanged or notices_not_shared in the daemons' logs",
 			"another daemon does not report its endpoints, so they count as missing");
+}
+
+void doctor_traffic(struct doctor *d, const json_t *traffic)
+{
+	char text[TRAFFIC_TEXT_LEN];
+	size_t n = 0;
+
+	if (!traffic)
+		return;
+	for (; traffic_describe_stop(traffic, n, text); n++)
+		doctor_say(d, DOCTOR_WRONG, "travellers",
+			   "see 'The gates refuse everybody' in the runbook", "%s", text);
+	if (!n)
+		doctor_say(d, roll_number(traffic, "passed") ? DOCTOR_GOOD : DOCTOR_WARN,
+			   "travellers",
+			   "nothing, if the sites are quiet; otherwise see 'The gates refuse "
+			   "everybody' in the runbook",
+			   "%s", traffic_describe(traffic, text));
 }
 
 /* The metrics name only the first galleries, and add up the rest as "other". */

@@ -10,6 +10,8 @@
 #include "base/parse.h"
 #include "cli/cli.h"
 #include "cli/core/fetch.h"
+#include "roll.h"
+#include "traffic.h"
 
 #define PERIOD_MS  2000
 #define KEPT       31 /* readings: a minute */
@@ -387,21 +389,51 @@ static void top_draw_problem(const json_t *alert, size_t places)
 static void top_draw_verdict(const struct screen *screen)
 {
 	const json_t *alerts = json_object_get(screen->status, "alerts");
+	const json_t *traffic = json_object_get(screen->status, "traffic");
+	int colour = GOOD;
 	size_t n = 0;
 
 	if (!alerts)
 		return;
 	for (size_t i = 0; i < json_array_size(alerts); i++)
 		n += top_count_places(alerts, i) > 0;
-	attron(A_BOLD | COLOR_PAIR(n ? BAD : GOOD));
+	if (n)
+		colour = BAD;
+	else if (traffic && !roll_number(traffic, "passed"))
+		colour = roll_number(traffic, "travellers") ? WARN : 0;
+	attron(A_BOLD | COLOR_PAIR(colour));
 	if (n)
 		printw("%zu problem%s", n, n == 1 ? "" : "s");
-	else
+	else if (colour == GOOD)
 		printw("All is well");
-	attroff(A_BOLD | COLOR_PAIR(n ? BAD : GOOD));
+	else
+		printw("%s in the last 15 minutes", colour ? "Nobody has passed" : "No travellers");
+	attroff(A_BOLD | COLOR_PAIR(colour));
 	top_draw_reasons(json_object_get(screen->status, "reasons"));
 	for (size_t i = 0; i < json_array_size(alerts) && getcury(stdscr) < LINES / 2; i++)
 		top_draw_problem(json_array_get(alerts, i), top_count_places(alerts, i));
+}
+
+/* The stopped sites come first. The other lines leave half of the screen to the tables. */
+static void top_draw_traffic(const struct screen *screen)
+{
+	const json_t *traffic = json_object_get(screen->status, "traffic");
+	const json_t *sites = json_object_get(traffic, "sites");
+	char text[TRAFFIC_TEXT_LEN];
+
+	attron(COLOR_PAIR(BAD));
+	for (size_t i = 0; getcury(stdscr) < LINES / 2 && traffic_describe_stop(traffic, i, text);
+	     i++)
+		printw("%s\n", text);
+	attroff(COLOR_PAIR(BAD));
+	if (roll_number(traffic, "travellers"))
+		printw("%s\n", traffic_describe(traffic, text));
+	for (size_t i = 0; json_array_size(sites) > 1 && i < json_array_size(sites); i++) {
+		const json_t *site = json_array_get(sites, i);
+
+		if (getcury(stdscr) < LINES / 2)
+			printw("  %s: %s\n", roll_text(site, "site"), traffic_describe(site, text));
+	}
 }
 
 /* Who this is. */
@@ -524,6 +556,7 @@ static int top_draw(const struct screen *screen)
 	top_draw_pools(now);
 	top_draw_stages(screen);
 	top_draw_decisions(now);
+	top_draw_traffic(screen);
 	printw("\n");
 	top_draw_nodes(screen);
 	error = top_draw_estate(screen);

@@ -1,5 +1,6 @@
-// The duty manager's view: the problems, the sites, and who waits. It reads only /status. Text is never set as markup.
-import { summaryOf, t, translatePage } from './language.js';
+// The duty manager's view: the problems, who gets through at each site, and who waits.
+// It reads only /status. Text is never set as markup.
+import { causeOf, summaryOf, t, translatePage } from './language.js';
 
 const PERIOD_MS = 2000;
 // A problem with more places has them in a folded list.
@@ -80,7 +81,7 @@ function waitText({ waiting, sites }) {
  */
 function problem(alike) {
   const [first] = alike, isCritical = first.severity === 'critical';
-  const places = alike.map(({ about }) => about.replace(/^site ([^,]*)(, class)?/, '$1')).filter(Boolean).sort();
+  const places = alike.map(({ about }) => about.replace(/^site ([^,]*)(?:, class( [^,]*))?(, reason .*)?/, '$1$2')).filter(Boolean).sort();
   return element('div', 'problem', element('span', `badge ${isCritical ? 'bad' : 'warn'}`, t(first.severity)), ` ${summaryOf(first)} `,
     ...(places.length > PLACES_NAMED ? [] : places).flatMap((place) => [element('strong', '', `${place},`), ' ']),
     element('span', 'since', since(Math.min(...alike.map((one) => one.since)))), ' ',
@@ -89,19 +90,25 @@ function problem(alike) {
       element('ul', '', ...places.map((place) => element('li', '', place)))));
 }
 
-/** @type {(problems: number, estate: Estate | null) => string} */
-function headline(problems, estate) {
-  if (problems)
-    return t(problems === 1 ? '1 problem' : '{0} problems', problems);
-  return t(estate ? 'All is well' : 'The sites cannot be counted');
+/**
+ * Without a problem, all is well only if somebody has got through.
+ * @type {(status: Status) => [English, string]} The text and its colour.
+ */
+function calmVerdict({ estate, traffic }) {
+  if (!estate)
+    return ['The sites cannot be counted', 'warn'];
+  if (traffic.passed)
+    return ['All is well', 'good'];
+  return traffic.travellers ? ['Nobody has passed in the last 15 minutes', 'warn'] : ['No travellers in the last 15 minutes', ''];
 }
 
 /** @type {(status: Status) => void} */
-function drawVerdict({ ready, reasons, alerts, host, estate }) {
+function drawVerdict(status) {
+  const { ready, reasons, alerts, host } = status, [calm, colour] = calmVerdict(status);
   const causes = [...new Set(alerts.map(({ alert }) => alert))].map((name) => alerts.filter(({ alert }) => alert === name));
   const [urgent, warnings] = ['critical', 'warning'].map((wanted) => causes.filter(([{ severity }]) => severity === wanted));
-  const verdict = headline(causes.length, estate);
-  $('verdict').className = urgent.length ? 'bad' : warnings.length || !estate ? 'warn' : 'good';
+  const verdict = causes.length ? t(causes.length === 1 ? '1 problem' : '{0} problems', causes.length) : t(calm);
+  $('verdict').className = urgent.length ? 'bad' : warnings.length ? 'warn' : colour;
   show('verdict', element('h2', '', verdict, !ready && element('small', '', t('not ready: {0}', reasons.join(', ')))), ...urgent.map(problem),
     warnings.length > 0 && fold('warnings', [t(warnings.length === 1 ? '1 warning' : '{0} warnings', warnings.length)], ...warnings.map(problem)));
   document.title = `${verdict} · ${host} · biomatchd`;
@@ -112,16 +119,21 @@ const DUTIES = { open: 'open', away: 'no connection', closed: 'closed', irregula
 
 /**
  * Trouble has the lowest rank.
- * @type {(site: Site) => {badge: string, colour: string, rank: number}}
+ * @type {(tile: Tile) => {badge: string, colour: string, rank: number}}
  */
-function siteState({ state, overdue, missing }) {
+function siteState({ site, traffic }) {
+  if (traffic?.stops.length)
+    return { badge: t('stopped'), colour: 'bad', rank: -1 };
+  if (!site)
+    return { badge: '', colour: '', rank: 2 };
+  const { state, overdue, missing } = site;
   if (state === 'away')
     return { badge: t(DUTIES.away), colour: 'bad', rank: 0 };
   if (overdue)
     return { badge: t('long wait'), colour: 'bad', rank: 0 };
   if (missing)
     return { badge: t('{0} missing', missing), colour: 'warn', rank: 1 };
-  return { badge: t(DUTIES[state]), colour: state === 'open' ? 'good' : '', rank: state === 'open' ? 2 : 3 };
+  return { badge: t(DUTIES[state]), colour: state === 'open' && traffic?.passed ? 'good' : '', rank: state === 'open' ? 2 : 3 };
 }
 
 /** @type {(site: Site, group: Group) => Child[]} */
@@ -139,23 +151,77 @@ const travellerLine = (traveller, maxWait) => element('li', '',
     element('small', '', joined(since(traveller.since), t(traveller.claimed ? 'an officer is looking' : 'no officer yet')))),
   element('strong', now - traveller.since > maxWait ? 'late' : '', duration(now - traveller.since)));
 
-/** @type {(site: Site, maxWait: number) => HTMLElement} */
-function siteTile(site, maxWait) {
-  const { badge, colour } = siteState(site), more = site.waiting - site.travellers.length;
+/**
+ * The share is rounded down, so 100 % means everybody.
+ * @type {(passes?: Passes) => string}
+ */
+function passesText(passes) {
+  if (!passes?.travellers)
+    return t('no travellers in 15 min');
+  return joined(t(passes.travellers === 1 ? '1 traveller in 15 min' : '{0} travellers in 15 min', passes.travellers),
+    t('{0} % passed', Math.floor(100 * passes.passed / passes.travellers)));
+}
+
+/** @type {(tag: string, attributes: Record<string, string>, ...children: Node[]) => Element} */
+function drawing(tag, attributes, ...children) {
+  const made = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  Object.entries(attributes).forEach(([name, value]) => made.setAttribute(name, value));
+  made.append(...children);
+  return made;
+}
+
+/**
+ * Each bar has the stopped travellers on top of those who passed.
+ * @type {(hour: Passes[]) => Element}
+ */
+function hourChart(hour) {
+  const most = Math.max(1, ...hour.map(({ travellers }) => travellers));
+  /** @type {(part: keyof Passes) => [string, number]} The outline of the bars, and their sum. */
+  const bars = (part) => [hour.map((bar, i) => `M${4 * i} 26v${-Math.ceil(26 * bar[part] / most)}h3V26z`).join(''),
+    hour.reduce((sum, bar) => sum + bar[part], 0)];
+  const [all, travellers] = bars('travellers'), [through, passed] = bars('passed');
+  return drawing('svg', { class: 'hour', viewBox: `0 0 ${4 * hour.length} 27`, preserveAspectRatio: 'none', role: 'img' },
+    drawing('title', {}, new Text(t('The last hour: {0} passed, {1} stopped', passed, travellers - passed))),
+    drawing('path', { class: 'all', d: all }), drawing('path', { class: 'through', d: through }),
+    drawing('path', { class: 'ground', d: `M0 26h${4 * hour.length - 1}v1H0z` }));
+}
+
+/** @type {(stop: Stop) => HTMLElement} */
+const stopLine = (stop) => element('p', 'stop', element('strong', '', t('{0} is stopped {1}: {2}.', stop.class, since(stop.since), causeOf(stop.reason))),
+  ' ', element('code', '', stop.reason),
+  stop.reload !== undefined && element('span', '', t('A reload came just before, at {0}, with policy {1}.', clock(stop.reload.at), stop.reload.policy)));
+
+/** @type {(tile: Tile, maxWait: number) => HTMLElement} */
+function siteTile(tile, maxWait) {
+  const { name, site, traffic } = tile, { badge, colour } = siteState(tile), more = site ? site.waiting - site.travellers.length : 0;
+  const head = [element('h3', '', name), badge !== '' && element('span', `badge ${colour}`, badge),
+    element('div', 'passes', element('span', '', passesText(traffic)), traffic !== undefined && hourChart(traffic.hour))];
   return element('article', `site ${colour}`,
-    fold(`site-${site.site}`, [element('h3', '', site.site), element('span', `badge ${colour}`, badge)],
-      ...site.classes.filter(({ state, expected }) => expected && state !== 'office').flatMap((one) => classLines(site, one))),
-    site.waiting > 0 && element('ul', 'queue', ...site.travellers.map((one) => travellerLine(one, maxWait)),
+    site ? fold(`site-${name}`, head, ...site.classes.filter(({ state, expected }) => expected && state !== 'office').flatMap((one) => classLines(site, one)))
+      : element('div', 'head', ...head),
+    ...(traffic?.stops ?? []).map(stopLine),
+    site !== undefined && site.waiting > 0 && element('ul', 'queue', ...site.travellers.map((one) => travellerLine(one, maxWait)),
       more > 0 && element('li', 'none', t('and {0} more', more))));
 }
 
-/** @type {(estate: Estate) => void} */
-function drawRoll(estate) {
-  const tiles = estate.sites.filter(({ expected, waiting }) => expected || waiting)
-    .sort((a, b) => b.longest_wait - a.longest_wait || siteState(a).rank - siteState(b).rank);
-  const [busy, calm] = [true, false].map((waits) => tiles.filter(({ waiting }) => waiting > 0 === waits).map((site) => siteTile(site, estate.max_wait)));
+/** @type {(estate: Estate, traffic: Traffic) => Tile[]} */
+function listTiles(estate, traffic) {
+  const sites = estate.sites.filter(({ expected, waiting }) => expected || waiting);
+  /** @type {(tile: Tile) => number} */
+  const urgency = (tile) => (tile.traffic?.stops.length ? Number.MAX_SAFE_INTEGER : tile.site?.longest_wait ?? 0);
+  return [...new Set([...sites, ...traffic.sites].map(({ site }) => site))]
+    .map((name) => ({ name, site: sites.find(({ site }) => site === name), traffic: traffic.sites.find(({ site }) => site === name) }))
+    .sort((a, b) => urgency(b) - urgency(a) || siteState(a).rank - siteState(b).rank);
+}
+
+/** @type {(estate: Estate, traffic: Traffic) => void} */
+function drawRoll(estate, traffic) {
+  const tiles = listTiles(estate, traffic);
+  const [busy, calm] = [true, false].map((needs) => tiles.filter((tile) => Boolean(tile.site?.waiting || tile.traffic?.stops.length) === needs)
+    .map((tile) => siteTile(tile, estate.max_wait)));
   show('roll-title', estate.waiting ? waitText(estate) : t('Nobody is waiting for an officer'));
-  show('roll-sum', joined(estate.expected > 0 && t('{0} of {1} endpoints connected', estate.connected, estate.expected),
+  show('roll-sum', joined(traffic.travellers > 0 && passesText(traffic),
+    estate.expected > 0 && t('{0} of {1} endpoints connected', estate.connected, estate.expected),
     estate.missing > 0 && t('{0} missing', estate.missing), t('nobody should wait over {0}', duration(estate.max_wait)),
     estate.partial && t('another node does not report its endpoints')));
   show('roll', element('div', 'tiles', ...busy), element('div', 'tiles', ...calm));
@@ -169,7 +235,7 @@ function draw(status) {
   drawVerdict(status);
   $('roll-card').hidden = !status.estate;
   if (status.estate)
-    drawRoll(status.estate);
+    drawRoll(status.estate, status.traffic);
 }
 
 function drawSilence() {

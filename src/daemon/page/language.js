@@ -1,5 +1,5 @@
 // The page's language.
-import { ALERTS, TEXTS } from './texts.js';
+import { ALERTS, CAUSES, TEXTS } from './texts.js';
 
 const LANGUAGES = ['en', 'zh-Hant', 'zh-Hans'];
 
@@ -18,6 +18,9 @@ export const t = (english, ...values) => inLanguage(english, TEXTS[english]).rep
 
 /** @type {(alert: Alert) => string} */
 export const summaryOf = ({ alert, summary }) => inLanguage(summary, ALERTS[alert.replace('Biomatch', '')]);
+
+/** @type {(reason: string) => string} */
+export const causeOf = (reason) => t(CAUSES.find(([reasons]) => reasons.test(reason))?.[1] ?? 'the service refuses the calls');
 
 /**
  * Translates the marked texts of the HTML file. Another choice loads the page again.

@@ -8,6 +8,32 @@ export const TEXTS = {
   'Technical details': ['技術詳情（英文）', '技术详情（英文）'],
   Runbook: ['故障處理手冊（英文）', '故障处理手册（英文）'],
   'All is well': ['一切正常', '一切正常'],
+  'No travellers in the last 15 minutes': ['過去 15 分鐘沒有旅客', '过去 15 分钟没有旅客'],
+  'Nobody has passed in the last 15 minutes': ['過去 15 分鐘沒有人通過', '过去 15 分钟无人通过'],
+  '1 traveller in 15 min': ['15 分鐘內 1 名旅客', '15 分钟内 1 名旅客'],
+  '{0} travellers in 15 min': ['15 分鐘內 {0} 名旅客', '15 分钟内 {0} 名旅客'],
+  'no travellers in 15 min': ['15 分鐘內沒有旅客', '15 分钟内没有旅客'],
+  '{0} % passed': ['{0}% 通過', '{0}% 通过'],
+  'The last hour: {0} passed, {1} stopped': ['過去一小時：{0} 人通過，{1} 人受阻', '过去一小时：{0} 人通过，{1} 人受阻'],
+  stopped: ['旅客受阻', '旅客受阻'],
+  '{0} is stopped {1}: {2}.': ['{0} 由 {1}受阻：{2}。', '{0} 从 {1}受阻：{2}。'],
+  'A reload came just before, at {0}, with policy {1}.': ['之前剛於 {0} 重新載入設定，政策版本為 {1}。', '此前刚于 {0} 重新加载配置，策略版本为 {1}。'],
+  'the calls lack a field, such as the purpose': ['請求缺少欄位，例如用途', '请求缺少字段，例如用途'],
+  'the calls name a purpose that the policy lacks': ['請求所指的用途不在政策內', '请求所指的用途不在策略中'],
+  'the policy does not allow the calls': ['政策不容許這些請求', '策略不允许这些请求'],
+  'the policy does not list these endpoints': ['政策沒有列出這些終端機', '策略未列出这些终端'],
+  'the calls name a gallery or list that does not exist': ['請求所指的圖庫或名單不存在', '请求所指的图库或名单不存在'],
+  'the pictures cannot be read': ['無法讀取影像', '无法读取图像'],
+  'the calls are malformed': ['請求格式錯誤', '请求格式错误'],
+  'the travellers have no usable face on file': ['旅客沒有可用的人臉記錄', '旅客没有可用的人脸记录'],
+  'the faces do not match': ['人臉不相符', '人脸不匹配'],
+  'the pictures show no usable face': ['影像中沒有可用的人臉', '图像中没有可用的人脸'],
+  'the captures do not count as live': ['影像未能通過活體檢測', '图像未通过活体检测'],
+  'the documents are not accepted': ['證件不獲接納', '证件未被接受'],
+  'the travellers are referred to an officer': ['旅客被轉交人員處理', '旅客被转交人工处理'],
+  'the service is too slow': ['服務回應太慢', '服务响应太慢'],
+  'the service has a fault': ['服務發生故障', '服务发生故障'],
+  'the service refuses the calls': ['服務拒絕這些請求', '服务拒绝这些请求'],
   '1 problem': ['1 個問題', '1 个问题'],
   '{0} problems': ['{0} 個問題', '{0} 个问题'],
   '1 warning': ['1 項警告', '1 项警告'],
@@ -47,10 +73,33 @@ export const TEXTS = {
 };
 
 /**
+ * The words for a reason that stops travellers. The first row that fits applies.
+ * @type {[RegExp, English][]}
+ */
+export const CAUSES = [
+  [/^FIELD_MISSING$/, 'the calls lack a field, such as the purpose'],
+  [/^PURPOSE_UNKNOWN$/, 'the calls name a purpose that the policy lacks'],
+  [/^PURPOSE_DENIED$/, 'the policy does not allow the calls'],
+  [/^PEER_IDENTITY$/, 'the policy does not list these endpoints'],
+  [/^(GALLERY|LIST)_UNKNOWN$/, 'the calls name a gallery or list that does not exist'],
+  [/^IMAGE_|^DOCUMENT_FACE$/, 'the pictures cannot be read'],
+  [/^(INVALID_ARGUMENT|ID_PATTERN|TOO_MANY_FRAMES|TEMPLATE_INVALID)$|^MESSAGE_/, 'the calls are malformed'],
+  [/REFERENCE/, 'the travellers have no usable face on file'],
+  [/^(NO_MATCH|UNCERTAIN|OTHER_FITS_BETTER)$|_DIFFERS?$/, 'the faces do not match'],
+  [/^(OVERLOADED|DEADLINE|CANCELLED)$/, 'the service is too slow'],
+  [/WORKER|^(STORE|LOG|STANDBY)_|^(INTERNAL|SUPERSEDED|FOLLOWS_ANOTHER)$/, 'the service has a fault'],
+  [/FACE|^(LOW_QUALITY|NOT_A_PORTRAIT)$/, 'the pictures show no usable face'],
+  [/^(PRESENTATION_ATTACK|LIVENESS_NOT_JUDGED|CAPTURE_NOT_FRESH)$/, 'the captures do not count as live'],
+  [/^(DOCUMENT|CSCA)_/, 'the documents are not accepted'],
+  [/^(DUPLICATE|EARLIER_FINDING|ATTEMPTS_EXCEEDED|MORPH_SUSPECTED|UNDER_AGE)$/, 'the travellers are referred to an officer'],
+];
+
+/**
  * The summaries of src/watch/alerts/rules.yaml. An alert without a row is shown in English.
  * @type {Record<string, [string, string]>}
  */
 export const ALERTS = {
+  GatesRefuse: ['閘機拒絕所有或大部分旅客。', '闸机拒绝所有或大部分旅客。'],
   NotReady: ['服務無法執行部分工作。', '服务无法执行部分工作。'],
   NoFaceWorker: ['無法處理任何相片。', '无法处理任何照片。'],
   FaceWorkersDown: ['部分相片處理程序無法啟動。', '部分照片处理进程无法启动。'],

@@ -8,7 +8,13 @@ interface Group extends Counts { class: string; state: Duty; absent: string; unc
 interface Traveller { class: string; number: string; since: number; claimed: boolean }
 interface Site extends Counts { site: string; state: Duty; classes: Group[]; travellers: Traveller[] }
 interface Estate extends Counts { partial: boolean; max_wait: number; utc_offset?: number; sites: Site[] }
-interface Status { host: string; time: string; ready: boolean; reasons: string[]; alerts: Alert[]; estate: Estate | null }
+interface Passes { travellers: number; passed: number }
+interface Stop { class: string; reason: string; since: number; reload?: { at: number; policy: string } }
+interface SiteTraffic extends Passes { site: string; stops: Stop[]; hour: Passes[] }
+interface Traffic extends Passes { sites: SiteTraffic[] }
+interface Status { host: string; time: string; ready: boolean; reasons: string[]; alerts: Alert[]; estate: Estate | null; traffic: Traffic }
+// A site may be in the estate, have had travellers, or both.
+interface Tile { name: string; site?: Site; traffic?: SiteTraffic }
 
 // page.js draws the technical details.
 declare function showDetails(status: Status, clock: (seconds: number) => string): Promise<void>;

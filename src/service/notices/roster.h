@@ -16,7 +16,7 @@
 #define ROSTER_NOTICE "state"
 
 /* Larger values, which are posted and read only when they have changed. */
-enum roster_topic { ROSTER_FIGURES, ROSTER_SIGHTINGS, ROSTER_TOPICS = 4 };
+enum roster_topic { ROSTER_FIGURES, ROSTER_SIGHTINGS, ROSTER_TRAFFIC, ROSTER_TOPICS = 4 };
 
 /* It is posted as it is, so a later version may only append fields. */
 struct roster_state {

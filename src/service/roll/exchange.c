@@ -1,7 +1,8 @@
 /*
  * An endpoint connects to any one daemon, so a standby calls its leader every few seconds. A call
  * carries sightings both ways, because a leader need not know its standby's address. The nodes of a
- * cluster post theirs as a notice; only those of 1.3.0 still call.
+ * cluster post theirs as a notice; only those of 1.3.0 still call. A pair's call also carries the
+ * last hour's travellers.
  */
 #include <stdlib.h>
 
@@ -12,6 +13,7 @@
 #include "net/client/lasting.h"
 #include "roll_state.h"
 #include "service/notices/notices.h"
+#include "service/travellers/travellers.h"
 
 #define EXCHANGE_EVERY_MS (SIGHTINGS_LEASE_MS / 4)
 /* A denial leaves an entry in the peer's audit log, and does not pass by itself. */
@@ -36,6 +38,23 @@ static int exchange_prepare(struct service_call *call)
 	return call_allow(call, call_text(call, "purpose"), NULL);
 }
 
+static int exchange_add_traffic(struct service *service, struct arena *arena,
+				Biomatch__Node__V1__Sightings *to)
+{
+	struct bytes packed = {0};
+	const int error = travellers_pack(service, arena, &packed);
+
+	to->traffic = (ProtobufCBinaryData){packed.len, (uint8_t *)(uintptr_t)packed.data};
+	return error;
+}
+
+static int exchange_merge(struct service *service, const Biomatch__Node__V1__Sightings *theirs)
+{
+	return sightings_merge(service->roll->sightings, theirs->list, theirs->n_list)
+		       ?: travellers_take(service, (struct bytes){theirs->traffic.data,
+								  theirs->traffic.len});
+}
+
 static int exchange_answer(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__Node__V1__Sightings *request = (const void *)call->request.message;
@@ -50,7 +69,9 @@ static int exchange_answer(struct service_call *call, struct outcome *outcome)
 	steady_hear(request->sent_ms);
 	issued_refresh(call->service);
 	error = sightings_list(own, request->skip, &call->arena, &out->list, &out->n_list);
-	return error ? error : sightings_merge(own, request->list, request->n_list);
+	if (!error && !request->skip)
+		error = exchange_add_traffic(call->service, &call->arena, out);
+	return error ? error : exchange_merge(call->service, request);
 }
 
 const struct rpc exchange_as_node_rpc = {
@@ -99,13 +120,15 @@ static int exchange_page(struct roll_peer *peer, uint32_t skip, bool *has_more)
 
 	request.skip = skip;
 	request.sent_ms = steady_vouch();
+	if (!error && !skip)
+		error = exchange_add_traffic(peer->service, &peer->arena, &request);
 	if (!error)
 		error = exchange_call(peer, &request, &reply);
 	if (error)
 		return error;
 	theirs = (const void *)reply;
 	*has_more = request.n_list == SIGHTINGS_PAGE || theirs->n_list == SIGHTINGS_PAGE;
-	return sightings_merge(own, theirs->list, theirs->n_list);
+	return exchange_merge(peer->service, theirs);
 }
 
 static int exchange_all(struct roll_peer *peer)
@@ -132,10 +155,20 @@ static bool exchange_is_needed(struct service *service)
 	return has_estate;
 }
 
+static bool exchange_has_traffic(struct roll_peer *peer)
+{
+	struct bytes packed;
+	const bool has = !travellers_pack(peer->service, &peer->arena, &packed) && packed.len;
+
+	arena_reset(&peer->arena);
+	return has;
+}
+
 static void exchange_turn(void *ctx)
 {
 	struct roll_peer *peer = ctx;
-	const int error = exchange_is_needed(peer->service) ? exchange_all(peer) : 0;
+	const bool has_news = exchange_is_needed(peer->service) || exchange_has_traffic(peer);
+	const int error = has_news ? exchange_all(peer) : 0;
 
 	atomic_store(&peer->is_heard, !error);
 	if (error && error != BM_ECANCELLED && !peer->has_complained)

@@ -238,7 +238,7 @@ unsigned transactions_number(struct transactions *all, const struct traveller_tr
 	return MAX(now.tries, try->wants_photograph ? now.photographs + 1u : 0);
 }
 
-void transactions_add(struct transactions *all, const struct traveller_try *try)
+struct transaction_state transactions_add(struct transactions *all, const struct traveller_try *try)
 {
 	struct transaction *own = transactions_find_own(all, try);
 	struct transaction transaction;
@@ -246,14 +246,16 @@ void transactions_add(struct transactions *all, const struct traveller_try *try)
 	/* The repeat of a finished traveller's request must not disturb the next traveller. */
 	if (own && own->has_ended) {
 		transaction_take(own, try);
-		return;
+		return (struct transaction_state){own->serial, transaction_stop(own)};
 	}
 	transaction = transactions_remove(own);
+	transaction.serial = transaction.serial ?: ++all->begun;
 	transactions_set_aside(all, try->spot);
 	transaction_take(&transaction, try);
 	if (transaction_is_complete(&transaction))
 		transaction_end(all, &transaction);
 	transactions_put(all, try->spot, &transaction);
+	return (struct transaction_state){transaction.serial, transaction_stop(&transaction)};
 }
 
 void transactions_expire(struct transactions *all, int64_t now_ns)

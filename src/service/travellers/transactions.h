@@ -71,6 +71,7 @@ struct transaction_question {
 struct transaction {
 	uint64_t key;              /* 0 in an unused slot */
 	uint64_t name;             /* the key for the time when it is set aside */
+	uint64_t serial;           /* counted from 1 */
 	struct traveller_try last; /* with the subject, document and duplicate of earlier tries */
 	const char *stops[TRAVELLER_STEPS]; /* of the last try of each step */
 	struct transaction_question questions[TRANSACTION_QUESTIONS];
@@ -82,13 +83,20 @@ struct transactions {
 	/* Called once for each reported transaction, when it ends. result is static. */
 	void (*count)(void *ctx, const struct traveller_place *place, const char *result);
 	void *ctx;
+	uint64_t begun;
 	struct transaction open[TRANSACTIONS_SETS][TRANSACTIONS_WAYS];
 };
 
 /* Returns the number that a try would have, from 1. Of its answer, only wants_photograph counts. */
 unsigned transactions_number(struct transactions *all, const struct traveller_try *try);
+/* A transaction as it is after a try. */
+struct transaction_state {
+	uint64_t serial;
+	const char *stop; /* the reason of the first step that is not passed, or NULL */
+};
 /* Adds a try to its traveller's transaction, or begins one. */
-void transactions_add(struct transactions *all, const struct traveller_try *try);
+struct transaction_state transactions_add(struct transactions *all,
+					  const struct traveller_try *try);
 /* Ends the transactions whose pause is over; with CLOCK_FOREVER, all of them. */
 void transactions_expire(struct transactions *all, int64_t now_ns);
 

@@ -16,4 +16,8 @@
 int travellers_number_try(const struct service_call *call, bool refuses_photograph,
 			  unsigned *out) BM_MUST_CHECK;
 
+/* Exchange the last hour's travellers with the other daemon of a pair (traffic.h). */
+int travellers_pack(struct service *service, struct arena *arena, struct bytes *out) BM_MUST_CHECK;
+int travellers_take(struct service *service, struct bytes packed) BM_MUST_CHECK;
+
 #endif

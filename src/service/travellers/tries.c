@@ -4,6 +4,7 @@
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "policy/step/step.h"
 #include "service/decide/hint.h"
+#include "service/decide/report.h"
 #include "service/standing/attempts.h"
 #include "service/standing/same_request.h"
 #include "service/walk/lane.h"
@@ -254,4 +255,98 @@ bool tries_read(const struct service_call *call, int error, struct traveller_try
 		return !tries_read_answer(call, out);
 	out->stop = bm_error_reason(error);
 	return true;
+}
+
+/* Nobody can count the people before a lane whose frames fail, so each such span stands for one. */
+#define TRIES_PASSAGE_NS (3 * CLOCK_NS_PER_SEC)
+
+/* A denied call has no purpose, but may name one. */
+static bool tries_has_traveller(const struct service_call *call, int error)
+{
+	const struct policy_purpose *purpose =
+		call->purpose ?: policy_find(call->policy->policy, call->request.purpose ?: "");
+
+	if (call->is_late || error == BM_EEXISTS || error == BM_EERASED ||
+	    (purpose && (purpose->rehearsal || purpose->priority == BATCH_BULK)))
+		return false;
+	if (call->stream)
+		return call->rpc->operation == POLICY_WALK && error != BM_ECANCELLED;
+	return tries_find_step(call) != TRAVELLER_STEPS;
+}
+
+/* Returns whether the error is about the request or the service, and not about the person. */
+static bool tries_is_refusal(int error)
+{
+	return error && !report_reason(error);
+}
+
+/*
+ * A search that finds nobody has done its work: a door sees strangers all day. A lane also sees
+ * people who are far away, or look elsewhere.
+ */
+static bool tries_is_passer_by(const struct service_call *call, int error, const char *stop)
+{
+	const int finding = error ?: call->outcome.reason;
+	const bool is_lane = call->rpc == &walk_search_rpc;
+
+	if (!stop || (!is_lane && (tries_find_step(call) != TRAVELLER_SEARCH ||
+				   tries_seeks_duplicates(call, TRAVELLER_SEARCH))))
+		return false;
+	switch (finding) {
+	case 0:
+	case BM_ENOFACE:
+	case BM_EFACESMALL:
+	case BM_EATTEMPTS:
+		return true;
+	case BM_EMANYFACES:
+	case BM_EFACECUT:
+	case BM_EUNRECOGNISABLE:
+	case BM_ELOWQUALITY:
+	case BM_ENOROOM:
+		return is_lane;
+	default:
+		return false;
+	}
+}
+
+/* A client repeats some failed calls, here or at another daemon. Their pass then undoes this. */
+static void tries_read_failure(const struct service_call *call, int error, struct traffic_try *out)
+{
+	const char *subject = call->request.message ? call_text(call, "subject_id") : NULL;
+	uint64_t person;
+
+	out->visit.reason = bm_error_reason(error);
+	out->visit.is_refused = true;
+	if (tries_is_repeat(error) && subject && *subject &&
+	    !tries_name_subject(call, subject, &person))
+		out->visit.person = (uint32_t)person;
+}
+
+bool tries_read_traffic(const struct service_call *call, int error, const struct traveller_try *try,
+			const struct transaction_state *state, struct traffic_try *out)
+{
+	if (!tries_has_traveller(call, error))
+		return false;
+	*out = (struct traffic_try){
+		.visit = {.at_ms = clock_wall_ms(),
+			  .endpoint = (uint32_t)tries_mix(0, bytes_of_text(call->client.uri))},
+		.step = tries_find_step(call),
+		.is_frame = call->rpc == &walk_frame_rpc};
+	if (out->is_frame) {
+		out->visit.reason = error ? bm_error_reason(error) : NULL;
+		out->traveller =
+			same_request_mix((uint64_t)call->stream->client.opened_ns,
+					 (uint64_t)(clock_monotonic_ns() / TRIES_PASSAGE_NS));
+	} else if (try) {
+		out->traveller = state->serial;
+		out->goes_on = !state->stop && !try->is_last_step;
+		out->visit.reason = state->stop;
+		out->visit.is_refused = tries_is_refusal(error);
+		out->visit.is_passer_by = tries_is_passer_by(call, error, try->stop);
+		if (!out->visit.is_refused)
+			out->visit.person = (uint32_t)(try->subject ?: try->document);
+	} else if (error) {
+		tries_read_failure(call, error, out);
+	}
+	return out->is_frame || try || error;
 }

@@ -77,7 +77,7 @@ static void alerts_describe_group(const struct rule *rule, const struct sample *
 	int len = 0;
 
 	out[0] = '\0';
-	for (size_t i = 0; i < 2 && rule->by[i] && len < ALERTS_ABOUT_MAX; i++) {
+	for (size_t i = 0; i < RULE_MAX_BY && rule->by[i] && len < ALERTS_ABOUT_MAX; i++) {
 		reading_label(series, rule->by[i], value);
 		len += snprintf(out + len, (size_t)(ALERTS_ABOUT_MAX - len), "%s%s %.100s",
 				i ? ", " : "", rule->by[i], value);

@@ -3,6 +3,7 @@
 #include "rules.h"
 
 const struct rule rules[] = {
+	{.name = "BiomatchGatesRefuse", .summary = "The gates refuse everybody, or most travellers.", .critical = true, .test = RULE_ABOVE, .limit = 0, .least = 0, .by = {"site", "class", "reason"}, .what = {"biomatch_gates_refuse", {NULL}}},
 	{.name = "BiomatchNotReady", .summary = "The daemon cannot do all of its work.", .critical = true, .test = RULE_ABOVE, .limit = 0, .least = 0, .by = {"reason"}, .what = {"biomatch_not_ready", {"reason", "TEMPLATE_MODEL|SHUTTING_DOWN"}}, .for_s = 300, .reasons = "TEMPLATE_MODEL|SHUTTING_DOWN"},
 	{.name = "BiomatchNoFaceWorker", .summary = "No picture can be processed.", .critical = true, .test = RULE_AT_LEAST, .limit = 1, .least = 0, .by = {NULL}, .what = {"biomatch_face_workers_down", {NULL}}, .per = {"biomatch_pool_threads", {"pool", "face"}}, .for_s = 30, .reasons = "NO_FACE_WORKER"},
 	{.name = "BiomatchFaceWorkersDown", .summary = "Some face workers do not start.", .critical = false, .test = RULE_ABOVE, .limit = 0, .least = 0, .by = {NULL}, .what = {"biomatch_face_workers_down", {NULL}}, .for_s = 300, .follows = "BiomatchNoFaceWorker"},

@@ -6,6 +6,8 @@
 
 #include "history.h"
 
+#define RULE_MAX_BY 3
+
 enum rule_test {
 	RULE_ABOVE,      /* the value is above the limit */
 	RULE_AT_LEAST,   /* the limit or more */
@@ -18,10 +20,10 @@ enum rule_test {
 struct rule {
 	const char *name, *summary;
 	bool critical;
-	unsigned for_s;            /* how long it must hold before the alert fires */
-	struct selector what, per; /* the value: what, or what / per */
-	const char *by[2];         /* labels that each have an alert of their own */
-	unsigned window_s;         /* counters: their growth in it; 0 for the newest value */
+	unsigned for_s;              /* how long it must hold before the alert fires */
+	struct selector what, per;   /* the value: what, or what / per */
+	const char *by[RULE_MAX_BY]; /* labels that each have an alert of their own */
+	unsigned window_s;           /* counters: their growth in it; 0 for the newest value */
 	enum rule_test test;
 	double limit, least; /* least: what alone has to be above this, too */
 	double share;        /* RULE_ENDS: if `per` is set, the limit is at most this share of it */

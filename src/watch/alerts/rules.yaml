@@ -31,6 +31,15 @@ BiomatchRestarts:
     changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
     or changes(process_start_time_seconds{app_kubernetes_io_name="biomatchd"}[30m]) > 2
 
+# This rule watches the result, whatever the cause. src/service/travellers/stoppage.h judges it, over all nodes.
+BiomatchGatesRefuse:
+  summary: The gates refuse everybody, or most travellers.
+  severity: critical
+  what: biomatch_gates_refuse
+  by: [site, class, reason]
+  test: above 0
+  nodes: max
+
 BiomatchNotReady:
   summary: The daemon cannot do all of its work.
   severity: critical
@@ -124,12 +133,18 @@ BiomatchRoomEnds:
 
 # The last week's median day ignores an import, and its mean ignores files that come and go. Both have to agree.
 # The median also misses busy weekends, so the limit is 40 days.
+# Debian keeps the data on the root file system. So if no disk is marked as PostgreSQL's, the rule watches those of all
+# machines, unless the daemons report that they have no shared log.
 BiomatchPostgresRoomEnds:
   summary: PostgreSQL's disk will be full in about a month, or sooner.
   severity: warning
   expr: >-
     (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"}
-    or node_filesystem_avail_bytes{job="biomatch-postgresql",fstype!~"tmpfs|ramfs|squashfs"})
+    or node_filesystem_avail_bytes{job="biomatch-postgresql",fstype!~"tmpfs|ramfs|squashfs"}
+    or (node_filesystem_avail_bytes{mountpoint=~"/|/var|/var/lib"}
+    unless on () (node_filesystem_avail_bytes{mountpoint=~"/var/lib/postgresql(/.*)?"}
+    or node_filesystem_avail_bytes{job="biomatch-postgresql"}
+    or (biomatch_build_info unless on () biomatch_log_age_seconds))))
     and (node_filesystem_avail_bytes < 0.05 * node_filesystem_size_bytes
     or (node_filesystem_avail_bytes < 40 / 7 * (node_filesystem_avail_bytes offset 7d - node_filesystem_avail_bytes)
     and node_filesystem_avail_bytes

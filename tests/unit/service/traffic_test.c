@@ -1,0 +1,268 @@
+/* Which traffic counts as a stoppage, on a clock that the test moves. */
+#include "service/travellers/traffic.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SECOND_MS INT64_C(1000)
+#define MINUTE_MS (60 * SECOND_MS)
+#define NODES     3
+
+struct hall {
+	struct traffic *nodes[NODES];
+	unsigned n_nodes, gates;
+	int64_t now_ms;
+	uint32_t people;
+	uint64_t random;
+	struct arena arena;
+};
+
+static const struct policy_endpoint place = {.site = "hall", .class = "gate"};
+
+static struct hall hall_open(unsigned gates, unsigned n_nodes, uint64_t seed)
+{
+	struct hall h = {
+		.gates = gates, .n_nodes = n_nodes, .now_ms = 1800000000000, .random = seed};
+
+	for (unsigned i = 0; i < n_nodes; i++) {
+		h.nodes[i] = traffic_new(i + 1);
+		assert_non_null(h.nodes[i]);
+	}
+	return h;
+}
+
+static void hall_close(struct hall *h)
+{
+	for (unsigned i = 0; i < h->n_nodes; i++)
+		traffic_free(h->nodes[i]);
+	arena_deinit(&h->arena);
+}
+
+static unsigned draw(struct hall *h, unsigned below)
+{
+	h->random = h->random * 6364136223846793005u + 1442695040888963407u;
+	return (unsigned)(h->random >> 33) % below;
+}
+
+static void call(struct hall *h, unsigned gate, struct traffic_try try)
+{
+	try.visit.at_ms = ++h->now_ms;
+	try.visit.endpoint = gate;
+	traffic_add(h->nodes[gate % h->n_nodes], &place, h->gates, &try);
+}
+
+static void person_tries(struct hall *h, unsigned gate, uint32_t person, const char *reason)
+{
+	call(h, gate,
+	     (struct traffic_try){.visit = {.person = person, .reason = reason},
+				  .traveller = (uint64_t)person << 16 | gate});
+}
+
+static void come(struct hall *h, unsigned n, const char *reason)
+{
+	for (unsigned i = 0; i < n; i++, h->people++)
+		person_tries(h, h->people % h->gates, h->people + 1, reason);
+}
+
+/* Lets time pass, and returns the site as the first node sees it, or NULL. */
+static const struct traffic_site *look(struct hall *h, int64_t ms)
+{
+	struct traffic_site *sites;
+	struct bytes packed;
+
+	arena_reset(&h->arena);
+	for (unsigned i = 1; i < h->n_nodes; i++) {
+		assert_int_equal(traffic_pack(h->nodes[i], h->now_ms, &h->arena, &packed), 0);
+		assert_int_equal(traffic_take(h->nodes[0], packed, h->now_ms), 0);
+	}
+	traffic_judge(h->nodes[0], h->now_ms);
+	traffic_judge(h->nodes[0], h->now_ms += ms);
+	assert_int_equal(traffic_list(h->nodes[0], h->now_ms, &h->arena, &sites), 0);
+	return sites;
+}
+
+static const struct traffic_stop *stop_after(struct hall *h, int64_t ms)
+{
+	const struct traffic_site *site = look(h, ms);
+
+	return site ? site->stops : NULL;
+}
+
+static void test_ten_travellers_are_enough(void **state)
+{
+	static const unsigned sizes[] = {1, 2, 3, 4, 82};
+
+	(void)state;
+	for (size_t i = 0; i < 2 * sizeof(sizes) / sizeof(*sizes); i++) {
+		struct hall h = hall_open(sizes[i / 2], i % 2 ? NODES : 1, 1);
+		const struct traffic_stop *stop;
+		int64_t began_ms;
+
+		come(&h, 1000, NULL);
+		traffic_note_reload(h.nodes[h.n_nodes - 1], "two", h.now_ms);
+		began_ms = h.now_ms + 1;
+		come(&h, 3, "NO_FACE");
+		come(&h, 6, "NO_REFERENCE");
+		assert_null(stop_after(&h, MINUTE_MS));
+		come(&h, 1, "NO_MATCH");
+		assert_null(stop_after(&h, TRAFFIC_HOLD_MS - 1));
+		stop = stop_after(&h, 1);
+		assert_non_null(stop);
+		assert_string_equal(stop->reason, "NO_REFERENCE");
+		assert_int_equal(stop->since_ms, began_ms);
+		assert_string_equal(stop->reload_policy, h.gates < h.n_nodes ? "" : "two");
+		assert_int_equal(look(&h, 0)->recent.passed, 1000);
+		assert_int_equal(look(&h, 0)->recent.stopped, 10);
+
+		come(&h, 500, "NO_MATCH");
+		assert_int_equal(stop_after(&h, 0)->since_ms, began_ms);
+		come(&h, 8, NULL);
+		come(&h, 1, "NO_MATCH");
+		assert_null(stop_after(&h, MINUTE_MS));
+		hall_close(&h);
+	}
+}
+
+static void test_three_gates_of_four(void **state)
+{
+	struct hall h = hall_open(4, 1, 1);
+
+	(void)state;
+	for (unsigned round = 0; round < 12; round++) {
+		come(&h, 3, "PURPOSE_UNKNOWN");
+		come(&h, 1, NULL);
+	}
+	assert_non_null(stop_after(&h, MINUTE_MS));
+	assert_int_equal(stop_after(&h, 0)->reload_ms, 0);
+	assert_null(stop_after(&h, 15 * MINUTE_MS));
+	assert_int_equal(look(&h, 0)->recent.stopped, 0);
+	assert_null(look(&h, 45 * MINUTE_MS));
+	hall_close(&h);
+}
+
+static void test_one_gate_is_no_stoppage(void **state)
+{
+	struct hall h = hall_open(4, 1, 1);
+
+	(void)state;
+	for (uint32_t person = 1000; person < 1015; person++)
+		person_tries(&h, 3, person, "NO_FACE");
+	for (uint32_t person = 1; person <= 10; person++) {
+		assert_null(stop_after(&h, MINUTE_MS));
+		person_tries(&h, person % 3, person, "NO_MATCH");
+	}
+	assert_non_null(stop_after(&h, MINUTE_MS));
+	hall_close(&h);
+}
+
+static void test_a_person_counts_once(void **state)
+{
+	const struct traffic_try stale = {
+		.visit = {.person = 7, .reason = "STANDBY_STALE", .is_refused = true}};
+	struct hall h = hall_open(2, 1, 1);
+
+	(void)state;
+	for (unsigned i = 0; i < 30; i++)
+		person_tries(&h, i % 2, 5, "NO_MATCH");
+	call(&h, 0, stale);
+	call(&h, 0, stale);
+	assert_int_equal(look(&h, 0)->recent.stopped, 3);
+	person_tries(&h, 1, 7, NULL);
+	assert_int_equal(look(&h, 0)->recent.stopped, 1);
+	call(&h, 0, (struct traffic_try){.traveller = 1, .goes_on = true});
+	assert_int_equal(look(&h, 0)->recent.passed, 2);
+	call(&h, 0, (struct traffic_try){.visit = {.reason = "PURPOSE_DENIED"}, .step = 2});
+	assert_int_equal(look(&h, 0)->recent.passed, 1);
+	for (unsigned i = 1; i <= 30; i++) {
+		call(&h, 0,
+		     (struct traffic_try){.visit.reason = "IMAGE_CORRUPT",
+					  .traveller = 100 + i,
+					  .is_frame = true});
+		call(&h, 0, (struct traffic_try){.is_frame = true});
+	}
+	assert_int_equal(look(&h, 0)->recent.stopped, 2);
+	assert_int_equal(traffic_take(h.nodes[0], bytes_of_text("\x0a\x7f"), h.now_ms), BM_EPROTO);
+	hall_close(&h);
+}
+
+/* A quarter of the first pictures is poor, and one traveller in ten is referred in the end. */
+static void play_traveller(struct hall *h, bool is_camera_broken)
+{
+	const unsigned gate = draw(h, h->gates), luck = draw(h, 100);
+	const bool is_broken = is_camera_broken && !gate;
+
+	h->people++;
+	if (is_broken || luck < 25) {
+		person_tries(h, gate, h->people, "LOW_QUALITY");
+		traffic_judge(h->nodes[0], h->now_ms);
+	}
+	person_tries(h, gate, h->people, is_broken ? "NO_FACE" : luck < 10 ? "UNCERTAIN" : NULL);
+}
+
+/* Returns the number of minutes with an alarm. The first six hours are the night. */
+static unsigned play_day(struct hall *h)
+{
+	const struct traffic_try frozen = {
+		.visit = {.reason = "IMAGE_CORRUPT", .is_refused = true}};
+	const struct traffic_try stranger = {.visit = {.reason = "NO_MATCH", .is_passer_by = true}};
+	unsigned alarms = 0;
+
+	for (unsigned minute = 0; minute < 24 * 60; minute++) {
+		const unsigned hour = minute / 60;
+
+		for (unsigned n = hour < 6 ? !draw(h, 20) : draw(h, 5); n; n--)
+			play_traveller(h, hour >= 2 && hour < 14);
+		for (unsigned i = 0; (hour == 3 || hour == 10) && i < 10; i++)
+			call(h, 0, frozen);
+		/* The impostor tries one document at all gates, and later many at one gate. */
+		if (hour == 1 || hour == 12)
+			person_tries(h, draw(h, h->gates), UINT32_MAX, "NO_MATCH");
+		if (hour == 0 || hour == 16)
+			person_tries(h, 1, ++h->people, "NO_MATCH");
+		if (hour == 5)
+			call(h, draw(h, h->gates), stranger);
+		alarms += stop_after(h, MINUTE_MS) != NULL;
+	}
+	return alarms;
+}
+
+/* DAYS=1000 measures the figure in docs/operate.md. */
+static void test_a_played_day_has_no_alarm(void **state)
+{
+	const unsigned long days = strtoul(getenv("DAYS") ?: "6", NULL, 10);
+	unsigned alarming = 0, people = 0;
+
+	(void)state;
+	for (unsigned day = 0; day < days; day++) {
+		struct hall h = hall_open(day % 3 ? 4 : 12, day % 2 + 1, day);
+
+		alarming += play_day(&h) > 0;
+		people += h.people;
+		come(&h, 20, NULL);
+		come(&h, 10, "FIELD_MISSING");
+		assert_non_null(stop_after(&h, MINUTE_MS));
+		hall_close(&h);
+	}
+	print_message("%u of %lu days with %u travellers had a false alarm\n", alarming, days,
+		      people);
+	assert_int_equal(alarming, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_ten_travellers_are_enough),
+		cmocka_unit_test(test_three_gates_of_four),
+		cmocka_unit_test(test_one_gate_is_no_stoppage),
+		cmocka_unit_test(test_a_person_counts_once),
+		cmocka_unit_test(test_a_played_day_has_no_alarm),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
