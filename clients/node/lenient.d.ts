@@ -74,6 +74,7 @@ type AnyRequest = { [Name in
   | keyof exact.GetErrorRatesRequest
   | keyof exact.BackupRequest
   | keyof exact.ReloadRequest
+  | keyof exact.PreviewReloadRequest
   | keyof exact.StreamChangesRequest
   | keyof exact.PromoteStandbyRequest
   | keyof exact.ExtendOutageRequest
@@ -2111,6 +2112,11 @@ export type ReloadResponse = Answer<{
   receipt: any;
 }>;
 
+export type PreviewReloadResponse = Answer<{
+  /** The parts that Reload would return now. */
+  get parts(): List<ReloadedPart>; set parts(value: any);
+}>;
+
 export type ReloadedPart = Answer<{
   /** "keys", "configuration", "policy", "certificates" or "documents". */
   get part(): string; set part(value: any);
@@ -2120,6 +2126,8 @@ export type ReloadedPart = Answer<{
   get message(): string; set message(value: any);
   /** What is doubtful and what changes, in words, one setting a line, the gravest first. */
   get review(): string; set review(value: any);
+  /** The changed options of the configuration that only a restart applies, as in "ops.enabled". */
+  get needs_restart(): List<string>; set needs_restart(value: any);
 }>;
 
 export type QueryAuditResponse = Answer<{
@@ -2794,6 +2802,7 @@ export interface Answers {
   GetErrorRates: ByLevel<never, GetErrorRatesResponse, any>;
   Backup: ByLevel<never, BackupResponse, any>;
   Reload: ByLevel<never, ReloadResponse, any>;
+  PreviewReload: ByLevel<never, PreviewReloadResponse, any>;
   StreamChanges: ByLevel<never, StreamChangesResponse, any>;
   PromoteStandby: ByLevel<never, PromoteStandbyResponse, any>;
   ExtendOutage: ByLevel<never, ExtendOutageResponse, any>;
@@ -3209,6 +3218,10 @@ export interface Methods {
   Reload<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ReloadRequest, Extra>, options?: exact.CallOptions): Promise<Answers['Reload'] & Own>;
   Reload<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   Reload<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ReloadRequest, Extra>, options?: exact.CallOptions): Promise<any>;
+  /** Reads the same files as Reload, and reports what that call would do. It changes nothing. */
+  PreviewReload<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PreviewReloadRequest, Extra>, options?: exact.CallOptions): Promise<Answers['PreviewReload'] & Own>;
+  PreviewReload<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
+  PreviewReload<Own = unknown, Extra extends never[] = any>(request: Fields<exact.PreviewReloadRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Streams the change log from any place, then every new change, until the caller disconnects. Standbys follow
    * this.

@@ -2127,9 +2127,19 @@ export interface ReloadRequest {
   /** Loads the policy even if it leaves the caller without the operation `admin`. */
   force?: boolean | null | undefined;
   /**
-   * Confirms that the doubtful settings of the policy are meant, and that the server's certificate may drop a
-   * name.
+   * Confirms that the doubtful settings of the policy are meant, that the server's certificate may drop a name,
+   * and that the certificate files may lock endpoints out.
    */
+  confirm?: boolean | null | undefined;
+}
+
+/** Asks what a reload would do. */
+export interface PreviewReloadRequest {
+  /** The purpose under which the caller asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** As in ReloadRequest. */
+  force?: boolean | null | undefined;
+  /** As in ReloadRequest. */
   confirm?: boolean | null | undefined;
 }
 
@@ -4709,6 +4719,12 @@ export interface ReloadResponse {
   receipt: Receipt | null;
 }
 
+/** The result. */
+export interface PreviewReloadResponse {
+  /** The parts that Reload would return now. */
+  parts: ReloadedPart[];
+}
+
 /** What was read again. */
 export interface ReloadedPart {
   /** "keys", "configuration", "policy", "certificates" or "documents". */
@@ -4719,6 +4735,8 @@ export interface ReloadedPart {
   message: string;
   /** What is doubtful and what changes, in words, one setting a line, the gravest first. */
   review: string;
+  /** The changed options of the configuration that only a restart applies, as in "ops.enabled". */
+  needs_restart: string[];
 }
 
 /** Entries that match. */
@@ -5603,6 +5621,8 @@ export interface Calls {
    * the result of each. Invalid files are refused.
    */
   Reload(request: ReloadRequest, options?: CallOptions): Promise<ReloadResponse>;
+  /** Reads the same files as Reload, and reports what that call would do. It changes nothing. */
+  PreviewReload(request: PreviewReloadRequest, options?: CallOptions): Promise<PreviewReloadResponse>;
   /**
    * Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the standby is stale,
    * pruned or diverged. An old leader that can be reached accepts no changes once this returns.

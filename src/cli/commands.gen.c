@@ -916,8 +916,9 @@ const struct command commands[] = {
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"force", KEY_FORCE, NULL, 0, "Load the policy even if it locks you out", 0},
 		{"confirm", KEY_CONFIRM, NULL, 0, "Confirm that the doubtful changes are meant", 0},
+		{"dry-run", KEY_DRY_RUN, NULL, 0, "Print what a reload would do, and change nothing", 0},
 		{0}},
-	 run_reload, NULL, "reload", "", "Running the service"},
+	 run_reload, NULL, "reload --dry-run\nreload", "", "Running the service"},
 	{"backup", "KEY [FILE]", "Write the whole store, sealed to a public KEY, to a new file or to the output",
 	 1, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"salvage", KEY_SALVAGE, NULL, 0, "Go on past damaged records, and list them", 0},

@@ -1732,12 +1732,18 @@ commands:
     options:
       - force: Load the policy even if it locks you out
       - confirm: Confirm that the doubtful changes are meant
-    examples: reload
+      - dry-run: Print what a reload would do, and change nothing
+    examples:
+      - reload --dry-run
+      - reload
     manual: >-
       Makes the service read its keys, configuration, policy, certificates and lists again, like SIGHUP, and reports
-      which were loaded, which were refused, and why. A policy that would leave the caller without the operation `admin`
-      is refused without `--force`. The command prints what changes, the gravest first. With `policy.confirm_doubts`, a
-      newly doubtful policy, or a server certificate that drops a name, is refused without `--confirm`.
+      which were loaded, which were refused, and why. It names each changed option that waits for a restart. A policy
+      that would leave the caller without the operation `admin` is refused without `--force`. The command prints what
+      changes, the gravest first. With `policy.confirm_doubts`, a newly doubtful policy, or a server certificate that
+      drops a name, is refused without `--confirm`. With `server.confirm_lockouts`, so are certificate files that would
+      lock connected endpoints out. With `--dry-run`, the review and the exit status are those of the reload, but
+      nothing is loaded; a service before 1.6.0 refuses that.
 
   try:
     usage: ["[FOLDER]", "--policy=NAME [-- COMMAND...]"]

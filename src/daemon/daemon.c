@@ -531,7 +531,9 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 		keys_close(d->keys);
 	if (d->metrics)
 		metrics_close(d->metrics);
-	daemon_forget_reload(&d->reloads);
+	if (d->source.applied)
+		conf_close(d->source.applied);
+	daemon_forget_reload(&d->reloads.next);
 	pthread_cond_destroy(&d->reloads.done);
 	pthread_mutex_destroy(&d->reloads.lock);
 	free(d);
@@ -634,6 +636,8 @@ bool daemon_tick(struct daemon *daemon)
 	writer_set_ready(daemon->writer, ops_is_ready(&daemon->ops));
 	daemon_watch_crl(daemon);
 	daemon_watch_documents(daemon);
+	daemon_watch_configuration(daemon);
+	daemon_answer_dry_run(daemon);
 	return daemon_watch_parts(daemon);
 }
 

@@ -33,6 +33,11 @@ uint16_t daemon_port(const struct daemon *daemon);
  * used.
  */
 void daemon_reload(struct daemon *daemon, const char *config);
+/*
+ * Names the configuration's file, and its content at the start. Both are borrowed. With them, a
+ * tick answers dry runs of a reload, and notices the options that wait for a restart.
+ */
+void daemon_set_source(struct daemon *daemon, const char *config, const struct conf *given);
 /* Every second. False while a part hangs: do not notify the watchdog then. */
 bool daemon_tick(struct daemon *daemon);
 

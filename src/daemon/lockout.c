@@ -126,3 +126,34 @@ int lockout_check_names(X509 *in_use, const char *path, char message[DAEMON_MESS
 		 lost);
 	return BM_ECONF;
 }
+
+static void lockout_add_line(char text[DAEMON_MESSAGE_LEN], const char *line)
+{
+	const size_t len = strlen(text);
+
+	snprintf(text + len, DAEMON_MESSAGE_LEN - len, "%s%s", len ? "\n" : "", line);
+}
+
+void lockout_describe(const struct net_review *review, bool has_caller,
+		      char text[DAEMON_MESSAGE_LEN])
+{
+	const char *caller = review->locks_serial_out ? ", including you" : ", but not you";
+	char line[512];
+
+	if (review->locked_out || review->locks_serial_out) {
+		snprintf(line, sizeof(line),
+			 "warning: server.client_ca locks out %u of %u connected endpoints%s; it "
+			 "lacks the CA of their certificates",
+			 review->locked_out, review->connected, has_caller ? caller : "");
+		lockout_add_line(text, line);
+	}
+	if (review->has_unknown_root) {
+		snprintf(
+			line, sizeof(line),
+			"warning: server.certificate is from a CA that is neither its former one "
+			"nor in server.client_ca; unless they trust that CA, this locks out all %u "
+			"connected endpoints%s at their next connection",
+			review->connected, has_caller ? ", including you," : "");
+		lockout_add_line(text, line);
+	}
+}

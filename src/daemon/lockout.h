@@ -1,6 +1,6 @@
 /*
  * Whether a policy would leave an administrator without the operation admin, or a certificate would
- * turn endpoints away. The functions return BM_ECONF if it would, and say why.
+ * turn endpoints away. The checks return BM_ECONF if it would, and say why.
  *
  * Thread: any.
  */
@@ -21,5 +21,8 @@ int lockout_check_local(const struct conf *conf, const struct policy *policy,
 /* Checks that the server's certificate in a file has every name of the one in use. */
 int lockout_check_names(X509 *in_use, const char *path,
 			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Appends a line for each finding of a review. has_caller: one caller reads the lines. */
+void lockout_describe(const struct net_review *review, bool has_caller,
+		      char text[DAEMON_MESSAGE_LEN]);
 
 #endif

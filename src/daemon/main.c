@@ -345,6 +345,7 @@ static bool main_serve(struct daemon *daemon, const char *config, struct choice 
 	static const struct timespec second = {1, 0};
 	sigset_t signals;
 
+	daemon_set_source(daemon, config, choice->given);
 	process_signals(&signals);
 	sd_notifyf(0, "READY=1\nSTATUS=serving on port %u", daemon_port(daemon));
 	for (;;) {

@@ -20,9 +20,8 @@
 #include "policy/policy.h"
 #include "policy/review.h"
 #include "service/certificates.h"
-#include "store/db/db.h"
+#include "service/roll.h"
 #include "store/keys/keys.h"
-#include "store/writer/writer.h"
 
 /* Ticks from a refused file of revocation lists to the next try. */
 #define CRL_RETRY 30
@@ -36,53 +35,57 @@
 	"the file is doubtful, so none of it is in force; correct it, or run biomatch reload "     \
 	"--confirm if you mean it"
 
-/* Main's, until the end of daemon_reload. */
-static void daemon_tell_reloaded(struct daemon *daemon, const char *part, int error,
-				 const char *message)
+/* Adds a part to the result. Its texts, which the caller may set, are freed with it. */
+static struct service_reloaded *daemon_add_part(struct reload *reload, const char *part, int error,
+						const char *message)
 {
-	struct service_reloaded *out = &daemon->reloads.parts[daemon->reloads.n++];
+	struct service_reloaded *out = &reload->parts[reload->n++];
 
-	assert(daemon->reloads.n <= SERVICE_RELOADED_MAX);
+	assert(reload->n <= SERVICE_RELOADED_MAX);
 	*out = (struct service_reloaded){.part = part, .taken = !error};
 	if (error)
 		snprintf(out->message, sizeof(out->message), "%s",
 			 *message ? message : bm_error_text(error));
+	return out;
 }
 
-/* Gives the last part its review, which may be NULL, and which is freed before the next reload. */
-static void daemon_attach_review(struct daemon *daemon, char *review)
+void daemon_forget_reload(struct reload *reload)
 {
-	daemon->reloads.parts[daemon->reloads.n - 1].review = review;
+	for (; reload->n; reload->n--) {
+		free(reload->parts[reload->n - 1].review);
+		free(reload->parts[reload->n - 1].needs_restart);
+	}
 }
 
-void daemon_forget_reload(struct reloads *reloads)
-{
-	while (reloads->n)
-		free(reloads->parts[--reloads->n].review);
-}
-
-static int daemon_copy_parts(const struct reloads *reloads, struct arena *arena,
+static int daemon_copy_parts(const struct reload *reload, struct arena *arena,
 			     struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n)
 {
-	for (*n = 0; *n < reloads->n; ++*n) {
-		const char *review = reloads->parts[*n].review ?: "";
+	for (*n = 0; *n < reload->n; ++*n) {
+		const char *review = reload->parts[*n].review ?: "";
+		const char *options = reload->parts[*n].needs_restart ?: "";
 
-		out[*n] = reloads->parts[*n];
+		out[*n] = reload->parts[*n];
 		out[*n].review = arena_strndup(arena, review, strlen(review));
-		if (!out[*n].review)
+		out[*n].needs_restart = arena_strndup(arena, options, strlen(options));
+		if (!out[*n].review || !out[*n].needs_restart)
 			return BM_ENOMEM;
 	}
 	return 0;
+}
+
+static struct passive_options daemon_trust_options(const struct conf *conf)
+{
+	return (struct passive_options){.csca = conf->documents.csca,
+					.crl = conf->documents.crl,
+					.revocation = conf->documents.revocation,
+					.sha1 = conf->documents.sha1};
 }
 
 int daemon_open_trust(struct daemon *d, struct passive_trust **out,
 		      char message[DAEMON_MESSAGE_LEN])
 {
 	const struct conf *conf = d->conf;
-	const struct passive_options options = {.csca = conf->documents.csca,
-						.crl = conf->documents.crl,
-						.revocation = conf->documents.revocation,
-						.sha1 = conf->documents.sha1};
+	const struct passive_options options = daemon_trust_options(conf);
 	int error;
 
 	*out = NULL;
@@ -111,12 +114,56 @@ bool daemon_has_two_persons(const struct conf *conf)
 }
 
 /* The name is copied, because the reload also takes place if its call has ended by then. */
-static bool daemon_note_sender(struct reloads *reloads, const char *sender)
+static bool daemon_note_sender(struct reload *reload, const struct service_reload *asked)
 {
-	if (reloads->n_senders == RELOAD_SENDERS)
+	struct reload_sender *sender = &reload->senders[reload->n_senders];
+
+	if (reload->n_senders == RELOAD_SENDERS)
 		return false;
-	snprintf(reloads->senders[reloads->n_senders++], POLICY_URI_LEN, "%s", sender);
+	snprintf(sender->uri, sizeof(sender->uri), "%s", asked->sender);
+	snprintf(sender->serial, sizeof(sender->serial), "%s", asked->serial);
+	sender->forces = asked->forces;
+	reload->n_senders++;
+	reload->confirms |= asked->confirms;
 	return true;
+}
+
+/* Under the lock. Waits for a moment, and returns false if the call is no longer wanted. */
+static bool daemon_await_reload(struct reloads *reloads, const struct service_reload *asked)
+{
+	struct timespec soon;
+
+	if (asked->stop(asked->stop_ctx))
+		return false;
+	clock_gettime(CLOCK_MONOTONIC, &soon);
+	soon.tv_nsec += LOOK_NS;
+	soon.tv_sec += soon.tv_nsec / 1000000000;
+	soon.tv_nsec %= 1000000000;
+	pthread_cond_clockwait(&reloads->done, &reloads->lock, CLOCK_MONOTONIC, &soon);
+	return true;
+}
+
+/* A dry run sends no signal. That could merge with an operator's, whose reload would be lost. */
+static int daemon_ask_dry_run(struct reloads *reloads, const struct service_reload *asked,
+			      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n)
+{
+	struct reload *own = arena_alloc(asked->arena, sizeof(*own));
+	int error;
+
+	if (!own || !daemon_note_sender(own, asked))
+		return BM_ENOMEM;
+	own->is_dry_run = true;
+	pthread_mutex_lock(&reloads->lock);
+	do {
+		if (!own->n && !reloads->dry_run)
+			reloads->dry_run = own;
+	} while (!own->n && daemon_await_reload(reloads, asked));
+	if (reloads->dry_run == own)
+		reloads->dry_run = NULL;
+	pthread_mutex_unlock(&reloads->lock);
+	error = own->n ? daemon_copy_parts(own, asked->arena, out, n) : BM_ECANCELLED;
+	daemon_forget_reload(own);
+	return error;
 }
 
 int daemon_ask_reload(void *ctx, const struct service_reload *asked,
@@ -126,26 +173,20 @@ int daemon_ask_reload(void *ctx, const struct service_reload *asked,
 	uint64_t wish;
 	int error;
 
+	if (asked->is_dry_run)
+		return daemon_ask_dry_run(reloads, asked, out, n);
 	pthread_mutex_lock(&reloads->lock);
-	wish = !asked->sender || daemon_note_sender(reloads, asked->sender) ? ++reloads->asked : 0;
-	reloads->confirms |= wish && asked->confirms;
+	wish = daemon_note_sender(&reloads->next, asked) ? ++reloads->asked : 0;
 	pthread_mutex_unlock(&reloads->lock);
 	if (!wish)
 		return BM_EBUSY;
 	if (kill(getpid(), SIGHUP))
 		return BM_EINTERNAL;
 	pthread_mutex_lock(&reloads->lock);
-	while (reloads->made < wish && !asked->stop(asked->stop_ctx)) {
-		struct timespec soon;
-
-		clock_gettime(CLOCK_MONOTONIC, &soon);
-		soon.tv_nsec += LOOK_NS;
-		soon.tv_sec += soon.tv_nsec / 1000000000;
-		soon.tv_nsec %= 1000000000;
-		pthread_cond_clockwait(&reloads->done, &reloads->lock, CLOCK_MONOTONIC, &soon);
-	}
+	while (reloads->made < wish && daemon_await_reload(reloads, asked))
+		;
 	error = reloads->made < wish ? BM_ECANCELLED
-				     : daemon_copy_parts(reloads, asked->arena, out, n);
+				     : daemon_copy_parts(&reloads->next, asked->arena, out, n);
 	pthread_mutex_unlock(&reloads->lock);
 	return error;
 }
@@ -168,55 +209,77 @@ static struct policy_review daemon_review_in_force(struct daemon *daemon)
 
 	if (error)
 		log_warning("policy_not_reviewed", "reason=%s", bm_error_reason(error));
-	policy_log_doubts(&review);
 	return review;
 }
 
 void daemon_log_doubts(struct daemon *daemon)
 {
-	free(daemon_review_in_force(daemon).text);
+	const struct policy_review review = daemon_review_in_force(daemon);
+
+	policy_log_doubts(&review);
+	free(review.text);
+}
+
+/* Reviews what the file would change if it were proposed. A faulty file has no review. */
+static struct policy_review daemon_review_file(struct daemon *daemon)
+{
+	char message[DAEMON_MESSAGE_LEN];
+	struct policy_review review = {0};
+	struct policy *policy;
+
+	if (policy_open(daemon->conf->policy.file, service_pack(daemon->service), &policy, message))
+		return review;
+	if (service_review_policy(daemon->service, policy, &review))
+		review = (struct policy_review){0};
+	policy_close(policy);
+	return review;
 }
 
 /* Warns after a reload that the policy file was changed, but that two persons decide about it. */
-static void daemon_ignore_policy(struct daemon *daemon)
+static void daemon_ignore_policy(struct daemon *daemon, struct reload *reload)
 {
-	const uint64_t now = stamp_of_path(daemon->conf->policy.file);
-	const struct policy_review review = daemon_review_in_force(daemon);
-	bool changed = now != daemon->policy_file;
+	const bool changed = stamp_of_path(daemon->conf->policy.file) != daemon->policy_file;
+	const struct policy_review review = changed && reload->is_dry_run
+						    ? daemon_review_file(daemon)
+						    : daemon_review_in_force(daemon);
 
+	daemon_add_part(reload, "policy", changed ? BM_ECONF : 0,
+			"two persons decide about the policy (policy.activation); use "
+			"biomatch policy propose")
+		->review = review.text;
+	if (reload->is_dry_run)
+		return;
+	policy_log_doubts(&review);
 	if (changed)
 		log_warning("policy_file_ignored", "file=%s", daemon->conf->policy.file);
-	daemon_tell_reloaded(daemon, "policy", changed ? BM_ECONF : 0,
-			     "two persons decide about the policy (policy.activation); use "
-			     "biomatch policy propose");
-	daemon_attach_review(daemon, review.text);
-	if (review.doubts && daemon->reloads.confirms)
+	if (review.doubts && reload->confirms)
 		service_confirm_policy(daemon->service);
 }
 
 /* A signal has no sender to lock out: the same user can undo it with the next signal. */
-static int daemon_check_senders(struct daemon *daemon, const struct policy *policy,
-				char message[DAEMON_MESSAGE_LEN])
+static int daemon_check_senders(struct daemon *daemon, const struct reload *reload,
+				const struct policy *policy, char message[DAEMON_MESSAGE_LEN])
 {
 	char warning[DAEMON_MESSAGE_LEN];
 
-	for (size_t i = 0; i < daemon->reloads.n_senders; i++) {
-		if (lockout_check_sender(policy, daemon->reloads.senders[i], message))
+	for (size_t i = 0; i < reload->n_senders; i++) {
+		if (!reload->senders[i].forces &&
+		    lockout_check_sender(policy, reload->senders[i].uri, message))
 			return BM_ECONF;
 	}
-	if (lockout_check_local(daemon->conf, policy, warning))
+	if (!reload->is_dry_run && lockout_check_local(daemon->conf, policy, warning))
 		log_warning("policy_locks_out", "message=%s", warning);
 	return 0;
 }
 
-static int daemon_review_change(struct daemon *daemon, const struct policy *policy,
-				struct policy_review *review, char message[DAEMON_MESSAGE_LEN])
+static int daemon_review_change(struct daemon *daemon, const struct reload *reload,
+				const struct policy *policy, struct policy_review *review,
+				char message[DAEMON_MESSAGE_LEN])
 {
 	const int error = service_review_policy(daemon->service, policy, review)
-				  ?: daemon_check_senders(daemon, policy, message);
+				  ?: daemon_check_senders(daemon, reload, policy, message);
 
-	policy_log_doubts(review);
-	if (error || !review->new_doubts || daemon->reloads.confirms ||
+	if (error || !review->new_doubts || reload->confirms ||
 	    !daemon->conf->policy.confirm_doubts)
 		return error;
 	snprintf(message, DAEMON_MESSAGE_LEN, RELOAD_UNCONFIRMED);
@@ -224,11 +287,11 @@ static int daemon_review_change(struct daemon *daemon, const struct policy *poli
 }
 
 /* A confirmation lasts through later changes that add no doubt. */
-static void daemon_take_policy(struct daemon *daemon, struct policy *policy,
-			       const struct policy_review *review)
+static void daemon_take_policy(struct daemon *daemon, const struct reload *reload,
+			       struct policy *policy, const struct policy_review *review)
 {
 	const bool is_confirmed =
-		daemon->reloads.confirms ||
+		reload->confirms ||
 		(!review->new_doubts && service_policy_is_confirmed(daemon->service));
 
 	log_notice("policy_taken", "version=%s", policy_version(policy));
@@ -237,7 +300,7 @@ static void daemon_take_policy(struct daemon *daemon, struct policy *policy,
 		service_confirm_policy(daemon->service);
 }
 
-static void daemon_reload_policy(struct daemon *daemon)
+static void daemon_reload_policy(struct daemon *daemon, struct reload *reload)
 {
 	char message[DAEMON_MESSAGE_LEN] = "";
 	struct policy_review review = {0};
@@ -245,15 +308,20 @@ static void daemon_reload_policy(struct daemon *daemon)
 	int error = policy_open(daemon->conf->policy.file, service_pack(daemon->service), &policy,
 				message);
 
-	if (!error && (error = daemon_review_change(daemon, policy, &review, message)))
-		policy_close(policy);
+	if (!error) {
+		error = daemon_review_change(daemon, reload, policy, &review, message);
+		if (error || reload->is_dry_run)
+			policy_close(policy);
+	}
+	daemon_add_part(reload, "policy", error, message)->review = review.text;
+	if (reload->is_dry_run)
+		return;
+	policy_log_doubts(&review);
 	if (error)
 		policy_log_refusal(*message ? message : bm_error_text(error));
 	else
-		daemon_take_policy(daemon, policy, &review);
+		daemon_take_policy(daemon, reload, policy, &review);
 	atomic_store(&daemon->ops.policy_refused, error != 0);
-	daemon_tell_reloaded(daemon, "policy", error, message);
-	daemon_attach_review(daemon, review.text);
 }
 
 /* Which of these files the service may not read, and whose it is: root, who looks at it, can. */
@@ -309,35 +377,80 @@ void daemon_read_lists(struct daemon *daemon)
 	daemon_apply_lists(daemon);
 }
 
-/* Nobody can connect to a certificate that has ended, so its successor is never held up. */
-static int daemon_check_names(struct daemon *daemon, bool confirms, char doubt[DAEMON_MESSAGE_LEN],
-			      char message[DAEMON_MESSAGE_LEN])
+/* What the certificate files would do. */
+struct certificates_review {
+	char text[DAEMON_MESSAGE_LEN]; /* a line for each finding */
+	bool waits;                    /* they need a confirmation */
+	bool locks_out;                /* the client CAs would refuse connected endpoints */
+};
+
+static int daemon_review_endpoints(struct daemon *daemon, const struct reload *reload,
+				   struct net_review *out)
 {
+	const struct reload_sender *sender = reload && reload->n_senders ? reload->senders : NULL;
+	const char *uri = sender ? sender->uri : NULL, *serial = sender ? sender->serial : NULL;
+	const int error = net_server_review(daemon->net, &daemon->net_options, uri, serial, out);
+
+	if (error || !daemon->officers)
+		return error;
+	return net_server_review(daemon->officers, &daemon->officers_options, uri, serial, out);
+}
+
+/* reload is NULL if the daemon has noticed a new list or certificate by itself. */
+static int daemon_review_certificates(struct daemon *daemon, const struct reload *reload,
+				      struct certificates_review *out)
+{
+	const struct conf *conf = daemon->conf;
 	X509 *in_use = net_server_certificate(daemon->net);
+	/* Nobody can connect to a certificate that has ended, so its successor is never held up. */
+	const bool works = in_use && X509_cmp_current_time(X509_get0_notAfter(in_use)) > 0;
 	const bool drops =
-		in_use && lockout_check_names(in_use, daemon->conf->server.certificate, doubt);
-	const bool waits = drops && !confirms && daemon->conf->policy.confirm_doubts &&
-			   X509_cmp_current_time(X509_get0_notAfter(in_use)) > 0;
+		in_use && lockout_check_names(in_use, conf->server.certificate, out->text);
+	struct net_review found = {0};
+	const int error = daemon_review_endpoints(daemon, reload, &found);
 
 	X509_free(in_use);
-	if (drops)
-		log_warning("certificate_doubtful", "message=%s", doubt);
-	if (waits)
-		snprintf(message, DAEMON_MESSAGE_LEN, RELOAD_UNCONFIRMED);
-	return waits ? BM_ECONF : 0;
+	lockout_describe(&found, reload && reload->n_senders == 1, out->text);
+	out->locks_out = found.locked_out || found.locks_serial_out;
+	/* Held files must not load by themselves at night, when nobody is connected. */
+	if (!reload && daemon->held_ca)
+		out->locks_out |= daemon->held_ca == stamp_of_path(conf->server.client_ca);
+	out->waits = (drops && works && conf->policy.confirm_doubts) ||
+		     ((out->locks_out || (found.has_unknown_root && works)) &&
+		      conf->server.confirm_lockouts);
+	out->waits = out->waits && !(reload && reload->confirms);
+	return error;
+}
+
+static int daemon_check_certificate_files(struct daemon *daemon, const struct reload *reload,
+					  struct certificates_review *review,
+					  char message[DAEMON_MESSAGE_LEN])
+{
+	const int error = daemon_check_readable(daemon->conf, message)
+				  ?: daemon_review_certificates(daemon, reload, review);
+
+	if (error || !review->waits)
+		return error;
+	snprintf(message, DAEMON_MESSAGE_LEN, RELOAD_UNCONFIRMED);
+	return BM_ECONF;
 }
 
 /* The revocation lists come first, and are in force even if the certificate is refused. */
-static int daemon_reload_certificates(struct daemon *daemon, bool confirms,
-				      char doubt[DAEMON_MESSAGE_LEN],
-				      char message[DAEMON_MESSAGE_LEN])
+static int daemon_load_certificates(struct daemon *daemon, const struct reload *reload,
+				    struct certificates_review *review,
+				    char message[DAEMON_MESSAGE_LEN])
 {
+	const uint64_t ca = stamp_of_path(daemon->conf->server.client_ca);
+	char line[POLICY_LINE_LEN];
 	int error;
 
 	daemon_read_lists(daemon);
-	error = daemon_check_readable(daemon->conf, message);
-	if (!error)
-		error = daemon_check_names(daemon, confirms, doubt, message);
+	error = daemon_check_certificate_files(daemon, reload, review, message);
+	daemon->held_ca = review->waits && review->locks_out ? ca : 0;
+	for (const char *at = review->text; *at;) {
+		policy_review_line(&at, line);
+		log_warning("certificate_doubtful", "message=%s", line);
+	}
 	if (!error)
 		error = net_server_reload(daemon->net, &daemon->net_options, message);
 	if (!error && daemon->officers)
@@ -350,6 +463,32 @@ static int daemon_reload_certificates(struct daemon *daemon, bool confirms,
 	if (error == BM_ETOKEN || (error && atomic_load(&daemon->ops.server_key_fails)))
 		daemon->crl_retry = TOKEN_RETRY;
 	atomic_store(&daemon->ops.certificates_refused, error != 0);
+	return error;
+}
+
+static void daemon_reload_certificates(struct daemon *daemon, struct reload *reload)
+{
+	struct certificates_review review = {0};
+	char message[DAEMON_MESSAGE_LEN] = "";
+	int error;
+
+	if (reload->is_dry_run)
+		error = daemon_check_certificate_files(daemon, reload, &review, message)
+				?: net_server_try_reload(daemon->net, &daemon->net_options,
+							 message);
+	else
+		error = daemon_load_certificates(daemon, reload, &review, message);
+	daemon_add_part(reload, "certificates", error, message)->review = strdup(review.text);
+}
+
+static int daemon_try_documents(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+{
+	const struct passive_options options = daemon_trust_options(conf);
+	struct passive_trust *trust = NULL;
+	const int error = options.csca ? passive_open(&options, &trust, message) : 0;
+
+	if (!error)
+		passive_close(trust);
 	return error;
 }
 
@@ -382,42 +521,25 @@ void daemon_watch_documents(struct daemon *daemon)
 void daemon_watch_crl(struct daemon *daemon)
 {
 	const struct crls_files files = daemon_list_files(daemon->conf);
-	char message[DAEMON_MESSAGE_LEN] = "", doubt[DAEMON_MESSAGE_LEN] = "";
+	struct certificates_review review = {0};
+	char message[DAEMON_MESSAGE_LEN] = "";
 
 	daemon_apply_lists(daemon);
 	if (service_certificate_was_fetched(daemon->service) || crls_stamp(&files) != daemon->crl ||
 	    (daemon->crl_retry && !--daemon->crl_retry))
-		(void)daemon_reload_certificates(daemon, false, doubt, message);
+		(void)daemon_load_certificates(daemon, NULL, &review, message);
 }
 
-static int daemon_reload_map_size(struct daemon *daemon, uint64_t bytes)
+static void daemon_reload_configuration(struct daemon *daemon, const char *config,
+					struct reload *reload)
 {
-	int error = db_grow(daemon->db, bytes);
+	struct options_report report = {0};
+	const int error = daemon_reload_options(daemon, config, reload->is_dry_run, &report);
+	struct service_reloaded *part =
+		daemon_add_part(reload, "configuration", error, report.message);
 
-	if (error)
-		log_error("map_size_refused", "reason=%s", bm_error_reason(error));
-	else
-		log_notice("map_size_taken", "bytes=%llu", (unsigned long long)bytes);
-	return error;
-}
-
-/* A reload applies only the map's size, the log's level and max_age. */
-static void daemon_reload_configuration(struct daemon *daemon, const char *config)
-{
-	char message[CONF_MESSAGE_LEN] = "";
-	struct conf *conf;
-	int error = conf_open(config, &conf, message);
-
-	if (error) {
-		log_error("configuration_refused", "message=%s", message);
-	} else {
-		log_set_level(conf->log.level);
-		writer_set_max_age(daemon->writer, daemon->log ? conf->store.postgresql.max_age
-							       : conf->follow.max_age);
-		error = daemon_reload_map_size(daemon, conf->store.map_size);
-		conf_close(conf);
-	}
-	daemon_tell_reloaded(daemon, "configuration", error, message);
+	part->review = report.changes;
+	part->needs_restart = report.waiting;
 }
 
 /* systemd copies a credential when the unit starts, so a reload cannot see a new generation. */
@@ -431,12 +553,35 @@ static bool daemon_key_is_outdated(const struct conf *conf, const char *config)
 	return keyfile_is_outdated(conf->store.key, origin);
 }
 
+/* Returns what keys_reload would. */
+static int daemon_try_keys(const struct keys *in_use, const char *name)
+{
+	struct keys *next;
+	int error = keys_open(name, &next);
+
+	if (error)
+		return error;
+	if (keys_generations(next) < keys_generations(in_use))
+		error = keyfile_fail("generations were removed; put them back");
+	for (unsigned i = 0; !error && i < keys_generations(in_use); i++) {
+		uint8_t now[16], then[16];
+
+		keys_fingerprint(in_use, i, now);
+		keys_fingerprint(next, i, then);
+		if (memcmp(now, then, sizeof(now)) != 0)
+			error = keyfile_fail("it is another key; put the store's key back");
+	}
+	keys_close(next);
+	return error;
+}
+
 /* Adds new generations of the key file; the present ones stay. */
-static void daemon_reload_keys(struct daemon *daemon, const char *config)
+static void daemon_reload_keys(struct daemon *daemon, const char *config, struct reload *reload)
 {
 	const char *name = daemon->conf->store.key;
 	char message[DAEMON_MESSAGE_LEN] = "";
-	int error = keys_reload(daemon->keys, name);
+	int error = reload->is_dry_run ? daemon_try_keys(daemon->keys, name)
+				       : keys_reload(daemon->keys, name);
 
 	if (!error && daemon_key_is_outdated(daemon->conf, config))
 		error = keyfile_fail(
@@ -444,39 +589,59 @@ static void daemon_reload_keys(struct daemon *daemon, const char *config)
 			"restart the service");
 	if (error)
 		keysource_explain(name, error, message, sizeof(message));
+	daemon_add_part(reload, "keys", error, message);
+	if (reload->is_dry_run)
+		return;
 	if (error)
 		log_error("keys_refused", "reason=%s generations=%u message=%s",
 			  bm_error_reason(error), keys_generations(daemon->keys), message);
 	else
 		log_notice("keys_taken", "generations=%u", keys_generations(daemon->keys));
-	daemon_tell_reloaded(daemon, "keys", error, message);
+}
+
+static void daemon_reload_parts(struct daemon *daemon, const char *config, struct reload *reload)
+{
+	char message[DAEMON_MESSAGE_LEN] = "";
+	int error;
+
+	daemon_reload_keys(daemon, config, reload);
+	daemon_reload_configuration(daemon, config, reload);
+	if (daemon_has_two_persons(daemon->conf))
+		daemon_ignore_policy(daemon, reload);
+	else
+		daemon_reload_policy(daemon, reload);
+	/* The new policy may stop travellers before the other parts are read. */
+	if (!reload->is_dry_run)
+		service_note_reload(daemon->service);
+	daemon_reload_certificates(daemon, reload);
+	error = reload->is_dry_run ? daemon_try_documents(daemon->conf, message)
+				   : daemon_reload_documents(daemon, message);
+	daemon_add_part(reload, "documents", error, message);
+}
+
+void daemon_answer_dry_run(struct daemon *daemon)
+{
+	struct reloads *reloads = &daemon->reloads;
+
+	pthread_mutex_lock(&reloads->lock);
+	if (reloads->dry_run && daemon->source.path) {
+		daemon_reload_parts(daemon, daemon->source.path, reloads->dry_run);
+		reloads->dry_run = NULL;
+		pthread_cond_broadcast(&reloads->done);
+	}
+	pthread_mutex_unlock(&reloads->lock);
 }
 
 void daemon_reload(struct daemon *daemon, const char *config)
 {
 	struct reloads *reloads = &daemon->reloads;
-	char message[DAEMON_MESSAGE_LEN] = "", doubt[DAEMON_MESSAGE_LEN] = "";
-	uint64_t met;
-	int error;
 
 	pthread_mutex_lock(&reloads->lock);
-	met = reloads->asked;
-	daemon_forget_reload(reloads);
-	daemon_reload_keys(daemon, config);
-	daemon_reload_configuration(daemon, config);
-	if (daemon_has_two_persons(daemon->conf))
-		daemon_ignore_policy(daemon);
-	else
-		daemon_reload_policy(daemon);
-	error = daemon_reload_certificates(daemon, reloads->confirms, doubt, message);
-	daemon_tell_reloaded(daemon, "certificates", error, message);
-	daemon_attach_review(daemon, strdup(doubt));
-	message[0] = '\0';
-	error = daemon_reload_documents(daemon, message);
-	daemon_tell_reloaded(daemon, "documents", error, message);
-	reloads->made = met;
-	reloads->n_senders = 0;
-	reloads->confirms = false;
+	daemon_forget_reload(&reloads->next);
+	daemon_reload_parts(daemon, config, &reloads->next);
+	reloads->made = reloads->asked;
+	reloads->next.n_senders = 0;
+	reloads->next.confirms = false;
 	pthread_cond_broadcast(&reloads->done);
 	pthread_mutex_unlock(&reloads->lock);
 }

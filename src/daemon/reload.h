@@ -20,6 +20,19 @@
 
 #define RELOAD_SENDERS 32
 
+/* A reload or a dry run: who has asked for what, and the result. */
+struct reload {
+	struct reload_sender {
+		char uri[POLICY_URI_LEN], serial[64];
+		bool forces;
+	} senders[RELOAD_SENDERS];
+	size_t n_senders;
+	bool confirms; /* it accepts what is doubtful */
+	bool is_dry_run;
+	struct service_reloaded parts[SERVICE_RELOADED_MAX];
+	size_t n;
+};
+
 struct daemon {
 	const struct conf *conf;
 	struct keys *keys;
@@ -50,16 +63,21 @@ struct daemon {
 	unsigned crl_retry;    /* ticks until a refused file is tried again; 0 for none */
 	uint64_t policy_file;  /* stamp of the policy's file, as the daemon began with it */
 	uint64_t documents[2]; /* stamps of the CSCA certificates and lists in use */
+	uint64_t held_ca;      /* stamp of the client CAs that wait for a confirmation; or 0 */
+	struct {
+		const char *path;
+		uint64_t stamp;           /* of the file, when it was last compared */
+		const struct conf *given; /* as it was at the start, whichever pack was chosen */
+		struct conf *applied;     /* by the last reload; NULL before the first */
+		uint64_t map_size;        /* that a reload has grown the map to; or 0 */
+	} source;
 	struct reloads {
 		pthread_mutex_t lock;
 		pthread_cond_t done;
 		uint64_t asked,
 			made; /* numbers: a wish is met by the first one that begins after it */
-		struct service_reloaded parts[SERVICE_RELOADED_MAX];
-		size_t n;
-		char senders[RELOAD_SENDERS][POLICY_URI_LEN]; /* whom the next policy must keep */
-		size_t n_senders;
-		bool confirms; /* the next reload accepts what is doubtful */
+		struct reload next;     /* it has the parts of the last one */
+		struct reload *dry_run; /* the caller's, until it has its parts; or NULL */
 	} reloads;
 };
 
@@ -71,15 +89,18 @@ bool daemon_has_two_persons(const struct conf *conf);
 
 /*
  * A reload that a call asks for, on its thread; ctx is the daemon. The main thread makes it, as
- * after the signal.
+ * after the signal. A dry run waits for the next tick.
  */
 int daemon_ask_reload(void *ctx, const struct service_reload *asked,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n) BM_MUST_CHECK;
 /* Returns whether a call has asked for a reload since the last one. */
 bool daemon_reload_is_asked(struct daemon *daemon);
 
-/* Frees the reviews of the last reload. */
-void daemon_forget_reload(struct reloads *reloads);
+/* Makes the dry run for which a call waits, if there is one. */
+void daemon_answer_dry_run(struct daemon *daemon);
+
+/* Frees the parts. */
+void daemon_forget_reload(struct reload *reload);
 /* Logs the doubts of the policy in force, with which the daemon serves all the same. */
 void daemon_log_doubts(struct daemon *daemon);
 
@@ -89,5 +110,16 @@ void daemon_watch_documents(struct daemon *daemon);
 void daemon_watch_crl(struct daemon *daemon);
 /* Puts the files' good lists in force, whatever is wrong with other files or with the key. */
 void daemon_read_lists(struct daemon *daemon);
+
+/* reload_options.c */
+struct options_report {
+	char message[CONF_MESSAGE_LEN];
+	char *changes,
+		*waiting; /* a line for each option; the caller frees both, which may be NULL */
+};
+int daemon_reload_options(struct daemon *daemon, const char *config, bool is_dry_run,
+			  struct options_report *out) BM_MUST_CHECK;
+/* Notes which options of a changed file wait for a restart, also without a reload. */
+void daemon_watch_configuration(struct daemon *daemon);
 
 #endif

@@ -69,11 +69,12 @@ admin:
   text: create, list, show and delete galleries; prune the audit log; includes export and promote
   one_node:
     Reload: it reads the files of its machine
+    PreviewReload: it reads the files of its machine
     ExtendOutage: a node that is cut off reaches no other
     ListRestores: a replay mends the store that was restored
   replay:
     nothing: [GetGallery, ListGalleries, GetModels, PruneAudit, RetireNode, Reload, RunRetention, ListRestores,
-              FindPseudonyms, RepeatErasures, ExtendOutage, ListDoubtfulPasses, restore, load]
+              FindPseudonyms, RepeatErasures, ExtendOutage, ListDoubtfulPasses, PreviewReload, restore, load]
     repeated: [DeleteGallery, protection]
     protections: [EndSignIn]
     listed:

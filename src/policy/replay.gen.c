@@ -31,6 +31,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "biomatch.v1.AdminService/ListGalleries", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/ListLegalHolds", .how = POLICY_REPLAY_NOTHING, .under = POLICY_HOLD, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/PlaceLegalHold", .how = POLICY_REPLAY_TASKS, .under = POLICY_HOLD, .advice = NULL},
+	{.operation = "biomatch.v1.AdminService/PreviewReload", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/PromoteStandby", .how = POLICY_REPLAY_NOTHING, .under = POLICY_PROMOTE, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/PruneAudit", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "biomatch.v1.AdminService/QueryAudit", .how = POLICY_REPLAY_NOTHING, .under = POLICY_AUDIT, .advice = NULL},

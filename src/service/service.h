@@ -42,13 +42,16 @@ struct service_reloaded {
 	const char *part;
 	bool taken;
 	char message[POLICY_MESSAGE_LEN];
-	char *review; /* lines about its doubts and changes, or NULL */
+	char *review;        /* lines about its doubts and changes, or NULL */
+	char *needs_restart; /* a line for each option that waits for a restart, or NULL */
 };
 #define SERVICE_RELOADED_MAX 8
 
 struct service_reload {
-	const char *sender; /* the endpoint that the policy must not lock out, or NULL */
-	bool confirms;      /* doubtful changes are meant */
+	const char *sender, *serial; /* the caller's endpoint and certificate */
+	bool forces;                 /* the policy may lock the caller out */
+	bool confirms;               /* doubtful changes are meant */
+	bool is_dry_run;
 	bool (*stop)(void *stop_ctx);
 	void *stop_ctx;
 	struct arena *arena; /* for the reviews */

@@ -26,7 +26,7 @@ WHOLE = "audit archive backup follow promote report read_policy propose_policy a
 UNBOUND = {
     "They judge the pictures of their request.": "Compare VerifyDocument Analyse Extract",
     "All galleries have one model.": "GetModels StageModel CutOverModel RollBackModel DropModel",
-    "They are about a daemon or its log.": "PruneAudit RetireNode Reload ListRestores ExtendOutage Greet ExchangeAsNode",
+    "They are about a daemon or its log.": "PruneAudit RetireNode Reload PreviewReload ListRestores ExtendOutage Greet ExchangeAsNode",
     "They are about an officer.": "BeginSignIn FinishSignIn GetOfficer SignOut EndSignIn",
     "They are about cameras.": "MeasureLiveness AcceptLiveness WithdrawLiveness",
     "It only erases what the daemon is about to erase unasked.": "RunRetention",

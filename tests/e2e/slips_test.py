@@ -6,8 +6,11 @@ import os
 import shutil
 import signal
 import unittest
+from pathlib import Path
 
 from harness import BUILD, FACEPLUGIN, MINIVISION, Place, needs, own_port, run, wait_for
+from messages import health
+from served import Client
 
 POLICY = """version: one
 deployment: example
@@ -29,8 +32,8 @@ class Slips(Place):
     idle_workers = True
     policy = POLICY
 
-    def serve(self, options: str = "confirm_doubts: true") -> None:
-        text = self.configuration("policy: {%s}\n" % options)
+    def serve(self, options: str = "confirm_doubts: true", server: str = "") -> None:
+        text = self.configuration("policy: {%s}\n" % options).replace("server:\n", "server:\n" + server)
         self.write("biomatchd.yaml", text.replace("ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % own_port(self)))
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
         self.daemon = self.start()
@@ -64,7 +67,7 @@ class Slips(Place):
         self.assertEqual(self.state(), ("one", 0))
         self.assertIn(SAID, self.say("reload", "--confirm"))
         self.write("policy.yaml", SLIP.replace("count: 9", "count: 9, retired: [3]"))
-        self.assertIn("retired 3", self.say("reload"))
+        self.assertIn("1 gate loses gate: hall gate 3\n", self.say("reload"))
         self.assertEqual(self.state(), ("two", 0))
 
         self.write("policy.yaml", SLIP.replace("[people]", "[peple]"))
@@ -98,6 +101,66 @@ class Slips(Place):
         wait_for(lambda: run(BUILD + "/biomatch", "health", *self.client_options(self.daemon.port, "second")).returncode, "the revocation")
         self.assertEqual((self.state(), self.daemon.events("certificates_taken")), (("one", 0), 1))
         self.assertRegex(self.say("reload", "--confirm"), "certificates +taken")
+
+    def edit(self, name: str, old: str, new: str) -> None:
+        self.write(name, Path(self.path(name)).read_text().replace(old, new))
+
+    def test_a_dry_run_changes_nothing_and_options_wait(self) -> None:
+        self.serve()
+        self.write("policy.yaml", SLIP)
+        self.edit("biomatchd.yaml", "ops:\n", "log: {level: error}\nops:\n  enabled: false\n")
+        self.edit("biomatchd.yaml", "64MiB", "32MiB")
+        waiting = "  ops.enabled waits for a restart\n  store.map_size waits for a restart\n  log.level changes without a restart\n"
+        self.assertRegex(self.say("reload", "--dry-run", status=REFUSED), waiting + "policy +would be refused.*\n  " + SAID)
+        self.assertRegex(self.say("reload", "--dry-run", "--confirm"), "policy +would be taken")
+        self.assertEqual(self.state(), ("one", 0))
+        self.assertNotRegex(self.daemon.log(), "_taken|_refused|_doubtful")
+        self.assertEqual(self.daemon.metrics()['biomatch_reload_refused{what="policy"}'], 0)
+        self.assertIn("ops.enabled was changed in the file, and waits for a restart", self.doctor())
+        self.assertIn("not all of it applies\n" + waiting, self.say("reload", "--confirm"))
+        self.edit("biomatchd.yaml", "  enabled: false\n", "")
+        parts = {part["part"]: part for part in json.loads(self.say("reload", "--json"))["parts"]}
+        self.assertEqual((parts["configuration"]["needs_restart"], "ops.enabled was" in self.doctor()), (["store.map_size"], False))
+        os.remove(self.path("store.key"))
+        self.cert("key", self.path("store.key"))
+        self.assertRegex(self.say("reload", "--dry-run", status=REFUSED), "keys +would be refused.*another key")
+
+    def test_a_wrong_ca_waits(self) -> None:
+        self.serve(server="  confirm_lockouts: true\n")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/gate"), "biomatch://example/hall/gate/1")
+        gate = Client(self, self.daemon.port, "gate")
+        gate.call("/grpc.health.v1.Health/Check", health.HealthCheckRequest(), health.HealthCheckResponse)
+        self.cert("ca", self.path("pki/other"))
+        former, other = (Path(self.path("pki/%s.pem" % name)).read_text() for name in ("ca", "other"))
+        self.write("former.pem", former)
+        self.write("pki/ca.pem", former + other)
+        self.assertNotIn("locks out", self.say("reload"))
+
+        def say(*words: str, who: str = "admin") -> str:
+            done = run(BUILD + "/biomatch", *words, *self.client_options(self.daemon.port, who), "--ca=" + self.path("former.pem"))
+            return str(done.stdout + done.stderr)
+        self.cert("endpoint", self.path("pki/other"), self.path("pki/moved"), "biomatch://example/test/admin/2")
+        self.cert("revoke", self.path("pki/ca"), self.path("pki/second.pem"))
+        self.write("pki/ca.pem", other)
+        self.assertRegex(say("reload", "--dry-run"), "certificates +would be refused.*\n.*locks out 2 of 2 connected endpoints, including you")
+        self.assertRegex(say("reload", who="moved"), "certificates +refused.*\n.*locks out 1 of 2 connected endpoints, but not you")
+        self.assertIn("refused the TLS connection", say("health", who="second"))
+
+        # Nobody is connected when the next list arrives, and the file still waits.
+        gate.channel.close()
+        wait_for(lambda: not self.daemon.metrics()["biomatch_connections"], "the gate to leave")
+        refusals = self.daemon.events("certificates_refused")
+        os.utime(self.path("pki/ca.crl"))
+        wait_for(lambda: self.daemon.events("certificates_refused") > refusals, "the list")
+        self.assertIn("SERVING", say("health", who="gate"))
+        self.assertRegex(say("reload", "--confirm", who="moved"), "certificates +taken")
+        self.assertIn("refused the TLS connection", say("health", who="gate"))
+
+        self.cert("ca", self.path("pki/third"))
+        self.cert("server", self.path("pki/third"), self.path("pki/next"), "localhost", "127.0.0.1")
+        for kind in ("key", "pem"):
+            os.rename(self.path("pki/next." + kind), self.path("pki/server." + kind))
+        self.assertRegex(say("reload", who="moved"), "certificates +refused.*\n.*neither its former one nor in server.client_ca")
 
     def test_confirming_does_not_replace_the_second_person(self) -> None:
         self.serve("confirm_doubts: true, activation: two_persons")

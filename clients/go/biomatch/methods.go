@@ -176,6 +176,12 @@ func (c *Client) Reload(ctx context.Context, request *v1.ReloadRequest) (*v1.Rel
 	return unary[v1.ReloadResponse](ctx, c, method{"biomatch.v1.AdminService", "Reload"}, request)
 }
 
+// PreviewReload is a call of AdminService. Reads the same files as Reload, and reports what that call would do. It
+// changes nothing.
+func (c *Client) PreviewReload(ctx context.Context, request *v1.PreviewReloadRequest) (*v1.PreviewReloadResponse, error) {
+	return unary[v1.PreviewReloadResponse](ctx, c, method{"biomatch.v1.AdminService", "PreviewReload"}, request)
+}
+
 // StreamChanges is a call of AdminService. Streams the change log from any place, then every new change, until the
 // caller disconnects. Standbys follow this.
 func (c *Client) StreamChanges(ctx context.Context, request *v1.StreamChangesRequest, handle func(*v1.StreamChangesResponse) error) error {

@@ -957,6 +957,16 @@ class Calls:
         """Reads policy, certificates, revocation lists, keys and other reloadable files again, like SIGHUP, and
         reports the result of each. Invalid files are refused."""
 
+    def PreviewReload(
+        self,
+        request: _checks.Lenient[_admin_service.PreviewReloadRequest | _types.PreviewReloadRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
+    ) -> _admin_service.PreviewReloadResponse:
+        """Reads the same files as Reload, and reports what that call would do. It changes nothing."""
+
     def StreamChanges(
         self,
         request: _checks.Lenient[_admin_service.StreamChangesRequest | _types.StreamChangesRequestDict] | None = ...,
@@ -2146,6 +2156,16 @@ class AsyncCalls:
     ) -> _admin_service.ReloadResponse:
         """Reads policy, certificates, revocation lists, keys and other reloadable files again, like SIGHUP, and
         reports the result of each. Invalid files are refused."""
+
+    async def PreviewReload(
+        self,
+        request: _checks.Lenient[_admin_service.PreviewReloadRequest | _types.PreviewReloadRequestDict] | None = ...,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
+    ) -> _admin_service.PreviewReloadResponse:
+        """Reads the same files as Reload, and reports what that call would do. It changes nothing."""
 
     def StreamChanges(
         self,

@@ -255,4 +255,35 @@ void conf_close(struct conf *conf)
 	conf_table_free(&conf_schema, conf);
 }
 
+/* Returns the size of a value that is no text, or 0. */
+static size_t conf_size_of(enum conf_kind kind)
+{
+	switch (kind) {
+	case CONF_COUNT:
+		return sizeof(unsigned);
+	case CONF_SIZE:
+		return sizeof(uint64_t);
+	case CONF_DURATION:
+		return sizeof(uint32_t);
+	case CONF_BOOL:
+		return sizeof(bool);
+	case CONF_LEVEL:
+		return sizeof(enum log_level);
+	default:
+		return 0;
+	}
+}
+
+bool conf_differs(const struct conf_option *option, const struct conf *one,
+		  const struct conf *other)
+{
+	const void *a = (const char *)one + option->offset;
+	const void *b = (const char *)other + option->offset;
+	const size_t size = conf_size_of(option->kind);
+
+	if (size)
+		return memcmp(a, b, size) != 0;
+	return strcmp(*(char *const *)a ?: "", *(char *const *)b ?: "") != 0;
+}
+
 _Static_assert(CONF_MESSAGE_LEN == YAML_MESSAGE_LEN, "the message is handed through");

@@ -41,5 +41,8 @@ int conf_open(const char *path, struct conf **out, char message[CONF_MESSAGE_LEN
 int conf_open_for_restore(const char *path, struct conf **out,
 			  char message[CONF_MESSAGE_LEN]) BM_MUST_CHECK;
 void conf_close(struct conf *conf);
+/* Returns whether an option, which is one of conf_rows, has two different values. */
+bool conf_differs(const struct conf_option *option, const struct conf *one,
+		  const struct conf *other);
 
 #endif

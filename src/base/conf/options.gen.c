@@ -8,6 +8,7 @@ const struct conf_option conf_rows[] = {
 	{"server", "private_key", CONF_KEY, offsetof(struct conf, server.private_key), "pki/server.key", NULL, NULL, NULL},
 	{"server", "client_ca", CONF_FILE_PATH, offsetof(struct conf, server.client_ca), "pki/ca.pem", NULL, NULL, NULL},
 	{"server", "crl", CONF_FILE_MAYBE, offsetof(struct conf, server.crl), NULL, NULL, NULL, NULL},
+	{"server", "confirm_lockouts", CONF_BOOL, offsetof(struct conf, server.confirm_lockouts), "false", NULL, NULL, NULL},
 	{"server", "min_tls", CONF_TEXT, offsetof(struct conf, server.min_tls), "1.3", NULL, NULL, (const char *const[]){"1.3", "1.2", NULL}},
 	{"server", "endpoint_names", CONF_PAIRS_MAYBE, offsetof(struct conf, server.endpoint_names), NULL, NULL, NULL, NULL},
 	{"server", "threads", CONF_COUNT, offsetof(struct conf, server.threads), "auto", "1", "64", NULL},

@@ -16,6 +16,7 @@
 		char *private_key; \
 		char *client_ca; \
 		char *crl; /* NULL if not set */ \
+		bool confirm_lockouts; \
 		char *min_tls; \
 		char *endpoint_names; /* NULL if not set */ \
 		unsigned threads; \

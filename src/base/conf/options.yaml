@@ -52,6 +52,13 @@ server:
         biomatchd(8). With or without this
         option, the daemon also loads the list that `biomatch cert revoke` writes: the name of `server.client_ca` with
         .crl in place of .pem.
+    confirm_lockouts:
+      kind: bool
+      default: false
+      text: >-
+        With true, certificate files that would lock connected endpoints out are loaded only by `biomatch reload
+        --confirm`, or by a restart. With false, they only cause a warning. Revocation lists are always loaded.
+        Recommended for production.
     min_tls:
       kind: text
       default: "1.3"

@@ -13,6 +13,10 @@ static const struct method check_method = {"/grpc.health.v1.Health/Check",
 static const struct method reload_method = {"/biomatch.v1.AdminService/Reload",
 					    &biomatch__v1__reload_response__descriptor, true};
 
+static const struct method preview_method = {"/biomatch.v1.AdminService/PreviewReload",
+					     &biomatch__v1__preview_reload_response__descriptor,
+					     true};
+
 int run_health(struct cli *cli)
 {
 	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
@@ -36,16 +40,21 @@ int run_health(struct cli *cli)
 }
 
 /* A refused policy has a further line for each further fault. */
-static void health_print_part(const Biomatch__V1__ReloadedPart *part)
+static void health_print_part(const Biomatch__V1__ReloadedPart *part, bool is_dry_run)
 {
 	const size_t first = strcspn(part->message, "\n");
+	const char *taken = part->n_needs_restart ? "read, but not all of it applies" : "taken";
 	char line[POLICY_LINE_LEN], clean[4 * POLICY_LINE_LEN];
 
-	print_fact(part->part, "%s%.*s", part->taken ? "taken" : "refused: ", (int)first,
-		   part->message);
+	print_fact(part->part, "%s%s%.*s", is_dry_run ? "would be " : "",
+		   part->taken ? taken : "refused: ", (int)first, part->message);
 	if (part->message[first]) {
 		print_lines(part->message + first + 1, stdout);
 		putchar('\n');
+	}
+	for (size_t i = 0; i < part->n_needs_restart; i++) {
+		text_clean(part->needs_restart[i], clean, sizeof(clean));
+		printf("  %s waits for a restart\n", clean);
 	}
 	for (const char *at = part->review; *at;) {
 		text_clean(policy_review_line(&at, line), clean, sizeof(clean));
@@ -53,14 +62,55 @@ static void health_print_part(const Biomatch__V1__ReloadedPart *part)
 	}
 }
 
+static int health_report_parts(const struct cli *cli, const ProtobufCMessage *reply,
+			       Biomatch__V1__ReloadedPart *const *parts, size_t n)
+{
+	const int result = cli->options.json ? print_json(reply) : EXIT_DONE;
+	bool all = true;
+
+	for (size_t i = 0; i < n; i++) {
+		all = all && parts[i]->taken;
+		if (!cli->options.json)
+			health_print_part(parts[i], cli->options.dry_run);
+	}
+	return result ? result : all ? EXIT_DONE : EXIT_SERVICE;
+}
+
+static int health_preview_reload(struct cli *cli)
+{
+	Biomatch__V1__PreviewReloadRequest request = BIOMATCH__V1__PREVIEW_RELOAD_REQUEST__INIT;
+	const Biomatch__V1__PreviewReloadResponse *response;
+	struct biomatch_status status;
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)cli->options.purpose;
+	request.force = cli->options.force;
+	request.confirm = cli->options.confirm;
+	result = cli_try(cli, &preview_method, &request.base, &reply, &status);
+	if (result)
+		return result;
+	if (status.code == GRPC_UNIMPLEMENTED)
+		status.message =
+			"--dry-run needs a service of 1.6.0 or later; nothing was reloaded";
+	if (status.code != GRPC_OK)
+		return cli_fail_status(cli, &preview_method, &status);
+	response = (const Biomatch__V1__PreviewReloadResponse *)reply;
+	result = health_report_parts(cli, reply, response->parts, response->n_parts);
+	if (!cli->options.json)
+		print_fact("dry run", "nothing was changed");
+	return result;
+}
+
 int run_reload(struct cli *cli)
 {
 	Biomatch__V1__ReloadRequest request = BIOMATCH__V1__RELOAD_REQUEST__INIT;
 	const Biomatch__V1__ReloadResponse *response;
 	ProtobufCMessage *reply;
-	bool all = true;
 	int result;
 
+	if (cli->options.dry_run)
+		return health_preview_reload(cli);
 	request.purpose = (char *)cli->options.purpose;
 	request.force = cli->options.force;
 	request.confirm = cli->options.confirm;
@@ -68,18 +118,10 @@ int run_reload(struct cli *cli)
 	if (result)
 		return result;
 	response = (const Biomatch__V1__ReloadResponse *)reply;
-	if (cli->options.json)
-		result = print_json(reply);
-	for (size_t i = 0; i < response->n_parts; i++) {
-		const Biomatch__V1__ReloadedPart *part = response->parts[i];
-
-		all = all && part->taken;
-		if (!cli->options.json)
-			health_print_part(part);
-	}
+	result = health_report_parts(cli, reply, response->parts, response->n_parts);
 	if (!cli->options.json)
 		print_receipt(response->receipt);
-	return result ? result : all ? EXIT_DONE : EXIT_SERVICE;
+	return result;
 }
 
 int run_version(struct cli *cli)

@@ -8,11 +8,16 @@
 #include "versions.h"
 
 extern const struct rpc propose_policy_rpc, approve_policy_rpc, get_policy_rpc, list_policies_rpc,
-	reload_rpc;
+	reload_rpc, preview_reload_rpc;
 
 static const struct rpc *const rpcs[] = {
-	&propose_policy_rpc, &approve_policy_rpc, &get_policy_rpc,
-	&list_policies_rpc,  &reload_rpc,         NULL,
+	&propose_policy_rpc,
+	&approve_policy_rpc,
+	&get_policy_rpc,
+	&list_policies_rpc,
+	&reload_rpc,
+	&preview_reload_rpc,
+	NULL,
 };
 
 const struct feature policy_feature = {

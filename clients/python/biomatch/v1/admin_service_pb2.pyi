@@ -2064,8 +2064,8 @@ class ReloadRequest(_protobuf.Message, _checks.Base):
     force: bool
     """Loads the policy even if it leaves the caller without the operation `admin`."""
     confirm: bool
-    """Confirms that the doubtful settings of the policy are meant, and that the server's certificate may drop a
-    name."""
+    """Confirms that the doubtful settings of the policy are meant, that the server's certificate may drop a
+    name, and that the certificate files may lock endpoints out."""
     def __init__(
         self,
         *,
@@ -2095,12 +2095,48 @@ class ReloadResponse(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["parts", "receipt"]]) -> None: ...
 
+class PreviewReloadRequest(_protobuf.Message, _checks.Base):
+    """Asks what a reload would do."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    FORCE_FIELD_NUMBER: _t.ClassVar[int]
+    CONFIRM_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the caller asks. It may be left out if only one fits."""
+    force: bool
+    """As in ReloadRequest."""
+    confirm: bool
+    """As in ReloadRequest."""
+    def __init__(
+        self,
+        *,
+        purpose: _checks.Lenient[str | None] = ...,
+        force: _checks.Lenient[bool | None] = ...,
+        confirm: _checks.Lenient[bool | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "force", "confirm"]]) -> None: ...
+
+class PreviewReloadResponse(_protobuf.Message, _checks.Base):
+    """The result."""
+    PARTS_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def parts(self) -> _protobuf.Messages[ReloadedPart]:
+        """The parts that Reload would return now."""
+    def __init__(
+        self,
+        *,
+        parts: _checks.Lenient[_t.Iterable[ReloadedPart | _types.ReloadedPartDict] | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["parts"]]) -> None: ...
+
 class ReloadedPart(_protobuf.Message, _checks.Base):
     """What was read again."""
     PART_FIELD_NUMBER: _t.ClassVar[int]
     TAKEN_FIELD_NUMBER: _t.ClassVar[int]
     MESSAGE_FIELD_NUMBER: _t.ClassVar[int]
     REVIEW_FIELD_NUMBER: _t.ClassVar[int]
+    NEEDS_RESTART_FIELD_NUMBER: _t.ClassVar[int]
     part: str
     """"keys", "configuration", "policy", "certificates" or "documents"."""
     taken: bool
@@ -2109,6 +2145,9 @@ class ReloadedPart(_protobuf.Message, _checks.Base):
     """Why it was refused, with file and line where possible."""
     review: str
     """What is doubtful and what changes, in words, one setting a line, the gravest first."""
+    @property
+    def needs_restart(self) -> _protobuf.Scalars[str]:
+        """The changed options of the configuration that only a restart applies, as in "ops.enabled"."""
     def __init__(
         self,
         *,
@@ -2116,9 +2155,10 @@ class ReloadedPart(_protobuf.Message, _checks.Base):
         taken: _checks.Lenient[bool | None] = ...,
         message: _checks.Lenient[str | None] = ...,
         review: _checks.Lenient[str | None] = ...,
+        needs_restart: _checks.Lenient[_t.Iterable[str] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["part", "taken", "message", "review"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["part", "taken", "message", "review", "needs_restart"]]) -> None: ...
 
 class QueryAuditRequest(_protobuf.Message, _checks.Base):
     """Asks for entries of the audit log. An entry has to match every field that is set."""

@@ -2262,11 +2262,22 @@ ReloadResponseDict = _t.TypedDict("ReloadResponseDict", {
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
 
+PreviewReloadRequestDict = _t.TypedDict("PreviewReloadRequestDict", {
+    "purpose": "_checks.Lenient[str | None]",
+    "force": "_checks.Lenient[bool | None]",
+    "confirm": "_checks.Lenient[bool | None]",
+}, total=False)
+
+PreviewReloadResponseDict = _t.TypedDict("PreviewReloadResponseDict", {
+    "parts": "_checks.Lenient[_t.Iterable[_admin_service.ReloadedPart | ReloadedPartDict] | None]",
+}, total=False)
+
 ReloadedPartDict = _t.TypedDict("ReloadedPartDict", {
     "part": "_checks.Lenient[str | None]",
     "taken": "_checks.Lenient[bool | None]",
     "message": "_checks.Lenient[str | None]",
     "review": "_checks.Lenient[str | None]",
+    "needs_restart": "_checks.Lenient[_t.Iterable[str] | None]",
 }, total=False)
 
 QueryAuditRequestDict = _t.TypedDict("QueryAuditRequestDict", {

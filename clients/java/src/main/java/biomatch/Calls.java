@@ -40,6 +40,8 @@ import biomatch.v1.AdminServiceOuterClass.ListLegalHoldsRequest;
 import biomatch.v1.AdminServiceOuterClass.ListLegalHoldsResponse;
 import biomatch.v1.AdminServiceOuterClass.PlaceLegalHoldRequest;
 import biomatch.v1.AdminServiceOuterClass.PlaceLegalHoldResponse;
+import biomatch.v1.AdminServiceOuterClass.PreviewReloadRequest;
+import biomatch.v1.AdminServiceOuterClass.PreviewReloadResponse;
 import biomatch.v1.AdminServiceOuterClass.PromoteStandbyRequest;
 import biomatch.v1.AdminServiceOuterClass.PromoteStandbyResponse;
 import biomatch.v1.AdminServiceOuterClass.PruneAuditRequest;
@@ -1979,6 +1981,30 @@ public abstract sealed class Calls permits Client {
     var request = ReloadRequest.newBuilder();
     fields.accept(request);
     return reloadAsync(request.build());
+  }
+
+  /** Reads the same files as Reload, and reports what that call would do. It changes nothing. */
+  public PreviewReloadResponse previewReload(PreviewReloadRequest request) {
+    return Tasks.await(previewReloadAsync(request));
+  }
+
+  /** Calls {@link #previewReload(PreviewReloadRequest)} with the fields that a lambda sets. */
+  public PreviewReloadResponse previewReload(Consumer<PreviewReloadRequest.Builder> fields) {
+    var request = PreviewReloadRequest.newBuilder();
+    fields.accept(request);
+    return previewReload(request.build());
+  }
+
+  /** Begins {@link #previewReload(PreviewReloadRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<PreviewReloadResponse> previewReloadAsync(PreviewReloadRequest request) {
+    return call("biomatch.v1.AdminService/PreviewReload", request, PreviewReloadResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #previewReloadAsync(PreviewReloadRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<PreviewReloadResponse> previewReloadAsync(Consumer<PreviewReloadRequest.Builder> fields) {
+    var request = PreviewReloadRequest.newBuilder();
+    fields.accept(request);
+    return previewReloadAsync(request.build());
   }
 
   /**

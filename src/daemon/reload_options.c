@@ -1,0 +1,143 @@
+/* The part of a reload that reads the configuration. Only a few options apply without a restart. */
+#include <assert.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memstream.h"
+#include "base/stamp.h"
+#include "policy/review.h"
+#include "reload.h"
+#include "store/db/db.h"
+#include "store/writer/writer.h"
+
+void daemon_set_source(struct daemon *daemon, const char *config, const struct conf *given)
+{
+	daemon->source.path = config;
+	daemon->source.given = given;
+}
+
+static const struct conf *options_at_start(const struct daemon *daemon)
+{
+	return daemon->source.given ?: daemon->conf;
+}
+
+static bool options_are_applied(const struct conf_option *option)
+{
+	return option->offset == offsetof(struct conf, log.level) ||
+	       option->offset == offsetof(struct conf, store.map_size) ||
+	       option->offset == offsetof(struct conf, store.postgresql.max_age) ||
+	       option->offset == offsetof(struct conf, follow.max_age);
+}
+
+static bool options_need_restart(const struct daemon *daemon, const struct conf_option *option,
+				 const struct conf *next)
+{
+	/* The map only grows while the daemon runs. */
+	if (option->offset == offsetof(struct conf, store.map_size))
+		return next->store.map_size <
+		       (daemon->source.map_size ?: daemon->conf->store.map_size);
+	return !options_are_applied(option) && conf_differs(option, options_at_start(daemon), next);
+}
+
+static void options_publish(struct daemon *daemon, const struct conf *next)
+{
+	for (size_t i = 0; conf_rows[i].section; i++) {
+		assert(i < OPS_OPTIONS);
+		atomic_store(&daemon->ops.needs_restart[i],
+			     options_need_restart(daemon, &conf_rows[i], next));
+	}
+}
+
+void daemon_watch_configuration(struct daemon *daemon)
+{
+	const uint64_t stamp = stamp_of_path(daemon->source.path);
+	char message[CONF_MESSAGE_LEN];
+	struct conf *conf;
+
+	if (stamp == daemon->source.stamp)
+		return;
+	daemon->source.stamp = stamp;
+	/* A reload and the doctor report a file that cannot be read. */
+	if (conf_open(daemon->source.path, &conf, message))
+		return;
+	options_publish(daemon, conf);
+	conf_close(conf);
+}
+
+/* Returns a line for each option that waits, or for each that changes now; NULL without memory. */
+static char *options_list(const struct daemon *daemon, const struct conf *next, bool waiting)
+{
+	const struct conf *in_force = daemon->source.applied ?: daemon->conf;
+	char *text = NULL;
+	size_t len;
+	FILE *out = memstream_open(&text, &len);
+
+	if (!out)
+		return NULL;
+	for (const struct conf_option *o = conf_rows; o->section; o++) {
+		if (options_need_restart(daemon, o, next) != waiting)
+			continue;
+		if (waiting)
+			fprintf(out, "%s.%s\n", o->section, o->key);
+		else if (options_are_applied(o) && conf_differs(o, in_force, next))
+			fprintf(out, "%s.%s changes without a restart\n", o->section, o->key);
+	}
+	if (!fclose(out))
+		return text;
+	free(text);
+	return NULL;
+}
+
+static int options_grow_map(struct daemon *daemon, uint64_t bytes)
+{
+	const int error = db_grow(daemon->db, bytes);
+
+	if (error) {
+		log_error("map_size_refused", "reason=%s", bm_error_reason(error));
+		return error;
+	}
+	log_notice("map_size_taken", "bytes=%llu", (unsigned long long)bytes);
+	if (bytes > (daemon->source.map_size ?: daemon->conf->store.map_size))
+		daemon->source.map_size = bytes;
+	return 0;
+}
+
+/* It takes the configuration. */
+static int options_apply(struct daemon *daemon, struct conf *conf, const char *waiting)
+{
+	char name[POLICY_LINE_LEN];
+
+	log_set_level(conf->log.level);
+	writer_set_max_age(daemon->writer,
+			   daemon->log ? conf->store.postgresql.max_age : conf->follow.max_age);
+	for (const char *at = waiting; *at;) {
+		policy_review_line(&at, name);
+		log_warning("option_needs_restart", "option=%s", name);
+	}
+	options_publish(daemon, conf);
+	if (daemon->source.applied)
+		conf_close(daemon->source.applied);
+	daemon->source.applied = conf;
+	return options_grow_map(daemon, conf->store.map_size);
+}
+
+int daemon_reload_options(struct daemon *daemon, const char *config, bool is_dry_run,
+			  struct options_report *out)
+{
+	struct conf *conf;
+	int error = conf_open(config, &conf, out->message);
+
+	if (error && !is_dry_run)
+		log_error("configuration_refused", "message=%s", out->message);
+	if (error)
+		return error;
+	out->changes = options_list(daemon, conf, false);
+	out->waiting = options_list(daemon, conf, true);
+	error = out->changes && out->waiting ? 0 : BM_ENOMEM;
+	if (!error && !is_dry_run)
+		return options_apply(daemon, conf, out->waiting);
+	conf_close(conf);
+	return error;
+}
