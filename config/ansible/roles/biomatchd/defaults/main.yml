@@ -11,3 +11,6 @@ biomatchd_policy: ""
 # Whether to ask for a certificate of your own CA (pki/server.csr) instead of making a CA. The service starts once
 # pki/server.pem and pki/ca.pem are there.
 biomatchd_own_ca: false
+
+# Further words for `biomatch reload`, which loads a changed policy: for example [--purpose=administration] or [--confirm].
+biomatchd_reload_options: []

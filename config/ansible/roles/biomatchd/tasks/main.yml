@@ -26,6 +26,7 @@
   ansible.builtin.command:
     argv: "{{ ['biomatch', 'init'] + (['--request'] if biomatchd_own_ca else []) + biomatchd_names }}"
     creates: /etc/biomatchd/store.key*
+  register: biomatchd_initialised
 
 - name: Install the configuration
   ansible.builtin.copy:
