@@ -22,7 +22,7 @@ import biomatch  # noqa: E402
 MAKE, TRUST, SPREAD, SIGN, RENEW, FETCH, CHECK, REMOVE = (block[1] for block in pages.blocks(pages.read("docs/runbook.md#replace-the-ca")))
 # Each machine has a folder in place of /etc, and the test plays systemd.
 MACHINE = """biomatch() {
-    case "$1 $2" in "cert ca" | "cert revoke") ;; *) set -- "$@" --config="$PWD/biomatchd.yaml" ;; esac
+    case "$1 $2" in "cert ca" | "cert revoke") ;; reload*) set -- "$@" $(cat caller) ;; *) set -- "$@" --config="$PWD/biomatchd.yaml" ;; esac
     "%s/biomatch" "$@"
 }
 systemctl() { [ "$*" = "reload biomatchd" ] && touch reload; }
@@ -103,6 +103,8 @@ class ReplaceTest(Place):
         wait_for(self.standby.ready, "the standby")
         self.gates = [Gate(self, number) for number in range(1, 6)]
         self.stolen: list[Gate] = []
+        self.leader.write("caller", " ".join(word for word in self.client_options(self.leader.port) if not word.startswith("--ca=")))
+        self.standby.write("caller", "--target=localhost:%d" % self.standby.port)  # It has no administrator.
         self.check_gates()
 
     def type_at(self, machine: Site | Gate, commands: str) -> None:
@@ -156,6 +158,7 @@ class ReplaceTest(Place):
         late = self.gates[0]
         self.follow(MAKE)
         shutil.copy(self.path("pki/next.pem"), self.standby.path("pki"))
+        self.type_at(self.leader, TRUST.replace(">>", ">") + "\ntest ! -e reload\ncp former.pem pki/ca.pem")
         self.follow(TRUST)
         wait_for(lambda: self.leader.daemon.page("/certificates")[1].count("BEGIN CERTIFICATE") == 9, "the leader to know every machine")
         self.follow(SPREAD, away=late)
