@@ -416,8 +416,9 @@ export type StandingReferral = Answer<{
   until: any;
   /**
    * Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
-   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject. So is
-   * one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
+   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject, or
+   * has `barred`. One with FACES_DIFFER is listed only for its subject: the id is reserved after a merge or a
+   * move, and another face needs a verdict to get it.
    */
   get reason(): exact.Reason; set reason(value: any);
   /**
@@ -925,6 +926,11 @@ export type DocumentRemark = Answer<{
   get check(): exact.DocumentCheck; set check(value: any);
   /** What it found. */
   get finding(): exact.DocumentFinding; set finding(value: any);
+  /**
+   * With MALFORMED: the request's field that holds the file, such as "dg1" or "document.sod". Each such file has a
+   * remark of its own.
+   */
+  get field(): string; set field(value: any);
 }>;
 
 export type DocumentVerdict = Answer<{

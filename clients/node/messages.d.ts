@@ -917,6 +917,8 @@ export interface ListReferralsRequest {
   /** From the previous response, for the next page. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+  /** Without `subject_id`: list the ids that are barred as second identities, in place of the other referrals. */
+  barred?: boolean | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -1072,7 +1074,10 @@ export interface VerifyDocumentRequest {
   purpose?: string | null | undefined;
   /** The live capture. */
   probe?: ProbeInput | null | undefined;
-  /** EF.DG2 of the chip, whole, as it was read. */
+  /**
+   * EF.DG2 of the chip, whole, as it was read. Each of the three files is read to the length that it states, so a
+   * reader's padding does no harm.
+   */
   dg2?: BytesInput | null | undefined;
   /** EF.SOD of the chip, whole, as it was read; at most 64 KiB. */
   sod?: BytesInput | null | undefined;
@@ -2889,8 +2894,9 @@ export interface StandingReferral {
   until: Timestamp | null;
   /**
    * Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
-   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject. So is
-   * one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict to get it.
+   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject, or
+   * has `barred`. One with FACES_DIFFER is listed only for its subject: the id is reserved after a merge or a
+   * move, and another face needs a verdict to get it.
    */
   reason: Reason;
   /**
@@ -3424,6 +3430,11 @@ export interface DocumentRemark {
   check: DocumentCheck;
   /** What it found. */
   finding: DocumentFinding;
+  /**
+   * With MALFORMED: the request's field that holds the file, such as "dg1" or "document.sod". Each such file has a
+   * remark of its own.
+   */
+  field: string;
 }
 
 /**

@@ -68,6 +68,7 @@ struct options {
 	bool queue, take_over, review, stored;
 	bool force, confirm, close;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw, enrol_erased, wide;
+	bool flat, barred;
 	const char *config; /* of the service on this machine */
 	const char *use_key;
 	const char *policy, *requests, *seen;

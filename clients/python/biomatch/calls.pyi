@@ -176,6 +176,7 @@ class Calls:
         gallery: _checks.Lenient[str | None] = ...,
         subject_id: _checks.Lenient[str | None] = ...,
         page_token: _checks.Lenient[str | None] = ...,
+        barred: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.ListReferralsResponse:
         """Lists the subjects whom a finding refers at every gate."""
@@ -1376,6 +1377,7 @@ class AsyncCalls:
         gallery: _checks.Lenient[str | None] = ...,
         subject_id: _checks.Lenient[str | None] = ...,
         page_token: _checks.Lenient[str | None] = ...,
+        barred: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.ListReferralsResponse:
         """Lists the subjects whom a finding refers at every gate."""

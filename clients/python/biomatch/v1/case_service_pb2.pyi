@@ -272,9 +272,9 @@ class StandingReferral(_protobuf.Message, _checks.Base):
         """When it ends."""
     reason: _common.Reason
     """Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
-    duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject.
-    So is one with FACES_DIFFER: the id is reserved after a merge or a move, and another face needs a verdict
-    to get it."""
+    duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject,
+    or has `barred`. One with FACES_DIFFER is listed only for its subject: the id is reserved after a merge or
+    a move, and another face needs a verdict to get it."""
     @property
     def candidates(self) -> _protobuf.Scalars[str]:
         """Of a reserved id: the subject that it was merged into. Empty if its holder has moved to another gallery.
@@ -1443,6 +1443,7 @@ class ListReferralsRequest(_protobuf.Message, _checks.Base):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    BARRED_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases`. Only its galleries count."""
@@ -1452,6 +1453,8 @@ class ListReferralsRequest(_protobuf.Message, _checks.Base):
     """Only referrals of this subject. Needs `gallery`."""
     page_token: str
     """From the previous response, for the next page."""
+    barred: bool
+    """Without `subject_id`: list the ids that are barred as second identities, in place of the other referrals."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -1461,10 +1464,11 @@ class ListReferralsRequest(_protobuf.Message, _checks.Base):
         gallery: _checks.Lenient[str | None] = ...,
         subject_id: _checks.Lenient[str | None] = ...,
         page_token: _checks.Lenient[str | None] = ...,
+        barred: _checks.Lenient[bool | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "page_token", "session"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "gallery", "subject_id", "page_token", "barred", "session"]]) -> None: ...
 
 class ListReferralsResponse(_protobuf.Message, _checks.Base):
     """A page of standing referrals."""

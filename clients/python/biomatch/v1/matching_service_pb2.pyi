@@ -68,7 +68,8 @@ class DocumentFinding(_protobuf.Enum[_types.DocumentFindingName]):
 DOCUMENT_FINDING_UNSPECIFIED: DocumentFinding
 """Nothing was found."""
 DOCUMENT_FINDING_MALFORMED: DocumentFinding
-"""The EF.SOD is not whole, not of one signer, or without its certificate."""
+"""A file is cut short, or is not in the chip's form; or the EF.SOD lacks a signer or its certificate. The
+remark names the field."""
 DOCUMENT_FINDING_ALGORITHM: DocumentFinding
 """A digest or a key is too weak or unknown."""
 DOCUMENT_FINDING_SIGNER_UNKNOWN: DocumentFinding
@@ -462,7 +463,8 @@ class VerifyDocumentRequest(_protobuf.Message, _checks.Base):
     def probe(self) -> _common.Probe:
         """The live capture."""
     dg2: bytes
-    """EF.DG2 of the chip, whole, as it was read."""
+    """EF.DG2 of the chip, whole, as it was read. Each of the three files is read to the length that it states,
+    so a reader's padding does no harm."""
     sod: bytes
     """EF.SOD of the chip, whole, as it was read; at most 64 KiB."""
     dg1: bytes
@@ -497,18 +499,23 @@ class DocumentRemark(_protobuf.Message, _checks.Base):
     """A finding, and the check that it belongs to."""
     CHECK_FIELD_NUMBER: _t.ClassVar[int]
     FINDING_FIELD_NUMBER: _t.ClassVar[int]
+    FIELD_FIELD_NUMBER: _t.ClassVar[int]
     check: DocumentCheck
     """The check."""
     finding: DocumentFinding
     """What it found."""
+    field: str
+    """With MALFORMED: the request's field that holds the file, such as "dg1" or "document.sod". Each such file
+    has a remark of its own."""
     def __init__(
         self,
         *,
         check: _checks.Lenient[DocumentCheck | _types.DocumentCheckName | None] = ...,
         finding: _checks.Lenient[DocumentFinding | _types.DocumentFindingName | None] = ...,
+        field: _checks.Lenient[str | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["check", "finding"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["check", "finding", "field"]]) -> None: ...
 
 class DocumentVerdict(_protobuf.Message, _checks.Base):
     """Whether the data group's signature is valid (passive authentication, ICAO Doc 9303-11). A copy of a

@@ -988,6 +988,7 @@ ListReferralsRequestDict = _t.TypedDict("ListReferralsRequestDict", {
     "gallery": "_checks.Lenient[str | None]",
     "subject_id": "_checks.Lenient[str | None]",
     "page_token": "_checks.Lenient[str | None]",
+    "barred": "_checks.Lenient[bool | None]",
     "session": "_checks.Lenient[str | None]",
 }, total=False)
 
@@ -1147,6 +1148,7 @@ VerifyDocumentRequestDict = _t.TypedDict("VerifyDocumentRequestDict", {
 DocumentRemarkDict = _t.TypedDict("DocumentRemarkDict", {
     "check": "_checks.Lenient[_matching_service.DocumentCheck | DocumentCheckName | None]",
     "finding": "_checks.Lenient[_matching_service.DocumentFinding | DocumentFindingName | None]",
+    "field": "_checks.Lenient[str | None]",
 }, total=False)
 
 DocumentVerdictDict = _t.TypedDict("DocumentVerdictDict", {

@@ -573,7 +573,10 @@ public final class Constants {
   /** Nothing was found. */
   public static final biomatch.v1.MatchingServiceOuterClass.DocumentFinding DOCUMENT_FINDING_UNSPECIFIED =
       biomatch.v1.MatchingServiceOuterClass.DocumentFinding.DOCUMENT_FINDING_UNSPECIFIED;
-  /** The EF.SOD is not whole, not of one signer, or without its certificate. */
+  /**
+   * A file is cut short, or is not in the chip's form; or the EF.SOD lacks a signer or its
+   * certificate. The remark names the field.
+   */
   public static final biomatch.v1.MatchingServiceOuterClass.DocumentFinding DOCUMENT_FINDING_MALFORMED =
       biomatch.v1.MatchingServiceOuterClass.DocumentFinding.DOCUMENT_FINDING_MALFORMED;
   /** A digest or a key is too weak or unknown. */
