@@ -132,7 +132,7 @@ static bool mrz_holds(const uint8_t *zone, const struct mrz_format *format)
 	return true;
 }
 
-/* The value of the one element that a run of bytes is. */
+/* Narrows a run of bytes to the value of its first element. Only a file may be padded. */
 static bool mrz_enter(struct bytes *in, int tag)
 {
 	const unsigned char *at = in->data;
@@ -141,7 +141,7 @@ static bool mrz_enter(struct bytes *in, int tag)
 
 	if (!in->len || in->len > PTRDIFF_MAX ||
 	    (ASN1_get_object(&at, &len, &its, &class, (long)in->len) & 0x81) || its != tag ||
-	    class != V_ASN1_APPLICATION || at + len != in->data + in->len)
+	    class != V_ASN1_APPLICATION || (tag != TAG_DG1 && at + len != in->data + in->len))
 		return false;
 	*in = (struct bytes){at, (size_t)len};
 	return true;

@@ -6,6 +6,7 @@
 
 #include "base/crypto.h"
 #include "chain.h"
+#include "der.h"
 #include "message.h"
 #include "mrz.h"
 #include "sod.h"
@@ -16,6 +17,10 @@
 #define DG2 2
 /* An EF.SOD has one signer; Doc 9303-10 allows more. */
 #define MAX_SIGNERS 4
+
+/* The first bytes of the data groups (Doc 9303-10). */
+#define DG1_TAG 0x61
+#define DG2_TAG 0x75
 
 struct passive_judge {
 	const struct passive_trust *trust;
@@ -36,6 +41,12 @@ static void passive_note(const struct passive_judge *judge, enum passive_finding
 	if (result > verdict->result || finding < verdict->finding)
 		verdict->finding = finding;
 	verdict->result = result;
+}
+
+static void passive_note_malformed(const struct passive_judge *judge, enum passive_file file)
+{
+	judge->verdict->malformed |= 1u << file;
+	passive_note(judge, PASSIVE_MALFORMED, PASSIVE_NOT_AUTHENTIC);
 }
 
 /*
@@ -148,17 +159,49 @@ static void passive_check_chain(const struct passive_judge *judge, X509 *signer)
 	passive_check_revocation(judge, signer, issuer.certificate);
 }
 
-static void passive_check_group(const struct passive_judge *judge, struct bytes object, long group,
-				struct bytes file)
+/* Cuts a file to its stated length. Returns false if it is not a whole one with this first byte. */
+static bool passive_trim(struct bytes *file, uint8_t tag)
 {
-	enum sod_strength strength = SOD_STRONG;
+	struct bytes rest = *file;
+	struct der stated;
 
-	switch (sod_compare(object, group, file, &strength)) {
+	if (!file->len || *file->data != tag || !der_take(&rest, &stated))
+		return false;
+	*file = stated.whole;
+	return true;
+}
+
+struct bytes passive_trim_dg2(struct bytes file)
+{
+	if (!passive_trim(&file, DG2_TAG))
+		ERR_clear_error();
+	return file;
+}
+
+/*
+ * The parsers read a data group to its stated length, so that part is compared first. A state may
+ * also have signed the padding. Either digest covers all that is parsed.
+ */
+static void passive_check_group(const struct passive_judge *judge, struct bytes object,
+				enum passive_file which, struct bytes file)
+{
+	const long group = which == PASSIVE_FILE_DG1 ? DG1 : DG2;
+	enum sod_strength strength = SOD_STRONG;
+	struct bytes stated = file;
+	const bool is_group = passive_trim(&stated, group == DG1 ? DG1_TAG : DG2_TAG);
+	enum sod_match match = sod_compare(object, group, stated, &strength);
+
+	if (match == SOD_OTHER && stated.len < file.len)
+		match = sod_compare(object, group, file, &strength);
+	switch (match) {
 	case SOD_MALFORMED:
-		passive_note(judge, PASSIVE_MALFORMED, PASSIVE_NOT_AUTHENTIC);
+		passive_note_malformed(judge, PASSIVE_FILE_SOD);
 		break;
 	case SOD_OTHER:
-		passive_note(judge, PASSIVE_DIGEST, PASSIVE_NOT_AUTHENTIC);
+		if (is_group)
+			passive_note(judge, PASSIVE_DIGEST, PASSIVE_NOT_AUTHENTIC);
+		else
+			passive_note_malformed(judge, which);
 		break;
 	case SOD_SAME:
 		break;
@@ -204,7 +247,7 @@ static void passive_judge_signer(struct passive_judge *judge, CMS_ContentInfo *c
 
 	*judge->verdict = (struct passive_verdict){0};
 	if (!signer || CMS_signed_get_attr_count(info) <= 0) {
-		passive_note(judge, PASSIVE_MALFORMED, PASSIVE_NOT_AUTHENTIC);
+		passive_note_malformed(judge, PASSIVE_FILE_SOD);
 		X509_free(signer);
 		return;
 	}
@@ -219,10 +262,11 @@ static void passive_judge_signer(struct passive_judge *judge, CMS_ContentInfo *c
 		passive_note(judge, PASSIVE_SIGNATURE, PASSIVE_NOT_AUTHENTIC);
 	passive_note_digest(judge, sod_judge_digest(used.content));
 	passive_note_digest(judge, sod_judge_digest(used.attributes));
-	passive_check_group(judge, object, DG2, judge->files->dg2);
+	passive_check_group(judge, object, PASSIVE_FILE_DG2, judge->files->dg2);
 	if (judge->files->dg1.len) {
-		passive_check_group(judge, object, DG1, judge->files->dg1);
-		passive_check_zone(judge);
+		passive_check_group(judge, object, PASSIVE_FILE_DG1, judge->files->dg1);
+		if (!(judge->verdict->malformed & 1u << PASSIVE_FILE_DG1))
+			passive_check_zone(judge);
 	}
 	X509_free(signer);
 }
@@ -235,7 +279,7 @@ static void passive_judge_message(struct passive_judge *judge, CMS_ContentInfo *
 	int n = sk_CMS_SignerInfo_num(infos);
 
 	if (!sod_is_security_object(cms) || n < 1 || n > MAX_SIGNERS) {
-		passive_note(judge, PASSIVE_MALFORMED, PASSIVE_NOT_AUTHENTIC);
+		passive_note_malformed(judge, PASSIVE_FILE_SOD);
 		return;
 	}
 	judge->verdict = &verdict;
@@ -261,7 +305,7 @@ int passive_check(const struct passive_trust *trust, const struct passive_files 
 	if (cms)
 		passive_judge_message(&judge, cms);
 	else
-		passive_note(&judge, PASSIVE_MALFORMED, PASSIVE_NOT_AUTHENTIC);
+		passive_note_malformed(&judge, PASSIVE_FILE_SOD);
 	CMS_ContentInfo_free(cms);
 	ERR_clear_error();
 	/*

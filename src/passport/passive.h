@@ -33,7 +33,7 @@ struct passive_trust;
  * number. */
 enum passive_finding {
 	PASSIVE_NOTHING,
-	PASSIVE_MALFORMED,            /* no whole EF.SOD of a signer with its certificate */
+	PASSIVE_MALFORMED,            /* a file in another form, or no signer with certificate */
 	PASSIVE_ALGORITHM,            /* a digest or a key that is too weak, or not known */
 	PASSIVE_SIGNER_UNKNOWN,       /* no document signer of a CSCA that is trusted */
 	PASSIVE_SIGNER_EXPIRED,       /* its certificate, or its CSCA's, is not valid now */
@@ -55,11 +55,14 @@ enum passive_result {
 	PASSIVE_NOT_AUTHENTIC,
 };
 
+enum passive_file { PASSIVE_FILE_SOD, PASSIVE_FILE_DG2, PASSIVE_FILE_DG1, PASSIVE_FILES };
+
 struct passive_verdict {
 	enum passive_result result;
 	enum passive_finding finding; /* the first that led to the result; PASSIVE_NOTHING */
 	uint32_t findings;            /* all of them: bit 1 << finding */
-	char country[3]; /* of the CSCA, as its certificate says; "" where it is not known */
+	uint32_t malformed; /* the files that PASSIVE_MALFORMED is about: bit 1 << passive_file */
+	char country[3];    /* of the CSCA, as its certificate says; "" where it is not known */
 	/* DG1's date of birth as YYMMDD, with '<' for unknown parts, or "". The caller wipes it. */
 	char birth[7];
 };
@@ -96,11 +99,14 @@ struct passive_end {
 /* By country; the array lives as long as the trust. */
 size_t passive_ends(const struct passive_trust *trust, const struct passive_end **out);
 
-/* Whole files of a chip. */
+/* Whole files of a chip. A reader may have left bytes behind the length that each states. */
 struct passive_files {
 	struct bytes sod, dg2;
 	struct bytes dg1; /* empty where it is not checked */
 };
+
+/* Returns a DG2 without the bytes behind its stated length. Any other file is returned whole. */
+struct bytes passive_trim_dg2(struct bytes file);
 
 /* Judges them at this time. */
 int passive_check(const struct passive_trust *trust, const struct passive_files *files,

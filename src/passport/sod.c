@@ -53,8 +53,7 @@ ASN1_SEQUENCE(group_hash) =
 	if (!sod.len || sod.len > PASSIVE_MAX_SOD)
 		return NULL;
 	form = ASN1_get_object(&at, &len, &tag, &class, (long)sod.len);
-	if (form != V_ASN1_CONSTRUCTED || tag != SOD_TAG || class != V_ASN1_APPLICATION ||
-	    at + len != sod.data + sod.len)
+	if (form != V_ASN1_CONSTRUCTED || tag != SOD_TAG || class != V_ASN1_APPLICATION)
 		return NULL;
 	return message_parse((struct bytes){at, (size_t)len});
 }

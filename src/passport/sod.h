@@ -8,7 +8,7 @@
 
 #include "passive.h"
 
-/* The CMS of an EF.SOD; NULL for anything that is not a whole one. */
+/* The CMS of an EF.SOD; NULL for anything that does not begin with a whole one. */
 CMS_ContentInfo *sod_parse(struct bytes sod);
 /* Whether what is signed is a security object, by any of the names that states give it. */
 bool sod_is_security_object(CMS_ContentInfo *cms);

@@ -54,13 +54,14 @@ class DocumentsTest(Served):
 
     def test_same_as_the_picture(self):
         raw = [self.compare(self.ada[0], reference).raw.score
-               for reference in (self.ada[1], dg2(self.ada[1]), dg2(self.ada[1], True), *bare(self.ada[1]))]
+               for reference in (self.ada[1], dg2(self.ada[1]), dg2(self.ada[1], True), *bare(self.ada[1]),
+                                 *(file + b"\x5c" * 999 for file in (dg2(self.ada[1]), *bare(self.ada[1]))))]
         self.assertEqual(len(set(raw)), 1, raw)
 
     def test_refused(self):
         for block in (False, True):
             chip = dg2(self.ada[1], block)
-            for reason, data in (("DOCUMENT_FACE", chip[:-1]), ("DOCUMENT_FACE", chip + b"\0"),
+            for reason, data in (("DOCUMENT_FACE", chip[:-1]),
                                  ("DOCUMENT_FACE", b"\x75\x80" + chip[6:] + b"\0\0"),
                                  ("IMAGE_FORMAT", dg2(chip, block)), ("IMAGE_FORMAT", dg2(b"no picture", block)),
                                  ("IMAGE_TRUNCATED", dg2(self.ada[1][:5000], block))):

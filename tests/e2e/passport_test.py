@@ -93,10 +93,10 @@ class PassportTest(Served):
             self.found("DIGEST", bytes(changed), sod)
 
     def test_attempts(self):
-        """A passport that others present is referred after a few of them, and the next passport is not."""
+        """A passport that others present is referred after a few of them, however it is padded, and the next passport is not."""
         chips = [dg2(self.ada[1]), dg2(self.ada[0])]
         sods = [self.country.sign(chip) for chip in chips]
-        answers = [self.ask(chips[0], sods[0], retaken(self.strangers[0]), "counted") for _ in range(3)]
+        answers = [self.ask(chips[0] + bytes(n), sods[0], retaken(self.strangers[0]), "counted") for n in range(3)]
         self.assertEqual([answer.face.decision for answer in answers],
                          [common.DECISION_NO_MATCH, common.DECISION_NO_MATCH, common.DECISION_REFER])
         self.assertEqual(answers[2].face.reason, common.REASON_ATTEMPTS_EXCEEDED)
@@ -125,8 +125,8 @@ class PassportTest(Served):
     def test_malformed(self):
         chip = dg2(self.ada[1])
         sod = self.country.sign(chip)
-        for cut in (sod[:-1], sod + b"\0", sod[4:], b"\x77\x00", b"\x77\x80" + sod[4:], os.urandom(2000)):
-            self.found("MALFORMED", chip, cut)
+        for cut in (sod[:-1], sod[4:], b"\x77\x00", b"\x77\x80" + sod[4:], os.urandom(2000)):
+            self.assertEqual(self.found("MALFORMED", chip, cut).document.remarks[0].field, "sod")
         self.refused(grpc.StatusCode.INVALID_ARGUMENT, "FIELD_MISSING", "sod", self.ask, chip, b"")
         self.refused(grpc.StatusCode.INVALID_ARGUMENT, "FIELD_MISSING", "dg2", self.ask, b"", sod)
         self.refused(grpc.StatusCode.RESOURCE_EXHAUSTED, "MESSAGE_TOO_LARGE", "sod", self.ask, chip, bytes(65537))
@@ -196,7 +196,12 @@ class EnrolTest(Served):
         self.assertEqual(self.enrol(child, age={"years": 30}).reason, common.REASON_UNDER_AGE)
         self.assertEqual(self.enrol({**child, "dg1": zone(30)}).reason, untrusted)
         self.assertEqual(self.lane.verify("ada", picture(self.ada[0])).reason, common.REASON_NO_REFERENCE)
-        answer = self.enrol(self.chip(zone(30)), age={"years": 5})
+        for name, file in ("dg1", zone(30)[5:]), ("dg2", self.ada[1]):
+            verdict = self.enrol({**self.chip(zone(30)), name: file}).document
+            self.assertEqual((verdict.result, verdict.finding), (matching.DOCUMENT_RESULT_NOT_AUTHENTIC, matching.DOCUMENT_FINDING_MALFORMED))
+            self.assertEqual([one.field for one in verdict.remarks if one.finding != matching.DOCUMENT_FINDING_REVOCATION_UNCHECKED],
+                             ["document." + name])
+        answer = self.enrol({name: file + b"\0\0\x80" for name, file in self.chip(zone(30)).items()}, age={"years": 5})
         self.assertEqual((answer.outcome, answer.document.authentic, answer.comparison.decision), (CREATED, True, common.DECISION_MATCH))
         capture, photograph = (self.lane.verify("ada", picture(face)).raw.score for face in self.ada)
         self.assertGreater(capture, photograph)

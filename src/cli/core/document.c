@@ -68,7 +68,10 @@ static void document_print_remarks(const Biomatch__V1__DocumentVerdict *document
 	for (size_t i = 0; i < document->n_remarks; i++) {
 		const Biomatch__V1__DocumentRemark *remark = document->remarks[i];
 
-		if (remark->finding != document->finding)
+		if (*remark->field)
+			print_fact("malformed", "%s: send the chip's whole file, as it was read",
+				   remark->field);
+		else if (remark->finding != document->finding)
 			print_fact("remark", "%s",
 				   enum_text(&biomatch__v1__document_finding__descriptor,
 					     (int)remark->finding, "DOCUMENT_FINDING_"));

@@ -18,7 +18,7 @@ bool dg2_recognise(struct bytes file)
 int dg2_find_record(struct bytes dg2, struct bytes *data)
 {
 	struct bytes templates, count, template;
-	int error = tlv_only(dg2, TAG_DG2, &templates);
+	int error = tlv_expect(&dg2, TAG_DG2, &templates);
 
 	if (!error)
 		error = tlv_find(templates, TAG_TEMPLATES, &templates);

@@ -31,7 +31,8 @@ struct document_picture {
 bool document_recognise(struct bytes file);
 /*
  * The first picture of the first face in a whole file. Lengths in BER are definite, of at most
- * four bytes, and every one must fit in what encloses it; nothing may follow.
+ * four bytes, and every one must fit in what encloses it. Bytes behind the length that a file or
+ * a record states are padding, and are not read.
  */
 int document_find_picture(struct bytes file, struct document_picture *out) BM_MUST_CHECK;
 /*

@@ -108,10 +108,8 @@ static int record_find_fac(struct bytes in, struct bytes *picture)
 	if (in.len < HEADER_030)
 		return BM_EDG2;
 	newer = !memcmp(header + MAGIC, "030", 4);
-	/* The record's end is where what encloses it ends: nothing may follow. */
 	if ((!newer && memcmp(header + MAGIC, "010", 4) != 0) ||
-	    bytes_get_be32(header + 8) > in.len ||
-	    in.len - bytes_get_be32(header + 8) > MAX_SHORT ||
+	    record_limit(&in, bytes_get_be32(header + 8)) ||
 	    record_skip(&in, newer ? HEADER_030 : HEADER_010))
 		return BM_EDG2;
 	return newer ? record_find_030(in, picture) : record_find_010(in, picture);
@@ -168,9 +166,9 @@ static int record_find_block(struct bytes data, struct bytes *picture, enum face
 	int error = 0;
 
 	if (data.data[0] == TAG_PROFILE)
-		error = tlv_only(data, TAG_PROFILE, &data);
+		error = tlv_expect(&(struct bytes){data.data, data.len}, TAG_PROFILE, &data);
 	if (!error)
-		error = tlv_only(data, TAG_BLOCK, &data);
+		error = tlv_expect(&(struct bytes){data.data, data.len}, TAG_BLOCK, &data);
 	for (size_t i = 0; !error && i < sizeof(path) / sizeof(path[0]); i++) {
 		error = tlv_find(data, path[i], &data);
 		if (!error && path[i] == TAG_SEQUENCE && !tlv_find(data, TAG_PAD, &pad))

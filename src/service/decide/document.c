@@ -41,9 +41,10 @@ static const Biomatch__V1__DocumentResult results[] = {
 	[PASSIVE_NOT_AUTHENTIC] = BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_NOT_AUTHENTIC,
 };
 
-int document_prepare_chip(struct service_call *call, struct document *document, const char *dg2,
-			  const char *sod)
+int document_prepare_chip(struct service_call *call, struct document *document,
+			  const char *const fields[PASSIVE_FILES])
 {
+	const char *sod = fields[PASSIVE_FILE_SOD], *dg2 = fields[PASSIVE_FILE_DG2];
 	const Biomatch__V1__Document *files = &document->files;
 	Biomatch__V1__Image image = BIOMATCH__V1__IMAGE__INIT;
 	Biomatch__V1__Probe reference = BIOMATCH__V1__PROBE__INIT;
@@ -52,8 +53,11 @@ int document_prepare_chip(struct service_call *call, struct document *document, 
 		return call_fail(call, BM_EMISSING, sod, NULL);
 	if (files->sod.len > PASSIVE_MAX_SOD)
 		return call_fail(call, BM_ETOOBIG, sod, NULL);
+	document->fields = fields;
 	call->request.input = (struct bytes){files->sod.data, files->sod.len};
-	image.data = files->dg2;
+	/* Attempts are counted by these bytes, so other padding must not make another passport. */
+	image.data.data = files->dg2.data;
+	image.data.len = passive_trim_dg2((struct bytes){files->dg2.data, files->dg2.len}).len;
 	reference.kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
 	reference.image = &image;
 	return probe_prepare(call, &reference, dg2, PROBE_GIVEN, &document->compare.reference);
@@ -61,6 +65,8 @@ int document_prepare_chip(struct service_call *call, struct document *document, 
 
 static int document_prepare(struct service_call *call)
 {
+	static const char *const fields[] = {
+		[PASSIVE_FILE_SOD] = "sod", [PASSIVE_FILE_DG2] = "dg2", [PASSIVE_FILE_DG1] = "dg1"};
 	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
 	struct document *document = call->state;
 	int error = compare_allow(call, request->purpose);
@@ -74,7 +80,7 @@ static int document_prepare(struct service_call *call)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
 				      &document->compare.probe);
 	if (!error)
-		error = document_prepare_chip(call, document, "dg2", "sod");
+		error = document_prepare_chip(call, document, fields);
 	return error ? error
 		     : compare_prepare_age(call, request->age, request->reference_captured_at,
 					   &document->compare);
@@ -133,25 +139,43 @@ static int document_face(struct service_call *call, struct faceworker *worker)
 	return document_run(call, worker, call->state);
 }
 
-static int document_add_remarks(struct service_call *call, uint32_t found,
+static int document_add_remark(struct service_call *call, enum passive_finding finding,
+			       Biomatch__V1__DocumentCheck check, const char *field,
+			       Biomatch__V1__DocumentVerdict *out)
+{
+	Biomatch__V1__DocumentRemark *remark =
+		call_message(call, &biomatch__v1__document_remark__descriptor);
+
+	if (!remark)
+		return BM_ENOMEM;
+	remark->check = check;
+	remark->finding = findings[finding].wire;
+	remark->field = (char *)(uintptr_t)field;
+	out->remarks[out->n_remarks++] = remark;
+	return 0;
+}
+
+static int document_add_remarks(struct service_call *call, const struct document *document,
 				Biomatch__V1__DocumentVerdict *out)
 {
-	out->remarks = call_alloc(call, PASSIVE_FINDINGS * sizeof(*out->remarks));
-	if (!out->remarks)
-		return BM_ENOMEM;
-	for (unsigned i = 0; i < PASSIVE_FINDINGS; i++) {
-		Biomatch__V1__DocumentRemark *remark;
+	const struct passive_verdict *verdict = &document->verdict;
+	int error;
 
-		if (!(found & 1u << i))
-			continue;
-		remark = call_message(call, &biomatch__v1__document_remark__descriptor);
-		if (!remark)
-			return BM_ENOMEM;
-		remark->check = findings[i].check;
-		remark->finding = findings[i].wire;
-		out->remarks[out->n_remarks++] = remark;
+	out->remarks = call_alloc(call, (PASSIVE_FILES + PASSIVE_FINDINGS) * sizeof(*out->remarks));
+	error = out->remarks ? 0 : BM_ENOMEM;
+	for (unsigned file = 0; !error && file < PASSIVE_FILES; file++) {
+		if (verdict->malformed & 1u << file)
+			error = document_add_remark(call, PASSIVE_MALFORMED,
+						    file == PASSIVE_FILE_SOD
+							    ? findings[PASSIVE_MALFORMED].check
+							    : CHECK(DATA_GROUP_INTEGRITY),
+						    document->fields[file], out);
 	}
-	return 0;
+	for (unsigned i = PASSIVE_MALFORMED + 1; !error && i < PASSIVE_FINDINGS; i++) {
+		if (verdict->findings & 1u << i)
+			error = document_add_remark(call, i, findings[i].check, "", out);
+	}
+	return error;
 }
 
 static void document_count(struct service_call *call, const struct passive_verdict *verdict)
@@ -185,7 +209,7 @@ int document_report(struct service_call *call, struct document *document,
 	(*out)->country = verdict->country;
 	call->outcome.document = findings[verdict->finding].name;
 	document_count(call, verdict);
-	return document_add_remarks(call, verdict->findings, *out);
+	return document_add_remarks(call, document, *out);
 }
 
 static int document_decide(struct service_call *call, struct outcome *outcome)

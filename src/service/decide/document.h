@@ -9,13 +9,14 @@
 struct document {
 	struct compare compare;
 	Biomatch__V1__Document files;
+	const char *const *fields;    /* of the request, for each passive_file */
 	const Biomatch__V1__Age *age; /* as the request states it; may be NULL */
 	struct passive_verdict verdict;
 };
 
-/* The prepare stage for the files of a chip, which the request has under these names. */
-int document_prepare_chip(struct service_call *call, struct document *document, const char *dg2,
-			  const char *sod) BM_MUST_CHECK;
+/* The prepare stage for the files of a chip, which the request has under these constant names. */
+int document_prepare_chip(struct service_call *call, struct document *document,
+			  const char *const fields[PASSIVE_FILES]) BM_MUST_CHECK;
 /* The face stage: authenticates the chip, if there is one, and runs both probes. */
 int document_run(struct service_call *call, struct faceworker *worker,
 		 struct document *document) BM_MUST_CHECK;

@@ -48,6 +48,9 @@ static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1
 static int enrol_prepare_document(struct service_call *call, const Biomatch__V1__Document *from,
 				  struct document *document)
 {
+	static const char *const fields[] = {[PASSIVE_FILE_SOD] = "document.sod",
+					     [PASSIVE_FILE_DG2] = "document.dg2",
+					     [PASSIVE_FILE_DG1] = "document.dg1"};
 	const bool has_chip = from->dg2.len || from->sod.len || from->dg1.len;
 	int error;
 
@@ -58,7 +61,7 @@ static int enrol_prepare_document(struct service_call *call, const Biomatch__V1_
 	error = allow_operation(call, call->attempts.counted_as, NULL);
 	if (error)
 		return error;
-	return has_chip ? document_prepare_chip(call, document, "document.dg2", "document.sod")
+	return has_chip ? document_prepare_chip(call, document, fields)
 			: probe_prepare(call, from->picture, "document.picture", PROBE_GIVEN,
 					&document->compare.reference);
 }

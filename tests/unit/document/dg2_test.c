@@ -182,7 +182,18 @@ static void test_cut_and_longer(void **state)
 		for (size_t cut = 0; cut < files[i].len; cut++)
 			assert_int_equal(find(files[i].data, cut, &at, &len), BM_EDG2);
 		dg2_put(&files[i], files[i].len, "", 1);
-		assert_refused(files[i]);
+		assert_found(files[i]);
+	}
+	for (size_t more = 9; more < 100; more += 9) {
+		struct dg2 records[2] = {0};
+
+		dg2_add_record(&records[0], picture, 0);
+		dg2_add_record_2011(&records[1], picture, 0);
+		for (size_t i = 0; i < 2; i++) {
+			for (size_t n = 0; n < more; n++)
+				dg2_put(&records[i], records[i].len, "\x5c", 1);
+			assert_found(records[i]);
+		}
 	}
 	assert_false(document_recognise((struct bytes){NULL, 0}));
 }

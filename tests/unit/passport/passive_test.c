@@ -15,7 +15,7 @@
 
 #define DAY 86400L
 
-static const char picture[] = "what stands for a data group with a picture in it";
+static const char picture[] = "\x75\x32what stands for a data group with a picture in it";
 
 struct country {
 	char dir[64], csca_path[96], crl_path[96];
@@ -166,9 +166,9 @@ static void test_every_byte_counts(void **state)
 		changed[i] ^= 1;
 		assert_int_equal(
 			check_at(c, sod, (struct bytes){changed, sizeof(changed)}, 0).finding,
-			PASSIVE_DIGEST);
+			i < 2 ? PASSIVE_MALFORMED : PASSIVE_DIGEST);
 		assert_int_equal(check_at(c, sod, (struct bytes){changed, i}, 0).finding,
-				 PASSIVE_DIGEST);
+				 PASSIVE_MALFORMED);
 	}
 	/* The security object: a bit of it is changed, or it ends early. */
 	for (size_t i = 0; i < sod.len; i++) {
@@ -194,11 +194,41 @@ static void test_bytes_behind_the_end(void **state)
 	assert_non_null(longer);
 	memcpy(longer, sod.data, sod.len);
 	assert_int_equal(check_at(c, (struct bytes){longer, sod.len + 1}, dg2(), 0).finding,
-			 PASSIVE_MALFORMED);
+			 PASSIVE_NOTHING);
 	assert_int_equal(check_at(c, (struct bytes){longer, PASSIVE_MAX_SOD + 1}, dg2(), 0).finding,
 			 PASSIVE_MALFORMED);
 	assert_int_equal(check_at(c, (struct bytes){0}, dg2(), 0).finding, PASSIVE_MALFORMED);
 	free(longer);
+	free((void *)(uintptr_t)sod.data);
+}
+
+/* Seeded padding: it may be signed or not, and never hides a change. */
+static void test_padded_groups(void **state)
+{
+	struct country *c = *state;
+	const struct sod_signing how = {.signer = &c->signer};
+	struct bytes sod = sod_sign(&how, dg2());
+	uint8_t file[sizeof(picture) + 40];
+	unsigned seed = 1;
+
+	for (size_t len = sizeof(picture) + 1; len <= sizeof(file); len++) {
+		const struct bytes padded = {file, len};
+		struct bytes with_padding;
+
+		memcpy(file, picture, sizeof(picture));
+		for (size_t i = sizeof(picture); i < len; i++)
+			file[i] = (uint8_t)rand_r(&seed);
+		with_padding = sod_sign(&how, padded);
+		assert_int_equal(passive_trim_dg2(padded).len, sizeof(picture));
+		assert_int_equal(check_at(c, sod, padded, 0).finding, PASSIVE_NOTHING);
+		assert_int_equal(check_at(c, with_padding, padded, 0).finding, PASSIVE_NOTHING);
+		file[2 + len % (sizeof(picture) - 2)] ^= 1;
+		assert_int_equal(check_at(c, sod, padded, 0).finding, PASSIVE_DIGEST);
+		assert_int_equal(check_at(c, with_padding, padded, 0).finding, PASSIVE_DIGEST);
+		free((void *)(uintptr_t)with_padding.data);
+	}
+	assert_int_equal(check_at(c, sod, bytes_of_text("\xff\xd8\xff a JPEG"), 0).malformed,
+			 1u << PASSIVE_FILE_DG2);
 	free((void *)(uintptr_t)sod.data);
 }
 
@@ -270,7 +300,8 @@ static void test_signers(void **state)
 static void test_signature_of_another(void **state)
 {
 	struct country *c = *state;
-	const char other_picture[] = "another's data group";
+	const char other_picture[] = "\x75\x15"
+				     "another's data group";
 	struct bytes other = {(const uint8_t *)other_picture, sizeof(other_picture)};
 	struct bytes sod = sod_sign(&(struct sod_signing){.signer = &c->signer}, dg2());
 	struct bytes others = sod_sign(&(struct sod_signing){.signer = &c->signer}, other);
@@ -381,6 +412,7 @@ int main(void)
 		cmocka_unit_test(test_what_is_signed_is_authentic),
 		TEST(test_every_byte_counts),
 		TEST(test_bytes_behind_the_end),
+		TEST(test_padded_groups),
 		TEST(test_signers),
 		TEST(test_signature_of_another),
 		TEST(test_times),

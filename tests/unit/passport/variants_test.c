@@ -17,8 +17,8 @@
 	"L898902C36D<<7408122F1204159ZE184226B<<<<<10"
 
 static const struct bytes dg1 = {(const uint8_t *)"\x61\x5b\x5f\x1f\x58" ZONE, 93};
-static const struct bytes dg2 = {(const uint8_t *)"the holder", 10};
-static const struct bytes other_dg2 = {(const uint8_t *)"the forger", 10};
+static const struct bytes dg2 = {(const uint8_t *)"\x75\x0athe holder", 12};
+static const struct bytes other_dg2 = {(const uint8_t *)"\x75\x0athe forger", 12};
 
 /* The DigestInfo of an RSA signature. The last two have room for a forger's bytes. */
 enum form { STANDARD, WITHOUT_NULL, WITH_PARAMETER, WITH_TAIL };
