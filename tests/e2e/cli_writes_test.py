@@ -73,6 +73,13 @@ class Writes(Served):
         released = r"^people\talias\t\S+\tDUPLICATE\t" + case
         self.assertRegex(self.desk("referrals", "people", "alias"), released + "\n$")
         self.assertRegex(self.desk("referrals", "people", "alias", "--wide"), released + "\tENROLMENT\tbiomatch://example/hall/lane/1\n$")
+        for gallery in [], ["people"]:
+            self.assertRegex(self.desk("referrals", *gallery, "--barred"), released + "\n$")
+        screen, terminal = os.openpty()
+        with open(screen, "rb", 0) as shown, open(terminal, "wb"):
+            subprocess.run([BUILD + "/biomatch", "cases", "referrals", "--purpose=desk", *self.client_options(self.daemon.port, "admin")],
+                           stdout=terminal, check=True)
+            self.assertRegex(shown.readline() + shown.readline(), rb"alias .* DUPLICATE .* ENROLMENT")
         # One command uses one of the two attempts, however often it runs.
         misuse = "enrol", "people", "ada", BEA, "--document=" + HER_DOCUMENT
         self.assertRegex(self.cli(3, *misuse), "comparison +NO_MATCH")

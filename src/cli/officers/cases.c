@@ -704,8 +704,8 @@ static void cases_add_referral(struct table *table, const Biomatch__V1__Standing
 		  referral->endpoint, NULL);
 }
 
-/* Adds the referrals to the table, or without one prints them at once. */
-static int cases_list_referrals(struct cli *cli, struct table *table)
+/* Adds the referrals or the bars to the table, or without one prints them at once. */
+static int cases_list_referrals(struct cli *cli, bool barred, struct table *table)
 {
 	Biomatch__V1__ListReferralsRequest request = BIOMATCH__V1__LIST_REFERRALS_REQUEST__INIT;
 	const Biomatch__V1__ListReferralsResponse *page;
@@ -715,6 +715,7 @@ static int cases_list_referrals(struct cli *cli, struct table *table)
 
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.page_token = token;
+	request.barred = barred;
 	if (cli->options.n_args > 0)
 		request.gallery = cli->options.args[0];
 	if (cli->options.n_args > 1)
@@ -726,6 +727,13 @@ static int cases_list_referrals(struct cli *cli, struct table *table)
 			return result;
 		page = (const void *)reply;
 		for (size_t i = 0; !result && i < page->n_referrals; i++) {
+			if (barred &&
+			    page->referrals[i]->reason != BIOMATCH__V1__REASON__REASON_DUPLICATE) {
+				fputs("biomatch: barred ids are not listed, because the service is "
+				      "older than 1.6.0\n",
+				      stderr);
+				return EXIT_DONE;
+			}
 			if (table)
 				cases_add_referral(table, page->referrals[i]);
 			else
@@ -737,19 +745,34 @@ static int cases_list_referrals(struct cli *cli, struct table *table)
 	return result;
 }
 
-/* Scripts rely on the released columns, so only a person gets the table. */
+/* The list of one subject has its bars anyway. */
+static int cases_list_all_referrals(struct cli *cli, struct table *table)
+{
+	const int result = cases_list_referrals(cli, false, table);
+
+	if (result || cli->options.n_args > 1)
+		return result;
+	if (table || cli->options.barred)
+		return cases_list_referrals(cli, true, table);
+	if (isatty(STDERR_FILENO))
+		fputs("biomatch: add --barred for the ids that are barred as second identities\n",
+		      stderr);
+	return EXIT_DONE;
+}
+
+/* Scripts rely on the released rows and columns, so only a person gets the table. */
 int run_cases_referrals(struct cli *cli)
 {
 	struct table *table;
 	int result;
 
 	if (cli->options.json || !isatty(STDOUT_FILENO))
-		return cases_list_referrals(cli, NULL);
+		return cases_list_all_referrals(cli, NULL);
 	table = table_new(cli->options.wide ? 7 : 6);
 	if (!table)
 		return cli_fail_file(cli, "print the referrals", BM_ENOMEM);
 	table_add(table, "gallery", "subject", "until", "cause", "case", "stops", "endpoint", NULL);
-	result = cases_list_referrals(cli, table);
+	result = cases_list_all_referrals(cli, table);
 	if (!result)
 		table_print(table);
 	table_free(table);

@@ -73,9 +73,13 @@ static int list_referrals_of_all(struct referrals_walk walk,
 				 Biomatch__V1__ListReferralsResponse *out)
 {
 	const char *after = call_text(walk.call, "page_token");
-	char *token = walk.name + strlen(REFERRALS_PREFIX);
+	const Biomatch__V1__ListReferralsRequest *request =
+		(const void *)walk.call->request.message;
+	const char *prefix = request->barred ? BARRED_PREFIX : REFERRALS_PREFIX;
+	char *token = walk.name + strlen(prefix);
 
-	items_name_timed(REFERRALS_PREFIX, clock_earliest_ms(), "", walk.name);
+	walk.scopes = request->barred ? SCOPE(ENROLMENT) : SCOPE(MATCHES);
+	items_name_timed(prefix, clock_earliest_ms(), "", walk.name);
 	if (strcmp(after, token) > 0)
 		snprintf(token, CASE_ID_LEN + 1, "%s", after);
 	if (list_referrals_fill(&walk, out))
