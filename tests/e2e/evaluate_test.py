@@ -82,6 +82,8 @@ class ListTest(Evaluated):
         for line in re.search("```text\n(.*?)```", read(ROOT + "/docs/evaluate.md").decode(), re.S)[1].splitlines():
             self.assertIn(line, printed)
         self.assertIn("<svg", self.page())
+        networks = yaml.safe_load(read(PACK + "/manifest.yaml"))["liveness"].get("networks", ["one"])
+        self.assertEqual("only one network" in self.page(), len(networks) == 1)
         self.assertNotRegex(self.page(), "<img|<script|<link|base64")
 
     def test_a_spreadsheets_list_with_bad_rows_and_hostile_text(self):

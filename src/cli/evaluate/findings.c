@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "evaluation.h"
+#include "policy/review.h"
 
 /* The daemon takes no sample of fewer people (docs/accuracy.md#your-own-people). */
 #define FINDINGS_LEAST_SAMPLE 60
@@ -132,6 +133,15 @@ static void findings_note_list(const struct evaluation *e, json_t **notes)
 		     FINDINGS_LEAST_SAMPLE);
 }
 
+static bool findings_has_one_network(const struct evaluation *e)
+{
+	for (const struct side *s = e->sides; s < e->sides + e->n_sides; s++) {
+		if (s->pack->n_liveness == 1 && policy_trusts_networks(s->policy, s->purpose))
+			return true;
+	}
+	return false;
+}
+
 static void findings_note_cameras(const struct evaluation *e, json_t **notes)
 {
 	const struct side *side = e->sides;
@@ -155,6 +165,9 @@ static void findings_note_cameras(const struct evaluation *e, json_t **notes)
 		     "be stopped.");
 	findings_add(notes, judges && by_camera,
 		     "Captures count as live at sites whose cameras judge liveness themselves.");
+	findings_add(notes, findings_has_one_network(e),
+		     "Liveness was judged by only one network. A pack with three stops far more "
+		     "attacks, and gives other figures; see docs/liveness.md#the-networks.");
 	findings_add(notes, judges && by_default,
 		     "Liveness has the pack's default threshold. Commissioning will give each "
 		     "camera its own.");
