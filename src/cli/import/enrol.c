@@ -245,6 +245,8 @@ int run_enrol(struct cli *cli)
 		wrong = "--capture is for one file";
 	else if (o->n_args == 3 && (o->list || o->dry_run))
 		wrong = "--list and --dry-run are for a folder";
+	else if (o->flat && (o->n_args == 3 || o->list))
+		wrong = "--flat is for a folder without a --list";
 	else if (o->n_args == 3 && o->enrol_erased)
 		wrong = "--enrol-erased is for a folder; one file is enrolled without it";
 	else if (!o->list && (o->columns.n || o->dates || o->encoding))

@@ -1,7 +1,8 @@
 /*
  * enrol of a folder, with or without a list. Items pass in batches, so memory does not grow with
- * their number: source -> lookup -> erased -> upload -> report and summary. Only the service knows
- * what is stored. So every run asks it, and an interrupted run needs no state to continue.
+ * their number: source -> lookup -> erased -> people and upload -> report and summary. Only the
+ * service knows what is stored. So every run asks it, and an interrupted run needs no state to
+ * continue.
  */
 #include <stdlib.h>
 #include <time.h>
@@ -24,6 +25,7 @@ struct import {
 	struct source source;
 	struct lookup lookup;
 	struct erased erased;
+	struct people people;
 	struct report report;
 	struct summary summary;
 	struct arena texts; /* of the items */
@@ -90,35 +92,16 @@ static void import_refuse_expired(struct import *import)
 	}
 }
 
-static bool import_is_dated_and_due(const struct item *item)
+/* A dry run only counts the people. */
+static int import_upload(struct import *import, const struct upload_job *job)
 {
-	return item->outcome == OUTCOME_NOT_DONE && item->dated == DATED_LIST;
-}
+	bool any;
+	int error = people_begin(&import->people, import->items, import->n);
 
-static bool import_has_newer(const struct import *import, const struct item *item)
-{
-	for (size_t i = 0; import_is_dated_and_due(item) && i < import->n; i++) {
-		const struct item *other = &import->items[i];
-
-		if (import_is_dated_and_due(other) && other->captured_s > item->captured_s &&
-		    !strcmp(other->subject, item->subject))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Sends each subject's newest picture before the others. If the faces differ, the service refers
- * the one that comes second, and the gates need the newest.
- */
-static void import_upload(struct import *import, const struct upload_job *job)
-{
-	for (size_t i = 0; i < import->n; i++)
-		import->items[i].waits = import_has_newer(import, &import->items[i]);
-	upload_items(import->worker, job);
-	for (size_t i = 0; i < import->n; i++)
-		import->items[i].waits = false;
-	upload_items(import->worker, job);
+	while (!error && !(error = people_next_round(&import->people, &any)) && any &&
+	       !import->folder.cli->options.dry_run && folder_goes_on(&import->folder))
+		upload_items(import->worker, job);
+	return error;
 }
 
 static void import_run_batch(struct import *import)
@@ -127,6 +110,7 @@ static void import_run_batch(struct import *import)
 				 .n = import->n,
 				 .answered = import_on_answer,
 				 .ctx = import};
+	int error;
 
 	lookup_items(&import->lookup, import->items, import->n);
 	import_refuse_expired(import);
@@ -135,10 +119,11 @@ static void import_run_batch(struct import *import)
 	erased_check(&import->erased, import->worker, import->items, import->n);
 	/* Without the right to read, the service recognises a file only by its encounter's name. */
 	job.former_names = import->report.is_former && atomic_load(&import->lookup.denied);
+	error = import_upload(import, &job);
+	if (error)
+		folder_stop_file(&import->folder, "use a temporary file", error);
 	if (import->folder.cli->options.dry_run)
 		import_rehearse(import);
-	else if (folder_goes_on(&import->folder))
-		import_upload(import, &job);
 	import_report(import, true);
 	import->n = import->reported = 0;
 	arena_reset(&import->texts);
@@ -212,10 +197,16 @@ static int import_open(struct import *import, const struct cli *cli)
 						  "nothing was enrolled: the folder has no files"});
 	result = cli->options.list ? list_open(source) : tree_open(source);
 	import->folder.n = source->n;
-	return result ? result : report_open(&import->report, cli, source->list);
+	if (result)
+		return result;
+	import->summary.people = &import->people;
+	result = people_open(&import->people, source->n);
+	if (result)
+		return cli_fail_file(cli, "write a temporary file in TMPDIR or /tmp", result);
+	return report_open(&import->report, cli, source->list);
 }
 
-static void import_print(struct import *import)
+static int import_print(struct import *import)
 {
 	summary_end_items(&import->summary);
 	if (import->source.list)
@@ -225,6 +216,7 @@ static void import_print(struct import *import)
 		print_fact("not checked",
 			   "what is stored already: the purpose may not read this gallery");
 	erased_print_gaps(&import->erased);
+	return summary_print_mixed(&import->summary);
 }
 
 static int import_run(struct import *import)
@@ -232,10 +224,13 @@ static int import_run(struct import *import)
 	int result = folder_run(&import->folder);
 
 	/* A failure that ended the run was printed already; JSON has one object. */
-	if (!import->folder.cli->options.json)
-		import_print(import);
-	else if (result == EXIT_DONE)
+	if (!import->folder.cli->options.json) {
+		const int printed = import_print(import);
+
+		result = result ?: printed;
+	} else if (result == EXIT_DONE) {
 		result = summary_print_json(&import->summary, import->report.path);
+	}
 	return result ? result : summary_exit(&import->summary);
 }
 
@@ -251,6 +246,7 @@ int run_import(struct cli *cli)
 		result = import_run(import);
 	if (report_close(&import->report) && result != EXIT_LOCAL)
 		result = cli_fail_file(cli, "write the report", BM_EIO);
+	people_close(&import->people);
 	roster_close(import->source.list);
 	inventory_close(&import->source.inventory);
 	folder_close(&import->folder);

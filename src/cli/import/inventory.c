@@ -1,6 +1,7 @@
 #include "inventory.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -160,4 +161,9 @@ int inventory_find(struct inventory *inventory, const char *file, struct invento
 		}
 	}
 	return error;
+}
+
+bool inventory_is_table(const char *file)
+{
+	return !fnmatch("*.@(csv|tsv|txt|xls|xlsx|ods|jsonl)", file, FNM_EXTMATCH | FNM_CASEFOLD);
 }

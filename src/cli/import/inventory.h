@@ -8,6 +8,7 @@
 #define CLI_IMPORT_INVENTORY_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -42,6 +43,8 @@ int inventory_each(const struct inventory *inventory,
  */
 int inventory_find(struct inventory *inventory, const char *file, struct inventory_entry *out,
 		   size_t *n) BM_MUST_CHECK;
+/* Returns whether the name is that of a list or a report, which are often kept with pictures. */
+bool inventory_is_table(const char *file);
 /* Stores the changed head of an entry. */
 int inventory_update(const struct inventory *inventory,
 		     const struct inventory_entry *entry) BM_MUST_CHECK;

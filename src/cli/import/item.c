@@ -11,7 +11,7 @@ const char *outcome_name(enum outcome outcome)
 {
 	static const char *const names[OUTCOMES] = {"NOT_DONE", "READY",     "CREATED", "EXISTS",
 						    "OUTDATED", "DUPLICATE", "REFER",   "REFUSED",
-						    "ERROR",    "LEFT_OUT",  "ERASED"};
+						    "ERROR",    "LEFT_OUT",  "ERASED",  "SKIPPED"};
 
 	return names[outcome];
 }

@@ -23,11 +23,19 @@ enum outcome {
 	OUTCOME_ERROR,    /* another run may succeed */
 	OUTCOME_LEFT_OUT, /* it has no subject */
 	OUTCOME_ERASED,   /* it was erased earlier, and the policy leaves it out */
+	OUTCOME_SKIPPED,  /* its subject seems to stand for several people */
 	OUTCOMES
 };
 
 /* The source of the time of capture. */
 enum dated { DATED_NOT_YET, DATED_LIST, DATED_OPTION, DATED_EXIF, DATED_TODAY, DATED_SOURCES };
+
+/* What the lookup has found under the item's subject. */
+enum on_file {
+	ON_FILE_UNKNOWN, /* or anything else */
+	ON_FILE_NOTHING,
+	ON_FILE_SIBLING, /* one picture, which was stored when the item's file was already there */
+};
 
 struct item_erasure {
 	Biomatch__V1__ErasureCause cause; /* 0 if none is known */
@@ -47,7 +55,8 @@ struct item {
 	int64_t undated_ms;
 
 	enum outcome outcome;
-	bool waits; /* for the answer about a newer picture of its subject */
+	enum on_file on_file;
+	bool waits; /* for the answer about another picture of its subject */
 	bool sent;
 	unsigned superseded;
 	struct item_erasure erasure;

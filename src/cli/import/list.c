@@ -1,5 +1,4 @@
 /* The items of a list: one for each row, then the files that no row names. */
-#include <fnmatch.h>
 #include <stdlib.h>
 
 #include "cli/core/roster.h"
@@ -115,9 +114,7 @@ static int list_visit_file(void *ctx, const struct inventory_entry *entry)
 	const struct source *source = ctx;
 	struct item item;
 
-	/* Lists and reports are often kept with the pictures. */
-	if (entry->head.row || !fnmatch("*.@(csv|tsv|txt|xls|xlsx|ods|jsonl)", entry->file,
-					FNM_EXTMATCH | FNM_CASEFOLD))
+	if (entry->head.row || inventory_is_table(entry->file))
 		return 0;
 	item_init(&item, &source->cli->options, entry->file);
 	if (entry->head.fault)

@@ -114,6 +114,27 @@ static void lookup_compare(const struct folder *folder, struct item *item,
 	}
 }
 
+/* Whether a file was in its folder at a time. */
+static bool lookup_was_there(const struct folder *folder, const char *file, int64_t at_ms)
+{
+	char path[2 * PATH_MAX];
+	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/%s", folder->path, file);
+	return !stat(path, &status) &&
+	       status.st_ctim.tv_sec * 1000 + status.st_ctim.tv_nsec / 1000000 < at_ms;
+}
+
+static bool lookup_has_sibling(const struct folder *folder, const struct item *item,
+			       const Biomatch__V1__GetSubjectResponse *subject)
+{
+	int64_t stored_ms;
+
+	return subject->n_encounters == 1 && subject->encounters[0]->enrolled_at &&
+	       !wire_time_ms(subject->encounters[0]->enrolled_at, &stored_ms) &&
+	       lookup_was_there(folder, item->file, stored_ms);
+}
+
 static void lookup_item(struct lookup_thread *t, struct item *item)
 {
 	const Biomatch__V1__GetSubjectResponse *subject = lookup_subject(t, item, item->subject);
@@ -125,8 +146,13 @@ static void lookup_item(struct lookup_thread *t, struct item *item)
 		if (subject)
 			item->subject = item->written_subject;
 	}
-	if (subject)
+	if (subject) {
+		if (lookup_has_sibling(t->worker.folder, item, subject))
+			item->on_file = ON_FILE_SIBLING;
 		lookup_compare(t->worker.folder, item, subject);
+	} else if (!atomic_load(&t->lookup->denied)) {
+		item->on_file = ON_FILE_NOTHING;
+	}
 }
 
 /* Looks the next item up; false at the end. */
@@ -158,17 +184,6 @@ static size_t lookup_threads_for(const struct lookup *lookup)
 	for (size_t i = 0; i < lookup->n; i++)
 		open += lookup->items[i].outcome == OUTCOME_NOT_DONE;
 	return open / LOOKUP_ITEMS_A_THREAD < most ? open / LOOKUP_ITEMS_A_THREAD : most;
-}
-
-/* Whether a file was in its folder at a time. */
-static bool lookup_was_there(const struct folder *folder, const char *file, int64_t at_ms)
-{
-	char path[2 * PATH_MAX];
-	struct stat status;
-
-	snprintf(path, sizeof(path), "%s/%s", folder->path, file);
-	return !stat(path, &status) &&
-	       status.st_ctim.tv_sec * 1000 + status.st_ctim.tv_nsec / 1000000 < at_ms;
 }
 
 /*

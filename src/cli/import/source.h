@@ -1,6 +1,6 @@
 /*
- * Where the items of an import come from: a folder for each subject (tree.c), or a list (list.c).
- * An item that cannot be sent comes with its outcome. Its texts last until take returns.
+ * Where the items of an import come from: a folder or a file for each subject (tree.c), or a list
+ * (list.c). An item that cannot be sent comes with its outcome. Its texts last until take returns.
  */
 #ifndef CLI_IMPORT_SOURCE_H
 #define CLI_IMPORT_SOURCE_H

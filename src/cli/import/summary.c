@@ -1,6 +1,7 @@
 #include "summary.h"
 
 #include "base/clock.h"
+#include "cli/core/local.h"
 
 /* Items that get a line on the screen, where a report has all. */
 #define SUMMARY_MAX_NAMED 20
@@ -68,6 +69,29 @@ static double summary_seconds(const struct summary *summary)
 	return (double)(clock_monotonic_ns() - summary->folder->start_ns) / CLOCK_NS_PER_SEC;
 }
 
+static int summary_add_mixed(void *list, const char *subject, const char *first_file,
+			     const struct person *person)
+{
+	return json_array_append_new(list,
+				     json_pack("{s:o, s:o, s:I, s:I}", "subject",
+					       text_json(subject), "file", text_json(first_file),
+					       "stored", (json_int_t)person->stored, "differ",
+					       (json_int_t)person->mixed + person->referred))
+		       ? BM_ENOMEM
+		       : 0;
+}
+
+/* Returns NULL after an error. */
+static json_t *summary_mixed_json(const struct summary *summary)
+{
+	json_t *list = json_array();
+
+	if (list && !people_each_mixed(summary->people, summary_add_mixed, list))
+		return list;
+	json_decref(list);
+	return NULL;
+}
+
 int summary_print_json(const struct summary *summary, const char *report)
 {
 	const size_t *counts = summary->counts;
@@ -93,9 +117,13 @@ int summary_print_json(const struct summary *summary, const char *report)
 		{"superseded", summary->superseded},
 		{"erased", counts[OUTCOME_ERASED]},
 		{"brought_back", summary->returned},
+		{"people", summary->people->n},
+		{"skipped_mixed", counts[OUTCOME_SKIPPED]},
 	};
-	json_t *root = json_pack("{s:o, s:f, s:o}", "reasons", folder_tally_json(&summary->tally),
-				 "seconds", summary_seconds(summary), "report", text_json(report));
+	json_t *root =
+		json_pack("{s:o, s:f, s:o, s:o}", "reasons", folder_tally_json(&summary->tally),
+			  "seconds", summary_seconds(summary), "report", text_json(report), "mixed",
+			  summary_mixed_json(summary));
 	int result = 0;
 
 	for (size_t i = 0; !result && i < sizeof(fields) / sizeof(fields[0]); i++)
@@ -162,6 +190,24 @@ static void summary_print_erased(const struct summary *summary)
 			   summary->returned);
 }
 
+static void summary_print_people(const struct summary *summary)
+{
+	if (summary->people->n == 1 && summary->folder->n > 1 &&
+	    !summary->folder->cli->options.list && !summary->folder->cli->options.flat)
+		print_fact("people", "1; if each file shows another person, name the folder that "
+				     "holds them, with --flat");
+	else
+		print_fact("people", "%zu", summary->people->n);
+}
+
+static const char *summary_left_out_cause(const struct options *o)
+{
+	if (o->list)
+		return "have no subject in the list";
+	return o->flat ? "are in subfolders, which --flat does not read"
+		       : "are not in a subject's folder, as in FOLDER/SUBJECT/PICTURE";
+}
+
 void summary_print(const struct summary *summary, const char *report)
 {
 	const struct folder *folder = summary->folder;
@@ -169,6 +215,7 @@ void summary_print(const struct summary *summary, const char *report)
 
 	print_fact(o->list ? "rows" : "files", "%zu in %.1f s", folder->n,
 		   summary_seconds(summary));
+	summary_print_people(summary);
 	summary_print_new(summary);
 	summary_print_erased(summary);
 	if (!o->dry_run) {
@@ -188,8 +235,10 @@ void summary_print(const struct summary *summary, const char *report)
 			      "run the same command again to retry them");
 	if (summary->counts[OUTCOME_LEFT_OUT])
 		print_fact("left out", "%zu files that %s", summary->counts[OUTCOME_LEFT_OUT],
-			   o->list ? "have no subject in the list"
-				   : "are not in a subject's folder, as in FOLDER/SUBJECT/PICTURE");
+			   summary_left_out_cause(o));
+	if (summary->counts[OUTCOME_SKIPPED])
+		print_fact("skipped", "%zu files of names that seem to stand for several people",
+			   summary->counts[OUTCOME_SKIPPED]);
 	if (summary->warnings)
 		print_fact("warnings", "%zu", summary->warnings);
 	folder_tally_print(&summary->tally, "warning");
@@ -198,6 +247,33 @@ void summary_print(const struct summary *summary, const char *report)
 			   folder->n - folder->done);
 	if (*report)
 		print_fact("report", "%s", report);
+}
+
+static int summary_print_one_mixed(void *gallery, const char *subject, const char *first_file,
+				   const struct person *person)
+{
+	char name[512], file[512], more[48] = "";
+
+	text_clean(subject, name, sizeof(name));
+	text_clean(first_file, file, sizeof(file));
+	if (person->stored > 1)
+		snprintf(more, sizeof(more), " and %u more", person->stored - 1);
+	print_fact("mixed",
+		   "stored as the person %s: %s%s; %u files of that name show another face", name,
+		   file, more, person->mixed + person->referred);
+	print_fact("",
+		   "if that is no person, erase it and its cases: biomatch subject delete %s %s",
+		   QUOTED(gallery), QUOTED(name));
+	return 0;
+}
+
+int summary_print_mixed(const struct summary *summary)
+{
+	const struct cli *cli = summary->folder->cli;
+	const int error =
+		people_each_mixed(summary->people, summary_print_one_mixed, cli->options.args[0]);
+
+	return error ? cli_fail_file(cli, "read a temporary file", error) : EXIT_DONE;
 }
 
 int summary_exit(const struct summary *summary)

@@ -2,10 +2,11 @@
 #ifndef CLI_IMPORT_SUMMARY_H
 #define CLI_IMPORT_SUMMARY_H
 
-#include "item.h"
+#include "people.h"
 
 struct summary {
 	const struct folder *folder;
+	struct people *people;
 	size_t counts[OUTCOMES], dated[DATED_SOURCES];
 	size_t skipped;            /* those that exist and were not sent */
 	size_t named;              /* items with a reason, other than ITEM_ERASED */
@@ -21,6 +22,9 @@ void summary_add(struct summary *summary, const struct item *item);
 void summary_end_items(const struct summary *summary);
 /* report is its path; "" for none. */
 void summary_print(const struct summary *summary, const char *report);
+/* Says what was stored under each name that seems to stand for several people. Returns an exit
+ * code. */
+int summary_print_mixed(const struct summary *summary) BM_MUST_CHECK;
 int summary_print_json(const struct summary *summary, const char *report) BM_MUST_CHECK;
 int summary_exit(const struct summary *summary);
 
