@@ -19,6 +19,8 @@ purposes:
     # One stranger in 100 may be taken for somebody, and one in 10,000 for the holder of a badge.
     target_fpir: 0.01
     target_fmr: 0.0001
+    # A small office is searched as strictly as a large one. Without this line, a fifth of the strangers can get in.
+    search_fmr: 0.000002
     # A walker is searched at once, and again with a better picture. The rate above holds for both searches together.
     early_search: true
     # Good prints and screens can pass a colour camera. Remove pad_threshold to commission each door's own threshold.

@@ -69,6 +69,10 @@
 #                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
 #                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
 #                    compare and verify_document.
+#   search_fmr       For a purpose that admits people by a search: the share of strangers that Identify and Walk may
+#                    take for any one subject, however few people are searched. Frames and references share it, as far
+#                    as the calibration reaches. Verify and searches for duplicates ignore it. Never give it to a watch
+#                    list. See docs/doors.md#a-small-office. From 1e-12 to 0.1. Default: none. For identify and walk.
 #   refer_fmr        A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores
 #                    between the two are REFER (UNCERTAIN), for lanes with an officer. From 1e-12 to 0.1. Default: none.
 #                    For verify, compare and verify_document.
@@ -502,6 +506,9 @@ purposes:
     galleries: [residents]
     # However short the list, nobody on it is compared more loosely than this.
     target_fmr: 0.0001
+    # This relies on a large gallery, whose neighbours correct the scores. A pilot with a few hundred people or fewer
+    # needs 0.000002 here, or it admits far more strangers than its target (docs/doors.md#a-small-office).
+    search_fmr: 0.0001
     target_fpir: 0.01
     gallery_size: 1500
     max_candidates: 2

@@ -146,6 +146,7 @@ struct policy_purpose {
 	size_t n_galleries;
 	uint64_t operations;   /* 1 << enum policy_operation */
 	double target_fmr;     /* of comparisons; the loosest one in a search for a name */
+	double search_fmr;     /* a stricter floor of Identify and Walk; 0 for none */
 	double refer_fmr;      /* scores between the two are referred; 0 for none */
 	double target_fpir;    /* Identify and its like and the duplicate check, over all references
 				  searched */

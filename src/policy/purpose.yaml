@@ -68,6 +68,18 @@ target_fmr:
   text: >-
     The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each subject beside
     target_fpir, so that a short list is no weaker than a verification.
+search_fmr:
+  words: FMR of searches
+  quiet: true
+  kind: rate
+  range: [1e-12, 0.1]
+  for: [identify, walk]
+  share_of: stranger
+  doubt: above 0.002
+  text: >-
+    For a purpose that admits people by a search: the share of strangers that Identify and Walk may take for any one
+    subject, however few people are searched. Frames and references share it, as far as the calibration reaches. Verify
+    and searches for duplicates ignore it. Never give it to a watch list. See docs/doors.md#a-small-office.
 refer_fmr:
   words: FMR for REFER
   kind: rate

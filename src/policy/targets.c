@@ -81,11 +81,27 @@ static int targets_check_fpir(struct policy_loader *l, const struct yaml_value *
 		l->pack->calibration_id, smallest, least, 1 / least);
 }
 
+/* Frames and references share the floor only as far as the calibration reaches, so one counts. */
+static int targets_check_floor(struct policy_loader *l, const struct yaml_value *map,
+			       const struct policy_purpose *p)
+{
+	double smallest;
+	float score;
+
+	if (!p->search_fmr || !pack_threshold(l->pack, p->search_fmr, &score, &smallest))
+		return 0;
+	return POLICY_FAIL(
+		l, yaml_find(map, "search_fmr"),
+		"search_fmr %g is beyond what calibration %s supports; the smallest is %g",
+		p->search_fmr, l->pack->calibration_id, smallest);
+}
+
 int policy_check_targets(struct policy_loader *l, const struct yaml_value *map,
 			 const struct policy_purpose *p)
 {
-	const int error = targets_check_fmr(l, map, p);
+	int error = targets_check_fmr(l, map, p);
 
+	error = policy_worse(error, targets_check_floor(l, map, p));
 	if (p->refer_fmr <= l->pack->calibration[0].fmr)
 		return policy_worse(error, targets_check_fpir(l, map, p));
 	/* Beyond what was measured, the zone of referrals could be empty without a warning. */
@@ -103,6 +119,8 @@ double policy_least_fmr(const struct policy_purpose *p)
 	if (p->target_fpir && !policy_goes_by_gallery(p))
 		least = fmin(least,
 			     policy_search_fmr(p->target_fpir, targets_count_comparisons(p)));
+	if (p->search_fmr)
+		least = fmin(least, p->search_fmr);
 	if (p->morphs.gallery)
 		least = fmin(least, policy_search_fmr(p->morphs.bpcer, p->morphs.gallery_size));
 	return least;

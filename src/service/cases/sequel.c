@@ -4,11 +4,11 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "duplicate_search.h"
 #include "gate_case.h"
 #include "queue.h"
 #include "service/core/backlog.h"
 #include "service/core/ids.h"
+#include "service/decide/duplicate_search.h"
 #include "service/standing/attempts.h"
 
 int sequel_open(struct service *service)

@@ -5,6 +5,7 @@
 #include "face/pack/pack.h"
 #include "store/gallery/models.h"
 
+#include "duplicate_search.h"
 #include "liveness.h"
 #include "probe.h"
 #include "service/core/feature.h"
@@ -12,6 +13,8 @@
 
 /* The searches that target_fmr limits. A check for duplicates would only miss more by it. */
 #define MATCH_FLOORED (1u << POLICY_IDENTIFY | 1u << POLICY_IDENTIFY_STORED | 1u << POLICY_WALK)
+/* Those that search_fmr limits, too. */
+#define MATCH_ADMITS (1u << POLICY_IDENTIFY | 1u << POLICY_WALK)
 
 static int match_threshold(const struct pack *pack, double rate, uint64_t comparisons,
 			   float *threshold)
@@ -67,22 +70,16 @@ int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
 	return error;
 }
 
-/* The threshold becomes at least that of a verification of the search's average subject. */
-static void strictness_apply_floor(const struct service_call *call,
-				   const struct gallery_info *galleries, size_t n,
-				   const struct search_size *size, struct strictness *how)
+/* The threshold becomes at least that at which this purpose verifies the average subject. */
+static void strictness_raise(const struct terms *terms, const struct search_size *size,
+			     struct strictness *how)
 {
 	const struct pack *pack = how->pack;
-	struct terms terms = terms_of_call(call);
 	struct strictness least;
 	float by_pack;
 
-	if (!call->purpose->target_fmr || !(MATCH_FLOORED & 1u << call->rpc->operation) ||
-	    !size->subjects)
-		return;
-	terms.gallery = n == 1 ? galleries[0].name : NULL;
 	if (strictness_of_comparison(
-		    &terms, pack, (size->references + size->subjects - 1) / size->subjects, &least))
+		    terms, pack, (size->references + size->subjects - 1) / size->subjects, &least))
 		least.threshold = pack->calibration[pack->calibration_len - 1].score;
 	by_pack = fmaxf(how->threshold - how->raised, least.threshold - least.raised);
 	if (least.threshold > how->threshold) {
@@ -90,6 +87,29 @@ static void strictness_apply_floor(const struct service_call *call,
 		strcpy(how->calibration_id, least.calibration_id);
 	}
 	how->raised = how->threshold - by_pack;
+}
+
+/* Both floors apply, since the gallery's calibration may raise one and not reach the other. */
+static void strictness_apply_floor(const struct service_call *call,
+				   const struct gallery_info *galleries, size_t n,
+				   const struct search_size *size, struct strictness *how)
+{
+	const unsigned operation = 1u << call->rpc->operation;
+	struct policy_purpose searching = *call->purpose;
+	struct terms terms = terms_of_call(call);
+
+	if (!size->subjects)
+		return;
+	terms.gallery = n == 1 ? galleries[0].name : NULL;
+	if (call->purpose->target_fmr && operation & MATCH_FLOORED)
+		strictness_raise(&terms, size, how);
+	if (!searching.search_fmr || !(operation & MATCH_ADMITS) ||
+	    (call->rpc->operation == POLICY_IDENTIFY && duplicate_search_is(call)))
+		return;
+	searching.target_fmr = searching.search_fmr;
+	searching.refer_fmr = 0;
+	terms.purpose = &searching;
+	strictness_raise(&terms, size, how);
 }
 
 void strictness_count_attempts(struct strictness *how, unsigned attempts)

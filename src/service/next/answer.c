@@ -2,7 +2,7 @@
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
-#include "service/cases/duplicate_search.h"
+#include "service/decide/duplicate_search.h"
 #include "service/decide/hint.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name

@@ -263,6 +263,41 @@ static void test_shipped_policies_raise_no_doubt(void **state)
 	}
 }
 
+static void test_a_search_that_admits_needs_a_floor(void **state)
+{
+	static const struct {
+		const char *options;
+		bool is_named;
+	} purposes[] = {
+		{"operations: [walk]", true},
+		{"operations: [identify], target_fmr: 0.0001", true},
+		{"operations: [identify, enrol], identify_for: admission", true},
+		{"operations: [walk], search_fmr: 0.000002", false},
+		{"operations: [walk], target_fmr: 0.000004", false},
+		{"operations: [identify, enrol], identify_for: duplicates", false},
+		{"operations: [identify], priority: bulk", false},
+	};
+	struct policy_review review;
+	struct policy *policy;
+	char text[256];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(purposes) / sizeof(*purposes); i++) {
+		snprintf(text, sizeof(text),
+			 "version: v\ndeployment: d\npurposes:\n  - {name: p, legal_basis: l, "
+			 "classes: [door], galleries: [g], target_fpir: 0.01, %s}\n",
+			 purposes[i].options);
+		if (policy_parse(bytes_of_text(text), NULL, &policy, message))
+			fail_msg("%s", message);
+		assert_int_equal(policy_review(policy, policy, NULL, &review), 0);
+		assert_int_equal(review.new_doubts, 0);
+		assert_int_equal(!!strstr(review.text, "add `search_fmr: 0.000002`"),
+				 purposes[i].is_named);
+		free(review.text);
+		policy_close(policy);
+	}
+}
+
 static void test_every_option_of_a_gallery_is_reviewed(void **state)
 {
 	struct policy *former = shipped(HONGKONG);
@@ -290,6 +325,7 @@ int main(void)
 		cmocka_unit_test(test_warnings_hold_nothing_up),
 		cmocka_unit_test(test_a_removed_purpose_waits_only_for_several_gates),
 		cmocka_unit_test(test_shipped_policies_raise_no_doubt),
+		cmocka_unit_test(test_a_search_that_admits_needs_a_floor),
 		cmocka_unit_test(test_every_option_of_a_gallery_is_reviewed),
 	};
 

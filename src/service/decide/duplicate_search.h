@@ -1,6 +1,6 @@
 /* Tells a search for duplicates from the search of a gate. Both are calls of Identify. */
-#ifndef SERVICE_CASES_DUPLICATE_SEARCH_H
-#define SERVICE_CASES_DUPLICATE_SEARCH_H
+#ifndef SERVICE_DECIDE_DUPLICATE_SEARCH_H
+#define SERVICE_DECIDE_DUPLICATE_SEARCH_H
 
 #include "service/core/call.h"
 

@@ -1,0 +1,10 @@
+/* Finds the purposes that admit people by a search, and are looser the fewer people they search. */
+#ifndef POLICY_FLOORS_H
+#define POLICY_FLOORS_H
+
+#include "review.h"
+
+/* Reports each such purpose with the line to add. One that states search_fmr has made its choice. */
+void policy_review_floors(const struct policy *policy, const struct policy_adviser *to);
+
+#endif
