@@ -86,6 +86,7 @@ accuracy-doors: all
 		OTHERS=$$others TMPDIR=/dev/shm tests/accuracy/real_door.py $B $(FACES) "$(CLONES)" walkers webcam || exit; done
 	TMPDIR=/dev/shm tests/accuracy/real_door.py $B $(FACES) "$(CLONES)" strangers
 	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"
+	TMPDIR=/dev/shm tests/accuracy/small_offices.py $B $(FACES) "$(CLONES)"
 
 accuracy-commissioning: all
 	$(if $(NUAA),,$(error name the folder, as in "make $@ NUAA=DIR"; see tests/accuracy/commissioning.py))

@@ -24,11 +24,20 @@ class Capture(NamedTuple):
     frames: list[bytes]
 
 
-def blob(clones: str, repository: str, name: str) -> bytes:
+def git(clones: str, repository: str, *words: str) -> bytes:
     clone = os.path.join(clones, repository.replace("/", "+"))
     if not os.path.exists(clone):
         subprocess.run(["git", "clone", "--bare", "https://github.com/" + repository, clone], check=True)
-    return subprocess.check_output(["git", "-C", clone, "cat-file", "blob", name])
+    return subprocess.check_output(["git", "-C", clone, *words])
+
+
+def blob(clones: str, repository: str, name: str) -> bytes:
+    return git(clones, repository, "cat-file", "blob", name)
+
+
+def paths(clones: str, repository: str, folder: str) -> list[str]:
+    """Returns the sorted paths below a folder, which is written as COMMIT:PATH."""
+    return sorted(git(clones, repository, "ls-tree", "-rz", "--name-only", folder).decode().split("\0")[:-1])
 
 
 def nuaa_sittings(clones: str, kind: str = "client") -> dict[str, list[list[str]]]:
