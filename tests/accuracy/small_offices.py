@@ -143,7 +143,8 @@ class Measure(Doorway):
 
     def test_searches(self) -> None:
         for title, load in SETS.items():
-            faces = {who: own for who, pictures in load().items() if (own := list(filter(None, map(self.template, pictures))))}
+            usable = {who: [face for face in map(self.template, pictures) if face] for who, pictures in load().items()}
+            faces = {who: own for who, own in usable.items() if own}
             print("%s: %d people, %d usable pictures" % (title, len(faces), sum(map(len, faces.values()))), flush=True)
             for size in [size for size in SIZES if size < len(faces) - 1] + [len(faces) - 1] * (len(faces) < SAMPLED):
                 self.count(title, faces, size)

@@ -17,7 +17,7 @@ import yaml
 from PIL import Image, ImageOps
 
 from guarded import send
-from harness import BUILD, DATA, PACK, ROOT, WAIT, Place, needs, run, wait_for
+from harness import BUILD, DATA, FETCHED, PACK, ROOT, WAIT, Place, needs, run, wait_for
 from messages import common, matching
 from served import MATCHING, POLICY, Client, Served, dg2, picture, png, read, told
 
@@ -51,7 +51,8 @@ class Evaluated(Place):
 
     def command(self, *options):
         own = [] if any(option.startswith("--policy") for option in options) else ["--policy=policy.yaml"]
-        return [BUILD + "/biomatch", "evaluate", "pairs.csv", "--pack=" + PACK, *own, *options]
+        own += [] if any(option.startswith("--pack") for option in options) else ["--pack=" + PACK]
+        return [BUILD + "/biomatch", "evaluate", "pairs.csv", *own, *options]
 
     def printed(self, *options, status=0):
         done = run(*self.command(*options), timeout=5 * WAIT, **self.where)  # One command reads hundreds of pictures.
@@ -82,9 +83,15 @@ class ListTest(Evaluated):
         for line in re.search("```text\n(.*?)```", read(ROOT + "/docs/evaluate.md").decode(), re.S)[1].splitlines():
             self.assertIn(line, printed)
         self.assertIn("<svg", self.page())
-        networks = yaml.safe_load(read(PACK + "/manifest.yaml"))["liveness"].get("networks", ["one"])
-        self.assertEqual("only one network" in self.page(), len(networks) == 1)
+        if PACK != FETCHED and os.path.isdir(DATA):
+            self.assertNotIn("only one network", self.page())
         self.assertNotRegex(self.page(), "<img|<script|<link|base64")
+
+    def test_the_page_says_if_liveness_had_one_network(self):
+        self.write("policy.yaml", policy(purpose("gate", pad="refer")))
+        self.save("capture,reference", [(ADA_2, ADA)])
+        self.printed("--pack=" + FETCHED)
+        self.assertIn("only one network", self.page())
 
     def test_a_spreadsheets_list_with_bad_rows_and_hostile_text(self):
         markup = "=1+1<script>alert(1)</script>"
