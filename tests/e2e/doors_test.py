@@ -91,6 +91,11 @@ class Doors(Folder, unittest.TestCase):
         self.shell("biomatch cases review $(biomatch cases list | grep DECIDED | head -1 | cut -f1) undecided --note=mistake")
         self.shell(*sorted(re.findall(r"\| `(biomatch [^`]*)` \|", text), key=lambda command: "delete" in command))
 
+        self.write("policy.yaml", re.sub(r" *search_fmr.*\n", "", read(self.path("policy.yaml")).decode()))
+        _, *reviews = self.shell("biomatch reload", "biomatchd --check-config 2>&1", "biomatch doctor || true")
+        for said in reviews:
+            self.assertRegex(" ".join(said.split()), "purpose door admits people by a search without a floor.* add `search_fmr: 0.000002`")
+
     def start_unit(self, name: str) -> "subprocess.Popen[bytes]":
         """Does with the shipped unit what systemd does, but for the sandbox."""
         template, instance = name.split("@")
