@@ -15,12 +15,12 @@
 
 /* What has become of the files of one name. */
 struct person {
-	uint64_t hash;     /* of the name; 0 for a free slot */
-	uint32_t stored;   /* files that the name has from this import */
-	uint32_t mixed;    /* those of them that are clearly not its face */
-	uint32_t referred; /* files that were referred as another face */
+	uint64_t hash;       /* of the name; 0 for a free slot */
+	uint32_t stored;     /* files that the name has from this import */
+	uint32_t mixed;      /* those of them that are clearly not its face */
+	uint32_t referred;   /* files that were referred as another face */
 	bool has_held_match; /* a file has matched, but waits for an open case */
-	bool is_new;       /* the name has no picture from elsewhere */
+	bool is_new;         /* the name has no picture from elsewhere */
 };
 
 struct people {
