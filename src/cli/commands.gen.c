@@ -54,6 +54,8 @@ enum {
 	KEY_IGNORE,
 	KEY_AFTER,
 	KEY_WIDE,
+	KEY_BARRED,
+	KEY_FLAT,
 	KEY_ENROL_ERASED,
 	KEY_REFUSE_DUPLICATES,
 	KEY_CAPTURE,
@@ -221,7 +223,7 @@ const struct command commands[] = {
 		{"cert", KEY_CERT, "FILE", 0, "The endpoint's certificate to examine (BIOMATCH_CERT)", 0},
 		{0}},
 	 run_doctor, NULL, "doctor", "", "Start here"},
-	{"enrol", "GALLERY SUBJECT FILE\nGALLERY FOLDER", "Enrol a face, or a folder of pictures by its subfolders or by a list",
+	{"enrol", "GALLERY SUBJECT FILE\nGALLERY FOLDER", "Enrol a face, or a folder of pictures by its subfolders, its file names or a list",
 	 2, 3, NEEDS_BOTH, (const struct argp_option[]){
 		{"type", KEY_TYPE, "TYPE", 0, "The type of the encounter", 0},
 		{"site", KEY_SITE, "SITE", 0, "Where it took place", 0},
@@ -237,6 +239,7 @@ const struct command commands[] = {
 		{"capture", KEY_CAPTURE, "FILE", 0, "A live capture of the applicant, who brought the picture (one file only)", 0},
 		{"encounter", KEY_ENCOUNTER, "ID", 0, "Id of the encounter (one file only)", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated (one file only)", 0},
+		{"flat", KEY_FLAT, NULL, 0, "Each file is a person, under the file's name without its extension (folder only)", 0},
 		{"list", KEY_LIST, "FILE", 0, "A table that says who is who in the folder: file, subject, captured, keep-until, type, site", 0},
 		{"column", KEY_COLUMN, "NAME=HEADING", 0, "The list's heading for one of these columns, as in subject=HKID; repeatable", 0},
 		{"dates", KEY_DATES, "ORDER", 0, "dmy or mdy: whether 01/02/2026 in the list has the day or the month first [as its other dates show]", 0},
@@ -246,7 +249,7 @@ const struct command commands[] = {
 		{"report", KEY_REPORT, "FILE", 0, "File for the outcome of each picture (folder only) [FOLDER.enrol.jsonl, LIST.report.csv]", 0},
 		{"jobs", KEY_JOBS, "N", 0, "Pictures on their way at a time (folder only) [as many as the service takes]", 0},
 		{0}},
-	 run_enrol, NULL, "enrol residents A123 passport.jpg --type=registration\nenrol arrivals K123 live.jpg --document=passport.jpg --age=34\nenrol arrivals K123 live.jpg --dg2=EF.DG2 --sod=EF.SOD --dg1=EF.DG1\nenrol residents faces/ --jobs=8\nenrol residents photos/ --list=people.csv --dry-run", "with:enrol", "Start here"},
+	 run_enrol, NULL, "enrol residents A123 passport.jpg --type=registration\nenrol arrivals K123 live.jpg --document=passport.jpg --age=34\nenrol arrivals K123 live.jpg --dg2=EF.DG2 --sod=EF.SOD --dg1=EF.DG1\nenrol residents faces/ --jobs=8\nenrol people export/photos --flat --dry-run\nenrol residents photos/ --list=people.csv --dry-run", "with:enrol", "Start here"},
 	{"verify", "GALLERY SUBJECT FILE", "Is this the subject?",
 	 3, 3, NEEDS_BOTH, (const struct argp_option[]){
 		{"annotate", KEY_ANNOTATE, "FILE", 0, "Write the picture with faces, landmarks and decision to a new PNG file", 0},
@@ -542,6 +545,7 @@ const struct command commands[] = {
 	{"cases referrals", "[GALLERY]\nGALLERY SUBJECT", "List the subjects whom gates refer, or all that stops one subject",
 	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"wide", KEY_WIDE, NULL, 0, "End every line with what the referral stops, and the endpoint of the capture", 0},
+		{"barred", KEY_BARRED, NULL, 0, "Also list the ids that are barred as second identities; a terminal always gets them", 0},
 		{0}},
 	 run_cases_referrals, NULL, "cases referrals residents", "", "Officers"},
 	{"cases lift", "GALLERY SUBJECT", "End all that stops a subject, as a senior",

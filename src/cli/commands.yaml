@@ -130,6 +130,10 @@ options:
     help: Go on after this subject
   wide:
     help: End every line with what the referral stops, and the endpoint of the capture
+  barred:
+    help: Also list the ids that are barred as second identities; a terminal always gets them
+  flat:
+    help: Each file is a person, under the file's name without its extension (folder only)
   enrol-erased:
     help: Enrol erased people and pictures again, although the policy leaves them out (folder only)
   refuse-duplicates:
@@ -492,7 +496,7 @@ groups:
 commands:
   enrol:
     usage: [GALLERY SUBJECT FILE, GALLERY FOLDER]
-    summary: Enrol a face, or a folder of pictures by its subfolders or by a list
+    summary: Enrol a face, or a folder of pictures by its subfolders, its file names or a list
     run: run_enrol
     options:
       - type
@@ -509,6 +513,7 @@ commands:
       - capture
       - encounter
       - request-id: Id under which the write can be repeated (one file only)
+      - flat
       - list
       - column
       - dates
@@ -522,6 +527,7 @@ commands:
       - enrol arrivals K123 live.jpg --document=passport.jpg --age=34
       - enrol arrivals K123 live.jpg --dg2=EF.DG2 --sod=EF.SOD --dg1=EF.DG1
       - enrol residents faces/ --jobs=8
+      - enrol people export/photos --flat --dry-run
       - enrol residents photos/ --list=people.csv --dry-run
     manual:
       GALLERY SUBJECT FILE: >-
@@ -536,9 +542,13 @@ commands:
         it with `cases wait --stored`.
       GALLERY FOLDER: >-
         Enrols every picture of a folder that holds one folder for each subject, as in `folder/subject/picture.jpg`.
-        With `--list`, a table in CSV names the subject of each file instead. Hidden files and those that systems leave,
-        like `Thumbs.db`, are skipped. Every other file that is not stored is named with its cause, and the outcomes are
-        written to a report; see FILES. A folder without any file for a subject is an error.
+        With `--flat`, each file is a person instead, as in `folder/subject.jpg`; a copy such as `subject (2).jpg` is
+        refused. With `--list`, a table in CSV names the subject of each file. Hidden files and those that systems
+        leave, like `Thumbs.db`, are skipped. Every other file that is not stored is named with its cause, and the
+        outcomes are written to a report; see FILES. A folder without any file for a subject is an error.
+
+        The summary counts the people. If several files of a new subject differ from its first, and none matches, it
+        says what was stored under that name. After four such files were referred, the subject's others are skipped.
 
         The time of capture comes from the list, else from `--captured`, else from the picture's EXIF data. Pictures
         without one count as captured today, and the summary says how many.
@@ -1325,15 +1335,16 @@ commands:
     usage: ["[GALLERY]", GALLERY SUBJECT]
     summary: List the subjects whom gates refer, or all that stops one subject
     run: run_cases_referrals
-    options: [wide]
+    options: [wide, barred]
     examples: cases referrals residents
     manual: >-
       Prints a line with tabs for each standing referral: gallery, subject, end, finding and case. With `--json`, each
       is a JSON object, which also has the facts of `--wide`. In place of the finding, a suspicion has
       PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED, a barred id DUPLICATE, a merged id RESERVED, and an undecided write
       WAITING. A referral stops MATCHES and writes, only WRITES, writes of one FACE, that FACE_AT_GATES, the ENROLMENT of
-      a barred id, or OTHER_FACES than a reserved id's holder. Without SUBJECT, only those that stop MATCHES are listed.
-      A terminal gets a table with a sixth column for that. In a pipe or a file, that column needs `--wide`.
+      a barred id, or OTHER_FACES than a reserved id's holder. A terminal gets a table with a sixth column for that.
+      In a pipe or a file, that column needs `--wide`. Without SUBJECT, those that stop MATCHES are listed, and then the
+      barred ids. In a pipe, a file or JSON, the barred ids need `--barred`.
 
   cases lift:
     usage: GALLERY SUBJECT

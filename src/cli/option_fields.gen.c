@@ -35,6 +35,8 @@ const struct option_field option_fields[] = {
 	{"ignore", OPTION_KIND_OF(ignore), offsetof(struct options, ignore), ~0u},
 	{"after", OPTION_KIND_OF(after), offsetof(struct options, after), ~0u},
 	{"wide", OPTION_KIND_OF(wide), offsetof(struct options, wide), ~0u},
+	{"barred", OPTION_KIND_OF(barred), offsetof(struct options, barred), ~0u},
+	{"flat", OPTION_KIND_OF(flat), offsetof(struct options, flat), ~0u},
 	{"enrol-erased", OPTION_KIND_OF(enrol_erased), offsetof(struct options, enrol_erased), ~0u},
 	{"refuse-duplicates", OPTION_KIND_OF(refuse_duplicates), offsetof(struct options, refuse_duplicates), ~0u},
 	{"capture", OPTION_KIND_OF(capture), offsetof(struct options, capture), ~0u},

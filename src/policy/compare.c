@@ -6,6 +6,7 @@
 #include "base/memstream.h"
 #include "compare_estate.h"
 #include "doubts.h"
+#include "floors.h"
 #include "words.h"
 
 enum compare_gravity {
@@ -254,6 +255,14 @@ static void compare_impossible(struct comparing *c)
 			doubts.why);
 }
 
+/* This holds no reload up, because the policy decides as it always has. */
+static void compare_put_floor(void *c, const char *found, const char *fix)
+{
+	static const struct doubts doubts = {"; no floor", false};
+
+	fprintf(compare_begin(c, &doubts, true), "%s; %s\n", found, fix);
+}
+
 static int compare_all(struct comparing *c)
 {
 	const struct policy *policy = c->scope.policy, *former = c->scope.former;
@@ -264,6 +273,7 @@ static int compare_all(struct comparing *c)
 	error = compare_purposes(c) ?: compare_galleries(c);
 	compare_audit_ages(c);
 	compare_impossible(c);
+	policy_review_floors(policy, &(struct policy_adviser){compare_put_floor, c});
 	if (former) {
 		compare_renamed_groups(c);
 		c->review->warnings = compare_warnings(former, policy, c->lines[COMPARE_WARNING]);
