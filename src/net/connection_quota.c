@@ -125,12 +125,13 @@ int places_copy(struct net_core *core, struct shown **out)
 int place_take(struct net_core *core, const struct net_peer *peer, const SSL *ssl,
 	       struct place **out)
 {
-	struct shown *shown =
-		shown_new(*peer->uri ? peer->uri : peer->serial, peer->serial,
-			  SSL_get0_peer_certificate(ssl), SSL_get_peer_cert_chain(ssl));
+	X509 *certificate = SSL_get1_peer_certificate(ssl);
+	struct shown *shown = shown_new(*peer->uri ? peer->uri : peer->serial, peer->serial,
+					certificate, SSL_get_peer_cert_chain(ssl));
 	struct place *place;
 	int error = BM_ENOMEM;
 
+	X509_free(certificate);
 	if (!shown)
 		return error;
 	pthread_mutex_lock(&core->lock);
