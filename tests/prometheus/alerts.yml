@@ -545,6 +545,8 @@ tests:
     input_series:
       - series: 'biomatch_backup_age_seconds{instance="a:8444",job="biomatchd"}'
         values: '129000+60x79 0+60x9'
+      - series: 'biomatch_register_backup_age_seconds{instance="a:8444",job="biomatchd"}'
+        values: '129000+60x79 0+60x9'
     alert_rule_test:
       - {eval_time: 65m, alertname: BiomatchBackupOld, exp_alerts: []}
       - eval_time: 75m

@@ -63,3 +63,16 @@ tests:
             exp_annotations:
               summary: The database is close to its largest size.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup
+
+  - name: BiomatchBackupOld, with a node of 1.5.0
+    interval: 1d
+    input_series:
+      - {series: 'biomatch_backup_age_seconds{instance="old"}', values: '130000+86400x2'}
+    alert_rule_test:
+      - eval_time: 2d
+        alertname: BiomatchBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: old}
+            exp_annotations:
+              summary: The store has no good backup from the last 36 hours.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupold

@@ -159,23 +159,26 @@ static void test_an_approver_sees_every_change(void **state)
 	check_change("a: {retention: 1d}", "a: {retention: 24h, faces_differ: store}", "");
 	check_change("a: {standing: x, findings_about: id}",
 		     "a: {standing: x, findings_about: face}",
-		     "gallery a: findings at gates are about the face, was id\n");
+		     "gallery a: findings at gates are about the face, was id (option "
+		     "findings_about)\n");
 	check_change("", "a: {standing: x}", "gallery a: standing x, was none\n");
-	check_change("a: {standing: x, erase_rank: 3, reserve_ids: 2d}", "a: {standing: x}",
-		     "gallery a: erasure under a finding from rank any, was 3\n"
-		     "gallery a: merged ids reserved for no time, was 2 days\n");
+	check_change(
+		"a: {standing: x, erase_rank: 3, reserve_ids: 2d}", "a: {standing: x}",
+		"gallery a: erasure under a finding from rank any, was 3 (option erase_rank)\n"
+		"gallery a: merged ids reserved for no time, was 2 days (option reserve_ids)\n");
 	check_change("a: {standing: x, wrong_pictures: true}",
 		     "a: {standing: x, new_documents: true}",
-		     "gallery a: officers accept new documents yes, was no\n"
-		     "gallery a: officers set wrong pictures aside no, was yes\n");
+		     "gallery a: officers accept new documents yes, was no (option new_documents)\n"
+		     "gallery a: officers set wrong pictures aside no, was yes (option "
+		     "wrong_pictures)\n");
 	check_change("a: {target_fmr: 0.001}", "a: {target_fmr: 0.01}",
 		     "newly doubtful: gallery a: FMR 0.01 (one stranger in 100), was 0.001 (one "
 		     "stranger in 1000); target_fmr is a share, so this is 1 %\n");
 	check_change(
 		"b: {standing: x, faces_differ: refer, duplicate_check: always, retention: 2d}", "",
 		"gallery b: standing none, was x\n"
-		"gallery b: another person's face store, was refer\n"
-		"gallery b: duplicate check on_request, was always\n"
+		"gallery b: another person's face store, was refer (option faces_differ)\n"
+		"gallery b: duplicate check on_request, was always (option duplicate_check)\n"
 		"gallery b: retention for ever, was 2 days\n");
 }
 
