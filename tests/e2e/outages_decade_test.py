@@ -14,6 +14,7 @@ import unittest
 from collections import Counter
 from collections.abc import Callable
 from datetime import datetime
+from statistics import median
 from typing import Any
 
 from fire import Fire
@@ -144,16 +145,17 @@ class Decade(unittest.TestCase):
         return max(1, min([LEAP, *(int(self.days_left(end) - NOTICE - 0.5) for end in self.ends())]))
 
     def check_level(self, sizes: dict[int, Counter[str]]) -> None:
-        """Compares the peaks before and in the last quarter of the time. Steady growth makes the later one a third higher."""
-        earlier: Counter[str] = Counter()
-        later: Counter[str] = Counter()
-        for day, found in sizes.items():
-            if day >= LEVEL_FROM:
-                peaks = earlier if day < 0.75 * DAYS else later
-                peaks |= found
-        grown = {name: [found[name] for found in sizes.values()] for name, size in later.items() if size > 1.1 * earlier[name] + 2}
+        """Compares the medians before and in the last quarter of the time. Steady growth makes the later one two fifths higher.
+
+        Peaks would depend on chance, for example on how many renewals overlap on a played day. Means would take
+        the backups' return after the fire for growth."""
+        earlier = [found for day, found in sizes.items() if LEVEL_FROM <= day < 0.75 * DAYS]
+        later = [found for day, found in sizes.items() if day >= 0.75 * DAYS]
+        names = set().union(*later)
+        grown = {name: [found[name] for found in sizes.values()] for name in names
+                 if median(found[name] for found in later) > 1.1 * median(found[name] for found in earlier) + 2}
         self.assertEqual(grown, {}, "these still grow")
-        self.say("%d sizes of tables and folders have levelled off" % len(later))
+        self.say("%d sizes of tables and folders have levelled off" % len(names))
 
     def play(self, site: Installation) -> None:
         self.site, self.calls, self.notices, self.done = site, 0, [], Counter()
