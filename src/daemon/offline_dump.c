@@ -210,13 +210,12 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	if (!error)
 		error = offline_move_in(&offline, conf, &staging);
 	unfinished_remove();
-	if (!error)
-		offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);
-	if (!error)
-		puts("repeat the erasures since the dump with `biomatch audit replay --from`; if "
-		     "there "
-		     "were none, run `biomatch audit replay --close`");
-	if (!error && *pack)
+	if (error)
+		return error;
+	offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);
+	if (*pack)
 		puts(pack);
-	return error;
+	puts("repeat the erasures since the dump with `biomatch audit replay --from`; "
+	     "if there were none, run `biomatch audit replay --close`");
+	return 0;
 }
