@@ -742,7 +742,7 @@ const struct command commands[] = {
 		{"salvage", KEY_SALVAGE, NULL, 0, "Go on past damaged records, and list them", 0},
 		{0}},
 	 run_audit_verify, NULL, "audit verify audit.log --public-key=audit.pem", "", "Audit log"},
-	{"audit replay", "[FILE...]", "Repeat the erasures and protections that a restore has undone",
+	{"audit replay", "FILE...\n--close", "Repeat the erasures and protections that a restore has undone",
 	 0, CLI_MAX_EXPECTED, NEEDS_BOTH, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "Print the result and keep nothing", 0},

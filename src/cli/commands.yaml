@@ -1562,7 +1562,7 @@ commands:
       OTHER it checks the signatures of both, compares them, and fails if they fork.
 
   audit replay:
-    usage: "[FILE...]"
+    usage: [FILE..., --close]
     arguments: [0, CLI_MAX_EXPECTED]
     summary: Repeat the erasures and protections that a restore has undone
     run: run_audit_replay
