@@ -255,12 +255,13 @@ static void compare_impossible(struct comparing *c)
 			doubts.why);
 }
 
-/* This holds no reload up, because the policy decides as it always has. */
-static void compare_put_floor(void *c, const char *found, const char *fix)
+/* A doubt would raise an alert for a policy that decides as it always has. */
+static void compare_put_floor(void *ctx, const char *found, const char *fix)
 {
-	static const struct doubts doubts = {"; no floor", false};
+	struct comparing *c = ctx;
 
-	fprintf(compare_begin(c, &doubts, true), "%s; %s\n", found, fix);
+	fprintf(c->lines[COMPARE_WARNING], "warning: %s; %s\n", found, fix);
+	c->review->warnings++;
 }
 
 static int compare_all(struct comparing *c)
@@ -276,7 +277,7 @@ static int compare_all(struct comparing *c)
 	policy_review_floors(policy, &(struct policy_adviser){compare_put_floor, c});
 	if (former) {
 		compare_renamed_groups(c);
-		c->review->warnings = compare_warnings(former, policy, c->lines[COMPARE_WARNING]);
+		c->review->warnings += compare_warnings(former, policy, c->lines[COMPARE_WARNING]);
 		compare_estates(former, policy, c->lines[COMPARE_GRAVE]);
 		ranks_compare(former, policy, c->lines[COMPARE_GRAVE]);
 		hours_compare(&former->opening, &policy->opening, c->lines[COMPARE_PLAIN]);

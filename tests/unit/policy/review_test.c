@@ -290,7 +290,8 @@ static void test_a_search_that_admits_needs_a_floor(void **state)
 		if (policy_parse(bytes_of_text(text), NULL, &policy, message))
 			fail_msg("%s", message);
 		assert_int_equal(policy_review(policy, policy, NULL, &review), 0);
-		assert_int_equal(review.new_doubts, 0);
+		assert_int_equal(review.doubts, 0);
+		assert_int_equal(review.warnings, purposes[i].is_named);
 		assert_int_equal(!!strstr(review.text, "add `search_fmr: 0.000002`"),
 				 purposes[i].is_named);
 		free(review.text);
