@@ -59,8 +59,7 @@ struct offline_target {
 int offline_backup(const struct conf *conf, const struct offline_target *target,
 		   const char *public_key, bool salvage,
 		   char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
-/* Prints what biomatchd-copy has to copy, and which of the vault's registers this store continues.
- */
+/* Prints what biomatchd-copy has to copy, and which register in the vault this store continues. */
 int offline_plan_copy(const struct conf *conf, const char *dir, const char *public_key,
 		      char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Records that the timer's newest backup is on another machine, by the sums on standard input. */

@@ -204,8 +204,7 @@ static int offline_refuse_stranger(struct offline_store *offline, const char *di
 
 	if (db_begin_read(offline->db, &txn))
 		return 0;
-	/* It has joined or seeded the log, or it was restored. Damage is for the check to report.
-	 */
+	/* It has joined or seeded the log, or was restored. The check reports any damage. */
 	is_known = audit_get_node(&txn, node) || changes_contact(&txn, &contact) ||
 		   audit_fork_is_noted(&txn) || changes_origin(&txn).doubt || txn.error;
 	db_abort(&txn);
@@ -213,9 +212,8 @@ static int offline_refuse_stranger(struct offline_store *offline, const char *di
 		return 0;
 	snprintf(offline->message, DAEMON_MESSAGE_LEN,
 		 "%.200s: this store has never followed the shared log, so it gets no nightly "
-		 "backup; "
-		 "on a new machine, move data.mdb aside and use --restore or --join; a first node "
-		 "needs --log-seed",
+		 "backup; on a new machine, move data.mdb aside and use --restore or --join; "
+		 "a first node needs --log-seed",
 		 dir);
 	return BM_EBACKUP;
 }
