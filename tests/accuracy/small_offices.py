@@ -20,8 +20,6 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-import grpc
-
 import face_sets
 import footage
 import webcams
@@ -100,15 +98,6 @@ def policy() -> str:
 class Measure(Doorway):
     pack = new_pack()
     policy = policy()
-
-    def template(self, data: bytes) -> Any:
-        """Returns None if the picture is unusable."""
-        try:
-            return common.Probe(template=self.prepare("Extract", image={"data": data}).template)
-        except grpc.RpcError as error:
-            if error.code() != grpc.StatusCode.FAILED_PRECONDITION:
-                raise
-            return None
 
     def hire(self, gallery: str, staff: dict[str, Any]) -> None:
         def ask(rpc: str, who: str, **fields: Any) -> Any:

@@ -17,8 +17,6 @@ import unittest
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-import grpc
-
 import face_sets
 import webcams
 
@@ -29,7 +27,6 @@ sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
 
 from doorway import Doorway, doors_policy, identify, walk  # noqa: E402
 from harness import new_pack, wait_for  # noqa: E402
-from messages import common  # noqa: E402
 from refusals import word  # noqa: E402
 from served import Client, read  # noqa: E402
 from shots import anew  # noqa: E402
@@ -87,15 +84,6 @@ def print_visits(title: str, visits: list[tuple[Person, Result]]) -> None:
 
 class Strangers(Doorway):
     pack = new_pack()
-
-    def template(self, data: bytes) -> Any:
-        """Returns None if the picture is unusable."""
-        try:
-            return common.Probe(template=self.prepare("Extract", image={"data": data}).template)
-        except grpc.RpcError as error:
-            if error.code() != grpc.StatusCode.FAILED_PRECONDITION:
-                raise
-            return None
 
     def enrol(self, who: Person) -> None:
         self.assertEqual(word(self.prepare("Enrol", subject_id=who.name, reference=who.reference)), "CREATED")

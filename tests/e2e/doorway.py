@@ -4,11 +4,13 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
+import grpc
 import yaml
 
 from facefirst import Walk
 from guarded import send
 from harness import ROOT, Place
+from messages import common
 from served import Client, read
 
 PREPARATION = {"name": "preparation", "legal_basis": "test", "classes": ["admin"], "galleries": ["*"], "priority": "kiosk",
@@ -47,6 +49,15 @@ class Doorway(Place):
         number = next(self.numbers)
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/door%d" % number), "biomatch://doors/office/door/%d" % number)
         return Client(self, self.daemon.port, "door%d" % number)
+
+    def template(self, data: bytes) -> Any:
+        """Returns None if the picture is unusable."""
+        try:
+            return common.Probe(template=self.prepare("Extract", image={"data": data}).template)
+        except grpc.RpcError as error:
+            if error.code() != grpc.StatusCode.FAILED_PRECONDITION:
+                raise
+            return None
 
     def prepare(self, rpc: str, **fields: Any) -> Any:
         return send(self.office, rpc, purpose="preparation", gallery="people", **fields)
