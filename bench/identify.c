@@ -1,6 +1,6 @@
 /*
- * Searches of one gallery side by side: faiss, a scan of float32, and the codes
- * of module `score`. See README.md for what each row means.
+ * Searches of one gallery side by side: whole ones in a store, and then the kernels alone, beside
+ * faiss. See README.md for what each row means.
  */
 #include <getopt.h>
 #include <math.h>
@@ -8,139 +8,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/ascending.h"
 #include "match/product/product.h"
 #include "match/score/score.h"
 #include "match/score/screen.h"
 #include "nearest.h"
-#include "peer.h"
-#include "set.h"
+#include "whole.h"
 
-#define BATCH    16
-#define K        10
-#define MAX_RUNS 101
 /* The ways take turns, as the machine's speed drifts. */
 #define TURNS 7
-/* An index of faiss is tuned until it finds this share of RECALL_MATES planted mates. */
-#define RECALL       0.99
-#define RECALL_MATES 400
-/* Templates from here on are probes. */
-#define FIRST_PROBE (UINT64_C(1) << 40)
-
-struct options {
-	size_t n[8], sizes;
-	size_t dim, runs, mates, approximate;
-	float threshold, spread, mean;
-	const char *seeds, *kernel, *python; /* that has faiss; NULL to go without */
-	const char *kept;
-	bool growth, lists_only;
-};
-
-/* One way to search, ready to run. */
-struct way {
-	char name[64];
-	bool approximate;  /* or quantised: may miss */
-	bool single;       /* gains nothing by batches, or loses */
-	double bytes;      /* a vector, of what is always read; 0 where that has no meaning */
-	bool small;        /* takes too long to build for a large gallery */
-	const char *index; /* of faiss; NULL for a method of ours */
-	char settings[48];
-	/* The last setting is tuned: it grows from least to most, until the recall is reached. */
-	unsigned least, most;
-	size_t dim;  /* it is for templates of about this size; 0 for any */
-	size_t rows; /* the smallest gallery that it is tried on */
-	bool sgemm;
-	enum method method;
-};
-
-struct bench {
-	const struct options *options;
-	struct set *set;
-	struct team *team;
-	struct peer *peer;
-	unsigned threads;
-	float *probes;             /* BATCH strangers */
-	struct found truth[BATCH]; /* of the scan of float32 */
-	double memory;             /* bytes a second */
-	double faiss[2], scan[2];  /* seconds a query: single, batch */
-	float *mates;              /* probes with a mate in the set */
-	uint32_t *mate_rows;
-};
-
-static double now(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec * 1e-9;
-}
-
-/* One thread is timed by the processor time of both processes, which other load hardly changes. */
-static double bench_clock(const struct bench *bench)
-{
-	struct timespec t;
-
-	if (bench->threads > 1)
-		return now();
-	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
-	return (double)t.tv_sec + (double)t.tv_nsec * 1e-9 +
-	       (bench->peer ? peer_seconds(bench->peer) : 0);
-}
-
-static double median(double *v, size_t n)
-{
-	qsort(v, n, sizeof(v[0]), ascending_double);
-	return v[n / 2];
-}
-
-/* Searches with m probes; ids and scores of the candidates at or above the threshold. */
-static void run(struct bench *bench, const struct way *way, const float *probes, size_t m, size_t k,
-		struct search *search, struct found *found)
-{
-	float scores[BATCH * SET_MAX_FOUND];
-	int64_t ids[BATCH * SET_MAX_FOUND];
-
-	if (way->index == NULL) {
-		*search = (struct search){.method = way->method,
-					  .probes = probes,
-					  .m = m,
-					  .threshold = bench->options->threshold,
-					  .k = k,
-					  .found = found};
-		team_search(bench->team, bench->set, search);
-		return;
-	}
-	peer_search(bench->peer,
-		    &(struct peer_question){way->index, way->settings, bench->threads, way->sgemm,
-					    m, k, probes},
-		    scores, ids);
-	for (size_t p = 0; p < m; p++) {
-		found[p].n = 0;
-		for (size_t i = p * k; i < (p + 1) * k; i++)
-			if (ids[i] >= 0 && scores[i] >= bench->options->threshold) {
-				found[p].row[found[p].n] = (uint32_t)ids[i];
-				found[p].score[found[p].n++] = scores[i];
-			}
-	}
-}
 
 /* Seconds a query, the median of some runs: fewer where one takes long. */
 static double measure(struct bench *bench, const struct way *way, size_t m, size_t runs,
 		      struct search *search, struct found *found)
 {
-	double times[MAX_RUNS], from = now();
+	double times[MAX_RUNS], from = bench_now();
 	size_t n = 0;
 
-	run(bench, way, bench->probes, m, K, search, found);
-	while (n < runs && (n < 1 || now() - from < 1)) {
+	way_run(bench, way, bench->probes, m, K, search, found);
+	while (n < runs && (n < 1 || bench_now() - from < 1)) {
 		double start = bench_clock(bench);
 
-		run(bench, way, bench->probes, m, K, search, found);
+		way_run(bench, way, bench->probes, m, K, search, found);
 		times[n++] = (bench_clock(bench) - start) / (double)m;
 	}
-	return median(times, n);
+	return bench_median(times, n);
 }
 
 static bool same_bits(const struct found *a, const struct found *b, size_t m)
@@ -153,54 +45,12 @@ static bool same_bits(const struct found *a, const struct found *b, size_t m)
 	return true;
 }
 
-static size_t count_missed(struct bench *bench, const struct way *way, size_t mates)
-{
-	struct found found[BATCH];
-	struct search search;
-	size_t missed = 0;
-
-	for (size_t first = 0; first < mates; first += BATCH) {
-		size_t m = mates - first < BATCH ? mates - first : BATCH;
-
-		run(bench, way, bench->mates + first * bench->set->dim, m,
-		    way->most ? K : SET_MAX_FOUND, &search, found);
-		for (size_t p = 0; p < m; p++) {
-			bool hit = false;
-
-			for (size_t i = 0; i < found[p].n; i++)
-				hit |= found[p].row[i] == bench->mate_rows[first + p];
-			missed += !hit;
-		}
-	}
-	return missed;
-}
-
-/* Finds the least value of the last setting, to a fifth, at which the index has its recall. */
-static void tune(struct bench *bench, struct way *way)
-{
-	const size_t mates =
-		bench->options->mates < RECALL_MATES ? bench->options->mates : RECALL_MATES;
-	const size_t at = strlen(way->settings);
-	double low = way->least, high = way->most;
-
-	while (high > 1.2 * low) {
-		const double value = sqrt(low * high);
-
-		snprintf(way->settings + at, sizeof(way->settings) - at, "%.0f", ceil(value));
-		if ((double)count_missed(bench, way, mates) <= (1 - RECALL) * (double)mates)
-			high = value;
-		else
-			low = value;
-	}
-	snprintf(way->settings + at, sizeof(way->settings) - at, "%.0f", ceil(high));
-	snprintf(way->name, sizeof(way->name), "faiss %.24s %.32s", way->index, way->settings);
-}
-
 static void print_head(const struct bench *bench)
 {
-	printf("\nN = %zu, d = %zu, %u thread%s, %s kernels; memory reads %.1f GB/s\n\n",
-	       bench->set->n, bench->set->dim, bench->threads, bench->threads > 1 ? "s" : "",
-	       score_kernel()->name, bench->memory * 1e-9);
+	printf("\nThe kernels alone at %.2f: N = %zu, d = %zu, %u thread%s, %s; memory reads "
+	       "%.1f GB/s\n\n",
+	       (double)bench->threshold, bench->set->n, bench->set->dim, bench->threads,
+	       bench->threads > 1 ? "s" : "", score_kernel()->name, bench->memory * 1e-9);
 	printf("| %-54s | batch | ms/query | x faiss | x scan | bytes | GB/s        | rows left   "
 	       "| same "
 	       "|\n",
@@ -268,7 +118,7 @@ static void run_ways(struct bench *bench, const struct way *ways, size_t n)
 						 &search[i], found);
 			if (turn + 1 < turns)
 				continue;
-			seconds[i] = median(times[i], turns);
+			seconds[i] = bench_median(times[i], turns);
 			if (ways[i].index != NULL && !ways[i].approximate)
 				bench->faiss[m > 1] = fmin(bench->faiss[m > 1], seconds[i]);
 			if (ways[i].index == NULL && ways[i].method == METHOD_FLOAT) {
@@ -295,65 +145,9 @@ static void report_missed(struct bench *bench, const struct way *ways, size_t n)
 		if (ways[i].single)
 			mates = mates < 96 ? mates : 96;
 		printf("| %-54s | %6zu | %4zu |\n", ways[i].name, mates,
-		       count_missed(bench, &ways[i], mates));
+		       way_count_missed(bench, &ways[i], mates));
 		fflush(stdout);
 	}
-}
-
-/* A probe whose score with the row is as near above the cosine as floats allow. */
-static void plant(const struct set *set, size_t number, const float *row, float cosine, float *out)
-{
-	float other[CODE_MAX_DIM];
-	double along = 0, rest = 0, c = (double)cosine;
-
-	set_draw(set, 2 * FIRST_PROBE + number, other);
-	for (size_t i = 0; i < set->dim; i++)
-		along += (double)other[i] * (double)row[i];
-	for (size_t i = 0; i < set->dim; i++) {
-		other[i] -= (float)along * row[i];
-		rest += (double)other[i] * (double)other[i];
-	}
-	do {
-		for (size_t i = 0; i < set->dim; i++)
-			out[i] = (float)(c * (double)row[i] +
-					 sqrt((1 - c * c) / rest) * (double)other[i]);
-		if (score_normalise(out, set->dim) != 0)
-			abort();
-		c = fmin(c + 1e-7, 1);
-	} while (score_dot(out, row, set->dim) < cosine && c < 1);
-}
-
-/*
- * Half of the mates lie at the threshold, above it by what the rounding of another
- * order of summation may take; half evenly above it.
- */
-static void make_probes(struct bench *bench)
-{
-	const struct set *set = bench->set;
-	size_t mates = bench->options->mates;
-	float t = bench->options->threshold;
-
-	bench->probes = set_memory(BATCH * set->dim * sizeof(float));
-	bench->mates = set_memory(mates * set->dim * sizeof(float) + 1);
-	bench->mate_rows = set_memory(mates * sizeof(uint32_t) + 1);
-	for (size_t i = 0; i < BATCH; i++)
-		set_draw(set, FIRST_PROBE + i, bench->probes + i * set->dim);
-	for (size_t i = 0; i < mates; i++) {
-		size_t row = i * 2654435761u % set->n;
-		float above = i % 2 == 0 ? 1e-5f : (float)i / (float)mates * (0.999f - t);
-
-		bench->mate_rows[i] = (uint32_t)row;
-		plant(set, i, set->rows + row * set->dim, t + above, bench->mates + i * set->dim);
-	}
-}
-
-static void free_probes(struct bench *bench)
-{
-	size_t row = bench->set->dim * sizeof(float), mates = bench->options->mates;
-
-	set_memory_free(bench->probes, BATCH * row);
-	set_memory_free(bench->mates, mates * row + 1);
-	set_memory_free(bench->mate_rows, mates * sizeof(uint32_t) + 1);
 }
 
 static void report_spread(const struct bench *bench)
@@ -450,15 +244,21 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 	size_t count;
 
 	set_make(&set, n, NULL);
-	make_probes(&bench);
-	report_spread(&bench);
 	if (options->python)
 		bench.peer = peer_new(options->python, set.rows, n, set.dim);
-	count = options->lists_only ? 0 : list_ways(&bench, ways);
+	bench.stored = stored_open(&set, options->kept);
 	bench.threads = 1;
+	count = list_ways(&bench, ways);
+	whole_measure(&bench, ways, count);
+	bench_make_probes(&bench, options->threshold);
+	report_spread(&bench);
+	nearest_measure(&bench);
+	stored_close(bench.stored);
+	if (options->store_only)
+		count = 0;
 	for (size_t i = 0; i < count; i++)
 		if (ways[i].most)
-			tune(&bench, &ways[i]);
+			way_tune(&bench, &ways[i]);
 	for (; count && bench.threads <= 2; bench.threads++) {
 		bench.team = team_new(bench.threads);
 		run_ways(&bench, ways, count);
@@ -466,9 +266,8 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 			report_missed(&bench, ways, count);
 		team_free(bench.team);
 	}
-	nearest_measure(&set, bench.peer, options->threshold, options->runs, options->kept);
 	peer_free(bench.peer);
-	free_probes(&bench);
+	bench_free_probes(&bench);
 	set_free(&set);
 }
 
@@ -483,7 +282,7 @@ static void grow(const struct options *options, const struct seeds *seeds, size_
 			  .spread = options->spread,
 			  .mean = options->mean,
 			  .lean = true};
-	struct bench bench = {.options = options, .set = &set};
+	struct bench bench = {.options = options, .set = &set, .threshold = options->threshold};
 	struct search search = {.m = BATCH, .threshold = options->threshold, .k = K};
 
 	bench.probes = set_memory(BATCH * set.dim * sizeof(float));
@@ -562,11 +361,12 @@ static void usage(void)
 	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-p python] [-glx]\n"
 	      "                [-f folder]\n"
 	      "  -d  a power of two, 16..1024; templates of 128 are drawn like those of SFace\n"
+	      "  -t  of all tables but the first\n"
 	      "  -e  file of float32 embeddings to draw from, dim each\n"
 	      "  -a  largest gallery that IVF and HNSW are built for\n"
 	      "  -g  only how the cost of a query grows with the gallery\n"
-	      "  -l  only the lists of the nearest people\n"
-	      "  -f  keeps the stores of these lists, for runs with the same templates\n"
+	      "  -l  only the searches in a store, without the kernels alone\n"
+	      "  -f  keeps the stores, for runs with the same templates\n"
 	      "  -p  a Python that has faiss\n"
 	      "  -x  without faiss\n",
 	      stderr);
@@ -610,7 +410,7 @@ static void parse(struct options *options, int argc, char **argv)
 			options->growth = true;
 			break;
 		case 'l':
-			options->lists_only = true;
+			options->store_only = true;
 			break;
 		case 'f':
 			options->kept = optarg;
@@ -633,13 +433,13 @@ static void parse(struct options *options, int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-	struct options options = {.n = {100000, 1000000},
+	struct options options = {.n = {WHOLE_HALF_TAIL(100000), WHOLE_HALF_TAIL(1000000)},
 				  .sizes = 2,
 				  .dim = 512,
 				  .runs = 21,
 				  .mates = 10000,
 				  .approximate = 100000,
-				  .threshold = 0.5f,
+				  .threshold = 0.55f,
 				  .spread = SET_SPREAD};
 	struct seeds seeds = {0};
 
@@ -651,13 +451,13 @@ int main(int argc, char **argv)
 	}
 	if (options.seeds != NULL)
 		seeds_read(&seeds, options.seeds, options.dim);
-	printf("Threshold %.2f, %d best, median of %zu runs.\n", options.threshold, K,
-	       options.runs);
-	bench_products(options.dim);
+	printf("The %d best, median of %zu runs.\n", K, options.runs);
 	if (options.growth)
 		bench_growth(&options, options.seeds == NULL ? NULL : &seeds);
 	for (size_t i = 0; !options.growth && i < options.sizes; i++)
 		bench_size(&options, options.seeds == NULL ? NULL : &seeds, options.n[i]);
+	if (!options.store_only)
+		bench_products(options.dim);
 	seeds_free(&seeds, options.dim);
 	return 0;
 }

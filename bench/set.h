@@ -16,7 +16,7 @@
 /* The standard deviation of the scores of strangers that the default pack gives. */
 #define SET_SPREAD 0.096f
 /* The mean score of strangers under SFace. Its templates have 128 values, and use them all. */
-#define SET_SFACE_MEAN 0.095f
+#define SET_SFACE_MEAN 0.04f
 
 /* Embeddings of real faces to draw from; the mean is taken off. */
 struct seeds {
