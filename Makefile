@@ -90,6 +90,7 @@ CFLAGS_avx512bw_int8 := $(CFLAGS_avx512) -mavx512bw
 CFLAGS_avx512_bf16 := $(CFLAGS_avx512) -mavx512bw -mavx512vl -mavx512bf16
 CFLAGS_avx2_code   := -mavx2
 CFLAGS_avx2_screen := -mavx2
+CFLAGS_avx2_split  := -mavx2
 CFLAGS_avx512_head := -mavx512bw
 CFLAGS_avx512_code := -O3 -mavx2 -mavx512f -mavx512bw -mavx512vl -mavx512dq -mavx512vbmi -mavx512vnni
 else ifneq ($(filter aarch64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)

@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "match/score/score.h"
+#include "store/gallery/segments/narrow.h"
 
 void *set_memory(size_t bytes)
 {
@@ -177,7 +178,7 @@ size_t set_bytes_nibbles(const struct set *set)
 
 size_t set_bytes_heads(const struct set *set)
 {
-	return code_head_bytes(set->n, set->axes->n);
+	return code_plane_bytes(set->axes, set->n);
 }
 
 /* Blocks divide segments, so a plane of all rows is the planes of all segments in order. */
@@ -190,7 +191,7 @@ static struct code_segment segment_at(const struct set *set, size_t index)
 		.signs = set->signs + code_sign_bytes(first, set->dim),
 		.nibbles = set->nibbles + code_nibble_bytes(first, set->dim),
 		.rows = rows,
-		.heads = set->heads ? set->heads + code_head_bytes(first, set->axes->n) : NULL,
+		.heads = set->heads ? set->heads + code_plane_bytes(set->axes, first) : NULL,
 	};
 }
 
@@ -511,6 +512,8 @@ static void find_axes(struct set *set)
 		set_draw(set, i, sample + i * set->dim);
 	if (code_axes_find(set->axes, sample, n, set->dim))
 		abort();
+	if (set->dim <= NARROW_MAX_DIM)
+		code_axes_split(set->axes);
 	set->heads = set->axes->n ? set_memory(set_bytes_heads(set)) : NULL;
 	set_memory_free(sample, bytes);
 }

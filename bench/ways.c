@@ -35,7 +35,7 @@ double bench_median(double *v, size_t n)
 }
 
 void way_run(struct bench *bench, const struct way *way, const float *probes, size_t m, size_t k,
-		struct search *search, struct found *found)
+	     struct search *search, struct found *found)
 {
 	float scores[BATCH * SET_MAX_FOUND];
 	int64_t ids[BATCH * SET_MAX_FOUND];
@@ -77,7 +77,7 @@ size_t way_count_missed(struct bench *bench, const struct way *way, size_t mates
 		size_t m = mates - first < BATCH ? mates - first : BATCH;
 
 		way_run(bench, way, bench->mates + first * bench->set->dim, m,
-		    way->most ? K : SET_MAX_FOUND, &search, found);
+			way->most ? K : SET_MAX_FOUND, &search, found);
 		for (size_t p = 0; p < m; p++) {
 			bool hit = false;
 
@@ -152,7 +152,8 @@ void bench_make_probes(struct bench *bench, float threshold)
 		float above = i % 2 == 0 ? 1e-5f : (float)i / (float)mates * (0.999f - threshold);
 
 		bench->mate_rows[i] = (uint32_t)row;
-		plant(set, i, set->rows + row * set->dim, threshold + above, bench->mates + i * set->dim);
+		plant(set, i, set->rows + row * set->dim, threshold + above,
+		      bench->mates + i * set->dim);
 	}
 }
 

@@ -101,7 +101,8 @@ void whole_measure(struct bench *bench, const struct way *ways, size_t n)
 	printf("\nWhole searches: N = %zu, %zu of them unsealed, d = %zu, one thread, %s\n\n",
 	       bench->set->n, stored_tail_rows(bench->stored), bench->set->dim,
 	       score_kernel()->name);
-	printf("| threshold | method | mates missed | alone, ms | ours / this | in a batch of %d, ms "
+	printf("| threshold | method | mates missed | alone, ms | ours / this | in a batch of %d, "
+	       "ms "
 	       "| ours / this | |\n|--:|---|--:|--:|--:|--:|--:|---|\n",
 	       BATCH);
 	for (size_t i = 0; i < sizeof(whole_thresholds) / sizeof(*whole_thresholds); i++)

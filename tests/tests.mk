@@ -5,7 +5,7 @@
 UNIT_SRC     := $(wildcard tests/unit/*/*_test.c)
 LOOPBACK_SRC := $(wildcard tests/loopback/*_test.c)
 UNIT_BIN     := $(patsubst tests/%.c,$B/tests/%,$(UNIT_SRC) $(LOOPBACK_SRC))
-$B/obj/tests/unit/score/head_test.c.o: CFLAGS += -Wno-psabi
+$B/obj/tests/unit/score/head_test.c.o $B/obj/tests/unit/score/split_test.c.o: CFLAGS += -Wno-psabi
 # The cases of promtool, which it reads, are YAML.
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
 # The scenes leave faces unread as a worker does.
@@ -17,6 +17,7 @@ LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_d
 # It looks up every message's descriptor by name.
 $B/tests/unit/cli/json_test: private LDFLAGS += -rdynamic $(GEN_OBJ)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
+LIBS_former_heads_test := -lz
 LIBS_lmdb_test := -Wl,--wrap=mdb_version
 LIBS_pages_test := -Wl,--wrap=pread
 LIBS_retention_test := -Wl,--wrap=db_begin_nested,--wrap=gallery_faces

@@ -1,10 +1,7 @@
 /* x86-64 with AVX2: four sign bits a lookup, 32 products a step. */
 #if defined(__x86_64__)
-#include <immintrin.h>
-
-#include <string.h>
-
-#include "code_planes.h"
+#include "avx2_words.h"
+#include "head_batch.h"
 
 /* Bytes by which a single probe prefetches each stream of heads. */
 #define HEADS_AHEAD 512
@@ -93,41 +90,6 @@ static void avx2_signs(const uint8_t *plane, size_t blocks, size_t dim,
 			masks[p * blocks + b] = avx2_sign_block(plane + b * sign_block_bytes(dim),
 								dim, &queries[p]);
 }
-
-typedef uint16_t head_words __attribute__((vector_size(32)));
-
-static inline __m256i avx2_pair(const int8_t pair[4])
-{
-	int32_t twice;
-
-	memcpy(&twice, pair, sizeof(twice));
-	return _mm256_set1_epi32(twice);
-}
-
-static inline head_words head_products(head_words steps, const int8_t pair[4])
-{
-	return (head_words)_mm256_maddubs_epi16((__m256i)steps, avx2_pair(pair));
-}
-
-static inline head_words head_scale(head_words words, uint16_t scale)
-{
-	return (head_words)_mm256_mulhi_epu16((__m256i)words, _mm256_set1_epi16((short)scale));
-}
-
-static inline uint64_t head_negative(head_words a, head_words b)
-{
-	const __m256i both = _mm256_packs_epi16((__m256i)a, (__m256i)b);
-
-	return (uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
-}
-
-static inline head_words head_hold(head_words words)
-{
-	__asm__ volatile("" : "+x"(words));
-	return words;
-}
-
-#include "head_batch.h"
 
 /* Returns a bit for each row of a block that passes. */
 static inline uint64_t avx2_head_passes(const __m256i sums[HEAD_VECTORS], const uint8_t *block,
@@ -381,6 +343,7 @@ static void avx2_nibbles(const uint8_t *block, size_t dim, const struct nibble_q
 	}
 }
 
-const struct code_kernel code_avx2 = {avx2_signs, avx2_heads, avx2_nibbles, pick};
-const struct code_kernel code_avx512bw = {avx2_signs, avx512_heads, avx2_nibbles, pick};
+const struct code_kernel code_avx2 = {avx2_signs, avx2_heads, avx2_nibbles, pick, avx2_split};
+const struct code_kernel code_avx512bw = {avx2_signs, avx512_heads, avx2_nibbles, pick,
+					  avx512_split};
 #endif

@@ -321,5 +321,6 @@ static inline int32_t row_sum(const uint8_t *code, size_t dim, const struct code
 
 #include "code_rows.h"
 
-const struct code_kernel code_avx512 = {avx512_signs, avx512_heads, avx512_nibbles, pick};
+const struct code_kernel code_avx512 = {avx512_signs, avx512_heads, avx512_nibbles, pick,
+					avx512_split};
 #endif

@@ -1,6 +1,7 @@
 /* x86-64 with AVX-512BW: batches of probes against heads, 32 rows in a register. */
 #if defined(__x86_64__)
 #include <immintrin.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -30,7 +31,35 @@ static inline head_words head_hold(head_words words)
 	return words;
 }
 
-#include "head_batch.h"
+static inline head_words head_lanes(const uint8_t *at, size_t stride)
+{
+	const __m256i lower = _mm256_loadu2_m128i((const void *)(at + stride), (const void *)at);
+	const __m256i upper = _mm256_loadu2_m128i((const void *)(at + 3 * stride),
+						  (const void *)(at + 2 * stride));
+
+	return (head_words)_mm512_inserti64x4(_mm512_castsi256_si512(lower), upper, 1);
+}
+
+static inline head_words head_zip(head_words first, head_words second, size_t n, bool up)
+{
+	const __m512i a = (__m512i)first, b = (__m512i)second;
+
+	if (n == 1)
+		return (head_words)(up ? _mm512_unpackhi_epi8(a, b) : _mm512_unpacklo_epi8(a, b));
+	if (n == 2)
+		return (head_words)(up ? _mm512_unpackhi_epi16(a, b) : _mm512_unpacklo_epi16(a, b));
+	if (n == 4)
+		return (head_words)(up ? _mm512_unpackhi_epi32(a, b) : _mm512_unpacklo_epi32(a, b));
+	return (head_words)(up ? _mm512_unpackhi_epi64(a, b) : _mm512_unpacklo_epi64(a, b));
+}
+
+#include "split_batch.h"
+
+size_t avx512_split_batch(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+			  size_t m, uint64_t *masks)
+{
+	return split_batch(plane, blocks, queries, m, masks);
+}
 
 size_t avx512_head_batch(const uint8_t *plane, size_t blocks, size_t stride,
 			 const struct head_query *queries, size_t m, uint64_t *masks)

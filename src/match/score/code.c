@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "code_planes.h"
 #include "kernel.h"
+#include "split.h"
 
 /* What the rounding of float32 scores and lengths can move a score by. */
 #define SCORE_SLACK 3e-5
@@ -198,7 +198,8 @@ static void fetch_nibbles(const struct code_segment *segment, const struct code_
 /* The queries of one stage: what the kernel needs, and where the rows go. */
 struct by_signs {
 	struct sign_query aim[CODE_MAX_PROBES];
-	struct head_query heads[CODE_MAX_PROBES]; /* in place of aim, where there are heads */
+	struct head_query heads[CODE_MAX_PROBES];   /* in place of aim, where there are heads */
+	struct split_query splits[CODE_MAX_PROBES]; /* beside those, if the heads are split */
 	struct nibble_query next[CODE_MAX_PROBES];
 	struct code_query *query[CODE_MAX_PROBES];
 	size_t m;
@@ -213,10 +214,14 @@ struct by_nibbles {
 static bool aim_first(const struct code_segment *segment, const struct code_query *query, double t,
 		      struct by_signs *stage)
 {
+	const bool has_signs = segment->parts ? segment->parts->sign_rows : !!segment->signs;
+
 	if (!segment->heads)
-		return query->mode == CODE_FAST && (!segment->parts || segment->parts->sign_rows) &&
+		return query->mode == CODE_FAST && has_signs &&
 		       aim_signs(query->probe, t, &stage->aim[stage->m]);
 	aim_head(query->head, t, &stage->heads[stage->m]);
+	if (query->head->is_split)
+		split_aim(query->head, t - HEAD_SLACK, &stage->splits[stage->m]);
 	return true;
 }
 
@@ -319,6 +324,31 @@ static void scan_heads(const struct code_segment *segment, const struct by_signs
 				take_rows(stage->query[p],
 					  spans[p].masks[b - first] & live_rows(segment, b),
 					  b * SIGN_BLOCK);
+			}
+			fetch_nibbles(segment, stage->query[p], from);
+		}
+	}
+}
+
+static void scan_split(const struct code_segment *segment, const struct by_signs *stage)
+{
+	const size_t blocks = blocks_of(segment);
+	uint64_t masks[CODE_MAX_PROBES * SPLIT_MAX_BLOCKS];
+
+	for (size_t first = 0; first < blocks; first += SPLIT_MAX_BLOCKS) {
+		const size_t n =
+			blocks - first < SPLIT_MAX_BLOCKS ? blocks - first : SPLIT_MAX_BLOCKS;
+		const uint64_t *mask = masks;
+
+		score_kernel()->codes->split((const uint8_t *)segment->heads + split_high_at(first),
+					     n, stage->heads, stage->splits, stage->m, masks);
+		for (size_t p = 0; p < stage->m; p++) {
+			const size_t from = stage->query[p]->n;
+
+			for (size_t b = first; b < first + n; b++, mask++) {
+				if (*mask)
+					take_rows(stage->query[p], *mask & live_rows(segment, b),
+						  b * SIGN_BLOCK);
 			}
 			fetch_nibbles(segment, stage->query[p], from);
 		}
@@ -432,7 +462,9 @@ void code_scan(const struct code_segment *segment, struct code_query *queries, s
 			nibbles.query[nibbles.m++] = query;
 		}
 	}
-	if (signs.m > 0 && segment->heads)
+	if (signs.m > 0 && segment->heads && signs.heads->head->is_split)
+		scan_split(segment, &signs);
+	else if (signs.m > 0 && segment->heads)
 		scan_heads(segment, &signs);
 	else if (signs.m > 0)
 		scan_signs(segment, dim, &signs);

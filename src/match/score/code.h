@@ -29,6 +29,7 @@
 #define CODE_MAX_PROBES  16    /* of a pass */
 #define CODE_ALIGN       64    /* of probes; planes may have any address */
 #define CODE_MAX_HEAD    256   /* elements of a head */
+#define CODE_SPLIT_HEAD  128   /* elements of a head that can be split */
 #define CODE_SIGN_ROWS   64    /* rows whose signs, or heads, are stored together */
 #define CODE_NIBBLE_ROWS 16    /* rows whose nibbles are stored together */
 
@@ -41,6 +42,10 @@ size_t code_nibble_bytes(size_t rows, size_t dim);
  */
 void code_encode(const float *templates, size_t first, size_t n, size_t dim, void *signs,
 		 void *nibbles);
+
+/* The same for the nibbles of one template alone. */
+void code_encode_nibbles(const float *template, size_t row, size_t dim, void *nibbles);
+void code_copy_nibbles(const void *from, size_t from_row, size_t dim, size_t row, void *nibbles);
 
 /* Forgets a row: its codes are zero again, as if it had never been encoded. */
 void code_erase(size_t row, size_t dim, void *signs, void *nibbles);
@@ -85,6 +90,7 @@ void code_probe_init(struct code_probe *probe, const float *vector, size_t dim);
  */
 struct code_axes {
 	size_t dim, n; /* one less than a multiple of 4; no axes: nibbles alone are faster */
+	bool is_split; /* see code_axes_split */
 	float mean[CODE_MAX_HEAD], step[CODE_MAX_HEAD]; /* of each element's 16 steps */
 	_Alignas(CODE_ALIGN) float axes[(CODE_MAX_HEAD - 1) * CODE_MAX_DIM];
 };
@@ -96,21 +102,36 @@ bool code_has_full_heads(size_t dim);
 /* Finds the axes from a sample of n templates; a few thousand suffice. May return BM_ENOMEM. */
 int code_axes_find(struct code_axes *out, const float *templates, size_t n,
 		   size_t dim) BM_MUST_CHECK;
-/* Bytes of the heads of so many rows; a multiple of CODE_ALIGN. */
-size_t code_head_bytes(size_t rows, size_t n_axes);
+/*
+ * Chooses the layout in which one probe reads about half as much, if these axes allow it. It is no
+ * stored format, so it is only for heads that stay in memory.
+ */
+void code_axes_split(struct code_axes *axes);
+/* Returns the bytes of a plane of heads; a multiple of CODE_ALIGN. */
+size_t code_plane_bytes(const struct code_axes *axes, size_t rows);
 /* Writes the heads of templates, dim floats apart, into rows first..first + n - 1 of a plane. */
 void code_head_encode(const struct code_axes *axes, const float *templates, size_t first, size_t n,
 		      void *plane);
 /* Forgets a row's head. */
+void code_plane_erase(const struct code_axes *axes, size_t row, void *plane);
+/* The same two for stored heads, which are never split, and whose axes may be unknown. */
+size_t code_head_bytes(size_t rows, size_t n_axes);
 void code_head_erase(size_t n_axes, size_t row, void *plane);
 
 /* The head of a probe. The fields are the module's. */
 struct code_head {
 	size_t n;
+	bool is_split;
 	uint16_t scale; /* its integers are so many times what a step adds to a score */
 	double base;    /* the sum of a row whose score is 0, less what rounding can take */
 	/* Two elements, twice. */
 	_Alignas(CODE_ALIGN) int8_t pairs[CODE_MAX_HEAD / 2][4];
+	/* The rest is for split heads: the same integers, and two tables for each byte of high
+	 * bits. */
+	int8_t lows[CODE_SPLIT_HEAD];
+	uint8_t highs[CODE_SPLIT_HEAD / 4][2][16];
+	uint16_t unit; /* of the tables */
+	double high_base, low_base;
 };
 
 void code_head_init(struct code_head *head, const struct code_axes *axes, const float *vector);
@@ -130,7 +151,7 @@ struct code_parts {
 
 /* The planes of one segment, borrowed for a scan. */
 struct code_segment {
-	const void *signs, *nibbles;
+	const void *signs, *nibbles; /* without signs, every scan is certified */
 	const uint64_t *live; /* a bit for each row, those to leave out 0; NULL for all rows */
 	size_t rows;
 	const void *heads; /* read in place of signs, and in both modes; NULL for none */

@@ -118,26 +118,57 @@ static void encode_nibbles(const float *x, double norm, size_t dim, uint8_t *cod
 	out->beside = (int16_t)ceil(beside * NIBBLE_FIT_ONE);
 }
 
+static double encode_norm(const float *x, size_t dim)
+{
+	double norm = 0;
+
+	for (size_t i = 0; i < dim; i++)
+		norm += (double)x[i] * (double)x[i];
+	return sqrt(norm);
+}
+
+/* These two return the offsets of a row's code and of its fit in a plane of nibbles. */
+static size_t encode_code_at(size_t row, size_t dim)
+{
+	return row / NIBBLE_BLOCK * nibble_block_bytes(dim) + row % NIBBLE_BLOCK * dim / 2;
+}
+
+static size_t encode_fit_at(size_t row, size_t dim)
+{
+	return row / NIBBLE_BLOCK * nibble_block_bytes(dim) + NIBBLE_BLOCK * dim / 2 +
+	       row % NIBBLE_BLOCK * sizeof(struct nibble_fit);
+}
+
+BM_CLONES void code_encode_nibbles(const float *template, size_t row, size_t dim, void *nibbles)
+{
+	uint8_t *plane = nibbles;
+	struct nibble_fit fit;
+
+	encode_nibbles(template, encode_norm(template, dim), dim, plane + encode_code_at(row, dim),
+		       &fit);
+	memcpy(plane + encode_fit_at(row, dim), &fit, sizeof(fit));
+}
+
 BM_CLONES void code_encode(const float *templates, size_t first, size_t n, size_t dim, void *signs,
 			   void *nibbles)
 {
 	assert(dim % 16 == 0 && dim <= CODE_MAX_DIM);
-	for (size_t k = 0; k < n; k++) {
-		const float *x = templates + k * dim;
-		size_t row = first + k, within = row % NIBBLE_BLOCK;
-		uint8_t *block = (uint8_t *)nibbles + row / NIBBLE_BLOCK * nibble_block_bytes(dim);
-		struct nibble_fit fit;
-		double norm = 0;
-
-		for (size_t i = 0; i < dim; i++)
-			norm += (double)x[i] * (double)x[i];
-		norm = sqrt(norm);
-		encode_signs(x, norm, dim,
+	for (size_t row = first; row < first + n; row++, templates += dim) {
+		encode_signs(templates, encode_norm(templates, dim), dim,
 			     (uint8_t *)signs + row / SIGN_BLOCK * sign_block_bytes(dim),
 			     sign_place(row % SIGN_BLOCK));
-		encode_nibbles(x, norm, dim, block + within * dim / 2, &fit);
-		memcpy(block + NIBBLE_BLOCK * dim / 2 + within * sizeof(fit), &fit, sizeof(fit));
+		code_encode_nibbles(templates, row, dim, nibbles);
 	}
+}
+
+void code_copy_nibbles(const void *from, size_t from_row, size_t dim, size_t row, void *nibbles)
+{
+	const uint8_t *source = from;
+	uint8_t *plane = nibbles;
+
+	memcpy(plane + encode_code_at(row, dim), source + encode_code_at(from_row, dim), dim / 2);
+	memcpy(plane + encode_fit_at(row, dim), source + encode_fit_at(from_row, dim),
+	       sizeof(struct nibble_fit));
 }
 
 void code_erase_signs(size_t row, size_t dim, void *signs)
@@ -150,12 +181,8 @@ void code_erase_signs(size_t row, size_t dim, void *signs)
 
 void code_erase_nibbles(size_t row, size_t dim, void *nibbles)
 {
-	uint8_t *block = (uint8_t *)nibbles + row / NIBBLE_BLOCK * nibble_block_bytes(dim);
-	size_t within = row % NIBBLE_BLOCK;
-
-	memset(block + within * dim / 2, 0, dim / 2);
-	memset(block + NIBBLE_BLOCK * dim / 2 + within * sizeof(struct nibble_fit), 0,
-	       sizeof(struct nibble_fit));
+	memset((uint8_t *)nibbles + encode_code_at(row, dim), 0, dim / 2);
+	memset((uint8_t *)nibbles + encode_fit_at(row, dim), 0, sizeof(struct nibble_fit));
 }
 
 void code_erase(size_t row, size_t dim, void *signs, void *nibbles)

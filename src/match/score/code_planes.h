@@ -13,7 +13,7 @@
  *
  * Heads: blocks of 64 rows. First how far each row's steps are from its head, in 16 bits; then two
  * bytes of each row with elements 0 and 1 below and 2 and 3 above, then those of 4 to 7, and so on.
- * Steps 0..15 stand for -7.5..7.5 from the element's mean.
+ * Steps 0..15 stand for -7.5..7.5 from the element's mean. split.h has a second layout of heads.
  */
 #ifndef MATCH_SCORE_CODE_PLANES_H
 #define MATCH_SCORE_CODE_PLANES_H
@@ -89,6 +89,20 @@ struct head_query {
 	uint16_t cut;
 };
 
+/*
+ * A row of split heads has two tests, and fails if a result is negative in 16 bits. Its sum is the
+ * unit times its entries in the tables of the high bits.
+ *
+ *   sum + (beside * by_beside >> 8) - (along * by_along >> 8) - high_cut
+ *   sum + the products of its low bits + (distance * scale >> 16) - low_cut
+ */
+struct split_query {
+	uint16_t by_along, by_beside, high_cut, low_cut;
+};
+
+/* The blocks of split heads that a kernel takes at once. */
+#define SPLIT_MAX_BLOCKS 64
+
 struct code_kernel {
 	/*
 	 * At most SIGN_BLOCKS_AT_ONCE blocks: masks[p * blocks + b] gets a bit for
@@ -105,16 +119,30 @@ struct code_kernel {
 	/* Keeps those of n rows that pass; returns how many. */
 	size_t (*pick)(const uint8_t *plane, size_t dim, const struct nibble_query *query,
 		       uint16_t *rows, size_t n);
+	/*
+	 * Like `heads`, for split heads. A kernel makes the two tests of `splits`, or joins the
+	 * four bits and makes the test of `queries`. Either keeps every row that reaches the bar.
+	 */
+	void (*split)(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+		      const struct split_query *splits, size_t m, uint64_t *masks);
 };
 
 void portable_heads(const uint8_t *plane, size_t blocks, size_t stride,
 		    const struct head_query *queries, size_t m, uint64_t *masks);
+void portable_split(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+		    const struct split_query *splits, size_t m, uint64_t *masks);
 extern const struct code_kernel code_portable;
 #if defined(__x86_64__)
 size_t avx512_head_batch(const uint8_t *plane, size_t blocks, size_t stride,
 			 const struct head_query *queries, size_t m, uint64_t *masks);
 void avx512_heads(const uint8_t *plane, size_t blocks, size_t stride,
 		  const struct head_query *queries, size_t m, uint64_t *masks);
+size_t avx512_split_batch(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+			  size_t m, uint64_t *masks);
+void avx2_split(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+		const struct split_query *splits, size_t m, uint64_t *masks);
+void avx512_split(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+		  const struct split_query *splits, size_t m, uint64_t *masks);
 extern const struct code_kernel code_avx2;
 extern const struct code_kernel code_avx512bw;
 extern const struct code_kernel code_avx512;

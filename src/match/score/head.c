@@ -9,6 +9,7 @@
 #include "code_planes.h"
 #include "kernel.h"
 #include "score.h"
+#include "split.h"
 
 /* Templates that are summed up at once, as many as the longest sum of a kernel has elements. */
 #define SUM CODE_MAX_DIM
@@ -230,6 +231,7 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 	axes_orthonormalise(out->axes, axes, dim);
 	axes_products(moments, dim, out->axes, axes, dim, moved);
 	out->dim = dim;
+	out->is_split = false;
 	out->n = all > 0 ? axes_choose(out->axes, moved, axes, dim, all) : 0;
 	if (all > 0 && !out->n && code_has_full_heads(dim))
 		out->n = dim - 1;
@@ -239,6 +241,18 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 	}
 	bytes_discard(turned, room * sizeof(float));
 	return 0;
+}
+
+void code_axes_split(struct code_axes *axes)
+{
+	axes->is_split = axes->n + 1 == SPLIT_N;
+}
+
+size_t code_plane_bytes(const struct code_axes *axes, size_t rows)
+{
+	if (!axes->is_split || !rows)
+		return code_head_bytes(rows, axes->n);
+	return split_low_at((rows - 1) / SIGN_BLOCK) + SPLIT_LOW;
 }
 
 size_t code_head_bytes(size_t rows, size_t n_axes)
@@ -289,6 +303,14 @@ void code_head_erase(size_t n_axes, size_t row, void *plane)
 	head_store(none, n_axes + 1, 0, row, plane);
 }
 
+void code_plane_erase(const struct code_axes *axes, size_t row, void *plane)
+{
+	if (axes->is_split)
+		split_erase(row, plane);
+	else
+		code_head_erase(axes->n, row, plane);
+}
+
 void code_head_encode(const struct code_axes *axes, const float *templates, size_t first, size_t n,
 		      void *plane)
 {
@@ -302,9 +324,14 @@ void code_head_encode(const struct code_axes *axes, const float *templates, size
 		score_kernel()->scan(axes->axes, axes->n, templates + done * axes->dim, some,
 				     axes->dim, on_axes);
 		for (size_t k = 0; k < some; k++) {
+			uint16_t miss;
+
 			head_of(axes, on_axes + k * axes->n, head);
-			head_store(steps, axes->n + 1, head_round(axes, head, steps),
-				   first + done + k, plane);
+			miss = head_round(axes, head, steps);
+			if (axes->is_split)
+				split_store(axes, head, steps, miss, first + done + k, plane);
+			else
+				head_store(steps, axes->n + 1, miss, first + done + k, plane);
 		}
 	}
 	bytes_wipe(on_axes, sizeof(on_axes));
@@ -320,6 +347,7 @@ void code_head_init(struct code_head *head, const struct code_axes *axes, const 
 	score_kernel()->scan(axes->axes, axes->n, vector, 1, axes->dim, on_axes);
 	head_of(axes, on_axes, v);
 	head->n = axes->n + 1;
+	head->is_split = axes->is_split;
 	for (size_t i = 0; i < head->n; i++)
 		largest = fmax(largest, fabs(v[i] * (double)axes->step[i]));
 	head->scale = (uint16_t)(INT8_MAX / largest);
@@ -334,6 +362,8 @@ void code_head_init(struct code_head *head, const struct code_axes *axes, const 
 		errors += (exact - value) * (exact - value);
 	}
 	head->base -= HEAD_MAX_STEPS * sqrt(errors * (double)head->n);
+	if (head->is_split)
+		split_probe_init(head, axes, v);
 	bytes_wipe(on_axes, sizeof(on_axes));
 	bytes_wipe(v, sizeof(v));
 }

@@ -101,5 +101,6 @@ static void neon_nibbles(const uint8_t *block, size_t dim, const struct nibble_q
 		masks[p] = passing_rows(block, dim, &queries[p]);
 }
 
-const struct code_kernel code_neon = {neon_signs, portable_heads, neon_nibbles, pick};
+const struct code_kernel code_neon = {neon_signs, portable_heads, neon_nibbles, pick,
+				      portable_split};
 #endif

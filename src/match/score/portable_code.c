@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "code_planes.h"
+#include "split.h"
 
 static int sign_cut(const struct sign_query *query, uint8_t cosine)
 {
@@ -73,6 +73,41 @@ void portable_heads(const uint8_t *plane, size_t blocks, size_t stride,
 				portable_head_block(plane + b * stride, &queries[p]);
 }
 
+static bool portable_split_passes(const uint8_t *plane, size_t row, const struct code_head *head,
+				  const struct split_query *query)
+{
+	const size_t place = split_place(row % SIGN_BLOCK);
+	const uint8_t *high = plane + split_high_at(row / SIGN_BLOCK) + place;
+	const uint8_t *low = plane + split_low_at(row / SIGN_BLOCK) + place * SPLIT_ROW;
+	int sum = 0;
+
+	if (high[SPLIT_AT_MISS] == SPLIT_UNFIT)
+		return true;
+	for (size_t j = 0; j < SPLIT_ROW; j++)
+		sum += head->highs[j][0][high[j * SIGN_BLOCK] & 15] +
+		       head->highs[j][1][high[j * SIGN_BLOCK] >> 4];
+	sum *= head->unit;
+	if ((uint16_t)(sum + (high[SPLIT_AT_BESIDE] * query->by_beside >> 8) -
+		       (high[SPLIT_AT_ALONG] * query->by_along >> 8) - query->high_cut) > INT16_MAX)
+		return false;
+	for (size_t i = 0; i < SPLIT_N; i++)
+		sum += (low[i % SPLIT_ROW] >> i / SPLIT_ROW * 2 & 3) * head->lows[i];
+	return (uint16_t)(sum + ((high[SPLIT_AT_MISS] << SPLIT_MISS_SHIFT) * head->scale >> 16) -
+			  query->low_cut) <= INT16_MAX;
+}
+
+void portable_split(const uint8_t *plane, size_t blocks, const struct head_query *queries,
+		    const struct split_query *splits, size_t m, uint64_t *masks)
+{
+	memset(masks, 0, m * blocks * sizeof(*masks));
+	for (size_t p = 0; p < m; p++, masks += blocks) {
+		for (size_t row = 0; row < blocks * SIGN_BLOCK; row++) {
+			if (portable_split_passes(plane, row, queries[p].head, &splits[p]))
+				masks[row / SIGN_BLOCK] |= UINT64_C(1) << row % SIGN_BLOCK;
+		}
+	}
+}
+
 static int32_t row_sum(const uint8_t *code, size_t dim, const struct code_probe *probe)
 {
 	int32_t sum = 0;
@@ -91,4 +126,5 @@ static void portable_nibbles(const uint8_t *block, size_t dim, const struct nibb
 		masks[p] = passing_rows(block, dim, &queries[p]);
 }
 
-const struct code_kernel code_portable = {portable_signs, portable_heads, portable_nibbles, pick};
+const struct code_kernel code_portable = {portable_signs, portable_heads, portable_nibbles, pick,
+					  portable_split};

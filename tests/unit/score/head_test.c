@@ -7,6 +7,7 @@
 #include "inputs.h"
 #include "match/score/code_planes.h"
 #include "match/score/score.h"
+#include "wide.h"
 
 #define ROWS   700
 #define PROBES 11
@@ -37,33 +38,6 @@ static void compare_kernel(const struct code_kernel *kernel, size_t n, size_t bl
 	free(plane);
 	free(heads);
 }
-
-/* The batch kernel at the width of AVX-512, with its three instructions in plain C. */
-typedef uint16_t head_words __attribute__((vector_size(64)));
-
-static head_words head_products(head_words steps, const int8_t pair[4])
-{
-	return (steps & 255) * (uint16_t)pair[0] + (steps >> 8) * (uint16_t)pair[1];
-}
-
-static head_words head_scale(head_words words, uint16_t scale)
-{
-	for (size_t i = 0; i < 32; i++)
-		words[i] = (uint16_t)((uint32_t)words[i] * scale >> 16);
-	return words;
-}
-
-static uint64_t head_negative(head_words a, head_words b)
-{
-	uint64_t signs = 0;
-
-	for (size_t i = 0; i < 32; i++)
-		signs |= (uint64_t)(a[i] >> 15) << i | (uint64_t)(b[i] >> 15) << (32 + i);
-	return signs;
-}
-
-#define head_hold(words) (words)
-#include "match/score/head_batch.h"
 
 static void wide_heads(const uint8_t *plane, size_t blocks, size_t stride,
 		       const struct head_query *queries, size_t m, uint64_t *masks)
