@@ -48,10 +48,7 @@ static int decide_open(struct service *service)
 
 static int decide_keep_heads(struct job_step *step)
 {
-	struct gallery_store *store = ((struct service *)step->ctx)->options.store;
-
-	if (gallery_heads_bytes(store))
-		gallery_keep_heads(store, step->stop);
+	gallery_keep_heads(((struct service *)step->ctx)->options.store, step->stop);
 	return 0;
 }
 

@@ -206,6 +206,15 @@ int db_commit(struct db_txn *txn) BM_MUST_CHECK;
 /* Ends a transaction without keeping anything. Harmless after db_commit. */
 void db_abort(struct db_txn *txn);
 
+/* Returns the number of the state that a transaction sees. Each commit raises it. */
+uint64_t db_state(const struct db_txn *txn);
+/*
+ * Returns whether a set's entries in DB_SEGMENTS are surely the same for this transaction as in an
+ * earlier or later committed state. For DB_TAIL it only says that none was deleted between the two.
+ * It reads no page, and may return false although nothing has changed.
+ */
+bool db_is_unchanged(const struct db_txn *txn, enum db_table table, uint32_t set, uint64_t state);
+
 /* True with *value set when the key is there. value may be NULL, here and for cursors. */
 bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes *value);
 /* Returns whether a value that was read is a joined copy, and not in the map. */

@@ -19,6 +19,9 @@
 /* LMDB's own two tables, the store's, their fronts, and the pieces. */
 #define ENV_TREES (MAIN_TABLE + 1 + DB_TABLES + FRONTS + 1)
 
+/* Sets whose numbers differ by a multiple of this share their notes of changes. */
+#define ENV_SETS 256
+
 struct db {
 	MDB_env *env; /* NULL in a snapshot */
 	char *path;
@@ -32,6 +35,8 @@ struct db {
 	size_t free_checked;   /* the writer's: pages at the head of the free list (guard.c) */
 	size_t holes_checked;  /* the writer's: holes that were looked for in the free list */
 	uint64_t edits;        /* the writer's: grows before each write, which moves entries */
+	/* The last states in which a set's segments were written, and its tail lost a row. */
+	atomic_uint_fast64_t segments_changed[ENV_SETS], tail_changed[ENV_SETS];
 	struct faults faults;
 	atomic_bool is_unsafe; /* FAULT_UNSAFE was noted */
 	int lock_fd, dir_fd;

@@ -1,7 +1,37 @@
 /* Reads and writes the store's tables, one value at a time. */
 #include "env.h"
 
+#include <assert.h>
 #include <string.h>
+#include <sys/param.h>
+
+uint64_t db_state(const struct db_txn *txn)
+{
+	return txn->handle ? mdb_txn_id(txn->handle) : 0;
+}
+
+static atomic_uint_fast64_t *table_changed(struct db *db, enum db_table table, uint32_t set)
+{
+	return &(table == DB_TAIL ? db->tail_changed : db->segments_changed)[set % ENV_SETS];
+}
+
+/* The note comes before the commit, so no reader sees a change without it. */
+static void table_note_change(struct db_txn *txn, enum db_table table, struct bytes key)
+{
+	if (key.len >= sizeof(uint32_t))
+		*table_changed(txn->db, table, bytes_get_be32(key.data)) = db_state(txn);
+}
+
+bool db_is_unchanged(const struct db_txn *txn, enum db_table table, uint32_t set, uint64_t state)
+{
+	const uint64_t own = db_state(txn);
+
+	assert(table == DB_SEGMENTS || table == DB_TAIL);
+	/* Only the writer's process has the notes. */
+	if (!txn->db->writes || !own)
+		return false;
+	return own == state || *table_changed(txn->db, table, set) <= MIN(own, state);
+}
 
 static bool table_find(struct db_txn *txn, enum db_table table, struct bytes key,
 		       struct front_slot *slot, MDB_val *value)
@@ -72,6 +102,8 @@ static void *table_put(struct db_txn *txn, enum db_table table, struct bytes key
 	struct front_slot slot;
 
 	pieces_flush(txn);
+	if (table == DB_SEGMENTS)
+		table_note_change(txn, table, key);
 	if (env_stat_table(txn, txn->db->pieces).ms_entries)
 		(void)table_vacate(txn, table, key, &slot);
 	if (txn->error || !pieces_are_due(txn, table, value.mv_size))
@@ -109,6 +141,8 @@ bool db_delete(struct db_txn *txn, enum db_table table, struct bytes key)
 	pieces_flush(txn);
 	if (!table_vacate(txn, table, key, &slot))
 		return false;
+	if (table == DB_SEGMENTS || table == DB_TAIL)
+		table_note_change(txn, table, key);
 	rc = env_delete(txn, slot.dbi, &slot.key);
 	if (rc)
 		txn_fail(txn, rc, "delete");

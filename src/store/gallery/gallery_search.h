@@ -61,8 +61,8 @@ struct gallery_search {
 	bool by_cosine;    /* scores are not lowered for the pack's crowds */
 	bool fast;         /* CODE_FAST instead of CODE_CERTIFIED */
 	/*
-	 * One of so many searches of this gallery that it pays to make its heads first, and codes
-	 * of its newest templates. All of a pass or none.
+	 * One of so many searches of this gallery that it pays to make its heads first. All of a
+	 * pass or none.
 	 */
 	bool bulk;
 	/* Polled between segments, from any thread; a true ends the search with BM_ECANCELLED. */

@@ -76,10 +76,9 @@ bool gallery_store_was_upgraded(const struct gallery_store *store);
 void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack);
 void gallery_store_close(struct gallery_store *store);
 /*
- * Loads or computes the heads that searches have asked for, wipes those of deleted templates, and
- * frees those of galleries that nobody has searched for an hour. It takes seconds for a million new
- * templates, and ends early at stop. One thread calls it every second while gallery_heads_bytes is
- * not 0.
+ * Loads or computes the heads and outlines that searches have asked for, wipes the codes of deleted
+ * templates, and frees those of galleries that nobody has searched for an hour. It takes seconds
+ * for a million new templates, and ends early at stop. One thread calls it every second.
  */
 void gallery_keep_heads(struct gallery_store *store, const atomic_bool *stop);
 size_t gallery_heads_bytes(struct gallery_store *store);

@@ -168,6 +168,7 @@ struct gallery_record catalog_record(const struct gallery_info *info)
 		.next_row = info->next_row,
 		.encounters = info->encounters,
 		.segments = info->segments,
+		.tail_rows = info->tail_rows,
 		.set = info->set,
 		.is_staged = info->is_staged,
 	};

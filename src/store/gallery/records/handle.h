@@ -12,6 +12,7 @@
 
 struct heads;
 struct labels;
+struct outline;
 struct rotation;
 struct gather;
 
@@ -31,10 +32,11 @@ struct gallery_store {
 	bool salvages;         /* a dump leaves out damaged records */
 	bool passes_changes;   /* the change log keeps none */
 	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */
-	pthread_mutex_t lock;  /* rotations, and the lists of labels and heads */
+	pthread_mutex_t lock;  /* rotations, and the lists of labels, heads and outlines */
 	struct labels *labels;
 	struct rotation *rotations;
 	struct heads *heads;          /* in the order of their sets */
+	struct outline *outlines;     /* the same */
 	struct gallery_patrol patrol; /* its job's thread alone */
 	struct {
 		uint8_t owner[REQUESTS_OWNER_LEN];

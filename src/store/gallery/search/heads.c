@@ -4,13 +4,12 @@
 
 #include "base/clock.h"
 #include "base/priority.h"
-#include "store/gallery/records/catalog.h"
+#include "outline.h"
 #include "store/gallery/segments/heads_store.h"
 #include "store/gallery/segments/narrow.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/salvage.h"
 #include "store/gallery/templates/staged.h"
-#include "tail_codes.h"
 
 #define HEADS_IDLE_NS (3600 * CLOCK_NS_PER_SEC)
 /* Of all galleries: some 25 million templates. Other segments are searched without. */
@@ -52,8 +51,6 @@ void heads_close(struct heads *heads)
 		while (heads->planes[i])
 			heads_unlink(heads, &heads->planes[i]);
 	}
-	tail_codes_forget(heads, true);
-	pthread_mutex_destroy(&heads->tail_lock);
 	pthread_mutex_destroy(&heads->lock);
 	bytes_wipe(&heads->axes, sizeof(heads->axes));
 	free(heads);
@@ -101,6 +98,15 @@ static size_t heads_sample(struct db_txn *txn, const struct gallery_record *gall
 	return n;
 }
 
+/*
+ * The heads of short templates are as long as their nibbles, and would make the store a twelfth
+ * larger. They are computed once after a start, and stay in memory.
+ */
+static bool heads_are_stored(const struct heads *heads)
+{
+	return heads->axes.dim > NARROW_MAX_DIM;
+}
+
 static int heads_find_axes(struct heads *heads, struct db_txn *txn,
 			   const struct gallery_record *gallery)
 {
@@ -114,6 +120,8 @@ static int heads_find_axes(struct heads *heads, struct db_txn *txn,
 	error = n ? txn->error : BM_ENOREFERENCE;
 	if (!error)
 		error = code_axes_find(&heads->axes, sample, n, gallery->dim);
+	if (!error && !heads_are_stored(heads))
+		code_axes_split(&heads->axes);
 	if (!error) {
 		heads->encounters = gallery->encounters + 1;
 		heads->axes_sum = heads_store_axes_sum(heads);
@@ -136,7 +144,6 @@ static struct heads *heads_new(struct db_txn *txn, const struct gallery_record *
 	heads->users = 1;
 	heads->at = clock_monotonic_ns();
 	pthread_mutex_init(&heads->lock, NULL);
-	pthread_mutex_init(&heads->tail_lock, NULL);
 	(void)heads_store_read_axes(txn, gallery, heads);
 	return heads;
 }
@@ -176,15 +183,6 @@ static void heads_replace(struct gallery_store *store, uint32_t set, const struc
 	}
 	pthread_mutex_unlock(&store->lock);
 	heads_close(old);
-}
-
-/*
- * The heads of short templates are as long as their nibbles, and would make the store a twelfth
- * larger. They are computed once after a start, and stay in memory.
- */
-static bool heads_are_stored(const struct heads *heads)
-{
-	return heads->axes.dim > NARROW_MAX_DIM;
 }
 
 static bool heads_suit(const struct heads *heads, const struct gallery_record *gallery)
@@ -309,7 +307,7 @@ static int heads_encode(const struct heads *heads, struct db_txn *txn,
 /* Returns an empty plane for the segment's live rows. */
 static struct heads_plane *heads_plane_new(const struct heads *heads, const struct segment *segment)
 {
-	const size_t len = code_head_bytes(segment->head.rows, heads->axes.n);
+	const size_t len = code_plane_bytes(&heads->axes, segment->head.rows);
 	struct heads_plane *plane = aligned_alloc(CODE_ALIGN, sizeof(*plane) + len);
 
 	if (!plane)
@@ -331,7 +329,7 @@ static struct heads_plane *heads_add(struct heads *heads, const struct segment *
 
 	for (uint32_t row = 0; row < plane->rows; row++) {
 		if (!segment_is_live(segment, row))
-			code_head_erase(heads->axes.n, row, plane->data);
+			code_plane_erase(&heads->axes, row, plane->data);
 	}
 	pthread_mutex_lock(&heads->lock);
 	at = heads_place(heads, segment);
@@ -375,7 +373,8 @@ struct heads_plane *heads_provide(struct gallery_store *store, struct heads *hea
 	plane = heads_plane_new(heads, segment);
 	if (!plane)
 		return NULL;
-	plane->is_saved = heads_store_read(txn, heads, gallery, segment, plane->data);
+	plane->is_saved = !heads->axes.is_split &&
+			  heads_store_read(txn, heads, gallery, segment, plane->data);
 	if (plane->is_saved || (compute && !heads_encode(heads, txn, gallery, segment,
 							 memset(plane->data, 0, plane->len))))
 		return heads_add(heads, segment, plane);
@@ -441,11 +440,7 @@ int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_r
 static bool heads_read_gallery(const struct heads *heads, struct db_txn *txn,
 			       struct gallery_record *out)
 {
-	if (catalog_find(txn, heads->name, out))
-		return false;
-	if (out->set != heads->set)
-		*out = staged_view(out);
-	return out->set == heads->set && heads_are_possible(txn, out);
+	return staged_find_set(txn, heads->name, heads->set, out) && heads_are_possible(txn, out);
 }
 
 /* Gives the next segment a plane of just its live rows. *row is behind it, or 0 at the end. */
@@ -511,22 +506,28 @@ static void heads_end_round(struct heads *heads)
 /* Heads that cannot be kept true to their gallery are dropped: searches do without. */
 void gallery_keep_heads(struct gallery_store *store, const atomic_bool *stop)
 {
+	int64_t outlined = clock_monotonic_ns();
 	struct heads *heads;
 
+	outlines_keep(store, stop);
 	for (uint64_t set = 0; !*stop && (heads = heads_from(store, set)); set++) {
 		bool keep = clock_monotonic_ns() - heads->at < HEADS_IDLE_NS ||
 			    (heads->axes.n && !heads_are_stored(heads));
 		uint64_t row = 1;
 
 		set = heads->set;
-		while (keep && row && !*stop)
+		while (keep && row && !*stop) {
 			keep = !heads_keep_step(store, &heads, &row);
-		if (keep) {
-			heads_end_round(heads);
-			tail_codes_forget(heads, false);
-		} else if (heads) {
-			heads_replace(store, heads->set, heads, NULL);
+			/* A first round takes long, and erased rows must not wait for its end. */
+			if (clock_monotonic_ns() - outlined > CLOCK_NS_PER_SEC) {
+				outlines_keep(store, stop);
+				outlined = clock_monotonic_ns();
+			}
 		}
+		if (keep)
+			heads_end_round(heads);
+		else if (heads)
+			heads_replace(store, heads->set, heads, NULL);
 		heads_close(heads);
 	}
 }

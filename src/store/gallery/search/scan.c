@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "base/priority.h"
@@ -14,7 +15,6 @@
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/salvage.h"
 #include "store/gallery/segments/segment_codes.h"
-#include "tail_codes.h"
 #include "tile.h"
 
 _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every search of a pass");
@@ -44,6 +44,8 @@ _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every sear
 
 /* Rows of the tail that are asked for from memory at once. */
 #define TAIL_BATCH 16
+/* The codes of the tail are scanned in pieces of this many rows, so that a bar can rise. */
+#define TAIL_PIECE 256
 /* A row goes into a tile if this many searches want it. */
 #define TILE_FROM 8
 
@@ -59,6 +61,7 @@ struct scan {
 	struct tile *tile;
 	uint64_t compared;
 	struct segment segment;
+	struct row row;     /* that is being scored; it is wiped in the end */
 	unsigned taken;     /* segments */
 	size_t work;        /* since the processor was last offered */
 	unsigned cold;      /* segments whose planes are still to be looked for in memory */
@@ -260,7 +263,6 @@ static int scan_rescore(struct scan *scan, size_t i)
 	struct segment_reader reader =
 		segment_reader(scan->txn, scan->pass->gallery, &scan->segment);
 	const struct code_query *query = &scan->queries[i];
-	struct row row;
 
 	for (size_t r = 0; r < query->n && !scan->txn->error; r++) {
 		const uint16_t at = query->rows[r];
@@ -271,8 +273,8 @@ static int scan_rescore(struct scan *scan, size_t i)
 		/* The next row comes from memory while this one is scored. */
 		if (has_gap)
 			segment_approach(&ahead, query->rows[r + 1]);
-		if (scan->wanted[at] && segment_row(&reader, at, &row))
-			scan_row(scan, scan->wanted[at], segment_number(&reader, at), &row);
+		if (scan->wanted[at] && segment_row(&reader, at, &scan->row))
+			scan_row(scan, scan->wanted[at], segment_number(&reader, at), &scan->row);
 		scan->wanted[at] = 0;
 		if (has_gap)
 			reader = ahead;
@@ -289,13 +291,13 @@ static void take_all_rows(struct code_query *query, const struct segment *segmen
 	}
 }
 
-static void scan_aim(struct scan *scan, const struct segment *segment)
+/* Prepares the queries for codes under the same generation as this row. */
+static void scan_aim(struct scan *scan, uint64_t row)
 {
 	for (size_t i = 0; i < scan->m; i++) {
 		scan->queries[i].bar = fmaxf(hits_bar(&scan->best[i]), scan->guess);
 		scan->queries[i].head = scan->seeks[i]->head;
-		scan->queries[i].probe =
-			scan->seeks[i]->coded[scan_turn_of(scan->pass, segment->head.last_row)];
+		scan->queries[i].probe = scan->seeks[i]->coded[scan_turn_of(scan->pass, row)];
 	}
 }
 
@@ -326,7 +328,7 @@ static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 
 	if (!segment->head.live)
 		return 0;
-	scan_aim(scan, segment);
+	scan_aim(scan, segment->head.last_row);
 	if (!scan_codes(scan, plane)) {
 		for (size_t i = 0; i < scan->m; i++)
 			take_all_rows(&scan->queries[i], segment);
@@ -361,7 +363,7 @@ static bool pass_next_segment(const struct gallery_pass *pass, struct db_txn *tx
 {
 	uint64_t row = pass_skip(pass, *next);
 
-	while (segment_at_or_after(txn, pass->gallery, row, out)) {
+	while (outline_find_segment(pass->outline, txn, pass->gallery, row, out)) {
 		const uint64_t first = out->head.first_row, last = out->head.last_row;
 
 		if (row_under(first, 0) < pass->rows.before &&
@@ -492,7 +494,7 @@ static bool scan_prefetch_picks(struct scan *scan, const struct segment *segment
 					   .heads = plane->data,
 					   .parts = &parts};
 
-	scan_aim(scan, segment);
+	scan_aim(scan, segment->head.last_row);
 	memcpy(queries, scan->queries, scan->m * sizeof(*queries));
 	if (segment_codes_open(scan->txn, scan->pass->gallery, segment, &trial.codes))
 		code_scan(&heads, queries, scan->m);
@@ -650,44 +652,58 @@ static int scan_tail_rows(struct scan *scan, const struct tail_rows *rows)
 	int error = 0;
 
 	for (size_t r = 0; !error && r < rows->n; r++) {
-		struct row row;
-
-		error = tail_row_parse(rows->values[r], scan->pass->gallery->dim, &row);
+		error = tail_row_parse(rows->values[r], scan->pass->gallery->dim, &scan->row);
 		scan->compared++;
 		if (!error)
-			scan_row(scan, (1u << scan->m) - 1, rows->numbers[r], &row);
+			scan_row(scan, (1u << scan->m) - 1, rows->numbers[r], &scan->row);
 	}
 	return error;
 }
 
-/* The tail's rows that have heads; *next is where the others begin. */
-static int scan_tail_heads(struct scan *scan, uint64_t *next)
+/* Scores the rows that the codes of a piece of the tail have left. */
+static int scan_tail_piece(struct scan *scan, const struct code_segment *piece,
+			   const uint64_t *numbers)
 {
-	const struct gallery_record *gallery = scan->pass->gallery;
-	struct tail_segment tail = {0};
-	int error = tail_codes_lock(scan->pass->heads, scan->txn, gallery, *next, &tail);
+	const uint64_t seen = scan->queries->seen;
+	int error = 0;
 
-	for (size_t i = 0; !error && i < scan->m; i++) {
-		scan->queries[i].bar = hits_bar(&scan->best[i]);
-		scan->queries[i].head = scan->seeks[i]->head;
-		scan->queries[i].probe = scan->seeks[i]->coded[0];
-	}
-	if (!error)
-		code_scan(&tail.codes, scan->queries, scan->m);
+	scan_aim(scan, *numbers);
+	code_scan(piece, scan->queries, scan->m);
+	scan->compared += scan->queries->seen - seen;
+	scan_mark_wanted(scan);
 	for (size_t i = 0; !error && i < scan->m; i++) {
 		for (size_t r = 0; !error && r < scan->queries[i].n; r++) {
-			struct row row;
+			const uint16_t at = scan->queries[i].rows[r];
 
-			error = tail_row_parse(tail.values[scan->queries[i].rows[r]], gallery->dim,
-					       &row);
+			if (!scan->wanted[at])
+				continue;
+			error = row_find(scan->txn, scan->pass->gallery, numbers[at], &scan->row);
 			if (!error)
-				scan_row(scan, 1u << i, tail.rows[scan->queries[i].rows[r]], &row);
+				scan_row(scan, scan->wanted[at], numbers[at], &scan->row);
+			scan->wanted[at] = 0;
+			scan_offer(scan, FLOATS_WORK);
 		}
 	}
-	for (size_t i = 0; !error && i < live_words((uint32_t)tail.codes.rows); i++)
-		scan->compared += (uint64_t)__builtin_popcountll(tail.codes.live[i]);
-	*next = tail.next_row;
-	tail_codes_unlock(scan->pass->heads);
+	return error;
+}
+
+/* Scans the tail's rows that have codes, from *next on. *next is then where the others begin. */
+static int scan_tail_codes(struct scan *scan, uint64_t *next)
+{
+	const struct gallery_pass *pass = scan->pass;
+	struct outline_tail tail;
+	int error = outline_find_tail(pass->outline, scan->txn, pass->gallery, &pass->rows, next,
+				      &tail);
+
+	for (size_t at = 0; !error && at < tail.n; at += TAIL_PIECE) {
+		const struct code_segment piece = {
+			.nibbles = tail.nibbles + code_nibble_bytes(at, pass->gallery->dim),
+			.live = tail.live + at / 64,
+			.rows = MIN(tail.n - at, TAIL_PIECE)};
+
+		error = scan_tail_piece(scan, &piece, tail.numbers + at);
+		scan_offer(scan, piece.rows);
+	}
 	return error;
 }
 
@@ -696,11 +712,9 @@ static int scan_tail(struct scan *scan)
 	uint64_t first = scan->pass->first_row;
 	struct tail_rows rows;
 	struct db_each tail;
-	int error = 0;
+	int error = scan_tail_codes(scan, &first);
 
-	if (scan->pass->heads && scan->pass->bulk)
-		error = scan_tail_heads(scan, &first);
-	if (error || first == UINT64_MAX)
+	if (error)
 		return error;
 	tail_from(scan->txn, scan->pass->gallery->set, first, &tail);
 	while (!error && take_tail_rows(scan->pass, &tail, &rows)) {
@@ -713,14 +727,13 @@ static int scan_tail(struct scan *scan)
 
 static int scan_named(struct scan *scan, const struct gallery_named *named)
 {
-	struct row row;
 	int error = 0;
 
 	assert(scan->m == 1);
 	for (size_t i = 0; !error && i < named->n; i++) {
-		error = row_find(scan->txn, scan->pass->gallery, named->rows[i], &row);
+		error = row_find(scan->txn, scan->pass->gallery, named->rows[i], &scan->row);
 		if (!error)
-			scan_row(scan, 1, named->rows[i], &row);
+			scan_row(scan, 1, named->rows[i], &scan->row);
 		scan->compared++;
 		scan_offer(scan, 2 * FLOATS_WORK);
 	}
@@ -753,6 +766,7 @@ static void scan_free(struct scan *scan)
 		free(scan->best[i].list);
 	}
 	guesses_deinit(&scan->guesses);
+	bytes_wipe(scan->row.copy, scan->pass->gallery->dim * sizeof(float));
 	free(scan);
 }
 

@@ -10,6 +10,7 @@
 
 #include "heads.h"
 #include "hits.h"
+#include "outline.h"
 #include "store/gallery/lookalikes.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/templates/rotation.h"
@@ -40,6 +41,7 @@ struct gallery_pass {
 	const struct pack *pack; /* of the gallery's model */
 	struct db_txn *view;     /* the state of the store that all search */
 	struct heads *heads;     /* NULL for none */
+	struct outline *outline; /* the same */
 	bool bulk;
 	const struct gallery_crew *crew;
 	struct seek *

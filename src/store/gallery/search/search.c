@@ -223,6 +223,8 @@ static void pass_init(struct gallery_pass *pass, struct gallery_store *store, st
 	pass->bulk = searches[0]->bulk;
 	if (search_wants_heads(searches, m, gallery->dim))
 		pass->heads = heads_open(store, txn, gallery, pass->bulk);
+	if (!searches[0]->named)
+		pass->outline = outline_open(store, gallery);
 	for (size_t i = 0; i < m; i++)
 		search_add(pass, i, searches[i]);
 }
@@ -244,6 +246,7 @@ static void pass_end(struct gallery_pass *pass)
 	for (size_t i = 0; i < pass->m; i++)
 		pass->seeks[i]->search->error = search_finish(pass, pass->view, pass->seeks[i]);
 	heads_close(pass->heads);
+	outline_close(pass->outline);
 	pthread_mutex_destroy(&pass->lock);
 }
 

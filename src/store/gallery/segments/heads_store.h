@@ -43,8 +43,6 @@ struct heads {
 	pthread_mutex_t lock;    /* planes and round */
 	struct heads_plane *planes[HEADS_PLACES];
 	unsigned round;
-	pthread_mutex_t tail_lock;
-	struct tail_codes *tail; /* of bulk searches; NULL for none */
 	struct code_axes axes;
 };
 

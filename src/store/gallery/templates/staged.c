@@ -40,6 +40,15 @@ struct gallery_record staged_view(const struct gallery_record *gallery)
 	return view;
 }
 
+bool staged_find_set(struct db_txn *txn, const char *name, uint32_t set, struct gallery_record *out)
+{
+	if (catalog_find(txn, name, out))
+		return false;
+	if (out->set != set)
+		*out = staged_view(out);
+	return out->set == set;
+}
+
 void staged_save(struct gallery_record *gallery, const struct gallery_record *view)
 {
 	struct staged_set *staged = &gallery->staged;

@@ -11,6 +11,9 @@
  * record does so with these. Its set is 0 where there are none.
  */
 struct gallery_record staged_view(const struct gallery_record *gallery);
+/* Reads a gallery's record as it is about one of its two sets. Returns false if that is gone. */
+bool staged_find_set(struct db_txn *txn, const char *name, uint32_t set,
+		     struct gallery_record *out);
 /* Takes over what was changed by it. */
 void staged_save(struct gallery_record *gallery, const struct gallery_record *view);
 /*

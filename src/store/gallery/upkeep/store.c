@@ -15,6 +15,7 @@
 #include "store/gallery/records/record.h"
 #include "store/gallery/records/tally.h"
 #include "store/gallery/search/heads.h"
+#include "store/gallery/search/outline.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/templates/reencode.h"
 #include "store/gallery/templates/rotation.h"
@@ -267,6 +268,7 @@ void gallery_store_close(struct gallery_store *store)
 		return;
 	damage_forget(store->db);
 	heads_forget_all(store);
+	outlines_forget_all(store);
 	rotations_free(store);
 	gallery_labels_free(store);
 	pthread_mutex_destroy(&store->lock);
