@@ -545,7 +545,8 @@ static struct daemon *daemon_new_daemon(const struct conf *conf)
 
 	if (!d)
 		return NULL;
-	d->conf = conf;
+	d->conf = d->source.given = conf;
+	d->source.map_size = conf->store.map_size;
 	pthread_mutex_init(&d->reloads.lock, NULL);
 	pthread_cond_init(&d->reloads.done, NULL);
 	return d;

@@ -69,7 +69,7 @@ struct daemon {
 		uint64_t stamp;           /* of the file, when it was last compared */
 		const struct conf *given; /* as it was at the start, whichever pack was chosen */
 		struct conf *applied;     /* by the last reload; NULL before the first */
-		uint64_t map_size;        /* that a reload has grown the map to; or 0 */
+		uint64_t map_size;        /* in force; a reload only grows it */
 	} source;
 	struct reloads {
 		pthread_mutex_t lock;
@@ -114,8 +114,8 @@ void daemon_read_lists(struct daemon *daemon);
 /* reload_options.c */
 struct options_report {
 	char message[CONF_MESSAGE_LEN];
-	char *changes,
-		*waiting; /* a line for each option; the caller frees both, which may be NULL */
+	/* A line for each option. The caller frees both, which may be NULL. */
+	char *changes, *waiting;
 };
 int daemon_reload_options(struct daemon *daemon, const char *config, bool is_dry_run,
 			  struct options_report *out) BM_MUST_CHECK;

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/param.h>
 
 #include "base/log.h"
 #include "base/memstream.h"
@@ -18,9 +18,18 @@ void daemon_set_source(struct daemon *daemon, const char *config, const struct c
 	daemon->source.given = given;
 }
 
-static const struct conf *options_at_start(const struct daemon *daemon)
+/*
+ * `auto` may come out smaller than at the start, because the daemon's own map now takes up
+ * addresses. A restart would not change the map then, so the option must not wait for one.
+ */
+static int options_open(const struct daemon *daemon, const char *config, struct conf **out,
+			char message[CONF_MESSAGE_LEN])
 {
-	return daemon->source.given ?: daemon->conf;
+	const int error = conf_open(config, out, message);
+
+	if (!error && (*out)->has_auto_map && daemon->conf->has_auto_map)
+		(*out)->store.map_size = MAX((*out)->store.map_size, daemon->source.map_size);
+	return error;
 }
 
 static bool options_are_applied(const struct conf_option *option)
@@ -36,9 +45,8 @@ static bool options_need_restart(const struct daemon *daemon, const struct conf_
 {
 	/* The map only grows while the daemon runs. */
 	if (option->offset == offsetof(struct conf, store.map_size))
-		return next->store.map_size <
-		       (daemon->source.map_size ?: daemon->conf->store.map_size);
-	return !options_are_applied(option) && conf_differs(option, options_at_start(daemon), next);
+		return next->store.map_size < daemon->source.map_size;
+	return !options_are_applied(option) && conf_differs(option, daemon->source.given, next);
 }
 
 static void options_publish(struct daemon *daemon, const struct conf *next)
@@ -60,7 +68,7 @@ void daemon_watch_configuration(struct daemon *daemon)
 		return;
 	daemon->source.stamp = stamp;
 	/* A reload and the doctor report a file that cannot be read. */
-	if (conf_open(daemon->source.path, &conf, message))
+	if (options_open(daemon, daemon->source.path, &conf, message))
 		return;
 	options_publish(daemon, conf);
 	conf_close(conf);
@@ -99,8 +107,7 @@ static int options_grow_map(struct daemon *daemon, uint64_t bytes)
 		return error;
 	}
 	log_notice("map_size_taken", "bytes=%llu", (unsigned long long)bytes);
-	if (bytes > (daemon->source.map_size ?: daemon->conf->store.map_size))
-		daemon->source.map_size = bytes;
+	daemon->source.map_size = MAX(daemon->source.map_size, bytes);
 	return 0;
 }
 
@@ -127,7 +134,7 @@ int daemon_reload_options(struct daemon *daemon, const char *config, bool is_dry
 			  struct options_report *out)
 {
 	struct conf *conf;
-	int error = conf_open(config, &conf, out->message);
+	int error = options_open(daemon, config, &conf, out->message);
 
 	if (error && !is_dry_run)
 		log_error("configuration_refused", "message=%s", out->message);

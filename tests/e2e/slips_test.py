@@ -3,6 +3,7 @@
 """A slip in the policy or the server's certificate is named everywhere, and waits until somebody confirms it."""
 import json
 import os
+import resource
 import shutil
 import signal
 import unittest
@@ -124,6 +125,19 @@ class Slips(Place):
         os.remove(self.path("store.key"))
         self.cert("key", self.path("store.key"))
         self.assertRegex(self.say("reload", "--dry-run", status=REFUSED), "keys +would be refused.*another key")
+
+    def test_an_automatic_map_waits_for_nothing(self) -> None:
+        """The daemon's own map takes up addresses, so `auto` may now come out smaller than at the start."""
+        self.serve()
+        self.edit("biomatchd.yaml", "64MiB", "auto")
+        self.restart()
+        pid = self.daemon.process.pid
+        taken = int(Path("/proc/%d/statm" % pid).read_text().split()[0]) * resource.getpagesize()
+        resource.prlimit(pid, resource.RLIMIT_AS, (taken + (16 << 30), resource.RLIM_INFINITY))
+        self.assertNotIn("store.map_size", self.say("reload"))
+        self.assertNotIn("waits for a restart", self.doctor())
+        self.edit("biomatchd.yaml", "auto", "64MiB")
+        self.assertIn("store.map_size waits for a restart", self.say("reload"))
 
     def test_a_wrong_ca_waits(self) -> None:
         self.serve(server="  confirm_lockouts: true\n")

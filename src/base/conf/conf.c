@@ -210,6 +210,7 @@ static int conf_check(const struct conf_table *l)
 		conf_machine_measure(c->store.map_size ? NULL : c->store.path);
 	int error;
 
+	c->has_auto_map = !c->store.map_size;
 	conf_machine_fit(&machine, c);
 	error = check_limits(l);
 	if (!error)

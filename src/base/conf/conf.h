@@ -28,6 +28,7 @@ struct conf {
 	CONF_FIELDS;
 	/* server.max_connections, also in a process that may open fewer files than this one. */
 	unsigned least_connections;
+	bool has_auto_map; /* store.map_size was measured */
 	/* Where `biomatch cert revoke` writes the list of server.client_ca; it need not exist. */
 	char own_crl[PATH_MAX];
 };
