@@ -446,7 +446,9 @@ static int daemon_load_certificates(struct daemon *daemon, const struct reload *
 
 	daemon_read_lists(daemon);
 	error = daemon_check_certificate_files(daemon, reload, review, message);
-	daemon->held_ca = review->waits && review->locks_out ? ca : 0;
+	/* An unreadable file has prevented the review, and must not release the CAs that wait. */
+	if (!error || review->waits)
+		daemon->held_ca = review->waits && review->locks_out ? ca : 0;
 	for (const char *at = review->text; *at;) {
 		policy_review_line(&at, line);
 		log_warning("certificate_doubtful", "message=%s", line);

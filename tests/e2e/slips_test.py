@@ -176,6 +176,26 @@ class Slips(Place):
             os.rename(self.path("pki/next." + kind), self.path("pki/server." + kind))
         self.assertRegex(say("reload", who="moved"), "certificates +refused.*\n.*neither its former one nor in server.client_ca")
 
+    def test_a_wrong_ca_still_waits_after_an_unreadable_key(self) -> None:
+        self.serve(server="  confirm_lockouts: true\n")
+        self.daemon.stop()
+        self.cert("revoke", self.path("pki/ca"), self.path("pki/second.pem"))
+        # Root, too, must be refused by a file's mode.
+        self.daemon = self.start(prefix=() if os.geteuid() else ("setpriv", "--bounding-set=-dac_override,-dac_read_search"))
+        self.cert("ca", self.path("pki/other"))
+        shutil.copy(self.path("pki/ca.pem"), self.path("former.pem"))
+        shutil.copy(self.path("pki/other.pem"), self.path("pki/ca.pem"))
+        asked = (*self.client_options(self.daemon.port, "admin"), "--ca=" + self.path("former.pem"))
+        self.assertIn("locks out 1 of 1", run(BUILD + "/biomatch", "reload", *asked).stdout)
+        os.chmod(self.path("pki/server.key"), 0)
+        self.assertIn("Permission denied", run(BUILD + "/biomatch", "reload", *asked).stdout)
+        os.chmod(self.path("pki/server.key"), 0o600)
+
+        wait_for(lambda: not self.daemon.metrics()["biomatch_connections"], "the administrator to leave")
+        os.utime(self.path("pki/ca.crl"))
+        wait_for(lambda: self.daemon.events("certificates_refused") + self.daemon.events("certificates_taken") > 2, "the list")
+        self.assertIn("SERVING", run(BUILD + "/biomatch", "health", *asked).stdout)
+
     def test_confirming_does_not_replace_the_second_person(self) -> None:
         self.serve("confirm_doubts: true, activation: two_persons")
         wait_for(lambda: self.daemon.events("policy_taken"), "the first version")
