@@ -555,34 +555,12 @@ static bool daemon_key_is_outdated(const struct conf *conf, const char *config)
 	return keyfile_is_outdated(conf->store.key, origin);
 }
 
-/* Returns what keys_reload would. */
-static int daemon_try_keys(const struct keys *in_use, const char *name)
-{
-	struct keys *next;
-	int error = keys_open(name, &next);
-
-	if (error)
-		return error;
-	if (keys_generations(next) < keys_generations(in_use))
-		error = keyfile_fail("generations were removed; put them back");
-	for (unsigned i = 0; !error && i < keys_generations(in_use); i++) {
-		uint8_t now[16], then[16];
-
-		keys_fingerprint(in_use, i, now);
-		keys_fingerprint(next, i, then);
-		if (memcmp(now, then, sizeof(now)) != 0)
-			error = keyfile_fail("it is another key; put the store's key back");
-	}
-	keys_close(next);
-	return error;
-}
-
 /* Adds new generations of the key file; the present ones stay. */
 static void daemon_reload_keys(struct daemon *daemon, const char *config, struct reload *reload)
 {
 	const char *name = daemon->conf->store.key;
 	char message[DAEMON_MESSAGE_LEN] = "";
-	int error = reload->is_dry_run ? daemon_try_keys(daemon->keys, name)
+	int error = reload->is_dry_run ? keys_try_reload(daemon->keys, name)
 				       : keys_reload(daemon->keys, name);
 
 	if (!error && daemon_key_is_outdated(daemon->conf, config))

@@ -100,13 +100,13 @@ struct masters {
 };
 
 /* Adds the generations that are new; those that are known must be the same. */
-static int take_generations(struct keys *keys, const struct masters *masters)
+static int take_generations(struct keys *keys, const struct masters *masters, bool is_trial)
 {
 	unsigned known = keys_generations(keys);
 	int error =
 		masters->n < known ? keyfile_fail("generations were removed; put them back") : 0;
 
-	for (unsigned i = 0; !error && i < masters->n; i++) {
+	for (unsigned i = 0; !error && i < (is_trial ? known : masters->n); i++) {
 		struct generation made;
 
 		error = derive_generation(masters->keys[i], &made);
@@ -116,7 +116,7 @@ static int take_generations(struct keys *keys, const struct masters *masters)
 			error = keyfile_fail("it is another key; put the store's key back");
 		bytes_wipe(&made, sizeof(made));
 	}
-	if (!error)
+	if (!error && !is_trial)
 		atomic_store(&keys->n_generations, (unsigned)masters->n);
 	return error;
 }
@@ -133,15 +133,25 @@ static int read_masters(const char *path, struct masters *out)
 	return error;
 }
 
-int keys_reload(struct keys *keys, const char *path)
+static int keys_read_again(struct keys *keys, const char *path, bool is_trial)
 {
 	struct masters masters;
 	int error = read_masters(path, &masters);
 
 	if (!error)
-		error = take_generations(keys, &masters);
+		error = take_generations(keys, &masters, is_trial);
 	bytes_wipe(&masters, sizeof(masters));
 	return error;
+}
+
+int keys_reload(struct keys *keys, const char *path)
+{
+	return keys_read_again(keys, path, false);
+}
+
+int keys_try_reload(struct keys *keys, const char *path)
+{
+	return keys_read_again(keys, path, true);
 }
 
 unsigned keys_generations(const struct keys *keys)
@@ -169,7 +179,7 @@ int keys_open(const char *path, struct keys **out)
 		log_warning("key_in_core_dumps", NULL);
 	error = derive_uses(masters.keys[0], keys);
 	if (!error)
-		error = take_generations(keys, &masters);
+		error = take_generations(keys, &masters, false);
 	if (error)
 		keys_close(keys);
 	else

@@ -57,6 +57,8 @@ struct keys;
 int keys_open(const char *path, struct keys **out) BM_MUST_CHECK;
 /* Takes the generations that were added to the file. BM_EKEY where others were changed. */
 int keys_reload(struct keys *keys, const char *path) BM_MUST_CHECK;
+/* Returns what keys_reload would, and changes nothing. */
+int keys_try_reload(struct keys *keys, const char *path) BM_MUST_CHECK;
 /* How many there are; the newest is one less. */
 unsigned keys_generations(const struct keys *keys);
 void keys_close(struct keys *keys);

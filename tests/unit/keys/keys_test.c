@@ -136,6 +136,8 @@ static void test_generations(void **state)
 	assert_int_equal(keys_stream(keys, 1, 1, second, sizeof(second)), BM_EKEY);
 	key_path(longer, "longer");
 	assert_int_equal(file_write_new(longer, masters, sizeof(masters), 0600), 0);
+	assert_int_equal(keys_try_reload(keys, longer), 0);
+	assert_int_equal(keys_generations(keys), 1);
 	assert_int_equal(keys_reload(keys, longer), 0);
 	assert_int_equal(keys_generations(keys), 3);
 	assert_int_equal(keys_stream(keys, 0, 1, again, sizeof(again)), 0);
