@@ -13,9 +13,7 @@
  *   node                      the copy has to be confirmed, for the cut of the log
  */
 #include <inttypes.h>
-#include <openssl/crypto.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "offline_node.h"
 #include "store/backup/nightly.h"
@@ -53,9 +51,8 @@ static const char *copy_format_end(const struct kept_end *end, char out[COPY_END
 static bool copy_parse_end(const char *text, struct kept_end *out)
 {
 	uint8_t bytes[COPY_END_LEN];
-	size_t len;
 
-	if (!OPENSSL_hexstr2buf_ex(bytes, sizeof(bytes), &len, text, '\0') || len != sizeof(bytes))
+	if (bytes_from_hex(text, bytes, sizeof(bytes)))
 		return false;
 	*out = (struct kept_end){.place.sequence = bytes_get_be64(bytes),
 				 .audit_sequence = bytes_get_be64(bytes + 8),
@@ -154,9 +151,9 @@ static int copy_print_dated(struct copy_plan *plan, const struct conf *conf)
 	options.keys = plan->offline.keys;
 	fault = sharedlog_open(&options, &log)
 			?: sharedlog_probe_dated(log, offline_log_deadline(conf), &why);
+	why = *why ? why : bm_error_text(fault);
 	if (fault)
-		printf("unproven %.*s\n", (int)strcspn(*why ? why : bm_error_text(fault), "\n"),
-		       *why ? why : bm_error_text(fault));
+		printf("unproven %.*s\n", (int)strcspn(why, "\n"), why);
 	else
 		error = nightly_seal_dated(plan->nightly, options.dated_key, plan->recipient)
 				?: nightly_list_dated(plan->nightly, stdout);

@@ -38,8 +38,7 @@ struct ops {
 	int64_t started_ms;
 	/* Set by the main thread: the newest file was refused, the former one is in use. */
 	atomic_bool policy_refused, certificates_refused, documents_refused;
-	/* Set by the main thread, for each of conf_rows: the file has a value that is not in force.
-	 */
+	/* Set by the main thread, for each of conf_rows: the file's value is not in force. */
 	atomic_bool needs_restart[OPS_OPTIONS];
 	/* The key is in a token, and its last trial signature has failed (tokens.h). */
 	atomic_bool server_key_fails, audit_key_fails;

@@ -363,13 +363,11 @@ static void seed_explain(struct seed *seed, int error, const char *path)
 	if (error == BM_EPRUNED)
 		snprintf(seed->message, DAEMON_MESSAGE_LEN,
 			 "LOG_DIVERGED: the log is older than the changes or the dated key that "
-			 "this "
-			 "node keeps; empty it first, as in " SEED_PAGE);
+			 "this node keeps; empty it first, as in " SEED_PAGE);
 	else if (error == BM_EDIVERGED)
 		snprintf(seed->message, DAEMON_MESSAGE_LEN,
 			 "LOG_DIVERGED: the log holds changes that this store does not have; seed "
-			 "an "
-			 "empty one only if those are to be given up");
+			 "an empty one only if those are to be given up");
 	else
 		(void)seed_fail(seed, error, path);
 	if (error != BM_EPRUNED && error != BM_EDIVERGED)

@@ -18,11 +18,6 @@ struct warnings_call {
 	const char *gallery; /* NULL if it names none */
 };
 
-static bool warnings_stops_attacks(const struct policy_purpose *p)
-{
-	return p->pad == POLICY_PAD_REFER || p->pad == POLICY_PAD_REJECT;
-}
-
 /* Returns whether a class of p is new to it, and has had the same calls under `former`. */
 static bool warnings_takes_over(const struct policy *from, const struct policy_purpose *former,
 				const struct policy_purpose *p)
@@ -44,13 +39,13 @@ static bool warnings_takes_over(const struct policy *from, const struct policy_p
 static bool warnings_of_liveness(const struct policy *from, const struct policy *to,
 				 const struct policy_purpose *p, FILE *out)
 {
-	if (warnings_stops_attacks(p) || p->rehearsal || !(p->operations & WARNINGS_CAPTURES))
+	if (policy_stops_attacks(p) || p->rehearsal || !(p->operations & WARNINGS_CAPTURES))
 		return false;
 	for (size_t i = 0; i < from->n_purposes; i++) {
 		const struct policy_purpose *former = &from->purposes[i];
 		const bool is_same = !strcmp(former->name, p->name);
 
-		if (!warnings_stops_attacks(former) ||
+		if (!policy_stops_attacks(former) ||
 		    (!is_same && !warnings_takes_over(from, former, p)))
 			continue;
 		fprintf(out, "warning: %s: liveness %s (option pad)", p->name,

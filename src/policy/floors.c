@@ -9,8 +9,7 @@
 
 /*
  * A floor would hide people from a search for duplicates or of a watch list. The first belongs to a
- * purpose that enrols. The second has a priority below lane, at which it finds referred people,
- * too.
+ * purpose that enrols. The second has a priority below lane, at which it also finds the referred.
  */
 static bool floors_is_admission(const struct policy_purpose *p)
 {

@@ -4,8 +4,7 @@
 
 #include "review.h"
 
-/* Reports each such purpose with the line to add. One that states search_fmr has made its choice.
- */
+/* Reports each such purpose with the line to add, unless it states search_fmr. */
 void policy_review_floors(const struct policy *policy, const struct policy_adviser *to);
 
 #endif

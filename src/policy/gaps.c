@@ -28,11 +28,6 @@ static bool gaps_meets_people(const struct policy_purpose *p)
 	       !(p->operations & BIT(DELETE));
 }
 
-static bool gaps_judges_liveness(const struct policy_purpose *p)
-{
-	return p->pad == POLICY_PAD_REFER || p->pad == POLICY_PAD_REJECT;
-}
-
 /* A policy does not say who stands by, so a class is unattended unless its name suggests staff. */
 static bool gaps_is_staffed(const char *class)
 {
@@ -57,7 +52,7 @@ static bool gaps_is_unattended(const struct policy_purpose *p)
 		if (!gaps_is_staffed(p->classes[i]))
 			return true;
 	}
-	return gaps_judges_liveness(p);
+	return policy_stops_attacks(p);
 }
 
 static struct gallery_use gaps_find_use(const struct policy *policy, const char *gallery)
@@ -136,7 +131,7 @@ static void gaps_review_endpoint(const struct policy_purpose *p, const struct po
 			      p->name);
 	/* A purpose that counts at each endpoint has chosen not to stop an id everywhere. */
 	if (!p->cases.refer_ms && !p->attempts.by_endpoint &&
-	    (verifies || (enrols && (p->attempts.limit || gaps_judges_liveness(p)))))
+	    (verifies || (enrols && (p->attempts.limit || policy_stops_attacks(p)))))
 		policy_advise(to,
 			      p->cases.open ? "add to its cases: `refer_for: 7d`"
 					    : "add `cases: {open: [refer], keep: 30d, keep_image: "
@@ -274,7 +269,7 @@ bool policy_trusts_networks(const struct policy *policy, const struct policy_pur
 {
 	struct policy_cameras cameras;
 
-	if (!gaps_judges_liveness(purpose))
+	if (!policy_stops_attacks(purpose))
 		return false;
 	for (size_t at = 0; policy_next_cameras(policy, purpose, &at, &cameras);) {
 		if (!cameras.judge_liveness)

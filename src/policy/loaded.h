@@ -78,6 +78,11 @@ static inline int policy_worse(int earlier, int later)
 	return earlier && later != BM_ENOMEM ? earlier : later;
 }
 
+static inline bool policy_stops_attacks(const struct policy_purpose *p)
+{
+	return p->pad == POLICY_PAD_REFER || p->pad == POLICY_PAD_REJECT;
+}
+
 /* Reads the list of groups, whose arrays come from the policy's arena. */
 int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
 /* The estate must have endpoints of every class and supplier that a purpose names. */

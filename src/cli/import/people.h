@@ -9,8 +9,6 @@
 #ifndef CLI_IMPORT_PEOPLE_H
 #define CLI_IMPORT_PEOPLE_H
 
-#include <limits.h>
-
 #include "item.h"
 
 /* What has become of the files of one name. */

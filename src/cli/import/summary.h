@@ -22,8 +22,7 @@ void summary_add(struct summary *summary, const struct item *item);
 void summary_end_items(const struct summary *summary);
 /* report is its path; "" for none. */
 void summary_print(const struct summary *summary, const char *report);
-/* Says what was stored under each name that seems to stand for several people. Returns an exit
- * code. */
+/* Says what was stored under each name of several people. Returns an exit code. */
 int summary_print_mixed(const struct summary *summary) BM_MUST_CHECK;
 int summary_print_json(const struct summary *summary, const char *report) BM_MUST_CHECK;
 int summary_exit(const struct summary *summary);

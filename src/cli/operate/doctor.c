@@ -438,7 +438,7 @@ static void doctor_reading(struct doctor *d, const char *metrics)
 
 	if (!text || reading_parse(text, &d->metrics))
 		return;
-	doctor_backups(d, metrics);
+	doctor_backups(d, &d->metrics);
 	doctor_jobs(d, &d->metrics);
 	doctor_log(d, &d->metrics);
 	doctor_galleries(d, &d->metrics);

@@ -71,9 +71,11 @@ void doctor_renewal(struct doctor *d);
 /* doctor_nodes.c. nodes is that field of /status, or NULL. */
 void doctor_nodes(struct doctor *d, const json_t *nodes);
 
+/* doctor_backups.c */
+void doctor_backups(struct doctor *d, const struct reading *metrics);
+
 /* doctor_log.c */
 void doctor_log(struct doctor *d, const struct reading *metrics);
-void doctor_backups(struct doctor *d, const char *metrics);
 /* trouble is the field "log_trouble" of /status, or NULL. */
 void doctor_log_trouble(struct doctor *d, const char *trouble);
 

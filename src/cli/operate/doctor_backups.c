@@ -1,6 +1,5 @@
 /* doctor: the backups, their copy, and the replay after a restore. */
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -13,13 +12,13 @@
 #define BACKUP_OLD_SECONDS (36 * 3600) /* as for the alert BiomatchBackupOld */
 
 /* Returns the value of a metric without labels, or -1. */
-static double doctor_metric(const char *metrics, const char *name)
+static double doctor_metric(const struct reading *metrics, const char *name)
 {
-	char start[80];
-	const int len = snprintf(start, sizeof(start), "\n%s ", name);
-	const char *line = strstr(metrics, start);
-
-	return line ? strtod(line + len, NULL) : -1;
+	for (size_t i = 0; i < metrics->n; i++) {
+		if (!strcmp(metrics->samples[i].name, name))
+			return metrics->samples[i].value;
+	}
+	return -1;
 }
 
 /* Returns the commands for a backup, and for its key if there is none. */
@@ -42,7 +41,7 @@ static const char *doctor_fix_backup(struct doctor *d)
 			  key, key, backup);
 }
 
-static void doctor_backup(struct doctor *d, const char *metrics)
+static void doctor_backup(struct doctor *d, const struct reading *metrics)
 {
 	static const char *const is_failed[] = {"systemctl", "--quiet", "is-failed",
 						"biomatchd-backup.service", NULL};
@@ -81,7 +80,7 @@ static void doctor_backup(struct doctor *d, const char *metrics)
 			   "%s", last);
 }
 
-void doctor_backups(struct doctor *d, const char *metrics)
+void doctor_backups(struct doctor *d, const struct reading *metrics)
 {
 	static const char *const copy_has_failed[] = {"systemctl", "--quiet", "is-failed",
 						      "biomatchd-copy.service", NULL};

@@ -16,7 +16,6 @@
 #define WAITS_LONGEST_MS 60000
 #define WAITS_MAX        4096
 #define WAITS_WARNED     256
-#define WAITS_DAY_MS     (INT64_C(24) * 3600 * 1000)
 
 /* The state of a call. */
 struct case_wait {
@@ -120,7 +119,7 @@ static void waits_warn_of_proxy(const struct service_call *call, const Biomatch_
 	    urgency_is_office_work(call->policy->policy, message))
 		return;
 	hash = bytes_checksum(peer, strlen(peer)) + bytes_checksum(purpose, strlen(purpose)) +
-	       (uint64_t)(clock_wall_ms() / WAITS_DAY_MS);
+	       (uint64_t)(clock_wall_ms() / CLOCK_DAY_MS);
 	if (atomic_exchange(&call->service->case_waits->warned[hash % WAITS_WARNED], hash) == hash)
 		return;
 	log_warning("verdict_overtaken", "peer=%s purpose=%s reason=%s", peer, purpose,

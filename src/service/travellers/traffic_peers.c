@@ -1,6 +1,5 @@
 /* The form in which daemons send each other their travellers. */
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "biomatch/node/v1/node_service.pb-c.h"
