@@ -56,6 +56,9 @@ static int cases_load_value(struct policy_loader *l, const struct yaml_value *v,
 		return policy_read_time(l, v, 1000, POLICY_MAX_CASE_MS, &out->refer_ms);
 	if (!strcmp(v->key, "keep_image"))
 		return policy_read_keep(l, v, &out->keep_image);
+	if (POLICY_MISSPELT(l, v, "cases", "open", "second_officer", "keep", "within", "refer_for",
+			    "min_rank", "keep_image"))
+		return BM_ECONF;
 	if (strcmp(v->key, "min_rank") != 0)
 		return POLICY_FAIL(l, v,
 				   "cases has open, second_officer, keep, within, refer_for, "

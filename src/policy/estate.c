@@ -84,10 +84,11 @@ static int estate_read_retired(struct policy *policy, const struct yaml_value *l
 	return n ? 0 : BM_EINVAL;
 }
 
+static const char *const estate_edges[] = {"left", "top", "right", "bottom", NULL};
+
 /* An edge that is left out is that of the picture. */
 static int estate_read_region(const struct yaml_value *map, struct face_region *out)
 {
-	static const char *const names[] = {"left", "top", "right", "bottom"};
 	double edges[] = {0, 0, 1, 1};
 
 	if (map->kind != YAML_MAP)
@@ -95,7 +96,7 @@ static int estate_read_region(const struct yaml_value *map, struct face_region *
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
 		size_t at = 0;
 
-		while (at < 4 && strcmp(v->key, names[at]) != 0)
+		while (at < 4 && strcmp(v->key, estate_edges[at]) != 0)
 			at++;
 		if (at == 4 || v->kind != YAML_SCALAR || parse_double(v->text, 0, 1, &edges[at]))
 			return BM_EINVAL;
@@ -162,23 +163,37 @@ static int estate_refuse_rule(const struct policy *policy, const struct yaml_val
 	return policy_fail(policy, v, message, "%s: \"%.80s\" %s", v->key, v->text, rule);
 }
 
+static int estate_refuse_region(const struct policy *policy, const struct yaml_value *region,
+				char *message)
+{
+	for (const struct yaml_value *v = region->first; v; v = v->next) {
+		if (policy_refuse_misspelt(policy, v, message, "region", estate_edges))
+			return BM_ECONF;
+	}
+	return policy_fail(policy, region, message,
+			   "region needs left before right and top before bottom, in shares "
+			   "of the picture from 0 to 1, and no other option, as in {left: 0, "
+			   "right: 0.5}");
+}
+
 /* Says which rule an option of a group breaks. */
 static int estate_refuse_value(const struct policy *policy, const struct yaml_value *v,
 			       char *message)
 {
+	static const char *const keys[] = {
+		"site",     "class",  "count",  "first",           "retired",  "from",   "until",
+		"any_site", "region", "camera", "judges_liveness", "supplier", "groups", NULL};
 	const bool is_supplier = !strcmp(v->key, "supplier");
 	const char *name;
 
+	if (policy_refuse_misspelt(policy, v, message, "a group of the estate", keys))
+		return BM_ECONF;
 	for (size_t i = 0; i < sizeof(estate_rules) / sizeof(estate_rules[0]); i++) {
 		if (!strcmp(v->key, estate_rules[i].key))
 			return estate_refuse_rule(policy, v, estate_rules[i].rule, message);
 	}
 	if (!strcmp(v->key, "region"))
-		return policy_fail(
-			policy, v, message,
-			"region needs left before right and top before bottom, in shares "
-			"of the picture from 0 to 1, and no other option, as in {left: 0, "
-			"right: 0.5}");
+		return estate_refuse_region(policy, v, message);
 	if (is_supplier && estate_read_name(v, &name))
 		return estate_refuse_rule(policy, v, ESTATE_NAME "acme", message);
 	if (is_supplier || !strcmp(v->key, "groups"))

@@ -37,6 +37,8 @@ static int rules_load_option(struct policy_loader *l, const struct yaml_value *m
 
 	while (o->key && strcmp(o->key, v->key) != 0)
 		o++;
+	if (!o->key && policy_refuse_misspelt_option(l, v, "a gallery", policy_gallery_options))
+		return BM_ECONF;
 	if (!o->key || !v->text)
 		return rules_list_options(l, v, out->name);
 	error = o->kind->load(l, o, v, &out->rules);

@@ -182,8 +182,11 @@ static int hours_refuse(const struct policy *policy, const struct yaml_value *at
 
 static int hours_load_setting(struct policy *policy, const struct yaml_value *v, char *message)
 {
+	static const char *const keys[] = {"hours", "holidays", "utc_offset", "max_wait", NULL};
 	struct opening *opening = &policy->opening;
 
+	if (policy_refuse_misspelt(policy, v, message, "opening", keys))
+		return BM_ECONF;
 	if (!strcmp(v->key, "hours") && v->kind == YAML_MAP)
 		return hours_load_sites(policy, v, message);
 	if (!strcmp(v->key, "holidays") && v->kind == YAML_LIST)

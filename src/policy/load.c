@@ -181,10 +181,8 @@ static int load_one_option(struct policy_loader *l, const struct yaml_value *v,
 
 	if (option)
 		return option->kind->load(l, option, v, p);
-	option = policy_find_misspelt(v->key);
-	if (option)
-		return POLICY_FAIL(l, v, "a purpose has no option \"%s\"; did you mean %s?", v->key,
-				   option->key);
+	if (policy_refuse_misspelt_option(l, v, "a purpose", policy_options))
+		return BM_ECONF;
 	return POLICY_FAIL(l, v,
 			   "a purpose has no option \"%s\"; the shipped policy.yaml lists them all",
 			   v->key);
@@ -273,6 +271,9 @@ static int load_policy_section(struct policy_loader *l, const struct yaml_value 
 		return estate_load(l->policy, v, l->message);
 	if (!strcmp(v->key, "galleries") || !strcmp(v->key, "opening"))
 		return 0;
+	if (POLICY_MISSPELT(l, v, "a policy", "version", "deployment", "purposes", "galleries",
+			    "ranks", "keep_audit", "estate", "opening"))
+		return BM_ECONF;
 	return POLICY_FAIL(l, v,
 			   "a policy has no option \"%s\"; it has version, deployment, purposes, "
 			   "galleries, ranks, keep_audit, estate and opening",

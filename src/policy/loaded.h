@@ -72,6 +72,13 @@ int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
 int policy_fail(const struct policy *policy, const struct yaml_value *at, char *message,
 		const char *format, ...) __attribute__((format(printf, 4, 5))) BM_MUST_CHECK;
 
+/*
+ * Fails like policy_fail if the key of v is a misspelling of one of the keys, which end with NULL.
+ * Otherwise it returns 0, also for a right key. owner is what has the keys, as in "a gallery".
+ */
+int policy_refuse_misspelt(const struct policy *policy, const struct yaml_value *v, char *message,
+			   const char *owner, const char *const *keys) BM_MUST_CHECK;
+
 /* Joins the results of two independent checks. A lack of memory outranks a fault. */
 static inline int policy_worse(int earlier, int later)
 {

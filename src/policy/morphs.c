@@ -15,6 +15,8 @@ static int morphs_load_value(struct policy_loader *l, const struct yaml_value *v
 		return policy_read_name(l, v, &out->gallery);
 	if (!strcmp(v->key, "gallery_size"))
 		return policy_read_count(l, v, 1, MORPHS_MAX_SIZE, &out->gallery_size);
+	if (POLICY_MISSPELT(l, v, "morphs", "gallery", "bpcer", "gallery_size"))
+		return BM_ECONF;
 	if (strcmp(v->key, "bpcer") != 0)
 		return POLICY_FAIL(l, v, "morphs has gallery, bpcer and gallery_size, not \"%s\"",
 				   v->key);

@@ -15,6 +15,10 @@ struct policy_loader {
 
 #define POLICY_FAIL(l, at, ...) policy_fail((l)->policy, at, (l)->message, __VA_ARGS__)
 
+#define POLICY_MISSPELT(l, v, owner, ...)                                                          \
+	policy_refuse_misspelt((l)->policy, v, (l)->message, owner,                                \
+			       (const char *const[]){__VA_ARGS__, NULL})
+
 /* load.c: reads the policy's tree. The caller releases the policy's arena, also after a failure. */
 int policy_load(struct policy_loader *l) BM_MUST_CHECK;
 /* review.c: appends the faults of policy_check_possible. The policy may be loaded in part. */
@@ -84,8 +88,10 @@ extern const struct policy_kind policy_kind_operations, policy_kind_types, polic
 
 /* Returns NULL if a purpose has no such option. */
 const struct policy_option *policy_find_option(const char *key);
-/* Returns the only option of which this key is a misspelling, or NULL. */
-const struct policy_option *policy_find_misspelt(const char *key);
+/* misspelt.c: policy_refuse_misspelt for the keys of one of these two tables. */
+int policy_refuse_misspelt_option(struct policy_loader *l, const struct yaml_value *v,
+				  const char *owner,
+				  const struct policy_option *options) BM_MUST_CHECK;
 
 /* galleries.c: the galleries' rules, which are loaded after the purposes. map may be NULL. */
 int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map) BM_MUST_CHECK;

@@ -24,6 +24,8 @@ static int thresholds_load_entry(struct policy_loader *l, const struct yaml_valu
 			error = policy_read_name(l, v, &out->class);
 		else if (!strcmp(v->key, "supplier"))
 			error = policy_read_name(l, v, &out->supplier);
+		else if (POLICY_MISSPELT(l, v, "pad_thresholds", "class", "supplier", "threshold"))
+			error = BM_ECONF;
 		else if (strcmp(v->key, "threshold") != 0)
 			error = POLICY_FAIL(
 				l, v,

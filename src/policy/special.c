@@ -121,6 +121,8 @@ static int load_attempts(struct policy_loader *l, const struct policy_option *o,
 			error = load_attempts_operations(l, o, v, p);
 		else if (map->kind == YAML_MAP && !strcmp(v->key, "at"))
 			error = load_attempts_at(l, v, p);
+		else if (POLICY_MISSPELT(l, v, "attempts", "limit", "window", "operations", "at"))
+			error = BM_ECONF;
 		else if (map->kind != YAML_MAP || strcmp(v->key, "window") != 0)
 			error = POLICY_FAIL(l, v,
 					    "attempts has limit and window, and may have "
@@ -166,6 +168,8 @@ static int load_searches(struct policy_loader *l, const struct policy_option *o,
 		else if (map->kind == YAML_MAP && !strcmp(v->key, "window"))
 			error = policy_read_time(l, v, 1000, POLICY_MAX_WINDOW_MS,
 						 &p->searches.window_ms);
+		else if (POLICY_MISSPELT(l, v, "searches", "limit", "window"))
+			error = BM_ECONF;
 		else
 			error = POLICY_FAIL(l, v, "searches has only limit and window");
 	}
@@ -203,11 +207,16 @@ static int load_pad(struct policy_loader *l, const struct policy_option *o,
 
 static int special_refuse_component(struct policy_loader *l, const struct yaml_value *v)
 {
+	const char *names[QUALITY_COMPONENTS + 1] = {0};
 	char known[YAML_MESSAGE_LEN] = "";
 
-	for (int i = 0; i < QUALITY_COMPONENTS; i++)
+	for (int i = 0; i < QUALITY_COMPONENTS; i++) {
+		names[i] = quality_component_name((enum quality_component)i);
 		snprintf(known + strlen(known), sizeof(known) - strlen(known), "%s%s",
-			 i ? ", " : "", quality_component_name((enum quality_component)i));
+			 i ? ", " : "", names[i]);
+	}
+	if (policy_refuse_misspelt(l->policy, v, l->message, "min_quality", names))
+		return BM_ECONF;
 	return POLICY_FAIL(l, v, "no component of quality is called \"%s\"; there are %s", v->key,
 			   known);
 }
