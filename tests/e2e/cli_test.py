@@ -243,6 +243,20 @@ class FolderTest(Served):
         done = run(*self.lane_asks("identify", "people", self.path("seen"), "--json"))
         self.assertEqual({line["file"] for line in map(json.loads, done.stdout.splitlines())}, {"one.jpg", "deeper/two.jpg"})
 
+    def test_only_a_terminal_gets_the_meaning_of_a_band(self):
+        self.put("faces/ada/01.jpg")
+        self.enrol()
+        meaning = "as alike as two pictures of one person usually are"
+        for words, piped, shown in ((("identify", "people"), r" MATE +\S+\n\Z", r" MATE +\S+\n\nMATE: %s\n\Z" % meaning),
+                                    (("verify", "people", "ada"), r"\nband +MATE\n\w", r"\nband +MATE\n +%s\n\w" % meaning)):
+            command = self.lane_asks(*words, PEOPLE + "/ada/01.jpg")
+            self.assertRegex(run(*command).stdout, piped)
+            screen, terminal = os.openpty()
+            with open(screen, "rb", 0) as reading, open(terminal, "wb", 0) as writing:
+                subprocess.run(command, stdout=writing, check=True, timeout=WAIT)
+                writing.write(b"end\n")
+                self.assertRegex(b"".join(iter(reading.readline, b"end\r\n")).decode().replace("\r", ""), shown)
+
 
 if __name__ == "__main__":
     os.chdir(ROOT)

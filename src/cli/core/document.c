@@ -54,14 +54,6 @@ void document_free_chip(Biomatch__V1__Document *chip)
 	bytes_discard(chip->dg1.data, chip->dg1.len);
 }
 
-void document_print_band(Biomatch__V1__ScoreBand band)
-{
-	if (band != BIOMATCH__V1__SCORE_BAND__SCORE_BAND_UNSPECIFIED)
-		print_fact(
-			"band", "%s",
-			enum_text(&biomatch__v1__score_band__descriptor, (int)band, "SCORE_BAND_"));
-}
-
 /* Prints the findings other than the main one, which the line `document` has shown. */
 static void document_print_remarks(const Biomatch__V1__DocumentVerdict *document)
 {

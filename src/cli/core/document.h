@@ -20,7 +20,6 @@ int document_read_chip(const struct cli *cli, const char *dg2, const char *sod,
 		       Biomatch__V1__Document *chip) BM_MUST_CHECK;
 void document_free_chip(Biomatch__V1__Document *chip);
 
-void document_print_band(Biomatch__V1__ScoreBand band);
 void document_print_verdict(const Biomatch__V1__DocumentVerdict *document);
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "band.h"
 #include "base/bytes.h"
 #include "base/text/spelling.h"
 #include "cli/cli.h"
@@ -367,6 +368,7 @@ void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n)
 	if (n)
 		table_print(table);
 	table_free(table);
+	band_print_legend(candidates, n);
 }
 
 void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage)

@@ -684,6 +684,9 @@ static void test_difference(void **state)
 			  "estate: only listed endpoints are accepted; 4 gates remain: a lane 1 to "
 			  "3, a counter 9\n"
 			  "estate: 3 gates get the settings (until 2999-12-31): a lane 1 to 3\n");
+	/* A line names the option if its words do not. */
+	assert_difference(*state, HEAD GATE, HEAD GATE "    proxied: true\n",
+			  "gate: verdicts outlast other travellers yes, was no (option proxied)\n");
 	/* A text of several lines cannot pass for several changes. */
 	assert_difference(
 		*state, HEAD GATE,
