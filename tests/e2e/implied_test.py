@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """What a call and a policy may leave out, and a policy's faults at every place that loads one."""
+import json
 import os
 import re
 import shutil
@@ -22,6 +23,7 @@ purposes:
   - {name: import, legal_basis: t, classes: [admin], operations: [enrol, read], galleries: [people]}
   - {name: second, legal_basis: t, classes: [standby], operations: [follow]}
 """
+ADA = PEOPLE + "/ada/01.jpg"
 # Its faults are longer than gRPC's message. Two of them show only with a model pack.
 WRONG = POLICY + """  - name: door
     legal_basis: t
@@ -71,6 +73,67 @@ class Calls(Served):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
         standby = Site(self, "standby", follow(self.daemon).replace("  purpose: standby\n", "")).copy_from(self).start()
         wait_for(lambda: "people" in self.ask_for(standby, "gallery", "list").stdout, "the standby to follow")
+
+
+class NoPurpose(Served):
+    """The administrator may read the policy, a kiosk may not, and a clerk only with a personal certificate."""
+    policy, workers = POLICY + """  - {name: rules, legal_basis: t, classes: [admin], operations: [read_policy]}
+  - {name: review, legal_basis: t, classes: [clerk], operations: [read_policy, list], galleries: [people], officers: authenticated}
+  - {name: desk, legal_basis: t, classes: [lane, lane-2], operations: [identify], galleries: [people], target_fpir: 0.01}
+  - {name: watch, legal_basis: t, classes: [guard], operations: [identify], galleries: [others], target_fpir: 0.01}
+  - {name: intake, legal_basis: t, classes: [kiosk], operations: [enrol], galleries: [people]}
+""", 1
+    LACKS = "no purpose gives this endpoint the operation %s here"
+    CLASSES = "; the classes that may make this call: "
+
+    def say(self, who: str, *words: str, person: tuple[str, ...] = ()) -> tuple[int, str]:
+        name = who + "-person" * bool(person)
+        if not os.path.exists(self.path(f"pki/{name}.pem")):
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), f"biomatch://example/hall/{who}/{1 + bool(person)}", *person)
+        done = run(BUILD + "/biomatch", *words, *self.client_options(self.daemon.port, name), cwd=self.dir)
+        return done.returncode, done.stderr + done.stdout
+
+    def test_classes_are_named_only_to_readers_of_the_policy(self) -> None:
+        identify, start = ("identify", "people", ADA), "biomatch: a required field is missing: purpose: " + self.LACKS % "identify"
+        end = " (INVALID_ARGUMENT, FIELD_MISSING); call with another certificate (--profile, or --cert and --key), or have the policy changed\n"
+        named = 2, start + self.CLASSES + "lane, lane-2" + end
+        self.assertEqual(self.say("admin", *identify), named)
+        self.assertEqual(self.say("clerk", *identify, person=("--officer=Chan",)), named)
+        for who in "kiosk", "clerk":
+            self.assertEqual(self.say(who, *identify), (2, start + end))
+        self.assertEqual(self.say("admin", "identify", "third", ADA), (2, start + "; no class may make this call" + end))
+        error = json.loads(self.say("admin", *identify, "--json")[1])["error"]
+        self.assertEqual((error["reason"], error["field"], "--purpose" in error["hint"]), ("FIELD_MISSING", "purpose", False))
+
+    def test_a_named_purpose(self) -> None:
+        identify = "identify", "people", ADA
+        for purpose, cause in ("gate", "other classes or suppliers"), ("office", "lacks the operation identify"):
+            status, said = self.say("admin", *identify, "--purpose=" + purpose)
+            self.assertEqual(status, 4)
+            self.assertIn(cause + self.CLASSES + "lane, lane-2 (PERMISSION_DENIED, PURPOSE_DENIED)", said)
+            self.assertIn(cause + " (PERMISSION_DENIED", self.say("kiosk", *identify, "--purpose=" + purpose)[1])
+        # Another purpose of the caller would do, so another class is no advice.
+        self.assertIn("lacks the operation enrol (", self.say("admin", "enrol", "people", "x", ADA, "--purpose=office")[1])
+
+    def test_other_commands(self) -> None:
+        for words, classes in ((("verify", "people", "ada", ADA), "lane"), (("walk", "--gallery=people", "a=" + ADA), "lane"),
+                               (("identify", "others", ADA), "guard")):
+            status, said = self.say("admin", *words)
+            self.assertEqual((status, self.CLASSES + classes + " (" in said, "--purpose" in said), (2, True, False), said)
+        for words in ("compare", ADA, ADA), ("gallery", "list"), ("audit", "query"), ("reload",), ("duplicates", "people"), ("cases", "list"):
+            status, said = self.say("kiosk", *words)
+            self.assertEqual((status, "no purpose gives" in said, "--purpose" in said, "class" in said), (2, True, False, False), said)
+
+    def test_folders(self) -> None:
+        """The cause is said once, and not as a fault of every file."""
+        shutil.copytree(PEOPLE + "/ada", self.path("photos/ada"))
+        for who, words, cause in (("admin", ("identify",), self.LACKS % "identify" + self.CLASSES), ("lane", ("identify",), "--purpose=NAME"),
+                                  ("guard", ("enrol",), self.LACKS % "enrol"), ("guard", ("enrol", "--dry-run"), self.LACKS % "enrol")):
+            status, said = self.say(who, *words, "people", "photos")
+            self.assertEqual((status, said.count(cause), said.count("FIELD_MISSING"), "--purpose" in said), (4, 1, 1, who == "lane"), said)
+        # An import needs no right to read, whether it names its purpose or not.
+        status, said = self.say("kiosk", "enrol", "people", "photos")
+        self.assertEqual((status, "created      2" in said), (0, True), said)
 
 
 class Faults(Place):

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "net/wire/wire.h"
+#include "no_purpose.h"
 
 #define CONNECT_MS  10000
 #define REPLY_LIMIT ((size_t)32 << 20)
@@ -165,8 +166,8 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	if (connect_lacks(status, "officer"))
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){.message = "who decides? Give --officer=NAME"});
-	if (connect_lacks(status, "purpose")) {
-		failure.hint = "--purpose=NAME, BIOMATCH_PURPOSE or a profile names the purpose";
+	failure.hint = no_purpose_hint(status);
+	if (failure.hint) {
 		code = EXIT_USAGE;
 	} else if (connect_lacks(status, "gallery") && strstr(method->path, "/Walk")) {
 		failure.hint = "which gallery has the travellers? Give --gallery=NAME";

@@ -12,6 +12,7 @@
 
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "no_purpose.h"
 #include "walk.h"
 
 #define FOLDER_JOBS    4 /* where nobody says how many */
@@ -223,7 +224,8 @@ static bool folder_status_is_hopeless(const struct biomatch_status *status)
 	case GRPC_UNAVAILABLE:
 		return true;
 	default:
-		return !strcmp(status->reason, bm_error_reason(BM_EFOLLOWER));
+		return !strcmp(status->reason, bm_error_reason(BM_EFOLLOWER)) ||
+		       no_purpose_hint(status);
 	}
 }
 
@@ -242,7 +244,8 @@ bool folder_hopeless(struct folder_worker *w, const struct folder_answer *a)
 		folder_stop(w->folder, EXIT_SERVICE,
 			    &(struct failure){.status = grpc_status_name((int)a->status.code),
 					      .reason = a->status.reason,
-					      .message = a->status.message});
+					      .message = a->status.message,
+					      .hint = no_purpose_hint(&a->status)});
 	else
 		return false;
 	return true;

@@ -62,6 +62,8 @@ int call_allow(struct service_call *call, const char *purpose, const char *galle
 		return implied_refuse(call);
 	error = allow_operation(
 		call, implied_operation(call, policy_find(call->policy->policy, purpose)), gallery);
+	if (error == BM_EDENIED)
+		implied_name_classes(call);
 	if (error)
 		return error;
 	call->item.priority = allow_priority(call);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "officer.h"
 #include "policy/members.h"
 
 #define BIT(operation) (1u << POLICY_##operation)
@@ -64,25 +65,43 @@ static bool implied_awaits_case(const struct service_call *call)
 	return call->rpc->operation == POLICY_VERIFY && call_text(call, "case_id");
 }
 
-static bool implied_fits(const struct service_call *call, const struct policy_purpose *p)
+/* Returns whether the request's purpose has the form "with:OPERATION", with a known operation. */
+static bool implied_further(const struct service_call *call, enum policy_operation *out)
+{
+	const char *asked = call_text(call, "purpose");
+
+	return asked && *asked && implied_is_open(asked) &&
+	       !policy_operation_parse(asked + strlen(IMPLIED_WITH), out);
+}
+
+/* Returns whether the purpose allows this request, whoever sends it. */
+static bool implied_suits(const struct service_call *call, const struct policy_purpose *p)
 {
 	const char *asked = call_text(call, "purpose");
 	void *const *rehearsal = call_field(call->request.message, "rehearsal");
-	enum policy_operation operation = implied_operation(call, p), further;
+	enum policy_operation further;
+
+	if (implied_awaits_case(call) ? !p->cases.open
+				      : !policy_has_operation(p, implied_operation(call, p)))
+		return false;
+	if (asked && *asked && implied_is_open(asked) &&
+	    !(implied_further(call, &further) && policy_has_operation(p, further)))
+		return false;
+	return p->rehearsal == (rehearsal && *rehearsal) && implied_has_galleries(call, p);
+}
+
+/* Returns whether the purpose is for the caller's class and supplier. */
+static bool implied_is_callers(const struct service_call *call, const struct policy_purpose *p)
+{
 	const struct policy_purpose *found;
 
-	if (implied_awaits_case(call)) {
-		if (!p->cases.open)
-			return false;
-		operation = (enum policy_operation)__builtin_ctzll(p->operations);
-	}
-	if (asked && *asked &&
-	    (policy_operation_parse(asked + strlen(IMPLIED_WITH), &further) ||
-	     !policy_has_operation(p, further)))
-		return false;
-	return p->rehearsal == (rehearsal && *rehearsal) && implied_has_galleries(call, p) &&
-	       !policy_decide(call->policy->policy, call->client.uri, p->name, operation, NULL,
-			      &found);
+	return !policy_decide(call->policy->policy, call->client.uri, p->name,
+			      (enum policy_operation)__builtin_ctzll(p->operations), NULL, &found);
+}
+
+static bool implied_fits(const struct service_call *call, const struct policy_purpose *p)
+{
+	return implied_suits(call, p) && implied_is_callers(call, p);
 }
 
 /* Returns the next purpose that fits, or NULL. *at begins at 0. */
@@ -168,16 +187,93 @@ int implied_fill(struct service_call *call)
 	return implied_fill_gallery(call, *purpose);
 }
 
-/* The error stays FIELD_MISSING, which programs have always got for a call without a purpose. */
+/* Returns whether GetPolicy would answer this caller. Nobody else learns of other classes. */
+static bool implied_may_read_policy(struct service_call *call)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
+	Biomatch__V1__Officer *officer;
+	const char *refusal;
+
+	for (const struct policy_purpose *p = purposes; p < purposes + n; p++) {
+		if (!policy_has_operation(p, POLICY_READ_POLICY) || !implied_is_callers(call, p))
+			continue;
+		if (!policy_is_personal(p) ||
+		    (!officer_authenticate(call, &officer, &refusal) && officer))
+			return true;
+	}
+	return false;
+}
+
+/* Appends a class to a list such as " door, lane", unless the list has it or is full. */
+static void implied_list_class(char list[IMPLIED_LIST_LEN], const struct policy_purpose *p,
+			       const char *class)
+{
+	static const char more[] = ", ...";
+	const size_t len = strlen(list);
+	char entry[128];
+	const size_t n = (size_t)snprintf(entry, sizeof(entry), " %s%s",
+					  strcmp(class, "*") ? class : "any class",
+					  p->n_suppliers ? " (some suppliers)" : "");
+
+	for (const char *at = list; (at = strstr(at, entry)); at++) {
+		if (!at[n] || at[n] == ',')
+			return;
+	}
+	if (len + 1 + n + sizeof(more) <= IMPLIED_LIST_LEN)
+		snprintf(list + len, IMPLIED_LIST_LEN - len, "%s%s", len ? "," : "", entry);
+	else if (!strstr(list, more))
+		snprintf(list + len, IMPLIED_LIST_LEN - len, "%s", more);
+}
+
+void implied_name_classes(struct service_call *call)
+{
+	size_t n, at = 0;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
+	char list[IMPLIED_LIST_LEN] = "", text[WIRE_MESSAGE_MAX];
+
+	if (!call->error.detail || implied_next(call, &at) || !implied_may_read_policy(call))
+		return;
+	for (const struct policy_purpose *p = purposes; p < purposes + n; p++) {
+		for (size_t i = 0; i < p->n_classes && implied_suits(call, p); i++)
+			implied_list_class(list, p, p->classes[i]);
+	}
+	snprintf(text, sizeof(text), "%s; %s%s", call->error.detail,
+		 *list ? "the classes that may make this call:" : "no class may make this call",
+		 list);
+	call->error.detail = arena_strndup(&call->arena, text, strlen(text)) ?: call->error.detail;
+}
+
+/* Under "with:enrol", a caller who may not enrol lacks that, whatever this one call needs. */
+static enum policy_operation implied_lacking(const struct service_call *call)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
+	enum policy_operation further;
+	bool lacks_further = implied_further(call, &further);
+
+	for (const struct policy_purpose *p = purposes; lacks_further && p < purposes + n; p++)
+		lacks_further = !policy_has_operation(p, further) || p->rehearsal ||
+				!implied_has_galleries(call, p) || !implied_is_callers(call, p);
+	return lacks_further ? further : implied_operation(call, NULL);
+}
+
+/*
+ * The error stays FIELD_MISSING, which programs have always got for a call without a purpose.
+ * cli/core/no_purpose.c tells the causes apart by their first words.
+ */
 static int implied_refuse_unfit(struct service_call *call)
 {
 	const char *unlisted = policy_why_unlisted(call->policy->policy, call->client.uri);
+	int error;
 
 	if (unlisted)
 		return call_fail(call, BM_EMISSING, "purpose", unlisted);
-	return call_failf(call, BM_EMISSING, "purpose",
-			  "no purpose gives this endpoint the operation %s here",
-			  policy_operation_name(implied_operation(call, NULL)));
+	error = call_failf(call, BM_EMISSING, "purpose",
+			   "no purpose gives this endpoint the operation %s here",
+			   policy_operation_name(implied_lacking(call)));
+	implied_name_classes(call);
+	return error;
 }
 
 int implied_refuse(struct service_call *call)

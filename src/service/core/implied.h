@@ -16,6 +16,11 @@ int implied_fill(struct service_call *call) BM_MUST_CHECK;
 bool implied_is_open(const char *purpose);
 /* Fails a call for which no purpose was chosen, and lists those that fit. */
 int implied_refuse(struct service_call *call) BM_MUST_CHECK;
+/*
+ * Adds to a call's error which classes may make the call, if no purpose allows it to this caller,
+ * and the caller may read the policy.
+ */
+void implied_name_classes(struct service_call *call);
 /* Returns the operation that a purpose needs for this request. The purpose may be NULL. */
 enum policy_operation implied_operation(const struct service_call *call,
 					const struct policy_purpose *purpose);
