@@ -11,7 +11,7 @@ import grpc
 from daemons import Site, follow
 from harness import BUILD, Place, run, wait_for
 from messages import common, enrolment, matching
-from served import ENROLMENT, MATCHING, PEOPLE, Served, picture
+from served import ENROLMENT, MATCHING, PEOPLE, Client, Served, picture
 
 POLICY = """version: test
 deployment: example
@@ -104,6 +104,17 @@ class NoPurpose(Served):
         self.assertEqual(self.say("admin", "identify", "third", ADA), (2, start + "; no class may make this call" + end))
         error = json.loads(self.say("admin", *identify, "--json")[1])["error"]
         self.assertEqual((error["reason"], error["field"], "--purpose" in error["hint"]), ("FIELD_MISSING", "purpose", False))
+
+    def test_a_request_without_a_gallery(self) -> None:
+        """The error keeps its field, but says that a gallery would not help."""
+        probe = picture(self.ada[0])
+        for method, request, response, field, classes in (
+                ("Identify", matching.IdentifyRequest(probe=probe), matching.IdentifyResponse, "galleries", "lane, lane-2, guard"),
+                ("Verify", matching.VerifyRequest(subject_id="ada", probe=probe), matching.VerifyResponse, "gallery", "lane")):
+            with self.assertRaises(grpc.RpcError) as refusal:
+                Client(self, self.daemon.port, "admin").call(MATCHING + method, request, response)
+            self.assertEqual(refusal.exception.details(),
+                             f"a required field is missing: {field}: {self.LACKS % method.lower()}{self.CLASSES}{classes}")
 
     def test_a_named_purpose(self) -> None:
         identify = "identify", "people", ADA

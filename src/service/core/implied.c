@@ -262,14 +262,14 @@ static enum policy_operation implied_lacking(const struct service_call *call)
  * The error stays FIELD_MISSING, which programs have always got for a call without a purpose.
  * cli/core/no_purpose.c tells the causes apart by their first words.
  */
-static int implied_refuse_unfit(struct service_call *call)
+static int implied_refuse_unfit(struct service_call *call, const char *field)
 {
 	const char *unlisted = policy_why_unlisted(call->policy->policy, call->client.uri);
 	int error;
 
 	if (unlisted)
-		return call_fail(call, BM_EMISSING, "purpose", unlisted);
-	error = call_failf(call, BM_EMISSING, "purpose",
+		return call_fail(call, BM_EMISSING, field, unlisted);
+	error = call_failf(call, BM_EMISSING, field,
 			   "no purpose gives this endpoint the operation %s here",
 			   policy_operation_name(implied_lacking(call)));
 	implied_name_classes(call);
@@ -288,7 +288,21 @@ int implied_refuse(struct service_call *call)
 		len += (size_t)snprintf(names + len, IMPLIED_LIST_LEN - len, "%s%s",
 					n++ ? ", " : "several fit, so name one of ", p->name);
 	if (!n)
-		return implied_refuse_unfit(call);
+		return implied_refuse_unfit(call, "purpose");
 	return call_fail(call, BM_EMISSING, "purpose",
 			 n > 1 ? names : "the whole request is empty");
+}
+
+int implied_conclude(struct service_call *call, int error)
+{
+	const char *purpose, *field = call->error.field;
+	size_t at = 0;
+
+	if (error != BM_EMISSING || call->error.detail || !field ||
+	    (strcmp(field, "gallery") != 0 && strcmp(field, "galleries") != 0))
+		return error;
+	purpose = call_text(call, "purpose");
+	if (!purpose || !implied_is_open(purpose) || implied_next(call, &at))
+		return error;
+	return implied_refuse_unfit(call, field);
 }

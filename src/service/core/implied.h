@@ -17,6 +17,11 @@ bool implied_is_open(const char *purpose);
 /* Fails a call for which no purpose was chosen, and lists those that fit. */
 int implied_refuse(struct service_call *call) BM_MUST_CHECK;
 /*
+ * Follows the prepare stage, and returns its error. If that asks for a gallery although no purpose
+ * would allow the call with any, it adds this cause.
+ */
+int implied_conclude(struct service_call *call, int error) BM_MUST_CHECK;
+/*
  * Adds to a call's error which classes may make the call, if no purpose allows it to this caller,
  * and the caller may read the policy.
  */

@@ -76,7 +76,7 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 		if (!error)
 			error = ids_normalise(call);
 		if (!error && rpc->prepare)
-			error = officer_conclude(call, rpc->prepare(call));
+			error = officer_conclude(call, implied_conclude(call, rpc->prepare(call)));
 		return error ? error : ids_conclude(call);
 	case ROUTE_READ:
 		return rpc->read ? rpc->read(call, &call->outcome) : 0;
