@@ -17,6 +17,13 @@ install-dev: $B/lib/libbiomatch.a
 KNOWN_PACKS := $(wildcard $(addprefix config/packs/,known.yaml */recipe.yaml liveness/*.yaml sface/README.md sface/manifest.yaml faceplugin/manifest.yaml))
 # Empty where an earlier version is installed.
 NEW = $(if $(wildcard $(PREFIX)/lib/systemd/system/biomatchd.service),,new)
+# Whatever PREFIX is, the configuration goes to /etc, and systemd gets users and units.
+ifneq ($(if $(DESTDIR),,$(filter install,$(MAKECMDGOALS))),)
+ifneq ($(shell id -u),0)
+$(error install writes to /etc and sets up services, so run "sudo make install". Without root, "make install DESTDIR=FOLDER" \
+	puts the programs into FOLDER$(PREFIX), from where they run)
+endif
+endif
 install: all install-dev
 	install -D -m 755 $B/biomatchd $(DESTDIR)$(PREFIX)/sbin/biomatchd
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/sbin $B/biomatch-osia $B/biomatch-mosip

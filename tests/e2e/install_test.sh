@@ -10,6 +10,12 @@ trap 'rm -rf "$root" "$root.log"' EXIT
 mode=$(basename "$build")
 place() { MAKEFLAGS='' make -s "$1" MODE="${mode%-clang}" DESTDIR="$root" PREFIX=/usr LIBDIR=/usr/lib/here >"$root.log" 2>&1 || fail "$(cat "$root.log")"; }
 
+# Without root and DESTDIR, it refuses before its first step. With -n, a mistake here installs nothing.
+printf '#!/bin/sh\necho 1000\n' | install -D /dev/stdin "$root/user/id"
+! PATH=$root/user:$PATH MAKEFLAGS='' make -n install PREFIX="$root/x" >"$root.log" 2>&1 || fail "it began without root"
+grep -q 'sudo make install.*DESTDIR=FOLDER' "$root.log" || fail "$(cat "$root.log")"
+rm -r "$root/user"
+
 place install
 # The packages name /lib, and the pages of biomatch-doc in the source.
 while read -r wanted rest; do
