@@ -21,6 +21,7 @@ from harness import ROOT, WAIT, needs, run, stopped, wait_for
 from json_calls import MESSAGES, TYPE, UNARY, Json, JsonServed, image
 from messages import audit, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, picture, read, told
+from shipped import pages
 
 VERIFY, HEALTH = MATCHING + "Verify", "/grpc.health.v1.Health/Check"
 ADA = {"purpose": "gate", "gallery": "people", "subjectId": "ada"}
@@ -106,7 +107,7 @@ class ClientsTest(Calls):
     def test_the_page(self) -> None:
         for name, source in (("document", "01"), ("live", "02")):
             shutil.copy(f"{PEOPLE}/ada/{source}.jpg", self.path(f"pki/{name}.jpg"))
-        page = read(ROOT + "/docs/json.md").decode().replace("https://localhost:8443", self.url())
+        page = pages.read("docs/json.md#compare-two-pictures").replace("https://localhost:8443", self.url())
         script, printed = ("".join(re.findall(f"```{kind}\n(.*?)```", page, re.S)) for kind in ("sh", "text"))
         self.assertIn("DECISION_MATCH", printed)
         self.assertEqual(run("sh", "-ec", script, cwd=self.path("pki")).stdout, printed)
