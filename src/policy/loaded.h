@@ -73,8 +73,11 @@ int policy_fail(const struct policy *policy, const struct yaml_value *at, char *
 		const char *format, ...) __attribute__((format(printf, 4, 5))) BM_MUST_CHECK;
 
 /*
- * Fails like policy_fail if the key of v is a misspelling of one of the keys, which end with NULL.
- * Otherwise it returns 0, also for a right key. owner is what has the keys, as in "a gallery".
+ * Returns the one of the keys, which end with NULL, of which this key is a misspelling. Returns
+ * NULL if the key is right, or is near none of them, or equally near several.
+ */
+const char *policy_find_misspelt(const char *key, const char *const *keys);
+/* Fails like policy_fail if the key of v is misspelt, else returns 0. owner is as in "a gallery".
  */
 int policy_refuse_misspelt(const struct policy *policy, const struct yaml_value *v, char *message,
 			   const char *owner, const char *const *keys) BM_MUST_CHECK;

@@ -52,8 +52,7 @@ static bool misspelt_has_stems(const char *key, const char *right)
 	}
 }
 
-/* Returns NULL if the key is right, or is near none of the keys, or equally near several. */
-static const char *misspelt_find(const char *key, const char *const *keys)
+const char *policy_find_misspelt(const char *key, const char *const *keys)
 {
 	const char *found = NULL, *related[MISSPELT_MAX_KEYS + 1] = {0};
 	unsigned n = 0, n_related = 0;
@@ -76,7 +75,7 @@ static const char *misspelt_find(const char *key, const char *const *keys)
 int policy_refuse_misspelt(const struct policy *policy, const struct yaml_value *v, char *message,
 			   const char *owner, const char *const *keys)
 {
-	const char *meant = v->key ? misspelt_find(v->key, keys) : NULL;
+	const char *meant = v->key ? policy_find_misspelt(v->key, keys) : NULL;
 
 	if (!meant)
 		return 0;
