@@ -12,7 +12,7 @@ from text import Row
 # The first matching start of a page's address gives the factor for its scores. Pages with 0 are left out.
 BOOSTS = {
     ("files/", "project/CHANGELOG"): 0,
-    ("project/CONTRIBUTING", "project/ARCHITECTURE", "project/bench/", "proofs."): 0.4,
+    ("project/CONTRIBUTING", "project/ARCHITECTURE", "project/src/", "project/bench/", "proofs."): 0.4,
     ("reference/", "man/", "api.", "index."): 0.5,
     ("upgrade.html#steps-for-", "compatibility.", "project/config/", "project/clients/conformance/"): 0.6,
     ("upgrade.", "gateways.", "examples/", "project/", "runbook.html#biomatch"): 0.8,

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from harness import ROOT, help_of
 from served import read
 
-PAGES = sorted(path for pattern in ("*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md")
+PAGES = sorted(path for pattern in ("*.md", "src/*/*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md")
                for path in glob.glob(pattern, root_dir=ROOT))
 PROGRAMS = ("biomatch", "biomatchd", "biomatch-osia", "biomatch-mosip")
 # What may stand before a program: a user, a variable, a container, a word of the shell.

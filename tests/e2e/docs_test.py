@@ -13,7 +13,8 @@ import yaml
 from harness import ROOT, run
 from served import read
 
-PAGES = sorted(path for pattern in ("*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md", "config/packs/*/*.md")
+PAGES = sorted(path for pattern in ("*.md", "src/*/*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md",
+                                    "config/packs/*/*.md")
                for path in glob.glob(os.path.join(ROOT, pattern)))
 STAGES = ("prepare", "read", "face", "scan", "decide", "apply", "audit", "settle")  # in their order
 
@@ -92,6 +93,15 @@ class LinksTest(unittest.TestCase):
         messages = re.findall(r"^- `([^`]+)`:", text_of(ROOT + "/docs/runbook.md").split("\n## Error messages\n")[1], re.M)
         self.assertGreater(len(messages), 25)
         self.assertEqual([message for message in messages if message not in sources and message != "Address already in use"], [])
+
+    def test_the_architecture_is_short_and_leads_to_the_modules(self):
+        plan, packaged = text_of(ROOT + "/ARCHITECTURE.md"), text_of(ROOT + "/debian/biomatch-doc.install")
+        self.assertLessEqual(len(plan.encode()), 20000, "describe a mechanism in its header, or in its module's README.md")
+        pages = glob.glob("src/*/README.md", root_dir=ROOT)
+        self.assertGreater(len(pages), 5)
+        for page in pages:
+            self.assertIn("](%s)" % page, plan)
+            self.assertIn("%s usr/share/doc/biomatchd/%s\n" % (page, os.path.dirname(page)), packaged)
 
     def test_routes(self):
         """ARCHITECTURE.md writes the route of some calls as the functions that struct rpc names."""
