@@ -45,7 +45,7 @@ class CiTest(unittest.TestCase):
 class MarksTest(unittest.TestCase):
     """Each case begins with a small repository in which every stage has passed."""
 
-    FILES = ("src/a.c", "docs/api.md", "docs/runbook.md", "README.md", "tests/e2e/harness.py", "tests/e2e/a_test.py",
+    FILES = ("src/a.c", "src/a/README.md", "docs/api.md", "docs/runbook.md", "README.md", "tests/e2e/harness.py", "tests/e2e/a_test.py",
              "tests/e2e/machines_test.py", "tests/e2e/outages_decade_test.py", "tests/unit/a/a_test.c")
 
     def setUp(self):
@@ -84,6 +84,7 @@ class MarksTest(unittest.TestCase):
         self.assertEqual(self.left(), set())
         for path, spared in (("src/a.c", set()), ("docs/runbook.md", set()), ("tests/e2e/harness.py", set()), (".ci/groups", set()),
                              ("docs/api.md", analysers | {"oldest", "cluster"}), ("README.md", analysers | {"oldest", "cluster"}),
+                             ("src/a/README.md", analysers | {"oldest", "cluster"}),
                              ("tests/unit/a/a_test.c", packages | {"cluster", "decade"}),
                              ("tests/e2e/a_test.py", packages | analysers | {"bench", "cluster", "decade"}),
                              ("tests/e2e/machines_test.py", packages | analysers | {"bench", "decade"}),

@@ -124,6 +124,7 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(chosen("tests/unit/db/db_test.c", "tests/e2e/gone_test.py"), ["unit/db/db_test"])
         self.assertIn("e2e/outages_decade_test.py", chosen("tests/e2e/outages_hosts.py"))
         self.assertLessEqual({"e2e/docs_test.py", "e2e/doors_test.py"}, set(chosen("docs/doors.md")))
+        self.assertEqual(chosen("src/store/README.md"), ["e2e/commands_test.py", "e2e/docs_test.py"])
         self.assertIn("unit/db/db_test", chosen("Makefile"))
         # It fails if a feature names a test that does not exist.
         self.assertGreater(len(chosen(*(os.path.relpath(path, ROOT) for path in glob.glob(ROOT + "/src/service/*/*_feature.c")))), 64)
