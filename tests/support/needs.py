@@ -50,6 +50,7 @@ def has_user_namespaces(_):
 NEEDS = {
     "activemq": (lambda build: programs("java")(build) and files("build/activemq")(build), SETUP),
     "analysers": (programs("clang-tidy", "cppcheck"), SETUP),
+    "ansible": (programs("ansible-playbook"), SETUP),
     "artemis": (lambda build: programs("java")(build) and files("build/artemis")(build), SETUP),
     "browser": (programs("chromium", "certutil", "curl"), SETUP),
     "connect": (files("build/connect/requirements.txt"), SETUP),

@@ -1,24 +1,88 @@
-# The command reports a refused file, and a signal cannot. It needs the administrator of `biomatch init`, whom a
-# policy that replaces the first one need not know.
-- name: Reload biomatchd and read the result
+- name: Note when the reload begins
   ansible.builtin.command:
-    argv: "{{ ['biomatch', 'reload'] + biomatchd_reload_options }}"
-  register: biomatchd_reloaded
-  changed_when: biomatchd_reloaded.rc == 0
-  failed_when: biomatchd_reloaded.stdout is search('(?m)^\\w+ +refused')
-  when: biomatchd_certificate.stat.exists and biomatchd_initialised is not changed
+    argv: [date, "+%s.%6N"]
+  register: biomatchd_reload_began
+  changed_when: false
   listen: Reload biomatchd
 
-- name: Reload biomatchd by a signal, because the command cannot call it; see the journal for the result
+# An earlier play's restart has not loaded this policy.
+- name: Forget an earlier restart
+  ansible.builtin.set_fact:
+    biomatchd_restarted: {}
+  listen: Reload biomatchd
+
+# Like a signal, --force loads a policy that drops the caller. The status says nothing about the policy, because it is
+# also 4 if another file is refused, or if the caller is no administrator.
+- name: Reload biomatchd and read the result
+  ansible.builtin.command:
+    argv: "{{ ['biomatch', 'reload', '--force', '--json'] + biomatchd_reload_options }}"
+  register: biomatchd_reloaded
+  changed_when: false
+  failed_when: false
+  when: biomatchd_certificate.stat.exists
+  listen: Reload biomatchd
+
+# The command may have no certificate, and its profile may name another machine. The signal always reaches this daemon.
+- name: Reload biomatchd
   ansible.builtin.systemd:
     name: biomatchd
     state: reloaded
-  when: biomatchd_certificate.stat.exists and biomatchd_reloaded.rc | default(1) != 0
+  when: biomatchd_certificate.stat.exists
+
+# A high log.level leaves a loaded policy out of the journal, but never a refused one.
+- name: Read what this machine's daemon has made of the policy
+  ansible.builtin.shell: |
+    for _ in 1 2 3 4 5 6 7 8 9 10; do
+      journalctl --quiet --unit=biomatchd --output=cat --since=@{{ biomatchd_reload_began.stdout }} \
+        EVENT=policy_taken EVENT=policy_refused EVENT=policy_file_ignored | tail -n 1 | grep . && break
+      sleep 1
+    done
+  register: biomatchd_journal
+  changed_when: false
+  when: biomatchd_certificate.stat.exists and not ansible_check_mode
   listen: Reload biomatchd
 
 - name: Restart biomatchd
   ansible.builtin.systemd:
     name: biomatchd
     state: restarted
+  register: biomatchd_restarted
   # Your own CA may not have signed it yet.
   when: biomatchd_certificate.stat.exists
+
+# These follow the restart. A start accepts a doubtful policy, and one that needs the new configuration, or else it fails.
+- name: Report the other files that were refused
+  ansible.builtin.debug:
+    msg: "The reload refused the {{ item.part }}: {{ item.message }}"
+  loop: "{{ biomatchd_parts | rejectattr('taken') | rejectattr('part', 'eq', 'policy') | list }}"
+  loop_control:
+    label: "{{ item.part }}"
+  when: biomatchd_restarted is not changed
+  listen: Reload biomatchd
+
+- name: Report a policy that waits for a second person
+  ansible.builtin.debug:
+    msg: >-
+      The policy is not in force yet, because two persons decide about it (policy.activation).
+      One runs 'biomatch policy propose /etc/biomatchd/policy.yaml', and the other 'biomatch policy approve'.
+  when: biomatchd_policy_waits | bool
+  listen: Reload biomatchd
+
+- name: Report a reload without a result
+  ansible.builtin.debug:
+    msg: Neither 'biomatch reload' nor the journal says whether the policy was loaded. Run 'biomatch doctor'.
+  when: biomatchd_journal.stdout is defined and not biomatchd_policy_result and biomatchd_restarted is not changed
+  listen: Reload biomatchd
+
+- name: Remember for the next run whether the policy was refused
+  ansible.builtin.file:
+    path: "{{ biomatchd_refusal_mark }}"
+    state: "{{ 'touch' if biomatchd_policy_is_refused | bool else 'absent' }}"
+    mode: "0644"
+  listen: Reload biomatchd
+
+- name: Fail if the policy was refused
+  ansible.builtin.fail:
+    msg: "The former policy stays in force: {{ biomatchd_policy_result }}"
+  when: biomatchd_policy_is_refused | bool
+  listen: Reload biomatchd

@@ -26,7 +26,6 @@
   ansible.builtin.command:
     argv: "{{ ['biomatch', 'init'] + (['--request'] if biomatchd_own_ca else []) + biomatchd_names }}"
     creates: /etc/biomatchd/store.key*
-  register: biomatchd_initialised
 
 - name: Install the configuration
   ansible.builtin.copy:
@@ -46,6 +45,14 @@
     group: biomatch
     mode: "0640"
   when: biomatchd_policy | length > 0
+  notify: Reload biomatchd
+
+# The file no longer changes, so the next run would otherwise pass, and would not use a new --confirm.
+- name: Load a refused policy again
+  ansible.builtin.stat:
+    path: "{{ biomatchd_refusal_mark }}"
+  register: biomatchd_refusal
+  changed_when: biomatchd_refusal.stat.exists
   notify: Reload biomatchd
 
 - name: Look for the server's certificate
