@@ -3,8 +3,6 @@
 #include "guards.h"
 #include "loaded.h"
 
-/* The floor of doors.yaml. docs/doors.md has the figures by which it was chosen. */
-#define FLOORS_FMR  0.000002
 #define FLOORS_LINE "`search_fmr: 0.000002`"
 
 /*
@@ -32,6 +30,12 @@ void policy_review_floors(const struct policy *policy, const struct policy_advis
 	for (size_t i = 0; i < policy->n_purposes; i++) {
 		const struct policy_purpose *p = &policy->purposes[i];
 
+		if (p->search_fmr && p->search_fmr < policy->smallest_fmr)
+			policy_advise(
+				to, "calibrate the pack on more people (docs/models.md)",
+				"purpose %s searches at %g, where the pack's calibration ends, "
+				"and not at its search_fmr %g, so it admits more strangers",
+				p->name, policy->smallest_fmr, p->search_fmr);
 		/* A caller who may erase people, as in a trial, is no gate. */
 		if (p->rehearsal || policy_has_operation(p, POLICY_DELETE) ||
 		    !floors_is_admission(p) || floors_is_set(p))

@@ -4,6 +4,9 @@
 
 #include "review.h"
 
+/* The floor of doors.yaml. docs/doors-reference.md has the figures by which it was chosen. */
+#define FLOORS_FMR 0.000002
+
 /* Reports each such purpose with the line to add, unless it states search_fmr. */
 void policy_review_floors(const struct policy *policy, const struct policy_adviser *to);
 

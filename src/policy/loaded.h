@@ -51,6 +51,7 @@ struct policy {
 	size_t n_groups;
 	struct opening opening;
 	uint64_t keep_audit_ms;
+	double smallest_fmr;            /* of the pack that it was loaded with; 0 without one */
 	const struct yaml_value *ranks; /* the first entry of that mapping; NULL for none */
 };
 

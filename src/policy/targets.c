@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "floors.h"
 #include "option.h"
 
 /* Returns the least target of two digits that leaves each of n comparisons the smallest rate. */
@@ -88,12 +89,18 @@ static int targets_check_floor(struct policy_loader *l, const struct yaml_value 
 	double smallest;
 	float score;
 
+	/*
+	 * Scripts of 1.5.0 install doors.yaml beside packs of their own. With a shorter
+	 * calibration, its floor is the last point, and the review warns of that.
+	 */
+	if (p->search_fmr == FLOORS_FMR)
+		return 0;
 	if (!p->search_fmr || !pack_threshold(l->pack, p->search_fmr, &score, &smallest))
 		return 0;
-	return POLICY_FAIL(
-		l, yaml_find(map, "search_fmr"),
-		"search_fmr %g is beyond what calibration %s supports; the smallest is %g",
-		p->search_fmr, l->pack->calibration_id, smallest);
+	return POLICY_FAIL(l, yaml_find(map, "search_fmr"),
+			   "search_fmr %g is beyond what calibration %s supports; the smallest is "
+			   "%g; state that, or calibrate on more people",
+			   p->search_fmr, l->pack->calibration_id, smallest);
 }
 
 int policy_check_targets(struct policy_loader *l, const struct yaml_value *map,

@@ -2,14 +2,17 @@
 """Under config/doors.yaml, with computed faces: the floor of a small office's searches, and folders that are no person."""
 import json
 import os
+import re
+import shutil
 import unittest
 from typing import Any
 
 from doorway import Doorway, doors_policy, identify
 from drawn import Crowd, Seal
 from guarded import send
-from harness import BUILD, run
+from harness import BUILD, PACK, run
 from refusals import word
+from served import read
 
 
 def policy() -> str:
@@ -104,6 +107,26 @@ class SmallOffice(Doorway):
         for check in self.check_the_floor, self.check_a_folder_of_many, self.check_lists, self.check_flat:
             with self.subTest(check.__name__):
                 check()
+
+
+class ShortCalibration(Doorway):
+    """The shipped policy of 1.5.0 worked with a pack that was calibrated on fewer people."""
+
+    def configuration(self, more: str = "") -> str:
+        self.pack = shutil.copytree(PACK, self.path("pack"))
+        self.write("pack/manifest.yaml", re.sub(r".*{fmr: [25]e-06.*\n", "", read(self.path("pack/manifest.yaml")).decode()))
+        return super().configuration(more)
+
+    def test_the_floor_is_the_last_point(self) -> None:
+        """With either pack, 0.42 lies between a badge's threshold and the last point, and 0.48 between that and the floor."""
+        seal, crowd = Seal(self.path("store.key"), self.pack), Crowd(0)
+        colleague, = crowd.people(1)
+        self.prepare("Enrol", subject_id="colleague", reference=seal.probe(colleague))
+        door = self.new_door()
+        self.assertEqual([word(identify(door, seal.probe(crowd.like(colleague, cosine)))) for cosine in (0.42, 0.48)], ["NO_MATCH", "MATCH"])
+        self.assertIn("purpose door searches at 1e-05, where the pack's calibration ends", self.daemon.log())
+        self.write("policy.yaml", doors_policy(search_fmr=5e-6))
+        self.assertIn("search_fmr 5e-06 is beyond", self.biomatchd("--check-config").stderr)
 
 
 if __name__ == "__main__":
