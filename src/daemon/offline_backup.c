@@ -16,6 +16,7 @@
 #include "store/audit/fork.h"
 #include "store/backup/nightly.h"
 #include "store/changes/changes.h"
+#include "store/gallery/gallery.h"
 
 _Static_assert(BACKUP_MESSAGE_LEN <= DAEMON_MESSAGE_LEN, "one buffer serves both");
 
@@ -191,9 +192,26 @@ static int offline_seal_dated(struct backup_job *job, const struct conf *conf)
 	return offline_fail_file(&job->offline, error, error == BM_EKEY ? key : NIGHTLY_DATED_KEY);
 }
 
+/* Also returns true if the galleries cannot be read, because the check reports that. */
+static bool offline_has_people(struct gallery_store *store)
+{
+	struct gallery_info last = {0}, next;
+	struct gallery_snapshot *snapshot;
+	size_t n;
+	int error;
+
+	if (gallery_snapshot_open(store, &snapshot))
+		return true;
+	while (!(error = gallery_list(snapshot, last.name, &next, 1, &n)) && n && !next.subjects)
+		last = next;
+	gallery_snapshot_close(snapshot);
+	return error || n;
+}
+
 /*
  * A replacement machine whose daemon has started before its restore has such a store. Its backups
- * would push the good ones out of the timer's directory.
+ * would push the good ones out of the timer's directory. A store with people is a single daemon's
+ * register that waits for --log-seed, and needs its backups.
  */
 static int offline_refuse_stranger(struct offline_store *offline, const char *dir)
 {
@@ -208,7 +226,7 @@ static int offline_refuse_stranger(struct offline_store *offline, const char *di
 	is_known = audit_get_node(&txn, node) || changes_contact(&txn, &contact) ||
 		   audit_fork_is_noted(&txn) || changes_origin(&txn).doubt || txn.error;
 	db_abort(&txn);
-	if (is_known)
+	if (is_known || offline_has_people(offline->store))
 		return 0;
 	snprintf(offline->message, DAEMON_MESSAGE_LEN,
 		 "%.200s: this store has never followed the shared log, so it gets no nightly "

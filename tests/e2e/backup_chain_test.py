@@ -250,6 +250,17 @@ class BackupChainTest(Served):
         self.assertEqual(self.back_up("b").returncode, 0)
         self.assertEqual(seen()[:3], (True, 0, "good"))
 
+    def test_a_register_that_waits_for_its_seed(self):
+        """The configuration already names a shared log. Only a store without people is refused."""
+        self.write("node.yaml", self.configuration().replace(
+            "  path: store\n", "  path: store\n  log: postgresql\n  postgresql: {conninfo: 'host=%s', node: a}\n" % self.dir))
+        nightly = self.command("--nightly=" + self.path("backups"), "--nights=2", "--key=" + self.path("backup.pub"), config="node.yaml")
+        done = run(*nightly)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="gate", request_id="delete", gallery="people", subject_id="large"), enrolment.DeleteSubjectResponse)
+        self.assert_fails(run(*nightly), "has never followed the shared log")
+
 
 if __name__ == "__main__":
     os.chdir(ROOT)
