@@ -37,8 +37,9 @@ class Trial(Shipped):
         self.variables = dict(re.findall(r"(\w+)=([^\t\n]*)", shell.stdout.readline()))
 
     def differing(self) -> tuple[tuple[str, str], ...]:
-        """The page shows what its test prints, without the progress of `try`."""
-        return (*super().differing(), ("-- sh -e verdict.sh", f"--pack={PACK} -- sh -e verdict.sh 2>try.log || cat try.log"))
+        """The page shows what its tests print, without the progress of `try`."""
+        return (*super().differing(), *((f"-- sh -e {test}", f"--pack={PACK} -- sh -e {test} 2>try.log || {{ cat try.log; false; }}")
+                                        for test in ("departure.sh", "twice.sh", '"$test"')))
 
 
 class Pages(unittest.TestCase):
