@@ -52,6 +52,14 @@ class Doors(Folder, unittest.TestCase):
         environment = {**os.environ, "PATH": self.path("bin") + ":" + os.environ["PATH"], "BIOMATCH_PROFILES": self.path("profiles.yaml")}
         return pages.run(commands, self.dir, self.dir, environment, 5 * WAIT)
 
+    def follow(self, section: str) -> list[str]:
+        """Runs a section's commands, which must print the lines that it shows."""
+        found = pages.blocks(pages.read("docs/doors.md#" + section))
+        printed = self.shell(*(block[1] for block in found))
+        shown = [pages.shortened(text, block[2] or "") for text, block in zip(printed, found)]
+        self.assertEqual(pages.differences(found, shown), [], "".join(printed))
+        return printed
+
     def add_people(self, n: int) -> None:
         shipped, seal = read(self.path("policy.yaml")).decode(), Seal(self.path("store.key"))
         self.write("policy.yaml", shipped.replace("\npurposes:\n", DRAWING))
@@ -71,8 +79,7 @@ class Doors(Folder, unittest.TestCase):
 
     def test_page(self) -> None:
         text = pages.read("docs/doors.md")
-        five, refused, _ = (block[1] for block in pages.blocks(text))
-        _, certified, _, _, found = self.shell(*five.splitlines())
+        _, certified, _, _, found = self.follow("set-it-up")
         self.assertIn("5 issued", certified)
         self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
 
@@ -87,7 +94,7 @@ class Doors(Folder, unittest.TestCase):
         self.assertAlmostEqual(float(used), 0.4, 1)
         self.assertEqual(json.loads(self.page("/status"))["alerts"], [])
 
-        self.assertRegex(self.shell(*refused.splitlines())[-1], "(?i)same")
+        self.assertRegex(self.follow("if-a-door-refuses-somebody")[-1], "(?i)same")
         self.shell("biomatch cases review $(biomatch cases list | grep DECIDED | head -1 | cut -f1) undecided --note=mistake")
         self.shell(*sorted(re.findall(r"\| `(biomatch [^`]*)` \|", text), key=lambda command: "delete" in command))
 
@@ -113,8 +120,9 @@ class Doors(Folder, unittest.TestCase):
 
     @needs("rtsp")
     def test_a_camera_opens_the_door(self) -> None:
-        text, port, switched = pages.read("docs/doors.md"), own_port(self), []
-        (init, *others, _), _, (install, enable) = (block[1].splitlines() for block in pages.blocks(text))
+        text, port, switched = pages.read("docs/doors.md#open-the-door"), own_port(self), []
+        init, *others, _ = (block[1] for block in pages.blocks(pages.read("docs/doors.md#set-it-up")))
+        (install, enable), = (block[1].splitlines() for block in pages.blocks(text))
         # The long times here and below are for slow machines.
         self.shell(init, r"sed -i 's/^    pad: refer/&\n    decide_within: 10m/' policy.yaml", *others)
         # The film is long, because the service refuses frames that come again.
