@@ -1,5 +1,5 @@
-# Which guard holds in which call. `make generated` writes the tables of docs/guards.md from this file, and the table by
-# which a policy is warned of a guard that one of its operations ignores. tests/e2e/guards_test.py tries every cell.
+# Which guard holds in which call. `make generated` writes the tables of docs/guards-reference.md from this file, and the
+# table by which a policy is warned of a guard that one of its operations ignores. tests/e2e/guards_test.py tries every cell.
 
 # A column has its operation, the RPCs that it stands for, and a `text` if their names do not say all.
 columns:
@@ -32,7 +32,7 @@ guards:
     option: pad
     holds: &captures [Verify, Compare, Chip, Identify, Walk, Analyse, Extract, Enrol, Document, Replace]
     answers: [PRESENTATION_ATTACK]
-    note: Analyse may [withhold it](#attempts).
+    note: Analyse may [withhold it](guards.md#attempts).
   camera_verdict:
     words: camera's verdict
     holds: *captures

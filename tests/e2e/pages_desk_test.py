@@ -9,7 +9,7 @@ from typing import Any
 
 from country import Country
 from harness import BUILD, run
-from served import GROUP, dg2, read, retaken
+from served import GROUP, PEOPLE, dg2, read, retaken
 from shipped import Shipped
 
 ZONE = (b"\x61\x5b\x5f\x1f\x58P<D<<ERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<"
@@ -28,6 +28,13 @@ class Desk(unittest.TestCase):
             pathlib.Path(service.home, "crowd%d.jpg" % n).write_bytes(retaken(read(GROUP)))
         service.enrol("K1234567")
         self.assertEqual(service.follow("docs/cases.md"), "")
+
+    def test_guards(self) -> None:
+        """The page's last section makes the traveller whom its first one frees."""
+        service = Shipped(self.addCleanup)
+        pathlib.Path(service.home, "stranger.jpg").write_bytes(read(PEOPLE + "/bea/01.jpg"))
+        for section in "practise-on-a-test-installation", "why-was-this-person-refused", "check-a-policy":
+            self.assertEqual(service.follow("docs/guards.md#" + section), "")
 
     def test_lanes(self) -> None:
         service = self.service()
