@@ -12,7 +12,7 @@ from turned import make_pack, turned_gate
 
 # Each goes on with what the ones before have left.
 PAGES = ("operate.md#administrators", "certificates.md", "operate.md#store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
-         "operate.md#policy", "models.md")
+         "operate.md#policy", "models.md", "operate.md#officers")
 
 
 class Office(unittest.TestCase):

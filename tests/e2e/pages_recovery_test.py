@@ -57,29 +57,29 @@ class Recovery(unittest.TestCase):
         Machine.second_port = own_port(self)
         one = Machine(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = one.home
-        one.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:1])
+        one.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:2])
         one.shell(FIRST_DAY + LOSS)
 
         printed = one.run(found[:1])
         two = self.add_standby(one)
         wait_for(lambda: two.knows("K1"), "the standby")
-        printed += one.run(found[1:3])
+        printed += one.run(found[1:4])
         wait_for(lambda: not two.knows("K1"), "the erasure on the standby")
 
         one.shell(LOSS)
         two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml")
-        printed += two.run(found[3:5])
+        printed += two.run(found[4:6])
         two.shell("biomatch enrol residents K4 document.jpg --site=marked-encounter --purpose=migration")
-        printed += one.run(found[5:6])
+        printed += one.run(found[6:7])
         wait_for(lambda: one.knows("K4"), "the new machine")
         self.assertFalse(one.knows("K1"))
 
         two.damage(b"marked-encounter")
-        printed += two.run(found[6:7])
+        printed += two.run(found[7:10])
         wait_for(lambda: two.knows("K4"), "the mended record")
         entries = two.shell("biomatch audit follow --once --purpose=audit --profile=lee 2>notes").splitlines()
         two.damage(bytes.fromhex(json.loads(entries[3])["salt"]))
-        printed += two.run(found[7:])
+        printed += two.run(found[10:])
         if os.environ.get("WRITE_PAGES"):
             pages.write(PAGE, pages.written(text, found, printed))
         else:
