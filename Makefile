@@ -348,7 +348,7 @@ tests: ## build every test
 unit: ## run the unit and loopback tests of this MODE, and replay the fuzzers' corpora
 e2e: ## run the end-to-end tests against the real daemon
 check: ## run the tests of the files that have changed, also SINCE=COMMIT; or some by parts of their names: T=batch
-test: ## set up, build and run the quick tests, with the real daemon (four minutes)
+test: ## set up, build and run the quick tests, with the real daemon (a few minutes)
 test-all: ## set up, build and run every test: with a browser, Java, brokers, PostgreSQL and the released versions
 former: ## build the released versions, for the tests that run beside them: build/former/
 test-threads: ## run the tests of all that has threads under ThreadSanitizer

@@ -45,7 +45,7 @@ class LinksTest(unittest.TestCase):
                         self.assertIn(anchor, anchors(target))
 
     def test_pages_that_sources_name(self):
-        found = run("git", "grep", "-oIE", r"docs/[a-z]+\.md(#[a-z-]+)?", "--", ".", ":!*.md", ":!tests/released", cwd=ROOT)
+        found = run("git", "grep", "-oIE", r"docs/[a-z-]+\.md(#[a-z-]+)?", "--", ".", ":!*.md", ":!tests/released", cwd=ROOT)
         self.assertEqual(found.returncode, 0, found.stderr)
         for line in sorted(set(found.stdout.splitlines())):
             path, _, anchor = line.partition(":")[2].partition("#")
