@@ -3,6 +3,7 @@
 
 const { X509Certificate, createPrivateKey } = require('node:crypto');
 const { readFileSync, statSync } = require('node:fs');
+const { isIP } = require('node:net');
 const { grpc } = require('./api');
 
 const OPTIONS = {
@@ -17,8 +18,35 @@ const OPTIONS = {
 };
 // The age in milliseconds at which a channel without an answer is replaced. A slow handshake gets time to finish.
 const REPLACED_AT = new Map([['UNAVAILABLE', 200], ['DEADLINE_EXCEEDED', 4000]]);
+// TLS allows no IP address as the server's name (SNI), and newer Nodes refuse one. grpc-js always sends a name, so it gets this one.
+const NO_NAME = 'ip-address.invalid';
 
 /** @typedef {{ key: Buffer, cert: Buffer }} Pair */
+
+/** Returns the IP address in one of gRPC's targets, or undefined if it has a host name. @param {string} target */
+function addressIn(target) {
+  const place = target.replace(/^(dns|ipv4|ipv6):(\/\/[^/]*\/)?/, '');
+  const host = isIP(place) ? place : place.replace(/:\d+$/, '').replace(/^\[(.*)]$/, '$1');
+  return isIP(host) ? host.replace(/%.*/, '') : undefined; // a certificate has no zone
+}
+
+/**
+ * Credentials that accept only a certificate for this IP address, whatever name the handshake has sent. TLS checks the chain first.
+ * @param {string} address @param {Buffer} ca @param {Pair} pair
+ */
+function credentialsFor(address, ca, { key, cert }) {
+  /** @type {typeof import('node:tls').checkServerIdentity} */
+  const check = (_, { raw, subjectaltname }) => (new X509Certificate(raw).checkIP(address) ? undefined
+    : new Error(`the service's certificate is not for the address ${address}, but for: ${subjectaltname ?? 'no name'}`));
+  const credentials = grpc.credentials.createSsl(ca, key, cert, { checkServerIdentity: check });
+  // grpc-js 1.9 would replace this check by one for NO_NAME, in the options that this method returns. Versions since 1.13 lack the method.
+  const readOptions = Reflect.get(credentials, '_getConnectionOptions')?.bind(credentials);
+  if (readOptions) {
+    const fixed = { enumerable: true, get: () => check, set() {} };
+    Reflect.set(credentials, '_getConnectionOptions', () => Object.defineProperty(readOptions(), 'checkServerIdentity', fixed));
+  }
+  return credentials;
+}
 
 /**
  * A channel. Each running call is a user, and so is Channels until it replaces the channel.
@@ -33,10 +61,12 @@ class Link {
 
   /** @param {string} target @param {Buffer} ca @param {Pair} pair */
   constructor(target, ca, pair) {
-    const credentials = grpc.credentials.createSsl(ca, pair.key, pair.cert);
+    const address = addressIn(target);
+    const credentials = address ? credentialsFor(address, ca, pair) : grpc.credentials.createSsl(ca, pair.key, pair.cert);
+    const options = address ? { ...OPTIONS, 'grpc.ssl_target_name_override': NO_NAME } : OPTIONS;
     this.pair = pair;
     // An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
-    this.channel = new grpc.Client(target, credentials, { ...OPTIONS, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 });
+    this.channel = new grpc.Client(target, credentials, { ...options, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 });
   }
 
   /** @param {{ code: string, reason: string }} [error] */

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 from examples import ADA
-from harness import ROOT, needs, run
+from harness import BUILD, ROOT, needs, run
 from served import Served
 
 
@@ -23,6 +23,16 @@ class Packages(Served):
     @needs("node")
     def test_node(self):
         self.check("node", "client_packages.js")
+
+
+@needs("node")
+class Addresses(unittest.TestCase):
+    def test_node_checks_the_certificate_of_an_ip_address(self):
+        done = run("node", ROOT + "/tests/e2e/client_addresses.js", BUILD + "/biomatch", ROOT + "/clients/node",
+                   env={**os.environ, "NODE_PATH": ROOT + "/build/node/node_modules"})
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        if "IPv6" not in done.stdout:
+            self.skipTest("this machine has no address ::1; IPv4 has passed")
 
 
 if __name__ == "__main__":
