@@ -4,6 +4,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Callable
 
 from google.protobuf.descriptor import MethodDescriptor
+from google.protobuf.descriptor_pb2 import MethodDescriptorProto
 from google.protobuf.message import Message
 
 from .requests import build, class_of, path_of
@@ -69,6 +70,12 @@ def _define(method: MethodDescriptor) -> None:
         setattr(owner, method.name, function)
 
 
+def _has_many_responses(method: MethodDescriptor) -> bool:
+    declared = MethodDescriptorProto()  # With protobuf 4.21, the descriptor itself lacks server_streaming.
+    method.CopyToProto(declared)
+    return bool(declared.server_streaming)
+
+
 for _method in METHODS.values():
-    if not _method.server_streaming:
+    if not _has_many_responses(_method):
         _define(_method)
