@@ -38,6 +38,10 @@ final class Pem {
       if (all.isEmpty()) {
         throw new CertificateException("the file is empty");
       }
+      // Newer JDKs skip a last certificate that is only half written. A renewal would lose that CA.
+      if (all.size() < blocks.split("-----BEGIN CERTIFICATE-----", -1).length - 1) {
+        throw new CertificateException("a certificate is incomplete");
+      }
       return all.toArray(X509Certificate[]::new);
     } catch (CertificateException e) {
       throw new CertificateException("no certificate can be read; expected BEGIN CERTIFICATE", e);
