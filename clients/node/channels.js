@@ -1,7 +1,7 @@
 // A channel to each address, made again when the certificate, key or CA is renewed, or when the address has not answered.
 'use strict';
 
-const { X509Certificate, createPrivateKey } = require('node:crypto');
+const { X509Certificate, createPrivateKey, createPublicKey } = require('node:crypto');
 const { readFileSync, statSync } = require('node:fs');
 const { isIP } = require('node:net');
 const { grpc } = require('./api');
@@ -94,6 +94,12 @@ class Link {
 /** TLS would skip a last CA that is only half written. @param {Buffer} ca */
 const isWhole = (ca) => new X509Certificate(ca).raw.length && ca.lastIndexOf('-----BEGIN CERTIFICATE') <= ca.lastIndexOf('-----END CERTIFICATE-----');
 
+/**
+ * Not by checkPrivateKey: in Node 18.3 it leaves its error in OpenSSL's queue, and that error then ends a sound connection.
+ * @param {Buffer} key @param {Buffer} cert
+ */
+const fits = (key, cert) => new X509Certificate(cert).publicKey.equals(createPublicKey(createPrivateKey(key)));
+
 class Channels {
   #files;
   #stamp;
@@ -169,7 +175,7 @@ class Channels {
       if (stamp === this.#stamp)
         return;
       const [ca, key, cert] = this.#files.map((file) => readFileSync(file));
-      if (!(isWhole(ca) && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))))
+      if (!(isWhole(ca) && fits(key, cert)))
         return;
       grpc.credentials.createSsl(ca, key, cert); // it throws if TLS cannot use them
       this.#ca = ca;

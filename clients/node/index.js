@@ -11,6 +11,7 @@ const { LONGEST_TIMER, SourceError, Stream } = require('./streams');
 
 const Health = definitions['grpc.health.v1.Health'];
 const FIRST_PAUSE = 200, LONGEST_PAUSE = 1000;
+const LOST_CONNECTION = /Session closed with error code|internal client error: .*SSL routines|with error The session has been destroyed/;
 
 // What the service says of an error beside its text.
 function readDetails(failure) {
@@ -44,7 +45,8 @@ class BiomatchError extends Error {
     this.name = 'BiomatchError';
     this.code = grpc.status[failure.code]; // 'UNAVAILABLE'
     // gRPC reports INTERNAL if the peer ends the whole connection with an error, as a proxy does when it stops.
-    if (this.code === 'INTERNAL' && !known.reason && /Session closed with error code/.test(failure.details))
+    // Older versions of grpc-js also do if the service refuses the client's certificate, which TLS 1.3 says after the handshake.
+    if (this.code === 'INTERNAL' && !known.reason && LOST_CONNECTION.test(failure.details))
       this.code = 'UNAVAILABLE';
     // Older versions of grpc-js report a dropped connection so. The caller's own cancelling has another text.
     if (this.code === 'CANCELLED' && failure.details === 'Call cancelled')
