@@ -29,6 +29,9 @@ face:
 policy:
   activation: file
 """
+# What a successful `npm install` prints differs with its version, so no page shows it.
+NPM_REMARKS = re.compile(r"(?m)^\n?((added|changed|removed) \d+ package|up to date\b.* in \d|npm (warn|WARN|notice)|found 0 vulnerabilities"
+                         r"|\d+ packages? (is|are) looking for funding|  run `npm fund`).*\n")
 SUDO = """#!/bin/sh
 exec env -i PATH="$PATH" SUDO_UID=$(id -u) SUDO_GID=$(id -g) "$@"
 """
@@ -58,6 +61,8 @@ class Shipped(Folder):
 
     A page is followed as it is printed, but for what differs here: the service's port and the place of /etc/biomatchd."""
 
+    names: tuple[str, ...] = ()  # in the service's certificate, beside localhost
+
     def __init__(self, cleanup: Callable[..., object], home: str | None = None, more: str = "",
                  prepare: "Callable[[Shipped], None] | None" = None, port: int = 0) -> None:
         self.dir, self.addCleanup = tempfile.mkdtemp(prefix="biomatch-shipped-"), cleanup
@@ -75,7 +80,7 @@ class Shipped(Folder):
             prepare(self)
         shutil.copy(ROOT + "/config/policy.yaml", self.dir)
         self.write("biomatchd.yaml", CONFIGURATION % (port, PACK, BUILD) + more)
-        done = run(BUILD + "/biomatch", "init", "--config", self.path("biomatchd.yaml"))
+        done = run(BUILD + "/biomatch", "init", "--config", self.path("biomatchd.yaml"), *self.names)
         assert done.returncode == 0, done.stderr
         self.daemon = Daemon(self)
         self.port = self.daemon.port
@@ -125,7 +130,7 @@ class Shipped(Folder):
                          ROOT + "/build/npm/usr/bin"))
         printed = pages.run([before + self.here(block.group(1)) + after for block in found], self.dir, self.home,
                             {**os.environ, **self.variables, "PATH": path}, 10 * WAIT)
-        return [self.there(text) for text in printed]
+        return [self.there(NPM_REMARKS.sub("", text)) for text in printed]
 
     def follow(self, page: str) -> str:
         """Saves the files of a page, runs its commands and says where they print something else. WRITE_PAGES=1 corrects the page."""
