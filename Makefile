@@ -370,6 +370,7 @@ test-offline: ## install such an archive in a bare Debian 12 without a network, 
 test-readme: ## run "Run it" of the README as a user with sudo in bare Debians 12 and 13 (root)
 test-fips: ## build in a bare Debian 13, and run the service under its FIPS provider and with ML-KEM (root)
 test-oldest: ## build with the library versions of RHEL 9, and run the tests that they affect (needs micromamba)
+test-runtimes: ## run each client on its oldest and on the newest runtime (needs micromamba and a network)
 test-arm64: ## build for arm64 in a bare Debian and run the kernels' tests under qemu (root; needs debootstrap)
 test-image: ## make it on a base of Debian's packages and follow docs/install.md#containers with it (root; needs podman, debootstrap)
 

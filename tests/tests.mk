@@ -214,6 +214,9 @@ test-fips:
 test-oldest:
 	+tests/oldest $(JOBS)
 
+test-runtimes: all
+	tests/e2e/runtimes.py $B
+
 test-arm64:
 	tests/fresh-root --with build/uplot tests/arm64
 

@@ -37,7 +37,7 @@ jobs:
           path: /var/cache/biomatch-ci
           key: ${{ matrix.job }}-${{ github.sha }}
           restore-keys: ${{ matrix.job }}-
-      - name: Install micromamba, which fetches the oldest supported libraries
+      - name: Install micromamba, which fetches the oldest supported libraries and the clients' runtimes
         if: matrix.job == 'packages'
         uses: mamba-org/setup-micromamba@v2
         with:

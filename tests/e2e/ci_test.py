@@ -80,7 +80,7 @@ class MarksTest(unittest.TestCase):
         return set(plan(job, root=self.dir, **{**self.variables, **variables}))
 
     def test_a_changed_file_voids_the_stages_that_read_it(self):
-        packages, analysers = {"booted", "upgrade", "run-it"}, {"patterns", "paths"}
+        packages, analysers = {"booted", "upgrade", "runtimes", "run-it"}, {"patterns", "paths"}
         self.assertEqual(self.left(), set())
         for path, spared in (("src/a.c", set()), ("docs/runbook.md", set()), ("tests/e2e/harness.py", set()), (".ci/groups", set()),
                              ("docs/api.md", analysers | {"oldest", "cluster"}), ("README.md", analysers | {"oldest", "cluster"}),
