@@ -248,7 +248,8 @@ static inline uint64_t single_join(const uint8_t *plane, size_t block,
 #pragma GCC unroll 4
 				for (size_t k = 0; k < 4; k++)
 					sum += (head_words)_mm256_maddubs_epi16(
-						(__m256i)steps[k], pairs[first + j + k * SPLIT_WORDS]);
+						(__m256i)steps[k],
+						pairs[first + j + k * SPLIT_WORDS]);
 				sum = head_hold(sum);
 			}
 			next_high += SPLIT_LANE / 2 * LINE;

@@ -129,8 +129,7 @@ void split_probe_init(struct code_head *head, const struct code_axes *axes, cons
 	for (size_t i = 0; i < SPLIT_N / 2; i++) {
 		const double *two = w + i / 2 + i % 2 * 2 * SPLIT_ROW, unit = head->unit;
 
-		split_fill_table(two[0] / unit, two[SPLIT_ROW] / unit,
-							   head->highs[i / 2][i % 2]);
+		split_fill_table(two[0] / unit, two[SPLIT_ROW] / unit, head->highs[i / 2][i % 2]);
 	}
 	bytes_wipe(w, sizeof(w));
 	bytes_wipe(ranges, sizeof(ranges));

@@ -13,8 +13,8 @@
 #include "split.h"
 
 /* The words of a lane, and so the rows and words that are transposed together. */
-#define SPLIT_LANE  8
-#define SPLIT_WORDS (SPLIT_ROW / 2)
+#define SPLIT_LANE   8
+#define SPLIT_WORDS  (SPLIT_ROW / 2)
 #define SPLIT_INLINE static inline __attribute__((always_inline))
 
 /* The rows of vector v are in the lower or the upper halves of the lanes from this place on. */

@@ -435,7 +435,8 @@ static void holds_beside_other_threads(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < 3; i++)
-		assert_int_equal(pthread_create(&threads[i], NULL, i ? search_on : keep_on, &stop), 0);
+		assert_int_equal(pthread_create(&threads[i], NULL, i ? search_on : keep_on, &stop),
+				 0);
 	for (size_t step = 0; step < 100; step++)
 		check_now(change_something());
 	stop = true;

@@ -53,7 +53,8 @@ static bool memory_has(const uint8_t *inverted)
 	assert_true(memory >= 0 && maps);
 	while (!found && fgets(line, sizeof(line), maps)) {
 		char *rest;
-		const uint64_t from = strtoull(line, &rest, 16), end = strtoull(rest + 1, &rest, 16);
+		const uint64_t from = strtoull(line, &rest, 16),
+			       end = strtoull(rest + 1, &rest, 16);
 
 		if (!strncmp(rest, " rw-p", 5) && end - from < MAX_MAPPING)
 			found = mapping_has(memory, from, end, inverted);

@@ -171,10 +171,10 @@ static void turn_away(size_t row, unsigned bits, double t, float *out)
 
 	for (size_t i = 0; i < DIM; i++) {
 		const unsigned step =
-			block[128 * (1 + i / 4) + 2 * (row % SIGN_BLOCK) + i % 2] >> (i & 2) * 2 & 15;
+			block[128 * (1 + i / 4) + 2 * (row % SIGN_BLOCK) + i % 2] >> (i & 2) * 2 &
+			15;
 
-		code[i] = axes->mean[i] +
-			  ((float)(step & bits) - (float)bits / 2) * axes->step[i];
+		code[i] = axes->mean[i] + ((float)(step & bits) - (float)bits / 2) * axes->step[i];
 	}
 	code[DIM - 1] = copysignf(code[DIM - 1], x[DIM - 1]);
 	along = score_dot(code, x, DIM);
@@ -207,7 +207,9 @@ static void never_loses_the_worst_row(void **state)
 				kernel->split(plane, BLOCKS, probes->queries, probes->splits, m,
 					      probes->masks);
 				for (size_t p = 0; p < m && (p < 3 || t < 0.7); p++)
-					assert_int_equal(probes->masks[p * BLOCKS + row / 64] >> row % 64 & 1,
+					assert_int_equal(probes->masks[p * BLOCKS + row / 64] >>
+									 row % 64 &
+								 1,
 							 p < 3);
 			}
 		}
@@ -245,7 +247,8 @@ static void high_bits_exclude_most_strangers(void **state)
 		portable_split(plane, BLOCKS, probes->queries, probes->splits, 1, probes->masks);
 		for (size_t b = 0; b + 1 < BLOCKS; b++)
 			left += (size_t)__builtin_popcountll(probes->masks[b]);
-		assert_true(probes->masks[70 / 64] >> 70 % 64 & probes->masks[1090 / 64] >> 1090 % 64 & 1);
+		assert_true(probes->masks[70 / 64] >> 70 % 64 &
+			    probes->masks[1090 / 64] >> 1090 % 64 & 1);
 	}
 	assert_in_range(left, 20 * ROWS / 100, 20 * ROWS / 8);
 	free(probes);

@@ -172,7 +172,8 @@ int outline_find_tail(const struct outline *outline, struct db_txn *txn,
 		      const struct gallery_record *gallery, const struct gallery_rows *part,
 		      uint64_t *next, struct outline_tail *out)
 {
-	const uint64_t last = outline && outline->n_coded ? outline->coded[outline->n_coded - 1] : 0;
+	const uint64_t last =
+		outline && outline->n_coded ? outline->coded[outline->n_coded - 1] : 0;
 	const unsigned generation = row_generation(last);
 	size_t first;
 
@@ -267,7 +268,8 @@ static int outline_read_tail(struct outline *outline, const struct outline *form
 static bool outline_is_current(const struct outline *outline, const struct db_txn *txn,
 			       const struct gallery_record *gallery)
 {
-	return outline->state && !outline->is_unfinished && outline->tail_rows == gallery->tail_rows &&
+	return outline->state && !outline->is_unfinished &&
+	       outline->tail_rows == gallery->tail_rows &&
 	       db_is_unchanged(txn, DB_SEGMENTS, outline->set, outline->state) &&
 	       db_is_unchanged(txn, DB_TAIL, outline->set, outline->state);
 }
