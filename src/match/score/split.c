@@ -80,11 +80,12 @@ void split_store(const struct code_axes *axes, const double *head, const uint8_t
 	split_write(steps, fit, fits ? (uint8_t)coarse : SPLIT_UNFIT, row, plane);
 }
 
+/* With a fit of zero, every second probe would go on to the low bits of all erased rows. */
 void split_erase(size_t row, uint8_t *plane)
 {
-	static const uint8_t none[SPLIT_N];
+	static const uint8_t none[SPLIT_N], beyond_reach[2] = {UINT8_MAX, 0};
 
-	split_write(none, none, 0, row, plane);
+	split_write(none, beyond_reach, 0, row, plane);
 }
 
 /* A table has what the high bits of two elements add above their least, rounded up. */

@@ -154,6 +154,7 @@ static void kernels_make_one_of_both_tests(void **state)
 				pass_by_four_bits(&probes->queries[p], blocks, by_four);
 				if (memcmp(got, by_tables, blocks * sizeof(*got)) != 0)
 					assert_memory_equal(got, by_four, blocks * sizeof(*got));
+				assert_true(got[1] >> (70 - SIGN_BLOCK) & 1);
 				passed += got[0] != 0;
 			}
 		}
@@ -232,26 +233,36 @@ static void keeps_the_same_face_at_any_bar(void **state)
 	free(probes);
 }
 
-/* With the low bits' test switched off, the high bits alone leave few strangers. */
-static void high_bits_exclude_most_strangers(void **state)
+/* Returns the rows that the high bits alone leave to 20 strangers. The other test is switched off.
+ */
+static size_t count_left(const uint8_t *heads)
 {
 	struct probes *probes = allocate(sizeof(*probes));
 	size_t left = 0;
 	float vector[DIM];
 
-	(void)state;
 	for (size_t round = 0; round < 20; round++) {
 		draw_template(vector);
 		aim(probes, 0, vector, 0.55);
 		probes->splits->low_cut -= (uint16_t)(0.8 * probes->heads->scale);
-		portable_split(plane, BLOCKS, probes->queries, probes->splits, 1, probes->masks);
+		portable_split(heads, BLOCKS, probes->queries, probes->splits, 1, probes->masks);
 		for (size_t b = 0; b + 1 < BLOCKS; b++)
 			left += (size_t)__builtin_popcountll(probes->masks[b]);
-		assert_true(probes->masks[70 / 64] >> 70 % 64 &
-			    probes->masks[1090 / 64] >> 1090 % 64 & 1);
 	}
-	assert_in_range(left, 20 * ROWS / 100, 20 * ROWS / 8);
 	free(probes);
+	return left;
+}
+
+static void high_bits_exclude_strangers_and_erased_rows(void **state)
+{
+	uint8_t *erased = allocate(code_plane_bytes(axes, ROWS));
+
+	(void)state;
+	assert_in_range(count_left(plane), 20 * ROWS / 100, 20 * ROWS / 8);
+	for (size_t row = 0; row < ROWS; row++)
+		code_plane_erase(axes, row, erased);
+	assert_int_equal(count_left(erased), 0);
+	free(erased);
 }
 
 static void erases_a_row_and_no_other(void **state)
@@ -261,6 +272,7 @@ static void erases_a_row_and_no_other(void **state)
 
 	(void)state;
 	for (size_t row = 0; row < ROWS; row++) {
+		code_plane_erase(axes, row, without);
 		if (row % 3)
 			code_plane_erase(axes, row, erased);
 		else
@@ -277,7 +289,7 @@ int main(void)
 		cmocka_unit_test(kernels_make_one_of_both_tests),
 		cmocka_unit_test(never_loses_the_worst_row),
 		cmocka_unit_test(keeps_the_same_face_at_any_bar),
-		cmocka_unit_test(high_bits_exclude_most_strangers),
+		cmocka_unit_test(high_bits_exclude_strangers_and_erased_rows),
 		cmocka_unit_test(erases_a_row_and_no_other),
 	};
 
