@@ -267,6 +267,8 @@ void receipt_format(const Biomatch__V1__Receipt *receipt, char out[RECEIPT_LEN +
 /* What a write says of the subject's other encounters; nothing for false and 0. */
 void print_further(bool faces_differ, uint32_t superseded);
 void print_receipt(const Biomatch__V1__Receipt *receipt);
+/* Prints the line `band`, unless nothing was compared. */
+void print_band(Biomatch__V1__ScoreBand band);
 void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n);
 /* Prints an answer that has a list of the nearest people, and returns the exit code. */
 int print_nearest(const struct cli *cli, const ProtobufCMessage *reply,

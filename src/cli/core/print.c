@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "band.h"
 #include "base/bytes.h"
 #include "base/text/spelling.h"
 #include "cli/cli.h"
@@ -350,6 +350,50 @@ void print_receipt(const Biomatch__V1__Receipt *receipt)
 		print_fact("receipt", "%s", text);
 }
 
+#define BAND(name) BIOMATCH__V1__SCORE_BAND__SCORE_BAND_##name
+
+/*
+ * Returns NULL if there is nothing to explain. Only a terminal gets an explanation, because scripts
+ * cut the band from its line or its column, and may take the last line for a candidate.
+ */
+static const char *print_band_meaning(Biomatch__V1__ScoreBand band)
+{
+	static const char *const meanings[] = {
+		[BAND(STRANGER)] = "as unlike as two strangers usually are",
+		[BAND(BELOW)] = "more alike than strangers usually are, but below the threshold",
+		[BAND(ABOVE)] = "above the threshold, but less alike than is usual for one person",
+		[BAND(MATE)] = "as alike as two pictures of one person usually are",
+	};
+
+	return (unsigned)band <= BAND(MATE) && isatty(STDOUT_FILENO) ? meanings[band] : NULL;
+}
+
+void print_band(Biomatch__V1__ScoreBand band)
+{
+	const char *meaning = print_band_meaning(band);
+
+	if (band != BAND(UNSPECIFIED))
+		print_fact("band", "%s", print_band_text(band));
+	if (meaning)
+		print_fact("", "%s", meaning);
+}
+
+/* Explains each band of a table of candidates once. */
+static void print_band_legend(Biomatch__V1__Candidate *const *candidates, size_t n)
+{
+	unsigned explained = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		const Biomatch__V1__ScoreBand band = candidates[i]->band;
+		const char *meaning = print_band_meaning(band);
+
+		if (!meaning || explained >> band & 1)
+			continue;
+		printf("%s%s: %s\n", explained ? "" : "\n", print_band_text(band), meaning);
+		explained |= 1u << band;
+	}
+}
+
 void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n)
 {
 	struct table *table = table_new(6);
@@ -368,7 +412,7 @@ void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n)
 	if (n)
 		table_print(table);
 	table_free(table);
-	band_print_legend(candidates, n);
+	print_band_legend(candidates, n);
 }
 
 void print_coverage(struct cli *cli, const Biomatch__V1__Coverage *coverage)

@@ -5,7 +5,6 @@
 
 #include "base/bytes.h"
 #include "base/file.h"
-#include "cli/core/band.h"
 #include "cli/core/document.h"
 #include "cli/core/print_step.h"
 #include "net/wire/wire.h"
@@ -57,7 +56,7 @@ static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t 
 	if (*r->case_id)
 		print_fact("case", "%s", r->case_id);
 	match_print_renew(r->renew, r->reason);
-	band_print(r->band);
+	print_band(r->band);
 	if (*r->encounter_id)
 		print_fact("encounter", "%s", r->encounter_id);
 	print_raw(r->raw);
@@ -108,7 +107,7 @@ static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t
 	if (*r->case_id)
 		print_fact("case", "%s", r->case_id);
 	match_print_renew(r->renew, r->reason);
-	band_print(r->band);
+	print_band(r->band);
 	print_raw(r->raw);
 	print_basis(r->basis, "FMR");
 	print_report("first file", r->probe);

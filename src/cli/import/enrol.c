@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "biomatch/v1/case_service.pb-c.h"
-#include "cli/core/band.h"
 #include "cli/core/document.h"
 #include "cli/core/print_step.h"
 
@@ -12,7 +11,7 @@ static void enrol_print_comparison(const Biomatch__V1__CompareResponse *r)
 	print_fact("comparison", "%s%s",
 		   enum_text(&biomatch__v1__decision__descriptor, (int)r->decision, "DECISION_"),
 		   r->reason_is_reference ? ", because of the document's picture" : "");
-	band_print(r->band);
+	print_band(r->band);
 	print_raw(r->raw);
 	print_basis(r->basis, "FMR");
 	print_report("photograph", r->reference);

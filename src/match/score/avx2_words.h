@@ -7,7 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 
-typedef uint16_t head_words __attribute__((vector_size(32)));
+#define HEAD_WORDS ((size_t)16)
+typedef uint16_t head_words __attribute__((vector_size(2 * HEAD_WORDS)));
 
 static inline __m256i avx2_pair(const int8_t pair[4])
 {

@@ -2,7 +2,7 @@
  * Compares a block of heads with many probes. The block is unpacked once, so that the inner loop
  * does nothing but multiply and add. The file that includes this defines before:
  *
- *   head_words                  a vector of uint16_t, one for each of 16 or 32 rows
+ *   head_words                  a vector of uint16_t, one for each of HEAD_WORDS rows: 16 or 32
  *   head_products(steps, pair)  two unsigned bytes of each word times two signed ones, added
  *   head_scale(words, scale)    the upper halves of the unsigned products
  *   head_negative(a, b)         the sign bits of the words of a, and then of b
@@ -13,7 +13,6 @@
 
 #include "code_planes.h"
 
-#define HEAD_WORDS   (sizeof(head_words) / sizeof(uint16_t))
 #define HEAD_VECTORS (SIGN_BLOCK / HEAD_WORDS)
 /* The probes of a tile, which has eight sums in registers. */
 #define HEAD_TILE (8 / HEAD_VECTORS)

@@ -279,9 +279,10 @@ static void check(const struct view *view, uint64_t row)
 		assert_int_equal(compared, expected);
 	}
 	gallery_pass_close(pass);
-	for (size_t i = 0; i < m; i++)
+	for (size_t i = 0; i < m; i++) {
 		assert_exact(view, &searches[i]);
-	assert_true(searches->result.n || !view->owners.of[row]);
+		assert_true(i || searches[i].result.n || !view->owners.of[row]);
+	}
 	arena_deinit(&arena);
 }
 

@@ -6,7 +6,8 @@
 #include <stdint.h>
 #include <string.h>
 
-typedef uint16_t head_words __attribute__((vector_size(64)));
+#define HEAD_WORDS ((size_t)32)
+typedef uint16_t head_words __attribute__((vector_size(2 * HEAD_WORDS)));
 
 static inline head_words head_products(head_words steps, const int8_t pair[4])
 {
