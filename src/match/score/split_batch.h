@@ -119,10 +119,12 @@ static inline void split_join(const uint8_t *high, const uint8_t *low, struct he
 static inline size_t split_batch(const uint8_t *plane, size_t blocks,
 				 const struct head_query *queries, size_t m, uint64_t *masks)
 {
-	const size_t tiles = m < HEAD_LEAST ? 0 : m / HEAD_TILE, half = (tiles + 1) / 2;
+	const size_t tiles = m / HEAD_TILE, half = (tiles + 1) / 2;
 	struct head_block block;
 
-	for (size_t b = 0; tiles && b < blocks; b++) {
+	if (m < HEAD_LEAST)
+		return 0;
+	for (size_t b = 0; b < blocks; b++) {
 		split_join(plane + split_high_at(b), plane + split_low_at(b), &block);
 		/* The first tiles prefetch the next high part, and the others its low part. */
 		block.next = plane + split_high_at(b + 1);
