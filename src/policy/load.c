@@ -226,7 +226,7 @@ static int load_purposes(struct policy_loader *l, const struct yaml_value *list)
 		n++;
 	if (list->kind != YAML_LIST || !n)
 		return POLICY_FAIL(l, list, "purposes needs a list of at least one");
-	if (l->pack)
+	if (l->pack && l->pack->calibration_len)
 		policy->smallest_fmr = l->pack->calibration[l->pack->calibration_len - 1].fmr;
 	policy->purposes = arena_alloc(&policy->arena, n * sizeof(*policy->purposes));
 	if (!policy->purposes)
