@@ -56,6 +56,7 @@ static bool estates_has_same_settings(const struct estate_group *a, const struct
 static bool estates_has_alone(const struct estates_query *q, const struct estate_group *group,
 			      uint64_t number)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): this question has a purpose. */
 	const struct policy_purpose *other = policy_find(q->other, q->purpose->name);
 
 	if (!estates_is_in_service(group, q->now_ms))

@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <pthread.h>
+#include <sys/syscall.h>
 
 #include "base/clock.h"
 #include "match/score/code.h"
@@ -14,6 +15,7 @@
 #define PEOPLE 40
 #define ERASED 17
 #define NEEDLE 48
+#define PAGE   4096
 /* Larger mappings are the shadows of sanitizers. */
 #define MAX_MAPPING (UINT64_C(1) << 28)
 #define WAIT_NS     (120 * CLOCK_NS_PER_SEC)
@@ -21,24 +23,26 @@
 static float faces[PEOPLE][STORE_DIM];
 static atomic_bool stop;
 
-/* The needle is inverted, so that it does not find itself. */
+/* The needle is inverted, so that it does not find itself. Untouched pages are not read. */
 static bool mapping_has(int memory, uint64_t from, uint64_t end, const uint8_t *inverted)
 {
-	static uint8_t page[4096 + NEEDLE];
+	static unsigned char is_resident[MAX_MAPPING / PAGE];
+	static uint64_t words[(PAGE + NEEDLE) / sizeof(uint64_t)];
+	const uint64_t page_size = (uint64_t)sysconf(_SC_PAGESIZE);
 	bool found = false;
 
-	for (; !found && from < end; from += 4096) {
-		const ssize_t len = pread(memory, page, sizeof(page), (off_t)from);
-
-		for (ssize_t at = 0; !found && at + NEEDLE <= len; at++) {
-			size_t same = 0;
-
-			while (same < NEEDLE && (page[(size_t)at + same] ^ inverted[same]) == 0xff)
-				same++;
-			found = same == NEEDLE;
-		}
+	/* Another thread may have given the mapping back by now. */
+	if (syscall(SYS_mincore, from, end - from, is_resident))
+		return false;
+	for (uint64_t at = from; !found && at < end; at += PAGE) {
+		if (!(is_resident[(at - from) / page_size] & 1) ||
+		    pread(memory, words, sizeof(words), (off_t)at) <= 0)
+			continue;
+		for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+			words[i] = ~words[i];
+		found = memmem(words, sizeof(words), inverted, NEEDLE);
+		bytes_wipe(words, sizeof(words));
 	}
-	bytes_wipe(page, sizeof(page));
 	return found;
 }
 

@@ -240,7 +240,7 @@ static int outline_read_tail(struct outline *outline, const struct outline *form
 		return 0;
 	outline->nibble_bytes = code_nibble_bytes(room, dim);
 	outline->nibbles = calloc(1, outline->nibble_bytes);
-	outline->coded = malloc(room * sizeof(*outline->coded));
+	outline->coded = calloc(room, sizeof(*outline->coded));
 	if (!outline->nibbles || !outline->coded)
 		return BM_ENOMEM;
 	tail_from(txn, gallery->set, 0, &tail);
