@@ -71,8 +71,14 @@ static bool wait_alone(struct db *db)
 int db_grow(struct db *db, uint64_t map_size)
 {
 	MDB_envinfo info;
-	int rc = 0;
+	int rc;
 
+	/* Every reload comes here, and must not hold up transactions if the map can stay. */
+	db_enter(db);
+	rc = mdb_env_info(db->env, &info);
+	db_leave(db);
+	if (rc || map_size <= info.me_mapsize)
+		return env_error(rc);
 	pthread_mutex_lock(&db->lock);
 	db->growing = true;
 	if (!wait_alone(db))

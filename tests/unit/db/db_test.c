@@ -538,6 +538,7 @@ static void test_map_grows(void **state)
 	assert_int_equal(db_commit(&txn), 0);
 	assert_int_equal(db_begin_read(grower.db, &reader), 0);
 	assert_true(db_get(&reader, DB_META, text("key"), &value));
+	assert_int_equal(db_grow(grower.db, 1 << 16), 0);
 	assert_int_equal(db_grow(grower.db, 16 << 20), BM_EBUSY);
 	assert_int_equal(pthread_create(&thread, NULL, grow_map, &grower), 0);
 	assert_false(atomic_load(&grower.grown));
