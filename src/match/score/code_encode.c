@@ -139,14 +139,17 @@ static size_t encode_fit_at(size_t row, size_t dim)
 	       row % NIBBLE_BLOCK * sizeof(struct nibble_fit);
 }
 
-BM_CLONES void code_encode_nibbles(const float *template, size_t row, size_t dim, void *nibbles)
+static inline void encode_row(const float *x, double norm, size_t row, size_t dim, uint8_t *nibbles)
 {
-	uint8_t *plane = nibbles;
 	struct nibble_fit fit;
 
-	encode_nibbles(template, encode_norm(template, dim), dim, plane + encode_code_at(row, dim),
-		       &fit);
-	memcpy(plane + encode_fit_at(row, dim), &fit, sizeof(fit));
+	encode_nibbles(x, norm, dim, nibbles + encode_code_at(row, dim), &fit);
+	memcpy(nibbles + encode_fit_at(row, dim), &fit, sizeof(fit));
+}
+
+BM_CLONES void code_encode_nibbles(const float *template, size_t row, size_t dim, void *nibbles)
+{
+	encode_row(template, encode_norm(template, dim), row, dim, nibbles);
 }
 
 BM_CLONES void code_encode(const float *templates, size_t first, size_t n, size_t dim, void *signs,
@@ -154,10 +157,12 @@ BM_CLONES void code_encode(const float *templates, size_t first, size_t n, size_
 {
 	assert(dim % 16 == 0 && dim <= CODE_MAX_DIM);
 	for (size_t row = first; row < first + n; row++, templates += dim) {
-		encode_signs(templates, encode_norm(templates, dim), dim,
+		const double norm = encode_norm(templates, dim);
+
+		encode_signs(templates, norm, dim,
 			     (uint8_t *)signs + row / SIGN_BLOCK * sign_block_bytes(dim),
 			     sign_place(row % SIGN_BLOCK));
-		code_encode_nibbles(templates, row, dim, nibbles);
+		encode_row(templates, norm, row, dim, nibbles);
 	}
 }
 
