@@ -10,6 +10,7 @@
 #include <math.h>
 #include <pthread.h>
 
+#include "crew.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/search/heads.h"
 #include "store/gallery/search/outline.h"
@@ -219,30 +220,6 @@ static void assert_exact(const struct view *view, const struct gallery_search *s
 		found++;
 	}
 	assert_int_equal(result->n, found);
-}
-
-struct part {
-	void (*run)(void *arg);
-	void *arg;
-};
-
-static void *run_part(void *arg)
-{
-	const struct part *part = arg;
-
-	part->run(part->arg);
-	return NULL;
-}
-
-static void share_with_one(void *ctx, void (*part)(void *arg), void *arg)
-{
-	struct part own = {part, arg};
-	pthread_t other;
-
-	(void)ctx;
-	assert_int_equal(pthread_create(&other, NULL, run_part, &own), 0);
-	part(arg);
-	assert_int_equal(pthread_join(other, NULL), 0);
 }
 
 /* Searches in one of many ways. The first probe is the face of a row, which has to be found. */

@@ -5,7 +5,8 @@
 #include "store.h"
 
 #include <math.h>
-#include <pthread.h>
+
+#include "crew.h"
 
 #define ROWS   1500
 #define PEOPLE 1000
@@ -68,30 +69,6 @@ static void assert_exact(const struct gallery_search *search)
 	}
 	for (int i = 0; i < PEOPLE; i++)
 		assert_true(best[i] < last + ROUNDING);
-}
-
-struct part {
-	void (*run)(void *arg);
-	void *arg;
-};
-
-static void *run_part(void *arg)
-{
-	const struct part *part = arg;
-
-	part->run(part->arg);
-	return NULL;
-}
-
-static void share_with_one(void *ctx, void (*part)(void *arg), void *arg)
-{
-	struct part own = {part, arg};
-	pthread_t other;
-
-	(void)ctx;
-	assert_int_equal(pthread_create(&other, NULL, run_part, &own), 0);
-	part(arg);
-	assert_int_equal(pthread_join(other, NULL), 0);
 }
 
 /* Each bit of `way` switches on one thing: a filter, short codes, a second thread, three parts. */
