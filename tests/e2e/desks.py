@@ -7,7 +7,7 @@ import grpc
 
 import provider
 from casework import FAY, GWEN, NOBODY, SERVICE, opening
-from harness import BUILD, ROOT, own_port, run, wait_for
+from harness import BUILD, ROOT, own_port, run
 from messages import admin, audit, cases, enrolment, officers, policy
 from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, read
 
@@ -69,7 +69,6 @@ class Office(Served):
         return [(entry.outcome, entry.officer, entry.officer_rank, entry.officer_authenticated_by) for entry in self.entries(method)]
 
     def propose(self, client, **more):
-        wait_for(lambda: self.entries("policy"), "the first version")
         text = self.policy.replace("version: test", "version: next").replace("Immigration Officer: 1", "Immigration Officer: 2")
         return client.call(POLICIES + "ProposePolicy", policy.ProposePolicyRequest(
             purpose="policy", request_id="r%d" % next(self.requests), policy=text, **more), policy.ProposePolicyResponse)

@@ -169,7 +169,6 @@ class Faults(Place):
         self.write("wrong.yaml", WRONG)
         self.write("biomatchd.yaml", self.configuration("policy:\n  activation: two_persons\n"))
         daemon = self.start()
-        wait_for(lambda: re.search(r"Z +policy ", self.ask_for(daemon, "audit", "query").stdout), "the first version")
         proposed = self.ask_for(daemon, "policy", "propose", self.path("wrong.yaml"), "--officer=Chan")
         self.assertEqual(self.faults(proposed.stderr.replace(" (INVALID_ARGUMENT, CONFIG_INVALID)", "")), listed)
 

@@ -37,7 +37,6 @@ class PolicyTest(Served):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
         self.connect()
         self.requests = 0
-        wait_for(lambda: any(entry.operation == "policy" for entry in self.entries()), "the first version")
 
     def connect(self):
         self.lane, self.office, self.second = (Client(self, self.daemon.port, name) for name in ("lane", "admin", "second"))

@@ -198,7 +198,6 @@ class Slips(Place):
 
     def test_confirming_does_not_replace_the_second_person(self) -> None:
         self.serve("confirm_doubts: true, activation: two_persons")
-        wait_for(lambda: self.daemon.events("policy_taken"), "the first version")
         self.write("policy.yaml", SLIP)
         propose = ("policy", "propose", self.path("policy.yaml"), "--officer=Chan")
         self.assertRegex(self.say(*propose, status=REFUSED), "--confirm.*\n  " + SAID)

@@ -175,9 +175,9 @@ static int policy_examine(struct service_call *call, struct db_txn *txn,
 	Biomatch__V1__GetPolicyResponse *base, *earlier;
 	int error;
 
-	/* The first one is on its way to the store. */
 	if (!last)
-		return BM_EBUSY;
+		return call_fail(call, BM_EBUSY, NULL,
+				 "the first version of the policy is not stored yet; try again");
 	decision->base = last->number;
 	decision->text = request->policy;
 	error = versions_read_text(call->service, txn, &call->arena, last->number, &base);

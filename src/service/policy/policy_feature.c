@@ -24,6 +24,7 @@ const struct feature policy_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&first_policy_job, &policy_entry_job),
 	.open = versions_open,
+	.listening = versions_listening,
 	.tick = versions_tick,
 	.close = versions_close,
 };

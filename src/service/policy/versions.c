@@ -432,6 +432,18 @@ void versions_tick(struct service *service)
 	arena_deinit(&arena);
 }
 
+/* A daemon that is behind its log or unsure of its role does not wait here; its ticks catch up. */
+void versions_listening(struct service *service)
+{
+	versions_tick(service);
+	if (!atomic_load(&service->policies->lacks_first) ||
+	    writer_may_read(service->options.writer))
+		return;
+	jobs_flush(service->jobs, &first_policy_job);
+	versions_tick(service);
+	jobs_flush(service->jobs, &policy_entry_job);
+}
+
 int service_load_policy(struct service *service, char message[POLICY_MESSAGE_LEN])
 {
 	Biomatch__V1__ListPoliciesResponse *history;

@@ -13,6 +13,8 @@
 
 int versions_open(struct service *service) BM_MUST_CHECK;
 void versions_close(struct service *service);
+/* Stores the first version before the daemon is ready, if it may write by then. */
+void versions_listening(struct service *service);
 /* Makes ready what comes into force next; on the thread of service_tick alone. */
 void versions_tick(struct service *service);
 /* These store the first version, and enter in the audit log when a version has come into force. */

@@ -34,7 +34,7 @@ void jobs_tick(struct jobs *jobs);
 
 /* Starts no further step of the added jobs, and waits for the steps under way. */
 void jobs_stop(struct jobs *jobs);
-/* After jobs_stop: runs a last step of a job that writes from memory, and waits for it. */
+/* Runs a job now if it is due, and waits for it. After jobs_stop, that is one last step. */
 void jobs_flush(struct jobs *jobs, const struct job *job);
 /* After jobs_stop: removes the added jobs. No jobs_report may be under way. */
 void jobs_remove(struct jobs *jobs);
