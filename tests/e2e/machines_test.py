@@ -11,6 +11,7 @@ import os
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -289,6 +290,21 @@ class Faults:
         machine.restart_daemon()
 
 
+def has_lock(primary, mode):
+    """Whether a session holds this lock on the log's entries, or waits for it."""
+    return primary.psql("SELECT count(*) FROM pg_locks WHERE relation = 'biomatch.entry'::regclass AND mode = '%s'" % mode,
+                        "biomatch") != "0"
+
+
+@contextlib.contextmanager
+def entries_held(primary):
+    """Meanwhile the log can be read, but whoever adds a change waits."""
+    with subprocess.Popen([*primary.inside("postgres"), "psql", "-qX", "biomatch"], stdin=subprocess.PIPE, text=True) as session:
+        print("BEGIN; LOCK biomatch.entry IN SHARE MODE;", file=session.stdin, flush=True)
+        wait_for(lambda: has_lock(primary, "ShareLock"), "the lock")
+        yield
+
+
 only_long = unittest.skipUnless(LONG, "a part of make test-cluster")
 
 
@@ -392,14 +408,17 @@ class MachinesTest(unittest.TestCase):
         """A client enrols while the standbys are silent, every wait for them is cancelled, and the primary's machine is lost."""
         cluster, primary = self.cluster, self.cluster.primary()
         writer, reader = primary.others()
-        receivers = [pid for machine in (writer, reader) for pid in machine.pause("walreceiver")]
-        self.assertEqual(len(receivers), 2)
         work = Work(cluster, self.faces, self.history, askers=0)
         work.stop.set()  # a single attempt
         asker = Asker(work, 0)
         asker.node, asker.endpoint.timeout = cluster.machines.index(writer), WAIT
         thread = threading.Thread(target=asker.enrol)
-        thread.start()
+        # A node whose heartbeat meets the silence first refuses the enrolment, and then nothing could be lost.
+        with entries_held(primary):
+            thread.start()
+            wait_for(lambda: has_lock(primary, "RowExclusiveLock"), "the enrolment to reach the log")
+            receivers = [pid for machine in (writer, reader) for pid in machine.pause("walreceiver")]
+        self.assertEqual(len(receivers), 2)
         refusals = reader.daemon.log().count("log_lost")
         # Another node has tried to follow by then, whether it applied the enrolment or not.
         wait_for(lambda: primary.try_psql(*CANCEL) and not thread.is_alive() and (
