@@ -176,6 +176,12 @@ class RestoredTest(Upkept):
         a.stop()
         self.psql("UPDATE biomatch.node SET applied = 1000 WHERE name = 'hall-1'")
         self.assert_no_write(b)
+        # That also holds at a node that has never copied its audit log, and cannot do so now.
+        b.stop()
+        for copy in Path(b.path("store")).glob("hall-1.node*"):
+            copy.unlink()
+        self.serve(b)
+        self.assertIn("cannot list all nodes now", b.ask("node", "retire", "hall-7").stderr)
         self.retire(a, b)
         self.enrol(b, "alone")
 

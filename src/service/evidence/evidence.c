@@ -51,13 +51,12 @@ static int evidence_add_nodes(struct evidence *evidence, enum evidence_reach rea
 	const int64_t now_ns = clock_monotonic_ns(), now_ms = clock_wall_ms();
 	struct copies_use uses[AUDIT_MAX_LOGS];
 	int64_t until_ns = now_ns;
-	bool are_all;
 	int error = 0;
 	size_t n;
 
 	copies_await(call->service->audit_copies, wanted,
 		     now_ns + MIN(EVIDENCE_WAIT_NS, (call->client.deadline_ns - now_ns) / 2));
-	are_all = copies_use(call->service->audit_copies, wanted, uses, &n);
+	evidence->knows_all_nodes = copies_use(call->service->audit_copies, wanted, uses, &n);
 	for (size_t i = 0; i < n; i++) {
 		const int failed = evidence_add(evidence, &uses[i]);
 
@@ -66,7 +65,8 @@ static int evidence_add_nodes(struct evidence *evidence, enum evidence_reach rea
 		if (uses[i].is_current && reach == EVIDENCE_RECENT)
 			until_ns = MIN(until_ns, uses[i].before_ns);
 	}
-	evidence->coverage.has_unknown = !are_all && !evidence->coverage.n_missing;
+	evidence->coverage.has_unknown =
+		!evidence->knows_all_nodes && !evidence->coverage.n_missing;
 	if (until_ns < now_ns)
 		evidence->coverage.until_ms = now_ms - (now_ns - until_ns) / CLOCK_NS_PER_MS - 1;
 	return error;
@@ -126,5 +126,10 @@ int evidence_find(struct evidence *evidence, const char *node, size_t *index)
 			return call_fail(call, BM_ELOG, "node", "its log is not copied here yet");
 	}
 	return call_check_text(call, "node", node, 1, AUDIT_NODE_LEN - 1)
-		       ?: names_refuse(call, "node", "no node is called", node, known);
+		       ?: names_refuse(call, "node",
+				       evidence->knows_all_nodes
+					       ? "no node is called"
+					       : "this node cannot list all nodes now, and knows "
+						 "none called",
+				       node, known);
 }

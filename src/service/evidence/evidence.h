@@ -22,6 +22,7 @@ struct evidence {
 	struct audit_logs logs;
 	struct db_txn *txn; /* of this daemon's store */
 	struct coverage coverage;
+	bool knows_all_nodes; /* the shared log has listed them */
 
 	/* evidence_survey sets these. */
 	uint64_t pruned;   /* entries that may have been in the period */

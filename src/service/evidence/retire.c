@@ -27,7 +27,8 @@ static int retire_prepare(struct service_call *call)
 					  AUDIT_NODE_LEN - 1);
 }
 
-static int retire_check_name(struct service_call *call, const char *node)
+/* Only the shared log can tell that a node exists. The copies merely suggest another name. */
+static int retire_refuse_name(struct service_call *call, const char *node)
 {
 	struct evidence *evidence;
 	size_t index;
@@ -35,7 +36,9 @@ static int retire_check_name(struct service_call *call, const char *node)
 				  ?: evidence_find(evidence, node, &index);
 
 	evidence_close(evidence);
-	return error;
+	return error
+		       ?: call_fail(call, BM_EINVAL, "node",
+				    "the shared log does not have this node");
 }
 
 static int retire_end_chain(struct service_call *call, const struct sharedlog_node *chain)
@@ -68,7 +71,7 @@ static int retire_chain(struct service_call *call, const struct sharedlog_node *
 	const uint64_t shipped = chain->last - (chain->is_retired ? 2 : 0);
 
 	if (!chain->id)
-		return call_fail(call, BM_EINVAL, "node", "the shared log does not have this node");
+		return retire_refuse_name(call, call_text(call, "node"));
 	retirement->head.sequence = chain->last;
 	memcpy(retirement->head.hash, chain->hash, AUDIT_HASH_LEN);
 	retirement->out.entries_lost = !chain->has_stopped || chain->written > shipped;
@@ -82,7 +85,7 @@ static int retire_node(struct service_call *call, struct outcome *outcome)
 	struct retirement *retirement = call->state;
 	const char *node = call_text(call, "node");
 	struct sharedlog_node chain;
-	int error = retire_check_name(call, node);
+	int error = call->service->audit_copies ? 0 : retire_refuse_name(call, node);
 
 	biomatch__v1__retire_node_response__init(&retirement->out);
 	outcome->about_node = node;
