@@ -8,6 +8,7 @@ from __future__ import annotations
 import concurrent.futures
 import contextlib
 import re
+import shutil
 import threading
 import unittest
 import uuid
@@ -178,8 +179,8 @@ class RestoredTest(Upkept):
         self.assert_no_write(b)
         # That also holds at a node that has never copied its audit log, and cannot do so now.
         b.stop()
-        for copy in Path(b.path("store")).glob("hall-1.node*"):
-            copy.unlink()
+        for copy in Path(b.path("store")).glob("hall-1.node"):
+            shutil.rmtree(copy)
         self.serve(b)
         self.assertIn("cannot list all nodes now", b.ask("node", "retire", "hall-7").stderr)
         self.retire(a, b)
