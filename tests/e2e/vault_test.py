@@ -146,7 +146,7 @@ class VaultTest(Upkept):
         position = self.position
         self.night(a)
         self.await_cut(position)
-        self.assertIn("good backup another node's is 0 hours old", doctor(b))
+        wait_for(lambda: "good backup another node's is 0 hours old" in doctor(b), "the other node to learn of the backup")
         good = self.vault.files()
         key, = (name for name in good if name.endswith("dated-key.sealed"))
 
