@@ -213,7 +213,7 @@ class DimTest(Commissioning):
                 self.score_low(gate, person)
             self.a.daemon.wait_until_idle()
             return self.a.daemon.metrics()["biomatch_changes_total"]
-        before = cross(range(5))  # the next traveller may still be noted in one of the gate's cases
+        before = cross([0, 5])  # the next traveller may still be noted in one of the gate's cases
         self.assertLessEqual(cross(range(5)) - before, max(0, (time.monotonic() - began) // 60 - 9))
         for person in range(12):
             self.assertEqual(self.score_low(self.a.lane, person, "lenient").decision, common.DECISION_MATCH)
