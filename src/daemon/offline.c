@@ -6,8 +6,10 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/disk.h"
 #include "base/file.h"
 #include "base/keysource.h"
@@ -157,6 +159,15 @@ int offline_move_in(struct offline_store *offline, const struct conf *conf,
 	if (fd >= 0)
 		close(fd);
 	return error;
+}
+
+void offline_await_next_second(void)
+{
+	const int64_t left_ns = (1000 - clock_wall_ms() % 1000) * CLOCK_NS_PER_MS;
+	struct timespec left = {left_ns / CLOCK_NS_PER_SEC, left_ns % CLOCK_NS_PER_SEC};
+
+	while (nanosleep(&left, &left) && errno == EINTR)
+		continue;
 }
 
 int offline_open_staging(struct offline_store *offline, const struct conf *conf,

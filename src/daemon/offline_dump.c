@@ -212,6 +212,7 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	unfinished_remove();
 	if (error)
 		return error;
+	offline_await_next_second();
 	offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);
 	if (*pack)
 		puts(pack);

@@ -262,5 +262,7 @@ int offline_restore(const struct conf *conf, const char *file, const char *priva
 	if (!error)
 		error = offline_complete_restore(&r);
 	unfinished_remove();
+	if (!error)
+		offline_await_next_second();
 	return error;
 }

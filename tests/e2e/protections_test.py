@@ -119,6 +119,18 @@ class Protections(Restored):
         self.assertEqual([self.referrals(subject) for subject in kept + gone], [[]] + before[1:] + [[]] * len(gone))
         self.assertEqual(self.verify("off").decision, common.DECISION_MATCH)
 
+    def test_a_store_returns_in_a_later_second_than_it_was_lost(self):
+        """Lines have whole seconds. An erasure with a number that was set back would count as older than a lost finding."""
+        self.enrol("leaves/1")
+        self.backup()
+        self.good(self.biomatchd("--dump=" + self.path("dump"), "--key=" + self.path("backup.pub")))
+        for option, name in [("--restore=", "night"), ("--load=", "dump")] * 2:
+            self.lose_disk()
+            lost = int(time.time())
+            self.good(self.biomatchd(option + self.path(name), "--key=" + self.path("backup.key")))
+            self.assertGreater(int(time.time()), lost, option)
+            self.begin()
+
     def settings(self):
         thresholds = [group.accepted.threshold for group in self.do("MeasureLiveness", purpose="learning").groups if group.HasField("accepted")]
         return thresholds, self.online("gallery", "list", who="second", purpose="keeper").returncode == 0
