@@ -100,9 +100,13 @@ class Prometheus:
         with urllib.request.urlopen(self.url + path + "?" + urllib.parse.urlencode(arguments), timeout=WAIT) as reply:
             return json.load(reply)["data"]
 
-    def value(self, query):
-        found = self.get("query", query=query)["result"]
+    def value(self, query, **arguments):
+        found = self.get("query", query=query, **arguments)["result"]
         return float(found[0]["value"][1]) if found else None
+
+    def good_scrape(self):
+        """Its time, for queries. A later scrape that times out would hide all of the daemon's series from them."""
+        return wait_for(lambda: self.value('timestamp(up) and up{job="biomatchd"} == 1'), "the scrape")
 
     def alerts(self):
         return {rule["name"]: rule for group in self.get("rules")["groups"] for rule in group["rules"]}
@@ -134,11 +138,11 @@ class PrometheusTest(Served):
         self.lane.enrol("ada", picture(self.ada[0]))
         self.lane.verify("ada", picture(self.ada[1]))
         prometheus = Prometheus(self, self.daemon.ops_port())
-        wait_for(lambda: prometheus.value('up{job="biomatchd"}') == 1, "the scrape")
-        self.assertEqual(prometheus.value('biomatch_rpcs_total{method="Verify",status="OK",class="lane"}'), 1)
-        self.assertEqual(prometheus.value('biomatch_decisions_total{method="Verify",decision="MATCH"}'), 1)
+        scraped = prometheus.good_scrape()
+        self.assertEqual(prometheus.value('biomatch_rpcs_total{method="Verify",status="OK",class="lane"}', time=scraped), 1)
+        self.assertEqual(prometheus.value('biomatch_decisions_total{method="Verify",decision="MATCH"}', time=scraped), 1)
         self.assertGreater(prometheus.value(
-            'histogram_quantile(0.5, sum by (le) (biomatch_stage_seconds_bucket{stage="embed"}))'), 0)
+            'histogram_quantile(0.5, sum by (le) (biomatch_stage_seconds_bucket{stage="embed"}))', time=scraped), 0)
         kinds = {name: entry[0]["type"] for name, entry in prometheus.get("metadata").items()}
         self.assertEqual(kinds["biomatch_rpcs_total"], "counter")
         self.assertEqual(kinds["biomatch_stage_seconds"], "histogram")
@@ -178,9 +182,10 @@ class PrometheusTest(Served):
             wait_for(lambda: prometheus.value(later), "a scrape that began after the calls")
             calls = 'biomatch_estate_calls_total{site="hall",class="lane",status="OK"}'
             wait_for(lambda: prometheus.value(calls) == self.daemon.metrics()[calls], "the daemon's count in Prometheus")
+        scraped = prometheus.good_scrape()
         for query in sorted(queries):
             with self.subTest(query):
-                found = prometheus.get("query", query=query.replace("$__rate_interval", "1m").replace("$instance", ".*"))["result"]
+                found = prometheus.get("query", query=query.replace("$__rate_interval", "1m").replace("$instance", ".*"), time=scraped)["result"]
                 self.assertTrue([entry for entry in found if math.isfinite(float(entry["value"][1]))], found)
 
     def test_alerts(self):
@@ -189,7 +194,7 @@ class PrometheusTest(Served):
                    "--key=" + self.path("backup.pub"))
         self.assertEqual(done.returncode, 0, done.stderr)
         prometheus = Prometheus(self, self.daemon.ops_port())
-        wait_for(lambda: prometheus.value('up{job="biomatchd"}') == 1, "the scrape")
+        prometheus.good_scrape()
         wait_for(lambda: all(rule["health"] == "ok" for rule in prometheus.alerts().values()), "every rule's first round")
         # Before its first scrape, the daemon counts as gone.
         wait_for(lambda: all(rule["state"] == "inactive" for rule in prometheus.alerts().values()), "no alert to hold")
