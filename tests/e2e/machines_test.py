@@ -300,7 +300,8 @@ def has_lock(primary, mode):
 def entries_held(primary):
     """Meanwhile the log can be read, but whoever adds a change waits."""
     with subprocess.Popen([*primary.inside("postgres"), "psql", "-qX", "biomatch"], stdin=subprocess.PIPE, text=True) as session:
-        print("BEGIN; LOCK biomatch.entry IN SHARE MODE;", file=session.stdin, flush=True)
+        # The shipped settings end a session that stays idle in a transaction for two seconds.
+        print("SET idle_in_transaction_session_timeout = 0; BEGIN; LOCK biomatch.entry IN SHARE MODE;", file=session.stdin, flush=True)
         wait_for(lambda: has_lock(primary, "ShareLock"), "the lock")
         yield
 
