@@ -15,7 +15,7 @@ import threading
 import time
 import unittest
 
-from harness import WAIT, run, wait_for
+from harness import BUILD, WAIT, preloaded, run, wait_for
 from messages import common, enrolment
 from osia import Issuer, Osia, Receiver
 from served import GROUP, read
@@ -183,6 +183,12 @@ class OsiaTest(Osia):
         for client in clients:
             client.join()
         self.assertEqual(statuses, [(404, b"")] * 120)
+
+    def test_stop_on_a_busy_machine(self):
+        self.end_gateway(self.gateway)
+        gateway = self.start_gateway(**preloaded(BUILD + "/tests/e2e/slow_close.so"), MALLOC_PERTURB_="165")
+        gateway.terminate()
+        self.assertEqual(gateway.wait(WAIT), 0, self.osia_log())
 
     def test_tokens(self):
         for algorithm in ("RS256", "ES256"):

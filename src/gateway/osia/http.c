@@ -620,6 +620,11 @@ void http_close(struct http_server *server)
 		server->has_ended = true;
 	}
 	server->is_closing = true;
+	/* These events use the listeners, so they must not run in the last loop below. */
+	if (server->again)
+		event_free(server->again);
+	if (server->wake)
+		event_free(server->wake);
 	if (server->http)
 		evhttp_free(server->http);
 	if (server->next)
@@ -627,10 +632,6 @@ void http_close(struct http_server *server)
 	/* libevent frees connections in its loop. */
 	if (server->base)
 		event_base_loop(server->base, EVLOOP_NONBLOCK);
-	if (server->again)
-		event_free(server->again);
-	if (server->wake)
-		event_free(server->wake);
 	if (server->base)
 		event_base_free(server->base);
 	/* The others were closed with their listeners. */

@@ -1,0 +1,17 @@
+/*
+ * Preloaded into the OSIA gateway, it makes the program lose the processor just after it has freed
+ * its listeners, for so long that the server's timer becomes due.
+ */
+#include <dlfcn.h>
+#include <event2/http.h>
+#include <unistd.h>
+
+#define PAUSE_S 2
+
+void evhttp_free(struct evhttp *http)
+{
+	void (*real)(struct evhttp *) = (void (*)(struct evhttp *))dlsym(RTLD_NEXT, "evhttp_free");
+
+	real(http);
+	sleep(PAUSE_S);
+}
