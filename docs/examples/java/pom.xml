@@ -13,7 +13,7 @@
     <dependency>
       <groupId>biomatch</groupId>
       <artifactId>biomatch-client</artifactId>
-      <version>1.6.0</version>
+      <version>1.7.0</version>
     </dependency>
   </dependencies>
   <build>
