@@ -45,6 +45,7 @@ async function serve(host, certificate) {
     stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
     stream.end(Buffer.from(isCall ? '0000000000' : '00000000020801', 'hex'));
   });
+  server.on('connection', (socket) => socket.unref());
   await once(server.listen(0, host).unref(), 'listening');
   const { port } = server.address();
   return { calls, port, address: net.isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}` };
