@@ -189,6 +189,7 @@ class OsiaTest(Osia):
         gateway = self.start_gateway(**preloaded(BUILD + "/tests/e2e/slow_close.so"), MALLOC_PERTURB_="165")
         gateway.terminate()
         self.assertEqual(gateway.wait(WAIT), 0, self.osia_log())
+        self.assertIn("slow_close", self.osia_log(), "the gateway has stopped without the pause")
 
     def test_tokens(self):
         for algorithm in ("RS256", "ES256"):
