@@ -104,9 +104,9 @@ class Prometheus:
         found = self.get("query", query=query, **arguments)["result"]
         return float(found[0]["value"][1]) if found else None
 
-    def good_scrape(self):
+    def good_scrape(self, begun_after=0):
         """Its time, for queries. A later scrape that times out would hide all of the daemon's series from them."""
-        return wait_for(lambda: self.value('timestamp(up) and up{job="biomatchd"} == 1'), "the scrape")
+        return wait_for(lambda: self.value('timestamp(up) > %f and up{job="biomatchd"} == 1' % begun_after), "the scrape")
 
     def alerts(self):
         return {rule["name"]: rule for group in self.get("rules")["groups"] for rule in group["rules"]}
@@ -178,8 +178,7 @@ class PrometheusTest(Served):
             self.lane.identify(picture(self.ada[1]))
             with self.assertRaises(grpc.RpcError):
                 self.lane.verify("ada-0", picture(self.ada[1]), gallery="arrivals")
-            later = "timestamp(up == 1) and timestamp(up) > %f" % time.time()
-            wait_for(lambda: prometheus.value(later), "a scrape that began after the calls")
+            prometheus.good_scrape(begun_after=time.time())
             calls = 'biomatch_estate_calls_total{site="hall",class="lane",status="OK"}'
             wait_for(lambda: prometheus.value(calls) == self.daemon.metrics()[calls], "the daemon's count in Prometheus")
         scraped = prometheus.good_scrape()
