@@ -114,6 +114,23 @@ class ListTest(Evaluated):
         self.assertNotRegex(self.page(), "<script|<b>Hall")
         self.assertEqual(self.page().count("data:image/bmp"), 8)
 
+    def test_it_reads_the_truth_or_says_what_it_assumes(self):
+        def counted(header, same, different, *options):
+            self.save(header, [(ADA_2, ADA, same), (BEA, ADA, different)])
+            result = self.evaluate(*options)
+            self.assertEqual("assumed" in result, "honest traveller" in self.page().split("Who got through")[0])
+            return result["runs"][0]["all"]["impostors"], "former_through" in result, result.get("assumed", "")
+
+        self.assertEqual(counted("img1,img2,label", 1, 0), (1, False, ""))
+        self.assertEqual(counted("file_x,file_y,Decision", "Yes", "No", "--column=same=Decision"), (1, False, ""))
+        for header, different, expected in (("capture,reference,Urteil", "No", "--column=same=HEADING"),
+                                            ("capture,reference,is_same", "", 'nothing under "is_same": 1.'),
+                                            ("file_x,file_y,Decision", "No", "--column=same=Decision")):
+            impostors, has_former, assumed = counted(header, "Yes", different)
+            self.assertEqual((impostors, has_former), (0, "Decision" in header))
+            self.assertIn(expected, assumed)
+        self.assertIn(assumed, self.printed().split("played")[0])
+
     def test_a_long_list_has_bands_and_the_commonest_values(self):
         Path(self.path("grey.png")).write_bytes(png(64, 64))
         self.save("capture,reference,age,height,flight", [[ADA, "grey.png", i % 90, 100 + i % 100, "CX%d" % (i % 2 * i)] for i in range(4500)])

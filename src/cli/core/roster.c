@@ -15,7 +15,10 @@
 #define ROSTER_MAX_ROW_NUMBER 99999
 /* Databases write a day of the year 9999 for "never". */
 #define ROSTER_NEVER_S  INT64_C(253370764800)
-#define ROSTER_HEADINGS 14
+#define ROSTER_HEADINGS 16
+
+/* The columns that judge a pair: the former decision, and the two forms of the truth. */
+#define ROSTER_JUDGEMENTS (ROSTER_SAME - ROSTER_FORMER + 1)
 
 static const char *const roster_headings[ROSTER_COLUMNS][ROSTER_HEADINGS] = {
 	{"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"},
@@ -34,12 +37,12 @@ static const char *const roster_pair_headings[ROSTER_PAIR_COLUMNS][ROSTER_HEADIN
 			    "traveller id"},
 	[ROSTER_FILE] = {"capture", "capture file", "capture image", "capture path", "capture 1",
 			 "frame 1", "frames", "probe", "probe file", "live", "live image",
-			 "live photo", "file b"},
+			 "live photo", "file b", "file y", "img2"},
 	[ROSTER_CAPTURED] = {"captured", "captured at", "capture date", "date", "timestamp"},
 	[ROSTER_SITE] = {"site", "location"},
 	[ROSTER_REFERENCE] = {"reference", "reference file", "reference image", "reference photo",
 			      "reference path", "ref", "document photo", "passport photo", "dg2",
-			      "file a"},
+			      "file a", "file x", "img1"},
 	{"capture 2", "frame 2"},
 	{"capture 3", "frame 3"},
 	{"capture 4", "frame 4"},
@@ -50,8 +53,10 @@ static const char *const roster_pair_headings[ROSTER_PAIR_COLUMNS][ROSTER_HEADIN
 	[ROSTER_FORMER] = {"former", "former decision", "former result", "former system", "old",
 			   "old decision", "old result", "old system", "legacy",
 			   "previous decision", "decision", "result", "outcome"},
-	[ROSTER_IMPOSTOR] = {"impostor", "imposter"},
-	[ROSTER_SAME] = {"same", "same person", "genuine", "mated", "truth"},
+	[ROSTER_IMPOSTOR] = {"impostor", "imposter", "is impostor", "is imposter"},
+	[ROSTER_SAME] = {"same", "same person", "genuine", "mated", "truth", "ground truth",
+			 "label", "actual", "actuals", "is same", "is same person", "same identity",
+			 "is genuine", "is mated"},
 	[ROSTER_TRANSACTION] = {"transaction", "transaction id"},
 };
 
@@ -75,6 +80,7 @@ struct roster {
 	struct csv *csv;
 	struct csv_format format;
 	const char *chosen[CSV_MAX_WANTED][2]; /* by --column, or as the list has them */
+	const char *judgements[ROSTER_JUDGEMENTS][ROSTER_HEADINGS]; /* without the chosen */
 	size_t rows;
 	enum date_order order;
 	size_t order_row; /* the first that proves the order */
@@ -93,10 +99,36 @@ const char *roster_name(const struct roster *roster, size_t column)
 	return *(is_known ? roster->headings[column] : roster->chosen[column]);
 }
 
+bool roster_is_chosen(const struct roster *roster, size_t column)
+{
+	return roster->format.columns[column].names == roster->chosen[column];
+}
+
 static bool roster_requires(const struct roster *roster, size_t column)
 {
 	return column == ROSTER_FILE ||
 	       column == (roster->of_pairs ? ROSTER_REFERENCE : ROSTER_SUBJECT);
+}
+
+/* With --column=same=Decision, that column is no longer the former decision as well. */
+static void roster_part_judgements(struct roster *roster)
+{
+	for (size_t c = ROSTER_FORMER; c <= ROSTER_SAME; c++) {
+		const char **left = roster->judgements[c - ROSTER_FORMER];
+
+		if (roster_is_chosen(roster, c))
+			continue;
+		roster->format.columns[c].names = left;
+		for (const char *const *name = roster->headings[c]; *name; name++) {
+			bool is_taken = false;
+
+			for (size_t other = ROSTER_FORMER; other <= ROSTER_SAME; other++)
+				is_taken |= *roster->chosen[other] &&
+					    spelling_alike(*roster->chosen[other], *name);
+			if (!is_taken)
+				*left++ = *name;
+		}
+	}
 }
 
 /* Returns what is wrong with the options, or NULL. */
@@ -118,6 +150,8 @@ static const char *roster_read_options(struct roster *roster, enum roster_kind k
 				roster->chosen);
 	if (wrong)
 		return wrong;
+	if (roster->of_pairs)
+		roster_part_judgements(roster);
 	if (o->dates && !strcasecmp(o->dates, "dmy"))
 		roster->order = DATE_DAY_FIRST;
 	else if (o->dates && !strcasecmp(o->dates, "mdy"))

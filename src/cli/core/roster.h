@@ -71,6 +71,8 @@ size_t roster_rows(const struct roster *roster);
 const char *roster_heading(const struct roster *roster, size_t column);
 /* Returns our name for a column that the list has, as in "subject". */
 const char *roster_name(const struct roster *roster, size_t column);
+/* Whether --column has given one of our columns a heading, or has turned it off. */
+bool roster_is_chosen(const struct roster *roster, size_t column);
 bool roster_has_expiry(const struct roster *roster);
 /* Whether the subjects have a vague heading, and another column may have them instead. */
 bool roster_has_rival(const struct roster *roster);

@@ -92,8 +92,13 @@ static int evaluate_read(struct evaluation *e)
 		return error == BM_ECANCELLED
 			       ? EXIT_INTERRUPTED
 			       : cli_fail_file(e->cli, "sort the rows in TMPDIR", error);
-	if (!e->cli->options.json)
-		roster_print(e->roster);
+	findings_assume(e);
+	if (e->cli->options.json)
+		return EXIT_DONE;
+	roster_print(e->roster);
+	/* The run may take hours, so this does not wait for the notes at its end. */
+	if (*e->assumption)
+		print_fact("assumed", "%s", e->assumption);
 	fflush(stdout);
 	return EXIT_DONE;
 }

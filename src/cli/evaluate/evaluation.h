@@ -88,7 +88,9 @@ struct evaluation {
 	size_t n_columns;
 	struct sorter *waiting, *done; /* by person, and by row */
 	uint64_t n_waiting, played;
-	uint64_t answered; /* the played rows without an error */
+	uint64_t unlabelled;  /* rows that wait, and do not say whether they show an impostor */
+	char assumption[400]; /* what is assumed about these rows; "" if nothing has to be said */
+	uint64_t answered;    /* the played rows without an error */
 
 	struct counts all[SIDES];
 	struct counts sound[SIDES];  /* the same without what is probably mislabelled */
@@ -132,6 +134,8 @@ struct rates_figure counts_strangers(const struct counts *counts);
 /* Returns the mean time of a capture, and the cores that per_hour captures keep half busy. */
 double counts_capture_ms(const struct counts *counts);
 unsigned counts_cores(const struct counts *counts, unsigned per_hour);
+/* Sets the assumption, once the list is read. */
+void findings_assume(struct evaluation *e);
 /* Returns an array of sentences on what this run does not show, or NULL without memory. */
 json_t *findings_notes(const struct evaluation *e);
 

@@ -3,6 +3,7 @@
 #include <math.h>
 #include <stdarg.h>
 
+#include "base/text/spelling.h"
 #include "evaluation.h"
 #include "policy/review.h"
 
@@ -77,6 +78,52 @@ unsigned counts_cores(const struct counts *counts, unsigned per_hour)
 	return (unsigned)fmax(ceil(2 * counts_capture_ms(counts) * per_hour / 3600000), 1);
 }
 
+/*
+ * Returns the heading of the former decisions if other lists have their truth under it, or NULL.
+ * The result is a plain word, which a shell leaves alone.
+ */
+static const char *findings_find_doubtful(const struct roster *roster)
+{
+	static const char *const words[] = {"decision", "result", "outcome", NULL};
+	const char *heading = roster_heading(roster, ROSTER_FORMER);
+
+	if (!heading || roster_is_chosen(roster, ROSTER_FORMER))
+		return NULL;
+	for (const char *const *word = words; *word; word++) {
+		if (spelling_alike(heading, *word))
+			return strcasecmp(heading, *word) ? *word : heading;
+	}
+	return NULL;
+}
+
+void findings_assume(struct evaluation *e)
+{
+	const char *same = roster_heading(e->roster, ROSTER_SAME);
+	const char *doubtful = findings_find_doubtful(e->roster);
+
+	/* A column of impostors marks the exceptions, so its empty cells are meant. */
+	if (!e->unlabelled || roster_heading(e->roster, ROSTER_IMPOSTOR))
+		return;
+	if (same)
+		snprintf(e->assumption, sizeof(e->assumption),
+			 "Rows with nothing under \"%.64s\": %" PRIu64
+			 ". They count as honest travellers. Write no there if a row shows an "
+			 "impostor.",
+			 same, e->unlabelled);
+	else if (doubtful)
+		snprintf(e->assumption, sizeof(e->assumption),
+			 "Every row counts as an honest traveller, and none as an impostor. The "
+			 "column \"%s\" is read as a former system's decision. If it is the truth "
+			 "about whether both pictures show one person, run this again with "
+			 "--column=same=%s.",
+			 doubtful, doubtful);
+	else
+		snprintf(e->assumption, sizeof(e->assumption),
+			 "Every row counts as an honest traveller, and none as an impostor. If a "
+			 "column says whether both pictures show one person, run this again with "
+			 "--column=same=HEADING.");
+}
+
 /* Adds a sentence if it applies. Without memory, it releases the array and sets *notes to NULL. */
 __attribute__((format(printf, 3, 4))) static void findings_add(json_t **notes, bool applies,
 							       const char *format, ...)
@@ -97,6 +144,7 @@ static void findings_note_list(const struct evaluation *e, json_t **notes)
 {
 	const struct policy_purpose *p = e->sides->purpose;
 
+	findings_add(notes, *e->assumption, "%s", e->assumption);
 	findings_add(notes, e->unknown_former,
 		     "Rows with an unknown former decision, such as \"%s\": %" PRIu64
 		     ". Explain such words with --passed or --stopped.",

@@ -108,6 +108,8 @@ json_t *outcome_json(const struct evaluation *e, json_t *notes)
 	root = json_pack("{s:I, s:o, s:o, s:O, s:o, s:o}", "played", (json_int_t)e->played, "runs",
 			 runs, "timing", timing, "notes", notes, "page", text_json(e->page),
 			 "results", text_json(e->table));
+	if (*e->assumption)
+		root = outcome_join(root, json_pack("{s:o}", "assumed", text_json(e->assumption)));
 	if (roster_heading(e->roster, ROSTER_FORMER))
 		root = outcome_join(root,
 				    json_pack("{s:{s:o, s:o}}", "former_through", "travellers",

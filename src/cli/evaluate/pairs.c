@@ -81,15 +81,19 @@ static void pairs_name_month(struct pair *pair, size_t cell, time_t at, char roo
 		pair->cells[cell] = room;
 }
 
-static void pairs_read_label(struct pair *pair, size_t cell)
+/* Returns whether the cell says anything. */
+static bool pairs_read_label(const struct evaluation *e, struct pair *pair, size_t cell)
 {
 	const enum word word = words_impostor(pair->cells[cell], cell == ROSTER_IMPOSTOR);
 
 	pair->is_impostor |= word == WORD_YES;
 	if (word == WORD_UNKNOWN)
 		pair_skip(pair, "LABEL_INVALID",
-			  "\"%s\" does not say whether this is an impostor; write yes or no",
-			  pair->cells[cell]);
+			  "\"%.40s\" under \"%.40s\" does not say whether this is an impostor; "
+			  "write yes or no, or turn the column off with --column=%s=",
+			  pair->cells[cell], roster_heading(e->roster, cell),
+			  roster_name(e->roster, cell));
+	return word != WORD_NONE;
 }
 
 /* Spellings of one id are one person. The gallery's pattern does not apply: a log may have
@@ -110,6 +114,7 @@ static int pairs_visit(void *ctx, const struct roster_row *row)
 	struct evaluation *e = ctx;
 	struct pair pair = {.row = row->number};
 	struct pairs_texts texts;
+	bool is_labelled;
 
 	if (folder_interrupted())
 		return BM_ECANCELLED;
@@ -119,8 +124,8 @@ static int pairs_visit(void *ctx, const struct roster_row *row)
 		pair_skip(&pair, roster_reason(row->fault), "%s", row->message);
 	pairs_read_files(row, &pair, texts.frames);
 	pairs_read_ages(row, &pair, texts.age);
-	pairs_read_label(&pair, ROSTER_IMPOSTOR);
-	pairs_read_label(&pair, ROSTER_SAME);
+	is_labelled = pairs_read_label(e, &pair, ROSTER_IMPOSTOR);
+	is_labelled |= pairs_read_label(e, &pair, ROSTER_SAME);
 	if (*pair.fault)
 		return pair_sort_by_row(e->done, &pair);
 	pairs_name_month(&pair, ROSTER_CAPTURED, row->captured_s, texts.months[0]);
@@ -131,6 +136,7 @@ static int pairs_visit(void *ctx, const struct roster_row *row)
 	if (*pair.cells[ROSTER_TRANSACTION])
 		pair.transaction = words_checksum(pair.cells[ROSTER_TRANSACTION]);
 	e->n_waiting++;
+	e->unlabelled += !is_labelled;
 	return columns_survey(e, &pair) ?: pair_sort_by_person(e->waiting, &pair);
 }
 

@@ -39,6 +39,11 @@ static void sheet_header(const struct evaluation *e, FILE *out)
 	sheet_count(out, ". Rows played: ", e->played);
 	sheet_count(out, ". Rows skipped: ", e->listings[LISTING_SKIPPED].all);
 	fputs(".</p>\n", out);
+	if (*e->assumption) {
+		fputs("<p class=lack>", out);
+		plot_escape(out, e->assumption);
+		fputs("</p>\n", out);
+	}
 }
 
 static void sheet_draw_margins(const struct plot_pen *pen, const void *arg)

@@ -20,8 +20,10 @@ static const char words_stopped[] =
 	"uncertain noface stop stopped closed red different 不通過 不通过 未通過 未通过 失敗 失败 "
 	"拒絕 拒绝 不匹配 ";
 static const char words_impostors[] =
-	" impostor imposter different stranger nonmate nonmated fraud attack ";
-static const char words_holders[] = " genuine same mate mated honest holder bonafide ";
+	" impostor imposter different stranger nonmate nonmated fraud attack nomatch nonmatch "
+	"mismatch mismatched differentperson differentpersons nontarget ";
+static const char words_holders[] =
+	" genuine same mate mated honest holder bonafide match matched sameperson target ";
 
 bool words_number(const char *text, double *out)
 {
