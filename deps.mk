@@ -172,7 +172,7 @@ DEPS_launch := base client wire
 LIBS_launch := -ljansson
 
 DEPS_cli := launch pack policy step text alerts passport accuracy base conf client outbound wire audit keys
-LIBS_cli := -ljansson -lncurses -lz
+LIBS_cli := -ljansson -lncurses -lunistring -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core
 ROOM_cli/certs    := core

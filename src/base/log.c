@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "unicode.h"
+
 #define LOG_MAX_FIELDS 16
 #define LOG_TEXT       2048
 
@@ -142,23 +144,28 @@ static void put_text(struct line *line, const char *s)
 		put_char(line, *s++);
 }
 
+/* A byte that is not UTF-8, as at the end of a value that was cut, becomes U+FFFD. */
 static void put_json_string(struct line *line, const char *s)
 {
-	static const char hex[] = "0123456789abcdef";
+	const char *end = s + strlen(s);
 
 	put_char(line, '"');
-	for (; *s; s++) {
-		unsigned char c = (unsigned char)*s;
+	while (s < end) {
+		uint32_t code;
+		size_t len =
+			unicode_read((struct bytes){(const uint8_t *)s, (size_t)(end - s)}, &code);
+		char escape[16];
 
-		if (c < 0x20 || c >= 0x7f) {
-			put_text(line, "\\u00");
-			put_char(line, hex[c >> 4]);
-			put_char(line, hex[c & 15]);
+		if (!len || unicode_is_control(code)) {
+			snprintf(escape, sizeof(escape), "\\u%04x", len ? code : 0xfffdu);
+			put_text(line, escape);
+			s += len ?: 1;
 			continue;
 		}
-		if (c == '"' || c == '\\')
+		if (code == '"' || code == '\\')
 			put_char(line, '\\');
-		put_char(line, (char)c);
+		while (len--)
+			put_char(line, *s++);
 	}
 	put_char(line, '"');
 }

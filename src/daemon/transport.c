@@ -89,6 +89,7 @@ static int transport_open_call(void *ctx, struct net_call *net, const char *path
 		.at_least = net_call_at_least(net),
 		.is_unary = net_call_is_unary(net),
 		.json_limit = net_call_is_json(net) ? *max_message : 0,
+		.charset = net_call_charset(net),
 	};
 	const struct transport *transport = ctx;
 	int error;

@@ -76,8 +76,9 @@ const char *endpoint_objection(int reason);
 
 /* What others send. */
 
-/* Reads a JSON document of a bounded number of values, or returns NULL. */
-json_t *endpoint_read_json(struct bytes text, json_error_t *where /* may be NULL */);
+/* Reads a JSON document of a bounded number of values, or returns NULL. See unicode_text_init. */
+json_t *endpoint_read_json(struct bytes text, const char *charset,
+			   json_error_t *where /* may be NULL */);
 
 /* Addresses of others that may be called: the beginnings of what is allowed. */
 struct endpoint_addresses;

@@ -27,12 +27,12 @@ static bool read_is_small(struct bytes text)
 	return n <= MAX_VALUES;
 }
 
-json_t *endpoint_read_json(struct bytes text, json_error_t *where)
+json_t *endpoint_read_json(struct bytes text, const char *charset, json_error_t *where)
 {
 	struct unicode_text unicode;
 	json_t *root = NULL;
 
-	if (unicode_text_init(&unicode, text))
+	if (unicode_text_init(&unicode, text, charset))
 		return NULL;
 	if (read_is_small(unicode.utf8))
 		root = json_loadb((const char *)unicode.utf8.data, unicode.utf8.len,

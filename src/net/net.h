@@ -231,6 +231,8 @@ uint64_t net_call_at_least(const struct net_call *call);
 bool net_call_is_unary(const struct net_call *call);
 /* True if its messages are JSON. A request may then be a third above max_message, for base64. */
 bool net_call_is_json(const struct net_call *call);
+/* The charset of that JSON, from unicode_find_charset. */
+const char *net_call_charset(const struct net_call *call);
 /* True once the client is gone. Any thread. */
 bool net_call_cancelled(const struct net_call *call);
 

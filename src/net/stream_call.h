@@ -64,6 +64,7 @@ struct connect_call {
 	bool is_used, is_json, is_proto, is_from_browser, has_length, has_timeout;
 	enum stream_encoding encoding;
 	uint64_t length, timeout_ms;
+	const char *charset;
 	const char *bad_header; /* why one is refused; NULL if none is */
 	int status;             /* of HTTP; 0 if it follows from the call's code */
 };

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/unicode.h"
 #include "stream_call.h"
 
 #define CONNECT_JSON        "application/json"
@@ -31,6 +32,7 @@ void connect_take_header(struct net_call *call, struct bytes name, struct bytes 
 	if (stream_header_is(name, "content-type")) {
 		connect->is_json = connect_is_type(value, CONNECT_JSON);
 		connect->is_proto = connect_is_type(value, CONNECT_PROTO);
+		connect->charset = unicode_find_charset(value);
 	} else if (stream_header_is(name, "content-length")) {
 		connect->has_length = stream_header_number(value, UINT64_MAX, &connect->length);
 	} else if (stream_header_is(name, "content-encoding")) {
@@ -173,6 +175,11 @@ void connect_make_head(struct net_call *call, struct connect_head *head)
 bool net_call_is_unary(const struct net_call *call)
 {
 	return call->connect.is_used;
+}
+
+const char *net_call_charset(const struct net_call *call)
+{
+	return call->connect.charset;
 }
 
 bool net_call_is_json(const struct net_call *call)

@@ -336,6 +336,7 @@ static struct service_call *service_new_call(const struct service_peer *peer,
 		.deadline_ns = peer->deadline_ns,
 		.impersonal = peer->impersonal,
 		.json_limit = peer->json_limit,
+		.charset = peer->charset,
 	};
 	if (peer->person) {
 		call->client.person = strdup(peer->person);

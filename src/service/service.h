@@ -149,6 +149,7 @@ struct service_peer {
 	bool is_unary;       /* the caller's protocol has no streams */
 	/* If not 0, the messages are JSON, and a request may have this many bytes as protobuf. */
 	size_t json_limit;
+	const char *charset; /* of that JSON, from unicode_find_charset */
 };
 
 /*

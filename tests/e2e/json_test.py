@@ -92,10 +92,16 @@ class ClientsTest(Calls):
             request["reference"] = {"image": {"data": base64.encodebytes(self.ada[0]).decode().replace("\n", end)}}
             for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
                 body = (mark + json.dumps(request, ensure_ascii=False)).encode(encoding)
-                self.assertEqual(self.send(ENROLMENT + "Enrol", body, "identity").json(), first, "the same write")
+                named = {"Content-Type": "application/json; charset=" + encoding}
+                self.assertEqual(self.post(ENROLMENT + "Enrol", None, data=body, headers=named).json(), first, "the same write")
+                unnamed = self.send(ENROLMENT + "Enrol", body, "identity").json()
+                if mark or encoding == "utf-8":
+                    self.assertEqual(unnamed, first)
+                else:
+                    self.assertIn("charset in Content-Type", unnamed["message"])
         for packed in (gzip.compress(body), gzip.compress(body[:-9]) + gzip.compress(body[-9:])):
             self.assertEqual(self.send(ENROLMENT + "Enrol", packed, "GZip").json(), first)
-        for bad in (b"{\0}", b"{\0\0\xd8}\0"):
+        for bad in (b"\xff\xfe{\0}", b"\xff\xfe{\0\0\xd8}\0"):
             self.assertIn("UTF-16", self.send(HEALTH, bad, "identity").json()["message"])
 
     def test_expect_continue(self) -> None:
@@ -199,7 +205,8 @@ class ClientsTest(Calls):
         for encoding in ("utf-8", "utf-16"):
             packed = gzip.compress(json.dumps(request).encode(encoding))
             self.assertEqual([self.send(VERIFY, body).status_code for body in (packed, packed[:-1])], [200, 400])
-        wait_for(lambda: not self.in_memory(*secrets), "the requests to be wiped")
+        in_iconv = json.dumps(request)[-200:-150].encode("utf-32-le")
+        wait_for(lambda: not self.in_memory(*secrets, in_iconv), "the requests to be wiped")
 
 
 class SizeTest(Calls):

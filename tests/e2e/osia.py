@@ -187,7 +187,7 @@ class Osia(Served):
         headers = {"Authorization": "Bearer " + (token or self.issuer.token()), **(headers or {})}
         if body is not None:
             body = body if isinstance(body, bytes) else json.dumps(body)
-            headers["Content-Type"] = "application/json"
+            headers.setdefault("Content-Type", "application/json")
         with self.connect() as connection:
             connection.request(method, "/v1/%s%s%s" % (path, "&" if "?" in path else "?", query), body, headers)
             return Answer(connection.getresponse())

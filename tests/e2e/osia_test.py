@@ -60,8 +60,11 @@ class OsiaTest(Osia):
     def test_encodings_of_a_body(self):
         face = [{"biometricType": "FACE", "image": base64.encodebytes(self.ada[0]).decode().replace("\n", "\r\n")}]
         text = json.dumps(self.encounter(biometricData=face))
-        for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+        for encoding in ("utf-8-sig", "utf-16"):
             self.assertEqual(self.ask("POST", "persons/ada/encounters", text.encode(encoding)).status, 200, encoding)
+        unmarked, named = text.encode("utf-16-be"), {"Content-Type": "application/json; charset=UTF-16BE"}
+        self.assertEqual(self.ask("POST", "persons/ada/encounters", unmarked, headers=named).status, 200)
+        self.assertIn("charset in Content-Type", self.ask("POST", "persons/ada/encounters", unmarked).json["message"])
         packed = self.ask("POST", "persons", gzip.compress(text.encode()), headers={"Content-Encoding": "gzip"})
         self.assertIn("send it uncompressed", packed.json["message"])
 
@@ -257,7 +260,7 @@ class PeersTest(Osia):
         self.assertEqual(done.returncode, 78)
         self.assertIn("has no signing key", done.stderr)
         self.issuer = Issuer()
-        self.write("jwks.json", json.dumps({"keys": others + self.issuer.jwks()["keys"]}))
+        self.write("jwks.json", "\ufeff" + json.dumps({"keys": others + self.issuer.jwks()["keys"]}))
         self.assertEqual(run(*self.gateway.args, "--check-config").returncode, 0)
         self.gateway.send_signal(signal.SIGHUP)
         wait_for(lambda: "osia_reloaded" in self.osia_log(), "the new keys")

@@ -112,7 +112,9 @@ class RequestsTest(Office):
         files = {
             "three.csr": (self.pem(1) + self.pem(2).strip() + self.pem(3)).encode(),
             "north/gate/4.txt": self.pem(4).replace("\n", "\r\n").replace(" CERT", " NEW CERT").encode("utf-16"),
-            "joined": self.pem(5).encode("utf-8-sig") + self.pem(6).encode("utf-16-be") + self.pem(7).encode("utf-16"),
+            "joined": self.pem(5).encode("utf-8-sig") + self.pem(6).encode("utf-8-sig"),
+            "mixed": self.pem(7).encode() + self.pem(23).encode("utf-16"),
+            "unmarked": self.pem(24).encode("utf-16-le"),
             "two.der": self.der(8) + self.der(9) + b"\n",
             "long mail": ("Dear 陳,\n" * 10000 + self.pem(10)).encode(),
             "cut.txt": (self.pem(20)[:200] + self.pem(11) + self.pem(21)[200:]).encode(),
@@ -125,12 +127,14 @@ class RequestsTest(Office):
         done = self.estate("--requests=in", status=3)
         self.assertCountEqual(done["issued"], [GATE % number for number in range(1, 13)])
         self.assertEqual([(remark["file"], remark["why"].split(":")[0]) for remark in done["remarks"]],
-                         [("in/cut.der", "request 2 of 2"), ("in/cut.txt", "request 1 of 3"), ("in/cut.txt", "request 3 of 3")])
-        self.assertEqual(done["skipped"], ["in/.empty", "in/1.key", "in/more.zip", "in/pipe"])
-        for name in ("cut.der", "cut.txt"):
+                         [("in/cut.der", "request 2 of 2"), ("in/cut.txt", "request 1 of 3"), ("in/cut.txt", "request 3 of 3"),
+                          ("in/mixed", "request 2 of 2")])
+        self.assertEqual(done["skipped"], ["in/.empty", "in/1.key", "in/more.zip", "in/pipe", "in/unmarked"])
+        for name in ("cut.der", "cut.txt", "mixed"):
             os.unlink(self.path("in/" + name))
         self.assertIn("in/more.zip: skipped", self.biomatch("cert", "estate", "out", "--config=biomatchd.yaml", "--class=gate", "--requests=in"))
         self.biomatch("cert", "sign", "pki/ca", "in/north/gate/4.txt", "four", GATE % 4)
+        self.assertIn("save it as UTF-8", self.biomatch("cert", "sign", "pki/ca", "in/unmarked", "one", GATE % 1, status=6))
         self.assertIn("has 3 requests", self.biomatch("cert", "sign", "pki/ca", "in/three.csr", "one", GATE % 1, status=6))
 
 

@@ -50,7 +50,7 @@ static int osia_ask(struct ask *ask, char *line, struct bytes body)
 	if (!status)
 		status = ask_read_query(ask, rest);
 	if (!status && ask->operation->traits & OPERATION_BODY)
-		status = ask_read_body(ask, body);
+		status = ask_read_body(ask, body, NULL);
 	return status ? status : ask->operation->run(ask);
 }
 

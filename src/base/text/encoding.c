@@ -1,54 +1,41 @@
 #include "encoding.h"
 
-#include <errno.h>
-#include <iconv.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <string.h>
+
+#include "base/unicode.h"
 
 #define ENCODING_CHUNK 8192
 
 struct encoding_input {
-	char data[ENCODING_CHUNK], *at;
-	size_t left, line;
+	uint8_t data[ENCODING_CHUNK];
+	struct bytes left;
+	size_t line;
+	bool has_begun;
 };
 
-static bool encoding_skip(struct encoding_input *in, const char *mark)
+static bool encoding_skip(struct bytes *in, const char *mark)
 {
 	const size_t len = strlen(mark);
 
-	if (in->left < len || memcmp(in->at, mark, len) != 0)
+	if (in->len < len || strncasecmp((const char *)in->data, mark, len) != 0)
 		return false;
-	in->at += len;
-	in->left -= len;
+	*in = (struct bytes){in->data + len, in->len - len};
 	return true;
 }
 
-static const char *encoding_detect(struct encoding_input *in, const char *given)
-{
-	if (encoding_skip(in, "\xef\xbb\xbf"))
-		return "UTF-8";
-	if (encoding_skip(in, "\xff\xfe") || (in->left > 1 && in->at[0] && !in->at[1]))
-		return "UTF-16LE";
-	if (encoding_skip(in, "\xfe\xff") || (in->left > 1 && !in->at[0] && in->at[1]))
-		return "UTF-16BE";
-	return given ? given : "UTF-8";
-}
-
 /* What a file is, if it is not plain text; else NULL. */
-static const char *encoding_find_obstacle(struct encoding_input in)
+static const char *encoding_find_obstacle(struct bytes in)
 {
 	static const char *const starts[] = {"<!doctype", "<html",  "<head", "<meta",
 					     "<style",    "<table", "<?xml", "mime-version:"};
 
 	if (encoding_skip(&in, "PK\x03\x04") || encoding_skip(&in, "\xd0\xcf\x11\xe0"))
 		return "a workbook or an archive, not text";
-	while (encoding_skip(&in, "\xef\xbb\xbf") || encoding_skip(&in, " ") ||
+	while (encoding_skip(&in, UNICODE_MARK) || encoding_skip(&in, " ") ||
 	       encoding_skip(&in, "\r") || encoding_skip(&in, "\n"))
 		;
 	for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
-		if (in.left >= strlen(starts[i]) &&
-		    !strncasecmp(in.at, starts[i], strlen(starts[i])))
+		if (encoding_skip(&in, starts[i]))
 			return "HTML or XML, as some programs export a workbook";
 	}
 	return NULL;
@@ -57,20 +44,19 @@ static const char *encoding_find_obstacle(struct encoding_input in)
 /* Converts what was read, up to a character that the next read completes. */
 static int encoding_convert(iconv_t converter, struct encoding_input *in, FILE *out)
 {
-	char made[4 * ENCODING_CHUNK], *end = made;
-	size_t room = sizeof(made);
-	const bool bad =
-		iconv(converter, &in->at, &in->left, &end, &room) == (size_t)-1 && errno == EILSEQ;
-	const size_t len = sizeof(made) - room;
+	uint8_t room[4 * ENCODING_CHUNK];
+	struct bytes made = {room, sizeof(room)};
+	const int error = unicode_convert(converter, &in->left, room, &made.len);
 
-	for (size_t i = 0; i < len; i++) {
-		if (!made[i])
+	if (!in->has_begun)
+		encoding_skip(&made, UNICODE_MARK);
+	in->has_begun = true;
+	for (size_t i = 0; i < made.len; i++) {
+		if (!made.data[i])
 			return BM_EINVAL;
-		in->line += made[i] == '\n';
+		in->line += made.data[i] == '\n';
 	}
-	if (bad)
-		return BM_EINVAL;
-	return fwrite(made, 1, len, out) == len ? 0 : BM_EIO;
+	return error ?: fwrite(made.data, 1, made.len, out) == made.len ? 0 : BM_EIO;
 }
 
 static int encoding_convert_all(iconv_t converter, struct encoding_input *in, FILE *from, FILE *out)
@@ -82,24 +68,33 @@ static int encoding_convert_all(iconv_t converter, struct encoding_input *in, FI
 
 		if (error)
 			return error;
-		in->at = memmove(in->data, in->at, in->left);
-		more = fread(in->data + in->left, 1, sizeof(in->data) - in->left, from);
-		in->left += more;
+		in->left.data = memmove(in->data, in->left.data, in->left.len);
+		more = fread(in->data + in->left.len, 1, sizeof(in->data) - in->left.len, from);
+		in->left.len += more;
 	} while (more);
 	if (ferror(from) || fflush(out))
 		return BM_EIO;
-	return in->left ? BM_EINVAL : 0;
+	return in->left.len ? BM_EINVAL : 0;
+}
+
+/* Returns whether a name is that of the mark's encoding, as "utf16le" is of "UTF-16". */
+static bool encoding_fits_mark(const char *name, const char *mark)
+{
+	const char *bits = mark + strlen("UTF-");
+
+	return !strncasecmp(name, "utf", 3) &&
+	       !strncmp(name + 3 + (name[3] == '-'), bits, strlen(bits));
 }
 
 int encoding_copy(FILE *in, const char *encoding, FILE *out, char message[ENCODING_MESSAGE_LEN])
 {
-	struct encoding_input input = {.at = input.data, .line = 1};
-	const char *obstacle;
+	struct encoding_input input = {.left.data = input.data, .line = 1};
+	const char *obstacle, *mark;
 	iconv_t converter;
 	int error;
 
-	input.left = fread(input.data, 1, sizeof(input.data), in);
-	obstacle = encoding_find_obstacle(input);
+	input.left.len = fread(input.data, 1, sizeof(input.data), in);
+	obstacle = encoding_find_obstacle(input.left);
 	if (obstacle) {
 		snprintf(
 			message, ENCODING_MESSAGE_LEN,
@@ -107,9 +102,16 @@ int encoding_copy(FILE *in, const char *encoding, FILE *out, char message[ENCODI
 			obstacle);
 		return BM_EINVAL;
 	}
-	encoding = encoding_detect(&input, encoding);
-	converter = iconv_open("UTF-8", encoding);
-	if ((intptr_t)converter == -1) {
+	mark = unicode_find_mark(input.left);
+	/* An import's report is in UTF-8. Read as its list was, it would get other ids. */
+	if (encoding && mark && !encoding_fits_mark(encoding, mark)) {
+		snprintf(message, ENCODING_MESSAGE_LEN,
+			 "its byte order mark says %s, and not %.32s; leave out --encoding", mark,
+			 encoding);
+		return BM_EINVAL;
+	}
+	encoding = encoding ?: mark ?: UNICODE_UTF8;
+	if (unicode_open(encoding, &converter)) {
 		snprintf(message, ENCODING_MESSAGE_LEN,
 			 "no encoding is called %.32s; 'iconv --list' has the names", encoding);
 		return BM_EINVAL;
@@ -122,6 +124,6 @@ int encoding_copy(FILE *in, const char *encoding, FILE *out, char message[ENCODI
 	else if (error)
 		snprintf(message, ENCODING_MESSAGE_LEN, "cannot be %s: %m",
 			 ferror(in) ? "read" : "copied to a temporary file");
-	iconv_close(converter);
+	unicode_close(converter);
 	return error;
 }

@@ -13,8 +13,8 @@
 #define ENCODING_MESSAGE_LEN 192
 
 /*
- * Copies a text as UTF-8, without its byte order mark. UTF-16, and UTF-8 with a mark, are
- * recognised. Any other text is in the given encoding, a name that iconv(1) knows; NULL for UTF-8.
+ * Copies a text as UTF-8, without its byte order mark. The encoding is a name that iconv(1) knows.
+ * If it is NULL, the mark names it, or else it is UTF-8.
  */
 int encoding_copy(FILE *in, const char *encoding, FILE *out,
 		  char message[ENCODING_MESSAGE_LEN]) BM_MUST_CHECK;

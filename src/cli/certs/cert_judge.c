@@ -131,7 +131,8 @@ const struct failure *cert_judge_request(X509_REQ *request)
 {
 	static const struct failure none = {
 		.message = "is not a certificate request in PEM or DER",
-		.hint = "make one on the device, with 'biomatch cert request' or 'openssl req'"};
+		.hint = "make one on the device, with 'biomatch cert request' or 'openssl req', "
+			"and save it as UTF-8"};
 	static const struct failure damaged = {.message = "its signature is not valid",
 					       .hint = "copy it from the device again"};
 	EVP_PKEY *key = request ? X509_REQ_get0_pubkey(request) : NULL;

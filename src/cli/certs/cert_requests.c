@@ -1,5 +1,6 @@
 #include "cert_requests.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <openssl/err.h>
 #include <stdbool.h>
@@ -7,6 +8,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/unicode.h"
 
 /* This is enough for several thousand requests in UTF-16. */
 #define REQUESTS_MAX_BYTES ((size_t)16 << 20)
@@ -30,17 +32,18 @@ static int cert_requests_add(struct cert_requests *all, X509_REQ *request)
 	return 0;
 }
 
-/*
- * Keeps only the visible characters of ASCII, which are all that PEM needs. This removes line ends,
- * byte order marks and the zeros of UTF-16, also if files of several encodings were joined.
- */
-static void cert_requests_squeeze(struct bytes in, char *to)
+/* Removes spaces and line ends, which editors and mail change. Returns NULL without memory. */
+static char *cert_requests_squeeze(struct bytes in)
 {
-	for (size_t i = 0; i < in.len; i++) {
-		if (in.data[i] > ' ' && in.data[i] <= '~')
+	char *text = malloc(in.len + 1), *to = text;
+
+	for (size_t i = 0; text && i < in.len; i++) {
+		if (!isspace(in.data[i]))
 			*to++ = (char)in.data[i];
 	}
-	*to = '\0';
+	if (text)
+		*to = '\0';
+	return text;
 }
 
 /* Adds the request whose base64 lies between the next two rows of dashes. */
@@ -89,24 +92,38 @@ static int cert_requests_parse_pem(struct cert_requests *all, const char *text)
 	return error;
 }
 
-/* Overwrites the data, and one byte more. */
-static int cert_requests_parse(struct cert_requests *all, uint8_t *data, size_t len)
+static int cert_requests_parse(struct cert_requests *all, const uint8_t *data, size_t len)
 {
-	const uint8_t *at = data, *rest = data, *end = data + len;
+	const uint8_t *at = data, *end = data + len;
+	struct bytes rest = {data, len};
+	struct unicode_text text;
 	X509_REQ *request;
+	bool has_unread;
 	size_t in_der;
+	char *pem;
 	int error;
 
 	while ((request = d2i_X509_REQ(NULL, &at, end - at))) {
 		if (cert_requests_add(all, request))
 			return BM_ENOMEM;
-		rest = at;
+		rest = (struct bytes){at, (size_t)(end - at)};
 	}
 	in_der = all->n;
-	cert_requests_squeeze((struct bytes){rest, (size_t)(end - rest)}, (char *)data);
-	error = cert_requests_parse_pem(all, (const char *)data);
-	/* Unreadable bytes behind a request in DER may be a further request. */
-	return !error && in_der && all->n == in_der && *data ? cert_requests_add(all, NULL) : error;
+	error = unicode_text_init(&text, rest, NULL);
+	if (error)
+		return error == BM_EINVAL ? cert_requests_add(all, NULL) : error;
+	pem = cert_requests_squeeze(text.utf8);
+	error = pem ? cert_requests_parse_pem(all, pem) : BM_ENOMEM;
+	/* Bytes behind DER, or files of two encodings that were joined, may hide a further request.
+	 */
+	has_unread = (in_der && all->n == in_der && pem && *pem) ||
+		     (text.copy ? memmem(rest.data, rest.len, "REQUEST", strlen("REQUEST"))
+				: memchr(rest.data, 0, rest.len));
+	if (!error && all->n && has_unread)
+		error = cert_requests_add(all, NULL);
+	bytes_discard(pem, text.utf8.len);
+	unicode_text_deinit(&text);
+	return error;
 }
 
 /* The file may be a pipe, or a private key that is stored beside the requests. */

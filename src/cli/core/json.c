@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/unicode.h"
 #include "cli/cli.h"
 #include "net/wire/wire.h"
 
@@ -146,16 +147,6 @@ json_t *message_json(const ProtobufCMessage *message)
 	return object;
 }
 
-/* A character of two or three bytes. */
-static unsigned json_code_point(const char *text, size_t len)
-{
-	unsigned code = (unsigned char)text[0] & (len == 2 ? 0x1f : 0x0f);
-
-	for (size_t i = 1; i < len; i++)
-		code = code << 6 | ((unsigned char)text[i] & 0x3f);
-	return code;
-}
-
 int json_print(const json_t *root, size_t flags)
 {
 	char *text = root ? json_dumps(root, JSON_INDENT(2) | flags) : NULL;
@@ -163,11 +154,12 @@ int json_print(const json_t *root, size_t flags)
 	if (!text)
 		return EXIT_LOCAL;
 	for (const char *p = text; *p;) {
-		size_t control = text_control(p);
+		const size_t control = text_control(p);
+		uint32_t code;
 
 		/* Those of one byte are escaped already, or are the lines of the text. */
-		if (control > 1)
-			printf("\\u%04x", json_code_point(p, control));
+		if (control > 1 && unicode_read((struct bytes){(const uint8_t *)p, control}, &code))
+			printf("\\u%04x", code);
 		else
 			putchar(*p);
 		p += control ? control : 1;

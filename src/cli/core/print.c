@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <uniwidth.h>
 
 #include "base/bytes.h"
 #include "base/text/spelling.h"
+#include "base/unicode.h"
 #include "cli/cli.h"
 
 #define TABLE_COLUMNS_MAX 32
@@ -22,22 +24,11 @@ struct table {
 
 size_t text_control(const char *text)
 {
-	const unsigned char *c = (const unsigned char *)text;
+	uint32_t code;
+	const size_t len =
+		unicode_read((struct bytes){(const uint8_t *)text, strnlen(text, 4)}, &code);
 
-	if (c[0] < 0x20 || c[0] == 0x7f)
-		return 1;
-	/* The C1 controls, U+0080 to U+009F. */
-	if (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0)
-		return 2;
-	/* What changes the direction or the line of what follows: U+061C, U+200E, U+200F, */
-	if (c[0] == 0xd8 && c[1] == 0x9c)
-		return 2;
-	if (c[0] != 0xe2)
-		return 0;
-	/* U+2028 to U+202E and U+2066 to U+2069. */
-	if (c[1] == 0x80 && (c[2] == 0x8e || c[2] == 0x8f || (c[2] >= 0xa8 && c[2] <= 0xae)))
-		return 3;
-	return c[1] == 0x81 && c[2] >= 0xa6 && c[2] <= 0xa9 ? 3 : 0;
+	return unicode_is_control(code) ? len : 0;
 }
 
 void text_clean(const char *text, char *out, size_t room)
@@ -74,17 +65,10 @@ const char *text_id(const char *id, char out[TEXT_ID_LEN])
 	return out;
 }
 
-/* Columns of a terminal: East Asian characters, U+3000 to U+DFFF, need two. */
+/* Returns the columns that a text takes on a terminal. */
 static size_t print_text_width(const char *text)
 {
-	size_t n = 0;
-
-	for (; *text; text++) {
-		unsigned char c = (unsigned char)*text;
-
-		n += ((c & 0xc0) != 0x80) + (c >= 0xe3 && c <= 0xed);
-	}
-	return n;
+	return (size_t)u8_strwidth((const uint8_t *)text, UNICODE_UTF8);
 }
 
 struct table *table_new(size_t columns)

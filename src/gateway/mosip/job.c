@@ -80,7 +80,7 @@ enum failure job_read(struct job *job, struct bytes text)
 
 	job->kind = JOB_KINDS;
 	job->reference_id = job->reference_url = "";
-	job->request = endpoint_read_json(text, NULL);
+	job->request = endpoint_read_json(text, NULL, NULL);
 	if (!json_is_object(job->request))
 		return FAILURE_STRUCTURE;
 	job->id = job_text(job, "id");

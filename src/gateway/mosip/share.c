@@ -187,7 +187,7 @@ static enum failure share_send(struct share *share, const char *url, const char 
 /* The data share answers what it refuses with status 200, too, and a list of errors. */
 static enum failure share_read_errors(const struct share *share, bool *wants_login)
 {
-	json_t *answer = endpoint_read_json((struct bytes){share->data, share->len}, NULL);
+	json_t *answer = endpoint_read_json((struct bytes){share->data, share->len}, NULL, NULL);
 	const json_t *first = json_array_get(json_object_get(answer, "errors"), 0);
 	const char *code = json_string_value(json_object_get(first, "errorCode"));
 	bool is_gone = code && !strcmp(code, "DAT-SER-006");

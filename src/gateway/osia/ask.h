@@ -113,7 +113,7 @@ int ask_decode(struct ask *ask, const char *part, size_t len, const char **out);
 /* Reads the parameters of a query, or NULL. */
 int ask_read_query(struct ask *ask, const char *query);
 /* Reads a JSON document of a bounded number of values. */
-int ask_read_body(struct ask *ask, struct bytes body);
+int ask_read_body(struct ask *ask, struct bytes body, const char *charset);
 /* Memory of the arena, or NULL. */
 void *ask_alloc(struct ask *ask, size_t size);
 /* Refuses an object with `encryption`, or with `integrity` unless data.other is "ignore". */

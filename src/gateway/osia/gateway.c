@@ -159,7 +159,7 @@ static void gateway_run(void *ctx, void *state, struct batch_item *item)
 	(void)ctx;
 	ask->client = state;
 	if (ask->operation->traits & OPERATION_BODY)
-		status = ask_read_body(ask, ask->http->body);
+		status = ask_read_body(ask, ask->http->body, ask->http->charset);
 	if (!status && *ask->values.callback)
 		status = gateway_promise(ask);
 	if (!status)

@@ -21,6 +21,7 @@
 #include "base/listen.h"
 #include "base/log.h"
 #include "base/tlsconf.h"
+#include "base/unicode.h"
 #include "identity.h"
 
 #define MAX_HEAD (16 * 1024)
@@ -342,6 +343,7 @@ static void http_arrived(struct evhttp_request *event, void *ctx)
 		.query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(event)),
 		.authorization = http_header(event, "Authorization"),
 		.accept = http_header(event, "Accept"),
+		.charset = unicode_find_charset(bytes_of_text(http_header(event, "Content-Type"))),
 		.body = {data, len},
 	};
 	if (http_is_preflight(event))

@@ -26,6 +26,7 @@ struct http_request {
 	const char *method;
 	const char *path, *query;           /* percent-encoded; query is NULL without a "?" */
 	const char *authorization, *accept; /* "" where there is no such header */
+	const char *charset;                /* of the body, from unicode_find_charset */
 	struct bytes body;
 };
 

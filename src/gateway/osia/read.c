@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ask.h"
+#include "base/unicode.h"
 #include "gateway/endpoint.h"
 
 static int read_keep(struct ask *ask, const char *text, const char **out)
@@ -92,15 +93,20 @@ static int read_refuse_syntax(struct ask *ask, const json_error_t *where)
 	return status ? status : ask_invalid(ask, message);
 }
 
-int ask_read_body(struct ask *ask, struct bytes body)
+int ask_read_body(struct ask *ask, struct bytes body, const char *charset)
 {
 	json_error_t where = {0};
 
-	if (!body.len && ask->operation->traits & OPERATION_BODY_OPTIONAL)
+	if (!body.len && ask->operation->traits & OPERATION_BODY_OPTIONAL) {
 		body = bytes_of_text("{}");
+		charset = NULL;
+	}
 	if (body.len >= 2 && !memcmp(body.data, "\x1f\x8b", 2))
 		return ask_invalid(ask, "the body is compressed with gzip; send it uncompressed");
-	ask->body = endpoint_read_json(body, &where);
+	ask->body = endpoint_read_json(body, charset, &where);
+	if (!ask->body && !charset && !unicode_find_mark(body) && body.len &&
+	    memchr(body.data, 0, body.len))
+		return ask_invalid(ask, "the body is not UTF-8; " UNICODE_JSON_ADVICE);
 	if (!ask->body && where.line > 0)
 		return read_refuse_syntax(ask, &where);
 	if (!ask->body)

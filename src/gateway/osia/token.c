@@ -1,6 +1,7 @@
 #include "token.h"
 
 #include <cjose/cjose.h>
+#include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,9 +9,12 @@
 #include <strings.h>
 
 #include "base/bytes.h"
+#include "base/file.h"
 #include "base/log.h"
+#include "gateway/endpoint.h"
 
-#define MAX_KEYS 32
+#define MAX_KEYS      32
+#define MAX_KEYS_FILE (1 << 20)
 /* By how much this clock and the issuer's may differ. */
 #define LEEWAY_S   30
 #define RSA_BITS   2048
@@ -85,12 +89,21 @@ static int token_add_key(struct token_keys *keys, const json_t *from, const char
 
 static int token_read_keys(struct token_keys *keys, const char *path, char message[256])
 {
-	json_error_t where;
-	json_t *set = json_load_file(path, JSON_REJECT_DUPLICATES, &where);
-	const json_t *list = json_object_get(set, "keys");
-	size_t n = json_array_size(list);
-	int error = 0;
+	json_error_t where = {.text = "is not JSON, or has too many values"};
+	uint8_t *data;
+	size_t len;
+	int error = file_read(path, MAX_KEYS_FILE, &data, &len);
 
+	if (error)
+		return token_fail(path,
+				  error == BM_EINVAL ? "is larger than 1 MiB" : strerror(errno),
+				  message);
+
+	json_t *set = endpoint_read_json((struct bytes){data, len}, NULL, &where);
+	const json_t *list = json_object_get(set, "keys");
+	const size_t n = json_array_size(list);
+
+	free(data);
 	if (!set)
 		error = token_fail(path, where.text, message);
 	for (size_t i = 0; !error && i < n; i++)

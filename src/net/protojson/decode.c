@@ -4,7 +4,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/unicode.h"
 #include "tokens.h"
 #include "values.h"
 
@@ -384,9 +383,8 @@ static int decode_message(struct decoder *d, const ProtobufCMessageDescriptor *t
 	return error;
 }
 
-static int decode_utf8(const ProtobufCMessageDescriptor *type, struct arena *arena,
-		       ProtobufCBinaryData text, ProtobufCMessage **out,
-		       struct protojson_fault *fault)
+int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
+		   ProtobufCBinaryData text, ProtobufCMessage **out, struct protojson_fault *fault)
 {
 	struct decoder d = {.tokens = {text.data, text.data + text.len},
 			    .text = text.data,
@@ -395,29 +393,11 @@ static int decode_utf8(const ProtobufCMessageDescriptor *type, struct arena *are
 	ProtobufCMessage *message = NULL;
 	int error;
 
+	*fault->path = *fault->cause = '\0';
 	error = decode_message(&d, type, &message);
 	if (!error && tokens_peek(&d.tokens) >= 0)
 		error = decode_fail_syntax(&d, "expected nothing after the object");
 	if (!error)
 		*out = message;
-	return error;
-}
-
-int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
-		   ProtobufCBinaryData text, ProtobufCMessage **out, struct protojson_fault *fault)
-{
-	struct unicode_text unicode;
-	int error = unicode_text_init(&unicode, (struct bytes){text.data, text.len});
-
-	*fault->path = *fault->cause = '\0';
-	if (error == BM_EINVAL)
-		return decode_fail(&(struct decoder){.fault = fault},
-				   "the JSON begins as UTF-16, but is malformed; send it as UTF-8");
-	if (error)
-		return error;
-	text.data = unicode.copy ? unicode.copy : text.data + (text.len - unicode.utf8.len);
-	text.len = unicode.utf8.len;
-	error = decode_utf8(type, arena, text, out, fault);
-	unicode_text_deinit(&unicode);
 	return error;
 }

@@ -21,7 +21,7 @@ struct protojson_fault {
 	char cause[288];
 };
 
-/* Reads a JSON text into the arena, as wire_unpack reads protobuf. The text is overwritten. */
+/* Reads JSON in UTF-8 into the arena, as wire_unpack reads protobuf. The text is overwritten. */
 int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
 		   ProtobufCBinaryData text, ProtobufCMessage **out,
 		   struct protojson_fault *fault) BM_MUST_CHECK;

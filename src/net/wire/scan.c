@@ -1,42 +1,18 @@
 #include <stdbool.h>
 
 #include "base/protobuf.h"
+#include "base/unicode.h"
 #include "wire.h"
-
-/* The bytes that follow a lead byte, and the range of the first of them (RFC 3629). */
-static unsigned utf8_follow(uint8_t lead, uint8_t *low, uint8_t *high)
-{
-	*low = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
-	*high = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
-	if (lead >= 0xc2 && lead <= 0xdf)
-		return 1;
-	if (lead >= 0xe0 && lead <= 0xef)
-		return 2;
-	return lead >= 0xf0 && lead <= 0xf4 ? 3 : 0;
-}
 
 /* Text is UTF-8 without surrogates, overlong forms and NUL, which would end it in C. */
 bool wire_text_is_valid(struct bytes s)
 {
-	for (size_t i = 0; i < s.len;) {
-		uint8_t low, high;
-		unsigned follow;
+	for (size_t i = 0, len; i < s.len; i += len) {
+		uint32_t code = s.data[i];
 
-		if (s.data[i] < 0x80) {
-			if (!s.data[i++])
-				return false;
-			continue;
-		}
-		follow = utf8_follow(s.data[i], &low, &high);
-		if (!follow || follow >= s.len - i)
+		len = code < 0x80 ? 1 : unicode_read((struct bytes){s.data + i, s.len - i}, &code);
+		if (!len || !code)
 			return false;
-		if (s.data[i + 1] < low || s.data[i + 1] > high)
-			return false;
-		for (unsigned k = 2; k <= follow; k++) {
-			if ((s.data[i + k] & 0xc0) != 0x80)
-				return false;
-		}
-		i += follow + 1;
 	}
 	return true;
 }

@@ -26,7 +26,8 @@ struct call_client {
 	const char *impersonal;     /* static: why the certificate is not personal; or NULL */
 	char version[VERSION_SIZE]; /* see struct service_peer */
 	int64_t opened_ns, deadline_ns;
-	size_t json_limit; /* see struct service_peer */
+	size_t json_limit;   /* see struct service_peer */
+	const char *charset; /* see there, too */
 };
 
 /* The most galleries that one request may name. */

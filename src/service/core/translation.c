@@ -1,7 +1,10 @@
 #include "translation.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/unicode.h"
 #include "net/protojson/protojson.h"
 
 /* The reply of a decision is smaller. */
@@ -30,13 +33,34 @@ static int translation_pack_body(struct call_request *request)
 	return error;
 }
 
+static int translation_read_json(struct service_call *call, ProtobufCMessage **out,
+				 struct protojson_fault *fault)
+{
+	const struct bytes body = {call->request.body, call->request.body_len};
+	struct unicode_text text;
+	int error = unicode_text_init(&text, body, call->client.charset);
+
+	/* JSON has no NUL, but one of its first two bytes is a NUL in UTF-16 and UTF-32. */
+	if (error == BM_EINVAL || (!error && text.utf8.len > 1 && memchr(text.utf8.data, 0, 2))) {
+		snprintf(fault->cause, sizeof(fault->cause), UNICODE_JSON_ADVICE);
+		error = BM_EPROTO;
+	}
+	if (!error)
+		error = protojson_read(
+			call->rpc->request, &call->arena,
+			(ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t)text.utf8.data,
+					      .len = text.utf8.len},
+			out, fault);
+	unicode_text_deinit(&text);
+	return error;
+}
+
 int translation_read_request(struct service_call *call)
 {
 	struct call_request *request = &call->request;
-	const ProtobufCBinaryData text = {.data = request->body, .len = request->body_len};
-	struct protojson_fault fault;
+	struct protojson_fault fault = {0};
 	ProtobufCMessage *message;
-	const int error = protojson_read(call->rpc->request, &call->arena, text, &message, &fault);
+	const int error = translation_read_json(call, &message, &fault);
 
 	if (error) {
 		call->error = (struct wire_error){.code = error,

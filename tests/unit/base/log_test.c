@@ -88,11 +88,12 @@ static void test_hostile_values(void **state)
 
 	(void)state;
 	capture_begin(&c);
-	log_info("seen", "a=%s b=%s", "x\"} {\"level\":\"error\"\n\t\\\x01\x7f\xc3\xa4 y=z", "end");
+	log_info("seen", "a=%s b=%s",
+		 "x\"} {\"level\":\"error\"\n\t\\\x01\x7f\xc2\x9b\u2028\xc3 Zoë 陳𠮷 y=z", "end");
 	assert_string_equal(after_time(capture_end(&c)),
 			    "\"level\":\"info\",\"event\":\"seen\",\"a\":\"x\\\"} "
 			    "{\\\"level\\\":\\\"error\\\"\\u000a\\u0009\\\\\\u0001\\u007f"
-			    "\\u00c3\\u00a4 y=z\",\"b\":\"end\"}\n");
+			    "\\u009b\\u2028\\ufffd Zoë 陳𠮷 y=z\",\"b\":\"end\"}\n");
 }
 
 /* The bytes that part fields inside the formatter are bytes like others in a value. */

@@ -68,6 +68,15 @@ static void test_dialects(void **state)
 	other.encoding = "windows-1252";
 	other.header_optional = true;
 	assert_string_equal(ROWS(&other, "\xfc,b\nc;d,e\n"), "1<ü><b>2<c;d><e>");
+	assert_non_null(strstr(ROWS(&other, "\ufeffü,b\n"), "leave out --encoding"));
+	other.encoding = "utf-16le";
+	assert_string_equal(rows_of(&other, (const char *)wide, sizeof(wide) - 2), "2<九><b>");
+	assert_string_equal(rows_of(&other, (const char *)(wide + 1), sizeof(wide) - 4),
+			    "2<九><b>");
+	assert_non_null(strstr(rows_of(&format, (const char *)(wide + 1), sizeof(wide) - 4),
+			       "not in the encoding UTF-8"));
+	other.encoding = "utf-32";
+	assert_string_equal(rows_of(&other, (const char *)U"\ufeff九,b", 16), "1<九><b>");
 }
 
 static void test_refusals(void **state)
