@@ -224,30 +224,64 @@ static bool date_read_zone(const char *p, long *offset_s)
 	return p && !*p;
 }
 
-enum date_fault date_parse(const char *text, enum date_order order, int64_t *seconds)
+/* A date with its time of day, if it has one. */
+struct date_reading {
+	struct tm tm;
+	long offset_s;
+	bool has_clock, has_zone;
+};
+
+static enum date_fault date_read(const char *text, enum date_order order, struct date_reading *out)
 {
 	struct date_parts d = {0};
 	enum date_fault fault;
-	struct tm tm;
-	long offset_s;
-	bool timed;
 
 	if (!date_split(text, &d))
 		return DATE_MALFORMED;
-	fault = date_read_day(&d, order, &tm);
+	fault = date_read_day(&d, order, &out->tm);
 	if (fault)
 		return fault;
-	timed = *d.time;
-	if ((timed && !date_read_clock(&d.time, d.compact, &tm)) ||
-	    !date_read_zone(d.time, &offset_s))
+	out->has_clock = *d.time;
+	if ((out->has_clock && !date_read_clock(&d.time, d.compact, &out->tm)) ||
+	    !date_read_zone(d.time, &out->offset_s))
 		return DATE_MALFORMED;
-	tm.tm_isdst = -1;
-	/* Spreadsheets and databases add 00:00 to a day. */
-	if (!*d.time && (tm.tm_hour || tm.tm_min || tm.tm_sec))
-		*seconds = mktime(&tm);
-	else
-		*seconds = timegm(&tm) - offset_s;
+	out->has_zone = *d.time;
+	out->tm.tm_isdst = -1;
 	return DATE_GOOD;
+}
+
+static bool date_is_midnight(const struct date_reading *d)
+{
+	return !d->tm.tm_hour && !d->tm.tm_min && !d->tm.tm_sec;
+}
+
+bool date_has_time(const char *text)
+{
+	struct date_reading d = {0};
+
+	/* The order of day and month does not change the time. */
+	return (!date_read(text, DATE_DAY_FIRST, &d) || !date_read(text, DATE_MONTH_FIRST, &d)) &&
+	       !date_is_midnight(&d);
+}
+
+enum date_fault date_parse_cell(const char *text, enum date_order order, bool is_among_days,
+				int64_t *seconds)
+{
+	struct date_reading d = {0};
+	const enum date_fault fault = date_read(text, order, &d);
+
+	if (fault)
+		return fault;
+	if (d.has_clock && !d.has_zone && !(is_among_days && date_is_midnight(&d)))
+		*seconds = mktime(&d.tm);
+	else
+		*seconds = timegm(&d.tm) - d.offset_s;
+	return DATE_GOOD;
+}
+
+enum date_fault date_parse(const char *text, enum date_order order, int64_t *seconds)
+{
+	return date_parse_cell(text, order, false, seconds);
 }
 
 bool date_is_filler(int64_t seconds)

@@ -39,8 +39,6 @@ static void test_forms(void **state)
 					   "31JAN2026",
 					   "2026年1月31日",
 					   "2026. 1. 31.",
-					   "2026-01-31 00:00:00",
-					   "1/31/2026 12:00 AM",
 					   "2026:01:31 08:00:00",
 					   "2026-01-30T19:00:00.000-05:00",
 					   "1/30/2026 11:00 PM GMT-01",
@@ -57,6 +55,25 @@ static void test_forms(void **state)
 	for (size_t i = 0; i < sizeof(days) / sizeof(days[0]); i++)
 		assert_int_equal(parsed(days[i], DATE_UNKNOWN), DAY);
 	assert_int_equal(parsed("01.02.2026", DATE_UNKNOWN), DAY + 86400);
+}
+
+static void test_midnight(void **state)
+{
+	static const char *const texts[] = {"2026-01-31 00:00:00", "1/31/2026 12:00 AM",
+					    "31.01.2026 0:00", "202601310000"};
+	int64_t seconds;
+
+	(void)state;
+	assert_int_equal(setenv("TZ", "HKT-8", 1), 0);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		assert_int_equal(parsed(texts[i], DATE_UNKNOWN), DAY - 8 * 3600);
+		assert_false(date_has_time(texts[i]));
+		assert_int_equal(date_parse_cell(texts[i], DATE_UNKNOWN, true, &seconds),
+				 DATE_GOOD);
+		assert_int_equal(seconds, DAY);
+	}
+	assert_true(date_has_time("01/02/2026 00:01") && date_has_time("1/31/2026 12:00 PM"));
+	assert_false(date_has_time("2026-01-31") || date_has_time("noon"));
 }
 
 static void test_faults(void **state)
@@ -115,6 +132,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_forms),
+		cmocka_unit_test(test_midnight),
 		cmocka_unit_test(test_faults),
 		cmocka_unit_test(test_random_days),
 	};
