@@ -62,6 +62,7 @@ struct options {
 	struct list types, sites, subjects, images, operations, outcomes, columns, signers, lists;
 	char *endpoint, *officer, *staff_id, *note, *month;
 	const char *gallery, *expected, *dates, *encoding;
+	bool ids_as_listed;
 	const char *list, *signer; /* the first of lists and of signers */
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
 	struct list opened_for;
@@ -91,7 +92,7 @@ struct options {
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
 	struct list zones;
-	const char *camera_ca, *area, *aspect;
+	const char *camera_ca, *area, *aspect, *check_settings;
 	uint32_t max_age_ms, open_timeout_ms;
 	unsigned fps;
 	bool sightings, ignore_timestamps;

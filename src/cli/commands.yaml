@@ -93,6 +93,9 @@ options:
   area:
     value: AREA
     help: Look only at X,Y,WIDTH,HEIGHT, in pixels; a fifth number is the least width of a face
+  check-settings:
+    value: FILE
+    help: Do not start if systemd would drop or misread a line of this file of settings
   aspect:
     value: W:H
     help: Stretch a squeezed picture to this shape, as in 16:9 [what the stream announces]
@@ -171,7 +174,9 @@ options:
     help: "dmy or mdy: whether 01/02/2026 in the list has the day or the month first [as its other dates show]"
   encoding:
     value: NAME
-    help: Of a list that is neither UTF-8 nor UTF-16, as in windows-1252 or big5-hkscs
+    help: The list's encoding, as in windows-1252, big5-hkscs or utf-16le [by its byte order mark, or UTF-8]
+  ids-as-listed:
+    help: Accept ids that look as if a spreadsheet had changed them, as 123 for the file 000123.jpg
   jobs:
     value: N
     max: 64
@@ -518,6 +523,7 @@ commands:
       - column
       - dates
       - encoding
+      - ids-as-listed
       - dry-run: Name the rows and files that need attention, and store nothing (folder only)
       - enrol-erased
       - report
@@ -629,6 +635,7 @@ commands:
       - list: A table with further subjects in a column, such as a carrier's manifest; repeatable
       - column=subject=HEADING: The table's heading for the subjects
       - encoding
+      - ids-as-listed
       - replace
       - dry-run: Print the summary, and change nothing
       - request-id
@@ -641,9 +648,9 @@ commands:
       erased at its time. The purpose needs the operation `expect`.
 
       A table is read and checked like the list of `enrol`; a single column needs no header. The exit status is 4 if
-      rows were refused, and 3 if the table, or the whole list, names nobody who is enrolled. In both cases `--replace`
-      changes nothing if it would take somebody off the list. If cells are shifted or rows are joined, nothing is
-      changed, and the exit status is 6.
+      rows were refused. It is 3 if a row ends before the subject's column, or if the table, or the whole list, names
+      nobody who is enrolled. In both cases `--replace` changes nothing if it would take somebody off the list. If cells
+      are shifted or rows are joined, nothing is changed, and the exit status is 6.
 
   expected:
     summary: List the lists of expected travellers
@@ -690,7 +697,7 @@ commands:
     usage: "[CAMERA [COMMAND]]"
     summary: Open a door for the people whom its camera recognises
     run: run_door
-    arguments: [0, 2]
+    arguments: [0, 32] # run_door refuses more than two, after it has looked for a comment in the settings
     options:
       - gallery: The gallery to search [the purpose's only one]
       - expected
@@ -703,6 +710,7 @@ commands:
       - open-timeout
       - sightings
       - camera-ca
+      - check-settings
     examples:
       - door rtsp://camera.example/main 'curl -f http://relay.example/open'
       - door /dev/video0 ./unlock --area=0,0,640,480,90
@@ -1833,6 +1841,7 @@ commands:
       - column: The list's heading for a column, as in capture=LiveImage; repeatable
       - dates
       - encoding
+      - ids-as-listed
       - jobs: Pairs that are played at a time [two for each core]
     examples:
       - evaluate pairs.csv --policy=hongkong --purpose=departure

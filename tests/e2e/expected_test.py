@@ -203,6 +203,8 @@ class ExpectedTest(Lanes):
                 (6, "ID,HKID\n1,ada\n", "--column='subject=HKID'"),
                 (3, "Ref,Name,Document No\nQX7R2B,ADA,ada\n", "Ref as subject"),
                 (4, "subject\ns1\n#N/A\n1.10105E+17\n", "row 4: a spreadsheet has rounded"),
+                (3, "seat,subject\n1A,s1\n1B\n", "row 3: the row ends before the subject's column"),
+                (4, "subject\ns1\nM?ller\n", "has lost characters"),
                 (4, "subject\nnan\n", 'row 2: "nan" stands for a missing subject')):
             for options in (["--replace"], ["--replace", "--dry-run"]):
                 self.assertIn(line, table(text, *options, status=status))
@@ -215,6 +217,11 @@ class ExpectedTest(Lanes):
                          (True, 4, [(3, "SUBJECT_INVALID")]))
         self.assertRegex(table("seat,subject\n1A,s1\n\nsubject,rank\nada,captain\n", "--replace"), "subjects +2, .*\ntaken off +2\n")
         self.assertEqual(self.among(expected_list="CX251").decision, MATCH)
+        table("seat,subject\n1A,s1\n1B,\n\nCrew\nrank,subject\ncaptain,ada\n")
+        for status, first, appended in ((3, "seat,subject\r\n1A,s1\r\n", "1B,s0\r\n1C,s2\r\n"), (4, "subject\r\ns1\r\n", "s0\r\ns2\r\n")):
+            with open(self.path("manifest.csv"), "wb") as file:
+                file.write(first.encode("utf-16") + appended.encode())
+            self.assertIn("encoding", self.biomatch("expect", "CX251", "--list=manifest.csv", "--purpose=manifests", status=status))
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/air"), "biomatch://example/air/carrier/1")
         self.write("manifest.csv", "Ref,Document No\nQX7R2B,ada\n")
         for status, options in ((0, ["--column=subject=Document No"]), (3, [])):

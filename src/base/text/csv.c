@@ -19,6 +19,7 @@
 
 struct csv_record {
 	size_t n, len;
+	size_t width; /* with the empty cells at its end */
 	bool swallows;
 	char *cells[CSV_MAX_CELLS];
 	char text[CSV_ROW_BYTES];
@@ -154,6 +155,7 @@ static int csv_read_record(struct csv *csv, struct csv_record *r)
 	} while (!error && end == csv->separator);
 	if (end == '\r')
 		csv_take(csv, '\n');
+	r->width = r->n;
 	while (r->n && !*r->cells[r->n - 1])
 		r->n--;
 	return ferror(csv->file) ? csv_fail(csv, BM_EIO, "cannot be read: %m") : error;
@@ -446,6 +448,7 @@ static void csv_make_row(struct csv *csv, struct csv_row *row)
 		const int at = c < csv->format->n ? csv->current.at[c] : -1;
 
 		row->cells[c] = at >= 0 && at < (int)r->n ? r->cells[at] : "";
+		row->is_cut |= at >= (int)r->width && csv->format->columns[c].required;
 		if (*row->cells[c] && csv->format->columns[c].required) {
 			filled = true;
 			numbered |= csv_shape_has_digit(row->cells[c]);
@@ -464,6 +467,7 @@ static void csv_make_row(struct csv *csv, struct csv_row *row)
 int csv_each(struct csv *csv, int (*visit)(void *ctx, const struct csv_row *row), void *ctx)
 {
 	int error = csv_seek(csv, csv->start, csv->header_row);
+	bool is_first = false;
 
 	csv->current = csv->first;
 	csv->is_foreign = csv->after_gap = false;
@@ -473,9 +477,15 @@ int csv_each(struct csv *csv, int (*visit)(void *ctx, const struct csv_row *row)
 
 		error = csv_read_record(csv, &csv->record);
 		csv->after_gap |= !csv->record.n;
-		if (error || !csv->record.n || csv_follow_header(csv))
+		if (error || !csv->record.n)
 			continue;
+		if (csv_follow_header(csv)) {
+			is_first = true;
+			continue;
+		}
 		csv_make_row(csv, &row);
+		row.is_first = is_first;
+		is_first = false;
 		error = visit(ctx, &row);
 	}
 	return error;

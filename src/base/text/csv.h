@@ -49,6 +49,8 @@ struct csv_row {
 	size_t number;                     /* as a spreadsheet shows it */
 	const char *cells[CSV_MAX_WANTED]; /* of the format's columns; "" for none */
 	enum csv_fault fault;
+	bool is_cut;   /* it ends before a required column, without the separators of empty cells */
+	bool is_first; /* behind the header of a further table */
 };
 
 struct csv;

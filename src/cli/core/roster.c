@@ -10,6 +10,7 @@
 #include "base/text/spelling.h"
 #include "headings.h"
 #include "subject_cell.h"
+#include "subject_damage.h"
 
 /* Numbers up to here may count rows, even if some rows were taken out. */
 #define ROSTER_MAX_ROW_NUMBER 99999
@@ -88,6 +89,8 @@ struct roster {
 	size_t subjects, numbers, small, successors;
 	uint64_t last_number;
 	bool has_one; /* a subject is 1 */
+	struct subject_damage damage;
+	bool has_times[ROSTER_PAIR_COLUMNS]; /* a date of the column has another time than 00:00 */
 	char message[CSV_MESSAGE_LEN];
 };
 
@@ -175,18 +178,32 @@ static void roster_survey_subject(struct roster *roster, const char *subject)
 	roster->last_number = number;
 }
 
+/* The captures of a list of pairs are named after events, and not after people. */
+static const char *roster_path_of_subject(const struct roster *roster, const char *const *cells)
+{
+	return roster->of_pairs ? "" : cells[ROSTER_FILE];
+}
+
 static int roster_survey(void *ctx, const struct csv_row *row)
 {
 	struct roster *roster = ctx;
-	const enum date_order order = date_order_of(row->cells[ROSTER_CAPTURED]) |
-				      date_order_of(row->cells[ROSTER_EXPIRES]) |
-				      date_order_of(row->cells[ROSTER_ISSUED]) |
-				      date_order_of(row->cells[ROSTER_BORN]);
+	static const enum roster_column dated[] = {ROSTER_CAPTURED, ROSTER_EXPIRES, ROSTER_ISSUED,
+						   ROSTER_BORN};
+	enum date_order order = DATE_UNKNOWN;
 
 	roster->rows++;
 	if (row->fault)
 		return 0;
+	for (size_t i = 0; i < sizeof(dated) / sizeof(dated[0]); i++) {
+		const char *cell = row->cells[dated[i]];
+
+		order |= date_order_of(cell);
+		roster->has_times[dated[i]] =
+			roster->has_times[dated[i]] || (*cell && date_has_time(cell));
+	}
 	roster_survey_subject(roster, row->cells[ROSTER_SUBJECT]);
+	subject_damage_survey(&roster->damage, row->cells[ROSTER_SUBJECT],
+			      roster_path_of_subject(roster, row->cells));
 	if (roster->options->dates || order == DATE_UNKNOWN)
 		return 0;
 	roster->order |= order;
@@ -355,8 +372,16 @@ static void roster_check_subject(const struct roster *roster, struct roster_row 
 	if (!*subject && roster->of_pairs)
 		return;
 	if (!*subject)
-		roster_refuse(row, ROSTER_SUBJECT_MISSING, "the row has no subject");
-	else if (subject_cell_is_spoilt(subject, roster->has_one, message, sizeof(message)))
+		roster_refuse(row, ROSTER_SUBJECT_MISSING, "%s",
+			      row->cells->is_cut
+				      ? "the row ends before the subject's column; complete or "
+					"remove it, and save all rows in one encoding"
+				      : "the row has no subject");
+	else if (subject_cell_is_spoilt(subject, roster->has_one, message, sizeof(message)) ||
+		 (!roster->options->ids_as_listed &&
+		  subject_damage_find(&roster->damage, row->written[ROSTER_SUBJECT],
+				      roster_path_of_subject(roster, row->written), message,
+				      sizeof(message))))
 		roster_refuse(row, ROSTER_SUBJECT_INVALID, "%s", message);
 }
 
@@ -375,7 +400,7 @@ static bool roster_read_date(const struct roster *roster, struct roster_row *row
 
 	if (!*text)
 		return false;
-	fault = date_parse(text, roster->order, seconds);
+	fault = date_parse_cell(text, roster->order, !roster->has_times[column], seconds);
 	why = faults[fault];
 	if (!why && column == ROSTER_CAPTURED && *seconds > time(NULL) + ROSTER_ZONE_S)
 		why = "is in the future";
@@ -405,7 +430,7 @@ struct roster_visit {
 static int roster_check_row(void *ctx, const struct csv_row *cells)
 {
 	const struct roster_visit *v = ctx;
-	struct roster_row row = {.number = cells->number};
+	struct roster_row row = {.number = cells->number, .cells = cells};
 	char plain[CSV_MAX_WANTED][SPELLING_MAX];
 
 	if (cells->fault)

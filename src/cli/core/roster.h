@@ -47,6 +47,7 @@ enum roster_fault {
 
 struct roster_row {
 	size_t number;
+	const struct csv_row *cells;
 	/* As written, and in plain spelling, except for the file; "" for none. */
 	const char *written[CSV_MAX_WANTED], *plain[CSV_MAX_WANTED];
 	bool dated;

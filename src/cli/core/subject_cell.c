@@ -2,6 +2,10 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
+#include <string.h>
+
+/* CR and LF of ASCII, read as UTF-16, are U+0A0D, which is no character. */
+#define SUBJECT_CELL_ASCII_LINE_END "\xe0\xa8\x8d"
 
 static bool subject_cell_matches(const char *pattern, const char *text, int flags)
 {
@@ -50,6 +54,15 @@ bool subject_cell_is_spoilt(const char *id, bool zero_is_real, char *message, si
 			 fault, id);
 	else if (subject_cell_is_gap(id) || (!zero_is_real && subject_cell_matches("+(0)", id, 0)))
 		snprintf(message, room, "\"%.40s\" stands for a missing subject; fill it in", id);
+	else if (strchr(id, '?') || strstr(id, "\xef\xbf\xbd"))
+		snprintf(message, room,
+			 "\"%.40s\" has lost characters, and has question marks for them; export "
+			 "it again as UTF-8",
+			 id);
+	else if (strstr(id, SUBJECT_CELL_ASCII_LINE_END))
+		snprintf(
+			message, room,
+			"rows in another encoding were appended to UTF-16; save them all as UTF-8");
 	else
 		return false;
 	return true;

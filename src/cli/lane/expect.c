@@ -20,7 +20,9 @@ struct expect_table {
 	struct roster *roster;
 	size_t first, end;        /* its subjects among all */
 	size_t refused, left_out; /* rows */
-	json_t *rows;             /* those, with their reasons */
+	size_t cut,
+		last_cut; /* of those left out: all that end early, and those since a whole row */
+	json_t *rows;     /* those, with their reasons */
 };
 
 /* The subjects of the command line, then those of each table. */
@@ -92,6 +94,17 @@ static int expect_note_bad_ids(struct expect_subjects *all,
 	return error;
 }
 
+/* A row that ends early may have been a traveller, unless it is the title of the next table. */
+static void expect_count_cut(struct expect_table *table, const struct csv_row *row)
+{
+	if (row->is_first) {
+		table->cut -= table->last_cut;
+		table->last_cut = 0;
+	}
+	table->cut += row->is_cut;
+	table->last_cut = row->is_cut ? table->last_cut + 1 : 0;
+}
+
 static int expect_add_row(void *ctx, const struct roster_row *row)
 {
 	struct expect_subjects *all = ctx;
@@ -99,6 +112,7 @@ static int expect_add_row(void *ctx, const struct roster_row *row)
 
 	if (row->fault == ROSTER_ROW_INVALID)
 		return expect_refuse_table(all, row, row->message);
+	expect_count_cut(&all->tables[all->n_tables - 1], row->cells);
 	if (row->fault)
 		return expect_skip_row(&all->tables[all->n_tables - 1], row);
 	_Static_assert(CLI_MAX_EXPECTED == 5000, "as the message says");
@@ -211,22 +225,20 @@ static bool expect_is_unproven(const struct expect_subjects *all,
 	return false;
 }
 
-static bool expect_has_refused(const struct expect_subjects *all)
-{
-	for (size_t i = 0; i < all->n_tables; i++) {
-		if (all->tables[i].refused)
-			return true;
-	}
-	return false;
-}
-
 static int expect_judge(const struct expect_subjects *all,
 			const Biomatch__V1__ExpectResponse *response)
 {
-	if (expect_has_refused(all) || response->n_bad_ids)
+	size_t refused = response->n_bad_ids, cut = 0;
+
+	for (size_t i = 0; i < all->n_tables; i++) {
+		refused += all->tables[i].refused;
+		cut += all->tables[i].cut;
+	}
+	if (refused)
 		return EXIT_SERVICE;
-	return expect_names_nobody(all, response) || expect_is_unproven(all, response) ? EXIT_REFER
-										       : EXIT_DONE;
+	return cut || expect_names_nobody(all, response) || expect_is_unproven(all, response)
+		       ? EXIT_REFER
+		       : EXIT_DONE;
 }
 
 /* Whether the call would put a faulty list in place of another. */

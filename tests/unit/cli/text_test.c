@@ -34,6 +34,7 @@ static void test_times(void **state)
 		{"31-12-26", 0},
 		{"0026-12-31", 0},
 	};
+	int64_t midnight;
 
 	(void)state;
 	assert_int_equal(setenv("TZ", "HKT-8", 1), 0);
@@ -51,6 +52,8 @@ static void test_times(void **state)
 		time_format(&time, text);
 		assert_memory_equal(text, times[i].text, 10);
 	}
+	assert_int_equal(time_parse("2024-02-29 00:00", false, &midnight), 0);
+	assert_int_equal(midnight, 1709164800 - 8 * 3600);
 }
 
 static void test_distances(void **state)
@@ -67,20 +70,22 @@ static void test_distances(void **state)
 
 static void test_spoilt_subjects(void **state)
 {
-	static const char *const spoilt[] = {"nan",        "NaN",
-					     "None",       "NULL",
-					     "(null)",     "<NA>",
-					     "\\N",        "#N/A",
-					     "#DIV/0!",    "#NAME?",
-					     "#WERT!",     "########",
-					     "Err:502",    "-",
-					     "0",          "000",
-					     "0.0",        "1234567.0",
-					     "1.10105E17", "1,1E+17",
-					     "1.23e+11",   "FALSE",
-					     "(blank)",    "unknown",
-					     "1,234,567",  "[object Object]",
-					     "\"",         "n/a"};
+	static const char *const spoilt[] = {"nan",         "NaN",
+					     "None",        "NULL",
+					     "(null)",      "<NA>",
+					     "\\N",         "#N/A",
+					     "#DIV/0!",     "#NAME?",
+					     "#WERT!",      "########",
+					     "Err:502",     "-",
+					     "0",           "000",
+					     "0.0",         "1234567.0",
+					     "1.10105E17",  "1,1E+17",
+					     "1.23e+11",    "FALSE",
+					     "(blank)",     "unknown",
+					     "1,234,567",   "[object Object]",
+					     "\"",          "n/a",
+					     "M?ller",      "??? 1001",
+					     "M\ufffdller", "\u6461\u0a0d"};
 	static const char *const real[] = {"A123456(3)", "Nan", "007",        "12E45",  "#17",
 					   "10",         "1.5", "12.345.678", "陳大文", "nancy"};
 	char message[256];
@@ -163,6 +168,24 @@ static void test_odd_ids_can_be_typed(void **state)
 	assert_string_equal(text_id("O'1\r", text), "$'O\\x271\\x0d'");
 }
 
+static void test_columns_stay_aligned(void **state)
+{
+	struct table *table = table_new(2);
+	FILE *terminal = stdout;
+	char printed[256] = "";
+
+	(void)state;
+	table_add(table, "Zoe\u0308", "a", NULL);
+	table_add(table, "\U000282e2\uff21", "b", NULL);
+	table_add(table, "陳", "c", NULL);
+	stdout = fmemopen(printed, sizeof(printed), "w");
+	table_print(table);
+	fclose(stdout);
+	stdout = terminal;
+	table_free(table);
+	assert_string_equal(printed, "Zoe\u0308   a\n\U000282e2\uff21  b\n陳    c\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -173,6 +196,7 @@ int main(void)
 		cmocka_unit_test(test_nearest),
 		cmocka_unit_test(test_nothing_drives_the_terminal),
 		cmocka_unit_test(test_request_ids),
+		cmocka_unit_test(test_columns_stay_aligned),
 	};
 
 	return cmocka_run_group_tests_name("cli", tests, NULL, NULL);
