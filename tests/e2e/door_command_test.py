@@ -12,7 +12,7 @@ import time
 import unittest
 from collections.abc import Iterator
 
-from doorstep import LOGIN, film, http_device, order_film, rtsp_camera, spawn
+from doorstep import LOGIN, film, http_device, order_film, refusing_camera, rtsp_camera, spawn
 from facefirst import opened, saved, scene, tableau
 from harness import BUILD, WAIT, needs, own_port, wait_for
 from served import POLICY, Served, picture, read
@@ -217,9 +217,14 @@ class DoorCommand(Served):
             self.assertNotIn('"faces"', self.log())
 
     def refuses_mistakes(self) -> None:
+        self.write("dropped.conf", "BIOMATCH_CAMERA=rtsp://door:sesame@camera\nexport OPTIONS=--area=1,2,300,400\n")
+        self.write("comment.conf", "OPTIONS=--area=1,2,300,400 # the doorway\n")
         for words, status, text in ((["sesame.mp4", "true"], 2, "rtsp://"), (["/dev/null\nfile sesame", "true"], 2, "one line"),
                                     (["/dev/null"], 2, "BIOMATCH_OPEN"), (["/dev/null", "true", "--area=1,2"], 2, "X,Y,WIDTH"),
-                                    (["/dev/null", "true", "--aspect=16"], 2, "16:9"),
+                                    (["/dev/null", "true", "--aspect=16"], 2, "16:9"), (["/dev/null", "sh", "open"], 2, "too many arguments"),
+                                    (["/dev/null", "true", "--check-settings=dropped.conf"], 2, "line 2 of its settings: systemd drops"),
+                                    (["--check-settings=comment.conf", "#", "the", "doorway"], 2, "line 1 of its settings: systemd takes the comment"),
+                                    (["/dev/null", "true", "--area=1,2,300,400"], 6, "the area is 1,2,300,400"),
                                     (["/dev/null", "true"], 6, "install the package ffmpeg")):
             self.assertEqual(self.door(*words, PATH=self.path("pki")).wait(WAIT), status, self.log())
             self.assertIn(text, self.log())
@@ -249,6 +254,11 @@ class DoorCommand(Served):
         door = self.door("rtsp://%s-wrong@127.0.0.1:%d/main" % (LOGIN, port), NOTE)
         self.says("SHA-256, set it to MD5, and otherwise check the user and the password. The next login is in 3 minutes")
         self.stop(door, 0)
+        for method, status, cause in (("SETUP", "461 Unsupported Transport", "over TCP, which the door needs"),
+                                      ("DESCRIBE", "453 Not Enough Bandwidth", "no room for another viewer")):
+            door = self.door("rtsp://%s/main" % refusing_camera(self, method, status), NOTE)
+            self.says(cause)
+            self.stop(door, 0)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,10 @@
 """The devices around a door, on loopback: cameras and a relay. Each ends with its test."""
 import contextlib
+import http.client
 import http.server
 import os
 import select
+import socketserver
 import subprocess
 import sys
 import threading
@@ -61,3 +63,23 @@ def http_device(case: unittest.TestCase, answer: Callable[[str], Iterable[bytes]
     threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
     case.addCleanup(server.shutdown)
     return "127.0.0.1:%d" % server.server_port
+
+
+def refusing_camera(case: unittest.TestCase, method: str, status: str) -> str:
+    """Returns the address of an RTSP camera that answers one method with an error."""
+    description = "v=0\r\nt=0 0\r\nm=video 0 RTP/AVP 96\r\na=rtpmap:96 H264/90000\r\na=control:video\r\n"
+
+    class Camera(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            while asked := self.rfile.readline().decode().split(" ")[0]:
+                number = http.client.parse_headers(self.rfile)["CSeq"]
+                body = description if asked == "DESCRIBE" != method else ""
+                answer = status if asked == method else "200 OK"
+                self.wfile.write(f"RTSP/1.0 {answer}\r\nCSeq: {number}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Camera)
+    server.daemon_threads = True
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    case.addCleanup(server.server_close)
+    case.addCleanup(server.shutdown)
+    return "127.0.0.1:%d" % server.server_address[1]

@@ -6,14 +6,17 @@
 #include <sys/eventfd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/unit_status.h"
 #include "blindfold.h"
+#include "door_settings.h"
 #include "feed.h"
 #include "fitting.h"
 #include "opener.h"
 #include "visits.h"
 
 #define DOOR_CAMERA          "BIOMATCH_CAMERA"
+#define DOOR_SETTINGS_MAX    (1 << 20)
 #define DOOR_FPS             10
 #define DOOR_MAX_AGE_MS      1000
 #define DOOR_OPEN_TIMEOUT_MS 3000
@@ -202,6 +205,8 @@ static const char *door_set_up(struct door *door, struct options *o)
 {
 	struct camera *c = &door->camera;
 
+	if (o->n_args > 2)
+		return "there are too many arguments; put the command into quotes";
 	if (door_begins(c->source, "http://") || door_begins(c->source, "https://"))
 		c->read = camera_read_http;
 	else if (door_begins(c->source, "rtsp://") || door_begins(c->source, "rtsps://") ||
@@ -233,17 +238,38 @@ static const char *door_set_up(struct door *door, struct options *o)
 	return NULL;
 }
 
+static int door_check_settings(const struct cli *cli, const char *path)
+{
+	const char *fault;
+	size_t len, line;
+	uint8_t *text;
+	const int error = file_read(path, DOOR_SETTINGS_MAX, &text, &len);
+
+	if (error)
+		return cli_fail_file(cli, "read the door's settings", error);
+	fault = door_settings_check((const char *)text, &line);
+	bytes_discard(text, len);
+	if (fault)
+		fprintf(stderr, "biomatch door: line %zu of its settings: %s\n", line, fault);
+	return fault ? EXIT_USAGE : EXIT_DONE;
+}
+
 static int door_serve(struct cli *cli, struct door *door)
 {
 	const struct feed_listener listener = {door_on_break, door_on_frame, door_on_passage,
 					       door_on_tick, door};
-	const char *wrong = door_set_up(door, &cli->options);
-	int result;
+	const struct options *o = &cli->options;
+	int result = o->check_settings ? door_check_settings(cli, o->check_settings) : EXIT_DONE;
+	const char *wrong;
 
+	if (result)
+		return result;
+	wrong = door_set_up(door, &cli->options);
 	if (wrong) {
 		fprintf(stderr, "biomatch door: %s\nTry 'biomatch door --help'.\n", wrong);
 		return EXIT_USAGE;
 	}
+	fprintf(stderr, "biomatch: the area is %s\n", o->area ?: "the whole picture");
 	(void)unsetenv(OPENER_SUBJECT);
 	/* Faces must not pass through a proxy that was set for downloads, as ffmpeg's TLS would. */
 	(void)unsetenv("http_proxy");

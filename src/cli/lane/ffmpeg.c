@@ -49,6 +49,12 @@ enum { FFMPEG_PLAYLIST, FFMPEG_FRAMES, FFMPEG_MESSAGES, FFMPEG_STAMPS };
 
 static const char ffmpeg_refused[] = "the login was refused; if the camera's digest is SHA-256, "
 				     "set it to MD5, and otherwise check the user and the password";
+static const char ffmpeg_needs_tcp[] = "the camera does not send its video over TCP, which the "
+				       "door needs; switch RTP over TCP on in the camera";
+static const char ffmpeg_busy[] =
+	"the camera has no room for another viewer; close the others, or choose a smaller stream";
+static const char ffmpeg_no_video[] =
+	"the stream has no video that ffmpeg reads; choose one in H.264, H.265 or MJPEG";
 static const char ffmpeg_late[] =
 	"frames stay older than --max-age; check the network, or choose a smaller stream";
 
@@ -58,6 +64,18 @@ static const struct {
 	{"failed: 401", ffmpeg_refused},
 	{"failed: 403", ffmpeg_refused},
 	{"failed: 404", "the stream is unknown; look up its address in the camera's manual"},
+	{"failed: 400", "the camera rejects the address; look it up in the camera's manual"},
+	{"failed: 453", ffmpeg_busy},
+	{"failed: 503", ffmpeg_busy},
+	{"failed: 454",
+	 "the camera has no such session; check the stream's address, or restart the camera"},
+	{"failed: 461", ffmpeg_needs_tcp},
+	{"Nonmatching transport", ffmpeg_needs_tcp},
+	{"failed: 500", "the camera has an internal error; restart it"},
+	{"does not contain any stream", ffmpeg_no_video},
+	{"Decoder (codec", ffmpeg_no_video},
+	{"no decoder found", ffmpeg_no_video},
+	{"Connection timed out", "the host does not answer; check its address and the firewall"},
 	{"Connection refused", "the connection was refused"},
 	{"No route to host", "the host cannot be reached"},
 	{"Network is unreachable", "the network cannot be reached"},
@@ -334,7 +352,8 @@ static const char *ffmpeg_run(struct ffmpeg *f)
 	if (f->cause)
 		return f->cause;
 	return f->frame.planes ? "the stream has ended"
-			       : "no video came; try the address with ffprobe";
+			       : "no video came over TCP; check the port, and try the address with "
+				 "ffprobe -rtsp_transport tcp";
 }
 
 void camera_read_ffmpeg(struct camera *c)
