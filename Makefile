@@ -407,6 +407,7 @@ accuracy-journeys: ## play every transaction of config/hongkong.yaml, on BIOMATC
 accuracy-liveness: ## measure APCER and BPCER on public captures, which it clones into the folder CLONES
 accuracy-lanes: ## measure expected travellers, walk-through, cameras and hints on the labelled faces in BIOMATCH_DATA; PARTS="walk hints"
 accuracy-doors: ## measure a real door, and strangers who keep trying there, on BIOMATCH_DATA and video that it clones into CLONES
+accuracy-import: ## measure which copies and colleagues an import names, on BIOMATCH_DATA and a set that it clones into CLONES
 accuracy-commissioning: ## measure commissioned liveness thresholds on the public set in the folder NUAA
 
 -include $(shell find $B $(GEN) -name '*.d' 2>/dev/null)

@@ -409,6 +409,12 @@ export type ErasureCause =
   | 'ERASURE_CAUSE_MOVED'
   | 'ERASURE_CAUSE_EXPIRED';
 
+/** How alike two pictures are. */
+export type Likeness =
+  | 'LIKENESS_UNSPECIFIED'
+  | 'LIKENESS_SAME_FACE'
+  | 'LIKENESS_SAME_PICTURE';
+
 /** The letter case of the normal form of subject ids. */
 export type LetterCase =
   | 'LETTER_CASE_UNSPECIFIED'
@@ -1329,6 +1335,14 @@ export interface EnrolRequest {
   canResend?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
+  /**
+   * True to store no picture that the subject has already, whatever its encounter_id or encoding. The call then
+   * fails with ALREADY_EXISTS, unless it answers with image_added. The purpose needs `pictures: files`.
+   */
+  skip_known?: boolean | null | undefined;
+  skipKnown?: boolean | null | undefined;
+  /** Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read again. */
+  examined?: BytesInput | null | undefined;
 }
 
 /** One face to store. The fields are those of EnrolRequest. */
@@ -1364,6 +1378,14 @@ export interface BulkEnrolRequest {
   age?: AgeInput | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
+  /**
+   * True to store no picture that the subject has already, whatever its encounter_id or encoding. The call then
+   * fails with ALREADY_EXISTS, unless it answers with image_added. The purpose needs `pictures: files`.
+   */
+  skip_known?: boolean | null | undefined;
+  skipKnown?: boolean | null | undefined;
+  /** Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read again. */
+  examined?: BytesInput | null | undefined;
 }
 
 /** Asks what is stored about a subject. */
@@ -1622,6 +1644,43 @@ export interface FindErasuresRequest {
   resumeAt?: Int64Input | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
+}
+
+/** Asks about the gallery of an import. */
+export interface PlanImportRequest {
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The gallery. */
+  gallery?: string | null | undefined;
+}
+
+/** Asks about one file of an import. */
+export interface ExamineFileRequest {
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The gallery. */
+  gallery?: string | null | undefined;
+  /** The subject who is to get the picture. If it is empty, the picture is compared with nothing in the gallery. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** The type that its encounter is to have. */
+  encounter_type?: string | null | undefined;
+  encounterType?: string | null | undefined;
+  /** The picture, or a template of it. */
+  reference?: ProbeInput | null | undefined;
+}
+
+/** Asks how alike examined files are. */
+export interface CompareFilesRequest {
+  /** The purpose under which the endpoint asks. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The gallery of the import. */
+  gallery?: string | null | undefined;
+  /** What ExamineFile has returned, for at most 512 files. */
+  files?: readonly BytesInput[] | null | undefined;
+  /** The same for the files that they are compared with. If it is empty, each file is compared with the later ones. */
+  other_files?: readonly BytesInput[] | null | undefined;
+  otherFiles?: readonly BytesInput[] | null | undefined;
 }
 
 /** Names who is expected. */
@@ -3753,6 +3812,11 @@ export interface EnrolResponse {
    * that request must still be sent again.
    */
   next: NextStep | null;
+  /**
+   * Only with skip_known: the subject had this picture as encounter_id, but without an image. Now the image is
+   * kept. The outcome is CREATED, and nothing else has changed.
+   */
+  image_added: boolean;
 }
 
 /** Why a face was not stored: what Enrol would have failed with. */
@@ -4001,6 +4065,70 @@ export interface FindErasuresResponse {
   receipt: Receipt | null;
 }
 
+/** The size of a gallery beyond which a purpose's searches fail with TARGET_UNSUPPORTED. */
+export interface SearchLimit {
+  /** The purpose. */
+  purpose: string;
+  /** The most references that it can search. */
+  references: string;
+}
+
+/** What an import has to know. If the purpose lacks `pictures: files`, only the receipt is set. */
+export interface PlanImportResponse {
+  /** True if the purpose may call ExamineFile and CompareFiles, and set skip_known. */
+  examines: boolean;
+  /** The references that the gallery has now. */
+  references: string;
+  /** True if ExamineFile searches the gallery. It does so up to 10,000 references. */
+  searches: boolean;
+  /** True if the purpose keeps an image with each reference. */
+  keeps_images: boolean;
+  /** The lowest limit among the purposes that use the pack's calibration; unset if none searches the gallery. */
+  pack_limit: SearchLimit | null;
+  /** The lowest limit of all, if measuring the gallery would raise it; otherwise unset. */
+  measured_limit: SearchLimit | null;
+  /** The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject. */
+  id_pattern: string;
+  /** The number of that rule's LetterCase. */
+  id_letter_case: number;
+  /** The characters that the rule ignores. */
+  id_ignored: string;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** What the gallery has of a file. */
+export interface ExamineFileResponse {
+  /**
+   * What was read, sealed so that only this service can open it. It is for CompareFiles and Enrol, and is empty if
+   * the file is damaged.
+   */
+  examined: Bytes;
+  /** True if the picture has a face that can be compared. Otherwise Enrol names the cause. */
+  has_face: boolean;
+  /** The subject's encounter that has this picture already; unset for none. Without `read`, only has_image is set. */
+  known: Encounter | null;
+  /** True if storing the picture would supersede an encounter, so that the gallery does not grow. */
+  supersedes: boolean;
+  /**
+   * How alike the most similar picture of another subject is. Recorded look-alikes count only with the same
+   * picture.
+   */
+  likeness: Likeness;
+  /** That subject, if the purpose has `read`. */
+  other_subject_id: string;
+  /** The entry that this call left in the audit log. It names subjects only if likeness is set. */
+  receipt: Receipt | null;
+}
+
+/** How alike the files are. */
+export interface CompareFilesResponse {
+  /** A row for each of `files`, with a byte for each of `other_files`, or else for each of `files`: a Likeness. */
+  likenesses: Bytes;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
 /** A list of expected travellers. */
 export interface ExpectedList {
   /** Its gallery. */
@@ -4223,6 +4351,10 @@ export interface GetGalleryResponse {
   calibration: GalleryCalibration | null;
   /** How its people score against each other, as this daemon has measured it. */
   surveys: StrangerSurvey[];
+  /** The references of which no picture is kept. */
+  references_without_image: string;
+  /** True if they could not be counted within two seconds. The number is then 0. */
+  images_uncounted: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5548,6 +5680,15 @@ export interface Calls {
    * found.
    */
   FindErasures(request: FindErasuresRequest, options?: CallOptions): Promise<FindErasuresResponse>;
+  /** Returns what an import has to know of its gallery before it stores anything. The purpose needs `enrol`. */
+  PlanImport(request: PlanImportRequest, options?: CallOptions): Promise<PlanImportResponse>;
+  /**
+   * Reads a file of an import, and stores nothing. It finds out whether the subject has this picture already, and
+   * whether another subject has the picture or the face. The purpose needs `enrol` and `pictures: files`.
+   */
+  ExamineFile(request: ExamineFileRequest, options?: CallOptions): Promise<ExamineFileResponse>;
+  /** Compares examined files with each other. The purpose needs `enrol` and `pictures: files`. */
+  CompareFiles(request: CompareFilesRequest, options?: CallOptions): Promise<CompareFilesResponse>;
   /**
    * Puts subjects on a list of expected travellers, if the purpose allows `expect`. Identify and Walk can then
    * search this list instead of the whole gallery. It is a write, like those of EnrolmentService.

@@ -1,5 +1,6 @@
 #include "scratch.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -21,4 +22,16 @@ FILE *scratch_open(void)
 	if (!file)
 		close(fd);
 	return file;
+}
+
+int scratch_read(FILE *file, void *data, size_t len, off_t at)
+{
+	errno = EIO;
+	return pread(fileno(file), data, len, at) == (ssize_t)len ? 0 : BM_EIO;
+}
+
+int scratch_write(FILE *file, const void *data, size_t len, off_t at)
+{
+	errno = ENOSPC;
+	return pwrite(fileno(file), data, len, at) == (ssize_t)len ? 0 : BM_EIO;
 }

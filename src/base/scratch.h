@@ -9,6 +9,11 @@
 
 #include <stdio.h>
 
+#include "biomatch/error.h"
+
 FILE *scratch_open(void);
+/* These two use the file at a place, past its buffer. They return BM_EIO with errno. */
+int scratch_read(FILE *file, void *data, size_t len, off_t at) BM_MUST_CHECK;
+int scratch_write(FILE *file, const void *data, size_t len, off_t at) BM_MUST_CHECK;
 
 #endif

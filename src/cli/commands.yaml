@@ -526,6 +526,7 @@ commands:
       - ids-as-listed
       - dry-run: Name the rows and files that need attention, and store nothing (folder only)
       - enrol-erased
+      - confirm: Go on although a purpose could then no longer search the gallery (folder only)
       - report
       - jobs
     examples:
@@ -548,13 +549,18 @@ commands:
         it with `cases wait --stored`.
       GALLERY FOLDER: >-
         Enrols every picture of a folder that holds one folder for each subject, as in `folder/subject/picture.jpg`.
-        With `--flat`, each file is a person instead, as in `folder/subject.jpg`; a copy such as `subject (2).jpg` is
-        refused. With `--list`, a table in CSV names the subject of each file. Hidden files and those that systems
+        With `--flat`, each file is a person instead, as in `folder/subject.jpg`.
+        With `--list`, a table in CSV names the subject of each file. Hidden files and those that systems
         leave, like `Thumbs.db`, are skipped. Every other file that is not stored is named with its cause, and the
         outcomes are written to a report; see FILES. A folder without any file for a subject is an error.
 
         The summary counts the people. If several files of a new subject differ from its first, and none matches, it
         says what was stored under that name. After four such files were referred, the subject's others are skipped.
+
+        A picture that its subject has already is not stored again, whatever its name or encoding. A copy of another
+        subject's picture is not stored, unless a list names the subjects. The summary names both ids, and also two
+        ids whose photographs clearly show one person. Above 10,000 files or references, only identical files are
+        found. The import stops before the gallery outgrows the calibration of a purpose, unless you give `--confirm`.
 
         The time of capture comes from the list, else from `--captured`, else from the picture's EXIF data. Pictures
         without one count as captured today, and the summary says how many.

@@ -44,7 +44,7 @@ enrol:
   replay:
     listed:
       Enrol BulkEnrol: have the register send these enrolments again
-    nothing: [FindErasures]
+    nothing: [FindErasures, PlanImport, ExamineFile, CompareFiles]
 read:
   traits: [gallery]
   text: which encounters does a subject have? With enrol, also when and how it was erased

@@ -314,6 +314,7 @@ struct service_limit {
 struct service_limits {
 	struct service_limit designed;   /* gallery_size */
 	struct service_limit calibrated; /* searches of a larger gallery are refused */
+	struct service_limit by_pack;    /* the same, of the purposes that no measurement helps */
 };
 int service_limits(struct service *service, struct gallery_snapshot *snapshot,
 		   const struct gallery_info *gallery, struct service_limits *out) BM_MUST_CHECK;

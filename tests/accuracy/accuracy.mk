@@ -88,6 +88,9 @@ accuracy-doors: all
 	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"
 	TMPDIR=/dev/shm tests/accuracy/small_offices.py $B $(FACES) "$(CLONES)"
 
+accuracy-import: all
+	TMPDIR=/dev/shm tests/accuracy/import_copies.py $B $(FACES)/../london "$(CLONES)"
+
 accuracy-commissioning: all
 	$(if $(NUAA),,$(error name the folder, as in "make $@ NUAA=DIR"; see tests/accuracy/commissioning.py))
 	tests/accuracy/commissioning.py $B "$(NUAA)"

@@ -205,29 +205,23 @@ class FolderTest(Served):
         self.enrol(status=3)
 
     def test_interrupted(self):
-        runs = iter(range(100))
-        # A quick machine may be done with all before the signal is there.
-        out = wait_for(lambda: self.interrupted(next(runs)), "an interrupted run")
-        self.assertRegex(out, r"not done +\d+: run the same command again to go on")
-        self.assertRegex(self.enrol(), r"created +\d+\ndone before +[1-9]")
-
-    def interrupted(self, run_no):
-        """What the command said when it was told to end in the middle of ten new files, if it was."""
-        for n in range(10):
-            self.put("faces/s%d-%d/01.jpg" % (run_no, n))
-        workers, report = self.daemon.workers(), self.path("faces.enrol.jsonl")
-        size = os.path.getsize(report) if run_no else 0
+        self.put("faces/ada/01.jpg")
+        self.enrol()
+        for name in "bea", "fay":
+            self.put("faces/%s/01.jpg" % name, PEOPLE + "/%s/01.jpg" % name)
+        workers, asked = self.daemon.workers(), self.daemon.metrics()["biomatch_audit_entries_total"]
+        for worker in workers:  # so that no face is read before the signal is there
+            os.kill(worker, signal.SIGSTOP)
         process = subprocess.Popen(self.lane_asks("enrol", "people", self.path("faces"), "--jobs=1"), text=True,
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        wait_for(lambda: os.path.exists(report) and os.path.getsize(report) > size, "the first file")
-        for worker in workers:  # so that not all is done before the signal is there
-            os.kill(worker, signal.SIGSTOP)
+        wait_for(lambda: self.daemon.metrics()["biomatch_audit_entries_total"] > asked, "the first question")
         process.send_signal(signal.SIGINT)
         for worker in workers:
             os.kill(worker, signal.SIGCONT)
         out, err = process.communicate(timeout=WAIT)
-        self.assertIn(process.returncode, (0, 130), out + err)
-        return out if process.returncode and "not done" in out else None
+        self.assertEqual(process.returncode, 130, out + err)
+        self.assertRegex(out, r"not done +\d+: run the same command again to go on")
+        self.assertRegex(self.enrol(), r"created +2\ndone before +1")
 
     def test_identify(self):
         self.put("faces/ada/01.jpg")

@@ -277,8 +277,9 @@ class ColumnsTest(unittest.TestCase):
                  if has(rpc.input_type, "Image", "Template") or has(rpc.output_type, "Decision")}
         for path in glob.glob(ROOT + "/src/service/*/*.c"):
             found |= set(re.findall(r'\.path = "[^"]*/(\w+)",[^}]*\.operation = POLICY_(?:ENROL|UPDATE),', read(path).decode()))
-        # Whoever enrols may ask who was erased, which brings no face.
-        found.remove("FindErasures")
+        # An import asks these before it enrols. They store no face.
+        for rpc in "FindErasures", "PlanImport", "ExamineFile", "CompareFiles":
+            found.remove(rpc)
         self.assertEqual(found, {rpc for column in COLUMNS.values() for rpc in column["rpcs"]})
 
 

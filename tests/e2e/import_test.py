@@ -18,6 +18,7 @@ from typing import Any
 import grpc
 from PIL import Image
 
+from drawn import Crowd, Seal
 from guarded import send
 from harness import BUILD, ROOT, WAIT, needs, run, wait_for
 from messages import common, enrolment
@@ -42,7 +43,9 @@ class ImportTest(Served):
 
     def setUp(self) -> None:
         super().setUp()
-        self.template = self.lane.extract(self.ada[0])
+        self.seal = Seal(self.path("store.key"))
+        # Any two of these match, but not so clearly that an import names them.
+        self.crowd = Crowd(0.5)
 
     def command(self, *words: str, purpose: str = "gate") -> list[str]:
         return [BUILD + "/biomatch", *words, "--purpose=" + purpose, "--timeout=3m", *self.client_options(self.daemon.port, "lane", "localhost")]
@@ -61,7 +64,8 @@ class ImportTest(Served):
 
     def put(self, *names: str) -> None:
         """Templates, which cost no face worker."""
-        for name in names:
+        for name, face in zip(names, self.crowd.people(len(names))):
+            self.template = self.seal.probe(face).template
             os.makedirs(os.path.dirname(self.path("photos/" + name)), exist_ok=True)
             with open(self.path("photos/" + name), "wb") as file:
                 file.write(b"biomatch template 1\n" + self.template.SerializeToString())
@@ -137,11 +141,11 @@ class ImportTest(Served):
     def test_other_times_of_capture(self) -> None:
         data = read(ADA)
         xmp = b'http://ns.adobe.com/xap/1.0/\0<rdf:Description xmp:CreateDate="2024-01-31T08:00:00+08:00"/>'
-        for name, tags in (("created", {0x9004: "2024:01:31 08:00:00", 0x9012: "+08:00"}), ("reset", {0x9003: "2000:01:01 00:03:12"})):
+        for name, who, tags in (("created", "bea", {0x9004: "2024:01:31 08:00:00", 0x9012: "+08:00"}), ("reset", "fay", {0x9003: "2000:01:01 00:03:12"})):
             exif = Image.Exif()
             exif[0x8769] = tags
             os.makedirs(self.path("photos/" + name))
-            with Image.open(ADA) as image:
+            with Image.open(PEOPLE + "/%s/01.jpg" % who) as image:
                 image.save(self.path("photos/%s/1.jpg" % name), exif=exif.tobytes())
         os.mkdir(self.path("photos/xmp"))
         with open(self.path("photos/xmp/1.jpg"), "wb") as file:
@@ -153,9 +157,9 @@ class ImportTest(Served):
         self.put("undated/1")
         exif = Image.Exif()
         exif[0x8769] = {0x9003: "2024:01:31 08:00:00", 0x9011: "+08:00"}
-        for form in ("jpg", "png", "webp"):
+        for form, who in ("jpg", "ada"), ("png", "bea"), ("webp", "fay"):
             os.mkdir(self.path("photos/" + form))
-            with Image.open(ADA) as image:
+            with Image.open(PEOPLE + "/%s/01.jpg" % who) as image:
                 image.save(self.path("photos/%s/1.%s" % (form, form)), exif=exif.tobytes())
         self.assertIn("undated      1 count as captured today", self.enrol())
         self.assertEqual({self.stored(form).captured_at.seconds for form in ("jpg", "png", "webp")}, {day("2024-01-31")})
@@ -310,8 +314,9 @@ class ImportTest(Served):
         self.assertRegex(self.cli("identify", "people", "photos", "--jobs=1", status=4), r"MATCH +K1/1 .*\nFAILED +K1/dead +FILE_UNREAD")
 
     def test_interruptions(self) -> None:
-        """More rows than a batch has. The report is a pipe that nobody empties, so the run cannot end before its signal."""
+        """The report is a pipe that nobody empties, so the run cannot end before its signal."""
         names = ["%0100d" % n for n in range(1100)]
+        self.crowd = Crowd(0)
         self.put(*names)
         self.write("people.csv", "file,subject\n" + "".join("%s,%s\n" % (name, name) for name in names))
         for how, status in ((signal.SIGKILL, -9), (signal.SIGINT, 130)):

@@ -23,6 +23,7 @@ BEA = PEOPLE + "/bea/01.jpg"
 DAY = 86400
 NOW = int(time.time())
 HEADQUARTERS = "immigration-headquarters"
+FAY, JUNE, LENA = (PEOPLE + "/%s/01.jpg" % name for name in ("fay", "june", "lena"))
 
 
 def day(offset: int) -> str:
@@ -89,8 +90,8 @@ class ImportTest(Office):
             self.assertEqual(word(self.next(kind).verifies(purpose, gallery, "A1", anew(read(ADA[0])))), THROUGH)
 
     def test_an_import_extends_no_retention(self) -> None:
-        rows = [(ADA[0], "plain", day(-100), ""), (ADA[0], "longer", day(-100), day(400)), (ADA[0], "never", day(-100), "9999-12-31"),
-                (ADA[0], "shorter", day(-100), day(7)), (ADA[0], "old", day(-181), day(7)), (ADA[0], "over", day(-9), day(-2)),
+        rows = [(ADA[0], "plain", day(-100), ""), (BEA, "longer", day(-100), day(400)), (FAY, "never", day(-100), "9999-12-31"),
+                (JUNE, "shorter", day(-100), day(7)), (LENA, "old", day(-181), day(7)), (ADA[0], "over", day(-9), day(-2)),
                 (ADA[0], "unclear", day(-9), "soon")]
         refused = ["REFUSED EXPIRED", "REFUSED EXPIRED", "REFUSED DATE_INVALID"]
         self.assertEqual(self.imports("arrivals", rows, "--dry-run", status=4), ["READY"] * 5 + refused[1:])
@@ -104,21 +105,22 @@ class ImportTest(Office):
     def test_a_passports_expiry_erases_nobody(self) -> None:
         self.imports("visitors", [(ADA[0], "A1", day(5))], head="Expires")
         self.assertIn("--column='keep-until=Expires'", self.said)
-        self.imports("visitors", [(ADA[0], "A2", day(5))], "--column=keep-until=Expiry date", head="Expiry date")
-        self.imports("visitors", [(ADA[0], "A3", "", "31/12/9999"), (ADA[0], "A4", "", "")], "--expires=" + day(9))
+        self.imports("visitors", [(BEA, "A2", day(5))], "--column=keep-until=Expiry date", head="Expiry date")
+        self.imports("visitors", [(FAY, "A3", "", "31/12/9999"), (JUNE, "A4", "", "")], "--expires=" + day(9))
         self.assertEqual([self.days_left("visitors", "A%d" % n) for n in (1, 2, 3, 4)], [[None], [5], [None], [9]])
 
     def test_a_visitor_keeps_one_arrival(self) -> None:
         rows = [(ADA[0], "A1", day(-100), ""), (ADA[1], "A1", day(-10), "")]
         self.assertEqual(self.imports("arrivals", rows), ["OUTDATED", "CREATED"])
         self.assertEqual(self.next("arrival-counter").enrols("arrival", "arrivals", "A1", anew(read(ADA[0]))).superseded, 1)
-        self.assertEqual(self.imports("arrivals", rows), ["OUTDATED"] * 2)
+        # The counter has sent the first row's picture.
+        self.assertEqual(self.imports("arrivals", rows, status=3), ["EXISTS FACTS_DIFFER", "OUTDATED"])
 
     def test_the_newest_portrait_is_stored_first(self) -> None:
-        """Bea stands for a portrait that no longer matches. It is the last row of a batch; the rows before it have expired."""
-        rows = [(BEA, "B%d" % n, "", day(-1)) for n in range(1023)]
-        rows += [(BEA, "A1", day(-9000), ""), (ADA[1], "A1", day(-100), ""), (ADA[0], "A2", day(-5000), ""), (ADA[1], "A2", day(-100), "")]
-        self.assertEqual(self.imports("residents", rows, status=4)[1023:], ["REFER FACES_DIFFER"] + ["CREATED"] * 3)
+        """Bea stands for a portrait that no longer matches."""
+        rows = [(BEA, "A1", day(-9000), ""), (ADA[1], "A1", day(-100), ""), (ADA[0], "A2", day(-5000), ""), (ADA[1], "A2", day(-100), "")]
+        self.assertEqual(self.imports("residents", rows, status=3),
+                         ["REFER FACES_DIFFER", "CREATED PICTURE_SHARED", "CREATED FACE_SHARED", "CREATED PICTURE_SHARED"])
         self.assertEqual([len(self.stored("residents", subject)) for subject in ("A1", "A2")], [1, 2])
         self.assertEqual(word(self.next("id-collection-kiosk").verifies("id-collection", "residents", "A1", anew(read(ADA[0])))), THROUGH)
         self.assertEqual(word(self.next("id-registration-counter").enrols("id-application", "residents", "A1", anew(read(ADA[0])))), "EARLIER_FINDING")

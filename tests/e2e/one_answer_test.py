@@ -123,6 +123,9 @@ class OneAnswerTest(Halls):
         news = site.office.channel.stream_stream(path, kind.SerializeToString, response.FromString)(iter([frame]))
         return [(one.passage.decision, one.passage.reason, one.passage.known) for one in news if one.HasField("passage")]
 
+    def examine(self, site, people):
+        return [self.call(site, "ExamineFile", subject_id=subject, reference=self.faces[-1]) for subject in people]
+
     def reads(self, sites, cases):
         """Each read is a request or a function. Decisions come last, because they add to the evidence."""
         site, people = sites[0], [*SUBJECTS, "ada", "old", "new", "void", "gone"]
@@ -134,6 +137,9 @@ class OneAnswerTest(Halls):
             "GetSubject": lambda: [self.outcome(self.call, site, "GetSubject", subject_id=subject) for subject in people],
             "ReadTemplate": lambda: [round(value, 4) for value in self.seal.face(self.call(site, "ReadTemplate", encounter_id="e", **ada).template)],
             "FindErasures": {"rows": [{"subject_id": subject} for subject in people]},
+            "PlanImport": {},
+            "ExamineFile": lambda: [(one.likeness, one.other_subject_id, one.known.encounter_id) for one in self.examine(site, people)],
+            "CompareFiles": lambda: list(self.call(site, "CompareFiles", files=[one.examined for one in self.examine(site, people)]).likenesses),
             "GetErrorRates": lambda: self.counted(site),
             "GetGallery": {"name": "people"}, "GetImage": {**ada, "encounter_id": "e"}, "ListLegalHolds": ada,
             "GetCase": {"case_id": cases[0]}, "GetCasePicture": {"case_id": cases[1], "picture": 1},

@@ -125,8 +125,10 @@ class Machine(Outages):
         for n in range(MEASURED):
             os.makedirs(self.path("crowd/%d" % n))
             os.symlink(PEOPLE + "/bea/01.jpg", self.path("crowd/%d/01.jpg" % n))
-        done = self.cli("lane", "enrol", "people", self.path("crowd"), "--purpose=gate")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.write("crowd.csv", "file,subject\n" + "".join("%d/01.jpg,C%d\n" % (n, n) for n in range(MEASURED)))
+        # With a list, one picture is stored for all of them, with a warning.
+        done = self.cli("lane", "enrol", "people", self.path("crowd"), "--list=" + self.path("crowd.csv"), "--purpose=gate")
+        self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
         self.measure()
         self.go(335 * DAY)
 

@@ -120,6 +120,7 @@ class OneDaemonTest(Refusals):
                 ("Identify", "look", {"probe": probe, "galleries": ["people"], "nearest": 1, "at": Client(self, self.daemon.port, "examiner")}),
                 ("Enrol", "import", {"reference": probe, "gallery": "apart"}),
                 ("Enrol", "import", first),
+                ("ExamineFile", "import", {"reference": probe}),
                 ("Compare", "kiosk", {"probe": probe, "reference": probe}),
                 ("FindDuplicates", "all", {}),
                 ("MeasureGallery", "all", {}),

@@ -80,7 +80,7 @@ class SmallOffice(Doorway):
     def check_lists(self) -> None:
         """The list's later rows are beyond its first batch. The old portraits come in the order that matches worst."""
         rows = ["E%d.jpg,staff," % number for number in range(1001, 1013)]
-        self.write("many.csv", "\n".join(["file,subject,captured", *rows[:3], *("lost%d,L%d," % (n, n) for n in range(1100)), *rows[3:]]))
+        self.write("many.csv", "\n".join(["file,subject,captured", *rows[:3], *("lost%d,L%d," % (n, n) for n in range(10000)), *rows[3:]]))
         self.assertEqual(self.counts(4, "export/photos", "--list=many.csv"), (1, 1, 4, 7, ["staff"]))
         today, = self.crowd.people(1)
         for year, cosine in enumerate((0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.9, 0.99)):
@@ -94,10 +94,10 @@ class SmallOffice(Doorway):
         for name, face in (("F1.jpg", ada), ("F1.PNG", ada), ("A123456(7).jpg", bea), ("c.y.jpg.jpg", cy), ("old/F1.jpg", ada), ("list.csv", ada),
                            *((name, ada) for name in copies)):
             self.put("flat/" + name, face)
-        said = self.cli(4, "enrol", "people", "flat", "--flat")
-        self.assertRegex(said, r"people +3\ncreated +4\n")
+        said = self.cli(3, "enrol", "people", "flat", "--flat")
+        self.assertRegex(said, r"people +3\ncreated +3\ndone before +1\n")
         for name in copies:
-            self.assertIn(name + ": its name is that of a copy", said)
+            self.assertIn("%s: not stored as %s, because F1" % (name, name[:-4]), said)
         self.assertIn("old/F1.jpg: move it", said)
         for subject in "F1", "A123456(7)", "c.y":
             self.cli(0, "subject", "delete", "people", subject)

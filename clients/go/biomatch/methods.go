@@ -396,6 +396,25 @@ func (c *Client) FindErasures(ctx context.Context, request *v1.FindErasuresReque
 	return unary[v1.FindErasuresResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "FindErasures"}, request)
 }
 
+// PlanImport is a call of EnrolmentService. Returns what an import has to know of its gallery before it stores
+// anything. The purpose needs `enrol`.
+func (c *Client) PlanImport(ctx context.Context, request *v1.PlanImportRequest) (*v1.PlanImportResponse, error) {
+	return unary[v1.PlanImportResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "PlanImport"}, request)
+}
+
+// ExamineFile is a call of EnrolmentService. Reads a file of an import, and stores nothing. It finds out whether
+// the subject has this picture already, and whether another subject has the picture or the face. The purpose needs
+// `enrol` and `pictures: files`.
+func (c *Client) ExamineFile(ctx context.Context, request *v1.ExamineFileRequest) (*v1.ExamineFileResponse, error) {
+	return unary[v1.ExamineFileResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "ExamineFile"}, request)
+}
+
+// CompareFiles is a call of EnrolmentService. Compares examined files with each other. The purpose needs `enrol`
+// and `pictures: files`.
+func (c *Client) CompareFiles(ctx context.Context, request *v1.CompareFilesRequest) (*v1.CompareFilesResponse, error) {
+	return unary[v1.CompareFilesResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "CompareFiles"}, request)
+}
+
 // Expect is a call of LaneService. Puts subjects on a list of expected travellers, if the purpose allows `expect`.
 // Identify and Walk can then search this list instead of the whole gallery. It is a write, like those of
 // EnrolmentService.

@@ -363,6 +363,8 @@ class Calls:
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
         reference."""
@@ -383,6 +385,8 @@ class Calls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> _enrolment_service.BulkEnrolResponse:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -405,6 +409,8 @@ class Calls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> _t.Generator[_enrolment_service.BulkEnrolResponse, None, None]:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -595,6 +601,39 @@ class Calls:
         """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `enrol`.
         Without `read`, it learns only the rows. The answer comes from the audit log, so pruned erasures are not
         found."""
+
+    def PlanImport(
+        self,
+        request: _enrolment_service.PlanImportRequest | _types.PlanImportRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+    ) -> _enrolment_service.PlanImportResponse:
+        """Returns what an import has to know of its gallery before it stores anything. The purpose needs `enrol`."""
+
+    def ExamineFile(
+        self,
+        request: _enrolment_service.ExamineFileRequest | _types.ExamineFileRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        encounter_type: str | None = ...,
+        reference: _common.Probe | _types.ProbeDict | None = ...,
+    ) -> _enrolment_service.ExamineFileResponse:
+        """Reads a file of an import, and stores nothing. It finds out whether the subject has this picture already,
+        and whether another subject has the picture or the face. The purpose needs `enrol` and `pictures: files`."""
+
+    def CompareFiles(
+        self,
+        request: _enrolment_service.CompareFilesRequest | _types.CompareFilesRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        files: _t.Iterable[bytes] | None = ...,
+        other_files: _t.Iterable[bytes] | None = ...,
+    ) -> _enrolment_service.CompareFilesResponse:
+        """Compares examined files with each other. The purpose needs `enrol` and `pictures: files`."""
 
     def Expect(
         self,
@@ -1562,6 +1601,8 @@ class AsyncCalls:
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
         reference."""
@@ -1582,6 +1623,8 @@ class AsyncCalls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> _enrolment_service.BulkEnrolResponse:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -1604,6 +1647,8 @@ class AsyncCalls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> _t.AsyncGenerator[_enrolment_service.BulkEnrolResponse, None]:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -1794,6 +1839,39 @@ class AsyncCalls:
         """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `enrol`.
         Without `read`, it learns only the rows. The answer comes from the audit log, so pruned erasures are not
         found."""
+
+    async def PlanImport(
+        self,
+        request: _enrolment_service.PlanImportRequest | _types.PlanImportRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+    ) -> _enrolment_service.PlanImportResponse:
+        """Returns what an import has to know of its gallery before it stores anything. The purpose needs `enrol`."""
+
+    async def ExamineFile(
+        self,
+        request: _enrolment_service.ExamineFileRequest | _types.ExamineFileRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        encounter_type: str | None = ...,
+        reference: _common.Probe | _types.ProbeDict | None = ...,
+    ) -> _enrolment_service.ExamineFileResponse:
+        """Reads a file of an import, and stores nothing. It finds out whether the subject has this picture already,
+        and whether another subject has the picture or the face. The purpose needs `enrol` and `pictures: files`."""
+
+    async def CompareFiles(
+        self,
+        request: _enrolment_service.CompareFilesRequest | _types.CompareFilesRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        files: _t.Iterable[bytes] | None = ...,
+        other_files: _t.Iterable[bytes] | None = ...,
+    ) -> _enrolment_service.CompareFilesResponse:
+        """Compares examined files with each other. The purpose needs `enrol` and `pictures: files`."""
 
     async def Expect(
         self,

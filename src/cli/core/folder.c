@@ -251,6 +251,15 @@ bool folder_hopeless(struct folder_worker *w, const struct folder_answer *a)
 	return true;
 }
 
+void folder_give_up(struct folder_worker *w, const struct folder_answer *a)
+{
+	if (!folder_interrupted() && !folder_hopeless(w, a))
+		folder_stop(w->folder, EXIT_SERVICE,
+			    &(struct failure){.status = grpc_status_name((int)a->status.code),
+					      .reason = a->status.reason,
+					      .message = a->status.message});
+}
+
 bool folder_worker_open(struct folder_worker *w)
 {
 	const struct biomatch_options options = cli_client_options(&w->folder->cli->options);

@@ -88,6 +88,8 @@ struct folder_answer folder_ask(struct folder_worker *worker, const struct metho
 				const ProtobufCMessage *request);
 /* True where the run was ended: every other file would meet the same. */
 bool folder_hopeless(struct folder_worker *worker, const struct folder_answer *answer);
+/* Ends the run for any failed answer, unless it was interrupted. */
+void folder_give_up(struct folder_worker *worker, const struct folder_answer *answer);
 
 /* How many files had one outcome for one reason. */
 #define FOLDER_TALLY_MAX 64

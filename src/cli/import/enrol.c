@@ -249,6 +249,8 @@ int run_enrol(struct cli *cli)
 		wrong = "--flat is for a folder without a --list";
 	else if (o->n_args == 3 && o->enrol_erased)
 		wrong = "--enrol-erased is for a folder; one file is enrolled without it";
+	else if (o->n_args == 3 && o->confirm)
+		wrong = "--confirm is for a folder";
 	else if (!o->list && (o->columns.n || o->dates || o->encoding))
 		wrong = "--column, --dates and --encoding describe a --list";
 	if (wrong)

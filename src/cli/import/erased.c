@@ -4,6 +4,8 @@
 #include <string.h>
 
 #define ERASED_CAUSE(name) BIOMATCH__V1__ERASURE_CAUSE__ERASURE_CAUSE_##name
+/* Of one question. The service accepts a few more. */
+#define ERASED_ROWS 2048
 
 static const struct method erased_method = {"/biomatch.v1.EnrolmentService/FindErasures",
 					    &biomatch__v1__find_erasures_response__descriptor,
@@ -12,6 +14,7 @@ static const struct method erased_method = {"/biomatch.v1.EnrolmentService/FindE
 struct erased_row {
 	Biomatch__V1__ImportRow message;
 	struct item *item;
+	char shorter[ID_RULE_ID_MAX + 1]; /* the id that is asked about, if the item's extends it */
 };
 
 struct erased_question {
@@ -19,13 +22,20 @@ struct erased_question {
 	struct folder_worker *worker;
 	Biomatch__V1__FindErasuresRequest request;
 	struct erased_row *rows;
+	struct item *items;
+	size_t n;
 };
+
+static void erased_ask(struct erased_question *q);
 
 static void erased_add_row(struct erased_question *q, struct item *item, const char *subject)
 {
-	struct erased_row *row = &q->rows[q->request.n_rows];
+	struct erased_row *row;
 
-	*row = (struct erased_row){BIOMATCH__V1__IMPORT_ROW__INIT, item};
+	if (q->request.n_rows == ERASED_ROWS)
+		erased_ask(q);
+	row = &q->rows[q->request.n_rows];
+	*row = (struct erased_row){BIOMATCH__V1__IMPORT_ROW__INIT, item, ""};
 	row->message.subject_id = (char *)subject;
 	row->message.encounter_id = item->encounter;
 	q->request.rows[q->request.n_rows++] = &row->message;
@@ -50,16 +60,50 @@ static void erased_add_item(struct erased_question *q, struct item *item)
 		erased_add_row(q, item, item->written_subject);
 }
 
+/*
+ * Once E1001 is erased and their files are removed, no face is left to show that "E1001 - Copy" is
+ * the same person. So a new id is also looked for without each of its endings.
+ */
+static void erased_add_shorter_ids(struct erased_question *q, struct item *item)
+{
+	const char *id = item->subject;
+
+	for (size_t len = 1; len < ID_RULE_ID_MAX && id[len]; len++) {
+		struct erased_row *row;
+
+		if (id[len - 1] == ' ' || !item_is_extension(id + len))
+			continue;
+		erased_add_row(q, item, "");
+		row = &q->rows[q->request.n_rows - 1];
+		memcpy(row->shorter, id, len);
+		row->message.subject_id = row->shorter;
+		row->message.encounter_id = (char *)"";
+	}
+}
+
+/* If the import has a file of the erased subject, the faces decide. */
+static void erased_judge_shorter_id(const struct erased_question *q, const struct erased_row *row)
+{
+	for (size_t i = 0; q->erased->compares_faces && i < q->n; i++) {
+		if (q->items[i].outcome == OUTCOME_ERASED &&
+		    !strcmp(q->items[i].subject, row->shorter))
+			return;
+	}
+	item_end_extends_erased(row->item, row->shorter);
+}
+
 static void erased_read_answer(struct erased_question *q,
 			       const Biomatch__V1__FindErasuresResponse *r)
 {
 	for (size_t i = 0; i < r->n_erased; i++) {
 		const Biomatch__V1__ErasedRow *found = r->erased[i];
-		struct item *item =
-			found->row < q->request.n_rows ? q->rows[found->row].item : NULL;
+		const struct erased_row *row =
+			found->row < q->request.n_rows ? &q->rows[found->row] : NULL;
 
-		if (item && !item->erasure.is_found)
-			item->erasure = (struct item_erasure){
+		if (row && *row->shorter && found->cause == ERASED_CAUSE(DELETED))
+			erased_judge_shorter_id(q, row);
+		else if (row && !*row->shorter && !row->item->erasure.is_found)
+			row->item->erasure = (struct item_erasure){
 				true, found->cause, found->subject_stays,
 				found->erased_at ? found->erased_at->seconds : 0};
 	}
@@ -135,6 +179,11 @@ static void erased_check_items(struct erased_question *q, struct item *items, si
 		if (items[i].erasure.is_found)
 			item_end(&items[i], OUTCOME_ERASED, "", "%s", "");
 	}
+	for (size_t i = 0; !q->worker->folder->cli->options.list && i < n; i++) {
+		if (item_is_new(&items[i]) && items[i].on_file == ON_FILE_NOTHING)
+			erased_add_shorter_ids(q, &items[i]);
+	}
+	erased_ask(q);
 }
 
 void erased_check(struct erased *erased, struct folder_worker *worker, struct item *items, size_t n)
@@ -142,14 +191,16 @@ void erased_check(struct erased *erased, struct folder_worker *worker, struct it
 	const struct options *o = &worker->folder->cli->options;
 	struct erased_question q = {.erased = erased,
 				    .worker = worker,
-				    .request = BIOMATCH__V1__FIND_ERASURES_REQUEST__INIT};
+				    .request = BIOMATCH__V1__FIND_ERASURES_REQUEST__INIT,
+				    .items = items,
+				    .n = n};
 
 	if (erased->unchecked || !n)
 		return;
 	q.request.purpose = (char *)o->purpose;
 	q.request.gallery = o->args[0];
-	q.request.rows = calloc(2 * n, sizeof(*q.request.rows));
-	q.rows = calloc(2 * n, sizeof(*q.rows));
+	q.request.rows = calloc(ERASED_ROWS, sizeof(*q.request.rows));
+	q.rows = calloc(ERASED_ROWS, sizeof(*q.rows));
 	if (q.request.rows && q.rows)
 		erased_check_items(&q, items, n);
 	else

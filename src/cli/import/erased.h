@@ -8,6 +8,7 @@
 struct erased {
 	const char *unchecked; /* why the service cannot be asked; NULL if it can */
 	bool is_blind;         /* the purpose may not read, so the lookup has found nothing */
+	bool compares_faces;   /* the files of the import will be compared with each other */
 	bool pruned, other_nodes, entries_lost;
 };
 

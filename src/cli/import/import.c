@@ -1,13 +1,15 @@
 /*
  * enrol of a folder, with or without a list. Items pass in batches, so memory does not grow with
- * their number: source -> lookup -> erased -> people and upload -> report and summary. Only the
- * service knows what is stored. So every run asks it, and an interrupted run needs no state to
- * continue.
+ * their number: source -> lookup -> erased -> alike -> people and upload -> report and summary.
+ * An import whose faces are compared with each other is one batch. Only the service knows what is
+ * stored. So every run asks it, and an interrupted run needs no state to continue.
  */
 #include <stdlib.h>
 #include <time.h>
 
+#include "alike.h"
 #include "erased.h"
+#include "identical.h"
 #include "lookup.h"
 #include "report.h"
 #include "source.h"
@@ -17,20 +19,23 @@
 #define IMPORT_BATCH 1024
 /* A full batch still takes the next rows of its last subject. */
 #define IMPORT_ROOM  (IMPORT_BATCH + 64)
-#define IMPORT_TEXTS ((size_t)1 << 30) /* more than a batch of the longest rows has */
+#define IMPORT_TEXTS ((size_t)1 << 33) /* more than a batch of the longest rows has */
 
 struct import {
 	struct folder folder; /* first */
 	struct folder_worker *worker;
 	struct source source;
+	struct plan plan;
+	struct identical identical;
 	struct lookup lookup;
 	struct erased erased;
 	struct people people;
 	struct report report;
 	struct summary summary;
-	struct arena texts; /* of the items */
-	size_t n, reported;
-	struct item items[IMPORT_ROOM];
+	struct arena texts;         /* of the items */
+	size_t surveyed, last_open; /* items of the first pass; the number of its last usable one */
+	size_t n, reported, batches;
+	struct item items[PLAN_MAX_COMPARED];
 };
 
 /* Under the folder's lock. */
@@ -76,7 +81,8 @@ static void import_rehearse(struct import *import)
 		struct item *item = &import->items[i];
 		struct probe probe;
 
-		if (item->outcome == OUTCOME_NOT_DONE && item_load(item, &import->folder, &probe)) {
+		if (item->outcome == OUTCOME_NOT_DONE && !item->original &&
+		    item_load(item, &import->folder, &probe)) {
 			item->outcome = OUTCOME_READY;
 			probe_free(&probe);
 		}
@@ -87,7 +93,8 @@ static void import_rehearse(struct import *import)
 static void import_refuse_expired(struct import *import)
 {
 	for (size_t i = 0; i < import->n; i++) {
-		if (import->items[i].expires_s && import->items[i].expires_s <= time(NULL))
+		if (item_is_new(&import->items[i]) && import->items[i].expires_s &&
+		    import->items[i].expires_s <= time(NULL))
 			item_end_expired(&import->items[i]);
 	}
 }
@@ -112,10 +119,17 @@ static void import_run_batch(struct import *import)
 				 .ctx = import};
 	int error;
 
+	if (import->batches++ && !import->plan.compares)
+		plan_ask(&import->plan, import->worker);
 	lookup_items(&import->lookup, import->items, import->n);
 	import_refuse_expired(import);
 	import->erased.is_blind = atomic_load(&import->lookup.denied);
+	import->erased.compares_faces = import->plan.compares;
 	erased_check(&import->erased, import->worker, import->items, import->n);
+	lookup_faces(&import->lookup, import->items, import->n);
+	alike_judge(&import->plan, import->worker, import->items, import->n);
+	plan_check_room(&import->plan, &import->folder, import->items, import->n);
+	job.skips_known = !import->plan.unexamined;
 	/* Without the right to read, the service recognises a file only by its encounter's name. */
 	job.former_names = import->report.is_former && atomic_load(&import->lookup.denied);
 	error = import_upload(import, &job);
@@ -123,7 +137,10 @@ static void import_run_batch(struct import *import)
 		folder_stop_file(&import->folder, "use a temporary file", error);
 	if (import->folder.cli->options.dry_run)
 		import_rehearse(import);
+	alike_follow_originals(import->items, import->n);
 	import_report(import, true);
+	for (size_t i = 0; i < import->n; i++)
+		free(import->items[i].examined.data);
 	import->n = import->reported = 0;
 	arena_reset(&import->texts);
 }
@@ -145,31 +162,63 @@ static int import_add(struct import *import, const struct item *from)
 			return BM_ENOMEM;
 	}
 	import->n++;
-	return 0;
+	return identical_find(&import->identical, item);
+}
+
+static bool import_is_full(const struct import *import, const struct item *next)
+{
+	const size_t n = import->n;
+
+	if (import->plan.compares)
+		return n == PLAN_MAX_COMPARED;
+	return n == IMPORT_ROOM ||
+	       (n >= IMPORT_BATCH && strcmp(import->items[n - 1].subject, next->subject) != 0);
 }
 
 static int import_take(void *ctx, const struct item *from)
 {
 	struct import *import = ctx;
-	const size_t n = import->n;
 
-	if (n == IMPORT_ROOM ||
-	    (n >= IMPORT_BATCH && strcmp(import->items[n - 1].subject, from->subject) != 0))
+	if (import_is_full(import, from))
 		import_run_batch(import);
 	return import_add(import, from);
+}
+
+static int import_survey_item(void *ctx, const struct item *item)
+{
+	struct import *import = ctx;
+
+	import->surveyed++;
+	if (item->outcome == OUTCOME_NOT_DONE)
+		import->last_open = import->surveyed;
+	return folder_goes_on(&import->folder) ? identical_add(&import->identical, item)
+					       : BM_ECANCELLED;
+}
+
+static void import_each(struct import *import, int (*take)(void *ctx, const struct item *item))
+{
+	struct source *source = &import->source;
+	int error;
+
+	source->take = take;
+	error = source->list ? list_each(source) : tree_each(source);
+	if (!error && take == import_survey_item)
+		error = identical_conclude(&import->identical);
+	if (error && error != BM_ECANCELLED)
+		folder_stop_file(&import->folder, "use a temporary file", error);
 }
 
 static void import_work(struct folder_worker *worker)
 {
 	struct import *import = (struct import *)worker->folder;
-	int error;
 
 	import->worker = worker;
 	arena_init(&import->texts, IMPORT_TEXTS);
-	lookup_init(&import->lookup, &import->folder);
-	error = import->source.list ? list_each(&import->source) : tree_each(&import->source);
-	if (error && error != BM_ECANCELLED)
-		folder_stop_file(&import->folder, "use a temporary file", error);
+	lookup_init(&import->lookup, &import->folder, &import->plan);
+	plan_ask(&import->plan, worker);
+	import_each(import, import_survey_item);
+	import->plan.compares = !import->plan.unexamined && import->last_open <= PLAN_MAX_COMPARED;
+	import_each(import, import_take);
 	import_run_batch(import);
 	lookup_deinit(&import->lookup);
 	arena_deinit(&import->texts);
@@ -183,7 +232,7 @@ static int import_open(struct import *import, const struct cli *cli)
 	folder_init(&import->folder, cli, cli->options.args[1]);
 	import->folder.work = import_work;
 	import->summary.folder = &import->folder;
-	*source = (struct source){.cli = cli, .take = import_take, .ctx = import};
+	*source = (struct source){.cli = cli, .ctx = import};
 	result = inventory_open(&source->inventory, import->folder.path);
 	if (result && (!source->inventory.entries || ferror(source->inventory.entries)))
 		return cli_fail_file(cli, "write a temporary file in TMPDIR or /tmp", result);
@@ -199,7 +248,10 @@ static int import_open(struct import *import, const struct cli *cli)
 	if (result)
 		return result;
 	import->summary.people = &import->people;
-	result = people_open(&import->people, source->n);
+	import->summary.plan = &import->plan;
+	result = people_open(&import->people, source->n)
+			 ?: identical_open(&import->identical, &import->folder, &import->plan,
+					   source->n);
 	if (result)
 		return cli_fail_file(cli, "write a temporary file in TMPDIR or /tmp", result);
 	return report_open(&import->report, cli, source->list);
@@ -245,6 +297,8 @@ int run_import(struct cli *cli)
 		result = import_run(import);
 	if (report_close(&import->report) && result != EXIT_LOCAL)
 		result = cli_fail_file(cli, "write the report", BM_EIO);
+	summary_close(&import->summary);
+	identical_close(&import->identical);
 	people_close(&import->people);
 	roster_close(import->source.list);
 	inventory_close(&import->source.inventory);

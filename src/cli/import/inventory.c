@@ -1,6 +1,5 @@
 #include "inventory.h"
 
-#include <errno.h>
 #include <fnmatch.h>
 #include <unistd.h>
 
@@ -13,18 +12,6 @@ struct inventory_slot {
 	uint64_t hash; /* 0 for a free slot */
 	off_t place;
 };
-
-static int inventory_read(FILE *file, void *data, size_t len, off_t at)
-{
-	errno = EIO;
-	return pread(fileno(file), data, len, at) == (ssize_t)len ? 0 : BM_EIO;
-}
-
-static int inventory_write(FILE *file, const void *data, size_t len, off_t at)
-{
-	errno = ENOSPC;
-	return pwrite(fileno(file), data, len, at) == (ssize_t)len ? 0 : BM_EIO;
-}
 
 static int inventory_add(void *ctx, const char *file, int fault)
 {
@@ -58,19 +45,19 @@ void inventory_close(struct inventory *inventory)
 static int inventory_get(const struct inventory *inventory, off_t place,
 			 struct inventory_entry *out)
 {
-	int error = inventory_read(inventory->entries, &out->head, sizeof(out->head), place);
+	int error = scratch_read(inventory->entries, &out->head, sizeof(out->head), place);
 
 	if (error || out->head.len >= sizeof(out->file))
 		return BM_EIO;
 	out->place = place;
 	out->file[out->head.len] = '\0';
-	return inventory_read(inventory->entries, out->file, out->head.len,
-			      place + (off_t)sizeof(out->head));
+	return scratch_read(inventory->entries, out->file, out->head.len,
+			    place + (off_t)sizeof(out->head));
 }
 
 int inventory_update(const struct inventory *inventory, const struct inventory_entry *entry)
 {
-	return inventory_write(inventory->entries, &entry->head, sizeof(entry->head), entry->place);
+	return scratch_write(inventory->entries, &entry->head, sizeof(entry->head), entry->place);
 }
 
 int inventory_each(const struct inventory *inventory,
@@ -113,10 +100,10 @@ static int inventory_insert(void *ctx, const struct inventory_entry *entry)
 		const off_t place = inventory_slot_place(inventory, at);
 		struct inventory_slot slot;
 
-		if (inventory_read(inventory->index, &slot, sizeof(slot), place))
+		if (scratch_read(inventory->index, &slot, sizeof(slot), place))
 			return BM_EIO;
 		if (!slot.hash)
-			return inventory_write(inventory->index, &fresh, sizeof(fresh), place);
+			return scratch_write(inventory->index, &fresh, sizeof(fresh), place);
 	}
 }
 
@@ -143,8 +130,8 @@ int inventory_find(struct inventory *inventory, const char *file, struct invento
 		struct inventory_entry entry;
 		struct inventory_slot slot;
 
-		error = inventory_read(inventory->index, &slot, sizeof(slot),
-				       inventory_slot_place(inventory, at));
+		error = scratch_read(inventory->index, &slot, sizeof(slot),
+				     inventory_slot_place(inventory, at));
 		if (error || !slot.hash)
 			break;
 		if (slot.hash != hash)

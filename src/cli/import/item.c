@@ -3,6 +3,8 @@
 #include <limits.h>
 #include <stdarg.h>
 #include <time.h>
+#include <unictype.h>
+#include <unistr.h>
 
 #include "net/wire/wire.h"
 #include "taken.h"
@@ -39,19 +41,43 @@ void item_init(struct item *item, const struct options *o, const char *file)
 	};
 }
 
-void item_end(struct item *item, enum outcome outcome, const char *reason, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void
+item_explain(struct item *item, const char *reason, const char *format, va_list args)
 {
 	char text[2 * sizeof(item->message)];
+
+	snprintf(item->reason, sizeof(item->reason), "%s", reason);
+	vsnprintf(text, sizeof(text), format, args);
+	text_clean(text, item->message, sizeof(item->message));
+}
+
+void item_end(struct item *item, enum outcome outcome, const char *reason, const char *format, ...)
+{
 	va_list args;
 
 	if (item->outcome != OUTCOME_NOT_DONE)
 		return;
 	item->outcome = outcome;
-	snprintf(item->reason, sizeof(item->reason), "%s", reason);
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	item_explain(item, reason, format, args);
 	va_end(args);
-	text_clean(text, item->message, sizeof(item->message));
+}
+
+void item_warn(struct item *item, const char *reason, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	item_explain(item, reason, format, args);
+	va_end(args);
+}
+
+void item_end_extends_erased(struct item *item, const char *erased)
+{
+	item_end(item, OUTCOME_ERASED, ITEM_ERASED,
+		 "%s is left out, because it may be a copy of %s, who was erased; if it is another "
+		 "person, enrol this file by itself",
+		 item->subject, erased);
 }
 
 void item_end_unreadable(struct item *item, int fault)
@@ -79,6 +105,40 @@ void item_end_status(struct item *item, const struct biomatch_status *status)
 		item_end(item, lasting ? OUTCOME_REFUSED : OUTCOME_ERROR,
 			 *status->reason ? status->reason : grpc_status_name((int)status->code),
 			 "%s", status->message);
+}
+
+bool item_is_new(const struct item *item)
+{
+	return item->outcome == OUTCOME_NOT_DONE && !item->is_stored;
+}
+
+int64_t item_listed_s(const struct item *item)
+{
+	return item->dated == DATED_LIST ? item->captured_s : INT64_MIN;
+}
+
+void item_note_alike(struct item *item, enum alike alike, const char *subject)
+{
+	if (alike <= item->alike)
+		return;
+	item->alike = alike;
+	snprintf(item->alike_subject, sizeof(item->alike_subject), "%s",
+		 *subject ? subject : "another subject");
+}
+
+bool item_is_extension(const char *text)
+{
+	ucs4_t first;
+	const int len = u8_strmbtouc(&first, (const uint8_t *)text);
+
+	return len > 0 && !uc_is_alnum(first) && text[len];
+}
+
+bool item_id_extends(const char *longer, const char *shorter)
+{
+	const size_t len = strlen(shorter);
+
+	return !strncmp(longer, shorter, len) && item_is_extension(longer + len);
 }
 
 int item_former_encounter(const struct item *item, const struct options *options,

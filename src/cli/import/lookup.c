@@ -2,19 +2,24 @@
 
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "net/wire/wire.h"
 
 /* Fewer items are not worth another connection. */
 #define LOOKUP_ITEMS_A_THREAD 32
+#define LOOKUP_FACES_A_THREAD 4
 
 static const struct method lookup_method = {"/biomatch.v1.EnrolmentService/GetSubject",
 					    &biomatch__v1__get_subject_response__descriptor, true};
+static const struct method lookup_examination = {"/biomatch.v1.EnrolmentService/ExamineFile",
+						 &biomatch__v1__examine_file_response__descriptor,
+						 true};
 
-void lookup_init(struct lookup *lookup, struct folder *folder)
+void lookup_init(struct lookup *lookup, struct folder *folder, const struct plan *plan)
 {
-	*lookup = (struct lookup){0};
+	*lookup = (struct lookup){.plan = plan};
 	for (size_t i = 0; i < LOOKUP_THREADS; i++) {
 		lookup->threads[i].lookup = lookup;
 		lookup->threads[i].worker.folder = folder;
@@ -86,32 +91,48 @@ static void lookup_found(struct item *item, const Biomatch__V1__Encounter *store
 	item->outcome = OUTCOME_EXISTS;
 }
 
-static void lookup_compare(const struct folder *folder, struct item *item,
+/* A stored picture is sent once more if the purpose would now keep its image. */
+static void lookup_check_image(const struct plan *plan, struct item *item,
+			       const Biomatch__V1__Encounter *stored, bool is_picture)
+{
+	if (!plan->keeps_images || stored->has_image || !is_picture)
+		return;
+	item->outcome = OUTCOME_NOT_DONE;
+	item->is_stored = true;
+}
+
+static void lookup_compare(const struct lookup_thread *t, struct item *item,
 			   const Biomatch__V1__GetSubjectResponse *subject)
 {
+	const struct folder *folder = t->worker.folder;
+	const Biomatch__V1__Encounter *found = NULL;
 	char former[REQUEST_ID_LEN + 1];
 	struct probe probe;
+	bool is_picture;
 	int error;
 
 	if (!item_load(item, folder, &probe))
 		return;
 	error = item_former_encounter(item, &folder->cli->options, &probe, former);
+	is_picture = probe.message.kind_case == BIOMATCH__V1__PROBE__KIND_IMAGE;
 	probe_free(&probe);
 	if (error)
 		item_end(item, OUTCOME_ERROR, bm_error_reason(error), "%s", bm_error_text(error));
-	for (size_t i = 0; item->outcome == OUTCOME_NOT_DONE && i < subject->n_encounters; i++) {
+	for (size_t i = 0; !error && !found && i < subject->n_encounters; i++) {
 		const Biomatch__V1__Encounter *stored = subject->encounters[i];
 
 		if (!strcmp(stored->encounter_id, item->encounter) ||
 		    !strcmp(stored->encounter_id, former))
-			lookup_found(item, stored);
+			found = stored;
 	}
-	if (item->outcome == OUTCOME_EXISTS && subject->faces_differ && !*item->reason) {
-		item->outcome = OUTCOME_NOT_DONE;
-		item_end(item, OUTCOME_EXISTS, bm_error_reason(BM_EFACESDIFFER),
-			 "the subject has the faces of different people; see 'biomatch gallery "
-			 "check'");
-	}
+	if (!found)
+		return;
+	lookup_found(item, found);
+	if (subject->faces_differ && !*item->reason)
+		item_warn(item, bm_error_reason(BM_EFACESDIFFER),
+			  "the subject has the faces of different people; see 'biomatch gallery "
+			  "check'");
+	lookup_check_image(t->lookup->plan, item, found, is_picture);
 }
 
 /* Whether a file was in its folder at a time. */
@@ -149,23 +170,98 @@ static void lookup_item(struct lookup_thread *t, struct item *item)
 	if (subject) {
 		if (lookup_has_sibling(t->worker.folder, item, subject))
 			item->on_file = ON_FILE_SIBLING;
-		lookup_compare(t->worker.folder, item, subject);
+		item->is_enrolled = true;
+		lookup_compare(t, item, subject);
 	} else if (!atomic_load(&t->lookup->denied)) {
 		item->on_file = ON_FILE_NOTHING;
 	}
 }
 
-/* Looks the next item up; false at the end. */
+static bool lookup_wants_name(const struct lookup *lookup, const struct item *item)
+{
+	return item->outcome == OUTCOME_NOT_DONE && !atomic_load(&lookup->denied);
+}
+
+static void lookup_read_examination(const struct lookup_thread *t, struct item *item,
+				    const Biomatch__V1__ExamineFileResponse *r, bool is_picture)
+{
+	item->examined.data = malloc(r->examined.len + 1);
+	if (!item->examined.data) {
+		folder_stop_file(t->worker.folder, "examine a file", BM_ENOMEM);
+		return;
+	}
+	item->examined.len = r->examined.len;
+	if (r->examined.len)
+		memcpy(item->examined.data, r->examined.data, r->examined.len);
+	item->has_no_face = !r->has_face;
+	item->supersedes = r->supersedes;
+	if (r->likeness)
+		item_note_alike(item,
+				r->likeness == BIOMATCH__V1__LIKENESS__LIKENESS_SAME_PICTURE
+					? ALIKE_COPY
+					: ALIKE_FACE,
+				r->other_subject_id);
+	if (!r->known)
+		return;
+	/* A purpose that may not read learns no facts. */
+	if (*r->known->encounter_id)
+		lookup_found(item, r->known);
+	item->outcome = OUTCOME_EXISTS;
+	lookup_check_image(t->lookup->plan, item, r->known, is_picture);
+	item->sent = !item->is_stored;
+}
+
+/* An erased file is read only to find its copies. The service is not told whose it was. */
+static void lookup_face(struct lookup_thread *t, struct item *item)
+{
+	Biomatch__V1__ExamineFileRequest request = BIOMATCH__V1__EXAMINE_FILE_REQUEST__INIT;
+	struct folder *folder = t->worker.folder;
+	struct folder_answer a;
+	struct probe probe;
+
+	if (!item_load(item, folder, &probe))
+		return;
+	request.purpose = (char *)folder->cli->options.purpose;
+	request.gallery = folder->cli->options.args[0];
+	if (item->outcome != OUTCOME_ERASED)
+		request.subject_id = (char *)item->subject;
+	request.encounter_type = (char *)item->type;
+	request.reference = &probe.message;
+	a = folder_ask(&t->worker, &lookup_examination, &request.base);
+	if (!a.error && a.status.code == GRPC_OK)
+		lookup_read_examination(t, item, (const void *)a.reply,
+					probe.message.kind_case == BIOMATCH__V1__PROBE__KIND_IMAGE);
+	else if (!folder_interrupted() && !folder_hopeless(&t->worker, &a))
+		item_end_status(item, &a.status);
+	probe_free(&probe);
+	pthread_mutex_lock(&folder->lock);
+	folder_count(folder, true, false);
+	pthread_mutex_unlock(&folder->lock);
+}
+
+/* In a large import, a new subject has no picture to be recognised, and nothing else is looked for.
+ */
+static bool lookup_wants_new_face(const struct lookup *lookup, const struct item *item)
+{
+	return item_is_new(item) && (lookup->plan->compares || item->is_enrolled);
+}
+
+static bool lookup_wants_erased_face(const struct lookup *lookup, const struct item *item)
+{
+	return item->outcome == OUTCOME_ERASED && lookup->plan->compares;
+}
+
+/* Visits the next item; false at the end. */
 static bool lookup_next(struct lookup_thread *t)
 {
 	struct lookup *lookup = t->lookup;
 	const size_t at = atomic_fetch_add(&lookup->next, 1);
 
-	if (at >= lookup->n || atomic_load(&lookup->denied) || !folder_goes_on(t->worker.folder))
+	if (at >= lookup->n || !folder_goes_on(t->worker.folder))
 		return false;
-	if (lookup->items[at].outcome == OUTCOME_NOT_DONE &&
+	if (lookup->wants(lookup, &lookup->items[at]) &&
 	    (t->worker.client || folder_worker_open(&t->worker)))
-		lookup_item(t, &lookup->items[at]);
+		lookup->visit(t, &lookup->items[at]);
 	return true;
 }
 
@@ -176,14 +272,23 @@ static void *lookup_work(void *thread)
 	return NULL;
 }
 
-static size_t lookup_threads_for(const struct lookup *lookup)
+/* Visits the remaining items, with a thread for each `a_thread` of them that are wanted. */
+static void lookup_share(struct lookup *lookup, size_t a_thread)
 {
-	const unsigned jobs = lookup->threads[0].worker.folder->cli->options.jobs;
-	size_t open = 0, most = jobs && jobs < LOOKUP_THREADS ? jobs : LOOKUP_THREADS;
+	struct lookup_thread *threads = lookup->threads;
+	const unsigned jobs = threads->worker.folder->cli->options.jobs;
+	size_t wanted = 0, started = 1;
 
 	for (size_t i = 0; i < lookup->n; i++)
-		open += lookup->items[i].outcome == OUTCOME_NOT_DONE;
-	return open / LOOKUP_ITEMS_A_THREAD < most ? open / LOOKUP_ITEMS_A_THREAD : most;
+		wanted += lookup->wants(lookup, &lookup->items[i]);
+	wanted = MIN(wanted / a_thread, jobs && jobs < LOOKUP_THREADS ? jobs : LOOKUP_THREADS);
+	while (started < wanted && !pthread_create(&threads[started].worker.thread, NULL,
+						   lookup_work, &threads[started]))
+		started++;
+	lookup_work(threads);
+	while (--started)
+		pthread_join(threads[started].worker.thread, NULL);
+	atomic_store(&lookup->next, 0);
 }
 
 /*
@@ -206,24 +311,39 @@ static void lookup_date_by_sibling(const struct lookup *lookup, struct item *ite
 
 void lookup_items(struct lookup *lookup, struct item *items, size_t n)
 {
-	struct lookup_thread *threads = lookup->threads;
-	size_t wanted, started = 1;
+	lookup->items = items;
+	lookup->n = n;
+	lookup->wants = lookup_wants_name;
+	lookup->visit = lookup_item;
+	/* The first question goes alone: a denial is logged, and one is enough. */
+	while (!atomic_load(&lookup->answered) && lookup_next(lookup->threads))
+		;
+	lookup_share(lookup, LOOKUP_ITEMS_A_THREAD);
+}
+
+void lookup_faces(struct lookup *lookup, struct item *items, size_t n)
+{
+	struct folder *folder = lookup->threads->worker.folder;
+	const size_t done = folder->done, fresh = folder->fresh;
+	bool any_is_new = false;
 
 	lookup->items = items;
 	lookup->n = n;
-	atomic_store(&lookup->next, 0);
-	/* The first question goes alone: a denial is logged, and one is enough. */
-	while (!atomic_load(&lookup->answered) && lookup_next(threads))
-		;
-	wanted = lookup_threads_for(lookup);
-	while (started < wanted && !pthread_create(&threads[started].worker.thread, NULL,
-						   lookup_work, &threads[started]))
-		started++;
-	lookup_work(threads);
-	while (--started)
-		pthread_join(threads[started].worker.thread, NULL);
+	lookup->wants = lookup_wants_new_face;
+	lookup->visit = lookup_face;
+	if (!lookup->plan->unexamined)
+		lookup_share(lookup, LOOKUP_FACES_A_THREAD);
 	for (size_t i = 0; i < n; i++) {
-		if (items[i].outcome == OUTCOME_NOT_DONE && items[i].dated == DATED_TODAY)
+		any_is_new |= item_is_new(&items[i]);
+		if (item_is_new(&items[i]) && items[i].is_enrolled && items[i].dated == DATED_TODAY)
 			lookup_date_by_sibling(lookup, &items[i]);
 	}
+	lookup->wants = lookup_wants_erased_face;
+	if (!lookup->plan->unexamined && any_is_new)
+		lookup_share(lookup, LOOKUP_FACES_A_THREAD);
+	/* The progress bar has shown the examination. It now begins again, for the upload. */
+	pthread_mutex_lock(&folder->lock);
+	folder->done = done;
+	folder->fresh = fresh;
+	pthread_mutex_unlock(&folder->lock);
 }

@@ -4,7 +4,7 @@
 
 #include <stdatomic.h>
 
-#include "item.h"
+#include "plan.h"
 
 #define LOOKUP_THREADS 8
 
@@ -14,14 +14,23 @@ struct lookup {
 		struct lookup *lookup;
 	} threads[LOOKUP_THREADS];
 	atomic_bool answered, denied; /* denied: the purpose may not read */
+	const struct plan *plan;
+	/* The pass under way. */
+	bool (*wants)(const struct lookup *lookup, const struct item *item);
+	void (*visit)(struct lookup_thread *thread, struct item *item);
 	struct item *items;
 	size_t n;
 	atomic_size_t next;
 };
 
-void lookup_init(struct lookup *lookup, struct folder *folder);
+void lookup_init(struct lookup *lookup, struct folder *folder, const struct plan *plan);
 void lookup_deinit(struct lookup *lookup);
-/* Ends the items that are stored, as EXISTS. A failure that concerns all stops the folder's run. */
+/*
+ * These two end the items that are stored, as EXISTS. The first knows them by name and content. The
+ * second has the faces of the others read, and notes who else has them; call it after
+ * erased_check. A failure that concerns all stops the folder's run.
+ */
 void lookup_items(struct lookup *lookup, struct item *items, size_t n);
+void lookup_faces(struct lookup *lookup, struct item *items, size_t n);
 
 #endif

@@ -56,11 +56,6 @@ static int people_find(const struct people *people, const char *subject, struct 
 	return BM_EIO;
 }
 
-static int64_t people_listed_s(const struct item *item)
-{
-	return item->dated == DATED_LIST ? item->captured_s : INT64_MIN;
-}
-
 /*
  * A person's newest picture comes first, because the service refers the second of two faces that
  * differ, and the gates need the newest. Those that follow it in time are the likeliest to match.
@@ -73,8 +68,8 @@ static int people_compare_rows(const void *left, const void *right)
 
 	if (order)
 		return order;
-	if (people_listed_s(a) != people_listed_s(b))
-		return people_listed_s(a) > people_listed_s(b) ? -1 : 1;
+	if (item_listed_s(a) != item_listed_s(b))
+		return item_listed_s(a) > item_listed_s(b) ? -1 : 1;
 	return (a > b) - (a < b);
 }
 
@@ -86,7 +81,7 @@ int people_begin(struct people *people, struct item *items, size_t n)
 	if (!people->rows)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		if (*items[i].subject &&
+		if (*items[i].subject && !items[i].original &&
 		    (items[i].outcome == OUTCOME_NOT_DONE || items[i].outcome == OUTCOME_EXISTS))
 			people->rows[people->n_rows++].item = &items[i];
 	}

@@ -21,7 +21,8 @@ struct source {
 /* These count the items. They print what is wrong, and return an exit code. */
 int tree_open(struct source *source) BM_MUST_CHECK;
 int list_open(struct source *source) BM_MUST_CHECK;
-/* These hand over every item. They return the error of take, or BM_EIO with errno. */
+/* These hand over every item, also a second time. They return the error of take, or BM_EIO with
+ * errno. */
 int tree_each(struct source *source) BM_MUST_CHECK;
 int list_each(struct source *source) BM_MUST_CHECK;
 

@@ -1,18 +1,25 @@
 #include "summary.h"
 
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "cli/core/local.h"
 
 /* Items that get a line on the screen, where a report has all. */
 #define SUMMARY_MAX_NAMED 20
+/* Pairs of ids in the JSON. */
+#define SUMMARY_MAX_PAIRS 1000
 
-/* Erased items have a limit of their own, so that other lines cannot hide them. */
+/* Erased items and pairs have limits of their own, so that other lines cannot hide them. */
 static bool summary_has_room(const struct summary *summary, const struct item *item)
 {
 	const struct options *o = &summary->folder->cli->options;
+	const size_t n = item->alike ? summary->alike
+			 : item->erasure.cause
+				 ? summary->erased
+				 : summary->named - MIN(summary->alike, summary->named);
 
-	return (item->erasure.cause ? summary->erased : summary->named) <= SUMMARY_MAX_NAMED ||
-	       (o->dry_run && !o->report);
+	return n <= SUMMARY_MAX_NAMED || (o->dry_run && !o->report);
 }
 
 static void summary_print_item(struct summary *summary, const struct item *item)
@@ -31,6 +38,41 @@ static void summary_print_item(struct summary *summary, const struct item *item)
 	printf("%s: %s\n", file, item->message);
 }
 
+static void summary_note_id(struct summary *summary, const char *subject)
+{
+	char *next;
+
+	if (summary->n_first_ids == SUMMARY_FIRST_IDS)
+		return;
+	next = summary->first_ids[summary->n_first_ids];
+	text_clean(subject, next, sizeof(*summary->first_ids));
+	for (size_t i = 0; i < summary->n_first_ids; i++) {
+		if (!strcmp(summary->first_ids[i], next))
+			return;
+	}
+	summary->n_first_ids++;
+}
+
+/* If memory is out, the pair is still counted, and named in the report. */
+static void summary_note_pair(struct summary *summary, const struct item *item)
+{
+	if (summary->alike++ >= SUMMARY_MAX_PAIRS)
+		return;
+	if (!summary->pairs)
+		summary->pairs = json_array();
+	(void)json_array_append_new(
+		summary->pairs,
+		json_pack("{s:o, s:o, s:o, s:b, s:s}", "file", text_json(item->file), "subject",
+			  text_json(item->subject), "other", text_json(item->alike_subject),
+			  "same_picture", item->alike != ALIKE_FACE, "outcome",
+			  outcome_name(item->outcome)));
+}
+
+void summary_close(struct summary *summary)
+{
+	json_decref(summary->pairs);
+}
+
 void summary_add(struct summary *summary, const struct item *item)
 {
 	const bool is_new = item->outcome == OUTCOME_CREATED || item->outcome == OUTCOME_READY;
@@ -38,12 +80,18 @@ void summary_add(struct summary *summary, const struct item *item)
 		is_new || item->outcome == OUTCOME_EXISTS || item->outcome == OUTCOME_OUTDATED;
 
 	summary->counts[item->outcome]++;
-	summary->dated[item->dated] += is_new;
+	summary->dated[item->dated] += is_new && !item->is_stored;
 	summary->skipped += item->outcome == OUTCOME_EXISTS && !item->sent;
 	summary->superseded += item->superseded;
 	summary->expired += !strcmp(item->reason, ITEM_EXPIRED);
+	summary->images_added +=
+		item->image_added || (item->is_stored && item->outcome == OUTCOME_READY);
+	if (is_good)
+		summary_note_id(summary, item->subject);
 	if (!*item->message || item->outcome == OUTCOME_NOT_DONE)
 		return;
+	if (item->alike)
+		summary_note_pair(summary, item);
 	summary->erased += item->erasure.is_found;
 	summary->returned += item->erasure.is_found && is_new;
 	if (strcmp(item->reason, ITEM_ERASED) != 0) {
@@ -92,6 +140,19 @@ static json_t *summary_mixed_json(const struct summary *summary)
 	return NULL;
 }
 
+static json_t *summary_first_ids_json(const struct summary *summary)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; list && i < summary->n_first_ids; i++) {
+		if (json_array_append_new(list, text_json(summary->first_ids[i]))) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return list;
+}
+
 int summary_print_json(const struct summary *summary, const char *report)
 {
 	const size_t *counts = summary->counts;
@@ -119,11 +180,17 @@ int summary_print_json(const struct summary *summary, const char *report)
 		{"brought_back", summary->returned},
 		{"people", summary->people->n},
 		{"skipped_mixed", counts[OUTCOME_SKIPPED]},
+		{"portraits_added", summary->images_added},
 	};
+	const struct plan *plan = summary->plan;
 	json_t *root =
-		json_pack("{s:o, s:f, s:o, s:o}", "reasons", folder_tally_json(&summary->tally),
-			  "seconds", summary_seconds(summary), "report", text_json(report), "mixed",
-			  summary_mixed_json(summary));
+		json_pack("{s:o, s:f, s:o, s:o, s:o, s:o, s:b, s:b, s:b}", "reasons",
+			  folder_tally_json(&summary->tally), "seconds", summary_seconds(summary),
+			  "report", text_json(report), "mixed", summary_mixed_json(summary),
+			  "pairs", summary->pairs ? json_incref(summary->pairs) : json_array(),
+			  "first_ids", summary_first_ids_json(summary), "faces_compared",
+			  plan->compares && !plan->is_unsearched, "too_large",
+			  plan->by_pack.is_passed, "to_measure", plan->measured.is_passed);
 	int result = 0;
 
 	for (size_t i = 0; !result && i < sizeof(fields) / sizeof(fields[0]); i++)
@@ -154,6 +221,9 @@ static void summary_print_new(const struct summary *summary)
 	else
 		print_fact("created", "%zu", summary->counts[OUTCOME_CREATED]);
 	print_fact("done before", "%zu", summary->counts[OUTCOME_EXISTS]);
+	if (summary->images_added)
+		print_fact("portraits", "%zu %s to references that had none", summary->images_added,
+			   summary->folder->cli->options.dry_run ? "would be added" : "added");
 	if (dated[DATED_EXIF])
 		print_fact("by EXIF", "%zu have their time of capture from the picture",
 			   dated[DATED_EXIF]);
@@ -200,6 +270,17 @@ static void summary_print_people(const struct summary *summary)
 		print_fact("people", "%zu", summary->people->n);
 }
 
+/* They show whether the ids come from the right names or column. */
+static void summary_print_first_ids(const struct summary *summary)
+{
+	char text[sizeof(summary->first_ids) + 2 * SUMMARY_FIRST_IDS], *end = text;
+
+	for (size_t i = 0; i < summary->n_first_ids; i++)
+		end = stpcpy(stpcpy(end, i ? ", " : ""), summary->first_ids[i]);
+	if (summary->n_first_ids)
+		print_fact("first ids", "%s", text);
+}
+
 static const char *summary_left_out_cause(const struct options *o)
 {
 	if (o->list)
@@ -216,14 +297,16 @@ void summary_print(const struct summary *summary, const char *report)
 	print_fact(o->list ? "rows" : "files", "%zu in %.1f s", folder->n,
 		   summary_seconds(summary));
 	summary_print_people(summary);
+	if (o->dry_run)
+		summary_print_first_ids(summary);
 	summary_print_new(summary);
 	summary_print_erased(summary);
-	if (!o->dry_run) {
+	if (!o->dry_run || summary->counts[OUTCOME_DUPLICATE])
 		summary_print_outcome(summary, "duplicate", OUTCOME_DUPLICATE,
 				      "another subject has the face; a person decides");
+	if (!o->dry_run)
 		summary_print_outcome(summary, "referred", OUTCOME_REFER,
 				      "they need another picture, or the verdict in their case");
-	}
 	summary_print_outcome(summary, "refused", OUTCOME_REFUSED,
 			      "correct them, and run the command again");
 	if (summary->expired)
@@ -247,6 +330,8 @@ void summary_print(const struct summary *summary, const char *report)
 			   folder->n - folder->done);
 	if (*report)
 		print_fact("report", "%s", report);
+	plan_print(summary->plan, o->args[0],
+		   summary->counts[OUTCOME_CREATED] || summary->counts[OUTCOME_READY]);
 }
 
 static int summary_print_one_mixed(void *gallery, const char *subject, const char *first_file,
@@ -262,8 +347,8 @@ static int summary_print_one_mixed(void *gallery, const char *subject, const cha
 		   "stored as the person %s: %s%s; %u files of that name show another face", name,
 		   file, more, person->mixed + person->referred);
 	print_fact("",
-		   "if that is no person, erase it and its cases: biomatch subject delete %s %s",
-		   QUOTED(gallery), QUOTED(name));
+		   "if that is no person, erase it and its cases: biomatch subject delete %s %s%s",
+		   QUOTED(gallery), *name == '-' ? "-- " : "", QUOTED(name));
 	return 0;
 }
 

@@ -1,8 +1,29 @@
 /* The items of a folder that has a folder of pictures for each subject, or with --flat a file. */
+#include <fnmatch.h>
+
 #include "base/text/spelling.h"
 #include "cli/core/subject_cell.h"
-#include "flat.h"
 #include "source.h"
+
+#define TREE_PICTURE "?*.@(jpg|jpeg|jfif|png|webp|bmp|tif|tiff|heic|heif|avif|jp2)"
+
+/*
+ * Returns the length of a name without its extension. E1001.jpg.jpg loses both. A hidden file never
+ * gets here, so something remains.
+ */
+static int tree_flat_len(const char *file)
+{
+	char name[PATH_MAX];
+
+	snprintf(name, sizeof(name), "%s", file);
+	do {
+		char *dot = strrchr(name, '.');
+
+		if (dot)
+			*dot = '\0';
+	} while (!fnmatch(TREE_PICTURE, name, FNM_EXTMATCH | FNM_CASEFOLD));
+	return (int)strlen(name);
+}
 
 /* Returns the length of SUBJECT in SUBJECT/FILE, or with --flat in SUBJECT.jpg; otherwise 0. */
 static int tree_subject_len(const struct source *source, const char *file)
@@ -10,7 +31,7 @@ static int tree_subject_len(const struct source *source, const char *file)
 	const char *slash = strchr(file, '/');
 
 	if (source->cli->options.flat)
-		return slash ? 0 : flat_subject_len(file);
+		return slash ? 0 : tree_flat_len(file);
 	return slash && !strchr(slash + 1, '/') ? (int)(slash - file) : 0;
 }
 
@@ -58,11 +79,9 @@ static int tree_visit(void *ctx, const struct inventory_entry *entry)
 	char written[PATH_MAX], plain[PATH_MAX];
 	struct item item;
 	char message[sizeof(item.message)];
-	bool is_copy = false;
-	const int error = flat ? flat_is_copy(&source->inventory, entry->file, &is_copy) : 0;
 
-	if (error || tree_ignores(source, entry))
-		return error;
+	if (tree_ignores(source, entry))
+		return 0;
 	item_init(&item, &source->cli->options, entry->file);
 	snprintf(written, sizeof(written), "%.*s", tree_subject_len(source, entry->file),
 		 entry->file);
@@ -78,10 +97,6 @@ static int tree_visit(void *ctx, const struct inventory_entry *entry)
 	else if (subject_cell_is_spoilt(plain, true, message, sizeof(message)))
 		item_end(&item, OUTCOME_REFUSED, "SUBJECT_INVALID",
 			 "%s stands for a missing or changed id; rename it", named);
-	else if (is_copy)
-		item_end(&item, OUTCOME_REFUSED, "SUBJECT_INVALID",
-			 "its name is that of a copy, and would become a second person; remove or "
-			 "rename it, or say whose it is with --list");
 	else
 		item.subject = plain;
 	return source->take(source->ctx, &item);

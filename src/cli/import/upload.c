@@ -7,7 +7,10 @@ static void upload_read_response(struct item *item, const Biomatch__V1__EnrolRes
 	const char *text = reason_text(reason);
 
 	item->superseded = r->superseded;
-	if (r->faces_differ)
+	item->image_added = r->image_added;
+	if (r->image_added)
+		item->outcome = OUTCOME_EXISTS;
+	else if (r->faces_differ)
 		item_end(item, r->reason ? OUTCOME_OUTDATED : OUTCOME_CREATED,
 			 bm_error_reason(BM_EFACESDIFFER),
 			 "the face is not the one that the subject had; check the id");
@@ -86,6 +89,8 @@ static bool upload_make_request(struct upload *u, struct item *item)
 		return false;
 	}
 	item_request(item, options, &u->probe, &u->enrolment);
+	u->enrolment.message.skip_known = u->job->skips_known;
+	u->enrolment.message.examined = item->examined;
 	item->sent = true;
 	return true;
 }
@@ -95,7 +100,7 @@ static struct item *upload_next_item(struct upload *u)
 	while (u->next < u->job->n) {
 		struct item *item = &u->job->items[u->next++];
 
-		if (item->outcome == OUTCOME_NOT_DONE && !item->waits)
+		if (item->outcome == OUTCOME_NOT_DONE && !item->waits && !item->original)
 			return item;
 	}
 	return NULL;
@@ -254,12 +259,7 @@ void upload_items(struct folder_worker *w, const struct upload_job *job)
 		bool paused = u->pauses, left = upload_resume(u, &tries);
 
 		if (failed && (!folder_worth_a_retry(&a) || tries >= FOLDER_TRIES)) {
-			if (!folder_interrupted() && !folder_hopeless(w, &a))
-				folder_stop(w->folder, EXIT_SERVICE,
-					    &(struct failure){
-						    .status = grpc_status_name((int)a.status.code),
-						    .reason = a.status.reason,
-						    .message = a.status.message});
+			folder_give_up(w, &a);
 			break;
 		}
 		if (left && (failed || paused))

@@ -6,9 +6,10 @@
 #include "item.h"
 
 struct upload_job {
-	struct item *items; /* those that have an outcome, or wait, are skipped */
+	struct item *items; /* those that have an outcome or an original, or wait, are skipped */
 	size_t n;
 	bool former_names; /* see item_former_encounter */
+	bool skips_known;  /* the service can recognise a picture by its face */
 	void (*answered)(void *ctx);
 	void *ctx;
 };

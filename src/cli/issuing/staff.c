@@ -157,7 +157,7 @@ static json_t *staff_plan_holder(const struct staff *staff, struct staff_row *ro
 			     "already certified, but %s%s; for a new certificate, first run: "
 			     "biomatch cert revoke %s %s",
 			     differs ? "with another " : "", differs ? differs : unlisted,
-			     QUOTED(run->ca.base), held->name);
+			     QUOTED(run->ca.base), QUOTED(held->name));
 	return is_due || run->cli->options.renew ? run->renewed : staff->kept;
 }
 

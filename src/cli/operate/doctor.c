@@ -169,7 +169,7 @@ static void doctor_identity(struct doctor *d)
 		path = d->conf->follow.leader ? d->conf->follow.certificate : NULL;
 	}
 	path = path ? path : own;
-	snprintf(fix, sizeof(fix), "biomatch renew %s", path);
+	snprintf(fix, sizeof(fix), "biomatch renew %s", QUOTED(path));
 	cert = doctor_certificate(
 		d, "you", path,
 		access(path, F_OK) ? "biomatch cert endpoint CA OUT URI, and name it with --cert"

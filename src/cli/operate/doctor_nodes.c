@@ -17,8 +17,8 @@ static void doctor_node(struct doctor *d, const json_t *node)
 		doctor_say(d, DOCTOR_WARN, "nodes",
 			   doctor_fix(d,
 				      "start it, or rebuild it under its name; if it is gone for "
-				      "good: biomatch node retire %s",
-				      QUOTED(name)),
+				      "good: biomatch node retire %s%s",
+				      *name == '-' ? "-- " : "", QUOTED(name)),
 			   "node %s is silent, and may be lost", name);
 	else if (!json_is_true(json_object_get(node, "reports")))
 		doctor_say(d, DOCTOR_WARN, "nodes",

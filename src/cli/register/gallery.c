@@ -234,6 +234,11 @@ static void gallery_print(const ProtobufCMessage *reply)
 	char until[32];
 
 	gallery_print_one(r->gallery);
+	if (r->images_uncounted)
+		print_fact("portraits", "not counted in time; run the command again");
+	else if (r->references_without_image)
+		print_fact("portraits", "%" PRIu64 " %s without one", r->references_without_image,
+			   r->references_without_image == 1 ? "reference is" : "references are");
 	for (size_t i = 0; i < r->n_surveys; i++)
 		gallery_print_survey(r->surveys[i]);
 	if (!r->calibration)

@@ -1,10 +1,12 @@
 #include "checks.h"
+#include "encounter_facts.h"
 #include "matched.h"
 #include "newest.h"
 #include "policy/galleries.h"
 #include "service/core/feature.h"
 #include "service/core/ids.h"
 #include "service/core/names.h"
+#include "service/decide/copies.h"
 #include "service/decide/kept.h"
 #include "service/decide/report.h"
 #include "service/standing/blocking.h"
@@ -421,13 +423,57 @@ static int admission_read(struct service_call *call, struct db_txn *txn)
 	return error;
 }
 
+/*
+ * Returns the subject's encounter that has the picture of the write, or NULL. One that lacks its
+ * image is preferred. The writer cannot read a kept image, so then only a near template counts.
+ */
+static struct gallery_encounter *admission_find_known(const struct service_call *call)
+{
+	const struct admission *write = call->admission;
+	const struct gallery_faces *has = &write->targets->has;
+	const struct copies_face sent = {write->probe->embedding, write->probe->recognisability,
+					 NULL};
+	struct gallery_encounter *known = NULL;
+
+	for (size_t i = 0; has->pack == call->pack && i < has->n; i++) {
+		struct gallery_encounter *stored = &has->encounters[i];
+		const struct copies_face face = {has->templates + i * call->pack->dim,
+						 stored->recognisability, NULL};
+
+		if (stored->has_image &&
+		    copies_need_pixels(call->pack, sent.embedding, face.embedding))
+			continue;
+		if ((!known || known->has_image) &&
+		    copies_judge(call->pack, &sent, &face) == COPIES_SAME_PICTURE)
+			known = stored;
+	}
+	return known;
+}
+
+/* This adds no face, so it needs no checks: the picture is the one that the reference came from. */
+static int admission_add_image(struct service_call *call, struct db_txn *txn,
+			       struct gallery_encounter *known)
+{
+	struct admission *write = call->admission;
+
+	if (known->has_image || !write->picture.len ||
+	    known->expires_ms <= write->encounter.enrolled_ms)
+		return BM_EEXISTS;
+	write->result.image_added = true;
+	call->outcome.encounter = write->result.encounter = known->id;
+	return encounter_facts_check_room(call) ?: write_picture(call, txn, known->id);
+}
+
 static int admission_admit(struct service_call *call, struct db_txn *txn)
 {
 	struct admission *write = call->admission;
+	struct gallery_encounter *known = write->skips_known ? admission_find_known(call) : NULL;
 	int error = 0;
 
 	/* The writer may run a call again, after a round of the shared log was undone. */
 	call->outcome.change = NULL;
+	if (known)
+		return admission_add_image(call, txn, known);
 	if (write->source && write->kind != WRITE_KIND(MERGE) &&
 	    !gallery_faces_find(&write->from, write->encounter.id))
 		return write->from.n ? BM_ENOENCOUNTER : BM_ENOREFERENCE;

@@ -32,6 +32,7 @@ struct admission_result {
 	char *case_id;    /* that has referred or allowed the write; "" for none */
 	bool is_repeated; /* the verdict in that case has made the write already */
 	bool faces_differ, is_barred;
+	bool image_added; /* to `encounter`, which had this picture; nothing else was written */
 	char *encounter;
 	uint32_t encounters; /* left after a move, or moved by a merge */
 	uint32_t superseded;
@@ -48,6 +49,7 @@ struct admission {
 	struct gallery_encounter encounter; /* as it is to be; only its id for a move or a copy */
 	struct probe *probe;                /* a new face; NULL for a stored one */
 	bool asks_search;
+	bool skips_known;           /* a picture that the subject has already is not stored again */
 	bool needs_match;           /* the face must have matched a document (matched.h) */
 	char **galleries, **others; /* in which a copy is to be, and which it is to leave */
 	size_t n_galleries, n_others;

@@ -95,5 +95,8 @@ int reserved_begin(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
 
 /* write.c: makes a write that has passed. */
 int write_make(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
+/* Keeps the write's picture with an encounter, if the purpose keeps pictures. */
+int write_picture(struct service_call *call, struct db_txn *txn,
+		  const char *encounter) BM_MUST_CHECK;
 
 #endif

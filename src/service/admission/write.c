@@ -43,7 +43,7 @@ static int write_apply(struct service_call *call, struct db_txn *txn,
 	return 0;
 }
 
-static int write_picture(struct service_call *call, struct db_txn *txn, const char *encounter)
+int write_picture(struct service_call *call, struct db_txn *txn, const char *encounter)
 {
 	const struct admission *write = call->admission;
 	struct gallery_change change = write_describe(write, GALLERY_KEEP_IMAGE, write->gallery);

@@ -77,6 +77,7 @@ struct probe {
 	const uint8_t *hash;        /* of what was looked at; NULL until it was */
 	const uint8_t *early_hash;  /* the same, if same_request_digest has needed it before */
 	struct face_report *report; /* NULL for a template, and for a damaged picture */
+	const struct face_report *examined; /* an earlier call's report on this picture; or NULL */
 	int damage;                /* 0, or BM_E* of a picture that is empty or cannot be decoded */
 	enum face_verdict verdict; /* of a capture's camera */
 	struct liveness liveness;

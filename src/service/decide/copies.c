@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "base/bytes.h"
+#include "face/pack/pack.h"
 #include "match/score/score.h"
 
 /*
@@ -11,6 +12,11 @@
  */
 #define COPIES_BY_TEMPLATE 0.05f /* honest photographs reach 0.982, also in different places */
 #define COPIES_WITH_PIXELS 0.3f
+/*
+ * For an import without the pixels of both: about 0.955. A frame that is mistaken for a copy there
+ * turns nobody away, and adds nothing to the reference that it resembles.
+ */
+#define COPIES_OF_IMPORTS 0.15f
 /* The least correlation of the details of copies. Studio portraits of one sitting reach 0.944. */
 #define COPIES_CORRELATION 0.965f
 
@@ -128,15 +134,50 @@ static bool copies_are_near(const struct pack *pack, const float *a, const float
 	return score_dot(a, b, pack->dim) >= 1 - share * (1 - pack->band_mate);
 }
 
+static bool copies_have_same_pixels(const uint8_t *a, const uint8_t *b)
+{
+	return copies_have_same_details(a, b, false) || copies_have_same_details(a, b, true);
+}
+
 bool copies_are_pictures(const struct pack *pack, const struct face_report *a,
 			 const struct face_report *b)
 {
 	return copies_are_near(pack, a->embedding, b->embedding, COPIES_WITH_PIXELS) &&
-	       (copies_have_same_details(a->thumbnail, b->thumbnail, false) ||
-		copies_have_same_details(a->thumbnail, b->thumbnail, true));
+	       copies_have_same_pixels(a->thumbnail, b->thumbnail);
 }
 
 bool copies_are_templates(const struct pack *pack, const float *capture, const float *reference)
 {
 	return copies_are_near(pack, capture, reference, COPIES_BY_TEMPLATE);
+}
+
+bool copies_need_pixels(const struct pack *pack, const float *a, const float *b)
+{
+	return copies_are_near(pack, a, b, COPIES_WITH_PIXELS) && !copies_are_templates(pack, a, b);
+}
+
+enum copies_likeness copies_judge(const struct pack *pack, const struct copies_face *a,
+				  const struct copies_face *b)
+{
+	const float cosine = score_dot(a->embedding, b->embedding, pack->dim);
+	/* The templates of very poor pictures resemble each other, whomever they show. */
+	const bool are_readable = !pack_is_unreadable(pack, a->recognisability) &&
+				  !pack_is_unreadable(pack, b->recognisability);
+	bool is_copy;
+
+	if (cosine < pack->band_mate)
+		return COPIES_UNLIKE;
+	if (!copies_need_pixels(pack, a->embedding, b->embedding))
+		is_copy = copies_are_templates(pack, a->embedding, b->embedding);
+	else if (a->thumbnail && b->thumbnail)
+		is_copy = copies_have_same_pixels(a->thumbnail, b->thumbnail);
+	else
+		is_copy = are_readable &&
+			  copies_are_near(pack, a->embedding, b->embedding, COPIES_OF_IMPORTS);
+	if (is_copy)
+		return COPIES_SAME_PICTURE;
+	return are_readable && cosine >= pack->band_mate + pack_margin(pack, a->recognisability,
+								       b->recognisability)
+		       ? COPIES_SAME_FACE
+		       : COPIES_UNLIKE;
 }

@@ -54,7 +54,11 @@ static void looks_take_part(void *arg)
 
 		if (!probe->picture.data)
 			continue;
-		looks->errors[at] = looks_take_one(call, worker, probe, looks->reports[at]);
+		if (probe->examined)
+			*looks->reports[at] = *probe->examined;
+		looks->errors[at] =
+			probe->examined ? 0
+					: looks_take_one(call, worker, probe, looks->reports[at]);
 		if (looks->errors[at] && !looks_damage(looks->errors[at]))
 			atomic_store(&looks->next, looks->n);
 	}

@@ -5,6 +5,7 @@
  * stored. With a capture, the photograph that the applicant has brought is stored.
  */
 #include "base/clock.h"
+#include "examined.h"
 #include "resend.h"
 #include "service/admission/admission.h"
 #include "service/admission/encounter_facts.h"
@@ -112,6 +113,11 @@ static int enrol_allow(struct service_call *call, const Biomatch__V1__EnrolReque
 	if (!error && request->refuse_duplicates && !call->purpose->max_candidates)
 		error = call_fail(call, BM_EDENIED, "refuse_duplicates",
 				  "the purpose allows no duplicate check");
+	if (!error && request->skip_known && (request->capture || request->document))
+		error = call_fail(call, BM_EINVAL, "skip_known",
+				  "an imported file comes without a capture or a document");
+	if (!error && request->skip_known)
+		error = examined_allow(call, "skip_known");
 	return error ? error : call_check_request_id(call, request->request_id);
 }
 
@@ -132,6 +138,7 @@ static int enrol_prepare(struct service_call *call)
 					  .probe = request->capture ? &compare->reference
 								    : &compare->probe,
 					  .asks_search = request->refuse_duplicates,
+					  .skips_known = request->skip_known,
 					  .needs_match = call->purpose->enrols_matched &&
 							 !request->capture && !request->document,
 					  .verdict = "CREATED"};
@@ -148,11 +155,16 @@ static bool enrol_compares(const struct service_call *call)
 
 static int enrol_face(struct service_call *call, struct faceworker *worker)
 {
+	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
 	struct enrol *enrol = call->state;
 	const struct compare *compare = &enrol->document.compare;
-	const int error = enrol_compares(call) ? document_run(call, worker, &enrol->document)
-					       : probe_run(call, worker, enrol->write.probe);
+	int error = request->skip_known
+			    ? examined_reuse(call, request->examined, enrol->write.probe)
+			    : 0;
 
+	if (!error)
+		error = enrol_compares(call) ? document_run(call, worker, &enrol->document)
+					     : probe_run(call, worker, enrol->write.probe);
 	/* A verdict may store the capture although the chip's picture is unusable. */
 	if (error || call->stays_local || compare->probe.finding ||
 	    (compare->reference.finding && !dead_ends_open_cases(call)))
@@ -282,6 +294,7 @@ static int enrol_respond(struct service_call *call, const struct enrol *enrol, i
 	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
 	out->encounter_id = result->encounter;
 	out->image_kept = call->purpose->keep_image;
+	out->image_added = result->image_added;
 	out->superseded = result->superseded;
 	out->faces_differ = result->faces_differ;
 	return hint_advise_renewal(call, enrol->write.probe, &out->renew, &out->hint);

@@ -15,6 +15,8 @@
 
 #define PAGE_DEFAULT 100
 #define PAGE_MAX     1000
+/* No count of pictures is stored, and those of a nation may have to be read from the disk. */
+#define GALLERIES_COUNTING_NS (2 * CLOCK_NS_PER_SEC)
 
 _Static_assert((int)ID_RULE_UPPER == (int)BIOMATCH__V1__LETTER_CASE__LETTER_CASE_UPPER &&
 		       (int)ID_RULE_LOWER == (int)BIOMATCH__V1__LETTER_CASE__LETTER_CASE_LOWER,
@@ -306,6 +308,21 @@ static int galleries_report_calibration(struct service_call *call, const struct 
 	return error || !measurement ? error : calibration_to_wire(call, measurement, out);
 }
 
+static int galleries_report_images(struct gallery_snapshot *snapshot,
+				   const struct gallery_info *info,
+				   Biomatch__V1__GetGalleryResponse *out)
+{
+	uint64_t images;
+	const int error = gallery_count_images(
+		snapshot, info, clock_monotonic_ns() + GALLERIES_COUNTING_NS, &images);
+
+	/* The rest of the answer is needed most if the store is damaged. */
+	out->images_uncounted = error == BM_EDEADLINE || error == BM_ECORRUPT;
+	if (!error && images < info->encounters)
+		out->references_without_image = info->encounters - images;
+	return out->images_uncounted ? 0 : error;
+}
+
 static int get_gallery(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__GetGalleryRequest *request = (const void *)call->request.message;
@@ -322,7 +339,8 @@ static int get_gallery(struct service_call *call, struct outcome *outcome)
 		return error;
 	error = gallery_find(snapshot, request->name, &info);
 	if (!error)
-		error = galleries_report(call, snapshot, &info, &out->gallery);
+		error = galleries_report(call, snapshot, &info, &out->gallery)
+				?: galleries_report_images(snapshot, &info, out);
 	gallery_snapshot_close(snapshot);
 	if (!error)
 		error = galleries_report_calibration(call, &info, &out->calibration);

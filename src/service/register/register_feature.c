@@ -3,6 +3,7 @@
  *
  * Page: docs/data.md
  * Tests: loopback/register_test loopback/retention_test e2e/register_test e2e/captures_test
+ *        e2e/import_copies_test
  */
 #include "late.h"
 #include "retention.h"
@@ -16,11 +17,15 @@ extern const struct rpc bulk_enrol_rpc, enrol_rpc, create_gallery_rpc, delete_ga
 	get_image_rpc, run_retention_rpc, get_subject_rpc, delete_encounter_rpc, delete_subject_rpc,
 	approve_subject_export_rpc, export_subject_rpc, list_subjects_rpc, read_template_rpc,
 	move_encounter_rpc, merge_subjects_rpc, update_encounter_galleries_rpc,
-	update_encounter_rpc, update_encounter_status_rpc, check_subjects_rpc, set_id_rule_rpc;
+	update_encounter_rpc, update_encounter_status_rpc, check_subjects_rpc, set_id_rule_rpc,
+	plan_import_rpc, examine_file_rpc, compare_files_rpc;
 
 static const struct rpc *const rpcs[] = {
 	&bulk_enrol_rpc,
 	&enrol_rpc,
+	&plan_import_rpc,
+	&examine_file_rpc,
+	&compare_files_rpc,
 	&create_gallery_rpc,
 	&delete_gallery_rpc,
 	&set_id_rule_rpc,

@@ -200,6 +200,9 @@ int service_limits_under(const struct policy *policy, const struct pack *pack,
 			growth_tighten(&out->designed, &purposes[i], purposes[i].gallery_size);
 		growth_tighten(&out->calibrated, &purposes[i],
 			       growth_calibrated(&purposes[i], pack, measurement));
+		if (!policy_goes_by_gallery(&purposes[i]))
+			growth_tighten(&out->by_pack, &purposes[i],
+				       growth_calibrated(&purposes[i], pack, NULL));
 	}
 	arena_deinit(&arena);
 	return error;

@@ -140,6 +140,10 @@ int gallery_image(struct gallery_snapshot *snapshot, const struct gallery_info *
 		  const char *subject, const char *encounter, struct arena *arena,
 		  struct bytes *out) BM_MUST_CHECK;
 
+/* Counts the pictures that are kept in a gallery. BM_EDEADLINE after a monotonic time. */
+int gallery_count_images(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			 int64_t until_ns, uint64_t *n) BM_MUST_CHECK;
+
 /* A subject with what is held of it but its pictures, its templates as the model gave them. */
 struct gallery_dumped {
 	char id[GALLERY_SUBJECT_MAX + 1];

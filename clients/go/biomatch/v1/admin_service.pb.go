@@ -944,6 +944,10 @@ type GetGalleryResponse struct {
 	Calibration *GalleryCalibration `protobuf:"bytes,2,opt,name=calibration,proto3" json:"calibration,omitempty"`
 	// How its people score against each other, as this daemon has measured it.
 	Surveys []*StrangerSurvey `protobuf:"bytes,3,rep,name=surveys,proto3" json:"surveys,omitempty"`
+	// The references of which no picture is kept.
+	ReferencesWithoutImage uint64 `protobuf:"varint,4,opt,name=references_without_image,json=referencesWithoutImage,proto3" json:"references_without_image,omitempty"`
+	// True if they could not be counted within two seconds. The number is then 0.
+	ImagesUncounted bool `protobuf:"varint,5,opt,name=images_uncounted,json=imagesUncounted,proto3" json:"images_uncounted,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -999,6 +1003,20 @@ func (x *GetGalleryResponse) GetSurveys() []*StrangerSurvey {
 		return x.Surveys
 	}
 	return nil
+}
+
+func (x *GetGalleryResponse) GetReferencesWithoutImage() uint64 {
+	if x != nil {
+		return x.ReferencesWithoutImage
+	}
+	return 0
+}
+
+func (x *GetGalleryResponse) GetImagesUncounted() bool {
+	if x != nil {
+		return x.ImagesUncounted
+	}
+	return false
 }
 
 func (x *GetGalleryResponse) GetReceipt() *Receipt {
@@ -7442,11 +7460,13 @@ const file_biomatch_v1_admin_service_proto_rawDesc = "" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"A\n" +
 	"\x11GetGalleryRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\xee\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\xd3\x02\n" +
 	"\x12GetGalleryResponse\x12.\n" +
 	"\agallery\x18\x01 \x01(\v2\x14.biomatch.v1.GalleryR\agallery\x12A\n" +
 	"\vcalibration\x18\x02 \x01(\v2\x1f.biomatch.v1.GalleryCalibrationR\vcalibration\x125\n" +
-	"\asurveys\x18\x03 \x03(\v2\x1b.biomatch.v1.StrangerSurveyR\asurveys\x12.\n" +
+	"\asurveys\x18\x03 \x03(\v2\x1b.biomatch.v1.StrangerSurveyR\asurveys\x128\n" +
+	"\x18references_without_image\x18\x04 \x01(\x04R\x16referencesWithoutImage\x12)\n" +
+	"\x10images_uncounted\x18\x05 \x01(\bR\x0fimagesUncounted\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xda\x01\n" +
 	"\x0eStrangerSurvey\x12%\n" +
 	"\x0eendpoint_class\x18\x01 \x01(\tR\rendpointClass\x12\x16\n" +

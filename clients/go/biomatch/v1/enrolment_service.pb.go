@@ -187,6 +187,59 @@ func (ErasureCause) EnumDescriptor() ([]byte, []int) {
 	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{2}
 }
 
+// How alike two pictures are.
+type Likeness int32
+
+const (
+	// They do not clearly show one person.
+	Likeness_LIKENESS_UNSPECIFIED Likeness = 0
+	// They are different photographs, and as similar as two of one person usually are.
+	Likeness_LIKENESS_SAME_FACE Likeness = 1
+	// They are one photograph, which may have been scaled or saved again.
+	Likeness_LIKENESS_SAME_PICTURE Likeness = 2
+)
+
+// Enum value maps for Likeness.
+var (
+	Likeness_name = map[int32]string{
+		0: "LIKENESS_UNSPECIFIED",
+		1: "LIKENESS_SAME_FACE",
+		2: "LIKENESS_SAME_PICTURE",
+	}
+	Likeness_value = map[string]int32{
+		"LIKENESS_UNSPECIFIED":  0,
+		"LIKENESS_SAME_FACE":    1,
+		"LIKENESS_SAME_PICTURE": 2,
+	}
+)
+
+func (x Likeness) Enum() *Likeness {
+	p := new(Likeness)
+	*p = x
+	return p
+}
+
+func (x Likeness) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Likeness) Descriptor() protoreflect.EnumDescriptor {
+	return file_biomatch_v1_enrolment_service_proto_enumTypes[3].Descriptor()
+}
+
+func (Likeness) Type() protoreflect.EnumType {
+	return &file_biomatch_v1_enrolment_service_proto_enumTypes[3]
+}
+
+func (x Likeness) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Likeness.Descriptor instead.
+func (Likeness) EnumDescriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{3}
+}
+
 // The facts of one encounter.
 type Encounter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -436,7 +489,12 @@ type EnrolRequest struct {
 	// encounter.captured_at, and has no effect in BulkEnrol.
 	CanResend bool `protobuf:"varint,12,opt,name=can_resend,json=canResend,proto3" json:"can_resend,omitempty"`
 	// For a purpose with `rehearsal`: the answer that is wanted.
-	Rehearsal     *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	Rehearsal *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	// True to store no picture that the subject has already, whatever its encounter_id or encoding. The call then fails
+	// with ALREADY_EXISTS, unless it answers with image_added. The purpose needs `pictures: files`.
+	SkipKnown bool `protobuf:"varint,16,opt,name=skip_known,json=skipKnown,proto3" json:"skip_known,omitempty"`
+	// Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read again.
+	Examined      []byte `protobuf:"bytes,17,opt,name=examined,proto3" json:"examined,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -555,6 +613,20 @@ func (x *EnrolRequest) GetRehearsal() *Rehearsal {
 	return nil
 }
 
+func (x *EnrolRequest) GetSkipKnown() bool {
+	if x != nil {
+		return x.SkipKnown
+	}
+	return false
+}
+
+func (x *EnrolRequest) GetExamined() []byte {
+	if x != nil {
+		return x.Examined
+	}
+	return nil
+}
+
 // What became of an enrolment.
 type EnrolResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -603,7 +675,10 @@ type EnrolResponse struct {
 	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a
 	// reason; that request must still be sent again.
-	Next          *NextStep `protobuf:"bytes,31,opt,name=next,proto3" json:"next,omitempty"`
+	Next *NextStep `protobuf:"bytes,31,opt,name=next,proto3" json:"next,omitempty"`
+	// Only with skip_known: the subject had this picture as encounter_id, but without an image. Now the image is kept.
+	// The outcome is CREATED, and nothing else has changed.
+	ImageAdded    bool `protobuf:"varint,32,opt,name=image_added,json=imageAdded,proto3" json:"image_added,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -785,6 +860,13 @@ func (x *EnrolResponse) GetNext() *NextStep {
 	return nil
 }
 
+func (x *EnrolResponse) GetImageAdded() bool {
+	if x != nil {
+		return x.ImageAdded
+	}
+	return false
+}
+
 // One face to store. The fields are those of EnrolRequest.
 type BulkEnrolRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -812,7 +894,12 @@ type BulkEnrolRequest struct {
 	// The person's age, for the comparison with document or capture.
 	Age *Age `protobuf:"bytes,11,opt,name=age,proto3" json:"age,omitempty"`
 	// For a purpose with `rehearsal`: the answer that is wanted.
-	Rehearsal     *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	Rehearsal *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
+	// True to store no picture that the subject has already, whatever its encounter_id or encoding. The call then fails
+	// with ALREADY_EXISTS, unless it answers with image_added. The purpose needs `pictures: files`.
+	SkipKnown bool `protobuf:"varint,16,opt,name=skip_known,json=skipKnown,proto3" json:"skip_known,omitempty"`
+	// Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read again.
+	Examined      []byte `protobuf:"bytes,17,opt,name=examined,proto3" json:"examined,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -920,6 +1007,20 @@ func (x *BulkEnrolRequest) GetAge() *Age {
 func (x *BulkEnrolRequest) GetRehearsal() *Rehearsal {
 	if x != nil {
 		return x.Rehearsal
+	}
+	return nil
+}
+
+func (x *BulkEnrolRequest) GetSkipKnown() bool {
+	if x != nil {
+		return x.SkipKnown
+	}
+	return false
+}
+
+func (x *BulkEnrolRequest) GetExamined() []byte {
+	if x != nil {
+		return x.Examined
 	}
 	return nil
 }
@@ -3670,6 +3771,554 @@ func (x *FindErasuresResponse) GetReceipt() *Receipt {
 	return nil
 }
 
+// Asks about the gallery of an import.
+type PlanImportRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// The gallery.
+	Gallery       string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanImportRequest) Reset() {
+	*x = PlanImportRequest{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanImportRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanImportRequest) ProtoMessage() {}
+
+func (x *PlanImportRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanImportRequest.ProtoReflect.Descriptor instead.
+func (*PlanImportRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *PlanImportRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *PlanImportRequest) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+// The size of a gallery beyond which a purpose's searches fail with TARGET_UNSUPPORTED.
+type SearchLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// The most references that it can search.
+	References    uint64 `protobuf:"varint,2,opt,name=references,proto3" json:"references,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SearchLimit) Reset() {
+	*x = SearchLimit{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SearchLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SearchLimit) ProtoMessage() {}
+
+func (x *SearchLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SearchLimit.ProtoReflect.Descriptor instead.
+func (*SearchLimit) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *SearchLimit) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *SearchLimit) GetReferences() uint64 {
+	if x != nil {
+		return x.References
+	}
+	return 0
+}
+
+// What an import has to know. If the purpose lacks `pictures: files`, only the receipt is set.
+type PlanImportResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if the purpose may call ExamineFile and CompareFiles, and set skip_known.
+	Examines bool `protobuf:"varint,1,opt,name=examines,proto3" json:"examines,omitempty"`
+	// The references that the gallery has now.
+	References uint64 `protobuf:"varint,2,opt,name=references,proto3" json:"references,omitempty"`
+	// True if ExamineFile searches the gallery. It does so up to 10,000 references.
+	Searches bool `protobuf:"varint,3,opt,name=searches,proto3" json:"searches,omitempty"`
+	// True if the purpose keeps an image with each reference.
+	KeepsImages bool `protobuf:"varint,4,opt,name=keeps_images,json=keepsImages,proto3" json:"keeps_images,omitempty"`
+	// The lowest limit among the purposes that use the pack's calibration; unset if none searches the gallery.
+	PackLimit *SearchLimit `protobuf:"bytes,5,opt,name=pack_limit,json=packLimit,proto3" json:"pack_limit,omitempty"`
+	// The lowest limit of all, if measuring the gallery would raise it; otherwise unset.
+	MeasuredLimit *SearchLimit `protobuf:"bytes,6,opt,name=measured_limit,json=measuredLimit,proto3" json:"measured_limit,omitempty"`
+	// The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject.
+	IdPattern string `protobuf:"bytes,7,opt,name=id_pattern,json=idPattern,proto3" json:"id_pattern,omitempty"`
+	// The number of that rule's LetterCase.
+	IdLetterCase uint32 `protobuf:"varint,8,opt,name=id_letter_case,json=idLetterCase,proto3" json:"id_letter_case,omitempty"`
+	// The characters that the rule ignores.
+	IdIgnored string `protobuf:"bytes,9,opt,name=id_ignored,json=idIgnored,proto3" json:"id_ignored,omitempty"`
+	// The entry that this call left in the audit log.
+	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanImportResponse) Reset() {
+	*x = PlanImportResponse{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanImportResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanImportResponse) ProtoMessage() {}
+
+func (x *PlanImportResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanImportResponse.ProtoReflect.Descriptor instead.
+func (*PlanImportResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *PlanImportResponse) GetExamines() bool {
+	if x != nil {
+		return x.Examines
+	}
+	return false
+}
+
+func (x *PlanImportResponse) GetReferences() uint64 {
+	if x != nil {
+		return x.References
+	}
+	return 0
+}
+
+func (x *PlanImportResponse) GetSearches() bool {
+	if x != nil {
+		return x.Searches
+	}
+	return false
+}
+
+func (x *PlanImportResponse) GetKeepsImages() bool {
+	if x != nil {
+		return x.KeepsImages
+	}
+	return false
+}
+
+func (x *PlanImportResponse) GetPackLimit() *SearchLimit {
+	if x != nil {
+		return x.PackLimit
+	}
+	return nil
+}
+
+func (x *PlanImportResponse) GetMeasuredLimit() *SearchLimit {
+	if x != nil {
+		return x.MeasuredLimit
+	}
+	return nil
+}
+
+func (x *PlanImportResponse) GetIdPattern() string {
+	if x != nil {
+		return x.IdPattern
+	}
+	return ""
+}
+
+func (x *PlanImportResponse) GetIdLetterCase() uint32 {
+	if x != nil {
+		return x.IdLetterCase
+	}
+	return 0
+}
+
+func (x *PlanImportResponse) GetIdIgnored() string {
+	if x != nil {
+		return x.IdIgnored
+	}
+	return ""
+}
+
+func (x *PlanImportResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+// Asks about one file of an import.
+type ExamineFileRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// The gallery.
+	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	// The subject who is to get the picture. If it is empty, the picture is compared with nothing in the gallery.
+	SubjectId string `protobuf:"bytes,3,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
+	// The type that its encounter is to have.
+	EncounterType string `protobuf:"bytes,4,opt,name=encounter_type,json=encounterType,proto3" json:"encounter_type,omitempty"`
+	// The picture, or a template of it.
+	Reference     *Probe `protobuf:"bytes,5,opt,name=reference,proto3" json:"reference,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExamineFileRequest) Reset() {
+	*x = ExamineFileRequest{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExamineFileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExamineFileRequest) ProtoMessage() {}
+
+func (x *ExamineFileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExamineFileRequest.ProtoReflect.Descriptor instead.
+func (*ExamineFileRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ExamineFileRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *ExamineFileRequest) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+func (x *ExamineFileRequest) GetSubjectId() string {
+	if x != nil {
+		return x.SubjectId
+	}
+	return ""
+}
+
+func (x *ExamineFileRequest) GetEncounterType() string {
+	if x != nil {
+		return x.EncounterType
+	}
+	return ""
+}
+
+func (x *ExamineFileRequest) GetReference() *Probe {
+	if x != nil {
+		return x.Reference
+	}
+	return nil
+}
+
+// What the gallery has of a file.
+type ExamineFileResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What was read, sealed so that only this service can open it. It is for CompareFiles and Enrol, and is empty
+	// if the file is damaged.
+	Examined []byte `protobuf:"bytes,1,opt,name=examined,proto3" json:"examined,omitempty"`
+	// True if the picture has a face that can be compared. Otherwise Enrol names the cause.
+	HasFace bool `protobuf:"varint,2,opt,name=has_face,json=hasFace,proto3" json:"has_face,omitempty"`
+	// The subject's encounter that has this picture already; unset for none. Without `read`, only has_image is set.
+	Known *Encounter `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"`
+	// True if storing the picture would supersede an encounter, so that the gallery does not grow.
+	Supersedes bool `protobuf:"varint,4,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
+	// How alike the most similar picture of another subject is. Recorded look-alikes count only with the same picture.
+	Likeness Likeness `protobuf:"varint,5,opt,name=likeness,proto3,enum=biomatch.v1.Likeness" json:"likeness,omitempty"`
+	// That subject, if the purpose has `read`.
+	OtherSubjectId string `protobuf:"bytes,6,opt,name=other_subject_id,json=otherSubjectId,proto3" json:"other_subject_id,omitempty"`
+	// The entry that this call left in the audit log. It names subjects only if likeness is set.
+	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExamineFileResponse) Reset() {
+	*x = ExamineFileResponse{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExamineFileResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExamineFileResponse) ProtoMessage() {}
+
+func (x *ExamineFileResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExamineFileResponse.ProtoReflect.Descriptor instead.
+func (*ExamineFileResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *ExamineFileResponse) GetExamined() []byte {
+	if x != nil {
+		return x.Examined
+	}
+	return nil
+}
+
+func (x *ExamineFileResponse) GetHasFace() bool {
+	if x != nil {
+		return x.HasFace
+	}
+	return false
+}
+
+func (x *ExamineFileResponse) GetKnown() *Encounter {
+	if x != nil {
+		return x.Known
+	}
+	return nil
+}
+
+func (x *ExamineFileResponse) GetSupersedes() bool {
+	if x != nil {
+		return x.Supersedes
+	}
+	return false
+}
+
+func (x *ExamineFileResponse) GetLikeness() Likeness {
+	if x != nil {
+		return x.Likeness
+	}
+	return Likeness_LIKENESS_UNSPECIFIED
+}
+
+func (x *ExamineFileResponse) GetOtherSubjectId() string {
+	if x != nil {
+		return x.OtherSubjectId
+	}
+	return ""
+}
+
+func (x *ExamineFileResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+// Asks how alike examined files are.
+type CompareFilesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose under which the endpoint asks. It may be left out if only one fits.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// The gallery of the import.
+	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	// What ExamineFile has returned, for at most 512 files.
+	Files [][]byte `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
+	// The same for the files that they are compared with. If it is empty, each file is compared with the later ones.
+	OtherFiles    [][]byte `protobuf:"bytes,4,rep,name=other_files,json=otherFiles,proto3" json:"other_files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareFilesRequest) Reset() {
+	*x = CompareFilesRequest{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareFilesRequest) ProtoMessage() {}
+
+func (x *CompareFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareFilesRequest.ProtoReflect.Descriptor instead.
+func (*CompareFilesRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *CompareFilesRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *CompareFilesRequest) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+func (x *CompareFilesRequest) GetFiles() [][]byte {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *CompareFilesRequest) GetOtherFiles() [][]byte {
+	if x != nil {
+		return x.OtherFiles
+	}
+	return nil
+}
+
+// How alike the files are.
+type CompareFilesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A row for each of `files`, with a byte for each of `other_files`, or else for each of `files`: a Likeness.
+	Likenesses []byte `protobuf:"bytes,1,opt,name=likenesses,proto3" json:"likenesses,omitempty"`
+	// The entry that this call left in the audit log.
+	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareFilesResponse) Reset() {
+	*x = CompareFilesResponse{}
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareFilesResponse) ProtoMessage() {}
+
+func (x *CompareFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_enrolment_service_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareFilesResponse.ProtoReflect.Descriptor instead.
+func (*CompareFilesResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_enrolment_service_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *CompareFilesResponse) GetLikenesses() []byte {
+	if x != nil {
+		return x.Likenesses
+	}
+	return nil
+}
+
+func (x *CompareFilesResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
 var File_biomatch_v1_enrolment_service_proto protoreflect.FileDescriptor
 
 const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
@@ -3696,7 +4345,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\x03sod\x18\x03 \x01(\fR\x03sod\x12\x10\n" +
 	"\x03dg1\x18\x04 \x01(\fR\x03dg1\x12;\n" +
 	"\vcaptured_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"capturedAt\"\xef\x03\n" +
+	"capturedAt\"\xaa\x04\n" +
 	"\fEnrolRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -3713,7 +4362,10 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\x03age\x18\v \x01(\v2\x10.biomatch.v1.AgeR\x03age\x12\x1d\n" +
 	"\n" +
 	"can_resend\x18\f \x01(\bR\tcanResend\x124\n" +
-	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\"\x82\a\n" +
+	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\x12\x1d\n" +
+	"\n" +
+	"skip_known\x18\x10 \x01(\bR\tskipKnown\x12\x1a\n" +
+	"\bexamined\x18\x11 \x01(\fR\bexamined\"\xa3\a\n" +
 	"\rEnrolResponse\x123\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x19.biomatch.v1.EnrolOutcomeR\aoutcome\x12+\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\x13.biomatch.v1.ReasonR\x06reason\x12!\n" +
@@ -3744,7 +4396,9 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"not_stored\x18\x1e \x01(\bR\tnotStored\x12\x1c\n" +
 	"\trehearsed\x18\x0e \x01(\bR\trehearsed\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\x12)\n" +
-	"\x04next\x18\x1f \x01(\v2\x15.biomatch.v1.NextStepR\x04next\"\xd4\x03\n" +
+	"\x04next\x18\x1f \x01(\v2\x15.biomatch.v1.NextStepR\x04next\x12\x1f\n" +
+	"\vimage_added\x18  \x01(\bR\n" +
+	"imageAdded\"\x8f\x04\n" +
 	"\x10BulkEnrolRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -3759,7 +4413,10 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\bdocument\x18\n" +
 	" \x01(\v2\x15.biomatch.v1.DocumentR\bdocument\x12\"\n" +
 	"\x03age\x18\v \x01(\v2\x10.biomatch.v1.AgeR\x03age\x124\n" +
-	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\"\x92\x01\n" +
+	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\x12\x1d\n" +
+	"\n" +
+	"skip_known\x18\x10 \x01(\bR\tskipKnown\x12\x1a\n" +
+	"\bexamined\x18\x11 \x01(\fR\bexamined\"\x92\x01\n" +
 	"\x0eBulkEnrolError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
@@ -3995,6 +4652,58 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\vother_nodes\x18\x05 \x01(\bR\n" +
 	"otherNodes\x12!\n" +
 	"\fentries_lost\x18\x06 \x01(\bR\ventriesLost\x12.\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"G\n" +
+	"\x11PlanImportRequest\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
+	"\agallery\x18\x02 \x01(\tR\agallery\"G\n" +
+	"\vSearchLimit\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1e\n" +
+	"\n" +
+	"references\x18\x02 \x01(\x04R\n" +
+	"references\"\x9d\x03\n" +
+	"\x12PlanImportResponse\x12\x1a\n" +
+	"\bexamines\x18\x01 \x01(\bR\bexamines\x12\x1e\n" +
+	"\n" +
+	"references\x18\x02 \x01(\x04R\n" +
+	"references\x12\x1a\n" +
+	"\bsearches\x18\x03 \x01(\bR\bsearches\x12!\n" +
+	"\fkeeps_images\x18\x04 \x01(\bR\vkeepsImages\x127\n" +
+	"\n" +
+	"pack_limit\x18\x05 \x01(\v2\x18.biomatch.v1.SearchLimitR\tpackLimit\x12?\n" +
+	"\x0emeasured_limit\x18\x06 \x01(\v2\x18.biomatch.v1.SearchLimitR\rmeasuredLimit\x12\x1d\n" +
+	"\n" +
+	"id_pattern\x18\a \x01(\tR\tidPattern\x12$\n" +
+	"\x0eid_letter_case\x18\b \x01(\rR\fidLetterCase\x12\x1d\n" +
+	"\n" +
+	"id_ignored\x18\t \x01(\tR\tidIgnored\x12.\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xc0\x01\n" +
+	"\x12ExamineFileRequest\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
+	"\agallery\x18\x02 \x01(\tR\agallery\x12\x1d\n" +
+	"\n" +
+	"subject_id\x18\x03 \x01(\tR\tsubjectId\x12%\n" +
+	"\x0eencounter_type\x18\x04 \x01(\tR\rencounterType\x120\n" +
+	"\treference\x18\x05 \x01(\v2\x12.biomatch.v1.ProbeR\treference\"\xa7\x02\n" +
+	"\x13ExamineFileResponse\x12\x1a\n" +
+	"\bexamined\x18\x01 \x01(\fR\bexamined\x12\x19\n" +
+	"\bhas_face\x18\x02 \x01(\bR\ahasFace\x12,\n" +
+	"\x05known\x18\x03 \x01(\v2\x16.biomatch.v1.EncounterR\x05known\x12\x1e\n" +
+	"\n" +
+	"supersedes\x18\x04 \x01(\bR\n" +
+	"supersedes\x121\n" +
+	"\blikeness\x18\x05 \x01(\x0e2\x15.biomatch.v1.LikenessR\blikeness\x12(\n" +
+	"\x10other_subject_id\x18\x06 \x01(\tR\x0eotherSubjectId\x12.\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x80\x01\n" +
+	"\x13CompareFilesRequest\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
+	"\agallery\x18\x02 \x01(\tR\agallery\x12\x14\n" +
+	"\x05files\x18\x03 \x03(\fR\x05files\x12\x1f\n" +
+	"\vother_files\x18\x04 \x03(\fR\n" +
+	"otherFiles\"f\n" +
+	"\x14CompareFilesResponse\x12\x1e\n" +
+	"\n" +
+	"likenesses\x18\x01 \x01(\fR\n" +
+	"likenesses\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt*o\n" +
 	"\x0fEncounterStatus\x12 \n" +
 	"\x1cENCOUNTER_STATUS_UNSPECIFIED\x10\x00\x12\x1b\n" +
@@ -4009,7 +4718,11 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\x19ERASURE_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15ERASURE_CAUSE_DELETED\x10\x01\x12\x17\n" +
 	"\x13ERASURE_CAUSE_MOVED\x10\x02\x12\x19\n" +
-	"\x15ERASURE_CAUSE_EXPIRED\x10\x032\x93\v\n" +
+	"\x15ERASURE_CAUSE_EXPIRED\x10\x03*W\n" +
+	"\bLikeness\x12\x18\n" +
+	"\x14LIKENESS_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12LIKENESS_SAME_FACE\x10\x01\x12\x19\n" +
+	"\x15LIKENESS_SAME_PICTURE\x10\x022\x89\r\n" +
 	"\x10EnrolmentService\x12>\n" +
 	"\x05Enrol\x12\x19.biomatch.v1.EnrolRequest\x1a\x1a.biomatch.v1.EnrolResponse\x12N\n" +
 	"\tBulkEnrol\x12\x1d.biomatch.v1.BulkEnrolRequest\x1a\x1e.biomatch.v1.BulkEnrolResponse(\x010\x01\x12M\n" +
@@ -4027,7 +4740,11 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\rCheckSubjects\x12!.biomatch.v1.CheckSubjectsRequest\x1a\".biomatch.v1.CheckSubjectsResponse\x12S\n" +
 	"\fReadTemplate\x12 .biomatch.v1.ReadTemplateRequest\x1a!.biomatch.v1.ReadTemplateResponse\x12S\n" +
 	"\fListRenewals\x12 .biomatch.v1.ListRenewalsRequest\x1a!.biomatch.v1.ListRenewalsResponse\x12S\n" +
-	"\fFindErasures\x12 .biomatch.v1.FindErasuresRequest\x1a!.biomatch.v1.FindErasuresResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3"
+	"\fFindErasures\x12 .biomatch.v1.FindErasuresRequest\x1a!.biomatch.v1.FindErasuresResponse\x12M\n" +
+	"\n" +
+	"PlanImport\x12\x1e.biomatch.v1.PlanImportRequest\x1a\x1f.biomatch.v1.PlanImportResponse\x12P\n" +
+	"\vExamineFile\x12\x1f.biomatch.v1.ExamineFileRequest\x1a .biomatch.v1.ExamineFileResponse\x12S\n" +
+	"\fCompareFiles\x12 .biomatch.v1.CompareFilesRequest\x1a!.biomatch.v1.CompareFilesResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3"
 
 var (
 	file_biomatch_v1_enrolment_service_proto_rawDescOnce sync.Once
@@ -4041,170 +4758,192 @@ func file_biomatch_v1_enrolment_service_proto_rawDescGZIP() []byte {
 	return file_biomatch_v1_enrolment_service_proto_rawDescData
 }
 
-var file_biomatch_v1_enrolment_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_biomatch_v1_enrolment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_biomatch_v1_enrolment_service_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_biomatch_v1_enrolment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_biomatch_v1_enrolment_service_proto_goTypes = []any{
 	(EncounterStatus)(0),                     // 0: biomatch.v1.EncounterStatus
 	(EnrolOutcome)(0),                        // 1: biomatch.v1.EnrolOutcome
 	(ErasureCause)(0),                        // 2: biomatch.v1.ErasureCause
-	(*Encounter)(nil),                        // 3: biomatch.v1.Encounter
-	(*Document)(nil),                         // 4: biomatch.v1.Document
-	(*EnrolRequest)(nil),                     // 5: biomatch.v1.EnrolRequest
-	(*EnrolResponse)(nil),                    // 6: biomatch.v1.EnrolResponse
-	(*BulkEnrolRequest)(nil),                 // 7: biomatch.v1.BulkEnrolRequest
-	(*BulkEnrolError)(nil),                   // 8: biomatch.v1.BulkEnrolError
-	(*BulkEnrolResponse)(nil),                // 9: biomatch.v1.BulkEnrolResponse
-	(*GetSubjectRequest)(nil),                // 10: biomatch.v1.GetSubjectRequest
-	(*GetSubjectResponse)(nil),               // 11: biomatch.v1.GetSubjectResponse
-	(*GetImageRequest)(nil),                  // 12: biomatch.v1.GetImageRequest
-	(*GetImageResponse)(nil),                 // 13: biomatch.v1.GetImageResponse
-	(*DeleteEncounterRequest)(nil),           // 14: biomatch.v1.DeleteEncounterRequest
-	(*DeleteEncounterResponse)(nil),          // 15: biomatch.v1.DeleteEncounterResponse
-	(*DeleteSubjectRequest)(nil),             // 16: biomatch.v1.DeleteSubjectRequest
-	(*DeleteSubjectResponse)(nil),            // 17: biomatch.v1.DeleteSubjectResponse
-	(*UpdateEncounterRequest)(nil),           // 18: biomatch.v1.UpdateEncounterRequest
-	(*UpdateEncounterResponse)(nil),          // 19: biomatch.v1.UpdateEncounterResponse
-	(*UpdateEncounterStatusRequest)(nil),     // 20: biomatch.v1.UpdateEncounterStatusRequest
-	(*UpdateEncounterStatusResponse)(nil),    // 21: biomatch.v1.UpdateEncounterStatusResponse
-	(*UpdateEncounterGalleriesRequest)(nil),  // 22: biomatch.v1.UpdateEncounterGalleriesRequest
-	(*UpdateEncounterGalleriesResponse)(nil), // 23: biomatch.v1.UpdateEncounterGalleriesResponse
-	(*MoveEncounterRequest)(nil),             // 24: biomatch.v1.MoveEncounterRequest
-	(*MoveEncounterResponse)(nil),            // 25: biomatch.v1.MoveEncounterResponse
-	(*MergeSubjectsRequest)(nil),             // 26: biomatch.v1.MergeSubjectsRequest
-	(*MergeSubjectsResponse)(nil),            // 27: biomatch.v1.MergeSubjectsResponse
-	(*ListSubjectsRequest)(nil),              // 28: biomatch.v1.ListSubjectsRequest
-	(*ListedSubject)(nil),                    // 29: biomatch.v1.ListedSubject
-	(*ListSubjectsResponse)(nil),             // 30: biomatch.v1.ListSubjectsResponse
-	(*CheckSubjectsRequest)(nil),             // 31: biomatch.v1.CheckSubjectsRequest
-	(*CheckedSubject)(nil),                   // 32: biomatch.v1.CheckedSubject
-	(*CheckSubjectsResponse)(nil),            // 33: biomatch.v1.CheckSubjectsResponse
-	(*ReadTemplateRequest)(nil),              // 34: biomatch.v1.ReadTemplateRequest
-	(*ReadTemplateResponse)(nil),             // 35: biomatch.v1.ReadTemplateResponse
-	(*ListRenewalsRequest)(nil),              // 36: biomatch.v1.ListRenewalsRequest
-	(*Renewal)(nil),                          // 37: biomatch.v1.Renewal
-	(*ListRenewalsResponse)(nil),             // 38: biomatch.v1.ListRenewalsResponse
-	(*ImportRow)(nil),                        // 39: biomatch.v1.ImportRow
-	(*FindErasuresRequest)(nil),              // 40: biomatch.v1.FindErasuresRequest
-	(*ErasedRow)(nil),                        // 41: biomatch.v1.ErasedRow
-	(*FindErasuresResponse)(nil),             // 42: biomatch.v1.FindErasuresResponse
-	(*timestamppb.Timestamp)(nil),            // 43: google.protobuf.Timestamp
-	(*Probe)(nil),                            // 44: biomatch.v1.Probe
-	(*Age)(nil),                              // 45: biomatch.v1.Age
-	(*Rehearsal)(nil),                        // 46: biomatch.v1.Rehearsal
-	(Reason)(0),                              // 47: biomatch.v1.Reason
-	(*Candidate)(nil),                        // 48: biomatch.v1.Candidate
-	(*MatchBasis)(nil),                       // 49: biomatch.v1.MatchBasis
-	(*ProbeReport)(nil),                      // 50: biomatch.v1.ProbeReport
-	(*StageTimes)(nil),                       // 51: biomatch.v1.StageTimes
-	(*Hint)(nil),                             // 52: biomatch.v1.Hint
-	(*CompareResponse)(nil),                  // 53: biomatch.v1.CompareResponse
-	(*DocumentVerdict)(nil),                  // 54: biomatch.v1.DocumentVerdict
-	(*Receipt)(nil),                          // 55: biomatch.v1.Receipt
-	(*NextStep)(nil),                         // 56: biomatch.v1.NextStep
-	(*Template)(nil),                         // 57: biomatch.v1.Template
+	(Likeness)(0),                            // 3: biomatch.v1.Likeness
+	(*Encounter)(nil),                        // 4: biomatch.v1.Encounter
+	(*Document)(nil),                         // 5: biomatch.v1.Document
+	(*EnrolRequest)(nil),                     // 6: biomatch.v1.EnrolRequest
+	(*EnrolResponse)(nil),                    // 7: biomatch.v1.EnrolResponse
+	(*BulkEnrolRequest)(nil),                 // 8: biomatch.v1.BulkEnrolRequest
+	(*BulkEnrolError)(nil),                   // 9: biomatch.v1.BulkEnrolError
+	(*BulkEnrolResponse)(nil),                // 10: biomatch.v1.BulkEnrolResponse
+	(*GetSubjectRequest)(nil),                // 11: biomatch.v1.GetSubjectRequest
+	(*GetSubjectResponse)(nil),               // 12: biomatch.v1.GetSubjectResponse
+	(*GetImageRequest)(nil),                  // 13: biomatch.v1.GetImageRequest
+	(*GetImageResponse)(nil),                 // 14: biomatch.v1.GetImageResponse
+	(*DeleteEncounterRequest)(nil),           // 15: biomatch.v1.DeleteEncounterRequest
+	(*DeleteEncounterResponse)(nil),          // 16: biomatch.v1.DeleteEncounterResponse
+	(*DeleteSubjectRequest)(nil),             // 17: biomatch.v1.DeleteSubjectRequest
+	(*DeleteSubjectResponse)(nil),            // 18: biomatch.v1.DeleteSubjectResponse
+	(*UpdateEncounterRequest)(nil),           // 19: biomatch.v1.UpdateEncounterRequest
+	(*UpdateEncounterResponse)(nil),          // 20: biomatch.v1.UpdateEncounterResponse
+	(*UpdateEncounterStatusRequest)(nil),     // 21: biomatch.v1.UpdateEncounterStatusRequest
+	(*UpdateEncounterStatusResponse)(nil),    // 22: biomatch.v1.UpdateEncounterStatusResponse
+	(*UpdateEncounterGalleriesRequest)(nil),  // 23: biomatch.v1.UpdateEncounterGalleriesRequest
+	(*UpdateEncounterGalleriesResponse)(nil), // 24: biomatch.v1.UpdateEncounterGalleriesResponse
+	(*MoveEncounterRequest)(nil),             // 25: biomatch.v1.MoveEncounterRequest
+	(*MoveEncounterResponse)(nil),            // 26: biomatch.v1.MoveEncounterResponse
+	(*MergeSubjectsRequest)(nil),             // 27: biomatch.v1.MergeSubjectsRequest
+	(*MergeSubjectsResponse)(nil),            // 28: biomatch.v1.MergeSubjectsResponse
+	(*ListSubjectsRequest)(nil),              // 29: biomatch.v1.ListSubjectsRequest
+	(*ListedSubject)(nil),                    // 30: biomatch.v1.ListedSubject
+	(*ListSubjectsResponse)(nil),             // 31: biomatch.v1.ListSubjectsResponse
+	(*CheckSubjectsRequest)(nil),             // 32: biomatch.v1.CheckSubjectsRequest
+	(*CheckedSubject)(nil),                   // 33: biomatch.v1.CheckedSubject
+	(*CheckSubjectsResponse)(nil),            // 34: biomatch.v1.CheckSubjectsResponse
+	(*ReadTemplateRequest)(nil),              // 35: biomatch.v1.ReadTemplateRequest
+	(*ReadTemplateResponse)(nil),             // 36: biomatch.v1.ReadTemplateResponse
+	(*ListRenewalsRequest)(nil),              // 37: biomatch.v1.ListRenewalsRequest
+	(*Renewal)(nil),                          // 38: biomatch.v1.Renewal
+	(*ListRenewalsResponse)(nil),             // 39: biomatch.v1.ListRenewalsResponse
+	(*ImportRow)(nil),                        // 40: biomatch.v1.ImportRow
+	(*FindErasuresRequest)(nil),              // 41: biomatch.v1.FindErasuresRequest
+	(*ErasedRow)(nil),                        // 42: biomatch.v1.ErasedRow
+	(*FindErasuresResponse)(nil),             // 43: biomatch.v1.FindErasuresResponse
+	(*PlanImportRequest)(nil),                // 44: biomatch.v1.PlanImportRequest
+	(*SearchLimit)(nil),                      // 45: biomatch.v1.SearchLimit
+	(*PlanImportResponse)(nil),               // 46: biomatch.v1.PlanImportResponse
+	(*ExamineFileRequest)(nil),               // 47: biomatch.v1.ExamineFileRequest
+	(*ExamineFileResponse)(nil),              // 48: biomatch.v1.ExamineFileResponse
+	(*CompareFilesRequest)(nil),              // 49: biomatch.v1.CompareFilesRequest
+	(*CompareFilesResponse)(nil),             // 50: biomatch.v1.CompareFilesResponse
+	(*timestamppb.Timestamp)(nil),            // 51: google.protobuf.Timestamp
+	(*Probe)(nil),                            // 52: biomatch.v1.Probe
+	(*Age)(nil),                              // 53: biomatch.v1.Age
+	(*Rehearsal)(nil),                        // 54: biomatch.v1.Rehearsal
+	(Reason)(0),                              // 55: biomatch.v1.Reason
+	(*Candidate)(nil),                        // 56: biomatch.v1.Candidate
+	(*MatchBasis)(nil),                       // 57: biomatch.v1.MatchBasis
+	(*ProbeReport)(nil),                      // 58: biomatch.v1.ProbeReport
+	(*StageTimes)(nil),                       // 59: biomatch.v1.StageTimes
+	(*Hint)(nil),                             // 60: biomatch.v1.Hint
+	(*CompareResponse)(nil),                  // 61: biomatch.v1.CompareResponse
+	(*DocumentVerdict)(nil),                  // 62: biomatch.v1.DocumentVerdict
+	(*Receipt)(nil),                          // 63: biomatch.v1.Receipt
+	(*NextStep)(nil),                         // 64: biomatch.v1.NextStep
+	(*Template)(nil),                         // 65: biomatch.v1.Template
 }
 var file_biomatch_v1_enrolment_service_proto_depIdxs = []int32{
-	43, // 0: biomatch.v1.Encounter.captured_at:type_name -> google.protobuf.Timestamp
-	43, // 1: biomatch.v1.Encounter.expires_at:type_name -> google.protobuf.Timestamp
-	43, // 2: biomatch.v1.Encounter.enrolled_at:type_name -> google.protobuf.Timestamp
+	51, // 0: biomatch.v1.Encounter.captured_at:type_name -> google.protobuf.Timestamp
+	51, // 1: biomatch.v1.Encounter.expires_at:type_name -> google.protobuf.Timestamp
+	51, // 2: biomatch.v1.Encounter.enrolled_at:type_name -> google.protobuf.Timestamp
 	0,  // 3: biomatch.v1.Encounter.status:type_name -> biomatch.v1.EncounterStatus
-	44, // 4: biomatch.v1.Document.picture:type_name -> biomatch.v1.Probe
-	43, // 5: biomatch.v1.Document.captured_at:type_name -> google.protobuf.Timestamp
-	3,  // 6: biomatch.v1.EnrolRequest.encounter:type_name -> biomatch.v1.Encounter
-	44, // 7: biomatch.v1.EnrolRequest.reference:type_name -> biomatch.v1.Probe
-	44, // 8: biomatch.v1.EnrolRequest.capture:type_name -> biomatch.v1.Probe
-	4,  // 9: biomatch.v1.EnrolRequest.document:type_name -> biomatch.v1.Document
-	45, // 10: biomatch.v1.EnrolRequest.age:type_name -> biomatch.v1.Age
-	46, // 11: biomatch.v1.EnrolRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	52, // 4: biomatch.v1.Document.picture:type_name -> biomatch.v1.Probe
+	51, // 5: biomatch.v1.Document.captured_at:type_name -> google.protobuf.Timestamp
+	4,  // 6: biomatch.v1.EnrolRequest.encounter:type_name -> biomatch.v1.Encounter
+	52, // 7: biomatch.v1.EnrolRequest.reference:type_name -> biomatch.v1.Probe
+	52, // 8: biomatch.v1.EnrolRequest.capture:type_name -> biomatch.v1.Probe
+	5,  // 9: biomatch.v1.EnrolRequest.document:type_name -> biomatch.v1.Document
+	53, // 10: biomatch.v1.EnrolRequest.age:type_name -> biomatch.v1.Age
+	54, // 11: biomatch.v1.EnrolRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
 	1,  // 12: biomatch.v1.EnrolResponse.outcome:type_name -> biomatch.v1.EnrolOutcome
-	47, // 13: biomatch.v1.EnrolResponse.reason:type_name -> biomatch.v1.Reason
-	48, // 14: biomatch.v1.EnrolResponse.candidates:type_name -> biomatch.v1.Candidate
-	49, // 15: biomatch.v1.EnrolResponse.basis:type_name -> biomatch.v1.MatchBasis
-	50, // 16: biomatch.v1.EnrolResponse.probe:type_name -> biomatch.v1.ProbeReport
-	51, // 17: biomatch.v1.EnrolResponse.times:type_name -> biomatch.v1.StageTimes
-	52, // 18: biomatch.v1.EnrolResponse.hint:type_name -> biomatch.v1.Hint
-	50, // 19: biomatch.v1.EnrolResponse.capture:type_name -> biomatch.v1.ProbeReport
-	53, // 20: biomatch.v1.EnrolResponse.comparison:type_name -> biomatch.v1.CompareResponse
-	54, // 21: biomatch.v1.EnrolResponse.document:type_name -> biomatch.v1.DocumentVerdict
-	55, // 22: biomatch.v1.EnrolResponse.receipt:type_name -> biomatch.v1.Receipt
-	56, // 23: biomatch.v1.EnrolResponse.next:type_name -> biomatch.v1.NextStep
-	3,  // 24: biomatch.v1.BulkEnrolRequest.encounter:type_name -> biomatch.v1.Encounter
-	44, // 25: biomatch.v1.BulkEnrolRequest.reference:type_name -> biomatch.v1.Probe
-	44, // 26: biomatch.v1.BulkEnrolRequest.capture:type_name -> biomatch.v1.Probe
-	4,  // 27: biomatch.v1.BulkEnrolRequest.document:type_name -> biomatch.v1.Document
-	45, // 28: biomatch.v1.BulkEnrolRequest.age:type_name -> biomatch.v1.Age
-	46, // 29: biomatch.v1.BulkEnrolRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
-	6,  // 30: biomatch.v1.BulkEnrolResponse.response:type_name -> biomatch.v1.EnrolResponse
-	8,  // 31: biomatch.v1.BulkEnrolResponse.error:type_name -> biomatch.v1.BulkEnrolError
-	3,  // 32: biomatch.v1.GetSubjectResponse.encounters:type_name -> biomatch.v1.Encounter
-	55, // 33: biomatch.v1.GetSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
-	55, // 34: biomatch.v1.GetImageResponse.receipt:type_name -> biomatch.v1.Receipt
-	55, // 35: biomatch.v1.DeleteEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
-	55, // 36: biomatch.v1.DeleteSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
-	3,  // 37: biomatch.v1.UpdateEncounterRequest.encounter:type_name -> biomatch.v1.Encounter
-	44, // 38: biomatch.v1.UpdateEncounterRequest.reference:type_name -> biomatch.v1.Probe
-	47, // 39: biomatch.v1.UpdateEncounterResponse.reason:type_name -> biomatch.v1.Reason
-	50, // 40: biomatch.v1.UpdateEncounterResponse.probe:type_name -> biomatch.v1.ProbeReport
-	51, // 41: biomatch.v1.UpdateEncounterResponse.times:type_name -> biomatch.v1.StageTimes
-	52, // 42: biomatch.v1.UpdateEncounterResponse.hint:type_name -> biomatch.v1.Hint
-	55, // 43: biomatch.v1.UpdateEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
+	55, // 13: biomatch.v1.EnrolResponse.reason:type_name -> biomatch.v1.Reason
+	56, // 14: biomatch.v1.EnrolResponse.candidates:type_name -> biomatch.v1.Candidate
+	57, // 15: biomatch.v1.EnrolResponse.basis:type_name -> biomatch.v1.MatchBasis
+	58, // 16: biomatch.v1.EnrolResponse.probe:type_name -> biomatch.v1.ProbeReport
+	59, // 17: biomatch.v1.EnrolResponse.times:type_name -> biomatch.v1.StageTimes
+	60, // 18: biomatch.v1.EnrolResponse.hint:type_name -> biomatch.v1.Hint
+	58, // 19: biomatch.v1.EnrolResponse.capture:type_name -> biomatch.v1.ProbeReport
+	61, // 20: biomatch.v1.EnrolResponse.comparison:type_name -> biomatch.v1.CompareResponse
+	62, // 21: biomatch.v1.EnrolResponse.document:type_name -> biomatch.v1.DocumentVerdict
+	63, // 22: biomatch.v1.EnrolResponse.receipt:type_name -> biomatch.v1.Receipt
+	64, // 23: biomatch.v1.EnrolResponse.next:type_name -> biomatch.v1.NextStep
+	4,  // 24: biomatch.v1.BulkEnrolRequest.encounter:type_name -> biomatch.v1.Encounter
+	52, // 25: biomatch.v1.BulkEnrolRequest.reference:type_name -> biomatch.v1.Probe
+	52, // 26: biomatch.v1.BulkEnrolRequest.capture:type_name -> biomatch.v1.Probe
+	5,  // 27: biomatch.v1.BulkEnrolRequest.document:type_name -> biomatch.v1.Document
+	53, // 28: biomatch.v1.BulkEnrolRequest.age:type_name -> biomatch.v1.Age
+	54, // 29: biomatch.v1.BulkEnrolRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	7,  // 30: biomatch.v1.BulkEnrolResponse.response:type_name -> biomatch.v1.EnrolResponse
+	9,  // 31: biomatch.v1.BulkEnrolResponse.error:type_name -> biomatch.v1.BulkEnrolError
+	4,  // 32: biomatch.v1.GetSubjectResponse.encounters:type_name -> biomatch.v1.Encounter
+	63, // 33: biomatch.v1.GetSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 34: biomatch.v1.GetImageResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 35: biomatch.v1.DeleteEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 36: biomatch.v1.DeleteSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
+	4,  // 37: biomatch.v1.UpdateEncounterRequest.encounter:type_name -> biomatch.v1.Encounter
+	52, // 38: biomatch.v1.UpdateEncounterRequest.reference:type_name -> biomatch.v1.Probe
+	55, // 39: biomatch.v1.UpdateEncounterResponse.reason:type_name -> biomatch.v1.Reason
+	58, // 40: biomatch.v1.UpdateEncounterResponse.probe:type_name -> biomatch.v1.ProbeReport
+	59, // 41: biomatch.v1.UpdateEncounterResponse.times:type_name -> biomatch.v1.StageTimes
+	60, // 42: biomatch.v1.UpdateEncounterResponse.hint:type_name -> biomatch.v1.Hint
+	63, // 43: biomatch.v1.UpdateEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
 	0,  // 44: biomatch.v1.UpdateEncounterStatusRequest.status:type_name -> biomatch.v1.EncounterStatus
-	55, // 45: biomatch.v1.UpdateEncounterStatusResponse.receipt:type_name -> biomatch.v1.Receipt
-	55, // 46: biomatch.v1.UpdateEncounterGalleriesResponse.receipt:type_name -> biomatch.v1.Receipt
-	55, // 47: biomatch.v1.MoveEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
-	55, // 48: biomatch.v1.MergeSubjectsResponse.receipt:type_name -> biomatch.v1.Receipt
-	29, // 49: biomatch.v1.ListSubjectsResponse.subjects:type_name -> biomatch.v1.ListedSubject
-	55, // 50: biomatch.v1.ListSubjectsResponse.receipt:type_name -> biomatch.v1.Receipt
-	32, // 51: biomatch.v1.CheckSubjectsResponse.subjects:type_name -> biomatch.v1.CheckedSubject
-	55, // 52: biomatch.v1.CheckSubjectsResponse.receipt:type_name -> biomatch.v1.Receipt
-	57, // 53: biomatch.v1.ReadTemplateResponse.template:type_name -> biomatch.v1.Template
-	55, // 54: biomatch.v1.ReadTemplateResponse.receipt:type_name -> biomatch.v1.Receipt
-	43, // 55: biomatch.v1.Renewal.captured_at:type_name -> google.protobuf.Timestamp
-	43, // 56: biomatch.v1.Renewal.noted_at:type_name -> google.protobuf.Timestamp
-	37, // 57: biomatch.v1.ListRenewalsResponse.renewals:type_name -> biomatch.v1.Renewal
-	55, // 58: biomatch.v1.ListRenewalsResponse.receipt:type_name -> biomatch.v1.Receipt
-	39, // 59: biomatch.v1.FindErasuresRequest.rows:type_name -> biomatch.v1.ImportRow
+	63, // 45: biomatch.v1.UpdateEncounterStatusResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 46: biomatch.v1.UpdateEncounterGalleriesResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 47: biomatch.v1.MoveEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 48: biomatch.v1.MergeSubjectsResponse.receipt:type_name -> biomatch.v1.Receipt
+	30, // 49: biomatch.v1.ListSubjectsResponse.subjects:type_name -> biomatch.v1.ListedSubject
+	63, // 50: biomatch.v1.ListSubjectsResponse.receipt:type_name -> biomatch.v1.Receipt
+	33, // 51: biomatch.v1.CheckSubjectsResponse.subjects:type_name -> biomatch.v1.CheckedSubject
+	63, // 52: biomatch.v1.CheckSubjectsResponse.receipt:type_name -> biomatch.v1.Receipt
+	65, // 53: biomatch.v1.ReadTemplateResponse.template:type_name -> biomatch.v1.Template
+	63, // 54: biomatch.v1.ReadTemplateResponse.receipt:type_name -> biomatch.v1.Receipt
+	51, // 55: biomatch.v1.Renewal.captured_at:type_name -> google.protobuf.Timestamp
+	51, // 56: biomatch.v1.Renewal.noted_at:type_name -> google.protobuf.Timestamp
+	38, // 57: biomatch.v1.ListRenewalsResponse.renewals:type_name -> biomatch.v1.Renewal
+	63, // 58: biomatch.v1.ListRenewalsResponse.receipt:type_name -> biomatch.v1.Receipt
+	40, // 59: biomatch.v1.FindErasuresRequest.rows:type_name -> biomatch.v1.ImportRow
 	2,  // 60: biomatch.v1.ErasedRow.cause:type_name -> biomatch.v1.ErasureCause
-	43, // 61: biomatch.v1.ErasedRow.erased_at:type_name -> google.protobuf.Timestamp
-	41, // 62: biomatch.v1.FindErasuresResponse.erased:type_name -> biomatch.v1.ErasedRow
-	55, // 63: biomatch.v1.FindErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
-	5,  // 64: biomatch.v1.EnrolmentService.Enrol:input_type -> biomatch.v1.EnrolRequest
-	7,  // 65: biomatch.v1.EnrolmentService.BulkEnrol:input_type -> biomatch.v1.BulkEnrolRequest
-	10, // 66: biomatch.v1.EnrolmentService.GetSubject:input_type -> biomatch.v1.GetSubjectRequest
-	12, // 67: biomatch.v1.EnrolmentService.GetImage:input_type -> biomatch.v1.GetImageRequest
-	14, // 68: biomatch.v1.EnrolmentService.DeleteEncounter:input_type -> biomatch.v1.DeleteEncounterRequest
-	16, // 69: biomatch.v1.EnrolmentService.DeleteSubject:input_type -> biomatch.v1.DeleteSubjectRequest
-	18, // 70: biomatch.v1.EnrolmentService.UpdateEncounter:input_type -> biomatch.v1.UpdateEncounterRequest
-	20, // 71: biomatch.v1.EnrolmentService.UpdateEncounterStatus:input_type -> biomatch.v1.UpdateEncounterStatusRequest
-	22, // 72: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:input_type -> biomatch.v1.UpdateEncounterGalleriesRequest
-	24, // 73: biomatch.v1.EnrolmentService.MoveEncounter:input_type -> biomatch.v1.MoveEncounterRequest
-	26, // 74: biomatch.v1.EnrolmentService.MergeSubjects:input_type -> biomatch.v1.MergeSubjectsRequest
-	28, // 75: biomatch.v1.EnrolmentService.ListSubjects:input_type -> biomatch.v1.ListSubjectsRequest
-	31, // 76: biomatch.v1.EnrolmentService.CheckSubjects:input_type -> biomatch.v1.CheckSubjectsRequest
-	34, // 77: biomatch.v1.EnrolmentService.ReadTemplate:input_type -> biomatch.v1.ReadTemplateRequest
-	36, // 78: biomatch.v1.EnrolmentService.ListRenewals:input_type -> biomatch.v1.ListRenewalsRequest
-	40, // 79: biomatch.v1.EnrolmentService.FindErasures:input_type -> biomatch.v1.FindErasuresRequest
-	6,  // 80: biomatch.v1.EnrolmentService.Enrol:output_type -> biomatch.v1.EnrolResponse
-	9,  // 81: biomatch.v1.EnrolmentService.BulkEnrol:output_type -> biomatch.v1.BulkEnrolResponse
-	11, // 82: biomatch.v1.EnrolmentService.GetSubject:output_type -> biomatch.v1.GetSubjectResponse
-	13, // 83: biomatch.v1.EnrolmentService.GetImage:output_type -> biomatch.v1.GetImageResponse
-	15, // 84: biomatch.v1.EnrolmentService.DeleteEncounter:output_type -> biomatch.v1.DeleteEncounterResponse
-	17, // 85: biomatch.v1.EnrolmentService.DeleteSubject:output_type -> biomatch.v1.DeleteSubjectResponse
-	19, // 86: biomatch.v1.EnrolmentService.UpdateEncounter:output_type -> biomatch.v1.UpdateEncounterResponse
-	21, // 87: biomatch.v1.EnrolmentService.UpdateEncounterStatus:output_type -> biomatch.v1.UpdateEncounterStatusResponse
-	23, // 88: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:output_type -> biomatch.v1.UpdateEncounterGalleriesResponse
-	25, // 89: biomatch.v1.EnrolmentService.MoveEncounter:output_type -> biomatch.v1.MoveEncounterResponse
-	27, // 90: biomatch.v1.EnrolmentService.MergeSubjects:output_type -> biomatch.v1.MergeSubjectsResponse
-	30, // 91: biomatch.v1.EnrolmentService.ListSubjects:output_type -> biomatch.v1.ListSubjectsResponse
-	33, // 92: biomatch.v1.EnrolmentService.CheckSubjects:output_type -> biomatch.v1.CheckSubjectsResponse
-	35, // 93: biomatch.v1.EnrolmentService.ReadTemplate:output_type -> biomatch.v1.ReadTemplateResponse
-	38, // 94: biomatch.v1.EnrolmentService.ListRenewals:output_type -> biomatch.v1.ListRenewalsResponse
-	42, // 95: biomatch.v1.EnrolmentService.FindErasures:output_type -> biomatch.v1.FindErasuresResponse
-	80, // [80:96] is the sub-list for method output_type
-	64, // [64:80] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	51, // 61: biomatch.v1.ErasedRow.erased_at:type_name -> google.protobuf.Timestamp
+	42, // 62: biomatch.v1.FindErasuresResponse.erased:type_name -> biomatch.v1.ErasedRow
+	63, // 63: biomatch.v1.FindErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
+	45, // 64: biomatch.v1.PlanImportResponse.pack_limit:type_name -> biomatch.v1.SearchLimit
+	45, // 65: biomatch.v1.PlanImportResponse.measured_limit:type_name -> biomatch.v1.SearchLimit
+	63, // 66: biomatch.v1.PlanImportResponse.receipt:type_name -> biomatch.v1.Receipt
+	52, // 67: biomatch.v1.ExamineFileRequest.reference:type_name -> biomatch.v1.Probe
+	4,  // 68: biomatch.v1.ExamineFileResponse.known:type_name -> biomatch.v1.Encounter
+	3,  // 69: biomatch.v1.ExamineFileResponse.likeness:type_name -> biomatch.v1.Likeness
+	63, // 70: biomatch.v1.ExamineFileResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 71: biomatch.v1.CompareFilesResponse.receipt:type_name -> biomatch.v1.Receipt
+	6,  // 72: biomatch.v1.EnrolmentService.Enrol:input_type -> biomatch.v1.EnrolRequest
+	8,  // 73: biomatch.v1.EnrolmentService.BulkEnrol:input_type -> biomatch.v1.BulkEnrolRequest
+	11, // 74: biomatch.v1.EnrolmentService.GetSubject:input_type -> biomatch.v1.GetSubjectRequest
+	13, // 75: biomatch.v1.EnrolmentService.GetImage:input_type -> biomatch.v1.GetImageRequest
+	15, // 76: biomatch.v1.EnrolmentService.DeleteEncounter:input_type -> biomatch.v1.DeleteEncounterRequest
+	17, // 77: biomatch.v1.EnrolmentService.DeleteSubject:input_type -> biomatch.v1.DeleteSubjectRequest
+	19, // 78: biomatch.v1.EnrolmentService.UpdateEncounter:input_type -> biomatch.v1.UpdateEncounterRequest
+	21, // 79: biomatch.v1.EnrolmentService.UpdateEncounterStatus:input_type -> biomatch.v1.UpdateEncounterStatusRequest
+	23, // 80: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:input_type -> biomatch.v1.UpdateEncounterGalleriesRequest
+	25, // 81: biomatch.v1.EnrolmentService.MoveEncounter:input_type -> biomatch.v1.MoveEncounterRequest
+	27, // 82: biomatch.v1.EnrolmentService.MergeSubjects:input_type -> biomatch.v1.MergeSubjectsRequest
+	29, // 83: biomatch.v1.EnrolmentService.ListSubjects:input_type -> biomatch.v1.ListSubjectsRequest
+	32, // 84: biomatch.v1.EnrolmentService.CheckSubjects:input_type -> biomatch.v1.CheckSubjectsRequest
+	35, // 85: biomatch.v1.EnrolmentService.ReadTemplate:input_type -> biomatch.v1.ReadTemplateRequest
+	37, // 86: biomatch.v1.EnrolmentService.ListRenewals:input_type -> biomatch.v1.ListRenewalsRequest
+	41, // 87: biomatch.v1.EnrolmentService.FindErasures:input_type -> biomatch.v1.FindErasuresRequest
+	44, // 88: biomatch.v1.EnrolmentService.PlanImport:input_type -> biomatch.v1.PlanImportRequest
+	47, // 89: biomatch.v1.EnrolmentService.ExamineFile:input_type -> biomatch.v1.ExamineFileRequest
+	49, // 90: biomatch.v1.EnrolmentService.CompareFiles:input_type -> biomatch.v1.CompareFilesRequest
+	7,  // 91: biomatch.v1.EnrolmentService.Enrol:output_type -> biomatch.v1.EnrolResponse
+	10, // 92: biomatch.v1.EnrolmentService.BulkEnrol:output_type -> biomatch.v1.BulkEnrolResponse
+	12, // 93: biomatch.v1.EnrolmentService.GetSubject:output_type -> biomatch.v1.GetSubjectResponse
+	14, // 94: biomatch.v1.EnrolmentService.GetImage:output_type -> biomatch.v1.GetImageResponse
+	16, // 95: biomatch.v1.EnrolmentService.DeleteEncounter:output_type -> biomatch.v1.DeleteEncounterResponse
+	18, // 96: biomatch.v1.EnrolmentService.DeleteSubject:output_type -> biomatch.v1.DeleteSubjectResponse
+	20, // 97: biomatch.v1.EnrolmentService.UpdateEncounter:output_type -> biomatch.v1.UpdateEncounterResponse
+	22, // 98: biomatch.v1.EnrolmentService.UpdateEncounterStatus:output_type -> biomatch.v1.UpdateEncounterStatusResponse
+	24, // 99: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:output_type -> biomatch.v1.UpdateEncounterGalleriesResponse
+	26, // 100: biomatch.v1.EnrolmentService.MoveEncounter:output_type -> biomatch.v1.MoveEncounterResponse
+	28, // 101: biomatch.v1.EnrolmentService.MergeSubjects:output_type -> biomatch.v1.MergeSubjectsResponse
+	31, // 102: biomatch.v1.EnrolmentService.ListSubjects:output_type -> biomatch.v1.ListSubjectsResponse
+	34, // 103: biomatch.v1.EnrolmentService.CheckSubjects:output_type -> biomatch.v1.CheckSubjectsResponse
+	36, // 104: biomatch.v1.EnrolmentService.ReadTemplate:output_type -> biomatch.v1.ReadTemplateResponse
+	39, // 105: biomatch.v1.EnrolmentService.ListRenewals:output_type -> biomatch.v1.ListRenewalsResponse
+	43, // 106: biomatch.v1.EnrolmentService.FindErasures:output_type -> biomatch.v1.FindErasuresResponse
+	46, // 107: biomatch.v1.EnrolmentService.PlanImport:output_type -> biomatch.v1.PlanImportResponse
+	48, // 108: biomatch.v1.EnrolmentService.ExamineFile:output_type -> biomatch.v1.ExamineFileResponse
+	50, // 109: biomatch.v1.EnrolmentService.CompareFiles:output_type -> biomatch.v1.CompareFilesResponse
+	91, // [91:110] is the sub-list for method output_type
+	72, // [72:91] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_enrolment_service_proto_init() }
@@ -4223,8 +4962,8 @@ func file_biomatch_v1_enrolment_service_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_biomatch_v1_enrolment_service_proto_rawDesc), len(file_biomatch_v1_enrolment_service_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   40,
+			NumEnums:      4,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -336,6 +336,8 @@ class GetGalleryResponse(_protobuf.Message):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     CALIBRATION_FIELD_NUMBER: _t.ClassVar[int]
     SURVEYS_FIELD_NUMBER: _t.ClassVar[int]
+    REFERENCES_WITHOUT_IMAGE_FIELD_NUMBER: _t.ClassVar[int]
+    IMAGES_UNCOUNTED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def gallery(self) -> Gallery:
@@ -346,6 +348,10 @@ class GetGalleryResponse(_protobuf.Message):
     @property
     def surveys(self) -> _protobuf.Messages[StrangerSurvey]:
         """How its people score against each other, as this daemon has measured it."""
+    references_without_image: int
+    """The references of which no picture is kept."""
+    images_uncounted: bool
+    """True if they could not be counted within two seconds. The number is then 0."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -355,10 +361,12 @@ class GetGalleryResponse(_protobuf.Message):
         gallery: Gallery | _types.GalleryDict | None = ...,
         calibration: GalleryCalibration | _types.GalleryCalibrationDict | None = ...,
         surveys: _t.Iterable[StrangerSurvey | _types.StrangerSurveyDict] | None = ...,
+        references_without_image: int | None = ...,
+        images_uncounted: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["gallery", "calibration", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["gallery", "calibration", "surveys", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["gallery", "calibration", "surveys", "references_without_image", "images_uncounted", "receipt"]) -> None: ...
 
 class StrangerSurvey(_protobuf.Message):
     """All pairs of a sample of a gallery's people."""

@@ -51,6 +51,19 @@ ERASURE_CAUSE_MOVED: ErasureCause
 ERASURE_CAUSE_EXPIRED: ErasureCause
 """It has expired."""
 
+class Likeness(_protobuf.Enum[_types.LikenessName]):
+    """How alike two pictures are."""
+    LIKENESS_UNSPECIFIED: _t.ClassVar[Likeness]
+    LIKENESS_SAME_FACE: _t.ClassVar[Likeness]
+    LIKENESS_SAME_PICTURE: _t.ClassVar[Likeness]
+
+LIKENESS_UNSPECIFIED: Likeness
+"""They do not clearly show one person."""
+LIKENESS_SAME_FACE: Likeness
+"""They are different photographs, and as similar as two of one person usually are."""
+LIKENESS_SAME_PICTURE: Likeness
+"""They are one photograph, which may have been scaled or saved again."""
+
 class Encounter(_protobuf.Message):
     """The facts of one encounter."""
     ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -151,6 +164,8 @@ class EnrolRequest(_protobuf.Message):
     AGE_FIELD_NUMBER: _t.ClassVar[int]
     CAN_RESEND_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
+    SKIP_KNOWN_FIELD_NUMBER: _t.ClassVar[int]
+    EXAMINED_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
@@ -188,6 +203,12 @@ class EnrolRequest(_protobuf.Message):
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
+    skip_known: bool
+    """True to store no picture that the subject has already, whatever its encounter_id or encoding. The call
+    then fails with ALREADY_EXISTS, unless it answers with image_added. The purpose needs `pictures: files`."""
+    examined: bytes
+    """Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read
+    again."""
     def __init__(
         self,
         *,
@@ -203,9 +224,11 @@ class EnrolRequest(_protobuf.Message):
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "rehearsal"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "rehearsal", "skip_known", "examined"]) -> None: ...
 
 class EnrolResponse(_protobuf.Message):
     """What became of an enrolment."""
@@ -230,6 +253,7 @@ class EnrolResponse(_protobuf.Message):
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
+    IMAGE_ADDED_FIELD_NUMBER: _t.ClassVar[int]
     outcome: EnrolOutcome
     """CREATED, DUPLICATE or REFER."""
     reason: _common.Reason
@@ -286,6 +310,9 @@ class EnrolResponse(_protobuf.Message):
     def next(self) -> _common.NextStep:
         """What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a
         reason; that request must still be sent again."""
+    image_added: bool
+    """Only with skip_known: the subject had this picture as encounter_id, but without an image. Now the image is
+    kept. The outcome is CREATED, and nothing else has changed."""
     def __init__(
         self,
         *,
@@ -310,9 +337,10 @@ class EnrolResponse(_protobuf.Message):
         rehearsed: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
         next: _common.NextStep | _types.NextStepDict | None = ...,
+        image_added: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["basis", "probe", "times", "hint", "capture", "comparison", "document", "receipt", "next"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt", "next"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt", "next", "image_added"]) -> None: ...
 
 class BulkEnrolRequest(_protobuf.Message):
     """One face to store. The fields are those of EnrolRequest."""
@@ -327,6 +355,8 @@ class BulkEnrolRequest(_protobuf.Message):
     DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
     AGE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
+    SKIP_KNOWN_FIELD_NUMBER: _t.ClassVar[int]
+    EXAMINED_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
@@ -357,6 +387,12 @@ class BulkEnrolRequest(_protobuf.Message):
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
+    skip_known: bool
+    """True to store no picture that the subject has already, whatever its encounter_id or encoding. The call
+    then fails with ALREADY_EXISTS, unless it answers with image_added. The purpose needs `pictures: files`."""
+    examined: bytes
+    """Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read
+    again."""
     def __init__(
         self,
         *,
@@ -371,9 +407,11 @@ class BulkEnrolRequest(_protobuf.Message):
         document: Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
+        skip_known: bool | None = ...,
+        examined: bytes | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal", "skip_known", "examined"]) -> None: ...
 
 class BulkEnrolError(_protobuf.Message):
     """Why a face was not stored: what Enrol would have failed with."""
@@ -1362,3 +1400,208 @@ class FindErasuresResponse(_protobuf.Message):
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
     def ClearField(self, field_name: _t.Literal["erased", "resume_at", "leave_out", "pruned", "other_nodes", "entries_lost", "receipt"]) -> None: ...
+
+class PlanImportRequest(_protobuf.Message):
+    """Asks about the gallery of an import."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
+    gallery: str
+    """The gallery."""
+    def __init__(
+        self,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "gallery"]) -> None: ...
+
+class SearchLimit(_protobuf.Message):
+    """The size of a gallery beyond which a purpose's searches fail with TARGET_UNSUPPORTED."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    REFERENCES_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose."""
+    references: int
+    """The most references that it can search."""
+    def __init__(
+        self,
+        *,
+        purpose: str | None = ...,
+        references: int | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "references"]) -> None: ...
+
+class PlanImportResponse(_protobuf.Message):
+    """What an import has to know. If the purpose lacks `pictures: files`, only the receipt is set."""
+    EXAMINES_FIELD_NUMBER: _t.ClassVar[int]
+    REFERENCES_FIELD_NUMBER: _t.ClassVar[int]
+    SEARCHES_FIELD_NUMBER: _t.ClassVar[int]
+    KEEPS_IMAGES_FIELD_NUMBER: _t.ClassVar[int]
+    PACK_LIMIT_FIELD_NUMBER: _t.ClassVar[int]
+    MEASURED_LIMIT_FIELD_NUMBER: _t.ClassVar[int]
+    ID_PATTERN_FIELD_NUMBER: _t.ClassVar[int]
+    ID_LETTER_CASE_FIELD_NUMBER: _t.ClassVar[int]
+    ID_IGNORED_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    examines: bool
+    """True if the purpose may call ExamineFile and CompareFiles, and set skip_known."""
+    references: int
+    """The references that the gallery has now."""
+    searches: bool
+    """True if ExamineFile searches the gallery. It does so up to 10,000 references."""
+    keeps_images: bool
+    """True if the purpose keeps an image with each reference."""
+    @property
+    def pack_limit(self) -> SearchLimit:
+        """The lowest limit among the purposes that use the pack's calibration; unset if none searches the gallery."""
+    @property
+    def measured_limit(self) -> SearchLimit:
+        """The lowest limit of all, if measuring the gallery would raise it; otherwise unset."""
+    id_pattern: str
+    """The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject."""
+    id_letter_case: int
+    """The number of that rule's LetterCase."""
+    id_ignored: str
+    """The characters that the rule ignores."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        examines: bool | None = ...,
+        references: int | None = ...,
+        searches: bool | None = ...,
+        keeps_images: bool | None = ...,
+        pack_limit: SearchLimit | _types.SearchLimitDict | None = ...,
+        measured_limit: SearchLimit | _types.SearchLimitDict | None = ...,
+        id_pattern: str | None = ...,
+        id_letter_case: int | None = ...,
+        id_ignored: str | None = ...,
+        receipt: _common.Receipt | _types.ReceiptDict | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.Literal["pack_limit", "measured_limit", "receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "measured_limit", "id_pattern", "id_letter_case", "id_ignored", "receipt"]) -> None: ...
+
+class ExamineFileRequest(_protobuf.Message):
+    """Asks about one file of an import."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_TYPE_FIELD_NUMBER: _t.ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
+    gallery: str
+    """The gallery."""
+    subject_id: str
+    """The subject who is to get the picture. If it is empty, the picture is compared with nothing in the
+    gallery."""
+    encounter_type: str
+    """The type that its encounter is to have."""
+    @property
+    def reference(self) -> _common.Probe:
+        """The picture, or a template of it."""
+    def __init__(
+        self,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        encounter_type: str | None = ...,
+        reference: _common.Probe | _types.ProbeDict | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.Literal["reference"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "subject_id", "encounter_type", "reference"]) -> None: ...
+
+class ExamineFileResponse(_protobuf.Message):
+    """What the gallery has of a file."""
+    EXAMINED_FIELD_NUMBER: _t.ClassVar[int]
+    HAS_FACE_FIELD_NUMBER: _t.ClassVar[int]
+    KNOWN_FIELD_NUMBER: _t.ClassVar[int]
+    SUPERSEDES_FIELD_NUMBER: _t.ClassVar[int]
+    LIKENESS_FIELD_NUMBER: _t.ClassVar[int]
+    OTHER_SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    examined: bytes
+    """What was read, sealed so that only this service can open it. It is for CompareFiles and Enrol, and is
+    empty if the file is damaged."""
+    has_face: bool
+    """True if the picture has a face that can be compared. Otherwise Enrol names the cause."""
+    @property
+    def known(self) -> Encounter:
+        """The subject's encounter that has this picture already; unset for none. Without `read`, only has_image is
+        set."""
+    supersedes: bool
+    """True if storing the picture would supersede an encounter, so that the gallery does not grow."""
+    likeness: Likeness
+    """How alike the most similar picture of another subject is. Recorded look-alikes count only with the same
+    picture."""
+    other_subject_id: str
+    """That subject, if the purpose has `read`."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log. It names subjects only if likeness is set."""
+    def __init__(
+        self,
+        *,
+        examined: bytes | None = ...,
+        has_face: bool | None = ...,
+        known: Encounter | _types.EncounterDict | None = ...,
+        supersedes: bool | None = ...,
+        likeness: Likeness | _types.LikenessName | None = ...,
+        other_subject_id: str | None = ...,
+        receipt: _common.Receipt | _types.ReceiptDict | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.Literal["known", "receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["examined", "has_face", "known", "supersedes", "likeness", "other_subject_id", "receipt"]) -> None: ...
+
+class CompareFilesRequest(_protobuf.Message):
+    """Asks how alike examined files are."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    FILES_FIELD_NUMBER: _t.ClassVar[int]
+    OTHER_FILES_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the endpoint asks. It may be left out if only one fits."""
+    gallery: str
+    """The gallery of the import."""
+    @property
+    def files(self) -> _protobuf.Scalars[bytes]:
+        """What ExamineFile has returned, for at most 512 files."""
+    @property
+    def other_files(self) -> _protobuf.Scalars[bytes]:
+        """The same for the files that they are compared with. If it is empty, each file is compared with the later
+        ones."""
+    def __init__(
+        self,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        files: _t.Iterable[bytes] | None = ...,
+        other_files: _t.Iterable[bytes] | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "files", "other_files"]) -> None: ...
+
+class CompareFilesResponse(_protobuf.Message):
+    """How alike the files are."""
+    LIKENESSES_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    likenesses: bytes
+    """A row for each of `files`, with a byte for each of `other_files`, or else for each of `files`: a Likeness."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        likenesses: bytes | None = ...,
+        receipt: _common.Receipt | _types.ReceiptDict | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["likenesses", "receipt"]) -> None: ...

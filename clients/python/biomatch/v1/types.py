@@ -409,6 +409,12 @@ ErasureCauseName = _t.Literal[
     "ERASURE_CAUSE_EXPIRED",
 ]
 
+LikenessName = _t.Literal[
+    "LIKENESS_UNSPECIFIED",
+    "LIKENESS_SAME_FACE",
+    "LIKENESS_SAME_PICTURE",
+]
+
 LetterCaseName = _t.Literal[
     "LETTER_CASE_UNSPECIFIED",
     "LETTER_CASE_UPPER",
@@ -1349,6 +1355,8 @@ EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "age": "_matching_service.Age | AgeDict | None",
     "can_resend": "bool | None",
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
+    "skip_known": "bool | None",
+    "examined": "bytes | None",
 }, total=False)
 
 EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
@@ -1373,6 +1381,7 @@ EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
     "rehearsed": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
     "next": "_common.NextStep | NextStepDict | None",
+    "image_added": "bool | None",
 }, total=False)
 
 BulkEnrolRequestDict = _t.TypedDict("BulkEnrolRequestDict", {
@@ -1387,6 +1396,8 @@ BulkEnrolRequestDict = _t.TypedDict("BulkEnrolRequestDict", {
     "document": "_enrolment_service.Document | DocumentDict | None",
     "age": "_matching_service.Age | AgeDict | None",
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
+    "skip_known": "bool | None",
+    "examined": "bytes | None",
 }, total=False)
 
 BulkEnrolErrorDict = _t.TypedDict("BulkEnrolErrorDict", {
@@ -1651,6 +1662,59 @@ FindErasuresResponseDict = _t.TypedDict("FindErasuresResponseDict", {
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
+PlanImportRequestDict = _t.TypedDict("PlanImportRequestDict", {
+    "purpose": "str | None",
+    "gallery": "str | None",
+}, total=False)
+
+SearchLimitDict = _t.TypedDict("SearchLimitDict", {
+    "purpose": "str | None",
+    "references": "int | None",
+}, total=False)
+
+PlanImportResponseDict = _t.TypedDict("PlanImportResponseDict", {
+    "examines": "bool | None",
+    "references": "int | None",
+    "searches": "bool | None",
+    "keeps_images": "bool | None",
+    "pack_limit": "_enrolment_service.SearchLimit | SearchLimitDict | None",
+    "measured_limit": "_enrolment_service.SearchLimit | SearchLimitDict | None",
+    "id_pattern": "str | None",
+    "id_letter_case": "int | None",
+    "id_ignored": "str | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
+ExamineFileRequestDict = _t.TypedDict("ExamineFileRequestDict", {
+    "purpose": "str | None",
+    "gallery": "str | None",
+    "subject_id": "str | None",
+    "encounter_type": "str | None",
+    "reference": "_common.Probe | ProbeDict | None",
+}, total=False)
+
+ExamineFileResponseDict = _t.TypedDict("ExamineFileResponseDict", {
+    "examined": "bytes | None",
+    "has_face": "bool | None",
+    "known": "_enrolment_service.Encounter | EncounterDict | None",
+    "supersedes": "bool | None",
+    "likeness": "_enrolment_service.Likeness | LikenessName | None",
+    "other_subject_id": "str | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
+CompareFilesRequestDict = _t.TypedDict("CompareFilesRequestDict", {
+    "purpose": "str | None",
+    "gallery": "str | None",
+    "files": "_t.Iterable[bytes] | None",
+    "other_files": "_t.Iterable[bytes] | None",
+}, total=False)
+
+CompareFilesResponseDict = _t.TypedDict("CompareFilesResponseDict", {
+    "likenesses": "bytes | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
 ExpectRequestDict = _t.TypedDict("ExpectRequestDict", {
     "purpose": "str | None",
     "request_id": "str | None",
@@ -1819,6 +1883,8 @@ GetGalleryResponseDict = _t.TypedDict("GetGalleryResponseDict", {
     "gallery": "_admin_service.Gallery | GalleryDict | None",
     "calibration": "_admin_service.GalleryCalibration | GalleryCalibrationDict | None",
     "surveys": "_t.Iterable[_admin_service.StrangerSurvey | StrangerSurveyDict] | None",
+    "references_without_image": "int | None",
+    "images_uncounted": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 

@@ -8,11 +8,14 @@
  */
 #include "image.h"
 
+#include "base/clock.h"
 #include "catalog.h"
 #include "handle.h"
 #include "record.h"
 #include "sealing.h"
 #include "subjects.h"
+
+#define IMAGE_COUNTED_AT_ONCE 4096 /* between two looks at the clock */
 
 struct record_key image_key(uint32_t gallery, const uint8_t *pseudonym,
 			    const struct stored_encounter *encounter)
@@ -139,4 +142,19 @@ int gallery_image(struct gallery_snapshot *snapshot, const struct gallery_info *
 	return error ? error
 		     : image_read(snapshot->store, &snapshot->txn, gallery->id, found.pseudonym, at,
 				  arena, out);
+}
+
+int gallery_count_images(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			 int64_t until_ns, uint64_t *n)
+{
+	const struct record_key first = subject_key(gallery->id, (uint8_t[KEYS_PSEUDONYM_LEN]){0});
+	struct db_each each;
+	bool is_late = false;
+
+	*n = 0;
+	db_each_open(&snapshot->txn, DB_IMAGES, key_bytes(&first), sizeof(gallery->id), &each);
+	while (!is_late && db_each_next_key(&each))
+		is_late = ++*n % IMAGE_COUNTED_AT_ONCE == 0 && clock_monotonic_ns() > until_ns;
+	db_each_close(&each);
+	return snapshot->txn.error ?: is_late ? BM_EDEADLINE : 0;
 }

@@ -106,12 +106,16 @@ import biomatch.v1.EnrolmentServiceOuterClass.BulkEnrolRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.BulkEnrolResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.CheckSubjectsRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.CheckSubjectsResponse;
+import biomatch.v1.EnrolmentServiceOuterClass.CompareFilesRequest;
+import biomatch.v1.EnrolmentServiceOuterClass.CompareFilesResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.DeleteEncounterRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.DeleteEncounterResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.DeleteSubjectRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.DeleteSubjectResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.EnrolRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.EnrolResponse;
+import biomatch.v1.EnrolmentServiceOuterClass.ExamineFileRequest;
+import biomatch.v1.EnrolmentServiceOuterClass.ExamineFileResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.FindErasuresRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.FindErasuresResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.GetImageRequest;
@@ -126,6 +130,8 @@ import biomatch.v1.EnrolmentServiceOuterClass.MergeSubjectsRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.MergeSubjectsResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.MoveEncounterRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.MoveEncounterResponse;
+import biomatch.v1.EnrolmentServiceOuterClass.PlanImportRequest;
+import biomatch.v1.EnrolmentServiceOuterClass.PlanImportResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.ReadTemplateRequest;
 import biomatch.v1.EnrolmentServiceOuterClass.ReadTemplateResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.UpdateEncounterGalleriesRequest;
@@ -1193,6 +1199,88 @@ public abstract sealed class Calls permits Client {
     var request = FindErasuresRequest.newBuilder();
     fields.accept(request);
     return findErasuresAsync(request.build());
+  }
+
+  /**
+   * Returns what an import has to know of its gallery before it stores anything. The purpose
+   * needs <code>enrol</code>.
+   */
+  public PlanImportResponse planImport(PlanImportRequest request) {
+    return Tasks.await(planImportAsync(request));
+  }
+
+  /** Calls {@link #planImport(PlanImportRequest)} with the fields that a lambda sets. */
+  public PlanImportResponse planImport(Consumer<PlanImportRequest.Builder> fields) {
+    var request = PlanImportRequest.newBuilder();
+    fields.accept(request);
+    return planImport(request.build());
+  }
+
+  /** Begins {@link #planImport(PlanImportRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<PlanImportResponse> planImportAsync(PlanImportRequest request) {
+    return call("biomatch.v1.EnrolmentService/PlanImport", request, PlanImportResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #planImportAsync(PlanImportRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<PlanImportResponse> planImportAsync(Consumer<PlanImportRequest.Builder> fields) {
+    var request = PlanImportRequest.newBuilder();
+    fields.accept(request);
+    return planImportAsync(request.build());
+  }
+
+  /**
+   * Reads a file of an import, and stores nothing. It finds out whether the subject has this
+   * picture already, and whether another subject has the picture or the face. The purpose needs
+   * <code>enrol</code> and <code>pictures: files</code>.
+   */
+  public ExamineFileResponse examineFile(ExamineFileRequest request) {
+    return Tasks.await(examineFileAsync(request));
+  }
+
+  /** Calls {@link #examineFile(ExamineFileRequest)} with the fields that a lambda sets. */
+  public ExamineFileResponse examineFile(Consumer<ExamineFileRequest.Builder> fields) {
+    var request = ExamineFileRequest.newBuilder();
+    fields.accept(request);
+    return examineFile(request.build());
+  }
+
+  /** Begins {@link #examineFile(ExamineFileRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ExamineFileResponse> examineFileAsync(ExamineFileRequest request) {
+    return call("biomatch.v1.EnrolmentService/ExamineFile", request, ExamineFileResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #examineFileAsync(ExamineFileRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ExamineFileResponse> examineFileAsync(Consumer<ExamineFileRequest.Builder> fields) {
+    var request = ExamineFileRequest.newBuilder();
+    fields.accept(request);
+    return examineFileAsync(request.build());
+  }
+
+  /**
+   * Compares examined files with each other. The purpose needs <code>enrol</code> and
+   * <code>pictures: files</code>.
+   */
+  public CompareFilesResponse compareFiles(CompareFilesRequest request) {
+    return Tasks.await(compareFilesAsync(request));
+  }
+
+  /** Calls {@link #compareFiles(CompareFilesRequest)} with the fields that a lambda sets. */
+  public CompareFilesResponse compareFiles(Consumer<CompareFilesRequest.Builder> fields) {
+    var request = CompareFilesRequest.newBuilder();
+    fields.accept(request);
+    return compareFiles(request.build());
+  }
+
+  /** Begins {@link #compareFiles(CompareFilesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<CompareFilesResponse> compareFilesAsync(CompareFilesRequest request) {
+    return call("biomatch.v1.EnrolmentService/CompareFiles", request, CompareFilesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #compareFilesAsync(CompareFilesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<CompareFilesResponse> compareFilesAsync(Consumer<CompareFilesRequest.Builder> fields) {
+    var request = CompareFilesRequest.newBuilder();
+    fields.accept(request);
+    return compareFilesAsync(request.build());
   }
 
   /**

@@ -696,6 +696,15 @@ public final class Constants {
   /** It has expired. */
   public static final biomatch.v1.EnrolmentServiceOuterClass.ErasureCause ERASURE_CAUSE_EXPIRED =
       biomatch.v1.EnrolmentServiceOuterClass.ErasureCause.ERASURE_CAUSE_EXPIRED;
+  /** They do not clearly show one person. */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.Likeness LIKENESS_UNSPECIFIED =
+      biomatch.v1.EnrolmentServiceOuterClass.Likeness.LIKENESS_UNSPECIFIED;
+  /** They are different photographs, and as similar as two of one person usually are. */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.Likeness LIKENESS_SAME_FACE =
+      biomatch.v1.EnrolmentServiceOuterClass.Likeness.LIKENESS_SAME_FACE;
+  /** They are one photograph, which may have been scaled or saved again. */
+  public static final biomatch.v1.EnrolmentServiceOuterClass.Likeness LIKENESS_SAME_PICTURE =
+      biomatch.v1.EnrolmentServiceOuterClass.Likeness.LIKENESS_SAME_PICTURE;
   /** Letters stay as they are written. */
   public static final biomatch.v1.AdminServiceOuterClass.LetterCase LETTER_CASE_UNSPECIFIED =
       biomatch.v1.AdminServiceOuterClass.LetterCase.LETTER_CASE_UNSPECIFIED;
