@@ -93,6 +93,7 @@ class Copies(Doorway):
         # The kept portrait shows that a scaled picture is a copy. Nothing has left an erasure behind.
         self.fill({"X.jpg": scaled(FAY, 0.5), "E1.jpg": scaled(ADA, 0.5), "E2.jpg": BEA})
         self.assertEqual(self.pairs(3, "people", "--flat", purpose="registrar"), {("X", "E3", True, "DUPLICATE")})
+        self.assertTrue(send(self.office, "ExamineFile", purpose="plain", gallery="people", subject_id="E2", reference=picture(BEA)).known.has_image)
         self.fill({"E1/a.jpg": HER_OTHER})
         self.enrol(0, "people", purpose="registrar")
         self.assertEqual(self.stored("people"), {"E1": 2, "E2": 1, "E3": 1})
@@ -155,6 +156,9 @@ class Copies(Doorway):
     def check_portraits(self) -> None:
         self.fill({"A.jpg": ADA, "B.jpg": BEA})
         self.enrol(0, "bare", "--flat")
+        # Without portraits, the files that are still in the folder show what is a copy.
+        self.fill({"A.jpg": ADA, "A.jpeg": scaled(ADA, 0.4), "B.jpg": BEA, "small.jpg": scaled(BEA, 0.4)})
+        self.assertEqual(self.pairs(3, "bare", "--flat"), {("small", "B", True, "DUPLICATE")})
         self.assertRegex(self.cli(0, "gallery", "show", "bare"), "portraits +2 references are without one")
         self.fill({"A.jpg": ADA, "B.png": as_png(BEA)})
         self.assertRegex(self.enrol(0, "bare", "--flat", "--dry-run", purpose="registrar"), "first ids +A, B\n(.*\n)*portraits +2 would be added")

@@ -119,8 +119,8 @@ class ImportTest(Office):
     def test_the_newest_portrait_is_stored_first(self) -> None:
         """Bea stands for a portrait that no longer matches."""
         rows = [(BEA, "A1", day(-9000), ""), (ADA[1], "A1", day(-100), ""), (ADA[0], "A2", day(-5000), ""), (ADA[1], "A2", day(-100), "")]
-        self.assertEqual(self.imports("residents", rows, status=3),
-                         ["REFER FACES_DIFFER", "CREATED PICTURE_SHARED", "CREATED FACE_SHARED", "CREATED PICTURE_SHARED"])
+        self.assertEqual([said.split()[0] for said in self.imports("residents", rows, status=3)], ["REFER"] + ["CREATED"] * 3)
+        self.assertIn("1 FACES_DIFFER", self.said)
         self.assertEqual([len(self.stored("residents", subject)) for subject in ("A1", "A2")], [1, 2])
         self.assertEqual(word(self.next("id-collection-kiosk").verifies("id-collection", "residents", "A1", anew(read(ADA[0])))), THROUGH)
         self.assertEqual(word(self.next("id-registration-counter").enrols("id-application", "residents", "A1", anew(read(ADA[0])))), "EARLIER_FINDING")

@@ -45,7 +45,7 @@ static void alike_note(const struct plan *plan, struct alike_file *file, const s
 	if (!item_is_new(item))
 		return;
 	if (plan_is_one_subject(plan, item->subject, other->subject)) {
-		if (is_same_picture && (is_erased || alike_goes_first(other, item)) && !is_stored &&
+		if (is_same_picture && (is_erased || is_stored || alike_goes_first(other, item)) &&
 		    !(item->original && item->original->outcome == OUTCOME_ERASED))
 			item->original = other;
 	} else if (is_same_picture) {
@@ -225,7 +225,8 @@ void alike_follow_originals(struct item *items, size_t n)
 			continue;
 		while (first->outcome == OUTCOME_NOT_DONE && first->original)
 			first = first->original;
-		if (first->outcome == OUTCOME_CREATED || first->outcome == OUTCOME_READY) {
+		if (first->outcome == OUTCOME_CREATED || first->outcome == OUTCOME_READY ||
+		    first->outcome == OUTCOME_EXISTS) {
 			item->outcome = OUTCOME_EXISTS;
 			memcpy(item->encounter, first->encounter, sizeof(item->encounter));
 		} else if (first->outcome == OUTCOME_ERASED && first->erasure.is_found) {

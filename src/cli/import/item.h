@@ -77,6 +77,7 @@ struct item {
 	bool is_enrolled; /* its subject, as far as the lookup has found out */
 	bool is_stored;   /* but without an image; it is sent only to add that */
 	bool image_added;
+	bool is_witness; /* it is stored or erased, and is examined only to find its copies */
 	/* From the service's examination; zeros without one. The bytes are on the heap. */
 	ProtobufCBinaryData examined;
 	bool has_no_face, supersedes;

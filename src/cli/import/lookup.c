@@ -211,7 +211,7 @@ static void lookup_read_examination(const struct lookup_thread *t, struct item *
 	item->sent = !item->is_stored;
 }
 
-/* An erased file is read only to find its copies. The service is not told whose it was. */
+/* A witness is read only to find its copies, so the service is not told whose it is. */
 static void lookup_face(struct lookup_thread *t, struct item *item)
 {
 	Biomatch__V1__ExamineFileRequest request = BIOMATCH__V1__EXAMINE_FILE_REQUEST__INIT;
@@ -223,7 +223,7 @@ static void lookup_face(struct lookup_thread *t, struct item *item)
 		return;
 	request.purpose = (char *)folder->cli->options.purpose;
 	request.gallery = folder->cli->options.args[0];
-	if (item->outcome != OUTCOME_ERASED)
+	if (!item->is_witness)
 		request.subject_id = (char *)item->subject;
 	request.encounter_type = (char *)item->type;
 	request.reference = &probe.message;
@@ -246,9 +246,34 @@ static bool lookup_wants_new_face(const struct lookup *lookup, const struct item
 	return item_is_new(item) && (lookup->plan->compares || item->is_enrolled);
 }
 
-static bool lookup_wants_erased_face(const struct lookup *lookup, const struct item *item)
+static bool lookup_wants_witness(const struct lookup *lookup, const struct item *item)
 {
-	return item->outcome == OUTCOME_ERASED && lookup->plan->compares;
+	return item->is_witness && lookup->plan->compares && !item->examined.len;
+}
+
+/*
+ * Marks the files that may show a new one to be a copy, although the gallery has not: the erased
+ * ones, and stored ones whose pixels the service may lack.
+ */
+static void lookup_mark_witnesses(const struct plan *plan, struct item *items, size_t n)
+{
+	bool any_is_new = false;
+
+	for (const struct item *item = items; item < items + n; item++) {
+		const bool has_siblings = item->is_enrolled && !plan->keeps_images;
+
+		any_is_new |= item_is_new(item);
+		if (!item_is_new(item) || (item->alike != ALIKE_FACE && !has_siblings))
+			continue;
+		for (struct item *other = items; other < items + n; other++)
+			other->is_witness |=
+				(other->outcome == OUTCOME_EXISTS || other->is_stored) &&
+				((has_siblings && !strcmp(other->subject, item->subject)) ||
+				 (item->alike == ALIKE_FACE &&
+				  plan_is_one_subject(plan, other->subject, item->alike_subject)));
+	}
+	for (size_t i = 0; any_is_new && i < n; i++)
+		items[i].is_witness |= items[i].outcome == OUTCOME_ERASED;
 }
 
 /* Visits the next item; false at the end. */
@@ -325,7 +350,6 @@ void lookup_faces(struct lookup *lookup, struct item *items, size_t n)
 {
 	struct folder *folder = lookup->threads->worker.folder;
 	const size_t done = folder->done, fresh = folder->fresh;
-	bool any_is_new = false;
 
 	lookup->items = items;
 	lookup->n = n;
@@ -334,13 +358,12 @@ void lookup_faces(struct lookup *lookup, struct item *items, size_t n)
 	if (!lookup->plan->unexamined)
 		lookup_share(lookup, LOOKUP_FACES_A_THREAD);
 	for (size_t i = 0; i < n; i++) {
-		any_is_new |= item_is_new(&items[i]);
 		if (item_is_new(&items[i]) && items[i].is_enrolled && items[i].dated == DATED_TODAY)
 			lookup_date_by_sibling(lookup, &items[i]);
 	}
-	lookup->wants = lookup_wants_erased_face;
-	if (!lookup->plan->unexamined && any_is_new)
-		lookup_share(lookup, LOOKUP_FACES_A_THREAD);
+	lookup_mark_witnesses(lookup->plan, items, n);
+	lookup->wants = lookup_wants_witness;
+	lookup_share(lookup, LOOKUP_FACES_A_THREAD);
 	/* The progress bar has shown the examination. It now begins again, for the upload. */
 	pthread_mutex_lock(&folder->lock);
 	folder->done = done;

@@ -425,27 +425,19 @@ static int admission_read(struct service_call *call, struct db_txn *txn)
 
 /*
  * Returns the subject's encounter that has the picture of the write, or NULL. One that lacks its
- * image is preferred. The writer cannot read a kept image, so then only a near template counts.
+ * image is preferred. Only ExamineFile can compare pixels, and so find a much smaller copy.
  */
 static struct gallery_encounter *admission_find_known(const struct service_call *call)
 {
 	const struct admission *write = call->admission;
 	const struct gallery_faces *has = &write->targets->has;
-	const struct copies_face sent = {write->probe->embedding, write->probe->recognisability,
-					 NULL};
 	struct gallery_encounter *known = NULL;
 
 	for (size_t i = 0; has->pack == call->pack && i < has->n; i++) {
-		struct gallery_encounter *stored = &has->encounters[i];
-		const struct copies_face face = {has->templates + i * call->pack->dim,
-						 stored->recognisability, NULL};
-
-		if (stored->has_image &&
-		    copies_need_pixels(call->pack, sent.embedding, face.embedding))
-			continue;
 		if ((!known || known->has_image) &&
-		    copies_judge(call->pack, &sent, &face) == COPIES_SAME_PICTURE)
-			known = stored;
+		    copies_are_templates(call->pack, write->probe->embedding,
+					 has->templates + i * call->pack->dim))
+			known = &has->encounters[i];
 	}
 	return known;
 }

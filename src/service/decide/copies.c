@@ -12,11 +12,6 @@
  */
 #define COPIES_BY_TEMPLATE 0.05f /* honest photographs reach 0.982, also in different places */
 #define COPIES_WITH_PIXELS 0.3f
-/*
- * For an import without the pixels of both: about 0.955. A frame that is mistaken for a copy there
- * turns nobody away, and adds nothing to the reference that it resembles.
- */
-#define COPIES_OF_IMPORTS 0.15f
 /* The least correlation of the details of copies. Studio portraits of one sitting reach 0.944. */
 #define COPIES_CORRELATION 0.965f
 
@@ -163,18 +158,12 @@ enum copies_likeness copies_judge(const struct pack *pack, const struct copies_f
 	/* The templates of very poor pictures resemble each other, whomever they show. */
 	const bool are_readable = !pack_is_unreadable(pack, a->recognisability) &&
 				  !pack_is_unreadable(pack, b->recognisability);
-	bool is_copy;
 
 	if (cosine < pack->band_mate)
 		return COPIES_UNLIKE;
-	if (!copies_need_pixels(pack, a->embedding, b->embedding))
-		is_copy = copies_are_templates(pack, a->embedding, b->embedding);
-	else if (a->thumbnail && b->thumbnail)
-		is_copy = copies_have_same_pixels(a->thumbnail, b->thumbnail);
-	else
-		is_copy = are_readable &&
-			  copies_are_near(pack, a->embedding, b->embedding, COPIES_OF_IMPORTS);
-	if (is_copy)
+	if (copies_are_templates(pack, a->embedding, b->embedding) ||
+	    (a->thumbnail && b->thumbnail && copies_need_pixels(pack, a->embedding, b->embedding) &&
+	     copies_have_same_pixels(a->thumbnail, b->thumbnail)))
 		return COPIES_SAME_PICTURE;
 	return are_readable && cosine >= pack->band_mate + pack_margin(pack, a->recognisability,
 								       b->recognisability)

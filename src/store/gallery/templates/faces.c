@@ -3,6 +3,7 @@
 #include "match/score/score.h"
 #include "rotation.h"
 #include "store/gallery/records/catalog.h"
+#include "store/gallery/records/image.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/records/subjects.h"
 #include "store/gallery/segments/row.h"
@@ -74,6 +75,9 @@ int gallery_faces(struct gallery_store *store, struct db_txn *txn, const char *g
 		return BM_ENOMEM;
 	while (!error && out->n < found.n)
 		error = faces_read_batch(store, txn, &record, &found, out);
+	for (size_t i = 0; !error && i < found.n; i++)
+		out->encounters[i].has_image =
+			image_exists(txn, record.id, pseudonym, &found.encounters[i]);
 	return error;
 }
 
