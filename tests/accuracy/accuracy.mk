@@ -4,7 +4,7 @@ FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 FAIRFACE ?= $(dir $(FACES))fairface
 
 # Measurements are of the default pack, unless TEST_PACK names the other.
-MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs people journeys liveness lanes doors)
+MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs people journeys liveness lanes doors import)
 MEASURED := $(if $(filter faceplugin,$(TEST_PACK)),build/packs/faceplugin-0.0.1,build/test-packs/sface-1.0.0)
 $(MEASUREMENTS): export TEST_PACK := $(or $(TEST_PACK),sface)
 $(MEASUREMENTS): $(MEASURED)/manifest.yaml

@@ -118,9 +118,10 @@ class NewestTest(Captures):
             return time.strftime("%Y-%m-%d", time.gmtime(self.today - age * DAY))
         rows = [("1.jpg", self.ada[0], "dated", day(2)), ("2.jpg", self.ada[1], "dated", day(9)),
                 ("3.jpg", self.ada[0], "undated", ""), ("4.jpg", self.ada[1], "undated", "")]
-        self.assertEqual([outcome for outcome, _ in self.import_list("newest", 0, *rows)][:2], ["CREATED", "OUTDATED"])
+        # Both subjects have the same pictures, which the status 3 reports.
+        self.assertEqual([outcome for outcome, _ in self.import_list("newest", 3, *rows)][:2], ["CREATED", "OUTDATED"])
         first = self.left("dated"), self.left("undated")
-        again = self.import_list("newest", 0, *rows)
+        again = self.import_list("newest", 3, *rows)
         self.assertEqual(sorted(outcome for outcome, _ in again), ["EXISTS", "EXISTS", "OUTDATED", "OUTDATED"])
         self.assertEqual((self.left("dated"), self.left("undated")), first)
         self.assertEqual(self.import_list("newest", 0, *rows, ("5.jpg", self.ada[0], "undated", ""))[-1], ("CREATED", ""))
