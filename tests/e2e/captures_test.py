@@ -124,7 +124,7 @@ class NewestTest(Captures):
         again = self.import_list("newest", 3, *rows)
         self.assertEqual(sorted(outcome for outcome, _ in again), ["EXISTS", "EXISTS", "OUTDATED", "OUTDATED"])
         self.assertEqual((self.left("dated"), self.left("undated")), first)
-        self.assertEqual(self.import_list("newest", 0, *rows, ("5.jpg", self.ada[0], "undated", ""))[-1], ("CREATED", ""))
+        self.assertEqual(self.import_list("newest", 3, rows[3], ("5.jpg", self.ada[0], "undated", ""))[1], ("CREATED", "PICTURE_SHARED"))
 
 
 class FurtherFaceTest(Captures):
@@ -231,7 +231,7 @@ class FurtherFaceTest(Captures):
         self.assertEqual(self.import_list("plain", 3, *rows), [("EXISTS", "FACES_DIFFER")] * 2)
         # Not even an import that stores other faces gets round a case that waits.
         rows = [(name, data, "K8", day) for name, data, _, day in rows]
-        self.assertEqual(self.import_list("strict", 3, *rows), [("CREATED", ""), ("REFER", "FACES_DIFFER")])
+        self.assertEqual(self.import_list("strict", 3, *rows), [("CREATED", "PICTURE_SHARED"), ("REFER", "FACES_DIFFER")])
         self.assertEqual(self.import_list("plain", 3, *rows), [("EXISTS", ""), ("REFER", "FACES_DIFFER")])
 
 

@@ -219,9 +219,9 @@ class RoleTest(Pair):
 
     def test_an_import_stops_at_a_standby(self):
         self.in_step()
-        for n in range(3):
-            os.makedirs(self.path("folder/s%d" % n))
-            shutil.copy(PEOPLE + "/ada/01.jpg", self.path("folder/s%d" % n))
+        for name in "ada", "bea", "fay":
+            os.makedirs(self.path("folder/" + name))
+            shutil.copy(PEOPLE + "/%s/01.jpg" % name, self.path("folder/" + name))
         done = self.b.ask_as("lane", "gate", "enrol", "people", self.path("folder"))
         self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
         self.assertIn("FOLLOWS_ANOTHER", done.stderr)
