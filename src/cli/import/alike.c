@@ -111,7 +111,7 @@ static void alike_gather(struct alike_run *run, struct item *items, size_t n, bo
 	}
 }
 
-static void alike_compare(struct alike_run *run, struct item *items, size_t n)
+static void alike_compare_files(struct alike_run *run, struct item *items, size_t n)
 {
 	size_t longest = 1, block;
 
@@ -197,7 +197,7 @@ void alike_judge(const struct plan *plan, struct folder_worker *worker, struct i
 	if (!run.files || !run.examined)
 		folder_stop_file(worker->folder, "compare the files", BM_ENOMEM);
 	else if (plan->compares)
-		alike_compare(&run, items, n);
+		alike_compare_files(&run, items, n);
 	if (!folder_goes_on(worker->folder))
 		goto out;
 	for (size_t i = 0; i < n; i++) {
