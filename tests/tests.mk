@@ -89,7 +89,7 @@ $B/biomatch-face-idle: tests/e2e/idle_worker.c src/face/worker/faceworker.h | $B
 
 include tests/e2e/seeded/seeded.mk
 
-SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so $B/tests/e2e/leaps.so \
+SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so $B/tests/e2e/leaps.so $B/tests/e2e/uptime.so \
                  $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-idle \
                  $B/biomatch-face-quick $B/tests/e2e/slow_close.so $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))

@@ -1,5 +1,6 @@
 /* Collects the daemon's metrics, and writes them for a Prometheus scrape. */
 #include <math.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -33,6 +34,7 @@
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 #include "traffic_pages.h"
+#include "watch/alerts/reading.h"
 
 /* Galleries with series of their own; further ones are added up under "other". */
 #define MAX_GALLERIES 256
@@ -214,15 +216,38 @@ static void scrape_write_room(const struct ops *ops, FILE *out)
 				     (double)(places[i].days * CLOCK_DAY_S));
 }
 
+/* When a backup's date was first seen here. */
+struct scrape_sighting {
+	int64_t date_ms, uptime_ms;
+};
+
+/*
+ * Returns a backup's age in seconds. If the clock has gone back, the date may lie in the future,
+ * and would hide missing backups until then. So the age is at least the time since it was seen.
+ */
+static double scrape_backup_age(struct scrape_sighting *first, int64_t date_ms)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	int64_t seen_ms;
+
+	pthread_mutex_lock(&lock);
+	if (!first->uptime_ms || first->date_ms != date_ms)
+		*first = (struct scrape_sighting){date_ms, reading_uptime_ms()};
+	seen_ms = reading_uptime_ms() - first->uptime_ms;
+	pthread_mutex_unlock(&lock);
+	return fmax((double)(clock_wall_ms() - date_ms), (double)seen_ms) / 1000;
+}
+
 static void scrape_write_backup(const struct ops *ops, FILE *out)
 {
 	const struct backup_status status = backup_status_read(db_path(ops->db));
-	const int64_t now_ms = clock_wall_ms(), others_ms = service_others_backup_ms(ops->service);
-	const double age_s = fmax((double)(now_ms - status.good_ms) / 1000, 0);
+	static struct scrape_sighting own, others;
+	const double age_s = scrape_backup_age(&own, status.good_ms);
 
 	metrics_write_value(out, &metric_backup_age_seconds, age_s);
-	metrics_write_value(out, &metric_register_backup_age_seconds,
-			    fmin(age_s, fmax((double)(now_ms - others_ms) / 1000, 0)));
+	metrics_write_value(
+		out, &metric_register_backup_age_seconds,
+		fmin(age_s, scrape_backup_age(&others, service_others_backup_ms(ops->service))));
 	metrics_write_value(out, &metric_backup_failed, status.failed);
 	metrics_write_value(out, &metric_replay_awaited, service_awaits_replay(ops->service));
 }
@@ -232,19 +257,19 @@ static void scrape_write_backup(const struct ops *ops, FILE *out)
 static void scrape_write_vault(const struct ops *ops, FILE *out)
 {
 	struct backup_vault vault = backup_vault_read(db_path(ops->db));
-	const int64_t now_ms = clock_wall_ms();
+	static struct scrape_sighting backup, dump;
 	struct writer_log_stat log;
 
 	service_join_others_vault(ops->service, &vault);
 	metrics_write_value(out, &metric_vault_backup_age_seconds,
-			    fmax((double)(now_ms - vault.backup_ms) / 1000, 0));
+			    scrape_backup_age(&backup, vault.backup_ms));
 	metrics_write_value(out, &metric_vault_copy_suspended,
 			    backup_is_copy_suspended(db_path(ops->db)));
 	writer_log_stat(ops->writer, &log);
 	if (!log.is_shared)
 		return;
 	metrics_write_value(out, &metric_vault_dump_age_seconds,
-			    fmax((double)(now_ms - vault.dump_ms) / 1000, 0));
+			    scrape_backup_age(&dump, vault.dump_ms));
 	metrics_write_value(out, &metric_vault_dump_age_limit_seconds,
 			    fmin(SCRAPE_NIGHT_MISSED_S,
 				 (double)ops->conf->store.postgresql.erase_within / 1000));

@@ -28,8 +28,9 @@
 struct status {
 	const struct ops *ops;
 	struct alerts *alerts;
-	pthread_mutex_t reading; /* held while the metrics are read, of read_ms */
-	int64_t read_ms;         /* when the newest reading was taken */
+	pthread_mutex_t reading; /* held while the metrics are read, and for the two times */
+	int64_t read_ms, read_uptime_ms; /* when the newest reading was taken */
+	atomic_bool has_people;          /* in a gallery, at that time */
 	struct ticker ticker;
 };
 
@@ -52,6 +53,8 @@ static int status_read(struct status *status)
 	if (error)
 		return error;
 	status->read_ms = reading.at_ms;
+	status->read_uptime_ms = reading.uptime_ms;
+	status->has_people = reading_sum(&reading, "biomatch_gallery_subjects", NULL) > 0;
 	error = alerts_take(status->alerts, &reading);
 	reading_deinit(&reading);
 	return error;
@@ -63,7 +66,9 @@ static void status_refresh(void *ctx)
 	int error = 0;
 
 	pthread_mutex_lock(&status->reading);
-	if (llabs(clock_wall_ms() - status->read_ms) >= FRESH_MS)
+	/* After a leap, the last reading's dates do not fit the page's time. */
+	if (reading_uptime_ms() - status->read_uptime_ms >= FRESH_MS ||
+	    llabs(clock_wall_ms() - status->read_ms) >= FRESH_MS)
 		error = status_read(status);
 	pthread_mutex_unlock(&status->reading);
 	if (error)
@@ -107,11 +112,12 @@ static json_t *status_identity(const struct status *status)
 
 	service_policy(status->ops->service, &policy);
 	(void)gethostname(host, sizeof(host) - 1);
-	return json_pack("{s:o,s:o,s:s,s:o,s:s}", "host", json_page_text(host), "deployment",
+	return json_pack("{s:o,s:o,s:s,s:o,s:s,s:b}", "host", json_page_text(host), "deployment",
 			 json_page_text(policy.deployment), "role",
 			 roles[writer_role(status->ops->writer)], "policy",
 			 json_page_text(policy.version), "time",
-			 utc_format_time(clock_wall_ms() / 1000, now));
+			 utc_format_time(clock_wall_ms() / 1000, now), "has_people",
+			 atomic_load(&status->has_people));
 }
 
 /* What an alert is about has Prometheus' escapes, which JSON has, too. */

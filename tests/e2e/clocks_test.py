@@ -6,6 +6,7 @@ import os
 import shutil
 import time
 import unittest
+from datetime import datetime
 
 from daemons import Site, follow
 from harness import BUILD, moved_clock, needs, wait_for
@@ -104,22 +105,44 @@ class Clocks(Lasting):
         copy = Site(self, "copy").copy_from(site)
         self.assertEqual(leap(self.move(copy, 8)), 0)
 
-    def test_a_leap_stays_doubted_until_it_is_corrected(self):
-        def set_clock(days):
-            self.write("offset.new", "%+dd" % days)
-            os.rename(self.path("offset.new"), self.path("offset"))
+    def set_clock(self, days):
+        self.write("offset.new", "%+dd" % days)
+        os.rename(self.path("offset.new"), self.path("offset"))
+
+    def site_with_a_loose_clock(self):
         site = Site(self, "one")
         site.environment = {**moved_clock(""), "FAKETIME_TIMESTAMP_FILE": self.path("offset"), "FAKETIME_NO_CACHE": "1"}
         del site.environment["FAKETIME"]
-        set_clock(0)
-        self.fill(site)
-        set_clock(2)
+        self.set_clock(0)
+        return self.fill(site)
+
+    def test_a_leap_hides_no_alert_and_spoils_no_figure(self):
+        """The daemon starts with a clock that is nine days ahead. That clock is then set back twice, and forward again."""
+        site, began = self.site_with_a_loose_clock(), time.monotonic()
+        site.stop()
+        self.set_clock(9)
+        self.serve(site)
+        site.offline("--nightly=" + self.dir, "--nights=2", "--key=" + self.path("backup.pub"))
+        for days in 9, 2, 1, 30:
+            self.set_clock(days)
+            status = json.loads(site.daemon.page("/status")[1])
+            now, passed = datetime.fromisoformat(status["time"]).timestamp(), time.monotonic() - began + 2
+            self.assertAlmostEqual(now, time.time() + days * DAY, delta=passed)
+            doubt, = status["alerts"]
+            self.assertEqual(doubt["alert"], "BiomatchClockDoubted")
+            for seconds in now - doubt["since"], status["hour"]["seconds"], *(now - span["end"] for span in status["spans"]):
+                self.assertTrue(-1 <= seconds <= passed, status)
+            self.assertGreater(site.daemon.metrics()["biomatch_backup_age_seconds"], 0)
+
+    def test_a_leap_stays_doubted_until_it_is_corrected(self):
+        site = self.site_with_a_loose_clock()
+        self.set_clock(2)
         site.stop()
         self.assertEqual(leap(self.serve(site)), 2)
         self.is_unharmed(site)
         self.arrive(site, "iris")
         wait_for(lambda: site.daemon.metrics()['biomatch_job_last_success_seconds{name="misdated"}'], "the first count")
-        set_clock(0)
+        self.set_clock(0)
         wait_for(lambda: site.daemon.metrics()["biomatch_misdated_encounters"] == 1, "the report")
         self.assertEqual((leap(site), days_left(site, "iris")), (0, 9))
 

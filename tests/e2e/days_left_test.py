@@ -7,7 +7,7 @@ import time
 import unittest
 
 from daemons import Site
-from harness import BUILD, ROOT, moved_clock, needs, run, wait_for
+from harness import BUILD, ROOT, played_clock, needs, run, wait_for
 from lasting import Lasting
 from postgres import Postgres
 from served import PEOPLE, picture, read
@@ -24,8 +24,7 @@ class DaysTest(Lasting):
     def setUp(self):
         super().setUp()
         self.site = Site(self, "site")
-        self.site.environment = {**moved_clock(""), "FAKETIME_TIMESTAMP_FILE": self.path("offset"), "FAKETIME_NO_CACHE": "1", "NO_FAKE_STAT": "1"}
-        del self.site.environment["FAKETIME"]
+        self.site.environment = played_clock(self.path("offset"))
         self.offset = 0
         self.go(DAY - int(time.time()) % DAY + 3600)  # far from midnight
 

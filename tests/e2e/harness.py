@@ -178,9 +178,18 @@ def preloaded(*libraries):
 def moved_clock(by):
     """The variables of a program whose clock is wrong.
 
-    Tests do not use the command `faketime`. It fails if a killed program with the same process id has left its semaphore."""
+    Tests do not use the command `faketime`. It fails if a killed program with the same process id has left its semaphore.
+    With libfaketime's monotonic fix, every timed wait on the monotonic clock would end at once."""
     return {**preloaded(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]), "FAKETIME": by,
             "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+
+
+def played_clock(path):
+    """The variables of a program whose clock is set by a file. Alerts take the clock's moves for time that has passed."""
+    wrong = moved_clock("")
+    del wrong["FAKETIME"]
+    return {**wrong, **preloaded(BUILD + "/tests/e2e/uptime.so", wrong["LD_PRELOAD"]), "FAKETIME_TIMESTAMP_FILE": path,
+            "FAKETIME_NO_CACHE": "1", "NO_FAKE_STAT": "1"}
 
 
 def fetch(host, port, path):

@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import contextlib
-import glob
 import itertools
 import json
 import os
@@ -16,7 +15,7 @@ import unittest.mock
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from harness import BUILD, ROOT, own_port, preloaded, run, wait_for
+from harness import BUILD, ROOT, own_port, played_clock, preloaded, run, wait_for
 from revocable import Revocable
 from served import PEOPLE, POLICY, read
 
@@ -79,17 +78,14 @@ class Outages(Revocable):
     daemon: Any
 
     def setUp(self) -> None:
-        faketime = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
         self.clock = tempfile.mkdtemp(prefix="biomatch-clock-")
         self.addCleanup(shutil.rmtree, self.clock)
         self.now = int(time.time())
         self.go(0)
         self.slow_disk(0)
+        played = played_clock(self.clock + "/now")
         self.enterContext(unittest.mock.patch.dict(os.environ, {
-            **preloaded(*faketime, BUILD + "/tests/e2e/slow.so"), "FAKETIME_TIMESTAMP_FILE": self.clock + "/now", "FAKETIME_FMT": "%s",
-            "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1", "SLOW_MS": self.clock + "/slow",
-            "FAKETIME_FORCE_MONOTONIC_FIX": "0",  # with it, every timed wait on the monotonic clock ends at once
-        }))
+            **played, **preloaded(played["LD_PRELOAD"], BUILD + "/tests/e2e/slow.so"), "FAKETIME_FMT": "%s", "SLOW_MS": self.clock + "/slow"}))
         self.ports = own_port(self), own_port(self)
         super().setUp()
 

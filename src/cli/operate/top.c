@@ -103,7 +103,7 @@ static void top_read(struct screen *screen)
 
 static double top_minutes(const struct screen *screen)
 {
-	return (double)(top_newest(screen)->at_ms - screen->readings[0].at_ms) / 60000;
+	return (double)(top_newest(screen)->uptime_ms - screen->readings[0].uptime_ms) / 60000;
 }
 
 static double top_growth(const struct screen *screen, const char *name, const char *const *wanted)

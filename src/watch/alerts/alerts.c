@@ -11,6 +11,9 @@
 #define SPAN_MS 60000
 #define HOUR_MS (60 * SPAN_MS)
 
+/* A smaller change of the boot's date is noise, which would make the dates of alerts flicker. */
+#define LEAP_MS 500
+
 /* What one rule is judged by: families are bounded to fewer combinations of labels. */
 #define GROUPS_MAX 1024
 
@@ -29,13 +32,14 @@ struct group {
 struct held {
 	const struct rule *rule;
 	char about[ALERTS_ABOUT_MAX];
-	int64_t since_ms;
-	bool holds; /* at the newest reading */
+	int64_t since_ms; /* uptime */
+	bool holds;       /* at the newest reading */
 };
 
 struct alerts {
 	pthread_mutex_t lock;
 	struct history history;
+	int64_t boot_ms; /* by the newest wall clock; added to an uptime, it gives a date */
 	struct held held[ALERTS_MAX];
 	size_t n_held;
 	struct group groups[GROUPS_MAX]; /* of the rule that is being judged */
@@ -200,7 +204,7 @@ static void alerts_judge_rule(struct alerts *alerts, const struct rule *rule)
 	}
 	alerts_gather_groups(alerts, rule);
 	for (size_t i = 0; i < alerts->n_groups; i++) {
-		if (alerts_rule_holds(rule, &alerts->groups[i], now->at_ms))
+		if (alerts_rule_holds(rule, &alerts->groups[i], alerts->boot_ms + now->at_ms))
 			alerts_note_held(alerts, rule, alerts->groups[i].about);
 	}
 }
@@ -222,9 +226,12 @@ static void alerts_judge_all(struct alerts *alerts)
 
 int alerts_take(struct alerts *alerts, const struct reading *reading)
 {
+	const int64_t boot_ms = reading->at_ms - reading->uptime_ms;
 	int error;
 
 	pthread_mutex_lock(&alerts->lock);
+	if (llabs(boot_ms - alerts->boot_ms) >= LEAP_MS)
+		alerts->boot_ms = boot_ms;
 	error = history_add(&alerts->history, reading, alerts_use);
 	if (!error)
 		alerts_judge_all(alerts);
@@ -314,12 +321,13 @@ size_t alerts_list(struct alerts *alerts, const char *const *reasons, size_t n_r
 	size_t n = 0, kept = 0;
 
 	pthread_mutex_lock(&alerts->lock);
-	now_ms = alerts->history.n_points ? history_newest(&alerts->history)->at_ms : 0;
+	now_ms = alerts->boot_ms +
+		 (alerts->history.n_points ? history_newest(&alerts->history)->at_ms : 0);
 	for (size_t i = 0; i < alerts->n_held; i++) {
 		const struct held *held = &alerts->held[i];
 		bool at_once = alerts_names_reason(held->rule, reasons, n_reasons);
-		int64_t fires_ms =
-			held->since_ms + (at_once ? 0 : (int64_t)held->rule->for_s * 1000);
+		int64_t fires_ms = alerts->boot_ms + held->since_ms +
+				   (at_once ? 0 : (int64_t)held->rule->for_s * 1000);
 
 		if (fires_ms <= now_ms)
 			out[n++] = alerts_of_rule(held->rule, held->about, fires_ms);
@@ -341,10 +349,11 @@ size_t alerts_list(struct alerts *alerts, const char *const *reasons, size_t n_r
 	return kept;
 }
 
-static struct alerts_span alerts_span_between(const struct history *history,
+static struct alerts_span alerts_span_between(const struct alerts *alerts,
 					      const struct history_point *from,
 					      const struct history_point *to)
 {
+	const struct history *history = &alerts->history;
 	/* The rule for a failing service says which statuses are its faults. */
 	const struct selector faults = alerts_find_rule("BiomatchFailing")->what;
 	double all = history_growth(history, &all_calls, from, to);
@@ -352,7 +361,7 @@ static struct alerts_span alerts_span_between(const struct history *history,
 	double failed = history_growth(history, &faults, from, to);
 
 	return (struct alerts_span){
-		.end_ms = to->at_ms,
+		.end_ms = alerts->boot_ms + to->at_ms,
 		.seconds = (double)(to->at_ms - from->at_ms) / 1000,
 		.answered = answered,
 		.refused = all - answered - failed,
@@ -374,13 +383,13 @@ size_t alerts_hour(struct alerts *alerts, struct alerts_span *whole,
 	if (history->n_points) {
 		now = history_newest(history);
 		from = history_before(history, now->at_ms - HOUR_MS);
-		*whole = alerts_span_between(history, from, now);
+		*whole = alerts_span_between(alerts, from, now);
 		for (size_t i = 0; i < history->n_points && n < ALERTS_SPANS; i++) {
 			const struct history_point *to = history->points[i];
 
 			if (to->at_ms - from->at_ms < SPAN_MS && (to != now || to == from))
 				continue;
-			out[n++] = alerts_span_between(history, from, to);
+			out[n++] = alerts_span_between(alerts, from, to);
 			from = to;
 		}
 	}

@@ -6,6 +6,9 @@
  * Alerts that only an observer outside the daemon can see are left to Prometheus: that it does
  * not answer, that it restarts again and again, and that Patroni has lost etcd.
  *
+ * Waits and windows are measured in uptime, so a leap of the wall clock changes none of them. The
+ * dates that calls return are counted back from the newest reading's date.
+ *
  * Thread: any; calls lock.
  * Errors: BM_ENOMEM.
  */

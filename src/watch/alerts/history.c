@@ -132,7 +132,7 @@ int history_add(struct history *history, const struct reading *reading,
 	point = malloc(sizeof(*point) + history->n_series * sizeof(point->values[0]));
 	if (!point)
 		return BM_ENOMEM;
-	point->at_ms = reading->at_ms;
+	point->at_ms = reading->uptime_ms;
 	point->n = history->n_series;
 	for (size_t i = 0; i < point->n; i++)
 		point->values[i] = NAN;

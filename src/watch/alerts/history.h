@@ -1,5 +1,6 @@
 /*
- * A day of readings: dense for the last minutes, sparse further back.
+ * A day of readings: dense for the last minutes, sparse further back. Times are uptimes, so
+ * the points stay in order if the wall clock leaps.
  */
 #ifndef WATCH_ALERTS_HISTORY_H
 #define WATCH_ALERTS_HISTORY_H

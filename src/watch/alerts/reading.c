@@ -3,8 +3,18 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
+
+int64_t reading_uptime_ms(void)
+{
+	struct timespec now;
+
+	if (clock_gettime(CLOCK_BOOTTIME, &now))
+		return clock_monotonic_ns() / CLOCK_NS_PER_MS;
+	return (now.tv_sec * CLOCK_NS_PER_SEC + now.tv_nsec) / CLOCK_NS_PER_MS;
+}
 
 /* False for a line that holds no sample. */
 static bool reading_parse_line(char *line, struct sample *out)
@@ -32,7 +42,8 @@ int reading_parse(char *text, struct reading *out)
 	size_t lines = 1;
 	char *rest;
 
-	*out = (struct reading){.text = text, .at_ms = clock_wall_ms()};
+	*out = (struct reading){
+		.text = text, .at_ms = clock_wall_ms(), .uptime_ms = reading_uptime_ms()};
 	for (const char *at = text; (at = strchr(at, '\n')); at++)
 		lines++;
 	out->samples = calloc(lines, sizeof(out->samples[0]));

@@ -26,8 +26,13 @@ struct reading {
 	char *text; /* what the samples point into */
 	struct sample *samples;
 	size_t n;
-	int64_t at_ms; /* wall clock */
+	int64_t at_ms;     /* wall clock, which may leap */
+	int64_t uptime_ms; /* measures the time between readings */
 };
+
+/* Returns the milliseconds since the boot. Unlike the monotonic clock, they include a suspension.
+ */
+int64_t reading_uptime_ms(void);
 
 /* Splits text, which is malloc'ed and becomes the reading's, also on failure. */
 int reading_parse(char *text, struct reading *out) BM_MUST_CHECK;

@@ -12,6 +12,7 @@
 #include "watch/alerts/rules.h"
 
 #define MINUTE_MS 60000
+#define DAY_MS    INT64_C(86400000)
 #define MINUTES   1200
 #define SERIES    16
 
@@ -98,6 +99,9 @@ static size_t read_feeds(const struct yaml_value *list, struct feed feeds[SERIES
 	return n;
 }
 
+/* How far the wall clock is from the uptime. */
+static int64_t clock_ahead_ms;
+
 /* What the daemon would report of itself in this minute. */
 static void take_minute(struct alerts *alerts, const struct feed *feeds, size_t n, int minute)
 {
@@ -113,7 +117,8 @@ static void take_minute(struct alerts *alerts, const struct feed *feeds, size_t 
 	}
 	assert_int_equal(fclose(out), 0);
 	assert_int_equal(reading_parse(text, &reading), 0);
-	reading.at_ms = (int64_t)minute * MINUTE_MS;
+	reading.uptime_ms = (int64_t)minute * MINUTE_MS;
+	reading.at_ms = reading.uptime_ms + clock_ahead_ms;
 	assert_int_equal(alerts_take(alerts, &reading), 0);
 	reading_deinit(&reading);
 }
@@ -348,6 +353,64 @@ static void test_critical_among_warnings(void **state)
 	alerts_close(alerts);
 }
 
+/*
+ * Plays half an hour, in which the wall clock leaps before one minute. From the fifth minute on,
+ * three rules hold: one at once, one after a wait, and one for a window of 15 minutes.
+ */
+static void play_a_leap(int leap_minute, int64_t leap_ms)
+{
+	static struct feed feeds[] = {{.name = "biomatch_clock_leap_seconds"},
+				      {.name = "biomatch_face_workers_down"},
+				      {.name = "biomatch_errors_total{reason=\"STORE_CORRUPT\"}"},
+				      {.name = "biomatch_rpcs_total{status=\"OK\"}"}};
+	static const char *const values[] = {"0x4 1x25", "0x4 1x25", "0x4 1x25", "0+10x30"};
+	static struct alert list[ALERTS_MAX];
+	struct alerts_span whole, spans[ALERTS_SPANS];
+	struct alerts *alerts;
+
+	for (size_t i = 0; i < 4; i++) {
+		feeds[i].n = 0;
+		expand(values[i], &feeds[i]);
+	}
+	assert_int_equal(alerts_open(&alerts), 0);
+	for (int minute = 0; minute <= 30; minute++) {
+		const char *severity;
+		size_t n;
+
+		clock_ahead_ms = 400 * DAY_MS + (minute >= leap_minute ? leap_ms : 0);
+		take_minute(alerts, feeds, 4, minute);
+		assert_int_equal(count_firing(alerts, "BiomatchClockDoubted", &severity),
+				 minute >= 5);
+		assert_int_equal(count_firing(alerts, "BiomatchFaceWorkersDown", &severity),
+				 minute >= 10);
+		assert_int_equal(count_firing(alerts, "BiomatchStoreCorrupt", &severity),
+				 minute >= 5 && minute < 20);
+		n = alerts_list(alerts, NULL, 0, list);
+		for (size_t i = 0; i < n; i++)
+			assert_int_equal(list[i].since_ms - clock_ahead_ms,
+					 (list[i].critical ? 5 : 10) * MINUTE_MS);
+		assert_int_equal(alerts_hour(alerts, &whole, spans), minute);
+		assert_float_equal(whole.seconds, 60 * minute, 0);
+		assert_float_equal(whole.answered, 10 * minute, 0);
+		for (int i = 0; i < minute; i++)
+			assert_int_equal(spans[i].end_ms - clock_ahead_ms, (i + 1) * MINUTE_MS);
+	}
+	clock_ahead_ms = 0;
+	alerts_close(alerts);
+}
+
+static void test_a_leap_of_the_clock_only_moves_the_dates(void **state)
+{
+	static const int64_t leaps_ms[] = {-9 * DAY_MS, -MINUTE_MS, 4 * (int64_t)MINUTE_MS,
+					   9 * DAY_MS};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(leaps_ms) / sizeof(leaps_ms[0]); i++) {
+		for (int minute = 0; minute <= 21; minute++)
+			play_a_leap(minute, leaps_ms[i]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -357,6 +420,7 @@ int main(void)
 		cmocka_unit_test(test_keeps_the_last_hour),
 		cmocka_unit_test(test_a_cause_counts_once),
 		cmocka_unit_test(test_a_series_that_ends),
+		cmocka_unit_test(test_a_leap_of_the_clock_only_moves_the_dates),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
