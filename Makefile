@@ -235,8 +235,13 @@ $B/obj/store/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
 UPLOT := build/uplot
 $(UPLOT)/uPlot.LICENSE:
 	@[ -e $@ ] || { echo "the chart library of the live page is missing; run: make setup" >&2; false; }
-$B/obj/daemon/page.c.o: CFLAGS += -Wa,-I$(UPLOT)
-$B/obj/daemon/page.c.o: $(wildcard src/daemon/page/*) src/base/style.css docs/runbook.md $(UPLOT)/uPlot.LICENSE
+# The daemon serves the runbook with all that it links to. SERVED in page/runbook.js names the same files.
+SERVED := $(sort $(wildcard docs/*.md)) SECURITY.md bench/README.md config/prometheus/biomatchd.rules.yml config/grafana/biomatchd.json
+$(GEN)/manual.bin: $(SERVED)
+	@mkdir -p $(GEN)
+	$(Q)for file in $^; do printf '/%s\000' $${file#docs/} && cat $$file && printf '\000' || exit; done >$@.$$$$ && mv $@.$$$$ $@
+$B/obj/daemon/page.c.o: CFLAGS += -Wa,-I$(UPLOT),-I$(GEN)
+$B/obj/daemon/page.c.o: $(wildcard src/daemon/page/*) src/base/style.css $(GEN)/manual.bin $(UPLOT)/uPlot.LICENSE
 
 # `make setup all` builds once it has set up, with -j, too.
 ifneq ($(filter setup,$(MAKECMDGOALS)),)

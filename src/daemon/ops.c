@@ -64,11 +64,10 @@ int ops_open(struct ops *ops, const char *listen, const char *names, struct cons
 		.listen = listen,
 		.names = names,
 		.pages = ops->pages,
-		.n_pages = OPS_FACTS + PAGE_FILES,
+		.n_pages = OPS_FACTS + page_list(ops->pages + OPS_FACTS),
 		.ctx = ops,
 	};
 
 	memcpy(ops->pages, facts, sizeof(facts));
-	page_list(ops->pages + OPS_FACTS);
 	return console_open(&options, out, message);
 }

@@ -1,5 +1,8 @@
 #include "page.h"
 
+#include <assert.h>
+#include <string.h>
+
 #include "base/embed.h"
 
 EMBED(index_html, "src/daemon/page/index.html");
@@ -11,9 +14,9 @@ EMBED(page_js, "src/daemon/page/page.js");
 EMBED(samples_js, "src/daemon/page/samples.js");
 EMBED(runbook_html, "src/daemon/page/runbook.html");
 EMBED(runbook_js, "src/daemon/page/runbook.js");
-EMBED(runbook_md, "docs/runbook.md");
 EMBED(icon_svg, "src/daemon/page/icon.svg");
-/* The build names uPlot's directory to the assembler. */
+/* The build names the directories of these to the assembler. */
+EMBED(page_manual, "manual.bin"); /* strings: a path and its text, and so on */
 EMBED(uplot_js, "uPlot.iife.min.js");
 EMBED(uplot_css, "uPlot.min.css");
 EMBED(uplot_license, "uPlot.LICENSE");
@@ -30,20 +33,29 @@ static const struct {
 	{"/samples.js", MEDIA_SCRIPT, samples_js},
 	{"/runbook", MEDIA_HTML, runbook_html},
 	{"/runbook.js", MEDIA_SCRIPT, runbook_js},
-	{"/runbook.md", MEDIA_TEXT, runbook_md},
 	{"/icon.svg", MEDIA_SVG, icon_svg},
 	{"/uplot.js", MEDIA_SCRIPT, uplot_js},
 	{"/uplot.css", MEDIA_STYLE, uplot_css},
 	{"/uplot.txt", MEDIA_TEXT, uplot_license},
 };
-_Static_assert(sizeof(files) / sizeof(files[0]) == PAGE_FILES, "the header says how many");
 
-void page_list(struct console_page out[PAGE_FILES])
+static void page_add(struct console_page out[PAGE_FILES], size_t *n, const char *path,
+		     const char *type, const char *text)
 {
-	for (size_t i = 0; i < PAGE_FILES; i++)
-		out[i] = (struct console_page){
-			.path = files[i].path,
-			.type = files[i].type,
-			.content = bytes_of_text(files[i].text),
-		};
+	assert(*n < PAGE_FILES);
+	out[(*n)++] =
+		(struct console_page){.path = path, .type = type, .content = bytes_of_text(text)};
+}
+
+size_t page_list(struct console_page out[PAGE_FILES])
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		page_add(out, &n, files[i].path, files[i].type, files[i].text);
+	for (const char *path = page_manual, *text; *path; path = text + strlen(text) + 1) {
+		text = path + strlen(path) + 1;
+		page_add(out, &n, path, MEDIA_TEXT, text);
+	}
+	return n;
 }

@@ -1,5 +1,5 @@
 /*
- * The live page and the runbook: the files of page/, docs/runbook.md and the charting library
+ * The live page and the runbook: the files of page/, the manual's pages and the charting library
  * uPlot, compiled in.
  */
 #ifndef DAEMON_PAGE_H
@@ -7,8 +7,9 @@
 
 #include "watch/console/console.h"
 
-#define PAGE_FILES 14
+#define PAGE_FILES 128
 
-void page_list(struct console_page out[PAGE_FILES]);
+/* Returns the number of files, at most PAGE_FILES. */
+size_t page_list(struct console_page out[PAGE_FILES]);
 
 #endif

@@ -14,6 +14,9 @@ const LOOKS = [
 ];
 // These looks are taken only if they are named. They leave out the runbook, which is in English.
 const CHINESE = ['zh-HK', 'zh-CN'].map((locale) => ({ name: locale, viewport: { width: 390, height: 844 }, isMobile: true, locale }));
+// These are named as in wall-zh-HK. They end after the first sight.
+const SCREENS = Object.entries({ wall: { width: 1920, height: 1080 }, tablet: { width: 820, height: 1180 } })
+  .flatMap(([screen, viewport]) => ['en-GB', 'zh-HK', 'zh-CN'].map((locale) => ({ name: `${screen}-${locale}`, viewport, locale, glance: true })));
 
 // By default, a wait makes the browser draw 60 frames a second.
 const SLOWLY = { polling: 250 };
@@ -26,9 +29,32 @@ const firstSight = (page) => page.evaluate(() => ({
   height: document.documentElement.scrollHeight,
   firstSite: document.querySelector('.site')?.getBoundingClientRect().top,
   readings: readings.length,
+  inView: [...document.querySelectorAll('.site')].filter((site) => site.getBoundingClientRect().bottom <= innerHeight).length,
+  smallestType: Math.min(...[...document.querySelectorAll('.site :is(h3, .travellers, .share, .waits)')]
+    .map((part) => parseFloat(getComputedStyle(part).fontSize))),
+  overflow: document.documentElement.scrollWidth - document.documentElement.clientWidth,
+  links: [...document.querySelectorAll('#verdict a, #next a')].map((link) => link.getAttribute('href')),
 }));
 
-async function look(browser, { name, ...options }) {
+// The words in tables that are spread over two lines.
+const brokenWords = (page) => page.$$eval('.sheet :is(td, th), .sheet :is(td, th) *', (all) => all.flatMap((one) => [...one.childNodes])
+  .filter((node) => node.nodeType === Node.TEXT_NODE).flatMap((node) => [...node.data.matchAll(/[A-Za-z\d]+/g)].filter((word) => {
+    const range = new Range();
+    range.setStart(node, word.index);
+    range.setEnd(node, word.index + word[0].length);
+    return new Set([...range.getClientRects()].map(({ top }) => top)).size > 1;
+  }).map(String)));
+
+// Opens a site's bookmark, and returns whether its figures are in view.
+async function opensAtSite(page, site) {
+  await page.goto('about:blank');
+  await page.goto(`${url}#site=${site}`);
+  await page.waitForSelector('#travellers td:text-is("All classes")');
+  return page.$$eval('#site, #travellers td:first-child', (all) => all.map((one) => one.getBoundingClientRect())
+    .every(({ top, bottom }) => top >= 0 && bottom <= innerHeight));
+}
+
+async function look(browser, { name, glance, ...options }) {
   const context = await browser.newContext({ locale: 'en-GB', timezoneId: 'Asia/Kolkata', ...options });
   const page = await context.newPage();
   page.setDefaultTimeout(1000 * wait);
@@ -44,7 +70,11 @@ async function look(browser, { name, ...options }) {
   await page.waitForFunction((wanted) => document.getElementById('verdict').textContent.includes(wanted), verdict, SLOWLY);
   const first = await firstSight(page);
   if (process.env.LOOKS)
-    await page.screenshot({ path: path.join(directory, `${name}-first.png`), fullPage: true });
+    await page.screenshot({ path: path.join(directory, `${name}-first.png`), fullPage: !glance });
+  if (glance) {
+    await context.close();
+    return { name, first };
+  }
   // The folds have to stay open while the page is drawn again.
   await page.$$eval('summary', (all) => all.forEach((summary) => summary.click()));
   await page.waitForFunction(() => spans.length && readings.length > 1, null, SLOWLY);
@@ -57,6 +87,8 @@ async function look(browser, { name, ...options }) {
     overflow: await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth),
     cut: await page.$$eval('.card', (all) => all.filter((card) => card.scrollWidth > card.clientWidth).map((card) => card.innerText)),
     ground: await page.evaluate(() => getComputedStyle(document.body).backgroundColor),
+    broken: await brokenWords(page),
+    reasonsText: await page.$$eval('[data-translated]', (all) => all.map((part) => part.innerText).join(' ')),
     canvases: await page.$$eval('canvas', (all) => all.length),
     verdict: await page.$eval('#verdict', (section) => section.innerText),
     entries: await page.$$eval('#verdict a', (all) => all.map((link) => link.href)),
@@ -83,10 +115,13 @@ async function look(browser, { name, ...options }) {
     found.firstSite = await rows(page, 'travellers');
   }
   found.complaints = [...complaints]; // leaving the page interrupts its requests
+  if (found.firstSite && options.isMobile)
+    found.opensAtSite = await opensAtSite(page, found.sites[1]);
   if (found.entries.length && !options.locale) {
     await page.goto(found.entries.find((entry) => entry.endsWith('#biomatchdenied')) ?? found.entries[0]);
     await page.waitForSelector(':target');
     found.entry = await page.$eval(':target', (heading) => heading.textContent);
+    found.broken.push(...await brokenWords(page));
     if (process.env.LOOKS)
       await page.screenshot({ path: path.join(directory, `${name}-runbook.png`) });
   }
@@ -96,7 +131,7 @@ async function look(browser, { name, ...options }) {
 
 const browser = await launch();
 try {
-  const looks = only.length ? [...LOOKS, ...CHINESE].filter(({ name }) => only.includes(name)) : LOOKS;
+  const looks = only.length ? [...LOOKS, ...CHINESE, ...SCREENS].filter(({ name }) => only.includes(name)) : LOOKS;
   console.log(JSON.stringify(await Promise.all(looks.map((one) => look(browser, one)))));
 } finally {
   await browser.close();

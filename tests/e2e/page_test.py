@@ -3,6 +3,7 @@
 # Build: release
 """The live page in Chromium: what it shows of a daemon at work, wide and on a phone, light and dark."""
 import concurrent.futures
+import json
 import os
 import re
 import threading
@@ -10,10 +11,11 @@ import time
 import unittest
 
 import grpc
+import yaml
 
-from harness import ROOT
+from harness import ROOT, Place, run
 from screens import LOOKS, look_at
-from served import POLICY, Client, Served, picture
+from served import POLICY, Client, Served, picture, read
 
 
 class PageTest(Served):
@@ -45,12 +47,12 @@ class PageTest(Served):
                 kiosk.identify(picture(self.ada[1]))
             ended.wait(1)
 
-    def looks_at_work(self, verdict):
+    def looks_at_work(self, verdict, *only):
         ended = threading.Event()
         with concurrent.futures.ThreadPoolExecutor() as threads:
             work = threads.submit(self.keep_working, ended)
             try:
-                looks = look_at(self.daemon, verdict)
+                looks = look_at(self.daemon, verdict, *only)
             finally:
                 ended.set()
             work.result()
@@ -71,6 +73,9 @@ class PageTest(Served):
                 self.assertEqual(look["elsewhere"], [])
                 self.assertEqual(look["overflow"], 0)
                 self.assertEqual(look["cut"], [])
+                self.assertEqual(look["broken"], [])
+                self.assertEqual(look.get("opensAtSite"), name.startswith("phone") or None)
+                self.assertNotIn("What to do next", look["first"]["text"])
                 self.assertEqual(look["canvases"], 2)
                 self.figures(look)
                 self.travellers(look)
@@ -79,6 +84,12 @@ class PageTest(Served):
         self.assertNotEqual(looks["wide-light"]["ground"], looks["wide-dark"]["ground"])
         for name in looks:
             self.assertGreater(os.path.getsize("%s/%s.png" % (LOOKS, name)), 10000)
+        chinese = self.looks_at_work("kiosk", "zh-HK", "zh-CN")
+        for name, label, cause in ("zh-HK", "類別", "政策不容許這些請求"), ("zh-CN", "类别", "策略不允许这些请求"):
+            self.assertIn(label + " kiosk", chinese[name]["verdict"])
+            self.assertIn(cause, chinese[name]["reasonsText"])
+            self.assertNotRegex(chinese[name]["verdict"].replace("kiosk", "") + chinese[name]["reasonsText"], "[a-z]")
+            self.assertEqual([chinese[name][key] for key in ("overflow", "cut", "broken")], [0, [], []])
 
     def travellers(self, look):
         """At the hall, everybody was enrolled and two were verified. One did not match, and one had no reference."""
@@ -89,7 +100,8 @@ class PageTest(Served):
         self.assertEqual([row[0] for row in look["travellers"]], look["sites"])
         self.assertEqual(look["travellers"][1][1:4], hall)
         self.assertEqual(look["travellers"][2][2:], ["100.0\u00a0%"] * 2 + ["", "–"])
-        self.assertCountEqual([row[:2] for row in look["stops"]], [["NO_MATCH", "1"], ["NO_REFERENCE", "1"]])
+        self.assertCountEqual([row[:2] for row in look["stops"]],
+                              [["the faces do not match NO_MATCH", "1"], ["the travellers have no usable face on file NO_REFERENCE", "1"]])
         self.assertEqual([row[:4] for row in look["firstSite"]], [["All classes", *hall], ["lane", *hall]])
 
     def figures(self, look):
@@ -110,7 +122,7 @@ class PageTest(Served):
         self.assertGreater(int(decisions["Verify", "MATCH"].replace(",", "")), 2)
         self.assertEqual(decisions["Verify", "NO_MATCH"], "3")
         self.assertEqual(decisions["Verify", "REFER"], "1")
-        reasons = {reason: [kind, n] for reason, kind, _, n in look["reasons"]}
+        reasons = {reason.split()[-1]: [kind, n] for reason, kind, _, n in look["reasons"]}
         self.assertEqual(reasons["NO_REFERENCE"], ["referral", "1"])
         self.assertEqual(reasons["PURPOSE_DENIED"][0], "error")
         self.assertEqual([row[:2] for row in look["fmr"]], [["hall", "lane"], ["harbour", "lane"]])
@@ -125,6 +137,7 @@ class PageTest(Served):
         for look in look_at(self.daemon, "No travellers in the last 15 minutes", "wide-light").values():
             self.assertEqual((look["entries"], look["nodes"]), ([], []))
             self.assertEqual(look["figures"]["Verify p99"], "–")
+            self.assertRegex(look["first"]["text"], "What to do next .* biomatch doctor .* biomatch cert endpoint .* biomatch import .* Connect a gate")
             # The policy states no zone, so the browser's applies.
             minutes = [time.strftime("%H:%M", time.gmtime(at + 5.5 * 3600)) for at in range(began, int(time.time()) + 60, 60)]
             self.assertIn(look["first"]["text"].split()[1], minutes)
@@ -135,6 +148,50 @@ class PageTest(Served):
             status, body = self.daemon.page(path)
             self.assertEqual(status, 200, path)
             self.assertIn(kind, body)
+
+
+class NewServiceTest(Place):
+    """The shipped estate, in which nothing is set up yet."""
+    idle_workers = True
+    policy = read(ROOT + "/config/hongkong.yaml").decode().replace("deployment: hongkong", "deployment: example")
+
+    def test_it_says_what_to_do_next(self):
+        names = ("wall-en-GB", "tablet-zh-HK", "zh-CN") + ("wall-zh-HK", "tablet-en-GB", "phone-light") * ("LOOKS" in os.environ)
+        looks = look_at(self.start(), "airport", *names, looks=LOOKS + "/new")
+        for name, words in zip(names, ("What to do next .* biomatch cert estate .* airport not set up", "下一步 .* 尚未設定", "下一步 .* 尚未设置")):
+            first = looks[name]["first"]
+            self.assertRegex(first["text"], words)
+            self.assertEqual((first["links"][0], first["overflow"]), ("runbook#a-new-service", 0))
+        self.assertEqual(looks["wall-en-GB"]["first"]["inView"], 18)
+
+    def test_the_links_of_the_runbook_lead_somewhere(self):
+        daemon = self.start()
+        url = "http://127.0.0.1:%d/" % daemon.ops_port()
+        os.makedirs(LOOKS, exist_ok=True)
+        done = run("node", ROOT + "/tests/e2e/runbook.mjs", url, LOOKS)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        found = json.loads(done.stdout)
+        self.assertEqual(len(found["links"]), len(re.findall(r"\]\(|<http", read(ROOT + "/docs/runbook.md").decode())))
+        self.assertIn(url, found["links"])
+        self.assertEqual(found["foreign"], "No such page")
+        for link in (link for link in found["links"] + found["steps"] if link.startswith(url)):
+            address, _, anchor = link.partition("#")
+            if address not in found["pages"]:
+                self.assertEqual(daemon.page(address[len(url) - 1:])[0], 200, link)
+            elif anchor:
+                self.assertIn(anchor, found["pages"][address]["anchors"], link)
+        for address, page in found["pages"].items():
+            self.assertNotEqual(page["title"], "No such page", address)
+            self.assertEqual((page["markup"], page["overflow"]), ([], 0), address)
+
+
+class TextsTest(unittest.TestCase):
+    def test_every_alert_and_label_has_its_chinese(self):
+        texts = read(ROOT + "/src/daemon/page/texts.js").decode()
+        rules = {name: rule for name, rule in yaml.safe_load(read(ROOT + "/src/watch/alerts/rules.yaml")).items() if "expr" not in rule}
+        labels, alerts = (set(re.findall(r"(?m)^  (\w+): \[", texts.split("const " + table)[1].split("};")[0])) for table in ("LABELS", "ALERTS"))
+        self.assertEqual(alerts, {name.removeprefix("Biomatch") for name in rules})
+        self.assertEqual(labels, {label for rule in rules.values() for label in rule.get("by", [])})
 
 
 if __name__ == "__main__":

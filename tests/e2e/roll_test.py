@@ -183,6 +183,12 @@ class DutyManagerTest(Estate):
             self.assertEqual((look["overflow"], look["cut"], look["first"]["readings"]), (0, [], 0))
             self.assertLess(look["first"]["firstSite"], 600)
             self.assertLess(look["first"]["height"], 2200)
+        names = ("wall-en-GB", "wall-zh-HK") + ("wall-zh-CN", "tablet-en-GB", "tablet-zh-HK", "tablet-zh-CN", "phone-light") * ("LOOKS" in os.environ)
+        screens = look_at(self.daemon, "macau-ferry-terminal", *names, looks=LOOKS + "/estate")
+        for name in names[:2]:
+            self.assertEqual((screens[name]["first"]["inView"], screens[name]["first"]["overflow"]), (18, 0))
+            self.assertGreater(screens[name]["first"]["smallestType"], 23.5)
+        self.assertRegex(screens["wall-en-GB"]["first"]["text"], r"lo-wu echannel-departure 17 .* lo-wu long wait 7 travellers .* 7 waiting, up to")
         self.assertNotIn("PASSPORT", self.daemon.page("/status")[1])
 
 

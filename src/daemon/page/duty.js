@@ -1,15 +1,19 @@
 // The duty manager's view: the problems, who gets through at each site, and who waits.
 // It reads only /status. Text is never set as markup.
-import { causeOf, summaryOf, t, translatePage } from './language.js';
+import { causeOf, placeOf, summaryOf, t, translatePage } from './language.js';
 
 const PERIOD_MS = 2000;
 // A problem with more places has them in a folded list.
 const PLACES_NAMED = 3;
+// On so large a screen, all sites are in view at once, in large type. Their stops and queues are in a column beside them.
+const WALL = matchMedia('(min-width: 1600px) and (min-height: 850px)');
 
 // Waits are measured by the daemon's clock, because that of a telephone may be wrong.
 let now = 0;
 /** @type {number | undefined} The sites' seconds east of UTC. If the policy does not state them, the browser's zone applies. */
 let offset;
+// Nobody is enrolled, and no traveller has come in the last hour.
+let isNew = false;
 
 /** @type {(id: string) => HTMLElement} */
 const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -47,7 +51,7 @@ function update(shown, wanted) {
 /** @type {(id: string, ...children: Child[]) => void} */
 const show = (id, ...children) => update($(id), element('div', '', ...children));
 
-/** @type {(...parts: (string | false)[]) => string} */
+/** @type {(...parts: (string | false | undefined)[]) => string} */
 const joined = (...parts) => parts.filter(Boolean).join(' · ');
 
 /** @type {(seconds: number) => string} */
@@ -81,11 +85,12 @@ function waitText({ waiting, sites }) {
  */
 function problem(alike) {
   const [first] = alike, isCritical = first.severity === 'critical';
-  const places = alike.map(({ about }) => about.replace(/^site ([^,]*)(?:, class( [^,]*))?(, reason .*)?/, '$1$2')).filter(Boolean).sort();
+  const places = alike.map(placeOf).filter(Boolean).sort();
+  const entry = isNew && first.alert === 'BiomatchSiteAway' ? 'a-new-service' : first.alert.toLowerCase();
   return element('div', 'problem', element('span', `badge ${isCritical ? 'bad' : 'warn'}`, t(first.severity)), ` ${summaryOf(first)} `,
     ...(places.length > PLACES_NAMED ? [] : places).flatMap((place) => [element('strong', '', `${place},`), ' ']),
     element('span', 'since', since(Math.min(...alike.map((one) => one.since)))), ' ',
-    Object.assign(element('a', '', t('what to do')), { href: `runbook#${first.alert.toLowerCase()}` }),
+    Object.assign(element('a', '', t('what to do')), { href: `runbook#${entry}` }),
     places.length > PLACES_NAMED && fold(first.alert, [t('{0} places', places.length)],
       element('ul', '', ...places.map((place) => element('li', '', place)))));
 }
@@ -114,6 +119,24 @@ function drawVerdict(status) {
   document.title = `${verdict} · ${host} · biomatchd`;
 }
 
+/** @type {(text: English, command: string, page: string) => HTMLElement} */
+const nextStep = (text, command, page) => element('li', '', t(text), ' ', command !== '' && element('code', '', command), ' ',
+  Object.assign(element('a', '', t('how')), { href: `runbook?page=docs/${page}` }));
+
+/**
+ * A new service lists the steps to its first traveller. It leaves out those that are done.
+ * @type {(estate: Estate | null) => void}
+ */
+function drawNextSteps(estate) {
+  $('next').hidden = !isNew;
+  show('next', element('h2', '', t('What to do next')), element('ol', '',
+    nextStep('Check the installation:', 'sudo biomatch doctor', 'runbook.md#a-new-service'),
+    !estate?.expected ? nextStep('Give each endpoint its certificate:', 'biomatch cert endpoint', 'certificates.md')
+      : estate.certified < estate.expected && nextStep('Give each endpoint its certificate:', 'biomatch cert estate', 'deploy.md#2-certify-the-endpoints'),
+    nextStep('Nobody is enrolled yet. Import your people from their photographs:', 'biomatch import', 'import.md'),
+    !estate?.connected && nextStep('Connect a gate, a counter or a door. Its first traveller then shows here.', '', 'runbook.md#a-new-service')));
+}
+
 /** @type {Record<Duty, English>} */
 const DUTIES = { open: 'open', away: 'no connection', closed: 'closed', irregular: 'on demand', office: 'office' };
 
@@ -127,6 +150,8 @@ function siteState({ site, traffic }) {
   if (!site)
     return { badge: '', colour: '', rank: 2 };
   const { state, overdue, missing } = site;
+  if (state === 'away' && isNew && !site.certified)
+    return { badge: t('not set up'), colour: 'warn', rank: 1 };
   if (state === 'away')
     return { badge: t(DUTIES.away), colour: 'bad', rank: 0 };
   if (overdue)
@@ -153,13 +178,13 @@ const travellerLine = (traveller, maxWait) => element('li', '',
 
 /**
  * The share is rounded down, so 100 % means everybody.
- * @type {(passes?: Passes) => string}
+ * @type {(passes?: Passes) => [string, string?]} The travellers, and the share that has passed.
  */
-function passesText(passes) {
+function passesTexts(passes) {
   if (!passes?.travellers)
-    return t('no travellers in 15 min');
-  return joined(t(passes.travellers === 1 ? '1 traveller in 15 min' : '{0} travellers in 15 min', passes.travellers),
-    t('{0} % passed', Math.floor(100 * passes.passed / passes.travellers)));
+    return [t('no travellers in 15 min')];
+  return [t(passes.travellers === 1 ? '1 traveller in 15 min' : '{0} travellers in 15 min', passes.travellers),
+    t('{0} % passed', Math.floor(100 * passes.passed / passes.travellers))];
 }
 
 /** @type {(tag: string, attributes: Record<string, string>, ...children: Node[]) => Element} */
@@ -191,17 +216,29 @@ const stopLine = (stop) => element('p', 'stop', element('strong', '', t('{0} is 
   ' ', element('code', '', stop.reason),
   stop.reload !== undefined && element('span', '', t('A reload came just before, at {0}, with policy {1}.', clock(stop.reload.at), stop.reload.policy)));
 
+/**
+ * A site's stopped classes, and its queue.
+ * @type {(tile: Tile, maxWait: number) => Child[]}
+ */
+function troubleLines({ site, traffic }, maxWait) {
+  const more = site ? site.waiting - site.travellers.length : 0;
+  return [...(traffic?.stops ?? []).map(stopLine),
+    site !== undefined && site.waiting > 0 && element('ul', 'queue', ...site.travellers.map((one) => travellerLine(one, maxWait)),
+      more > 0 && element('li', 'none', t('and {0} more', more)))];
+}
+
 /** @type {(tile: Tile, maxWait: number) => HTMLElement} */
 function siteTile(tile, maxWait) {
-  const { name, site, traffic } = tile, { badge, colour } = siteState(tile), more = site ? site.waiting - site.travellers.length : 0;
+  const { name, site, traffic } = tile, { badge, colour } = siteState(tile), [travellers, share] = passesTexts(traffic);
   const head = [element('h3', '', name), badge !== '' && element('span', `badge ${colour}`, badge),
-    element('div', 'passes', element('span', '', passesText(traffic)), traffic !== undefined && hourChart(traffic.hour))];
+    element('div', 'passes', element('span', '', element('span', 'travellers', travellers),
+      ...(share ? [element('span', 'between', ' · '), element('strong', 'share', share)] : [])), traffic !== undefined && hourChart(traffic.hour)),
+    WALL.matches && site !== undefined && site.waiting > 0
+      && element('div', site.overdue ? 'waits late' : 'waits', t('{0} waiting, up to {1}', site.waiting, duration(site.longest_wait)))];
   return element('article', `site ${colour}`,
     site ? fold(`site-${name}`, head, ...site.classes.filter(({ state, expected }) => expected && state !== 'office').flatMap((one) => classLines(site, one)))
       : element('div', 'head', ...head),
-    ...(traffic?.stops ?? []).map(stopLine),
-    site !== undefined && site.waiting > 0 && element('ul', 'queue', ...site.travellers.map((one) => travellerLine(one, maxWait)),
-      more > 0 && element('li', 'none', t('and {0} more', more))));
+    ...(WALL.matches ? [] : troubleLines(tile, maxWait)));
 }
 
 /** @type {(estate: Estate, traffic: Traffic) => Tile[]} */
@@ -217,23 +254,27 @@ function listTiles(estate, traffic) {
 /** @type {(estate: Estate, traffic: Traffic) => void} */
 function drawRoll(estate, traffic) {
   const tiles = listTiles(estate, traffic);
-  const [busy, calm] = [true, false].map((needs) => tiles.filter((tile) => Boolean(tile.site?.waiting || tile.traffic?.stops.length) === needs)
-    .map((tile) => siteTile(tile, estate.max_wait)));
+  const [busy, calm] = [true, false].map((needs) => tiles.filter((tile) => Boolean(tile.site?.waiting || tile.traffic?.stops.length) === needs));
   show('roll-title', estate.waiting ? waitText(estate) : t('Nobody is waiting for an officer'));
-  show('roll-sum', joined(traffic.travellers > 0 && passesText(traffic),
+  show('roll-sum', joined(traffic.travellers > 0 && joined(...passesTexts(traffic)),
     estate.expected > 0 && t('{0} of {1} endpoints connected', estate.connected, estate.expected),
     estate.missing > 0 && t('{0} missing', estate.missing), t('nobody should wait over {0}', duration(estate.max_wait)),
     estate.partial && t('another node does not report its endpoints')));
-  show('roll', element('div', 'tiles', ...busy), element('div', 'tiles', ...calm));
+  show('roll', ...(WALL.matches ? [[...busy, ...calm]] : [busy, calm])
+    .map((group) => element('div', 'tiles', ...group.map((tile) => siteTile(tile, estate.max_wait)))));
+  show('troubles', ...(WALL.matches ? busy : []).map((tile) => element('article', 'card trouble', element('h3', '', tile.name), ...troubleLines(tile, estate.max_wait))));
 }
 
 /** @type {(status: Status) => void} */
 function draw(status) {
   now = Date.parse(status.time) / 1000;
   offset = status.estate?.utc_offset;
+  isNew = !status.has_people && status.traffic.sites.every(({ hour }) => hour.every(({ travellers }) => !travellers));
+  document.body.classList.toggle('wall', WALL.matches);
   show('clock', clock(now));
   drawVerdict(status);
-  $('roll-card').hidden = !status.estate;
+  drawNextSteps(status.estate);
+  $('roll-card').hidden = $('troubles').hidden = !status.estate;
   if (status.estate)
     drawRoll(status.estate, status.traffic);
 }
@@ -251,7 +292,7 @@ async function turn() {
     const status = await (await fetch('status', { signal: AbortSignal.timeout(5 * PERIOD_MS) })).json();
     draw(status);
     document.body.classList.remove('stale');
-    await showDetails(status, clock);
+    await showDetails(status, { clock, t, causeOf });
   } catch (error) {
     console.warn(error);
     document.body.classList.add('stale');

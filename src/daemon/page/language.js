@@ -1,5 +1,5 @@
 // The page's language.
-import { ALERTS, CAUSES, TEXTS } from './texts.js';
+import { ALERTS, CAUSES, LABELS, TEXTS } from './texts.js';
 
 const LANGUAGES = ['en', 'zh-Hant', 'zh-Hans'];
 
@@ -19,6 +19,13 @@ export const t = (english, ...values) => inLanguage(english, TEXTS[english]).rep
 /** @type {(alert: Alert) => string} */
 export const summaryOf = ({ alert, summary }) => inLanguage(summary, ALERTS[alert.replace('Biomatch', '')]);
 
+/**
+ * Returns what an alert is about. A site, its class and a stop's reason need no labels, because the site's tile has them.
+ * @type {(alert: Alert) => string}
+ */
+export const placeOf = ({ about }) => about.replace(/^site ([^,]*)(?:, class( [^,]*))?(, reason .*)?|(?<=^|, )\w+(?= )/g,
+  (label, site, kind = '') => (site === undefined ? inLanguage(label, LABELS[label]) : site + kind));
+
 /** @type {(reason: string) => string} */
 export const causeOf = (reason) => t(CAUSES.find(([reasons]) => reasons.test(reason))?.[1] ?? 'the service refuses the calls');
 
@@ -29,6 +36,8 @@ export const causeOf = (reason) => t(CAUSES.find(([reasons]) => reasons.test(rea
 export function translatePage(choice) {
   for (const one of document.querySelectorAll('[data-text]'))
     one.textContent = t(/** @type {English} */ (one.textContent));
+  for (const one of document.querySelectorAll('[data-translated]'))
+    one.setAttribute('lang', language);
   choice.ariaLabel = t('Language');
   document.documentElement.lang = choice.value = language;
   choice.addEventListener('change', () => {

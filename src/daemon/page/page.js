@@ -9,7 +9,8 @@ const STAGES = ['queue', 'decode', 'detect', 'align', 'embed', 'quality', 'liven
 const $ = (id) => document.getElementById(id);
 const readings = []; // of the last minute, oldest first
 let charts = [], spans = [];
-let latest, clock; // from duty.js: the newest status, and the function that writes a local time
+let sought; // the part that the address names, until it has been scrolled to
+let latest, clock, t, causeOf; // from duty.js: the newest status, and the functions that write times and translate
 
 function element(tag, name, ...children) {
   const made = document.createElement(tag);
@@ -185,17 +186,19 @@ function reasonText(reason) {
   return element('span', '', ...reason.split(/(?<=_)/).flatMap((word) => [word, document.createElement('wbr')]));
 }
 
+const explained = (reason) => element('span', 'reason', element('span', '', causeOf(reason)), ' ', element('code', '', reasonText(reason)));
+
 function drawReasons(before, now) {
   const referred = now.all('biomatch_decisions_total').filter(({ labels }) => labels.reason !== 'NONE');
   const recent = (name, reason) => count(growth(before, now, name, { reason }));
   const rows = [
-    ...tally(referred, 'reason').map(([reason, n]) => [reasonText(reason), element('span', 'badge warn', 'referral'),
+    ...tally(referred, 'reason').map(([reason, n]) => [explained(reason), element('span', 'badge warn', t('referral')),
       recent('biomatch_decisions_total', reason), count(n)]),
-    ...tally(now.all('biomatch_errors_total'), 'reason').filter(([, n]) => n).map(([reason, n]) => [reasonText(reason), element('span', 'badge', 'error'),
+    ...tally(now.all('biomatch_errors_total'), 'reason').filter(([, n]) => n).map(([reason, n]) => [explained(reason), element('span', 'badge', t('error')),
       recent('biomatch_errors_total', reason), count(n)]),
   ];
-  $('reasons').replaceChildren(table([['Reason', ''], ['', ''], ['Last minute', 'number'], ['In all', 'number']], rows,
-    'Nobody was referred and nothing was refused since the start.'));
+  $('reasons').replaceChildren(table([[t('Reason'), ''], ['', ''], [t('Last minute'), 'number'], [t('In all'), 'number']], rows,
+    t('Nobody was referred and nothing was refused since the start.')));
 }
 
 // The address names the chosen site, so that an office can keep a link to its own travellers.
@@ -232,8 +235,8 @@ function drawTravellers(now) {
   all ? [funnelRow(now, site ? 'All classes' : 'All sites', wanted), ...names.map((name) => funnelRow(now, name, { ...wanted, [by]: name }))] : [],
   'No traveller has been counted since the start.'));
   $('key').hidden = $('stops').hidden = !all;
-  $('stops').replaceChildren(table([['Stopped by', ''], ['Travellers', 'number'], ['Share', 'number']],
-    all ? stops.map(([reason, n]) => [[reasonText(reason), 'cause'], count(n), `${(100 * n / all).toFixed(2)}\u00a0%`]) : [], 'Nobody was stopped.'));
+  $('stops').replaceChildren(table([[t('Stopped by'), ''], [t('Travellers'), 'number'], [t('Share'), 'number']],
+    all ? stops.map(([reason, n]) => [explained(reason), count(n), `${(100 * n / all).toFixed(2)}\u00a0%`]) : [], t('Nobody was stopped.')));
 }
 
 const byName = (a, b) => a.site.localeCompare(b.site) || a.class.localeCompare(b.class);
@@ -423,23 +426,37 @@ function drawDetails(status, now) {
 }
 
 // The metrics are large, so a telephone gets them only if its reader asks.
-async function showDetails(status, localClock) {
-  [latest, clock] = [status, localClock];
+async function showDetails(status, wording) {
+  latest = status;
+  ({ clock, t, causeOf } = wording);
   if (!$('details').open)
     return;
   const metrics = await fetch(status.nodes ? 'live' : 'metrics', { signal: AbortSignal.timeout(PATIENCE_MS) });
   drawDetails(status, new Reading(await metrics.text(), Date.now()));
+  // Only now does the page have its height, so the browser could not scroll there itself.
+  sought?.scrollIntoView();
+  sought = undefined;
 }
 
 const fitCharts = () => $('details').open && charts.forEach((one) => one.setSize({ width: one.root.parentNode.clientWidth, height: 200 }));
 
-$('details').open = Boolean(location.hash);
-$('details').addEventListener('toggle', () => {
+function redrawDetails() {
   fitCharts();
   if (latest)
-    showDetails(latest, clock).catch(console.warn);
-});
+    showDetails(latest, { clock, t, causeOf }).catch(console.warn);
+}
+
+function followAddress() {
+  if (location.hash) {
+    sought = $(location.hash.startsWith('#site=') ? 'travellers-card' : location.hash.slice(1));
+    $('details').open = true;
+  }
+  redrawDetails();
+}
+
+followAddress();
+$('details').addEventListener('toggle', redrawDetails);
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => charts.length && makeCharts());
 addEventListener('resize', fitCharts);
 $('site').addEventListener('change', ({ target }) => { location.hash = new URLSearchParams({ site: target.value }); });
-addEventListener('hashchange', () => readings.length && drawTravellers(readings.at(-1)));
+addEventListener('hashchange', followAddress);

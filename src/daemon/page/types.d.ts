@@ -12,9 +12,10 @@ interface Passes { travellers: number; passed: number }
 interface Stop { class: string; reason: string; since: number; reload?: { at: number; policy: string } }
 interface SiteTraffic extends Passes { site: string; stops: Stop[]; hour: Passes[] }
 interface Traffic extends Passes { sites: SiteTraffic[] }
-interface Status { host: string; time: string; ready: boolean; reasons: string[]; alerts: Alert[]; estate: Estate | null; traffic: Traffic }
+interface Status { host: string; time: string; ready: boolean; has_people: boolean; reasons: string[]; alerts: Alert[]; estate: Estate | null; traffic: Traffic }
 // A site may be in the estate, have had travellers, or both.
 interface Tile { name: string; site?: Site; traffic?: SiteTraffic }
 
-// page.js draws the technical details.
-declare function showDetails(status: Status, clock: (seconds: number) => string): Promise<void>;
+// page.js draws the technical details, with these functions of the modules.
+interface Wording { clock: (seconds: number) => string; t: (english: English) => string; causeOf: (reason: string) => string }
+declare function showDetails(status: Status, wording: Wording): Promise<void>;
