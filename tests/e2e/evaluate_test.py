@@ -167,6 +167,25 @@ class ListTest(Evaluated):
         self.assertEqual([(each["strangers"]["errors"], each["strangers"]["trials"], each["travellers"], each["impostors_through"])
                           for each in (first["all"], first["without_mislabelled"])], [(12, 56, 8, 1), (0, 44, 4, 0)])
 
+    @needs("browser", "node")
+    def test_the_page_begins_with_its_verdict(self):
+        def seen(*options):
+            summary = self.evaluate(*options)["summary"]
+            done = run("node", ROOT + "/tests/e2e/evaluation.mjs", self.path("pairs-evaluation.html"))
+            self.assertEqual(done.returncode, 0, done.stderr)
+            phone, tablet = json.loads(done.stdout)
+            self.assertEqual((phone, phone["first"], phone["overflow"]), (tablet, summary[0], 0))
+            return " ".join(summary), phone["red"]
+
+        self.save("subject,capture,reference,impostor", [["ada", ADA_2, ADA, "yes"]] * 3 + [["bea", ELSA, BEA, ""], ["elsa", ELSA, ELSA, ""]])
+        summary, red = seen("--column=impostor=")
+        self.assertRegex(summary, "^More people are needed.* needs about [0-9]+ different people.* 4 of 5 travellers got through")
+        self.assertEqual(red, [])
+        summary, red = seen()
+        self.assertEqual(red, ["3 of 3 known impostors got through.", "Impostors through"])
+        self.assertIn("The face is not alike enough to the reference.", self.page())
+        self.assertEqual(re.findall("<h2>(.*?)</h2>", self.page())[1], "Tries of known impostors that matched")
+
     def test_impostors_and_the_former_system_count_by_transaction(self):
         self.save("transaction,capture,former,impostor,reference", [[*row, ADA] for row in (
             (1, BEA, "fail", "yes"), (1, ADA_2, "fail", "yes"),
@@ -174,6 +193,7 @@ class ListTest(Evaluated):
             (3, ADA_2, "fail", ""), (3, BEA, "pass", ""), (4, BEA, "fail", ""), (4, ELSA, "pass", ""))])
         result = self.evaluate()
         self.assertEqual([result["runs"][0]["all"][key] for key in ("impostors", "impostors_through", "impostors_matched_later", "out_of_tries")], [2, 1, 1, 1])
+        self.assertEqual(result["summary"][:2], ["1 of 2 known impostors got through.", "1 impostor matched at a later try, after the gate had stopped them."])
         self.assertEqual([(row["row"], row["traveller"]) for row in result["former_differs"]["rows"]], [(3, "MATCH"), (7, "NO_MATCH"), (11, "NO_MATCH")])
         self.assertEqual(result["former_through"], {"travellers": {"both": 1, "only_formerly": 1, "only_now": 0, "neither": 0},
                                                     "impostors": {"both": 0, "only_formerly": 1, "only_now": 1, "neither": 0}})

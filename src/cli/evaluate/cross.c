@@ -2,8 +2,6 @@
  * Crossed pairs: a capture against the first references of other people. One search with the
  * capture's template finds the few that may match, and the daemon then decides each of these.
  */
-#include <math.h>
-
 #include "lot.h"
 
 /* Rows with one id, or with a picture in common, show one person. */
@@ -32,7 +30,7 @@ static bool cross_is_stranger(const struct lot *lot, const struct turn *turn, si
 static size_t cross_choose(const struct lot *lot, const struct turn *turn,
 			   const struct turn *out[RULES_STRANGERS])
 {
-	double room = log1p(-RULES_SCREEN_FPIR) / log1p(-lot_side(lot)->purpose->target_fmr);
+	double room = rules_count_room(lot_side(lot)->purpose->target_fmr);
 	size_t n = 0;
 
 	for (size_t step = 1; step < lot->n_subjects && n < RULES_STRANGERS && room >= 1; step++) {

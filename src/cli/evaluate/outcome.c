@@ -8,7 +8,7 @@
 #define OUTCOME_PER_HOUR 100000
 
 static void outcome_print_rates(const struct side *side, const struct counts *all,
-				const char *verdict)
+				bool with_reasons)
 {
 	const struct rates_figure stopped = counts_stopped(all), strangers = counts_strangers(all);
 	char value[32], interval[CHART_INTERVAL], target[32];
@@ -17,7 +17,7 @@ static void outcome_print_rates(const struct side *side, const struct counts *al
 	if (stopped.trials > 0)
 		print_fact("stopped", "%.0f of %.0f travellers: %s (%s)", stopped.errors,
 			   stopped.trials, value, interval);
-	for (size_t i = 0; verdict && i < all->funnel.n_stops; i++)
+	for (size_t i = 0; with_reasons && i < all->funnel.n_stops; i++)
 		print_fact("", "%" PRIu64 " %s", all->funnel.stops[i].travellers,
 			   all->funnel.stops[i].reason);
 	chart_rate(&strangers, value, interval);
@@ -26,8 +26,6 @@ static void outcome_print_rates(const struct side *side, const struct counts *al
 		print_fact("strangers",
 			   "%.0f of %.0f crossed pairs match: %s (%s); the target is %s",
 			   strangers.errors, strangers.trials, value, interval, target);
-	if (verdict)
-		print_fact(strangers.trials > 0 ? "" : "strangers", "%s", verdict);
 	if (all->impostors)
 		print_fact("impostors", "%" PRIu64 " of %" PRIu64 " got through",
 			   all->impostors_through, all->impostors);
@@ -40,12 +38,11 @@ static void outcome_print_side(const struct evaluation *e, size_t at)
 {
 	const struct side *side = &e->sides[at];
 	const struct counts *all = &e->all[at];
-	const struct verdict verdict = verdict_of_side(e, at);
 
 	putchar('\n');
 	print_fact(at ? "second run" : "purpose", "%s of %s, with %s", side->purpose->name,
 		   side->path, side->pack->model);
-	outcome_print_rates(side, all, verdict.text);
+	outcome_print_rates(side, all, true);
 	print_fact("cases", "%" PRIu64 " for officers", all->cases);
 	if (all->captures)
 		print_fact("cores", "%u for %d captures an hour, at %.0f ms each",
@@ -53,7 +50,7 @@ static void outcome_print_side(const struct evaluation *e, size_t at)
 			   counts_capture_ms(all));
 	if (e->mislabelled[at]) {
 		puts("\nWithout what is probably mislabelled:");
-		outcome_print_rates(side, &e->sound[at], NULL);
+		outcome_print_rates(side, &e->sound[at], false);
 	}
 }
 
@@ -121,6 +118,13 @@ void outcome_print_listing(const struct evaluation *e, enum listing_kind kind)
 
 void outcome_print(const struct evaluation *e, const json_t *notes)
 {
+	struct summary summary;
+
+	summary_make(e, &summary);
+	putchar('\n');
+	for (size_t i = 0; i < summary.n; i++)
+		print_fact(i ? "" : "verdict", "%s", summary.lines[i]);
+	putchar('\n');
 	print_fact("rows", "%" PRIu64 " played, %" PRIu64 " skipped", e->played,
 		   e->listings[LISTING_SKIPPED].all);
 	if (e->all->funnel.travellers)

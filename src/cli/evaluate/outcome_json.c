@@ -93,6 +93,17 @@ static json_t *outcome_agreement(const uint64_t n[2][2])
 			 (json_int_t)n[0][0]);
 }
 
+static json_t *outcome_summary(const struct evaluation *e)
+{
+	json_t *lines = json_array();
+	struct summary summary;
+
+	summary_make(e, &summary);
+	for (size_t i = 0; i < summary.n; i++)
+		lines = outcome_append(lines, text_json(summary.lines[i]));
+	return lines;
+}
+
 json_t *outcome_json(const struct evaluation *e, json_t *notes)
 {
 	json_t *runs = json_array(), *timing = json_array(), *root;
@@ -105,9 +116,9 @@ json_t *outcome_json(const struct evaluation *e, json_t *notes)
 							 "cores_for_100000_an_hour",
 							 (int)counts_cores(&e->all[side], 100000)));
 	}
-	root = json_pack("{s:I, s:o, s:o, s:O, s:o, s:o}", "played", (json_int_t)e->played, "runs",
-			 runs, "timing", timing, "notes", notes, "page", text_json(e->page),
-			 "results", text_json(e->table));
+	root = json_pack("{s:o, s:I, s:o, s:o, s:O, s:o, s:o}", "summary", outcome_summary(e),
+			 "played", (json_int_t)e->played, "runs", runs, "timing", timing, "notes",
+			 notes, "page", text_json(e->page), "results", text_json(e->table));
 	if (*e->assumption)
 		root = outcome_join(root, json_pack("{s:o}", "assumed", text_json(e->assumption)));
 	if (roster_heading(e->roster, ROSTER_FORMER))

@@ -6,6 +6,8 @@
 #ifndef CLI_EVALUATE_RULES_H
 #define CLI_EVALUATE_RULES_H
 
+#include <math.h>
+
 #include "side.h"
 
 #define RULES_PEOPLE "people" /* the gallery of references */
@@ -15,6 +17,12 @@
 #define RULES_STRANGERS POLICY_MAX_CANDIDATES
 /* The laxest search. It only finds the crossed pairs that are worth a decision. */
 #define RULES_SCREEN_FPIR 0.5
+
+/* Returns how many references that search can cover without getting stricter than the target. */
+static inline double rules_count_room(double target_fmr)
+{
+	return log1p(-RULES_SCREEN_FPIR) / log1p(-target_fmr);
+}
 
 enum rules_use {
 	RULES_FIRST,  /* the purpose, without the thresholds that `calibration: gallery` raises */

@@ -24,6 +24,35 @@ static void sheet_name_side(FILE *out, const struct side *side)
 	plot_escape(out, side->pack->model);
 }
 
+static const char *const sheet_tones[] = {"good", "warn", "bad"};
+
+static void sheet_summary(const struct evaluation *e, FILE *out)
+{
+	struct summary summary;
+
+	summary_make(e, &summary);
+	fprintf(out, "<section id=verdict class=\"banner %s\"><h2>", sheet_tones[summary.level]);
+	for (size_t i = 0; i < summary.n; i++) {
+		plot_escape(out, summary.lines[i]);
+		fputs(i ? "</p>\n" : "</h2>\n", out);
+		fputs(i + 1 < summary.n ? "<p>" : "</section>\n", out);
+	}
+}
+
+/* A line must not break inside the option, with which the sentence may end. */
+static void sheet_assumption(const struct evaluation *e, FILE *out)
+{
+	const char *option = strstr(e->assumption, "--column=") ?: strchr(e->assumption, '\0');
+	char text[sizeof(e->assumption)];
+
+	snprintf(text, sizeof(text), "%.*s", (int)(option - e->assumption), e->assumption);
+	fputs("<p class=lack>", out);
+	plot_escape(out, text);
+	fputs("<span>", out);
+	plot_escape(out, option);
+	fputs("</span></p>\n", out);
+}
+
 static void sheet_header(const struct evaluation *e, FILE *out)
 {
 	chart_begin_page(out);
@@ -34,16 +63,15 @@ static void sheet_header(const struct evaluation *e, FILE *out)
 		"of ",
 		e->sides->purpose->name);
 	plot_escape(out, basename(e->cli->options.args[0]));
-	fputs("</h1></header>\n<p>The list was played under ", out);
+	fputs("</h1></header>\n", out);
+	sheet_summary(e, out);
+	if (*e->assumption)
+		sheet_assumption(e, out);
+	fputs("<p>The list was played under ", out);
 	sheet_name_side(out, e->sides);
 	sheet_count(out, ". Rows played: ", e->played);
 	sheet_count(out, ". Rows skipped: ", e->listings[LISTING_SKIPPED].all);
 	fputs(".</p>\n", out);
-	if (*e->assumption) {
-		fputs("<p class=lack>", out);
-		plot_escape(out, e->assumption);
-		fputs("</p>\n", out);
-	}
 }
 
 static void sheet_draw_margins(const struct plot_pen *pen, const void *arg)
@@ -90,18 +118,35 @@ static void sheet_margins(const struct evaluation *e, FILE *out)
 
 static void sheet_verdict(const struct evaluation *e, size_t side, FILE *out)
 {
-	static const char *const classes[] = {"good", "warn", "bad"};
 	const struct verdict verdict = verdict_of_side(e, side);
 
-	fprintf(out, "<p class=\"banner %s\">", classes[verdict.level]);
+	fprintf(out, "<p class=\"banner %s\">", sheet_tones[verdict.level]);
 	plot_escape(out, verdict.text);
 	fputs("</p>\n", out);
+}
+
+static void sheet_impostor_figure(const struct counts *all, FILE *out)
+{
+	fprintf(out, "<div class=\"figure%s\"><dt>Impostors through</dt>",
+		all->impostors_through || all->impostors_later ? " bad" : "");
+	if (all->impostors) {
+		sheet_count(out, "<dd>", all->impostors_through);
+		sheet_count(out, "</dd><dd>of ", all->impostors);
+		fputs(" known", out);
+	} else {
+		fputs("<dd>–</dd><dd>the list marks none", out);
+	}
+	if (all->impostors_later) {
+		sheet_count(out, "; ", all->impostors_later);
+		fputs(" more matched after the gate had stopped them", out);
+	}
+	fputs("</dd></div>\n", out);
 }
 
 static void sheet_stranger_figures(const struct counts *all, double target, FILE *out)
 {
 	const struct rates_figure f = counts_strangers(all);
-	char value[32], count[32], later[32], more[128];
+	char value[32], count[32], more[128];
 
 	fputs("<dl class=figures>\n", out);
 	chart_count((uint64_t)f.trials, value);
@@ -112,16 +157,7 @@ static void sheet_stranger_figures(const struct counts *all, double target, FILE
 	chart_figure(out, "False match rate", value, more);
 	chart_percent(target, value);
 	chart_figure(out, "Target", value, "of the purpose");
-	chart_count(all->impostors, value);
-	chart_count(all->impostors_through, count);
-	chart_count(all->impostors_later, later);
-	if (all->impostors_later)
-		snprintf(more, sizeof(more),
-			 "%s got through; %s more matched after the gate had stopped them", count,
-			 later);
-	else
-		snprintf(more, sizeof(more), "%s got through", count);
-	chart_figure(out, "Known impostors", value, all->impostors ? more : "");
+	sheet_impostor_figure(all, out);
 	fputs("</dl>\n", out);
 }
 
@@ -305,6 +341,7 @@ void sheet_write(const struct evaluation *e, const json_t *notes, FILE *out)
 	const bool has_travellers = e->all->funnel.travellers;
 
 	sheet_header(e, out);
+	sheet_listing(e, LISTING_IMPOSTORS, out);
 	if (has_travellers)
 		funnel_page_all(out, &e->all->funnel);
 	sheet_strangers(e, out);
@@ -323,8 +360,10 @@ void sheet_write(const struct evaluation *e, const json_t *notes, FILE *out)
 			sheet_column(e, &e->columns[i], out);
 	}
 	sheet_notes(notes, out);
-	for (enum listing_kind kind = LISTING_FORMER; kind < LISTINGS; kind++)
-		sheet_listing(e, kind, out);
+	for (enum listing_kind kind = LISTING_FORMER; kind < LISTINGS; kind++) {
+		if (kind != LISTING_IMPOSTORS)
+			sheet_listing(e, kind, out);
+	}
 	fprintf(out,
 		"<footer>This page has %s from the list. Protect it like the "
 		"list.</footer>\n</main></html>\n",

@@ -60,7 +60,10 @@ static void sheet_result(const struct pair *pair, enum listing_kind kind, FILE *
 		funnel_page_reason(out, pair->fault);
 	else
 		sheet_name_result(pair->results, out);
-	fputs(pair->is_impostor ? " (impostor)<br><small>" : "<br><small>", out);
+	fputs(pair->is_impostor ? " (impostor)" : "", out);
+	if (!*pair->message)
+		funnel_page_explanation(out, result_name(pair->results));
+	fputs("<small class=means>", out);
 	if (kind == LISTING_FORMER) {
 		fputs("Formerly: ", out);
 		plot_escape(out, pair->cells[ROSTER_FORMER]);

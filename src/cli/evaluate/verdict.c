@@ -1,13 +1,37 @@
 #include "verdict.h"
 
+#include <math.h>
+
+#include "rules.h"
+
 /* The names of groups leave this much of the text for the sentence's end. */
-#define VERDICT_END 48
+#define VERDICT_END         48
+#define VERDICT_MOST_PEOPLE 1000000
 
 enum verdict_level verdict_judge(const struct rates_figure *strangers, double target)
 {
 	if (strangers->rate.low > target)
 		return VERDICT_MISSED;
 	return strangers->rate.high <= target ? VERDICT_HOLDS : VERDICT_OPEN;
+}
+
+uint64_t verdict_count_needed(const struct rates_figure *strangers, double target)
+{
+	const double met = fmin(rules_count_room(target), RULES_STRANGERS);
+
+	/* Each step raises the second digit, so that the result is a round number. */
+	for (uint64_t people = 10, step = 1; people <= VERDICT_MOST_PEOPLE; people += step) {
+		/* Two people's comparisons in both directions count as one (rates.h). */
+		const double pairs = (double)people * fmin((double)(people - 1) / 2, met);
+		const struct rates_figure then = {
+			.rate = accuracy_share(strangers->rate.rate * pairs, pairs)};
+
+		if (verdict_judge(&then, target) != VERDICT_OPEN)
+			return people;
+		if (people == 100 * step)
+			step *= 10;
+	}
+	return 0;
 }
 
 const char *verdict_name(enum verdict_level level)

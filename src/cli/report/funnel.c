@@ -130,6 +130,21 @@ void funnels_free(struct monthly *monthly)
 	free(monthly->funnels);
 }
 
+void funnel_explain(const char *reason, char out[FUNNEL_EXPLANATION])
+{
+	static const char prefix[] = "REFERENCE_";
+	const char *text = strcmp(reason, "NO_MATCH")
+				   ? reason_text(reason)
+				   : "the face is not alike enough to the reference";
+	const bool is_reference = !*text && !strncmp(reason, prefix, strlen(prefix));
+
+	if (is_reference)
+		text = reason_text(reason + strlen(prefix));
+	/* The text behind a semicolon is advice for the caller. */
+	snprintf(out, FUNNEL_EXPLANATION, "%s%.*s",
+		 is_reference && *text ? "in the reference, " : "", (int)strcspn(text, ";"), text);
+}
+
 void funnel_percent(const struct funnel *funnel, uint64_t travellers, char out[32])
 {
 	const uint64_t tenths = 1000 * travellers / funnel->travellers;

@@ -41,6 +41,10 @@ int funnels_add(struct monthly *monthly,
 void funnels_sort(struct monthly *monthly);
 void funnels_free(struct monthly *monthly);
 
+#define FUNNEL_EXPLANATION 200
+/* Says what a reason means, as in "no face was found"; "" for a reason that has no text. */
+void funnel_explain(const char *reason, char out[FUNNEL_EXPLANATION]);
+
 /* "99.3 %" of a funnel's travellers. It is rounded down, so "100.0 %" means everybody. */
 void funnel_percent(const struct funnel *funnel, uint64_t travellers, char out[32]);
 /* Prints a table after an empty line; nothing without travellers. */
@@ -58,5 +62,7 @@ void funnel_page_head(FILE *out);
 void funnel_page_row(FILE *out, const char *name, const struct funnel *funnel);
 /* Writes "Low quality" for LOW_QUALITY. */
 void funnel_page_reason(FILE *out, const char *reason);
+/* Writes what that reason means, in small type on a line of its own. */
+void funnel_page_explanation(FILE *out, const char *reason);
 
 #endif

@@ -21,6 +21,19 @@ void funnel_page_reason(FILE *out, const char *reason)
 	plot_escape(out, words);
 }
 
+void funnel_page_explanation(FILE *out, const char *reason)
+{
+	char text[FUNNEL_EXPLANATION];
+
+	funnel_explain(reason, text);
+	if (!*text)
+		return;
+	*text = (char)toupper((unsigned char)*text);
+	fputs("<small class=means>", out);
+	plot_escape(out, text);
+	fputs(".</small>", out);
+}
+
 static void funnel_page_part(FILE *out, const char *name, uint64_t part, uint64_t whole)
 {
 	fprintf(out, "<i class=%s style=\"width:%.2f%%\"></i>", name,
@@ -69,6 +82,7 @@ static void funnel_page_stops(FILE *out, const struct funnel *all)
 		chart_percent((double)stop->travellers / (double)all->travellers, share);
 		fputs("<tr><td>", out);
 		funnel_page_reason(out, stop->reason);
+		funnel_page_explanation(out, stop->reason);
 		fprintf(out, "<td class=n>%s<td class=n>%s<td class=bar><span class=split>", count,
 			share);
 		funnel_page_part(out, "stopped", stop->travellers, all->stops[0].travellers);

@@ -86,11 +86,45 @@ static void test_it_names_groups_although_all_rows_hold(void **state)
 	assert_non_null(strstr(verdict.text, "target), and 30 more."));
 }
 
+static void test_the_people_needed_are_a_near_lower_limit(void **state)
+{
+	const unsigned needed =
+		(unsigned)verdict_count_needed(&(struct rates_figure){0}, purpose.target_fmr);
+	const struct rates_figure at_target = {.rate.rate = purpose.target_fmr};
+
+	(void)state;
+	cross(needed * 3 / 4);
+	assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_OPEN);
+	cross(needed * 2);
+	assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_HOLDS);
+	assert_int_equal(verdict_count_needed(&at_target, purpose.target_fmr), 0);
+}
+
+static void test_an_impostor_of_the_second_run_comes_first(void **state)
+{
+	struct summary summary;
+
+	(void)state;
+	cross(400);
+	e.n_sides = 1;
+	e.all[0].impostors = 3;
+	summary_make(&e, &summary);
+	assert_int_equal(summary.level, VERDICT_HOLDS);
+	e.sides[e.n_sides++].purpose = &purpose;
+	e.all[1] = e.all[0];
+	e.all[1].impostors_through = 1;
+	summary_make(&e, &summary);
+	assert_int_equal(summary.level, VERDICT_MISSED);
+	assert_string_equal(summary.lines[0], "Second run: 1 of 3 known impostors got through.");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_false_match_never_improves_it),
 		cmocka_unit_test(test_it_names_groups_although_all_rows_hold),
+		cmocka_unit_test(test_the_people_needed_are_a_near_lower_limit),
+		cmocka_unit_test(test_an_impostor_of_the_second_run_comes_first),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
