@@ -1,5 +1,6 @@
 // The scenes of try_page_test.py, in the folder of its pictures: try.mjs OPEN.HTML PID WAIT. The last one ends the trial.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { renameSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -16,11 +17,22 @@ context.setDefaultTimeout(1000 * wait);
 const page = await context.newPage(), devtools = await context.newCDPSession(page);
 page.on('pageerror', (error) => complaints.push(String(error)));
 page.on('console', (message) => /Content Security Policy/.test(message.text()) && complaints.push(message.text()));
+/** The purposes of the calls that carry a face, by the order of sending. A request begins with its purpose. */
+const sent = [];
+page.on('request', (request) => {
+  const body = /\/(Compare|Verify|Identify|Enrol|UpdateEncounter|lane\/\d+)$/.test(request.url()) && request.postDataBuffer();
+  if (body)
+    sent.push(body.toString('latin1', 2, 2 + body[1]));
+});
 page.on('request', (request) => /^(file:|blob:|http:\/\/127.0.0.1:)/.test(request.url()) || complaints.push(request.url()));
 
 const says = (selector, text) => page.locator(`${selector}:not([aria-busy=true])`, { hasText: text }).first().waitFor();
 const texts = (selector) => page.locator(selector).allTextContents();
 const tab = (name) => page.click(`nav [value=${name}]`);
+
+async function confirming(selector, answer = 'accept') {
+  await Promise.all([page.waitForEvent('dialog').then((dialog) => dialog[answer]()), page.click(selector)]);
+}
 
 // Drops files or folders as a file manager does.
 async function drop(selector, ...names) {
@@ -36,7 +48,7 @@ async function choose(slot, name) {
 }
 
 async function look(name) {
-  for (const width of [390, 1400]) {
+  for (const width of [390, 768, 1400]) {
     await page.setViewportSize({ width, height: 900 });
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth) <= width, `${name} is wider than ${width}`);
     for (const colorScheme of process.env.LOOKS ? ['dark', 'light'] : []) {
@@ -69,6 +81,21 @@ async function comparing() {
   await look('group');
 }
 
+// a.jpg and b.jpg are the two pictures that the page has just compared.
+async function withThePrograms(matches) {
+  const purpose = sent.at(-1), [score, threshold] = (await texts('#compared dd')).map(Number), programs = [];
+  await tab('code');
+  for (const language of await page.locator('#languages button').all()) {
+    await language.click();
+    programs.push(await page.textContent('#program'));
+    assert.equal(/purpose\W+([\w-]+)/i.exec(programs.at(-1))[1], purpose);
+  }
+  const answer = JSON.parse(execFileSync('sh', ['-ec', programs[1]]));
+  assert.equal(answer.decision, matches ? 'DECISION_MATCH' : 'DECISION_NO_MATCH');
+  assert.deepEqual([answer.raw.score, answer.raw.threshold].map((value) => Number(value.toFixed(3))), [score, threshold]);
+  await tab('compare');
+}
+
 // These two strangers are alike enough for the most lenient rate alone.
 async function movingTheRate() {
   let before = 0;
@@ -81,6 +108,7 @@ async function movingTheRate() {
     assert.ok(threshold > before, `${threshold} is stricter than ${before}`);
     assert.deepEqual(await texts('#compared h2'), [position === '0' ? 'Match' : 'No match']);
     before = threshold;
+    await withThePrograms(position === '0');
   }
   await page.fill('#rate', '2');
 }
@@ -91,18 +119,23 @@ async function searching() {
   await tab('search');
   await page.route('**/Enrol', (route) => held.then(() => route.continue()));
   await drop('#folder', 'My photos');
-  await says('#folder-state', /^[01] of 127 files read/);
+  await says('#folder-state', /^[01] of 128 files read/);
   await look('reading');
   await page.click('#stop-reading');
   release();
-  await says('#folder-state', /Stopped after [34] of 127 files/);
+  await says('#folder-state', /Stopped after [34] of 128 files/);
   await page.unroute('**/Enrol');
   await drop('#folder', 'My photos');
   await says('#folder-state', '15 faces enrolled. Click one');
-  await says('#left-out-count', '113 files not used');
-  assert.match((await texts('#left-out li')).sort().join(), /half.jpg: The file is incomplete.*notes.txt: This file is not a picture.*sky.png: No face/);
+  await says('#left-out-count', '114 files not used');
+  assert.match((await texts('#left-out li')).sort().join(), /copy.jpg: It is a copy of My photos\/bea\/01.jpg.*half.jpg: The file is incomplete.*notes.txt: This file is not a picture.*sky.png: No face/);
+  await page.click('#sample-folder');
+  await says('#searched', /^2 faces found.*4 faces of the samples/);
+  await drop('#folder', 'My photos/ada');
+  await says('#searched', 'Drop a picture of the person');
+  await says('#folder-state', '15 faces enrolled');
   await page.click('#folder-faces [aria-label="My photos/lena/01.jpg"]');
-  await says('#searched', '2 faces found');
+  await says('#searched', /^2 faces found.*Searched 15 faces/);
   await choose('#wanted', 'turned.jpg');
   await says('#searched', '6 faces found');
   await says('#found', '<img src=x onerror=alert(1)>');
@@ -110,12 +143,24 @@ async function searching() {
   await look('search');
 }
 
+async function erasingOnePerson() {
+  await confirming('#searched button', 'dismiss');
+  await confirming('#found button >> nth=0');
+  await says('#searched', /^5 faces found.*Searched 14 faces/);
+  await confirming('#searched button');
+  await says('#searched', /^Not found.*Searched 9 faces/);
+  assert.equal(await page.locator('#folder-faces button').count(), 9);
+  await page.click('#folder-faces [aria-label="My photos/lena/01.jpg"]');
+  await says('#searched', '2 faces found');
+}
+
 async function comingBack() {
   await page.reload();
   await tab('search');
-  await says('#folder-state', '15 faces enrolled. Pictures are not stored');
-  page.once('dialog', (dialog) => dialog.accept());
-  await page.click('#forget-folder');
+  await says('#folder-state', '9 faces enrolled. Pictures are not stored');
+  await drop('#folder', 'My photos/bea');
+  await says('#folder-state', '9 faces enrolled. Click one');
+  await confirming('#forget-folder');
   await says('#folder-state', 'Every face in it');
   await page.setInputFiles('#folder-input', 'My photos/bea');
   await says('#folder-state', '1 face enrolled');
@@ -134,6 +179,10 @@ async function atTheGate() {
   }
   await page.setInputFiles('#enrol-input', 'turned.jpg');
   await says('#enrolled', 'enrolled already, as ada.');
+  await page.fill('#name', 'ada');
+  await page.setInputFiles('#enrol-input', 'My photos/elsa/01.jpg');
+  await says('#enrolled', 'The name ada is taken');
+  await look('taken');
   await context.grantPermissions(['camera']);
   await page.fill('#name', 'ada');
   await page.click('#enrol-camera');
@@ -146,10 +195,49 @@ async function atTheGate() {
   await says('#checked', 'The gate opens');
   await says('#advice', /\w/);
   await look('gate');
+  await page.click('#stop-camera');
+}
+
+async function tickingTheBox() {
+  const stored = () => sent.filter((purpose) => purpose.startsWith('staffed')).length;
+  const moveRate = (position) => Promise.all([page.waitForResponse('**/Verify'), page.fill('#rate', position)]);
+  assert.equal(stored(), 0);
+  await page.check('#staffed');
+  await page.selectOption('#claim', 'bea');
+  await page.click('#check');
+  await says('#checked', 'The gate stays shut');
+  assert.equal(stored(), 3, 'two portraits and one frame');
+  await moveRate('3');
+  await page.uncheck('#staffed');
+  await tab('compare');
+  await moveRate('2');
+  await tab('gate');
+  await says('#checked', 'Asking ticks');
+  assert.equal(stored(), 3, 'another rate stores nothing');
+  await look('unticked');
+  await page.click('#checked >> text=Ask for an officer');
+  await says('#checked', 'Waiting for an officer');
+  assert.ok(await page.isChecked('#staffed'));
+  await page.reload();
+  await asTheOfficer('Same'); // bea was enrolled before the tick
+  await says('#checked', 'The gate opens');
+  await confirming('#people li:has-text("bea") button', 'dismiss');
+  await confirming('#people li:has-text("bea") button');
+  await says('#enrolled', 'bea is erased.');
+  await says('#checked', 'Will the gate open?');
+  await page.setInputFiles('#enrol-input', 'bea.jpg');
+  await says('#enrolled', 'bea is enrolled.');
+  await page.reload();
+  await tab('gate');
+  await page.check('#staffed');
+  await says('#portraits', 'The officer has no picture of bea.');
+  await look('unpictured');
+  await page.setInputFiles('#enrol-input', 'bea.jpg');
+  await says('#enrolled', 'bea is enrolled.');
+  assert.deepEqual(await texts('#portraits'), ['']);
 }
 
 async function inTheLane() {
-  await page.click('#stop-camera');
   renameSync('two.y4m', 'camera.y4m');
   await page.reload();
   await tab('lane');
@@ -167,8 +255,9 @@ async function inTheLane() {
   await look('lane');
   await page.fill('#rate', '1');
   await says('#passages li', /^ada.*1 in 1,000Open/);
-  await page.click('#people li:first-child button');
+  await confirming('#people li:first-child button');
   await says('#enrolled', 'ada is erased.');
+  assert.doesNotMatch((await texts('#passages li')).join('\n'), /^ada/m);
   await page.waitForFunction(() => document.querySelectorAll('#sightings :is(.bad, .warn)').length === 2);
   await tab('code');
   assert.equal(await page.$eval('video', (video) => video.srcObject.active), false, 'the camera is off');
@@ -189,10 +278,12 @@ async function withSamples() {
   await page.click('#sample-folder');
   await says('#searched', '2 faces found');
   await tab('gate');
+  sent.length = 0;
   await page.click('#travellers >> text=A stranger');
   await says('#checked', 'The gate stays shut');
   await page.click('#travellers >> text=Mei');
   await says('#checked', 'The gate opens');
+  assert.deepEqual(new Set(sent), new Set(['trial']), 'the box is unticked');
 }
 
 async function asTheOfficer(choice) {
@@ -201,6 +292,7 @@ async function asTheOfficer(choice) {
   const [desk] = await Promise.all([context.waitForEvent('page'), page.click('#checked a')]);
   await desk.click('#next');
   await says('#checked', 'An officer is looking');
+  await desk.locator('#kept img').waitFor();
   await desk.locator('#choices button', { hasText: choice }).click();
   if (process.env.LOOKS)
     await desk.screenshot({ path: `${process.env.LOOKS}/desk.png` });
@@ -235,7 +327,8 @@ async function withoutTheTrial() {
 
 try {
   await page.goto(pathToFileURL(opener).href, { waitUntil: 'commit' });
-  for (const scene of [comparing, movingTheRate, searching, comingBack, atTheGate, inTheLane, withSamples, beingReferred, withoutTheTrial])
+  for (const scene of [comparing, movingTheRate, searching, erasingOnePerson, comingBack, atTheGate, tickingTheBox, inTheLane, withSamples, beingReferred,
+    withoutTheTrial])
     await scene();
   assert.deepEqual(complaints, []);
 } catch (error) {

@@ -3,7 +3,7 @@
 # Build: release
 """The page of `biomatch try` in Chromium with a fake camera. This makes the pictures; try.mjs has the scenes.
 
-With LOOKS=FOLDER, it saves a screenshot of each scene at 390 and 1,400 pixels, light and dark.
+With LOOKS=FOLDER, it saves a screenshot of each scene at 390, 768 and 1,400 pixels, light and dark.
 """
 import shutil
 import subprocess
@@ -29,6 +29,8 @@ class TryPageTest(Tried):
         (self.dir / "large.jpg").write_bytes((self.dir / "turned.jpg").read_bytes() + bytes(21 << 20))
         for name in ("ada", "bea"):
             shutil.copy(SAMPLES / f"people/{name}/01.jpg", self.dir / f"{name}.jpg")
+        for name, copy in (("iris", "a.jpg"), ("fay", "b.jpg")):
+            shutil.copy(SAMPLES / f"people/{name}/01.jpg", self.dir / copy)
         Image.new("RGB", (400, 300), "skyblue").save(self.dir / "sky.png")
 
     def make_film(self, name, with_stranger):
@@ -47,9 +49,9 @@ class TryPageTest(Tried):
     def make_folder(self):
         folder = self.dir / "My photos"
         shutil.copytree(SAMPLES / "people", folder)
-        shutil.copy(self.dir / "ada.jpg", folder / "<img src=x onerror=alert(1)>\n\u202e'\".jpg")
-        shutil.copy(self.dir / "ada.jpg", folder / ("長" * 80 + ".jpg"))
-        shutil.copy(self.dir / "ada.jpg", folder / ".hidden.jpg")
+        for name in ("<img src=x onerror=alert(1)>\n\u202e'\".jpg", "長" * 80 + ".jpg", ".hidden.jpg"):
+            (folder / name).write_bytes((self.dir / "ada.jpg").read_bytes() + name.encode())
+        shutil.copy(self.dir / "bea.jpg", folder / "copy.jpg")
         for name in ("phone.heic", "two.jpg", "sky.png"):
             shutil.copy(self.dir / name, folder)
         (folder / "notes.txt").write_text("no picture " * 20)

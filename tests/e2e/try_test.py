@@ -10,6 +10,7 @@ import signal
 import unittest
 from pathlib import Path
 
+import yaml
 from PIL import Image
 
 from harness import BUILD, ROOT, WAIT, needs, run, wait_for
@@ -64,6 +65,14 @@ class TryTest(Tried):
         self.assertEqual(self.about["pack"], "faceplugin-0.0.1")
         self.assertIn("SFace could not be fetched, so the pack faceplugin is used", self.said.read_text())
         self.assertIn(f"'biomatch packs --liveness={folder}/packs/faceplugin-0.0.1' adds them", self.said.read_text())
+
+    def test_the_purposes_of_a_rate_differ_only_in_what_they_store(self):
+        purposes = {each["name"]: each for each in yaml.safe_load(Path(self.about["folder"], "policy.yaml").read_text())["purposes"]}
+        for rate in self.about["rates"]:
+            plain, staffed = purposes[rate["purpose"]], purposes[rate["staffed"]]
+            self.assertEqual({key for key in plain | staffed if plain.get(key) != staffed.get(key)}, {"name", "operations", "galleries", "keep_image", "cases"})
+            self.assertFalse({"keep_image", "cases"} & plain.keys())
+        self.assertEqual(self.about["rates"][2]["purpose"], "trial", "the terminal's lines have the rate at which the page begins")
 
     def test_it_serves_the_whole_officers_page(self):
         for file in Path(ROOT, "src/daemon/officers").iterdir():

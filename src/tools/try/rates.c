@@ -1,63 +1,72 @@
-/* The target rates of the page. Only a policy can set a rate, so each has purposes of its own. */
+/*
+ * The target rates of the page. Only a policy can set a rate, so each has a purpose of its own,
+ * which all tabs and the offered programs share.
+ */
 #include "base/embed.h"
 #include "base/memstream.h"
 #include "try.h"
 
 EMBED(rates_policy_head, "src/tools/try/policy.yaml");
 
-/* The last rate is the smallest that the packs' calibrations support, so it allows one frame. */
+/* The last rate is the smallest that the packs' calibrations support, so it allows one reference.
+ */
 static const struct rate {
+	const char *purpose;
 	int comparisons, searches; /* one false match in so many */
-	int frames;
-} rates[] = {{100, 2, 3}, {1000, 5, 3}, {10000, 20, 3}, {100000, 50, 3}, {500000, 100, 1}};
+	int references;
+} rates[] = {{"trial-100", 100, 2, 4},
+	     {"trial-1000", 1000, 5, 4},
+	     {"trial", 10000, 20, 4},
+	     {"trial-100000", 100000, 50, 4},
+	     {"trial-500000", 500000, 100, 1}};
 
-/* The page shows what a rate does, so its searches have no stricter floor. */
-static void rates_print_purpose(FILE *to, const char *kind, const struct rate *rate)
+/*
+ * These options decide every answer. The page shows what a rate does, so its searches have no
+ * stricter floor. A folder has one person under many names, who would count as their own
+ * neighbours.
+ */
+static void rates_print_settings(FILE *to, const struct rate *rate)
 {
 	fprintf(to,
-		"\n  - name: %s-%d\n"
 		"    legal_basis: consent of those who try it out\n"
 		"    classes: [trial]\n"
 		"    pictures: files\n"
+		"    identify_for: admission\n"
 		"    target_fmr: %g\n"
 		"    search_fmr: %g\n"
 		"    target_fpir: %g\n"
-		"    gallery_size: 1000\n"
+		"    neighbours: off\n"
 		"    max_candidates: 60\n"
+		"    max_references: %d\n"
+		"    pad: record\n"
+		"    pad_threshold: 0.5\n"
 		"    raw_scores: true\n"
-		"    priority: lane\n",
-		kind, rate->comparisons, 1.0 / rate->comparisons, 1.0 / rate->comparisons,
-		1.0 / rate->searches);
+		"    priority: kiosk\n",
+		1.0 / rate->comparisons, 1.0 / rate->comparisons, 1.0 / rate->searches,
+		rate->references);
 }
 
 static void rates_print(FILE *to, const struct rate *rate)
 {
-	/* A folder has one person under many names, who would count as their own neighbours. */
-	rates_print_purpose(to, "pictures", rate);
-	fputs("    operations: [compare, identify]\n"
-	      "    identify_for: admission\n"
-	      "    galleries: [folder]\n"
-	      "    neighbours: off\n",
-	      to);
-	rates_print_purpose(to, "camera", rate);
 	fprintf(to,
-		"    operations: [verify, walk]\n"
+		"\n  - name: %s\n"
+		"    operations: [compare, verify, identify, enrol, read, list, delete, analyse, "
+		"extract,\n"
+		"                 verify_document, expect, walk, duplicates, admin, audit, "
+		"report]\n"
+		"    galleries: [\"*\"]\n",
+		rate->purpose);
+	rates_print_settings(to, rate);
+	/* Only this twin stores pictures, and the page uses it only while its box is ticked. */
+	fprintf(to,
+		"\n  - name: staffed-%d\n"
+		"    operations: [verify, enrol, update, identify]\n"
 		"    galleries: [trial]\n"
-		"    max_references: 1\n"
-		"    max_frames: %d\n"
-		"    pad: record\n"
-		"    pad_threshold: 0.5\n",
-		rate->frames);
-	/* Only this purpose stores pictures, and the page uses it only if the user asks. */
-	rates_print_purpose(to, "staffed", rate);
-	fputs("    operations: [verify, enrol, identify]\n"
-	      "    identify_for: admission\n"
-	      "    galleries: [trial]\n"
-	      "    max_references: 1\n"
-	      "    keep_image: portrait\n"
-	      "    cases: {open: [refer], within: 10m, keep: 1h, keep_image: true, refer_for: "
-	      "5 minutes}\n",
-	      to);
+		"    keep_image: portrait\n"
+		"    cases: {open: [refer], within: 10m, keep: 1h, keep_image: true, refer_for: "
+		"5 minutes}\n",
+		rate->comparisons);
+	rates_print_settings(to, rate);
 }
 
 int rates_write_policy(void)
@@ -82,10 +91,9 @@ json_t *rates_describe(void)
 
 	for (size_t i = 0; i < TRY_COUNT(rates); i++) {
 		const int n = rates[i].comparisons;
-		json_t *rate = json_pack(
-			"{s:i,s:i,s:o,s:o,s:o}", "comparisons", n, "searches", rates[i].searches,
-			"pictures", json_sprintf("pictures-%d", n), "camera",
-			json_sprintf("camera-%d", n), "staffed", json_sprintf("staffed-%d", n));
+		json_t *rate = json_pack("{s:i,s:i,s:s,s:o}", "comparisons", n, "searches",
+					 rates[i].searches, "purpose", rates[i].purpose, "staffed",
+					 json_sprintf("staffed-%d", n));
 
 		if (json_array_append_new(list, rate)) {
 			json_decref(list);

@@ -82,7 +82,7 @@ int folder_link_tools(void) BM_MUST_CHECK;
 int folder_choose_pack(struct trial *trial, const char *name, const char *source) BM_MUST_CHECK;
 
 /* rates.c */
-/* Writes the policy, which has three purposes for each target rate. */
+/* Writes the policy, which has two purposes for each target rate. */
 int rates_write_policy(void) BM_MUST_CHECK;
 /* Returns the rates and their purposes for the page, or NULL without memory. */
 json_t *rates_describe(void);

@@ -1,16 +1,19 @@
 // The tab Gate: hints while the traveller stands at the camera, and one Verify for each attempt.
 import { capture, mark } from './camera.js';
 import { COMPANY, HOLIDAY, PASSPORT, STRANGER } from './drawings.js';
-import { listPeople } from './people.js';
-import { onRate, rate } from './rate.js';
-import { awaitOfficer } from './referral.js';
+import { hasPortrait, listPeople, onErased, pictures } from './people.js';
+import { gatePurpose, isStaffed, onRate, rate } from './rate.js';
+import { awaitOfficer, dropReferral, waitingReferral } from './referral.js';
 import { CAPTURE_AGAIN, GO_ON, NO_MATCH, PEOPLE, WAIT_FOR_CASE, analyse, enrol, openGallery, verify } from './service.js';
 import { Verdict, button, byId, field, make } from './view.js';
 import { count, hint, reason } from './words.js';
 
 const SAMPLE_NAME = 'Mei (drawn)';
 const verdict = new Verdict('checked');
-/** @type {{name: string, picture: Promise<Blob>, isStaffed: boolean} | undefined} */
+/**
+ * What the card is about. It has no picture once an officer is asked, because another rate must not overrule the case.
+ * @type {{name: string, picture?: Promise<Blob>} | undefined}
+ */
 let attempt;
 
 /** @param {AsyncIterable<Blob>} frames */
@@ -34,22 +37,42 @@ function describeLiveness(liveness) {
   return `The face ${liveness.tooClose ? 'is too close to judge liveness' : finding}. In this trial, liveness decides nothing.`;
 }
 
-/** @type {(purpose: string, answer: Verification) => Promise<void>} */
-function refer(purpose, answer) {
-  attempt = undefined; // another rate must not open a second case
-  return awaitOfficer(verdict, purpose, answer);
+/** @param {Referral} referral */
+function refer(referral) {
+  attempt = { name: referral.name };
+  return awaitOfficer(verdict, referral);
 }
 
-async function decide() {
-  if (!attempt)
+/** @type {(name: string, picture: Promise<Blob>, mayStore: boolean) => Promise<Referral & {isStored: boolean}>} */
+async function send(name, picture, mayStore) {
+  const taken = await picture;
+  // The officer needs the portrait on file, which may still be on its way.
+  if (mayStore && isStaffed())
+    await hasPortrait(name);
+  const purpose = mayStore ? gatePurpose() : rate().purpose, isStored = purpose === rate().staffed;
+  return { name, purpose, isStored, answer: await verify(purpose, name, taken) };
+}
+
+/** A case needs the picture, so asking for one ticks the box, and sends the picture again. */
+function askWithPicture() {
+  if (!isStaffed())
+    field('staffed').click();
+  return decide('officer');
+}
+
+/**
+ * Another rate only shows what the gate would do, so it never stores the picture or opens a case.
+ * @param {'traveller' | 'rate' | 'officer'} cause
+ */
+async function decide(cause) {
+  if (!attempt?.picture)
     return;
-  const { name, picture, isStaffed } = attempt, purpose = isStaffed ? rate().staffed : rate().camera;
-  const answer = await verdict.awaits(picture.then((taken) => verify(purpose, name, taken)));
-  if (!answer)
+  const sent = await verdict.awaits(send(attempt.name, attempt.picture, cause !== 'rate'));
+  if (!sent)
     return;
-  const { step, text, attemptsLeft } = answer.next;
-  if (step === WAIT_FOR_CASE) {
-    await refer(purpose, answer);
+  const { name, answer } = sent, { step, text, attemptsLeft } = answer.next;
+  if (step === WAIT_FOR_CASE || (cause === 'officer' && answer.caseId)) {
+    await refer(sent);
     return;
   }
   const advice = step === CAPTURE_AGAIN ? `${text} The gate allows ${count(attemptsLeft, 'more capture')}.` : text;
@@ -58,8 +81,31 @@ async function decide() {
   else
     verdict.show('The gate stays shut', `${answer.decision === NO_MATCH ? `The face does not match ${name}.` : reason(answer)} ${advice}`, answer);
   if (answer.caseId)
-    verdict.card.append(button('', () => refer(purpose, answer), 'Ask for an officer'));
+    verdict.card.append(button('', () => refer(sent), 'Ask for an officer'));
+  else if (step !== GO_ON && !sent.isStored)
+    verdict.card.append(button('', askWithPicture, 'Ask for an officer'),
+      make('p', 'note', 'Asking ticks “Refer to an officer”, so the service stores this picture and the portraits.'));
   verdict.card.append(make('p', answer.report?.liveness?.live ? 'note' : 'note warn', describeLiveness(answer.report?.liveness)));
+}
+
+/** @type {(name: string, picture: Promise<Blob>) => Promise<void>} */
+function begin(name, picture) {
+  dropReferral();
+  attempt = { name, picture };
+  return decide('traveller');
+}
+
+function invite() {
+  attempt = undefined;
+  verdict.show('Will the gate open?', 'Enrol yourself, best with an older picture. Then check your face, and let somebody else try your name.');
+}
+
+/** Continues to wait for the case that this browser tab had before a reload. Returns false if there is none. */
+export function resumeGate() {
+  const referral = waitingReferral();
+  if (referral)
+    refer(referral);
+  return Boolean(referral);
 }
 
 /**
@@ -67,26 +113,31 @@ async function decide() {
  * @param {Entry} sample
  */
 async function stepUp(sample) {
+  const passport = await PASSPORT.open();
   if (!(await openGallery(PEOPLE)).includes(SAMPLE_NAME))
-    await enrol(PEOPLE, SAMPLE_NAME, await PASSPORT.open(), rate().staffed);
+    await enrol(PEOPLE, SAMPLE_NAME, passport, gatePurpose());
+  pictures.set(SAMPLE_NAME, passport);
   await listPeople(SAMPLE_NAME);
   return sample.open();
 }
 
 /** @type {(label: string, sample: Entry) => Promise<HTMLElement>} */
 async function offer(label, sample) {
-  return button('', () => {
-    attempt = { name: SAMPLE_NAME, picture: stepUp(sample), isStaffed: true };
-    decide();
-  }, Object.assign(make('img'), { alt: '', src: URL.createObjectURL(await sample.open()) }), label);
+  return button('', () => begin(SAMPLE_NAME, stepUp(sample)),
+    Object.assign(make('img'), { alt: '', src: URL.createObjectURL(await sample.open()) }), label);
 }
 
 Promise.all([offer('Mei', HOLIDAY), offer('A stranger', STRANGER), offer('With company', COMPANY)])
   .then((buttons) => byId('travellers').append(...buttons));
-verdict.show('Will the gate open?', 'Enrol yourself, best with an older picture. Then check your face, and let somebody else try your name.');
-onRate(decide);
+invite();
+onRate(() => decide('rate'));
+onErased((name) => {
+  if (name !== attempt?.name)
+    return;
+  dropReferral();
+  invite();
+});
 byId('claim-form').onsubmit = (event) => {
   event.preventDefault();
-  attempt = { name: field('claim').value, picture: capture(), isStaffed: field('staffed').checked };
-  decide();
+  begin(field('claim').value, capture());
 };

@@ -1,5 +1,6 @@
 // The tab Lane: the camera's frames as one stream of Walk.
 import { mark, restart } from './camera.js';
+import { onErased } from './people.js';
 import { onRate, rate } from './rate.js';
 import { NO_MATCH, endWalk, walk } from './service.js';
 import { TONES, byId, make } from './view.js';
@@ -8,6 +9,8 @@ import { hint, number, reason, sentence } from './words.js';
 const MAX_LISTED = 50;
 /** What the gate does at each biomatch.v1.Step. */
 const GATE = ['Officer', 'Open', 'Again', 'Officer', 'Officer'];
+/** The names that were erased while the present stream ran. An answer about one of them may still be on its way. */
+const erased = new Set();
 
 /** @type {(passage: Passage) => string} */
 const nameOf = ({ known, decision }) => known?.subject ?? (decision === NO_MATCH ? 'Not enrolled' : 'Not decided');
@@ -16,8 +19,10 @@ const nameOf = ({ known, decision }) => known?.subject ?? (decision === NO_MATCH
 function list(passage, target) {
   const why = passage.reason ? `${reason(passage)} ${hint(passage)}` : sentence(passage.error?.message ?? '');
   const facts = `${new Date().toLocaleTimeString('en-GB')} · ${number(passage.elapsedMs)} ms · 1 in ${number(target.comparisons)}`;
-  byId('passages').prepend(make('li', '', make('div', '', make('p', '', nameOf(passage)), make('p', 'note', why), make('p', 'note', facts)),
-    make('span', `badge ${TONES[passage.decision]}`, GATE[passage.next?.step ?? 0])));
+  const item = make('li', '', make('div', '', make('p', '', nameOf(passage)), make('p', 'note', why), make('p', 'note', facts)),
+    make('span', `badge ${TONES[passage.decision]}`, GATE[passage.next?.step ?? 0]));
+  item.dataset.subject = passage.known?.subject ?? '';
+  byId('passages').prepend(item);
   byId('passages').children[MAX_LISTED]?.remove();
 }
 
@@ -27,7 +32,7 @@ function show(news, decided, target) {
   if (news.some(({ frame }) => frame?.number === 1))
     decided.clear();
   for (const { frame, passage } of news) {
-    if (passage) {
+    if (passage && !erased.has(passage.known?.subject)) {
       decided.set(passage.passage, passage);
       list(passage, target);
     } else if (frame) {
@@ -46,6 +51,7 @@ function show(news, decided, target) {
 export async function follow(frames) {
   const stream = Date.now(), target = rate(), decided = /** @type {Map<number, Passage>} */ (new Map());
   let times = [performance.now()];
+  erased.clear();
   try {
     for await (const frame of frames) {
       const news = await walk(stream, target, frame), now = performance.now();
@@ -60,3 +66,10 @@ export async function follow(frames) {
 }
 
 onRate(restart);
+onErased((name) => {
+  erased.add(name);
+  for (const item of byId('passages').querySelectorAll('li')) {
+    if (item.dataset.subject === name)
+      item.remove();
+  }
+});

@@ -2,7 +2,8 @@
 import { preview } from './service.js';
 import { make } from './view.js';
 
-const MAX_BYTES = 20 << 20, MAX_BYTES_TO_REDUCE = 200 << 20, MAX_SIDE = 4096, MAX_CUT = 1024;
+export const MAX_BYTES = 20 << 20;
+const MAX_BYTES_TO_REDUCE = 200 << 20, MAX_SIDE = 4096, MAX_CUT = 1024;
 
 /** @type {(canvas: HTMLCanvasElement) => CanvasRenderingContext2D} */
 const pen = (canvas) => Object.assign(/** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d')), { imageSmoothingQuality: 'high' });

@@ -1,4 +1,4 @@
-// The slider of the target rate. Each position is a purpose of the daemon's policy.
+// The slider of the target rate. Each position is a purpose of the daemon's policy, and has a twin that stores pictures.
 import { byId, field } from './view.js';
 import { number } from './words.js';
 
@@ -7,6 +7,11 @@ const slider = field('rate');
 let rates = [];
 
 export const rate = () => rates[slider.valueAsNumber];
+
+export const isStaffed = () => field('staffed').checked;
+
+/** Returns the purpose for a picture that may be stored. Call it at the moment of sending, since the user can untick the box at any time. */
+export const gatePurpose = () => isStaffed() ? rate().staffed : rate().purpose;
 
 /** @type {(action: () => unknown) => void} */
 export const onRate = (action) => slider.addEventListener('input', action);

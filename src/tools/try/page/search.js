@@ -1,78 +1,102 @@
 // The tab Search: it reads a folder, and looks for a face in it.
-import { add, erase, locate, refresh, subjects, thumbnail } from './album.js';
+import { Album } from './album.js';
 import { COMPANY, HOLIDAY, PASSPORT, STRANGER } from './drawings.js';
 import { onFiles } from './files.js';
 import { onRate, rate } from './rate.js';
-import { NO_MATCH, identify } from './service.js';
+import { FOLDER, NO_MATCH, SAMPLES, identify } from './service.js';
 import { Slot } from './slot.js';
 import { Verdict, button, byId, field, make } from './view.js';
 import { count, explain, number, reason } from './words.js';
 
 const READERS = 3, FACES_AT_ONCE = 24, MAX_FOUND = 60, MAX_REMARKS = 500;
 const verdict = new Verdict('searched'), wanted = new Slot('wanted', search);
-/** @type {Set<string>} */
-const offered = new Set();
+const folder = new Album(FOLDER), samples = new Album(SAMPLES);
+/** @type {Map<string, HTMLElement>} */
+const offered = new Map();
 /** @type {{entries: Entry[], begun: number, done: number, remarks: number, since: number, stopped: boolean} | undefined} */
 let reading;
 let mostOffered = FACES_AT_ONCE;
 
-/** @param {Candidate} candidate */
-function hit({ subject, raw }) {
-  const { path } = locate(subject), name = path.slice(path.lastIndexOf('/') + 1);
-  return Object.assign(make('div', '', thumbnail(subject), make('p', 'name', name), make('p', 'note name', path.slice(0, -name.length - 1)),
-    make('p', 'note', `Score ${raw.score.toFixed(3)}`)), { title: path });
+/** @type {(album: Album, subjects: string[], what: string) => Promise<void>} */
+async function erase(album, subjects, what) {
+  if (!confirm(`Erase ${what}? Your photographs stay as they are, so dropping them again can bring this person back.`))
+    return;
+  try {
+    await album.erase(subjects);
+  } finally {
+    showFolder();
+    await search();
+  }
+}
+
+/** @type {(album: Album, candidate: Candidate) => HTMLElement} */
+function hit(album, { subject, raw }) {
+  const { path } = album.locate(subject), name = path.slice(path.lastIndexOf('/') + 1);
+  const eraser = Object.assign(button('small', () => erase(album, [subject], `this face of ${name}`), 'Erase'), { ariaLabel: `Erase this face of ${name}` });
+  return Object.assign(make('div', '', album.thumbnail(subject), make('p', 'name', name), make('p', 'note name', path.slice(0, -name.length - 1)),
+    make('p', 'note', `Score ${raw.score.toFixed(3)}`), eraser), { title: path });
 }
 
 async function search() {
+  const album = wanted.entry === PASSPORT ? samples : folder, { size } = album.subjects;
   byId('found').replaceChildren();
-  if (!wanted.face || !subjects.size) {
-    verdict.show('Where is this person?', subjects.size ? 'Drop a picture of the person, or click a face of your folder.'
+  if (!wanted.face || !size) {
+    verdict.show('Where is this person?', size ? 'Drop a picture of the person, or click a face of your folder.'
       : 'Drop a folder of photographs, then a picture of the person.');
     return;
   }
-  const answer = await verdict.awaits(identify(rate(), wanted.face, MAX_FOUND));
+  const answer = await verdict.awaits(identify(rate(), album.gallery, wanted.face, MAX_FOUND));
   if (!answer)
     return;
-  const found = answer.candidates, among = `Searched ${count(subjects.size, 'face')}.`;
-  byId('found').replaceChildren(...found.map(hit));
-  if (found.length)
-    verdict.show(found.length < MAX_FOUND ? `${count(found.length, 'face')} found` : `The best ${MAX_FOUND} faces`,
-      `${among} The best one:`, { ...answer, raw: found[0].raw });
-  else if (answer.decision === NO_MATCH)
+  const found = answer.candidates, among = `Searched ${count(size, 'face')}${album === samples ? ' of the samples' : ''}.`;
+  const subjects = found.map(({ subject }) => subject), faces = count(found.length, 'face');
+  byId('found').replaceChildren(...found.map((candidate) => hit(album, candidate)));
+  if (found.length) {
+    verdict.show(found.length < MAX_FOUND ? `${faces} found` : `The best ${MAX_FOUND} faces`, `${among} The best one:`, { ...answer, raw: found[0].raw });
+    verdict.card.append(button('', () => erase(album, subjects, `the ${faces} that this search shows`), 'Erase this person'));
+  } else if (answer.decision === NO_MATCH) {
     verdict.show('Not found', `${among} None is alike enough.`, answer);
-  else
+  } else {
     verdict.show('Not searched', `${reason(answer)} Replace the picture.`, answer);
+  }
 }
 
 function offerFaces() {
-  for (const subject of subjects) {
+  for (const [subject, face] of offered) {
+    if (folder.subjects.has(subject))
+      continue;
+    face.remove();
+    offered.delete(subject);
+  }
+  for (const subject of folder.subjects) {
     if (offered.size >= mostOffered)
       break;
-    const { file, index, path } = locate(subject);
+    const { file, index, path } = folder.locate(subject);
     if (!file || offered.has(subject))
       continue;
-    offered.add(subject);
-    byId('folder-faces').append(Object.assign(button('', () => wanted.open(file.entry, index), thumbnail(subject)), { ariaLabel: path }));
+    const face = Object.assign(button('', () => wanted.open(file.entry, index), folder.thumbnail(subject)), { ariaLabel: path });
+    offered.set(subject, face);
+    byId('folder-faces').append(face);
   }
-  byId('more-faces').hidden = offered.size < mostOffered || offered.size >= subjects.size;
+  byId('more-faces').hidden = offered.size < mostOffered || offered.size >= folder.subjects.size;
 }
 
 function describe() {
-  const faces = count(subjects.size, 'face');
+  const faces = count(folder.subjects.size, 'face');
   if (reading) {
     const { entries, done, since } = reading, seconds = Math.ceil((performance.now() - since) / 1000 / done * (entries.length - done));
     const left = seconds > 90 ? count(Math.round(seconds / 60), 'minute') : count(seconds, 'second');
     return `${number(done)} of ${count(entries.length, 'file')} read, ${faces}.${done >= 10 ? ` About ${left} left.` : ''}`;
   }
-  if (!subjects.size)
+  if (!folder.subjects.size)
     return 'Every face in it is enrolled, also in subfolders and in groups.';
-  return `${faces} enrolled. ${offered.size ? 'Click one to search for it.' : 'Pictures are not stored; drop the folder again to see them.'}`;
+  return `${faces} enrolled. ${offered.size ? 'Click one to search for that person, or to erase them.' : 'Pictures are not stored; drop the folder again to see them.'}`;
 }
 
 function showFolder() {
   offerFaces();
   byId('reading').hidden = !reading;
-  byId('forget-folder').hidden = Boolean(reading) || !subjects.size;
+  byId('forget-folder').hidden = Boolean(reading) || !folder.subjects.size;
   byId('folder-state').textContent = describe();
   if (reading)
     Object.assign(byId('progress'), { max: reading.entries.length, value: reading.done });
@@ -94,7 +118,7 @@ function remark(n, path, text) {
  */
 async function readOn(run) {
   while (!run.stopped && run.begun < run.entries.length) {
-    const entry = run.entries[run.begun++], text = await add(entry).catch((error) => {
+    const entry = run.entries[run.begun++], text = await folder.add(entry).catch((error) => {
       if (error instanceof CallError && !/^(IMAGE|DOCUMENT|FACE_WORKER)/.test(error.reason)) {
         run.stopped = true;
         byId('notice').textContent = `The folder was not read to its end. ${explain(error)}`;
@@ -112,6 +136,8 @@ async function readOn(run) {
 async function read(entries) {
   // Hidden files, such as a file manager's thumbnails, are not the user's photographs.
   const visible = entries.filter(({ path }) => !path.includes('/.')).sort((a, b) => a.path.localeCompare(b.path));
+  if (wanted.entry === PASSPORT)
+    wanted.clear();
   if (reading) {
     reading.entries = reading.entries.concat(visible);
     return;
@@ -120,23 +146,38 @@ async function read(entries) {
   byId('left-out').hidden = true;
   byId('left-out-list').replaceChildren();
   showFolder();
-  await Promise.all(Array.from({ length: READERS }, () => readOn(run)));
-  reading = undefined;
-  showFolder();
+  try {
+    // Another tab of the browser may have enrolled these files.
+    await folder.refresh();
+    await Promise.all(Array.from({ length: READERS }, () => readOn(run)));
+  } finally {
+    reading = undefined;
+    showFolder();
+  }
   if (run.done < run.entries.length)
     byId('folder-state').prepend(`Stopped after ${number(run.done)} of ${count(run.entries.length, 'file')}; drop the folder again to continue. `);
   await search();
 }
 
+/** The samples have a gallery of their own, so that they never mix with the user's faces. */
+async function searchSamples() {
+  await navigator.locks.request(SAMPLES, async () => {
+    await samples.eraseAll();
+    for (const entry of [COMPANY, HOLIDAY, STRANGER])
+      await samples.add(entry);
+  });
+  await wanted.open(PASSPORT);
+}
+
 export async function openFolder() {
-  await refresh();
+  await folder.refresh();
   showFolder();
   await search();
 }
 
 onFiles(byId('folder'), field('folder-input'), read);
 onRate(search);
-byId('sample-folder').onclick = () => read([COMPANY, HOLIDAY, STRANGER]).then(() => wanted.open(PASSPORT));
+byId('sample-folder').onclick = searchSamples;
 byId('choose-folder').onclick = () => byId('folder-input').click();
 byId('stop-reading').onclick = () => {
   if (reading)
@@ -147,11 +188,9 @@ byId('more-faces').onclick = () => {
   offerFaces();
 };
 byId('forget-folder').onclick = async () => {
-  if (!confirm(`Erase the templates of ${count(subjects.size, 'face')}? Your photographs stay as they are.`))
+  if (!confirm(`Erase the templates of ${count(folder.subjects.size, 'face')}? Your photographs stay as they are.`))
     return;
-  await erase();
-  offered.clear();
-  byId('folder-faces').replaceChildren();
+  await folder.eraseAll();
   byId('left-out').hidden = true;
   showFolder();
   await search();

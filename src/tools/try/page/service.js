@@ -1,9 +1,9 @@
 // The calls of the page. biomatch-try passes their messages on to the daemon.
 import { decode, pack } from './wire.js';
 
-export const MATCH = 1, NO_MATCH = 2, CREATED = 1, DUPLICATE = 2, FACE_TOO_SMALL = 3;
+export const MATCH = 1, NO_MATCH = 2, CREATED = 1, DUPLICATE = 2, FACE_TOO_SMALL = 3, FACES_DIFFER = 17;
 export const GO_ON = 1, CAPTURE_AGAIN = 2, WAIT_FOR_CASE = 3;
-export const FOLDER = 'folder', PEOPLE = 'trial';
+export const FOLDER = 'folder', SAMPLES = 'samples', PEOPLE = 'trial';
 const PURPOSE = 'trial';
 
 /** @type {Fields} */
@@ -85,7 +85,7 @@ export const analyse = (picture) => ask('AnalysisService/Analyse', { 1: PURPOSE,
 
 /** @type {(rate: Rate, picture: Blob, reference: Blob) => Promise<Comparison>} */
 export const compare = (rate, picture, reference) => ask('MatchingService/Compare',
-  { 1: rate.pictures, 2: probe(picture), 3: probe(reference) },
+  { 1: rate.purpose, 2: probe(picture), 3: probe(reference) },
   { ...DECISION, 3: ['isReference', 'number'], 5: ['raw', SCORE], 9: ['times', TIMES], 11: ['hint', HINT] });
 
 /** @type {(purpose: string, subject: string, picture: Blob) => Promise<Verification>} */
@@ -100,9 +100,9 @@ export const verify = (purpose, subject, picture) => ask('MatchingService/Verify
 export const awaitCase = (purpose, caseId, state) => ask('CaseService/AwaitCase', { 1: purpose, 2: caseId, 3: state, 4: 1000 },
   { 1: ['state', 'number'], 2: ['finding', 'number'], 20: ['next', NEXT] });
 
-/** @type {(rate: Rate, picture: Blob, most: number) => Promise<Identification>} */
-export const identify = (rate, picture, most) => ask('MatchingService/Identify',
-  { 1: rate.pictures, 2: FOLDER, 3: probe(picture), 4: most },
+/** @type {(rate: Rate, gallery: string, picture: Blob, most: number) => Promise<Identification>} */
+export const identify = (rate, gallery, picture, most) => ask('MatchingService/Identify',
+  { 1: rate.purpose, 2: gallery, 3: probe(picture), 4: most },
   { ...DECISION, 3: ['candidates', [CANDIDATE]], 6: ['times', TIMES], 8: ['hint', HINT] });
 
 /**
@@ -112,8 +112,18 @@ export const identify = (rate, picture, most) => ask('MatchingService/Identify',
 export const enrol = (gallery, subject, picture, purpose = PURPOSE) => ask('EnrolmentService/Enrol',
   { ...write(gallery), 1: purpose, 4: subject, 6: probe(picture), 7: Number(gallery === PEOPLE) }, {
     1: ['outcome', 'number'], 2: ['reason', 'number'], 4: ['candidates', [CANDIDATE]], 6: ['report', PROBE], 11: ['hint', HINT],
-    12: ['facesDiffer', 'number'],
   });
+
+/**
+ * Returns a person's enrolments, the oldest first.
+ * @type {(subject: string) => Promise<{encounters: Encounter[]}>}
+ */
+export const getPerson = (subject) => ask('EnrolmentService/GetSubject', { 1: PURPOSE, 2: PEOPLE, 3: subject },
+  { 2: ['encounters', [{ 1: ['id', 'text'], 8: ['hasImage', 'number'] }]] });
+
+/** @type {(purpose: string, subject: string, encounter: Encounter, picture: Blob) => Promise<unknown>} */
+export const replacePicture = (purpose, subject, encounter, picture) => ask('EnrolmentService/UpdateEncounter',
+  { ...write(PEOPLE), 1: purpose, 4: subject, 5: { 1: encounter.id }, 6: probe(picture) });
 
 /** @type {(gallery: string, subject: string) => Promise<unknown>} */
 export const deleteSubject = (gallery, subject) => ask('EnrolmentService/DeleteSubject', { ...write(gallery), 4: subject });
@@ -141,7 +151,7 @@ export async function openGallery(gallery) {
 }
 
 /** @type {(stream: number, rate: Rate, frame: Blob) => Promise<News[]>} */
-export const walk = (stream, rate, frame) => exchange(`/lane/${stream}`, { 1: rate.camera, 2: PEOPLE, 4: 'webcam', 6: { 1: frame } }, NEWS);
+export const walk = (stream, rate, frame) => exchange(`/lane/${stream}`, { 1: rate.purpose, 2: PEOPLE, 4: 'webcam', 6: { 1: frame } }, NEWS);
 
 /** @type {(stream: number) => Promise<News[]>} */
 export const endWalk = (stream) => exchange(`/lane/${stream}`, {}, NEWS);

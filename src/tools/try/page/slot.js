@@ -26,6 +26,8 @@ export class Slot {
    * @type {Blob | undefined}
    */
   face;
+  /** @type {Entry | undefined} */
+  entry;
   #turn = 0;
   #input = Object.assign(make('input'), { type: 'file', hidden: true });
 
@@ -59,8 +61,10 @@ export class Slot {
   /** @type {(entry: Entry, index: number) => Promise<{face: Blob, parts: HTMLElement[]}>} */
   async #examine(entry, index) {
     const picture = await load(entry), whole = await analyse(picture), { report } = whole, isGroup = report.faces.length > 1;
+    // A program sends the whole file, so the page does that, too, if the service chooses this face by itself.
+    const isCut = isGroup && (index > 0 || !whole.usable);
     const { canvas, face } = await withPixels(picture,
-      (pixels) => ({ canvas: reduce(pixels, pixels, SHOWN_SIDE), face: isGroup ? cutOut(pixels, report, index) : picture }));
+      (pixels) => ({ canvas: reduce(pixels, pixels, SHOWN_SIDE), face: isCut ? cutOut(pixels, report, index) : picture }));
     const frame = make('div', 'frame', canvas, ...report.faces.map(({ box }, i) => place(i === index ? make('div', 'box chosen')
       : Object.assign(button('box', () => this.open(entry, i)), { title: `Use face ${i + 1}` }), box, report)));
     frame.style.setProperty('--ratio', String(report.width / report.height));
@@ -68,14 +72,23 @@ export class Slot {
       face,
       parts: [make('div', 'stage', frame), make('p', 'name', entry.path),
         make('p', 'note', isGroup ? `${report.faces.length} faces. The one in the blue box is used; click another to choose it.` : ''),
-        ...judge(isGroup ? await analyse(face) : whole)],
+        ...judge(isCut ? await analyse(face) : whole)],
     };
+  }
+
+  clear() {
+    this.#turn++;
+    this.face = this.entry = undefined;
+    this.card.ariaBusy = 'false';
+    this.#invite('');
+    this.changed();
   }
 
   /** @type {(entry: Entry, index?: number) => Promise<void>} */
   async open(entry, index = 0) {
     const turn = ++this.#turn;
     this.face = undefined;
+    this.entry = entry;
     this.card.ariaBusy = 'true';
     this.changed();
     const found = await this.#examine(entry, index).catch(explain);

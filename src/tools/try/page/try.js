@@ -1,14 +1,17 @@
 // The page's start, its tabs, and the tab Code.
 import './compare.js';
 import { watch } from './camera.js';
-import { guide } from './gate.js';
+import { guide, resumeGate } from './gate.js';
 import { follow } from './lane.js';
 import { listPeople } from './people.js';
-import { offerRates } from './rate.js';
+import { offerRates, onRate, rate } from './rate.js';
 import { openFolder } from './search.js';
 import { about } from './service.js';
 import { button, byId } from './view.js';
 import { explain } from './words.js';
+
+/** What comes before the purpose's name in each language of the offered programs. */
+const PURPOSE_IN_PROGRAM = /(?<=PURPOSE=|[pP]urpose(?:"?: | ?= ?|\()")trial\b/;
 
 /** @param {HTMLElement} chosen */
 function select(chosen) {
@@ -27,12 +30,18 @@ function showTab(tab) {
 
 /** @param {About['clients']} clients */
 function offerPrograms(clients) {
-  /** @type {HTMLElement[]} */
-  const choices = clients.map(({ name, program }, i) => button('small', () => {
-    select(choices[i]);
-    byId('program').textContent = program;
+  let [chosen] = clients;
+  const show = () => {
+    byId('program').textContent = chosen.program.replace(PURPOSE_IN_PROGRAM, rate().purpose);
     byId('copy').textContent = 'Copy';
-  }, name));
+  };
+  /** @type {HTMLElement[]} */
+  const choices = clients.map((client, i) => button('small', () => {
+    select(choices[i]);
+    chosen = client;
+    show();
+  }, client.name));
+  onRate(show);
   byId('languages').append(...choices);
   choices[0].click();
   byId('copy').onclick = async () => {
@@ -48,8 +57,8 @@ async function start() {
   await Promise.all([openFolder(), listPeople()]);
   for (const tab of tabs)
     tab.onclick = () => showTab(tab);
-  showTab(tabs[0]);
-  byId('about').textContent = 'Your pictures go only to your own service. It stores none, unless you tick “Refer to an officer”. '
+  showTab([...tabs].find(({ value }) => value === 'gate' && resumeGate()) ?? tabs[0]);
+  byId('about').textContent = 'Your pictures go only to your own service. It stores them only while “Refer to an officer” is ticked. '
     + `Its data is in ${trial.folder}. Model pack: ${trial.pack}.`;
   byId('main').hidden = byId('tabs').hidden = false;
 }

@@ -5,7 +5,7 @@ interface Fields { [number: number]: [string, Kind | [Kind]] }
 /** A request, by the numbers of its fields. */
 interface Message { [number: number]: string | number | Blob | Message }
 
-interface Rate { comparisons: number; searches: number; pictures: string; camera: string; staffed: string }
+interface Rate { comparisons: number; searches: number; purpose: string; staffed: string }
 interface About { folder: string; pack: string; rates: Rate[]; clients: { name: string; program: string }[] }
 
 interface Size { width: number; height: number }
@@ -19,9 +19,12 @@ interface Decision extends Finding { decision: number; raw?: Score; times?: Reco
 interface Comparison extends Decision { isReference: number }
 interface NextStep { step: number; text: string; attemptsLeft: number }
 interface Verification extends Decision { report?: ProbeReport; caseId: string; next: NextStep }
+/** A case at the gate: whom the traveller claimed to be, and the answer that opened it. */
+interface Referral { name: string; purpose: string; answer: Verification }
 interface CaseNews { state: number; finding: number; next: { step: number } }
 interface Identification extends Decision { candidates: Candidate[] }
-interface Enrolment extends Finding { outcome: number; candidates: Candidate[]; report: ProbeReport; facesDiffer: number }
+interface Enrolment extends Finding { outcome: number; candidates: Candidate[]; report: ProbeReport }
+interface Encounter { id: string; hasImage: number }
 interface WalkError { message: string }
 interface Sighting { passage: number; box: Box; byPlace: number; reason: number }
 interface Passage extends Finding { passage: number; decision: number; known?: Candidate; elapsedMs: number; error?: WalkError; next?: NextStep }
