@@ -710,6 +710,17 @@ export interface ListCasesRequest {
   /** Only cases that name this person, as subject or as candidate. Needs `gallery`. */
   subject_id?: string | null | undefined;
   subjectId?: string | null | undefined;
+  /**
+   * With `queue`: return no cases, but `page_mark` and `arrival_mark`. Such a call is about nobody, and leaves no
+   * audit entry. A desk can peek every second, and list the page again only if it has changed.
+   */
+  peek?: boolean | null | undefined;
+  /**
+   * True for the 10,000 cases that were decided or reviewed last, the latest first. Not with `queue` or
+   * `subject_id`. After a start of the daemon, the first pages may be empty.
+   */
+  latest_findings?: boolean | null | undefined;
+  latestFindings?: boolean | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -867,7 +878,7 @@ export interface DecideCaseRequest {
    * UNDECIDED. Leave it unset with `candidates`.
    */
   finding?: CaseFinding | null | undefined;
-  /** Why, 500 bytes at most. */
+  /** Why, 500 characters (Unicode code points) at most. */
   note?: string | null | undefined;
   /**
    * Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one is, else
@@ -899,10 +910,15 @@ export interface ReviewCaseRequest {
   rank?: number | null | undefined;
   /** The finding from now on, as in DecideCase. */
   finding?: CaseFinding | null | undefined;
-  /** Why, 1 to 500 bytes. */
+  /** Why, 1 to 500 characters. */
   note?: string | null | undefined;
   /** As in DecideCase. */
   candidates?: readonly CandidateFindingInput[] | null | undefined;
+  /**
+   * The case's `revision` that the officer has seen. If the case has another one by now, as after another senior's
+   * review, the call fails with CASE_CHANGED. With 0, the review replaces whatever finding the case has.
+   */
+  revision?: number | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -3085,7 +3101,7 @@ export interface Case {
    * is about this person. 0 without `captures`.
    */
   latest_face: number;
-  /** It rises whenever there is something new to see, which at a gate is with every capture. */
+  /** It rises whenever there is something new to see: with every capture at a gate, the verdict and each review. */
   revision: number;
   /**
    * True while nobody has asked for an officer: the traveller has had fewer than three poor pictures or NO_MATCH,
@@ -3155,7 +3171,7 @@ export interface AwaitCaseResponse {
 
 /** A page of cases. */
 export interface ListCasesResponse {
-  /** Without `queue`, those that will be erased first come first. */
+  /** Without `queue` or `latest_findings`, those that will be erased first come first. */
   cases: Case[];
   /** Empty after the last page. A page may be empty and not be the last. */
   next_page_token: string;
@@ -3172,6 +3188,13 @@ export interface ListCasesResponse {
   opened_for: string[];
   /** The `senior_rank` of the caller's purpose; 0 if it has none. */
   senior_rank: number;
+  /** With `peek`: it changes if a case of this page comes, goes, changes or is claimed. Only compare it. */
+  page_mark: string;
+  /**
+   * With `peek`: it changes if a case that fits gallery, sites and purposes enters the queue. Only compare it,
+   * since each node has its own.
+   */
+  arrival_mark: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

@@ -223,7 +223,7 @@ enum grpc_status {
 	X(ECASEOFFICER, "CASE_SAME_OFFICER", FAILED_PRECONDITION,                                  \
 	  "this officer has given a finding in the case; it needs another officer")                \
 	X(ECASECHANGED, "CASE_CHANGED", FAILED_PRECONDITION,                                       \
-	  "another capture has joined the case; claim it again, and look at its pictures")         \
+	  "a further capture or finding has changed the case; claim it again, and look at it")     \
 	X(ECASEUNDECIDED, "CASE_NOT_DECIDED", FAILED_PRECONDITION,                                 \
 	  "only a decided case can be reviewed")                                                   \
 	X(ENOREFERRAL, "REFERRAL_UNKNOWN", NOT_FOUND,                                              \

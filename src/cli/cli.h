@@ -66,6 +66,7 @@ struct options {
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
 	struct list opened_for;
 	bool queue, take_over, review, stored;
+	unsigned revision;
 	bool force, confirm, close;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw, enrol_erased, wide;
 	bool flat, barred;

@@ -98,6 +98,7 @@ enum {
 	KEY_TAKE_OVER,
 	KEY_REVIEW,
 	KEY_NOTE,
+	KEY_REVISION,
 	KEY_OPERATION,
 	KEY_OUTCOME,
 	KEY_ENDPOINT,
@@ -525,7 +526,8 @@ const struct command commands[] = {
 	 2, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
-		{"note", KEY_NOTE, "TEXT", 0, "Why, 500 bytes at most", 0},
+		{"note", KEY_NOTE, "TEXT", 0, "Why, 500 characters at most", 0},
+		{"revision", KEY_REVISION, "N", 0, "Refuse the finding if the case no longer has this revision, as shown with the case", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_cases_decide, NULL, "cases decide CASE different\ncases decide CASE A123=different A124=same", "", "Officers"},
@@ -533,7 +535,8 @@ const struct command commands[] = {
 	 2, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
-		{"note", KEY_NOTE, "TEXT", 0, "Why, 500 bytes at most", 0},
+		{"note", KEY_NOTE, "TEXT", 0, "Why, 500 characters at most", 0},
+		{"revision", KEY_REVISION, "N", 0, "Refuse the finding if the case no longer has this revision, as shown with the case", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_cases_review, NULL, "cases review CASE same --note=fingerprints", "", "Officers"},

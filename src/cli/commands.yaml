@@ -269,7 +269,11 @@ options:
     help: Claim a decided case to see its pictures, as a senior
   note:
     value: TEXT
-    help: Why, 500 bytes at most
+    help: Why, 500 characters at most
+  revision:
+    value: N
+    max: 1000000000
+    help: Refuse the finding if the case no longer has this revision, as shown with the case
   operation:
     value: NAME
     field: operations
@@ -1286,7 +1290,7 @@ commands:
     usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
     summary: "Decide a case that was claimed: same, different or undecided"
     run: run_cases_decide
-    options: [officer, rank, note, request-id]
+    options: [officer, rank, note, revision, request-id]
     examples:
       - cases decide CASE different
       - cases decide CASE A123=different A124=same
@@ -1302,12 +1306,15 @@ commands:
     usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
     summary: Confirm or reverse a decision, as a senior or as its officer
     run: run_cases_review
-    options: [officer, rank, note, request-id]
+    options: [officer, rank, note, revision, request-id]
     examples: cases review CASE same --note=fingerprints
     manual: >-
       Replaces the finding of a decided case, and needs `--note`. Look-alikes, the standing referral and the error rates
       follow the new finding. If the purpose has `own_reviews`, an officer may change a finding that they gave alone,
       except `attack`. The finding `undecided` withdraws it.
+
+      State the `--revision` that you have seen. Without it, the review also replaces a finding that another senior has
+      given since.
 
   cases wait:
     usage: CASE

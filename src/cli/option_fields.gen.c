@@ -79,6 +79,7 @@ const struct option_field option_fields[] = {
 	{"take-over", OPTION_KIND_OF(take_over), offsetof(struct options, take_over), ~0u},
 	{"review", OPTION_KIND_OF(review), offsetof(struct options, review), ~0u},
 	{"note", OPTION_KIND_OF(note), offsetof(struct options, note), ~0u},
+	{"revision", OPTION_KIND_OF(revision), offsetof(struct options, revision), 1000000000},
 	{"operation", OPTION_KIND_OF(operations), offsetof(struct options, operations), ~0u},
 	{"outcome", OPTION_KIND_OF(outcomes), offsetof(struct options, outcomes), ~0u},
 	{"endpoint", OPTION_KIND_OF(endpoint), offsetof(struct options, endpoint), ~0u},

@@ -378,6 +378,9 @@ class ClusterTest(Replicated):
         nodes = self.bring_up(2)
         opened = [nodes[i % 2].lane.verify("visitor-%d" % i, self.template("ada"), purpose="referred").case_id for i in range(20)]
         self.in_step()
+        desks = [Officer(node.office, "", 0, "officers") for node in nodes]
+        peeks = [desk.ask("ListCases", queue=True, peek=True) for desk in desks]
+        self.assertEqual([(peek.waiting, peek.page_mark, bool(peek.arrival_mark)) for peek in peeks], 2 * [(20, peeks[0].page_mark, True)])
 
         def work(number):
             officer = Officer(nodes[number % 2].office, "officer %d" % number, 0, "officers")

@@ -236,6 +236,74 @@ class Verdicts(Served):
         last = Officer(self.office, "Director", 9).ask("ReviewCase", case, finding=DIFFERENT, **because).reviewed
         self.assertEqual((self.is_referred(), [one.officer for one in last.opinions]), (True, ["Chan", "Lee", "Director"]))
 
+    def test_a_review_of_a_case_that_has_changed(self):
+        case, director = self.refer(), Officer(self.office, "Director", 5)
+        undecided = self.chan.get(case).revision
+        self.chan.settle(case, DIFFERENT)
+        seen, also_seen = (senior.ask("ClaimCase", case, review=True).claimed.revision for senior in (self.senior, director))
+        self.refused(REFUSED, "CASE_CHANGED", "", self.senior.ask, "ReviewCase", case, finding=SAME, note="n", revision=undecided)
+        self.senior.ask("ReviewCase", case, finding=cases.CASE_FINDING_ATTACK, note="mask", revision=seen)
+        self.restart()
+        late = ("cases", "review", case, "same", "--note=live", "--officer=Director")
+        self.assertIn("CASE_CHANGED", self.cli(*late, "--rank=5", "--json", "--revision=%d" % also_seen, status=4))
+        self.assertTrue(self.is_referred())
+        self.assertRegex(self.cli(*late, "--rank=9", "--revision=%d" % (seen + 1)), r"revision +%d\n" % (seen + 2))
+
+    def test_a_note_is_limited_in_characters(self):
+        case, note = self.refer(), "\U00020bb7" * 500
+        self.chan.ask("ClaimCase", case)
+        self.refused(INVALID, "INVALID_ARGUMENT", "note", self.chan.ask, "DecideCase", case, finding=SAME, note=note + "n")
+        self.assertEqual(self.chan.ask("DecideCase", case, finding=SAME, note=note).decided.note, note)
+        self.refused(INVALID, "FIELD_MISSING", "note", self.senior.ask, "ReviewCase", case, finding=SAME)
+        for rank in range(4, 19):
+            Officer(self.office, "senior %d" % rank, rank).ask("ReviewCase", case, finding=SAME, note=note)
+        self.dump_and_load()
+        self.assertIn(note, self.cli("cases", "show", case))
+
+    def test_a_peek_shows_changes_and_leaves_no_entry(self):
+        def changed(**filters):
+            peek = self.chan.ask("ListCases", queue=True, peek=True, page_size=2, **filters)
+            self.assertEqual((list(peek.cases), peek.HasField("receipt")), ([], False))
+            before, marks[:] = marks[:], (peek.page_mark, peek.arrival_mark)
+            return [one != other for one, other in zip(before, marks)]
+        marks = [0, 0]
+        self.assertEqual(changed(), [False, False])
+        case = self.refer()
+        self.assertEqual([changed(), changed()], [[True, True], [False, False]])
+        self.chan.ask("ClaimCase", case)
+        self.assertEqual(changed(), [True, False])
+        self.chan.ask("RenewClaim", case)
+        self.assertEqual(changed(), [False, False])
+        self.erase("fay")
+        self.assertEqual((changed()[0], marks[0]), (True, 0))
+        self.strangers_come(2, "urgent")
+        changed()
+        self.strangers_come(1, lane=self.pier)
+        self.assertEqual([changed(sites=["hall"]), changed()], [[False, False], [False, True]])
+        self.assertEqual(self.entries("ListCases"), [])
+        self.refused(INVALID, "INVALID_ARGUMENT", "peek", self.chan.ask, "ListCases", peek=True)
+
+    def test_the_latest_findings(self):
+        def latest(**filters):
+            found, token = [], ""
+            while True:
+                page = self.chan.ask("ListCases", latest_findings=True, page_size=2, page_token=token, **filters)
+                found, token = found + [one.case_id for one in page.cases], page.next_page_token
+                if not token:
+                    return found
+        erased, first, second, _ = self.refer(), *self.strangers_come(3)
+        pier, = self.strangers_come(1, lane=self.pier)
+        for case in (pier, second, erased, first):
+            self.chan.settle(case, UNDECIDED)
+        self.assertEqual(latest(), [first, erased, second, pier])
+        self.senior.ask("ReviewCase", second, finding=UNDECIDED, note="again")
+        self.erase("fay")
+        self.assertEqual(latest(), [second, first, pier])
+        self.write("policy.yaml", self.policy.replace("keep: 1h", "keep: 9d"))
+        self.restart()
+        self.assertEqual([latest(), latest(sites=["pier"])], [[second, first, pier], [pier]])
+        self.refused(INVALID, "INVALID_ARGUMENT", "latest_findings", self.chan.ask, "ListCases", latest_findings=True, queue=True)
+
     def queue(self, **filters):
         found, token = [], ""
         while True:

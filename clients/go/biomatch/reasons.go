@@ -221,8 +221,8 @@ const (
 	// ReasonCaseSameOfficer (FAILED_PRECONDITION): this officer has given a finding in the case; it needs another
 	// officer.
 	ReasonCaseSameOfficer Reason = "CASE_SAME_OFFICER"
-	// ReasonCaseChanged (FAILED_PRECONDITION): another capture has joined the case; claim it again, and look at its
-	// pictures.
+	// ReasonCaseChanged (FAILED_PRECONDITION): a further capture or finding has changed the case; claim it again, and
+	// look at it.
 	ReasonCaseChanged Reason = "CASE_CHANGED"
 	// ReasonCaseNotDecided (FAILED_PRECONDITION): only a decided case can be reviewed.
 	ReasonCaseNotDecided Reason = "CASE_NOT_DECIDED"

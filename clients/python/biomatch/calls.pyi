@@ -42,6 +42,8 @@ class Calls:
         sites: _t.Iterable[str] | None = ...,
         opened_for: _t.Iterable[str] | None = ...,
         subject_id: str | None = ...,
+        peek: bool | None = ...,
+        latest_findings: bool | None = ...,
         session: str | None = ...,
     ) -> _case_service.ListCasesResponse:
         """Lists cases."""
@@ -162,6 +164,7 @@ class Calls:
         finding: _case_service.CaseFinding | _types.CaseFindingName | None = ...,
         note: str | None = ...,
         candidates: _t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None = ...,
+        revision: int | None = ...,
         session: str | None = ...,
     ) -> _case_service.ReviewCaseResponse:
         """Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral
@@ -1241,6 +1244,8 @@ class AsyncCalls:
         sites: _t.Iterable[str] | None = ...,
         opened_for: _t.Iterable[str] | None = ...,
         subject_id: str | None = ...,
+        peek: bool | None = ...,
+        latest_findings: bool | None = ...,
         session: str | None = ...,
     ) -> _case_service.ListCasesResponse:
         """Lists cases."""
@@ -1361,6 +1366,7 @@ class AsyncCalls:
         finding: _case_service.CaseFinding | _types.CaseFindingName | None = ...,
         note: str | None = ...,
         candidates: _t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None = ...,
+        revision: int | None = ...,
         session: str | None = ...,
     ) -> _case_service.ReviewCaseResponse:
         """Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral

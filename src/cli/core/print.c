@@ -178,7 +178,7 @@ void print_lines(const char *text, FILE *out)
 
 void print_fact(const char *name, const char *format, ...)
 {
-	char text[512], clean[512];
+	char text[2048], clean[2048]; /* an officer's note has up to 2,000 bytes */
 	va_list args;
 
 	va_start(args, format);

@@ -301,6 +301,8 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	cases_print_time("decide by", found->decide_by);
 	if (found->min_rank)
 		print_fact("least rank", "%u", found->min_rank);
+	if (found->revision)
+		print_fact("revision", "%u", found->revision);
 	cases_print_attempt(found);
 	if (!found->decided_at && !found->closed_at)
 		cases_print_question(found);
@@ -502,6 +504,7 @@ int run_cases_decide(struct cli *cli)
 	int result = cases_read_findings(cli, &findings);
 
 	request.rank = cli->options.rank;
+	request.revision = cli->options.revision;
 	request.finding = findings.finding;
 	request.candidates = findings.list;
 	request.n_candidates = findings.n;
@@ -522,6 +525,7 @@ int run_cases_review(struct cli *cli)
 	int result = cases_read_findings(cli, &findings);
 
 	request.rank = cli->options.rank;
+	request.revision = cli->options.revision;
 	request.finding = findings.finding;
 	request.candidates = findings.list;
 	request.n_candidates = findings.n;

@@ -10,7 +10,9 @@
 struct case_place {
 	int64_t ms;
 	char id[CASE_ID_LEN + 1];
-	int64_t value, until_ms; /* the caller's; they do not affect the order */
+	/* The rest is the caller's, and does not affect the order. */
+	int64_t value, until_ms;
+	uint64_t mark;
 };
 
 struct case_line {

@@ -1,4 +1,4 @@
-/* ListCases: the queue, a person's cases, or all that are stored. */
+/* ListCases: the queue, the latest findings, a person's cases, or all that are stored. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -11,8 +11,11 @@
 #define PAGE_MAX     1000
 /* Cases that one call looks at. */
 #define LOOKED_AT_MAX 10000
-/* A token is the last case's id. In the queue, its due time comes before that. */
-#define QUEUE_TOKEN_LEN (CASE_TIME_LEN + CASE_ID_LEN)
+/* A token is the last case's id. If the list is ordered by a time, that time comes first. */
+#define TIMED_TOKEN_LEN (CASE_TIME_LEN + CASE_ID_LEN)
+/* A place after all findings, with a time and an id that fit into a token. */
+#define LIST_AFTER_FINDINGS                                                                        \
+	((struct case_place){.ms = INT64_C(0xffffffffffff), .id = "ffffffffffff-ffffffffffffffff"})
 
 /* The state of a call. */
 struct case_list {
@@ -23,11 +26,17 @@ struct case_list {
 	char token[sizeof(uint64_t) * 2 + CASE_ID_LEN + 1];
 };
 
+static bool list_cases_is_timed(const Biomatch__V1__ListCasesRequest *request)
+{
+	return request->queue || request->latest_findings;
+}
+
 static int list_cases_prepare(struct service_call *call)
 {
 	const Biomatch__V1__ListCasesRequest *request = (const void *)call->request.message;
 	struct case_list *list = call->state;
-	const int error = case_prepare_list(call, request->queue ? QUEUE_TOKEN_LEN : CASE_ID_LEN);
+	const bool is_timed = list_cases_is_timed(request);
+	const int error = case_prepare_list(call, is_timed ? TIMED_TOKEN_LEN : CASE_ID_LEN);
 
 	if (error)
 		return error;
@@ -35,10 +44,17 @@ static int list_cases_prepare(struct service_call *call)
 		return call_failf(call, BM_EINVAL, "page_size", "at most %d", PAGE_MAX);
 	if (request->queue && *request->subject_id)
 		return call_fail(call, BM_EINVAL, "queue", "leave it out with subject_id");
+	if (request->peek && !request->queue)
+		return call_fail(call, BM_EINVAL, "peek", "it needs queue");
+	if (request->latest_findings && (request->queue || *request->subject_id))
+		return call_fail(call, BM_EINVAL, "latest_findings",
+				 "leave it out with queue or subject_id");
+	if (request->latest_findings)
+		list->place = LIST_AFTER_FINDINGS;
 	if (*request->page_token) {
 		list->place.ms = case_id_ms(request->page_token);
 		snprintf(list->place.id, sizeof(list->place.id), "%s",
-			 request->page_token + (request->queue ? CASE_TIME_LEN : 0));
+			 request->page_token + (is_timed ? CASE_TIME_LEN : 0));
 	}
 	list->request = request;
 	list->filter = (struct queue_filter){.purpose = call->purpose,
@@ -71,6 +87,7 @@ static bool list_cases_wants(const void *ctx, const Biomatch__V1__Case *message)
 
 	return (!list->request->state || message->state == list->request->state) &&
 	       (!list->request->queue || case_is_queued(message, clock_wall_ms())) &&
+	       (!list->request->latest_findings || latest_ms_of(message) == list->place.ms) &&
 	       (*list->request->subject_id || list_cases_is_referral(message)) &&
 	       queue_admits(&list->filter, message);
 }
@@ -92,6 +109,8 @@ static bool list_cases_next(struct service_call *call, struct db_txn *txn, struc
 
 	if (call->request.subject)
 		return case_next_naming(txn, list->owner, sets, list->place.id);
+	if (list->request->latest_findings)
+		return latest_before(queue_latest(queue), &list->place);
 	if (!list->request->queue)
 		return case_next(txn, sets, list->place.id, &is_held);
 	while (queue_next(queue, &list->filter, &list->place)) {
@@ -101,11 +120,18 @@ static bool list_cases_next(struct service_call *call, struct db_txn *txn, struc
 	return false;
 }
 
+static char *list_cases_token(struct case_list *list)
+{
+	snprintf(list->token, sizeof(list->token), "%0*" PRIx64 "%s", CASE_TIME_LEN,
+		 (uint64_t)list->place.ms, list->place.id);
+	return list_cases_is_timed(list->request) ? list->token : list->place.id;
+}
+
 static int list_cases_fill(struct service_call *call, struct db_txn *txn,
 			   Biomatch__V1__ListCasesResponse *out)
 {
 	struct case_list *list = call->state;
-	const size_t max = list->request->page_size ? list->request->page_size : PAGE_DEFAULT;
+	const size_t max = list->request->page_size ?: PAGE_DEFAULT;
 	int error = 0;
 
 	out->cases = call_alloc(call, max * sizeof(*out->cases));
@@ -119,10 +145,25 @@ static int list_cases_fill(struct service_call *call, struct db_txn *txn,
 		if (!error && out->cases[out->n_cases])
 			error = case_present(call, txn, out->cases[out->n_cases++]);
 	}
-	snprintf(list->token, sizeof(list->token), "%0*" PRIx64 "%s", CASE_TIME_LEN,
-		 (uint64_t)list->place.ms, list->place.id);
-	out->next_page_token = list->request->queue ? list->token : list->place.id;
+	out->next_page_token = list_cases_token(list);
 	return error;
+}
+
+/* It reads no case, so that every desk can ask every second. */
+static int list_cases_peek(struct service_call *call, struct db_txn *txn,
+			   Biomatch__V1__ListCasesResponse *out)
+{
+	struct case_list *list = call->state;
+	const size_t max = list->request->page_size ?: PAGE_DEFAULT;
+	const int64_t now_ms = clock_wall_ms();
+
+	for (size_t n = 0; n < max && list_cases_next(call, txn, list); n++) {
+		const uint64_t marks[] = {out->page_mark, list->place.mark,
+					  list->place.value > now_ms};
+
+		out->page_mark = bytes_checksum(marks, sizeof(marks));
+	}
+	return txn->error;
 }
 
 static int list_cases_queued(struct service_call *call, Biomatch__V1__ListCasesResponse *out)
@@ -133,9 +174,33 @@ static int list_cases_queued(struct service_call *call, Biomatch__V1__ListCasesR
 
 	if (error)
 		return error;
-	error = list_cases_fill(call, &txn, out);
+	error = list->request->peek ? list_cases_peek(call, &txn, out)
+				    : list_cases_fill(call, &txn, out);
 	db_abort(&txn);
-	return error ? error : queue_describe(call, &list->filter, out);
+	if (!error)
+		error = queue_describe(call, &list->filter, out);
+	/* A list is the same at every node. */
+	if (!list->request->peek)
+		out->arrival_mark = 0;
+	return error;
+}
+
+static int list_cases_latest(struct service_call *call, Biomatch__V1__ListCasesResponse *out)
+{
+	struct db_txn txn;
+	bool is_filled;
+	int error = queue_begin(call->service, &txn);
+
+	if (error)
+		return error;
+	error = latest_fill(queue_latest(call->service->case_queue), call->service, &txn,
+			    LOOKED_AT_MAX, &is_filled);
+	if (!error && is_filled)
+		error = list_cases_fill(call, &txn, out);
+	else
+		out->next_page_token = list_cases_token(call->state);
+	db_abort(&txn);
+	return error;
 }
 
 static int list_cases_stored(struct service_call *call, Biomatch__V1__ListCasesResponse *out)
@@ -190,7 +255,13 @@ static int list_cases(struct service_call *call, struct outcome *outcome)
 
 	if (error)
 		return error;
-	error = list->request->queue ? list_cases_queued(call, out) : list_cases_stored(call, out);
+	if (list->request->queue)
+		error = list_cases_queued(call, out);
+	else if (list->request->latest_findings)
+		error = list_cases_latest(call, out);
+	else
+		error = list_cases_stored(call, out);
+	outcome->is_unlogged = list->request->peek;
 	out->senior_rank = call->purpose->senior_rank;
 	outcome->response = &out->base;
 	outcome->listed = out->n_cases;

@@ -65,6 +65,9 @@ static int claim_case_for_review(struct service_call *call, struct db_txn *txn,
 
 	if (error)
 		return error;
+	/* An early release stored no revision, and a review that states 0 is not checked. */
+	if (!message->revision)
+		message->revision = 1;
 	message->reviewer = case_new_opinion(call);
 	return message->reviewer ? case_store(call, txn, message) : BM_ENOMEM;
 }

@@ -2,8 +2,22 @@
 
 #include "casework.h"
 
-#define OPINION_NOTE_MAX 500
-#define OPINIONS_MAX     16
+#define OPINION_NOTE_CHARACTERS 500
+#define OPINIONS_MAX            16
+
+/* The text of a request is valid UTF-8, in which only a character's first byte is not 10xxxxxx. */
+static int opinion_check_note(struct service_call *call, const struct opinion_request *request)
+{
+	size_t n = 0;
+
+	for (const char *at = request->note; *at; at++)
+		n += ((unsigned char)*at & 0xc0) != 0x80;
+	if (n > OPINION_NOTE_CHARACTERS)
+		return call_failf(call, BM_EINVAL, "note",
+				  "it has %zu characters; shorten it to %d", n,
+				  OPINION_NOTE_CHARACTERS);
+	return request->is_review && !n ? call_fail(call, BM_EMISSING, "note", NULL) : 0;
+}
 
 int opinion_prepare(struct service_call *call, const struct opinion_request *request)
 {
@@ -18,7 +32,7 @@ int opinion_prepare(struct service_call *call, const struct opinion_request *req
 				 "the finding is SAME, DIFFERENT or UNDECIDED; with nobody on file "
 				 "ENROL, TURNED_AWAY or UNDECIDED; at a gate also ATTACK; "
 				 "if the case offers it, NEW_DOCUMENT or FILE_WRONG");
-	error = call_check_text(call, "note", request->note, request->is_review, OPINION_NOTE_MAX);
+	error = opinion_check_note(call, request);
 	if (!error && *request->note)
 		call->request.input = bytes_of_text(request->note);
 	return error;

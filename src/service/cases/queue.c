@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "prospect.h"
@@ -26,6 +27,7 @@ struct queue_part {
 	struct queue_part *next;
 	struct queue_traits traits;
 	struct case_line line;
+	uint64_t arrival; /* the queue's `newest` when a case last entered the line */
 };
 
 struct case_queue {
@@ -39,6 +41,8 @@ struct case_queue {
 	struct queue_part *parts;
 	struct case_line claims; /* by their end; a place's value is a queue_desk */
 	struct case_line gates;  /* by their erasure; a place's value is the gate's queue_desk */
+
+	struct latest latest; /* it has its own lock */
 };
 
 struct case_queue *queue_new(void)
@@ -47,7 +51,8 @@ struct case_queue *queue_new(void)
 
 	if (queue)
 		*queue = (struct case_queue){.reading = PTHREAD_MUTEX_INITIALIZER,
-					     .lock = PTHREAD_MUTEX_INITIALIZER};
+					     .lock = PTHREAD_MUTEX_INITIALIZER,
+					     .latest = LATEST_INIT};
 	return queue;
 }
 
@@ -78,11 +83,17 @@ void queue_free(struct case_queue *queue)
 	for (struct queue_part *part = queue->parts; part; part = part->next)
 		case_line_deinit(&part->line);
 	queue_trim(queue, INT64_MAX);
+	latest_deinit(&queue->latest);
 	case_line_deinit(&queue->gates);
 	case_line_deinit(&queue->claims);
 	pthread_mutex_destroy(&queue->reading);
 	pthread_mutex_destroy(&queue->lock);
 	free(queue);
+}
+
+struct latest *queue_latest(struct case_queue *queue)
+{
+	return &queue->latest;
 }
 
 static int64_t queue_desk(const char *endpoint)
@@ -166,6 +177,16 @@ static void case_queue_remove(struct case_queue *queue, const struct case_place 
 	}
 }
 
+/* Returns a checksum of what a list shows of a case. The renewal of a claim does not change it. */
+static uint64_t queue_mark(const Biomatch__V1__Case *message)
+{
+	const uint64_t shown[] = {bytes_checksum(message->case_id, strlen(message->case_id)),
+				  bytes_checksum(message->officer, strlen(message->officer)),
+				  message->revision, message->joined, message->n_opinions};
+
+	return bytes_checksum(shown, sizeof(shown));
+}
+
 /* Under the lock. The case may have had a place at any time that urgency_of returns for it. */
 static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *message,
 			    struct urgency urgency)
@@ -174,7 +195,8 @@ static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *
 				     case_ms(message->decide_by), case_id_ms(message->case_id)};
 	struct queue_part *part = urgency.due_ms ? queue_part_of(queue, message) : NULL;
 	struct case_place place = {.value = case_ms(message->claimed_until),
-				   .until_ms = urgency.until_ms};
+				   .until_ms = urgency.until_ms,
+				   .mark = queue_mark(message)};
 	int error;
 
 	snprintf(place.id, sizeof(place.id), "%s", message->case_id);
@@ -185,6 +207,8 @@ static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *
 	if (!urgency.due_ms)
 		return 0;
 	place.ms = urgency.due_ms;
+	if (part && !case_line_find(&part->line, &place))
+		part->arrival = queue->newest;
 	error = part ? case_line_put(&part->line, &place) : BM_ENOMEM;
 	if (error || case_state_for_officer(message) != CASE_STATE(CLAIMED))
 		return error;
@@ -229,7 +253,8 @@ static int queue_note(const struct queue_reading *reading, const char *id)
 	if (!error)
 		error = case_queue_place(queue, message,
 					 urgency_of(reading->policy, message, reading->now_ms))
-				?: queue_place_at_gate(queue, reading->policy, id, message);
+				?: queue_place_at_gate(queue, reading->policy, id, message)
+				?: latest_note(&queue->latest, message);
 	else if (error == BM_ECASE || error == BM_ECORRUPT)
 		error = queue_place_at_gate(queue, reading->policy, id, NULL);
 	pthread_mutex_unlock(&queue->lock);
@@ -262,6 +287,7 @@ static int queue_read_all(const struct queue_reading *reading)
 	bool is_held;
 	int error = 0;
 
+	latest_refill(&reading->service->case_queue->latest);
 	while (!error && case_next(reading->txn, CASES_WAITING, id, &is_held))
 		error = queue_note(reading, id);
 	for (size_t i = 0; !error && i < n; i++) {
@@ -438,8 +464,10 @@ static int queue_describe_part(struct service_call *call, const struct queue_fil
 
 	if (!n || !policy_has_gallery(filter->purpose, part->traits.gallery))
 		return 0;
-	if (queue_fits(filter, &part->traits))
+	if (queue_fits(filter, &part->traits)) {
 		out->waiting += (uint32_t)n;
+		out->arrival_mark = MAX(out->arrival_mark, part->arrival);
+	}
 	error = queue_add_name(call, part->traits.site, out->sites, &out->n_sites);
 	return error ? error
 		     : queue_add_name(call, part->traits.purpose, out->opened_for,

@@ -5,12 +5,14 @@
  * it is stored. It only says where to look. A case may be erased, or changed by a transaction that
  * is under way, so the caller reads each case that it gets. Any thread may call.
  *
- * It also knows each gate's cases whose verdict could still open it, decided or not.
+ * It also knows each gate's cases whose verdict could still open it, decided or not, and keeps the
+ * latest findings up to date.
  */
 #ifndef SERVICE_CASES_QUEUE_H
 #define SERVICE_CASES_QUEUE_H
 
 #include "case_line.h"
+#include "latest.h"
 
 /* The most sites, purposes or cases that a request may list. */
 #define QUEUE_FILTER_MAX 64
@@ -44,7 +46,9 @@ bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
 bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place);
 /* The same among the cases whose verdict could open this endpoint's gate, except office work. */
 bool queue_next_at_gate(struct case_queue *queue, const char *endpoint, struct case_place *place);
-/* Sets waiting, sites and opened_for. */
+/* Returns the index of the latest findings, which lives as long as the queue. */
+struct latest *queue_latest(struct case_queue *queue);
+/* Sets waiting, sites, opened_for and arrival_mark. */
 int queue_describe(struct service_call *call, const struct queue_filter *filter,
 		   Biomatch__V1__ListCasesResponse *out) BM_MUST_CHECK;
 

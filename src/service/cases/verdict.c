@@ -112,6 +112,7 @@ static int verdict_reach(struct service_call *call, struct db_txn *txn,
 	case_set_officer(message, opinion);
 	message->finding = opinion->finding;
 	message->note = opinion->note;
+	message->revision++;
 	if (!message->decided_at)
 		message->decided_at = opinion->given_at;
 	error = pairs_learn(call, txn, message, opinion)
@@ -294,6 +295,17 @@ static int review_case_enrolment(struct service_call *call, struct db_txn *txn,
 						    : keep_ms);
 }
 
+/* The change comes first: the other review may also have raised the rank that this one needs. */
+static int review_case_check(struct service_call *call, struct db_txn *txn,
+			     const Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__ReviewCaseRequest *request = (const void *)call->request.message;
+
+	if (message->decided_at && request->revision && request->revision != message->revision)
+		return BM_ECASECHANGED;
+	return case_check_review(call, txn, message);
+}
+
 static int review_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	Biomatch__V1__ReviewCaseResponse *out =
@@ -302,7 +314,7 @@ static int review_case(struct service_call *call, struct db_txn *txn, struct out
 	int error = out ? case_find_in(call, txn, &out->reviewed) : BM_ENOMEM;
 
 	if (!error)
-		error = case_check_review(call, txn, out->reviewed);
+		error = review_case_check(call, txn, out->reviewed);
 	if (!error)
 		error = opinion_recall(call, out->reviewed);
 	if (!error)

@@ -1251,7 +1251,7 @@ type Case struct {
 	// The `number` of the latest capture that has a face, or else of the latest capture. Show it first: the
 	// verdict is about this person. 0 without `captures`.
 	LatestFace uint32 `protobuf:"varint,48,opt,name=latest_face,json=latestFace,proto3" json:"latest_face,omitempty"`
-	// It rises whenever there is something new to see, which at a gate is with every capture.
+	// It rises whenever there is something new to see: with every capture at a gate, the verdict and each review.
 	Revision uint32 `protobuf:"varint,49,opt,name=revision,proto3" json:"revision,omitempty"`
 	// True while nobody has asked for an officer: the traveller has had fewer than three poor pictures or
 	// NO_MATCH, and may try again. Such a case is not in the queue, and is erased soon.
@@ -1899,6 +1899,12 @@ type ListCasesRequest struct {
 	OpenedFor []string `protobuf:"bytes,8,rep,name=opened_for,json=openedFor,proto3" json:"opened_for,omitempty"`
 	// Only cases that name this person, as subject or as candidate. Needs `gallery`.
 	SubjectId string `protobuf:"bytes,9,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
+	// With `queue`: return no cases, but `page_mark` and `arrival_mark`. Such a call is about nobody, and leaves no
+	// audit entry. A desk can peek every second, and list the page again only if it has changed.
+	Peek bool `protobuf:"varint,10,opt,name=peek,proto3" json:"peek,omitempty"`
+	// True for the 10,000 cases that were decided or reviewed last, the latest first. Not with `queue` or
+	// `subject_id`. After a start of the daemon, the first pages may be empty.
+	LatestFindings bool `protobuf:"varint,11,opt,name=latest_findings,json=latestFindings,proto3" json:"latest_findings,omitempty"`
 	// From FinishSignIn, if the officer has signed in with the provider.
 	Session       string `protobuf:"bytes,14,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1998,6 +2004,20 @@ func (x *ListCasesRequest) GetSubjectId() string {
 	return ""
 }
 
+func (x *ListCasesRequest) GetPeek() bool {
+	if x != nil {
+		return x.Peek
+	}
+	return false
+}
+
+func (x *ListCasesRequest) GetLatestFindings() bool {
+	if x != nil {
+		return x.LatestFindings
+	}
+	return false
+}
+
 func (x *ListCasesRequest) GetSession() string {
 	if x != nil {
 		return x.Session
@@ -2008,7 +2028,7 @@ func (x *ListCasesRequest) GetSession() string {
 // A page of cases.
 type ListCasesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Without `queue`, those that will be erased first come first.
+	// Without `queue` or `latest_findings`, those that will be erased first come first.
 	Cases []*Case `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`
 	// Empty after the last page. A page may be empty and not be the last.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
@@ -2023,6 +2043,11 @@ type ListCasesResponse struct {
 	OpenedFor []string `protobuf:"bytes,6,rep,name=opened_for,json=openedFor,proto3" json:"opened_for,omitempty"`
 	// The `senior_rank` of the caller's purpose; 0 if it has none.
 	SeniorRank uint32 `protobuf:"varint,7,opt,name=senior_rank,json=seniorRank,proto3" json:"senior_rank,omitempty"`
+	// With `peek`: it changes if a case of this page comes, goes, changes or is claimed. Only compare it.
+	PageMark uint64 `protobuf:"varint,8,opt,name=page_mark,json=pageMark,proto3" json:"page_mark,omitempty"`
+	// With `peek`: it changes if a case that fits gallery, sites and purposes enters the queue. Only compare it, since
+	// each node has its own.
+	ArrivalMark uint64 `protobuf:"varint,9,opt,name=arrival_mark,json=arrivalMark,proto3" json:"arrival_mark,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2104,6 +2129,20 @@ func (x *ListCasesResponse) GetOpenedFor() []string {
 func (x *ListCasesResponse) GetSeniorRank() uint32 {
 	if x != nil {
 		return x.SeniorRank
+	}
+	return 0
+}
+
+func (x *ListCasesResponse) GetPageMark() uint64 {
+	if x != nil {
+		return x.PageMark
+	}
+	return 0
+}
+
+func (x *ListCasesResponse) GetArrivalMark() uint64 {
+	if x != nil {
+		return x.ArrivalMark
 	}
 	return 0
 }
@@ -3248,7 +3287,7 @@ type DecideCaseRequest struct {
 	// One of the case's `findings`. Of a duplicate, it is about the first candidate alone, and the others
 	// stay UNDECIDED. Leave it unset with `candidates`.
 	Finding CaseFinding `protobuf:"varint,6,opt,name=finding,proto3,enum=biomatch.v1.CaseFinding" json:"finding,omitempty"`
-	// Why, 500 bytes at most.
+	// Why, 500 characters (Unicode code points) at most.
 	Note string `protobuf:"bytes,7,opt,name=note,proto3" json:"note,omitempty"`
 	// Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one
 	// is, else UNDECIDED if one is, else NEW_DOCUMENT if one is, and otherwise DIFFERENT.
@@ -3432,10 +3471,13 @@ type ReviewCaseRequest struct {
 	Rank uint32 `protobuf:"varint,5,opt,name=rank,proto3" json:"rank,omitempty"`
 	// The finding from now on, as in DecideCase.
 	Finding CaseFinding `protobuf:"varint,6,opt,name=finding,proto3,enum=biomatch.v1.CaseFinding" json:"finding,omitempty"`
-	// Why, 1 to 500 bytes.
+	// Why, 1 to 500 characters.
 	Note string `protobuf:"bytes,7,opt,name=note,proto3" json:"note,omitempty"`
 	// As in DecideCase.
 	Candidates []*CandidateFinding `protobuf:"bytes,8,rep,name=candidates,proto3" json:"candidates,omitempty"`
+	// The case's `revision` that the officer has seen. If the case has another one by now, as after another
+	// senior's review, the call fails with CASE_CHANGED. With 0, the review replaces whatever finding the case has.
+	Revision uint32 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
 	// From FinishSignIn, if the officer has signed in with the provider.
 	Session       string `protobuf:"bytes,14,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3526,6 +3568,13 @@ func (x *ReviewCaseRequest) GetCandidates() []*CandidateFinding {
 		return x.Candidates
 	}
 	return nil
+}
+
+func (x *ReviewCaseRequest) GetRevision() uint32 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
 }
 
 func (x *ReviewCaseRequest) GetSession() string {
@@ -4553,7 +4602,7 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\x05write\x18\x03 \x01(\v2\x16.biomatch.v1.CaseWriteR\x05write\x12\x1c\n" +
 	"\trehearsed\x18\x0e \x01(\bR\trehearsed\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\x12)\n" +
-	"\x04next\x18\x14 \x01(\v2\x15.biomatch.v1.NextStepR\x04next\"\xb4\x02\n" +
+	"\x04next\x18\x14 \x01(\v2\x15.biomatch.v1.NextStepR\x04next\"\xf1\x02\n" +
 	"\x10ListCasesRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12,\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x16.biomatch.v1.CaseStateR\x05state\x12\x1b\n" +
@@ -4566,8 +4615,11 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\n" +
 	"opened_for\x18\b \x03(\tR\topenedFor\x12\x1d\n" +
 	"\n" +
-	"subject_id\x18\t \x01(\tR\tsubjectId\x12\x18\n" +
-	"\asession\x18\x0e \x01(\tR\asession\"\x9a\x02\n" +
+	"subject_id\x18\t \x01(\tR\tsubjectId\x12\x12\n" +
+	"\x04peek\x18\n" +
+	" \x01(\bR\x04peek\x12'\n" +
+	"\x0flatest_findings\x18\v \x01(\bR\x0elatestFindings\x12\x18\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"\xda\x02\n" +
 	"\x11ListCasesResponse\x12'\n" +
 	"\x05cases\x18\x01 \x03(\v2\x11.biomatch.v1.CaseR\x05cases\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
@@ -4577,7 +4629,9 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\n" +
 	"opened_for\x18\x06 \x03(\tR\topenedFor\x12\x1f\n" +
 	"\vsenior_rank\x18\a \x01(\rR\n" +
-	"seniorRank\x12.\n" +
+	"seniorRank\x12\x1b\n" +
+	"\tpage_mark\x18\b \x01(\x04R\bpageMark\x12!\n" +
+	"\farrival_mark\x18\t \x01(\x04R\varrivalMark\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"]\n" +
 	"\x0eGetCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x17\n" +
@@ -4688,7 +4742,7 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\asession\x18\x0e \x01(\tR\asession\"q\n" +
 	"\x12DecideCaseResponse\x12+\n" +
 	"\adecided\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\adecided\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xb4\x02\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xd0\x02\n" +
 	"\x11ReviewCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -4700,7 +4754,8 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\x04note\x18\a \x01(\tR\x04note\x12=\n" +
 	"\n" +
 	"candidates\x18\b \x03(\v2\x1d.biomatch.v1.CandidateFindingR\n" +
-	"candidates\x12\x18\n" +
+	"candidates\x12\x1a\n" +
+	"\brevision\x18\t \x01(\rR\brevision\x12\x18\n" +
 	"\asession\x18\x0e \x01(\tR\asession\"\x9e\x01\n" +
 	"\x12ReviewCaseResponse\x12-\n" +
 	"\breviewed\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\breviewed\x12)\n" +

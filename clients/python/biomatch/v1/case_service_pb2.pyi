@@ -604,7 +604,8 @@ class Case(_protobuf.Message):
     """The `number` of the latest capture that has a face, or else of the latest capture. Show it first: the
     verdict is about this person. 0 without `captures`."""
     revision: int
-    """It rises whenever there is something new to see, which at a gate is with every capture."""
+    """It rises whenever there is something new to see: with every capture at a gate, the verdict and each
+    review."""
     retrying: bool
     """True while nobody has asked for an officer: the traveller has had fewer than three poor pictures or
     NO_MATCH, and may try again. Such a case is not in the queue, and is erased soon."""
@@ -779,6 +780,8 @@ class ListCasesRequest(_protobuf.Message):
     SITES_FIELD_NUMBER: _t.ClassVar[int]
     OPENED_FOR_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    PEEK_FIELD_NUMBER: _t.ClassVar[int]
+    LATEST_FINDINGS_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases`. Cases of galleries that it may not use are
@@ -802,6 +805,12 @@ class ListCasesRequest(_protobuf.Message):
         """Only cases that were opened under these purposes, 64 at most; empty for all."""
     subject_id: str
     """Only cases that name this person, as subject or as candidate. Needs `gallery`."""
+    peek: bool
+    """With `queue`: return no cases, but `page_mark` and `arrival_mark`. Such a call is about nobody, and leaves
+    no audit entry. A desk can peek every second, and list the page again only if it has changed."""
+    latest_findings: bool
+    """True for the 10,000 cases that were decided or reviewed last, the latest first. Not with `queue` or
+    `subject_id`. After a start of the daemon, the first pages may be empty."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -816,10 +825,12 @@ class ListCasesRequest(_protobuf.Message):
         sites: _t.Iterable[str] | None = ...,
         opened_for: _t.Iterable[str] | None = ...,
         subject_id: str | None = ...,
+        peek: bool | None = ...,
+        latest_findings: bool | None = ...,
         session: str | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "state", "page_size", "page_token", "queue", "gallery", "sites", "opened_for", "subject_id", "session"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "state", "page_size", "page_token", "queue", "gallery", "sites", "opened_for", "subject_id", "peek", "latest_findings", "session"]) -> None: ...
 
 class ListCasesResponse(_protobuf.Message):
     """A page of cases."""
@@ -830,10 +841,12 @@ class ListCasesResponse(_protobuf.Message):
     SITES_FIELD_NUMBER: _t.ClassVar[int]
     OPENED_FOR_FIELD_NUMBER: _t.ClassVar[int]
     SENIOR_RANK_FIELD_NUMBER: _t.ClassVar[int]
+    PAGE_MARK_FIELD_NUMBER: _t.ClassVar[int]
+    ARRIVAL_MARK_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def cases(self) -> _protobuf.Messages[Case]:
-        """Without `queue`, those that will be erased first come first."""
+        """Without `queue` or `latest_findings`, those that will be erased first come first."""
     next_page_token: str
     """Empty after the last page. A page may be empty and not be the last."""
     @property
@@ -850,6 +863,11 @@ class ListCasesResponse(_protobuf.Message):
         """With `queue`: the purposes under which cases wait, whatever the filters, sorted."""
     senior_rank: int
     """The `senior_rank` of the caller's purpose; 0 if it has none."""
+    page_mark: int
+    """With `peek`: it changes if a case of this page comes, goes, changes or is claimed. Only compare it."""
+    arrival_mark: int
+    """With `peek`: it changes if a case that fits gallery, sites and purposes enters the queue. Only compare it,
+    since each node has its own."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -863,10 +881,12 @@ class ListCasesResponse(_protobuf.Message):
         sites: _t.Iterable[str] | None = ...,
         opened_for: _t.Iterable[str] | None = ...,
         senior_rank: int | None = ...,
+        page_mark: int | None = ...,
+        arrival_mark: int | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["cases", "next_page_token", "ranks", "waiting", "sites", "opened_for", "senior_rank", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["cases", "next_page_token", "ranks", "waiting", "sites", "opened_for", "senior_rank", "page_mark", "arrival_mark", "receipt"]) -> None: ...
 
 class GetCaseRequest(_protobuf.Message):
     """Asks for a case."""
@@ -1319,7 +1339,7 @@ class DecideCaseRequest(_protobuf.Message):
     """One of the case's `findings`. Of a duplicate, it is about the first candidate alone, and the others stay
     UNDECIDED. Leave it unset with `candidates`."""
     note: str
-    """Why, 500 bytes at most."""
+    """Why, 500 characters (Unicode code points) at most."""
     @property
     def candidates(self) -> _protobuf.Messages[CandidateFinding]:
         """Of a duplicate: a finding for every candidate, in any order. The case's finding is then SAME if one is,
@@ -1375,6 +1395,7 @@ class ReviewCaseRequest(_protobuf.Message):
     FINDING_FIELD_NUMBER: _t.ClassVar[int]
     NOTE_FIELD_NUMBER: _t.ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
+    REVISION_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
@@ -1389,10 +1410,14 @@ class ReviewCaseRequest(_protobuf.Message):
     finding: CaseFinding
     """The finding from now on, as in DecideCase."""
     note: str
-    """Why, 1 to 500 bytes."""
+    """Why, 1 to 500 characters."""
     @property
     def candidates(self) -> _protobuf.Messages[CandidateFinding]:
         """As in DecideCase."""
+    revision: int
+    """The case's `revision` that the officer has seen. If the case has another one by now, as after another
+    senior's review, the call fails with CASE_CHANGED. With 0, the review replaces whatever finding the case
+    has."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -1406,10 +1431,11 @@ class ReviewCaseRequest(_protobuf.Message):
         finding: CaseFinding | _types.CaseFindingName | None = ...,
         note: str | None = ...,
         candidates: _t.Iterable[CandidateFinding | _types.CandidateFindingDict] | None = ...,
+        revision: int | None = ...,
         session: str | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "session"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "revision", "session"]) -> None: ...
 
 class ReviewCaseResponse(_protobuf.Message):
     """The review is stored."""

@@ -826,6 +826,8 @@ ListCasesRequestDict = _t.TypedDict("ListCasesRequestDict", {
     "sites": "_t.Iterable[str] | None",
     "opened_for": "_t.Iterable[str] | None",
     "subject_id": "str | None",
+    "peek": "bool | None",
+    "latest_findings": "bool | None",
     "session": "str | None",
 }, total=False)
 
@@ -837,6 +839,8 @@ ListCasesResponseDict = _t.TypedDict("ListCasesResponseDict", {
     "sites": "_t.Iterable[str] | None",
     "opened_for": "_t.Iterable[str] | None",
     "senior_rank": "int | None",
+    "page_mark": "int | None",
+    "arrival_mark": "int | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -976,6 +980,7 @@ ReviewCaseRequestDict = _t.TypedDict("ReviewCaseRequestDict", {
     "finding": "_case_service.CaseFinding | CaseFindingName | None",
     "note": "str | None",
     "candidates": "_t.Iterable[_case_service.CandidateFinding | CandidateFindingDict] | None",
+    "revision": "int | None",
     "session": "str | None",
 }, total=False)
 

@@ -288,8 +288,8 @@ public enum ErrorReason {
    */
   CASE_SAME_OFFICER,
   /**
-   * FAILED_PRECONDITION: another capture has joined the case; claim it again, and look at its
-   * pictures.
+   * FAILED_PRECONDITION: a further capture or finding has changed the case; claim it again, and
+   * look at it.
    */
   CASE_CHANGED,
   /** FAILED_PRECONDITION: only a decided case can be reviewed. */
