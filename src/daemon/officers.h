@@ -7,7 +7,7 @@
 
 #include "net/net.h"
 
-#define OFFICERS_FILES 31
+#define OFFICERS_FILES 34
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];

@@ -48,10 +48,12 @@ async function work() {
   await Promise.all([chan, wong].map((page) => page.waitForSelector('#cases tbody tr:nth-child(3)')));
   tell('list', { rows: await rows(chan), faces: await faces(chan) });
   await picture(chan, 'list');
+  await wong.route(/ListCases/, (route) => route.abort());
   await claim(chan, 2);
   await picture(chan, 'case');
   await press(wong, 'ArrowDown', 'Enter');
   await says(wong, 'notice', 'officer');
+  await wong.unrouteAll();
   await says(wong, 'cases', 'with Chan');
   tell('taken', { notice: await text(wong, '#notice'), offers: await wong.locator('#cases button').count() });
 
@@ -79,16 +81,12 @@ async function work() {
   await choose(chan, 's', 'mole');
   await want('kill');
   await confirm(chan);
-  await says(chan, 'notice', 'send it again');
-  await wong.keyboard.press('r');
-  await says(wong, 'notice', 'does not answer');
+  await says(chan, 'connection', 'send it again');
+  await says(wong, 'connection', 'does not answer');
   await want('restart');
-  for (let notice = 'send it again'; notice.includes('send it again'); notice = await text(chan, '#notice')) {
-    await confirm(chan);
-    await chan.waitForSelector(':is(#notice, #done):not(:empty)');
-  }
   await says(chan, 'done', 'Recorded');
-  await until(wong, () => !document.getElementById('notice').innerText);
+  await until(wong, () => !document.getElementById('connection').innerText);
+  await chan.waitForSelector('body:not(.pending)');
   tell('came back', { done: await text(chan, '#done') });
 
   // The person is deleted, and the case with them, while it is on the officer's table.
@@ -129,6 +127,7 @@ async function phone() {
 async function morph() {
   await want('bring_morph');
   const page = chan;
+  await page.waitForSelector('body:not(.pending)');
   await page.keyboard.press('r');
   await says(page, 'cases', 'morph');
   await page.waitForSelector('.face img');
@@ -158,7 +157,6 @@ const untranslated = (page) => page.$$eval('nav, nav *, main :not(kbd, td, td *,
 // The purpose refuses typed names: officers sign in with the provider, or have a personal certificate.
 async function authenticated() {
   await want('insist');
-  await wong.keyboard.press('r');
   await says(wong, 'notice', 'Sign in again');
   const page = await open('desk', { locale: 'zh-HK' });
   await page.goto(url);
@@ -197,7 +195,6 @@ async function authenticated() {
   await says(page, 'officer-name', 'Wong Siu Ming');
   await page.waitForSelector('#cases *');
   await want('end_sign_in', 'Wong Siu Ming');
-  await page.keyboard.press('r');
   await page.click('[name=logout]');
   await says(page, 'notice', '登入已失效');
 

@@ -84,6 +84,7 @@ async function claims(chans, wongs) {
 // A case comes to a waiting desk. An impostor's further captures change it, and the finding refers the subject.
 async function gate() {
   await want('enrol', 'gwen', 'gwen', 'JPEG2000');
+  await chan.waitForSelector('body:not(.pending)');
   await chan.keyboard.press('n');
   await chan.waitForSelector('#waiting');
   const id = await want('verify', 'gwen', 'nobody');

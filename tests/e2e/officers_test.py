@@ -23,7 +23,7 @@ from google.protobuf.json_format import MessageToDict
 import provider
 from applications import KIOSK, MORPHS, blend
 from casework import FAY, GWEN, NOBODY, SAME, SERVICE, Cases, Officer, awaited, opening
-from harness import BUILD, ROOT, WAIT, needs, own_port, run
+from harness import BUILD, ROOT, WAIT, needs, own_port, run, wait_for
 from messages import admin, audit, cases, common, enrolment, matching, officers
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read, retaken
 
@@ -58,6 +58,16 @@ class OfficersTest(Cases):
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+
+    def kill(self):
+        self.daemon.stop(signal.SIGKILL)
+
+    def restart(self):
+        self.daemon = self.start()
+        self.lane, self.office = (Client(self, self.daemon.port, name) for name in ("lane", "admin"))
+
+    def stored(self, case):
+        return MessageToDict(self.get(case).found)
 
     def home(self, name, certificate=None):
         """A browser's home that trusts the CA, with this certificate."""
@@ -107,13 +117,6 @@ class PageTest(OfficersTest):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/card"), "biomatch://example/test/admin/3", "--officer=Ho Mei Ling", "--rank=4")
         self.home("card", "card")
         provider.start(self, self.provider_port, "https://localhost:%d/" % self.port)
-
-    def kill(self):
-        self.daemon.stop(signal.SIGKILL)
-
-    def restart(self):
-        self.daemon = self.start()
-        self.lane, self.office = (Client(self, self.daemon.port, name) for name in ("lane", "admin"))
 
     def erase(self):
         self.decided, *self.gwens = [self.get(case).found for case in (self.twin, *self.gwens)]
@@ -167,15 +170,16 @@ class PageTest(OfficersTest):
         self.assertEqual(found["typed"]["asked"], "Same person, second identity?")
         self.assertEqual(found["list"]["faces"], 0, "no row shows the face of somebody whom it does not name")
         self.assertTrue(all(scale > 1.2 for scale in found["zoomed"]["scales"]) and len(found["zoomed"]["scales"]) == 2)
-        self.assertEqual((found["decided"]["done"], found["decided"]["pictures"]), ("Recorded: different people. The picture is enrolled.", 0))
-        self.assertEqual(found["came back"]["done"], "Recorded: same person.")
+        self.assertEqual((found["decided"]["done"], found["decided"]["pictures"]),
+                         ("Recorded for twin by Chan: different people. The picture is enrolled.", 0))
+        self.assertRegex(found["came back"]["done"], r"^Recorded for (gil|gwen) by Chan: same person\.$")
         self.assertEqual(found["erased"]["notice"], "This case has been erased. Your decision was not stored.")
         self.assertIn("Some cases need at least 2.", found["ranks"]["told"])
         self.assertEqual((found["phone"]["beyond"], found["phone"]["faces"], len(found["phone"]["rows"])), (0, 0, 1))
         self.assertEqual(found["phone"]["rows"][0][1], LONG + "\nNothing on file to compare with")
         self.assertEqual((found["nobody"]["beyond"], re.sub(r"\s+", " ", found["nobody"]["choices"])),
                          (0, "Enrol at the counter Turned away Print, screen or mask Undecided"))
-        self.assertEqual((found["turned away"]["done"], found["turned away"]["complaints"]), ("Recorded: turned away.", []))
+        self.assertEqual((found["turned away"]["done"], found["turned away"]["complaints"]), ("Recorded for %s by Lam: turned away." % LONG, []))
         self.assertEqual(self.turned_away.finding, cases.CASE_FINDING_TURNED_AWAY)
         self.assertEqual(found["morph"]["row"], "ada and fay\nPhotograph may be a morph of two people")
         self.assertRegex(found["morph"]["facts"], r"Person\s+ada\s+Second person\s+fay")
@@ -192,7 +196,7 @@ class PageTest(OfficersTest):
         self.assertAlmostEqual(live["scale"] / kept["scale"], 2, delta=0.25)
         self.assertRegex(live["caption"] + kept["caption"], r"現場拍攝\s+20\d\d-\d\d-\d\d .*檔案相片：fay\s+20\d\d-")
         self.assertEqual((found["aligned"]["beyond"], found["aligned"]["complaints"]), (0, []))
-        self.assertEqual(found["aligned"]["done"], "已記錄：同一人，另有身分。 請求已取消，未有儲存任何資料。")
+        self.assertEqual(found["aligned"]["done"], "已記錄 陳大文 對 askew 的裁定：同一人，另有身分。 請求已取消，未有儲存任何資料。")
         self.assertEqual(found["card"]["who"], "Ho Mei Ling，职级 4")
         self.assertEqual(found["without rights"]["notice"], "This workplace has no right to work on cases. Ask your administrator.")
         self.assertIn("net::ERR_", found["without certificate"]["error"])
@@ -252,9 +256,6 @@ class TeamTest(OfficersTest):
         if case:
             awaited(self.gates[site], case, wait_ms=1).result()
         return case
-
-    def stored(self, case):
-        return MessageToDict(self.get(case).found)
 
     def read_export(self, name):
         return json.loads(run(BUILD + "/biomatch", "subject", "read-export", self.path(name), self.path("fay.key")).stdout)
@@ -385,6 +386,62 @@ galleries:
         self.other, self.captures = Client(self, self.daemon.port, "other"), itertools.count(1)
         self.assertEqual(self.ask(self.daemon, "gallery", "create", "others", "--purpose=office"), 0)
         self.browse("officers_gates.mjs")
+
+
+@needs("browser", "node", "user-namespaces")
+class AnswersTest(OfficersTest):
+    """Lost answers, faster colleagues, notes and waiting. The script has the assertions."""
+    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin], operations: [cases], officers: stated, galleries: ["*"],
+     pictures_on_file: true, senior_rank: 5, priority: bulk}
+  - {name: registrar, legal_basis: test, classes: [admin], operations: [read, image, hold, update, delete], pictures: files,
+     galleries: [people, residents], officers: authenticated, priority: bulk}
+  - {name: import, legal_basis: test, classes: [lane], operations: [enrol], pictures: files, galleries: [people], keep_image: true, priority: bulk}
+""" + opening("watched", "open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d") + opening(
+        "counter", "open: [duplicate], keep: 30d, keep_image: true, second_officer: [duplicate]")
+
+    def enrol(self, subject, face, purpose="import", **more):
+        return self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose=purpose, gallery="people", subject_id=subject, reference=picture(face), **more), enrolment.EnrolResponse).case_id
+
+    def stop(self, subject):
+        """Returns the case of a traveller who waits at a gate."""
+        self.enrol(subject, FAY)
+        case = self.lane.verify(subject, picture(retaken(GWEN)), purpose="watched").attempt_case_id
+        awaited(self.lane, case, wait_ms=1).result()
+        return case
+
+    def duplicate(self, subject):
+        self.enrol("first", self.ada[0])
+        return self.enrol(subject, self.ada[1], "counter", refuse_duplicates=True)
+
+    def await_opinion(self, case):
+        wait_for(lambda: self.get(case).found.opinions, "the finding to be stored")
+
+    def settle(self, case, finding, name="Lee", rank=5):
+        officer = Officer(self.office, name, rank)
+        officer.ask("ClaimCase", case, take_over=True)
+        officer.ask("DecideCase", case, finding=finding)
+
+    def review(self, case, finding):
+        Officer(self.office, "Lee", 5).ask("ReviewCase", case, finding=finding, note="mask")
+
+    def count_entries(self, method=""):
+        """Counts only what Ho's browser has caused."""
+        page = self.office.call(ADMIN + "ExportAudit", admin.ExportAuditRequest(purpose="office", page_size=1000), admin.ExportAuditResponse)
+        self.assertLess(len(page.entries), 1000)
+        return sum(entry.endpoint.endswith("/admin/5") and entry.operation.endswith(method) and entry.outcome == "DONE"
+                   for entry in map(audit.AuditEntry.FromString, page.entries))
+
+    def allow_holds(self, is_allowed):
+        self.write("policy.yaml", self.policy if is_allowed else self.policy.replace("image, hold,", "image,"))
+        self.assertEqual(self.ask(self.daemon, "reload", "--purpose=office"), 0)
+
+    def test_answers(self):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/Ho"), "biomatch://example/hall/admin/5", "--officer=Ho", "--rank=5")
+        self.home("Ho", "Ho")
+        for command in (["create", "residents", "--pattern=R[0-9]+"], ["ids", "people", "--pattern=[A-Za-z0-9]+"]):
+            self.assertEqual(self.ask(self.daemon, "gallery", *command, "--purpose=office"), 0)
+        self.browse("officers_answers.mjs")
 
 
 class ButtonsTest(OfficersTest):

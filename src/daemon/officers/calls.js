@@ -6,9 +6,12 @@ const PATIENCE_MS = 15000;
 
 /** Why a call failed. Without a reason the service was not reached, or its answer did not arrive. */
 class CallError extends Error {
-  constructor(message = '', reason = '') {
+  constructor(message = '', reason = '', code = '') {
     super(message);
     this.reason = reason;
+    this.code = code;
+    /** True if an earlier try of a write has lost its answer, and this failure says nothing about that try. */
+    this.mayBeRecorded = false;
   }
 }
 
@@ -20,7 +23,7 @@ function binary(base64 = '') {
 
 /** @type {(error: { code: string, message: string, details?: { type: string, debug?: { reason?: string } }[] }) => CallError} */
 const refusalOf = ({ code, message, details }) => new CallError(message || code,
-  details?.find(({ type }) => type === 'google.rpc.ErrorInfo')?.debug?.reason ?? `STATUS_${code}`);
+  details?.find(({ type }) => type === 'google.rpc.ErrorInfo')?.debug?.reason ?? `STATUS_${code}`, code);
 
 /** @type {(error: Error) => Promise<never>} */
 const unanswered = ({ message }) => Promise.reject(new CallError(message));

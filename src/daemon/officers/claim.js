@@ -1,12 +1,14 @@
 // The officer's claim on a case: taken, renewed, and ended by a decision or a release. Then the page gets the event `left`.
 import { ask, desk, reasonOf } from './desk.js';
-import { choose, drawCase, drawTimes, peopleOf, showCapture, showPrevious } from './findings.js';
+import { choose, drawCase, drawTimes, peopleOf, restoreFindings, showCapture, showPrevious } from './findings.js';
 import { interrupt } from './interruption.js';
 import { t } from './language.js';
 import { CLOSED, DECIDED, asCase } from './messages.js';
 import { forgetCaptures } from './pictures.js';
+import { fetchCase, isOwn, opinionsSince, opinionsText, recordedText } from './recorded.js';
 import { $, input, notify, onSubmit, show, thisVisit } from './view.js';
-import { explain, findingText, isDuplicate, passedText, writeResult } from './words.js';
+import { explain, isDuplicate, opinionsOf, passedText, writeResult } from './words.js';
+import { write } from './write.js';
 
 // A desk that fails keeps a traveller waiting for one claim at most.
 const CLAIM_SECONDS = 60;
@@ -16,7 +18,7 @@ const RENEW_MS = 15000, WATCH_MS = 1500;
 const ABSENT_MS = 300000, UNNOTICED_MS = 60000;
 // "Next case" leaves out a case that the officer has released, for a while. The service accepts 64 of them.
 const SKIP_MS = 120000, SKIP_MAX = 64;
-const NOTE_BYTES = 500;
+const NOTE_CHARACTERS = 500;
 
 /** @type {Work | undefined} */
 let current;
@@ -27,8 +29,39 @@ let isClaiming = false;
 /** @type {(error: unknown) => boolean} */
 const isLost = (error) => reasonOf(error).startsWith('CASE_');
 
-/** @type {(caseId: string) => Promise<unknown>} If the call fails, the claim runs out by itself. */
-const release = (caseId) => ask(desk.casework, 'ReleaseCase', { caseId }).catch(() => undefined);
+/** @type {(...texts: (string | undefined)[]) => string} */
+const sentences = (...texts) => texts.filter(Boolean).join(' ');
+
+/**
+ * Resolves at the first answer or loss, since a claim also runs out by itself. A senior's late release would end a colleague's
+ * claim, so a repetition asks first whose the case is.
+ * @type {(caseId: string) => Promise<unknown>}
+ */
+const release = (caseId) => new Promise((resolve) => {
+  write(desk.casework, 'ReleaseCase', { caseId }, async () => {
+    resolve(undefined);
+    const { found = {} } = await ask(desk.casework, 'GetCase', { caseId });
+    return isOwn(found) && !found.decidedAt ? undefined : { released: found };
+  }).then(resolve, resolve);
+});
+
+/** @type {(work: Work) => string} */
+const seenOf = ({ found, people }) => JSON.stringify([found.revision, people]);
+
+/** Counts as the service does, for which a rare Chinese character is one, too. Returns whether the note is within its limit. */
+function countNote() {
+  const count = [...input('note').value.trim()].length, fits = count <= NOTE_CHARACTERS;
+  $('note-count').textContent = t(fits ? '{0} of {1} characters' : 'Too long: {0} of {1} characters', count, NOTE_CHARACTERS);
+  $('note').ariaInvalid = String(!fits);
+  return fits;
+}
+
+/** @type {(work: Work, isSending: boolean) => void} What is on its way cannot be changed. */
+function setSending(work, isSending) {
+  work.isSending = isSending;
+  input('note').readOnly = Boolean(current?.isSending);
+  $('case').ariaBusy = String(Boolean(current?.isSending));
+}
 
 /** @type {(found: Case) => number} */
 const nextRenewal = (found) => performance.now() + (found.write || found.isApplication ? RENEW_MS : WATCH_MS);
@@ -37,9 +70,9 @@ const nextRenewal = (found) => performance.now() + (found.write || found.isAppli
 function open(found, outlooks, patience) {
   const now = performance.now(), isReview = found.state === DECIDED, people = peopleOf(found), isAgain = Boolean(current);
   const findings = isDuplicate(found) && people.length ? people.map(() => undefined) : [undefined];
-  current = { found, outlooks, isReview, people, at: 0, findings, requestId: '', isSending: false, renewAt: nextRenewal(found), releaseAt: now + patience };
-  if (!isReview)
-    sessionStorage.setItem('case', found.caseId);
+  current = { found, outlooks, isReview, people, at: 0, findings, isSending: false, renewAt: nextRenewal(found), releaseAt: now + patience };
+  setSending(current, false);
+  countNote();
   document.title = `● ${t('Cases')}`;
   drawCase(current, isAgain);
 }
@@ -47,7 +80,7 @@ function open(found, outlooks, patience) {
 function forget() {
   current = undefined;
   forgetCaptures();
-  sessionStorage.removeItem('case');
+  sessionStorage.removeItem('draft');
   input('note').value = '';
   document.title = t('Cases');
   show('');
@@ -60,21 +93,33 @@ function leave(problem, done) {
   notify(problem, done);
 }
 
-/** @type {(work: Work, error: unknown) => Promise<void>} Clears the desk of a case that is lost, and says why. */
-async function lose(work, error) {
-  const answer = reasonOf(error) === 'CASE_DECIDED' ? await ask(desk.casework, 'GetCase', { caseId: work.found.caseId }).catch(() => undefined) : undefined;
-  if (work !== current)
-    return;
-  if (answer?.found?.state === CLOSED && answer.found.passedAt) {
-    interrupt();
-    leave('', `${passedText(asCase(answer.found))} ${t('The case is closed, and needs no finding.')} ${unsent()}`.trim());
-  } else if (!work.isUnanswered) {
-    leave(`${explain(error)} ${unsent()}`.trim());
-  }
+/** @type {(work: Work) => string} Returns a warning if the officer had chosen a finding. */
+function unsent({ findings, mayBeRecorded }) {
+  if (mayBeRecorded)
+    return t('It is not known whether your last change was recorded. Look it up before you repeat it.');
+  return findings.some(Boolean) ? t('Your decision was not stored.') : '';
 }
 
-/** Returns a warning if the officer had chosen a finding. */
-const unsent = () => ($('confirm').hidden ? '' : t('Your decision was not stored.'));
+/** @type {(work: Work, found: Case) => string} Says what was recorded since the officer saw the case. That may be their own finding. */
+function newsText(work, found) {
+  const news = opinionsSince(found, work.found);
+  return sentences(recordedText(found, news), news.length && !news.some(isOwn) ? unsent(work) : '');
+}
+
+/** @type {(work: Work, error: unknown) => Promise<void>} Clears the desk of a case that is lost, and says who has recorded what. */
+async function lose(work, error) {
+  const found = reasonOf(error) === 'CASE_UNKNOWN' ? undefined : await fetchCase(work.found.caseId);
+  const news = found && newsText(work, found);
+  if (work !== current)
+    return;
+  interrupt();
+  if (news)
+    leave(sentences(t('This case has changed.'), news));
+  else if (found?.state === CLOSED && found.passedAt)
+    leave('', sentences(passedText(found), t('The case is closed, and needs no finding.'), unsent(work)));
+  else
+    leave(sentences(explain(error), error instanceof CallError && error.mayBeRecorded ? '' : unsent(work)));
+}
 
 /** @type {(request: () => Promise<Answer<'ClaimCase'>>, patience: number) => Promise<boolean>} Returns whether a case was opened. */
 async function take(request, patience) {
@@ -93,21 +138,57 @@ async function take(request, patience) {
   return false;
 }
 
-/** @type {(request: Asked<'ClaimCase'>) => Promise<boolean>} A review is not renewed, so it gets the longest claim. */
-export const claim = (request) => take(() => ask(desk.casework, 'ClaimCase', { claimSeconds: request.review ? 0 : CLAIM_SECONDS, ...request }), ABSENT_MS);
+/** @type {(request: Asked<'ClaimCase'>, patience: number) => Promise<boolean>} A review is not renewed, so it gets the longest claim. */
+const claim = (request, patience) => take(() => write(desk.casework, 'ClaimCase', { claimSeconds: request.review ? 0 : CLAIM_SECONDS, ...request }), patience);
+
+/** @type {(request: Asked<'ClaimCase'>) => Promise<boolean>} After a refusal, the page gets the event `changed`. */
+export const openCase = (request) => claim(request, ABSENT_MS).catch(async (error) => {
+  const found = /^CASE_(DECIDED|SAME_OFFICER)$/.test(reasonOf(error)) ? await fetchCase(request.caseId ?? '') : undefined;
+  if (desk.officer) {
+    notify(sentences(explain(error), found && recordedText(found, opinionsOf(found))));
+    dispatchEvent(new Event('changed'));
+  }
+  return false;
+});
+
+/** After a reload, as for another language, the officer continues with the same case, findings and note. */
+export async function resumeCase() {
+  /** @type {Draft | null} */
+  const draft = JSON.parse(sessionStorage.getItem('draft') ?? 'null');
+  const work = draft && await openCase({ caseId: draft.caseId, review: draft.review }) && current;
+  sessionStorage.removeItem('draft');
+  if (!work)
+    return;
+  input('note').value = draft.note;
+  countNote();
+  if (draft.seen === seenOf(work))
+    restoreFindings(work, draft.findings.map((one) => one ?? undefined));
+  else
+    notify(t('This case has changed. Look again.'));
+}
+
+function keepDraft() {
+  if (!current)
+    return;
+  const { found: { caseId }, isReview: review, findings } = current;
+  sessionStorage.setItem('draft', JSON.stringify({ caseId, review, seen: seenOf(current), findings, note: input('note').value }));
+}
 
 /** @type {(filters: Asked<'NextCase'>, hasWaited: boolean) => Promise<boolean>} */
 export function claimNext(filters, hasWaited) {
   released = released.filter(({ at }) => performance.now() - at < SKIP_MS).slice(-SKIP_MAX);
   const request = { ...filters, skip: released.map(({ caseId }) => caseId), claimSeconds: CLAIM_SECONDS };
-  return take(() => ask(desk.casework, 'NextCase', request), hasWaited ? UNNOTICED_MS : ABSENT_MS);
+  return take(() => write(desk.casework, 'NextCase', request), hasWaited ? UNNOTICED_MS : ABSENT_MS);
 }
 
 /** @type {(work: Work) => Promise<void>} A senior's release would also end a colleague's claim, so a renewal asks first whose it is. */
 async function releaseOwn({ found: { caseId }, isReview }) {
   if (!isReview)
-    await ask(desk.casework, 'RenewClaim', { caseId, claimSeconds: CLAIM_SECONDS }).then(() => release(caseId), () => undefined);
+    await ask(desk.casework, 'RenewClaim', { caseId, claimSeconds: CLAIM_SECONDS }).then(() => release(caseId));
 }
+
+/** Returns a warning if the case on the desk has a finding that was not sent. */
+export const unsentText = () => (current ? unsent(current) : '');
 
 /** Ends the work of an officer who signs out. */
 export async function clearDesk() {
@@ -115,7 +196,7 @@ export async function clearDesk() {
   released = [];
   forget();
   if (work)
-    await releaseOwn(work);
+    await releaseOwn(work).catch(() => undefined);
 }
 
 /** Returns the case to the queue. */
@@ -123,45 +204,57 @@ export async function giveBack(problem = '') {
   const work = current;
   if (!work || work.isSending)
     return;
-  work.isSending = true;
+  setSending(work, true);
   released.push({ caseId: work.found.caseId, at: performance.now() });
-  await releaseOwn(work);
-  if (work === current)
-    leave(problem);
+  const error = await releaseOwn(work).catch((refusal) => refusal);
+  if (isLost(error))
+    await lose(work, error);
+  else if (work === current)
+    leave(sentences(error ? t('The case could not be released. It returns to the queue within a minute.') : problem, unsent(work)));
 }
 
 /** @type {(work: Work, why?: English) => Promise<void>} Shows the case afresh, without the findings that were chosen. */
 async function claimAgain(work, why) {
   try {
-    const request = { caseId: work.found.caseId, claimSeconds: CLAIM_SECONDS };
-    if (await take(() => ask(desk.casework, 'ClaimCase', request), work.releaseAt - performance.now()))
-      notify(t(why ?? (current?.found.joined === work.found.joined ? 'This case has changed. Look again.'
-        : 'A further capture has changed this case. Look again.')));
+    if (!await claim({ caseId: work.found.caseId, review: work.isReview }, work.releaseAt - performance.now()) || !current)
+      return;
+    const { found } = current;
+    const change = found.joined === work.found.joined ? 'This case has changed. Look again.' : 'A further capture has changed this case. Look again.';
+    notify(sentences(t(why ?? change), newsText(work, found)));
   } catch (error) {
     await lose(work, error);
   }
 }
 
-/** @type {(work: Work, note: string) => Promise<[string, string]>} Returns a warning, and what was recorded. */
-async function send({ found, people, findings, requestId, isReview }, note) {
+/**
+ * After a lost answer, the request is repeated first, because only the answer to a review lists the encounters stored since.
+ * If that answer is lost, too, the case itself shows whether the finding is recorded.
+ * @type {(work: Work, note: string) => Promise<[string, string]>} Returns a warning, and what was recorded.
+ */
+async function send({ found, people, findings, isReview }, note) {
   const verdict = isDuplicate(found) && people.length ? { candidates: people.map((subjectId, i) => ({ subjectId, finding: findings[i] })) }
     : { finding: findings[0] };
   // `found` is never updated in place, so this is the revision whose pictures are on the screen.
-  const seen = isReview ? {} : { revision: found.revision };
+  const request = { caseId: found.caseId, revision: found.revision, note, ...verdict };
+  let isLate = false;
   /** @type {Answer<'DecideCase'> & Answer<'ReviewCase'>} */
-  const answer = await ask(desk.casework, isReview ? 'ReviewCase' : 'DecideCase', { requestId, caseId: found.caseId, note, ...verdict, ...seen });
+  const answer = await write(desk.casework, isReview ? 'ReviewCase' : 'DecideCase', request, async (losses) => {
+    isLate = true;
+    const now = losses > 1 ? await fetchCase(found.caseId) : undefined;
+    return now && opinionsSince(now, found).some((one) => isOwn(one) && (!one.finding || (one.note ?? '') === note)) ? { decided: now } : undefined;
+  });
+  if (isLate)
+    interrupt();
   const since = answer.encountersSince ?? [], stored = asCase(answer.decided ?? answer.reviewed ?? found);
-  if (stored.state !== DECIDED)
-    return ['', t(stored.opinions.length > 1 ? 'Recorded. The findings differ, so a senior decides.' : 'Recorded. A second officer decides next.')];
-  const recorded = t('Recorded: {0}.', findingText(stored.finding, found).toLowerCase());
+  const recorded = opinionsText(stored, opinionsSince(stored, found), findings);
   if (since.length)
     return [t('{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.', found.subjectId, since.join(', ')), recorded];
-  return stored.write?.cause || stored.write?.nextCaseId ? [writeResult(stored), recorded] : ['', `${recorded} ${writeResult(stored)}`.trim()];
+  return stored.write?.cause || stored.write?.nextCaseId ? [writeResult(stored), recorded] : ['', sentences(recorded, writeResult(stored))];
 }
 
 /** @type {(work: Work, error: unknown) => Promise<void>} */
 async function notDecided(work, error) {
-  work.isUnanswered = !isLost(error);
+  work.mayBeRecorded ||= error instanceof CallError && error.mayBeRecorded;
   if (reasonOf(error) === 'CASE_CHANGED')
     await claimAgain(work);
   else if (reasonOf(error) === 'CASE_NOT_CLAIMED')
@@ -169,10 +262,10 @@ async function notDecided(work, error) {
   else if (isLost(error))
     await lose(work, error);
   else
-    notify(`${explain(error)} ${t('Your decision is still here: press Enter to send it again. It counts once.')}`);
+    notify(sentences(explain(error), error instanceof CallError && error.mayBeRecorded ? '' : unsent(work)));
 }
 
-/** Sends the findings. The request keeps its id, so that it counts once however often it is sent. */
+/** Sends the findings. Until the page knows what became of them, the officer can neither change them nor release the case. */
 export async function decide() {
   const work = current, note = input('note').value.trim();
   if (!work || work.isSending)
@@ -182,12 +275,13 @@ export async function decide() {
     $('pledge').scrollIntoView({ block: 'nearest' });
     return;
   }
-  if (new TextEncoder().encode(note).length > NOTE_BYTES || (work.isReview && !note)) {
+  if (!countNote() || (work.isReview && !note)) {
     notify(t(note ? 'The note is too long.' : 'A review needs a note that says why.'));
     $('note').focus();
+    $('note-count').scrollIntoView({ block: 'nearest' });
     return;
   }
-  work.isSending = true;
+  setSending(work, true);
   notify('');
   try {
     const result = await send(work, note);
@@ -197,7 +291,7 @@ export async function decide() {
     if (work === current)
       await notDecided(work, error);
   }
-  work.isSending = false;
+  setSending(work, false);
 }
 
 export const chooseAgain = () => current && choose(current);
@@ -234,7 +328,9 @@ setInterval(() => {
     renew(current);
 }, 1000);
 
+addEventListener('pagehide', keepDraft);
 onSubmit('confirm', decide);
+$('note').addEventListener('input', countNote);
 $('cancel').addEventListener('click', chooseAgain);
 $('latest').addEventListener('click', latestFace);
 $('pictures').addEventListener('retry', () => current && showCapture(current, current.capture));

@@ -4,6 +4,7 @@ import { confirmAction, field } from './dialog.js';
 import { t } from './language.js';
 import { element, fillOnSight, image } from './view.js';
 import { explain, moment } from './words.js';
+import { write } from './write.js';
 
 /** @typedef {Promise<{ done: string, warning?: string, subjectId?: string, caseId?: string, files?: File[] } | undefined>} Outcome */
 
@@ -59,10 +60,10 @@ export async function transfer(subject, encounter) {
   const theirs = target.isNew ? element('div', 'photo', t('Nobody has this id. A new record is made.')) : photo({ ...subject, subjectId: to });
   const body = [element('div', 'pair', photo(subject, encounter), theirs, element('strong', '', from), element('strong', '', to)),
     say(t(encounter ? 'This encounter moves from {0} to {1}.' : 'All encounters, cases and holds of {0} move to {1}. {0} ceases to exist.', from, to))];
-  return confirmAction({ title: titleOf(subject), body, verb: t(encounter ? 'Move' : 'Merge') }, async (requestId) => {
-    const request = { ...subject, requestId, targetSubjectId: to };
-    const answer = await (encounter ? ask(desk.registrar, 'MoveEncounter', { ...request, encounterId: encounter.encounterId })
-      : ask(desk.registrar, 'MergeSubjects', request)).catch(referred);
+  return confirmAction({ title: titleOf(subject), body, verb: t(encounter ? 'Move' : 'Merge') }, async () => {
+    const request = { ...subject, targetSubjectId: to };
+    const answer = await (encounter ? write(desk.registrar, 'MoveEncounter', { ...request, encounterId: encounter.encounterId })
+      : write(desk.registrar, 'MergeSubjects', request)).catch(referred);
     if ('warning' in answer)
       return answer;
     return { done: t(encounter ? 'The encounter was moved from {0} to {1}.' : '{0} was merged into {1}.', from, to), warning: moveWarning(answer), subjectId: to };
@@ -73,9 +74,9 @@ export async function transfer(subject, encounter) {
 export function eraseEncounter(subject, encounter, isLast) {
   const body = [photo(subject, encounter), say(t('The encounter of {0} will be erased. This cannot be undone.', moment(encounter.capturedAt))),
     isLast ? say(t('It is the last one, so the whole record will be erased.')) : ''];
-  return confirmAction({ title: titleOf(subject), body, verb: t('Erase'), isFinal: true }, async (requestId) => {
-    await ask(desk.registrar, 'DeleteEncounter', { ...subject, requestId, encounterId: encounter.encounterId });
-    return { done: t('The encounter is erased.') };
+  return confirmAction({ title: titleOf(subject), body, verb: t('Erase'), isFinal: true }, async () => {
+    await write(desk.registrar, 'DeleteEncounter', { ...subject, encounterId: encounter.encounterId });
+    return { done: t('{0}: {1}', subject.subjectId, t('The encounter is erased.')) };
   });
 }
 
@@ -84,15 +85,18 @@ export function erase(subjectId, galleries) {
   const [label, typed] = field(t('Type the id to confirm'));
   const body = [say(t('Pictures, encounters and cases of this person will be erased in: {0}. This cannot be undone.', galleries.join(', '))), label];
   return confirmAction({ title: subjectId, body, verb: t('Erase'), isFinal: true }, async () => {
-    const erased = [], problems = [];
+    const erased = [], problems = [], { officer } = desk;
     if (typed.value.trim() !== subjectId)
       throw new Error(t('That is not the id of this person.'));
     for (const gallery of galleries) {
       try {
-        if (await ask(desk.registrar, 'DeleteSubject', { gallery, subjectId }).catch(except('NO_REFERENCE')))
+        if (await write(desk.registrar, 'DeleteSubject', { gallery, subjectId }).catch(except('NO_REFERENCE')))
           erased.push(gallery);
       } catch (error) {
         problems.push(t('{0}: {1}', gallery, explain(error)));
+        // The next gallery must not be erased under another officer's name.
+        if (officer !== desk.officer)
+          break;
       }
     }
     return erased.length ? { done: t('{0} is erased in: {1}.', subjectId, erased.join(', ')), warning: problems.join(' ') }
@@ -103,37 +107,37 @@ export function erase(subjectId, galleries) {
 /** @type {(subject: Subject) => Outcome} */
 export function placeHold(subject) {
   const [label, matter] = field(t('Case or order that the hold is for'));
-  return confirmAction({ title: titleOf(subject), body: [label], verb: t('Place a hold') }, async (requestId) => {
-    await ask(desk.registrar, 'PlaceLegalHold', { ...subject, requestId, matter: matter.value.trim() });
-    return { done: t('The hold is placed.') };
+  return confirmAction({ title: titleOf(subject), body: [label], verb: t('Place a hold') }, async () => {
+    await write(desk.registrar, 'PlaceLegalHold', { ...subject, matter: matter.value.trim() });
+    return { done: t('{0}: {1}', subject.subjectId, t('The hold is placed.')) };
   });
 }
 
 /** @type {(subject: Subject, hold: Hold) => Outcome} */
 export function releaseHold(subject, { matter, placedAt }) {
   const body = [say(t('Legal hold since {0}: {1}', moment(placedAt), matter)), say(t('Without a hold, whatever has expired is erased at once.'))];
-  return confirmAction({ title: titleOf(subject), body, verb: t('Release the hold'), isFinal: true }, async (requestId) => {
-    await ask(desk.registrar, 'ReleaseLegalHold', { ...subject, requestId, matter });
-    return { done: t('The hold is released.') };
+  return confirmAction({ title: titleOf(subject), body, verb: t('Release the hold'), isFinal: true }, async () => {
+    await write(desk.registrar, 'ReleaseLegalHold', { ...subject, matter });
+    return { done: t('{0}: {1}', subject.subjectId, t('The hold is released.')) };
   });
 }
 
-/** @type {(subject: Subject, verb: English, act: (recipientKey: string, requestId: string) => Outcome) => Outcome} */
+/** @type {(subject: Subject, verb: English, act: (recipientKey: string) => Outcome) => Outcome} */
 function withKey(subject, verb, act) {
   const [label, chosen] = field(t('Public key of the recipient (PEM file)'), 'file');
   const body = [say(t('One officer approves, and another exports with the same key file. Only the owner of the key can read the export.')), label];
-  return confirmAction({ title: titleOf(subject), body, verb: t(verb) }, async (requestId) => {
+  return confirmAction({ title: titleOf(subject), body, verb: t(verb) }, async () => {
     const file = chosen.files?.[0];
     // A private key that was chosen by mistake must not leave the workplace.
     if (!file || file.size > KEY_BYTES || (await file.text()).includes('PRIVATE KEY'))
       throw new Error(t('This file is not a public key.'));
-    return act(btoa(String.fromCharCode(...new Uint8Array(await file.arrayBuffer()))), requestId);
+    return act(btoa(String.fromCharCode(...new Uint8Array(await file.arrayBuffer()))));
   });
 }
 
 /** @type {(subject: Subject) => Outcome} */
-export const approveExport = (subject) => withKey(subject, 'Approve an export', async (recipientKey, requestId) => {
-  const { expiresAt } = await ask(desk.registrar, 'ApproveSubjectExport', { ...subject, requestId, recipientKey });
+export const approveExport = (subject) => withKey(subject, 'Approve an export', async (recipientKey) => {
+  const { expiresAt } = await write(desk.registrar, 'ApproveSubjectExport', { ...subject, recipientKey });
   return { done: t('Approved. Another officer can export until {0}.', moment(expiresAt)) };
 });
 

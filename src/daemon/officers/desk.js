@@ -1,4 +1,5 @@
 // Who works here, what the workplace may do, and calls in their name.
+import { watch } from './connection.js';
 import { METHODS, asCase } from './messages.js';
 
 /** @type {{ officer?: Officer, casework?: Rights, registrar?: Rights, history: Rights[], site: string }} */
@@ -14,23 +15,24 @@ export const except = (...reasons) => (error) => {
 };
 
 /** @type {<M extends keyof Methods>(method: M, request: Asked<M>) => Promise<Answer<M>>} */
-export const call = (method, request) => transmit(`/biomatch.v1.${METHODS[method][0]}Service/${method}`, request);
+export const call = (method, request) => watch(transmit(`/biomatch.v1.${METHODS[method][0]}Service/${method}`, request));
 
 /**
- * Calls under a purpose, for the officer. If the service no longer accepts the officer, the page gets the event `unknown`.
+ * Calls under a purpose, for the officer. A write goes through write.js. If the service no longer accepts the officer, the page
+ * gets the event `unknown`, once the caller has dealt with the refusal.
  * @type {<M extends keyof Methods>(rights: Rights | undefined, method: M, request: Asked<M>) => Promise<Answer<M>>}
  */
 export async function ask(rights, method, request) {
   const { officer } = desk, session = sessionStorage.getItem('session');
   const stated = officer && !officer.authenticatedBy ? { officer: officer.name, rank: officer.rank } : {};
-  const known = { purpose: rights?.purpose, session, requestId: crypto.randomUUID(), ...stated };
+  const known = { purpose: rights?.purpose, session, requestId: undefined, ...stated };
   try {
     return await call(method, { ...Object.fromEntries(METHODS[method][1].map((name) => [name, known[name]])), ...request });
   } catch (error) {
     // A typed name that only the registrar's purpose refuses is still good for cases.
     const isRefused = /^OFFICER_(UNKNOWN|STATED)$/.test(reasonOf(error)) && (session || (stated.officer && rights === desk.casework));
-    if (isRefused && officer && officer === desk.officer)
-      dispatchEvent(new Event('unknown'));
+    if (isRefused && officer)
+      setTimeout(() => officer === desk.officer && dispatchEvent(new Event('unknown')));
     throw error;
   }
 }

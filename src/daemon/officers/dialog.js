@@ -1,6 +1,7 @@
 // The question that comes before every change except a finding.
+import { desk } from './desk.js';
 import { t } from './language.js';
-import { button, element } from './view.js';
+import { button, element, notify } from './view.js';
 import { explain } from './words.js';
 
 /** @type {(label: string, type?: string) => [HTMLElement, HTMLInputElement]} */
@@ -10,32 +11,41 @@ export function field(label, type = 'text') {
 }
 
 /**
- * Asks, and runs the action until it succeeds or the officer cancels. An unchanged form is sent again under the same
- * request id, so that it counts once. Resolves to the action's result, or to undefined.
+ * Asks, and runs the action until it succeeds or the officer cancels. Resolves to the action's result, or to undefined.
+ * If the dialog is closed while the action runs, its result or its refusal still reaches the officer.
  * @template T
  * @param {{ title: string, body: Child[], verb: string, isFinal?: boolean }} question
- * @param {(requestId: string) => Promise<T>} action
+ * @param {() => Promise<T>} action
  * @returns {Promise<T | undefined>}
  */
 export function confirmAction({ title, body, verb, isFinal }, action) {
   const dialog = Object.assign(element('dialog', 'card'), { ariaLabel: title });
   const problem = Object.assign(element('p', 'problem'), { role: 'alert' });
   const yes = element('button', isFinal ? 'main final' : 'main', verb), no = button('', () => dialog.close(), t('Cancel'));
-  const form = element('form', '', element('h2', '', title), ...body, problem, element('div', 'actions', no, yes));
-  let requestId = crypto.randomUUID();
+  const doubt = Object.assign(element('p', 'warning connection'), { role: 'alert' }), { officer } = desk;
+  const form = element('form', '', element('h2', '', title), ...body, problem, doubt, element('div', 'actions', no, yes));
   form.autocomplete = 'off';
-  form.addEventListener('input', () => { requestId = crypto.randomUUID(); });
   dialog.addEventListener('cancel', (event) => yes.disabled && event.preventDefault());
   dialog.append(form);
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => {
-    dialog.addEventListener('close', () => resolve(undefined));
+    dialog.addEventListener('close', () => yes.disabled || resolve(undefined));
     form.addEventListener('submit', async (event) => {
       event.preventDefault();
       yes.disabled = no.disabled = true;
       problem.textContent = '';
-      await action(requestId).then(resolve, (error) => { problem.textContent = explain(error); });
+      notify('');
+      try {
+        const result = await action();
+        resolve(officer === desk.officer ? result : undefined);
+      } catch (error) {
+        problem.textContent = explain(error);
+        if (!dialog.open && officer === desk.officer)
+          notify(t('{0}: {1}', title, explain(error)));
+      }
+      if (!dialog.open)
+        resolve(undefined);
       yes.disabled = no.disabled = false;
     });
   }).finally(() => {

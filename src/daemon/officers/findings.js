@@ -170,12 +170,18 @@ export function choose(work, finding) {
   if (work.isSending)
     return;
   work.findings[findingAt(work)] = finding;
-  work.requestId = crypto.randomUUID();
   const open = work.findings.indexOf(undefined);
   if (finding && open >= 0)
     turnTo(work, open);
   else
     drawStep(work, open < 0);
+}
+
+/** @type {(work: Work, findings: Work['findings']) => void} Takes up the findings that the officer had chosen before a reload. */
+export function restoreFindings(work, findings) {
+  work.findings = findings;
+  if (findings.some(Boolean))
+    choose(work, findings[findingAt(work)]);
 }
 
 /** @type {(work: Work, capture?: Capture) => void} Shows one capture, or else the latest face and a later capture without a face. */

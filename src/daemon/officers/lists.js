@@ -1,23 +1,30 @@
 // The queue, the decided cases and the standing referrals, a page at a time; and "next case".
 import { claimNext } from './claim.js';
+import { isPassing } from './connection.js';
 import { ask, casesOf, desk, except, reasonOf, referralsOf } from './desk.js';
-import { filters, offerFilter } from './filters.js';
+import { filters, offerFilter, showHidden } from './filters.js';
 import { t } from './language.js';
-import { DECIDED, asCase } from './messages.js';
-import { historyTable, keepFacesOf, queueTable, referralTable } from './rows.js';
-import { $, element, input, onSubmit, show, thisVisit } from './view.js';
+import { asCase } from './messages.js';
+import { drawQueueTimes, historyTable, keepFacesOf, queueTable, referralTable } from './rows.js';
+import { $, element, input, notify, onSubmit, show, thisVisit } from './view.js';
 import { explain, ms } from './words.js';
 
-const PAGE = 20, REFRESH_MS = 20000, RETRY_MS = 3000, POLL_MS = 2000;
-const CASE_ID_LENGTH = 29;
+const PAGE = 20, CASE_ID_LENGTH = 29;
+// A peek at the queue reads no case and leaves no audit entry. A list does both, so the page lists the queue again only if a
+// peek shows a change: at once for a new case, and otherwise no more often than RELIST_MS. A refusal is audited, too.
+const PEEK_MS = 1000, RELIST_MS = 10000, REFUSED_MS = 20000;
+// A desk that waits asks for a case if the queue has changed, and also this often, because claims and skips run out.
+const CLAIM_MS = 5000;
+// The barred ids follow the other referrals. The tokens of their pages begin with this.
+const BARS = 'bars ';
 
-/** @typedef {{ table: HTMLElement | undefined, next?: string, count?: number }} Page */
+/** @typedef {{ table: HTMLElement | undefined, next?: string, drawTimes?: () => void }} Page */
 
 /** @type {keyof typeof LISTS} */
 let list = 'queue';
 // The tokens of the pages up to the one that is shown, and that of the next.
 let tokens = [''], nextToken = '';
-let sought = '', lastProblem = '', loads = 0, refreshing = 0, polling = 0;
+let sought = '', lastProblem = '', loads = 0;
 
 /** @type {<T>(find: (rights: Rights | undefined, subject: Subject) => Promise<T[]>) => Promise<T[]>} */
 async function seekEverywhere(find) {
@@ -42,25 +49,33 @@ async function seekCases() {
 
 /** @type {(pageToken: string) => Promise<Page>} */
 async function queuePage(pageToken) {
-  const { cases, nextPageToken, waiting, sites = [], openedFor = [] } = await listCases({ queue: true, pageToken });
-  offerFilter('sites', sites);
-  offerFilter('openedFor', openedFor);
+  const { cases, nextPageToken } = await listCases({ queue: true, pageToken });
   keepFacesOf(cases);
-  return { table: cases[0] && queueTable(cases), next: nextPageToken, count: waiting };
+  const table = cases[0] && queueTable(cases);
+  return { table, next: nextPageToken, drawTimes: table && (() => drawQueueTimes(table, cases)) };
 }
 
 /** @type {(pageToken: string) => Promise<Page>} */
 async function historyPage(pageToken) {
-  const { cases, nextPageToken } = sought ? { cases: await seekCases(), nextPageToken: '' } : await listCases({ state: DECIDED, pageToken });
+  const { cases, nextPageToken } = sought ? { cases: await seekCases(), nextPageToken: '' } : await listCases({ latestFindings: true, pageToken });
   offerFilter('sites', cases.map(({ endpoint }) => endpoint.split('/')[3]));
   offerFilter('openedFor', cases.map(({ openedFor }) => openedFor));
   return { table: cases[0] && historyTable(cases), next: nextPageToken };
 }
 
+/** @type {(pageToken: string) => Promise<{ referrals: Referral[], nextPageToken?: string }>} */
+async function listReferrals(pageToken) {
+  const barred = pageToken.startsWith(BARS);
+  const { referrals = [], nextPageToken } = await ask(desk.casework, 'ListReferrals', { barred, pageToken: pageToken.replace(BARS, '') });
+  if (barred || nextPageToken)
+    return { referrals, nextPageToken: nextPageToken && (barred ? BARS : '') + nextPageToken };
+  const bars = await listReferrals(BARS);
+  return { ...bars, referrals: [...referrals, ...bars.referrals] };
+}
+
 /** @type {(pageToken: string) => Promise<Page>} */
 async function referralPage(pageToken) {
-  const { referrals = [], nextPageToken } = sought ? { referrals: await seekEverywhere(referralsOf), nextPageToken: '' }
-    : await ask(desk.casework, 'ListReferrals', { pageToken });
+  const { referrals, nextPageToken } = sought ? { referrals: await seekEverywhere(referralsOf), nextPageToken: '' } : await listReferrals(pageToken);
   return { table: referrals[0] && referralTable(referrals), next: nextPageToken };
 }
 
@@ -71,10 +86,10 @@ const LISTS = /** @type {const} */ ({
 });
 
 /** @type {(page: Page) => void} The focus stays with its case. */
-function drawPage({ table, next = '', count }) {
+function drawPage({ table, next = '' }) {
+  const isFiltered = !$('filters').hidden && filters.sites.length + filters.openedFor.length > 0;
   const buttons = () => [...$('cases').querySelectorAll('button')], focused = buttons().find((one) => one === document.activeElement);
-  $('cases').replaceChildren(table ?? element('p', 'none', t(LISTS[list].none)));
-  $('count').textContent = count ? String(count) : '';
+  $('cases').replaceChildren(table ?? element('p', 'none', t(isFiltered ? 'No case fits your choice of sites and purposes.' : LISTS[list].none)));
   nextToken = next;
   $('pager').hidden = !next && tokens.length === 1;
   $('page-number').textContent = t('Page {0}', tokens.length);
@@ -91,7 +106,7 @@ function report(problem) {
   lastProblem = problem;
 }
 
-/** @type {(isWanted: () => boolean) => Promise<void>} The service's pages may be empty; the officer's are not. */
+/** @type {(isWanted: () => boolean) => Promise<Page>} The service's pages may be empty; the officer's are not. */
 async function loadPage(isWanted) {
   let page = await LISTS[list].fetchPage(tokens[tokens.length - 1]);
   while (isWanted() && !page.table && (page.next || tokens.length > 1)) {
@@ -99,46 +114,66 @@ async function loadPage(isWanted) {
       tokens.pop();
     page = await LISTS[list].fetchPage(page.next || tokens[tokens.length - 1]);
   }
-  if (isWanted()) {
-    report('');
+  if (isWanted())
     drawPage(page);
-  }
+  return page;
 }
 
+/** @type {(isWanted: () => boolean) => () => Promise<void>} Returns a step that keeps the queue on the screen up to date. */
+function queueWatcher(isWanted) {
+  /** @type {{ peek: Answer<'ListCases'>, page: Page, at: number } | undefined} The list is never older than its peek. */
+  let shown;
+  let claimed = { marks: '', at: 0 };
+  return async () => {
+    shown?.page.drawTimes?.();
+    const peek = await listCases({ queue: true, peek: true, pageToken: tokens.at(-1) }), at = performance.now(), marks = `${peek.pageMark} ${peek.arrivalMark}`;
+    if (isWanted() && !$('waiting').hidden && peek.waiting && (marks !== claimed.marks || at - claimed.at >= CLAIM_MS)) {
+      claimed = { marks, at };
+      await claimNext(filters, true);
+    }
+    if (!isWanted())
+      return;
+    $('count').textContent = peek.waiting ? String(peek.waiting) : '';
+    offerFilter('sites', peek.sites ?? []);
+    offerFilter('openedFor', peek.openedFor ?? []);
+    showHidden(peek);
+    if (!shown || (peek.pageMark !== shown.peek.pageMark && (peek.arrivalMark !== shown.peek.arrivalMark || at - shown.at >= RELIST_MS)))
+      shown = { peek, page: await loadPage(isWanted), at };
+  };
+}
+
+/** Loads the list, and then watches it if it is the queue. A page that nobody can see asks for nothing, and takes no case. */
 export async function refresh() {
-  const isHere = thisVisit(), load = ++loads, isWanted = () => isHere() && load === loads;
-  let wait = list === 'queue' ? REFRESH_MS : 0;
-  clearTimeout(refreshing);
-  if ($('list').hidden)
-    return;
-  await loadPage(isWanted).catch((error) => {
-    wait = reasonOf(error) ? wait : RETRY_MS;
-    if (isWanted())
-      report(wait ? `${explain(error)} ${t('The list may be old; the page keeps trying.')}` : explain(error));
-  });
-  if (wait && isWanted())
-    refreshing = setTimeout(() => (document.hidden ? document.addEventListener('visibilitychange', refresh, { once: true }) : refresh()), wait);
+  const isHere = thisVisit(), load = ++loads, isWanted = () => isHere() && load === loads && !$('list').hidden;
+  const isQueue = list === 'queue', step = isQueue ? queueWatcher(isWanted) : () => loadPage(isWanted);
+  while (isWanted()) {
+    if (document.hidden) {
+      await new Promise((resolve) => { document.addEventListener('visibilitychange', resolve, { once: true }); });
+      continue;
+    }
+    const error = await step().then(() => undefined, (failure) => failure);
+    if (!isWanted())
+      return;
+    // That the service does not answer at all is said by connection.js.
+    report(error && (reasonOf(error) || !isPassing(error)) ? explain(error) : '');
+    if (!isQueue && !isPassing(error))
+      return;
+    await new Promise((resolve) => { setTimeout(resolve, error && !isPassing(error) ? REFUSED_MS : PEEK_MS); });
+  }
 }
 
 /** @type {(isWaiting: boolean) => void} */
 export function setWaiting(isWaiting) {
-  clearTimeout(polling);
   $('waiting').hidden = !isWaiting;
 }
 
-/** Opens the most urgent case, or waits until there is one. A page that nobody can see takes none. */
-export async function nextCase(hasWaited = false) {
+/** Opens the most urgent case, or waits until there is one. */
+export async function nextCase() {
   const isHere = thisVisit();
   if ($('list').hidden || list !== 'queue')
     return;
-  if (!hasWaited)
-    setWaiting(false);
-  if (!document.hidden)
-    await claimNext(filters, hasWaited).then(() => report(''), (error) => isHere() && report(explain(error)));
-  if (isHere() && !(hasWaited && $('waiting').hidden)) {
-    setWaiting(true);
-    polling = setTimeout(() => nextCase(true), POLL_MS);
-  }
+  setWaiting(false);
+  await claimNext(filters, false).then(() => isHere() && setWaiting(true), (error) => isHere() && notify(explain(error)));
 }
 
 /** @type {(pages: string[]) => void} */
@@ -146,6 +181,8 @@ function turnTo(pages) {
   tokens = pages;
   nextToken = '';
   $('list-name').textContent = t(list === 'history' && sought ? 'Cases' : LISTS[list].title);
+  sessionStorage.setItem('sought', sought);
+  showHidden({});
   $('filters').hidden = list === 'referrals' || Boolean(sought);
   scrollTo(0, 0);
   refresh();

@@ -1,15 +1,16 @@
 // The officers' page: its start, its tabs, and a desk that was left.
-import { noteActivity } from './claim.js';
-import { desk } from './desk.js';
+import { noteActivity, resumeCase } from './claim.js';
+import { quietMs } from './connection.js';
+import { call, desk } from './desk.js';
 import { onKey } from './keys.js';
 import { t, translatePage } from './language.js';
 import { openList } from './lists.js';
 import { showPerson } from './person.js';
-import { keepFacesOf, openCase } from './rows.js';
+import { keepFacesOf } from './rows.js';
 import { identify, returnFromProvider, signOut } from './sign_in.js';
 import { $, notify, show } from './view.js';
 
-const IDLE_MS = 900000;
+const IDLE_MS = 900000, HEARTBEAT_MS = 2000;
 const TABS = /** @type {const} */ (['queue', 'history', 'referrals', 'people']);
 
 /** @type {typeof TABS[number]} */
@@ -19,33 +20,41 @@ let lastActed = Date.now();
 /** @type {(name: typeof tab, isReturn?: boolean, id?: string) => void} */
 function openTab(name, isReturn = false, id = '') {
   tab = name;
+  sessionStorage.setItem('tab', name);
   if (name === 'people')
-    showPerson(isReturn ? undefined : '');
+    showPerson(isReturn ? undefined : id);
   else
     openList(name, isReturn, id);
 }
 
-// After a reload the officer continues with the same case.
+// After a reload the officer continues with the same tab, search and case.
 function beginWork() {
-  const caseId = sessionStorage.getItem('case');
-  sessionStorage.removeItem('case');
   for (const name of TABS)
     $(`tab-${name}`).hidden = !(name === 'people' ? desk.registrar ?? desk.history[0] : desk.casework);
-  openTab(desk.casework ? 'queue' : 'people');
-  if (caseId)
-    openCase({ caseId });
+  const former = TABS.find((name) => name === sessionStorage.getItem('tab') && !$(`tab-${name}`).hidden);
+  openTab(former ?? (desk.casework ? 'queue' : 'people'), false, (former && sessionStorage.getItem('sought')) ?? '');
+  resumeCase();
 }
 
-// A desk that was left shows nobody's data, takes no case, and does not stay signed in.
+// In a view that makes no calls, a lost network would show only with the officer's next change. This call leaves no audit entry.
+async function heartbeat() {
+  const rights = desk.casework ?? desk.registrar ?? desk.history[0];
+  if (desk.officer && !document.hidden && $('paused').hidden && quietMs() >= HEARTBEAT_MS)
+    await call('ListRights', { purposes: [rights.purpose ?? ''] }).catch(() => undefined);
+  setTimeout(heartbeat, HEARTBEAT_MS / 2);
+}
+
+// A desk that was left shows nobody's data, takes no case, and does not stay signed in. A case is still on the desk by then
+// only if its finding has no answer. The notices are hidden but kept, so the officer still learns what was recorded.
 function checkIdle() {
-  if (!desk.officer || !$('paused').hidden || !$('case').hidden || Date.now() - lastActed < IDLE_MS)
+  if (!desk.officer || !$('paused').hidden || Date.now() - lastActed < IDLE_MS)
     return;
   if (sessionStorage.getItem('session')) {
     signOut(t('Your session has ended. Sign in again.'));
     return;
   }
   keepFacesOf([]);
-  notify('');
+  sessionStorage.removeItem('sought');
   show('paused');
   $('resume').focus();
 }
@@ -71,6 +80,7 @@ addEventListener('seek', (event) => {
   openTab('history', false, /** @type {CustomEvent<string>} */ (event).detail);
 });
 setInterval(checkIdle, 1000);
+heartbeat();
 
 translatePage();
 await returnFromProvider();

@@ -21,7 +21,7 @@ function save(file) {
 
 /** @type {(act: () => Outcome) => Promise<void>} */
 async function correct(act) {
-  const outcome = await act();
+  const isHere = thisVisit(), outcome = await act();
   if (!outcome)
     return;
   notify(outcome.warning ?? '', outcome.done);
@@ -29,7 +29,7 @@ async function correct(act) {
     $('notice').append(caseButton(outcome.caseId));
   if (outcome.files)
     $('done').append(...outcome.files.map((file) => button('plain', () => save(file), file.name)));
-  else
+  else if (isHere())
     await showPerson(outcome.subjectId ?? shownId);
 }
 
@@ -94,15 +94,18 @@ async function records(subjectId, isHere) {
   const parts = [], empty = [], possible = new Set((rights ?? desk.registrar).galleries);
   for (const gallery of possible) {
     const part = isHere() && await record({ gallery, subjectId }).catch((error) => {
-      if (reasonOf(error) === 'ID_PATTERN')
-        possible.delete(gallery);
-      return element('p', possible.has(gallery) ? 'problem' : 'aside', t('{0}: {1}', gallery, explain(error)));
+      if (reasonOf(error) !== 'ID_PATTERN')
+        return element('p', 'problem', t('{0}: {1}', gallery, explain(error)));
+      possible.delete(gallery);
+      return undefined;
     });
     if (part)
       parts.push(part);
-    else
+    else if (possible.has(gallery))
       empty.push(gallery);
   }
+  if (!possible.size)
+    parts.push(element('p', 'problem', t('No gallery accepts an id of this form. Check the id.')));
   return [...parts, element('div', 'bar', element('p', 'aside', empty.length ? t('No record of {0} in: {1}.', subjectId, empty.join(', ')) : ''),
     possible.size ? action('delete', 'Erase in all galleries', () => erase(subjectId, [...possible])) : '')];
 }
@@ -112,6 +115,7 @@ export async function showPerson(subjectId = shownId) {
   show('person', 'people');
   const isHere = thisVisit();
   input('person-id').value = shownId = subjectId;
+  sessionStorage.setItem('sought', subjectId);
   $('read-only').hidden = !desk.registrar || Boolean(desk.officer?.authenticatedBy);
   if (!subjectId) {
     $('person-id').focus();

@@ -8,7 +8,7 @@ import { explain, moment } from './words.js';
 
 // Shares of a view's height: where the eyes are, and how far apart.
 const EYES_AT = 0.42, EYES_APART = 0.22;
-const MAX_ZOOM = 12, THUMBNAIL_WIDTH = 200;
+const MAX_ZOOM = 12, BUTTON_ZOOM = 1.5, THUMBNAIL_WIDTH = 200;
 const UNMOVED = { scale: 1, x: 0, y: 0 };
 // No further attempt would bring a picture after these refusals.
 const LASTING = /^(IMAGE_.*|DOCUMENT_FACE|NO_REFERENCE|REFERENCE_EXPIRED|PURPOSE_DENIED)$/;
@@ -159,7 +159,35 @@ $('pictures').addEventListener('wheel', (event) => {
     zoom(event.deltaY < 0 ? 1.2 : 1 / 1.2);
   }
 });
-$('pictures').addEventListener('pointerdown', ({ target, pointerId }) => isPicture(target) && target.setPointerCapture(pointerId));
-$('pictures').addEventListener('pointermove', (event) => isPicture(event.target) && event.buttons && move(event.movementX, event.movementY));
+/** @type {Map<number, DOMPoint>} Where each finger is, or the mouse while its button is down. */
+const pointers = new Map();
+
+/** Returns the middle of the first two pointers, and their distance. */
+function grip() {
+  const [one, other = one] = pointers.values();
+  return { x: (one.x + other.x) / 2, y: (one.y + other.y) / 2, span: Math.hypot(one.x - other.x, one.y - other.y) };
+}
+
+$('pictures').addEventListener('pointerdown', ({ target, pointerId, isPrimary, clientX, clientY }) => {
+  // A picture that is replaced under a finger reports no end of that touch.
+  if (isPrimary)
+    pointers.clear();
+  if (target instanceof HTMLElement && target.matches('.view:has(img, canvas), .view > :is(img, canvas)')) {
+    pointers.set(pointerId, new DOMPoint(clientX, clientY));
+    target.setPointerCapture(pointerId);
+  }
+});
+$('pictures').addEventListener('pointermove', ({ pointerId, buttons, clientX, clientY }) => {
+  if (!buttons || !pointers.has(pointerId))
+    return;
+  const before = grip();
+  pointers.set(pointerId, new DOMPoint(clientX, clientY));
+  const after = grip();
+  zoom(before.span && after.span ? after.span / before.span : 1);
+  move(after.x - before.x, after.y - before.y);
+});
+$('pictures').addEventListener('lostpointercapture', ({ pointerId }) => pointers.delete(pointerId));
+$('larger').addEventListener('click', () => zoom(BUTTON_ZOOM));
+$('smaller').addEventListener('click', () => zoom(1 / BUTTON_ZOOM));
 new ResizeObserver(drawPictures).observe($('pictures'));
 $('whole').addEventListener('click', toggleWhole);

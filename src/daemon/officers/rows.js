@@ -1,15 +1,17 @@
 // Cases and standing referrals as rows, each with what this officer can do about it. After an action that opens no case,
 // the page gets the event `changed`.
-import { claim } from './claim.js';
+import { openCase } from './claim.js';
 import { ask, desk, isSeniorTo, reasonOf } from './desk.js';
 import { confirmAction } from './dialog.js';
 import { t } from './language.js';
 import { ATTACK, CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
+import { isOwn } from './recorded.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
-  explain, isBar, isDuplicate, isReservation, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText,
+  isBar, isDuplicate, isReservation, moment, ms, opinionLines, opinionsOf, outlastsWait, partners, person, place, reasonText, referralText,
   stopsWrites, timeLeft, timeWaited, writeResult,
 } from './words.js';
+import { write } from './write.js';
 
 /** @type {Map<string, Child>} The small pictures of the queue's page, by case. */
 const faces = new Map();
@@ -44,12 +46,6 @@ function face(found) {
   return found.nobodyOnFile || !found.subjectId || isDuplicate(found) ? frame : fillOnSight(frame, () => fetchFace(found));
 }
 
-/** @type {(request: Asked<'ClaimCase'>) => Promise<unknown>} */
-export const openCase = (request) => claim(request).catch((error) => {
-  notify(explain(error));
-  dispatchEvent(new Event('changed'));
-});
-
 /** @type {(found: Case) => Promise<void>} */
 async function takeOver(found) {
   const body = [element('p', '', t('{0} is working on this case, and will lose it.', found.officer))];
@@ -64,9 +60,9 @@ function stateForOfficer(found) {
   return ms(found.claimedUntil) > Date.now() ? CLAIMED : OPEN;
 }
 
-/** @type {(found: Case) => boolean} Whether this officer may correct the verdict without a senior. The service refuses a namesake. */
+/** @type {(found: Case) => boolean} Whether this officer may correct the verdict without a senior. */
 const isOwnVerdict = (found) => Boolean(desk.casework?.ownReviews) && found.finding !== ATTACK && !found.needsSecondOfficer
-  && [found, ...found.opinions].every(({ officer }) => officer === desk.officer?.name);
+  && opinionsOf(found).every(isOwn);
 
 /** @type {(found: Case) => Child} */
 function caseAction(found) {
@@ -76,14 +72,19 @@ function caseAction(found) {
     { value: caseId, ariaLabel: `${t(text)}: ${person(found)}, ${reasonText(found)}, ${place(found.endpoint)}` });
   if (!desk.officer || !desk.casework || state === EXPIRED || state === CLOSED)
     return '';
-  if (state === DECIDED)
-    return isSeniorTo(found.rank) || isOwnVerdict(found) ? offer('Review', () => openCase({ caseId, review: true })) : '';
+  const hadPart = !desk.casework.officeOfOne && opinionsOf(found).some(isOwn);
+  if (state === DECIDED) {
+    const mayReview = isOwnVerdict(found) || (!hadPart && opinionsOf(found).every(({ rank }) => isSeniorTo(rank)));
+    return mayReview && minRank <= desk.officer.rank ? offer('Review', () => openCase({ caseId, review: true })) : '';
+  }
+  if (hadPart)
+    return element('span', 'needs', t('has your finding'));
   if (minRank > desk.officer.rank)
     return element('span', 'needs', t('needs rank {0}', minRank));
   if (state === OPEN)
     return offer('Claim', () => openCase({ caseId }));
-  // Officers may fetch their own case from another desk. The service refuses a namesake.
-  return isSeniorTo(found.rank) || found.officer === desk.officer.name ? offer('Take over', () => takeOver(found)) : '';
+  // Officers may fetch their own case from another desk.
+  return isSeniorTo(found.rank) || isOwn(found) ? offer('Take over', () => takeOver(found)) : '';
 }
 
 /** @type {(found: Case) => string} */
@@ -117,6 +118,12 @@ export const queueTable = (cases) => table('queue', ['', t('Person'), t('Where')
   element('td', 'picture', face(found)), ...whoAndWhere(found, found.state === OPEN && !found.opinions.length ? '' : stateTag(found)),
   element('td', 'roomy', timeWaited(found)), element('td', 'until', timeLeft(found)), element('td', 'do', caseAction(found))]));
 
+/** @type {(queue: HTMLElement, cases: Case[]) => void} Only these cells change, or a button would go from under the pointer. */
+export function drawQueueTimes(queue, cases) {
+  queue.querySelectorAll('.roomy').forEach((cell, i) => cell.replaceChildren(timeWaited(cases[i])));
+  queue.querySelectorAll('.until').forEach((cell, i) => cell.replaceChildren(timeLeft(cases[i])));
+}
+
 /** @type {(cases: Case[]) => HTMLElement} */
 export const historyTable = (cases) => table('history', [t('Person'), t('Where'), t('Opened'), t('Finding'), ''], cases.map((found) => [
   ...whoAndWhere(found, writeResult(found) && element('small', '', writeResult(found))), element('td', 'until', moment(found.openedAt)),
@@ -131,7 +138,7 @@ async function lift(referral) {
         : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
   const body = [referralText(referral), t(effect), t('Any other referral of this id ends, too.')].map((text) => element('p', '', text));
   if (await confirmAction({ title: subjectId, body, verb: t('Lift the referral') },
-    (requestId) => ask(desk.casework, 'LiftReferral', { requestId, gallery, subjectId }))) {
+    () => write(desk.casework, 'LiftReferral', { gallery, subjectId }))) {
     notify('', t('The referral of {0} is lifted.', subjectId));
     dispatchEvent(new Event('changed'));
   }

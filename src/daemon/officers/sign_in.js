@@ -1,10 +1,12 @@
 // Who decides: by certificate, by the office's provider, or by a typed name. Then the page gets the event `identified`.
-import { clearDesk } from './claim.js';
-import { ask, call, desk, reasonOf } from './desk.js';
+import { clearDesk, unsentText } from './claim.js';
+import { watch } from './connection.js';
+import { ask, call, desk } from './desk.js';
 import { t } from './language.js';
 import { keepFacesOf } from './rows.js';
 import { $, input, notify, onSubmit, show } from './view.js';
 import { explain } from './words.js';
+import { takeUnsettled } from './write.js';
 
 const RETRY_MS = 3000;
 
@@ -23,8 +25,8 @@ function begin(officer) {
 }
 
 async function learnRights() {
-  const purposes = await Promise.all(['purpose', 'registrar-purpose'].map(async (name) => (await fetch(name)).text()))
-    .catch(() => Promise.reject(new CallError()));
+  const purposes = await watch(Promise.all(['purpose', 'registrar-purpose'].map(async (name) => (await fetch(name)).text()))
+    .catch(() => Promise.reject(new CallError())));
   const { rights = [], site = '' } = await call('ListRights', { purposes });
   [desk.casework, desk.registrar] = ['cases', 'read'].map((needed, i) => rights.find(
     ({ purpose, operations }) => purpose === purposes[i] && operations?.includes(needed)));
@@ -66,23 +68,20 @@ async function askWho() {
 
 /** @type {() => Promise<void>} */
 export const identify = () => askWho().catch((error) => {
-  notify(explain(error));
-  if (!reasonOf(error)) {
-    setTimeout(() => {
-      notify('');
-      identify();
-    }, RETRY_MS);
-  }
+  if (error instanceof CallError && !error.reason)
+    setTimeout(identify, RETRY_MS);
+  else
+    notify(explain(error));
 });
 
 /** @type {(session: string) => Promise<Answer<'SignOut'>>} */
 const endSession = (session) => call('SignOut', { session }).catch((error) => ({ url: '', warning: explain(error) }));
 
-/** @type {(notice: string) => Promise<void>} The provider must forget the officer, too, or the next person would be signed in as them. */
-export async function signOut(notice) {
-  const session = sessionStorage.getItem('session');
+/** @type {(why: string) => Promise<void>} The provider must forget the officer, too, or the next person would be signed in as them. */
+export async function signOut(why) {
   if (isSigningOut)
     return;
+  const session = sessionStorage.getItem('session'), notice = `${why} ${takeUnsettled() || unsentText()}`.trim();
   isSigningOut = $('who').hidden = true;
   notify('');
   await clearDesk();
@@ -111,7 +110,7 @@ async function leaveForProvider() {
 export async function returnFromProvider() {
   const query = Object.fromEntries(new URLSearchParams(location.search)), ticket = sessionStorage.getItem('ticket');
   history.replaceState(null, '', location.pathname);
-  notify(sessionStorage.getItem('notice') ?? '');
+  notify(sessionStorage.getItem('notice') ?? takeUnsettled());
   sessionStorage.removeItem('notice');
   sessionStorage.removeItem('ticket');
   if (ticket && query.error) {
@@ -122,8 +121,7 @@ export async function returnFromProvider() {
   }
 }
 
-addEventListener('unknown', () => signOut([t('Your session has ended. Sign in again.'),
-  ...$('case').hidden || $('confirm').hidden ? [] : [t('Your decision was not stored.')]].join(' ')));
+addEventListener('unknown', () => signOut(t('Your session has ended. Sign in again.')));
 $('change').addEventListener('click', () => signOut(''));
 $('by-provider').addEventListener('click', () => leaveForProvider().catch((error) => notify(explain(error))));
 onSubmit('officer-form', () => {

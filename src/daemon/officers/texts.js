@@ -70,11 +70,12 @@ export const TEXTS = {
   optional: ['選填', '选填'],
   Decide: ['確認裁定', '确认裁定'],
   'Choose again': ['重新選擇', '重新选择'],
-  'Recorded: {0}.': ['已記錄：{0}。', '已记录：{0}。'],
+  'Recorded for {0} by {1}: {2}.': ['已記錄 {1} 對 {0} 的裁定：{2}。', '已记录 {1} 对 {0} 的裁定：{2}。'],
+  'Recorded for {0} by {1}: a finding that is still hidden.': ['已記錄 {1} 對 {0} 的裁定，內容暫不顯示。', '已记录 {1} 对 {0} 的裁定，内容暂不显示。'],
+  '{0} of {1} characters': ['{0} 字（最多 {1} 字）', '{0} 字（最多 {1} 字）'],
+  'Too long: {0} of {1} characters': ['太長：{0} 字（最多 {1} 字）', '太长：{0} 字（最多 {1} 字）'],
   'The note is too long.': ['備註太長。', '备注太长。'],
   'Your decision was not stored.': ['你的裁定未有儲存。', '您的裁定未保存。'],
-  'Your decision is still here: press Enter to send it again. It counts once.':
-    ['你的裁定仍然保留：按 Enter 再次傳送，只會計算一次。', '您的裁定仍然保留：按 Enter 重新发送，只会记录一次。'],
   'Your time with this case is over, and others can claim it.': ['你處理此個案的時限已過，其他人員可以接辦。', '您处理此个案的时限已过，其他人员可以接办。'],
 
   'Another officer has this case.': ['另一名人員已接辦此個案。', '另一名人员已接办此个案。'],
@@ -86,7 +87,16 @@ export const TEXTS = {
   'This workplace has no right to work on cases. Ask your administrator.': ['此工作站無權處理個案，請聯絡管理員。', '此工作站无权处理个案，请联系管理员。'],
   'The service refused: {0}.': ['系統拒絕了請求：{0}。', '系统拒绝了请求：{0}。'],
   'The service does not answer.': ['系統沒有回應。', '系统没有响应。'],
-  'The list may be old; the page keeps trying.': ['清單可能已過時，本頁會繼續嘗試。', '列表可能已过时，本页会继续尝试。'],
+  'The service does not answer. What you see may be old. The page keeps trying.':
+    ['系統沒有回應，所示資料可能已過時。本頁會繼續嘗試。', '系统没有响应，所示信息可能已过时。本页会继续尝试。'],
+  'No answer has come, so it is not known yet whether this was recorded. The page will send it again until it knows. It counts once.':
+    ['未收到回應，暫未知是否已記錄。本頁會不斷重新傳送，直至得知結果；只會計算一次。', '未收到响应，暂不确定是否已记录。本页会不断重新发送，直到得知结果；只会记录一次。'],
+  'It is not known whether your last change was recorded. Look it up before you repeat it.':
+    ['未能確定你最後一項更改是否已記錄，請先查核，才決定是否重做。', '无法确定您最后一项更改是否已记录，请先查询，再决定是否重做。'],
+  'The case could not be released. It returns to the queue within a minute.': ['未能交回個案，個案會在一分鐘內返回輪候名單。', '未能交回个案，个案会在一分钟内回到队列。'],
+  'This case has changed.': ['此個案有變。', '此个案有变化。'],
+  'This id does not have the form that the gallery requires.': ['此編號不符合資料庫規定的格式。', '此编号不符合人像库规定的格式。'],
+  'No gallery accepts an id of this form. Check the id.': ['沒有資料庫接受這種格式的編號，請核對編號。', '没有人像库接受这种格式的编号，请核对编号。'],
 
   Views: ['檢視', '视图'],
   Queue: ['輪候', '队列'],
@@ -102,8 +112,11 @@ export const TEXTS = {
   '; ': ['；', '；'],
 
   'Next case': ['下一宗個案', '下一个个案'],
-  'No case waits for you. The next one will open here.':
-    ['暫時沒有可由你處理的個案，下一宗會在此自動開啟。', '暂时没有可由您处理的个案，下一个会在此自动打开。'],
+  'The next case for you will open here.': ['下一宗可由你處理的個案會在此自動開啟。', '下一个可由您处理的个案会在此自动打开。'],
+  'No case fits your choice of sites and purposes.': ['所選的地點及用途沒有個案。', '所选的地点和用途没有个案。'],
+  'Your choice hides waiting cases of: {0}.': ['以下地點或用途有待處理個案，但因你的篩選而未有顯示：{0}。', '以下地点或用途有待处理个案，但因您的筛选而未显示：{0}。'],
+  'Show all cases': ['顯示所有個案', '显示所有个案'],
+  'has your finding': ['你已作裁定', '您已作裁定'],
   'Stop waiting': ['停止等候', '停止等待'],
   'All sites': ['所有地點', '所有地点'],
   'All purposes': ['所有用途', '所有用途'],
@@ -131,8 +144,8 @@ export const TEXTS = {
   'The first finding is hidden until a second officer has decided.':
     ['第二名人員裁定前，不會顯示首項裁定。', '第二名人员裁定前，不会显示第一项裁定。'],
   'Two officers differ. Your finding decides.': ['兩名人員的裁定不一致，以你的裁定為準。', '两名人员的裁定不一致，以您的裁定为准。'],
-  'Recorded. A second officer decides next.': ['已記錄，尚待第二名人員裁定。', '已记录，尚待第二名人员裁定。'],
-  'Recorded. The findings differ, so a senior decides.': ['已記錄。裁定不一致，將由上級決定。', '已记录。裁定不一致，将由上级决定。'],
+  'A second officer decides next.': ['尚待第二名人員裁定。', '尚待第二名人员裁定。'],
+  'The findings differ, so a senior decides.': ['裁定不一致，將由上級決定。', '裁定不一致，将由上级决定。'],
   'You have had a part in this case. It needs another officer.': ['你曾參與此個案，須由另一名人員處理。', '您曾参与此个案，须由另一名人员处理。'],
 
   'Decided cases': ['已裁定個案', '已裁定个案'],
@@ -146,10 +159,10 @@ export const TEXTS = {
   'Review: your finding replaces this decision.': ['覆核：你的裁定將取代原有裁定。', '复核：您的裁定将取代原有裁定。'],
   required: ['必填', '必填'],
   'A review needs a note that says why.': ['覆核須在備註中說明理由。', '复核须在备注中说明理由。'],
+  'To see whether an id is reserved, or stopped in another way, search for it.':
+    ['如要查看某編號是否被保留或受到其他限制，請搜尋該編號。', '如需查看某编号是否被保留或受到其他限制，请搜索该编号。'],
   '{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.':
     ['{0} 在原有裁定後已獲登記。請登記主任合併或刪除：{1}。', '{0} 在原有裁定后已登记。请登记员合并或删除：{1}。'],
-  'To see whether an id is barred, reserved or stopped in another way, search for it.':
-    ['如要查看某編號是否被禁用、保留或受其他限制，請搜尋該編號。', '如需查看某编号是否被禁用、保留或受其他限制，请搜索该编号。'],
   'Referred at every gate until {0}. Finding of {1}: {2}.':
     ['在所有通道均須轉交人員處理，直至 {0}。{1} 的裁定：{2}。', '在所有通道均须转交人工处理，直至 {0}。{1} 的裁定：{2}。'],
   'No referral was found.': ['找不到轉交紀錄。', '未找到转交记录。'],
@@ -403,6 +416,8 @@ export const TEXTS = {
   'the traveller may try again': ['旅客可再次嘗試', '旅客可再次尝试'],
   Brightness: ['亮度', '亮度'],
   Contrast: ['對比度', '对比度'],
+  'Zoom in': ['放大', '放大'],
+  'Zoom out': ['縮小', '缩小'],
   'Adjusted copy': ['經調整的副本', '调整后的副本'],
   'Original only': ['只看原相', '只看原图'],
 };

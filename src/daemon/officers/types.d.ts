@@ -15,6 +15,7 @@ type Asked<M extends keyof Rpcs> = Json<Parameters<Rpcs[M]>[0]> & object;
 type Answer<M extends keyof Rpcs> = Json<Awaited<ReturnType<Rpcs[M]>>>;
 type Case = ReturnType<typeof import('./messages.js').asCase>;
 type Capture = ItemOf<Case['captures']>;
+type Opinion = ItemOf<Case['opinions']>;
 type Outlook = ItemOf<Answer<'ClaimCase'>['outlooks']>;
 type PersonEvent = ItemOf<Answer<'ListHistory'>['events']>;
 type Time = Case['openedAt'];
@@ -37,6 +38,9 @@ interface Officer { name: string, rank: number, staffId: string, authenticatedBy
 interface Subject { gallery: string, subjectId: string }
 type Child = Node | string;
 
+/** The officer's work on a case, kept while the page loads again. The findings count only if the case is still as `seen`. */
+interface Draft { caseId: string, review: boolean, seen: string, findings: (Finding | null)[], note: string }
+
 /** The case on the officer's screen. */
 interface Work {
   found: Case,
@@ -49,10 +53,9 @@ interface Work {
   capture?: Capture,
   /** One finding, or one for each candidate of a duplicate; undefined until it is chosen. */
   findings: (Finding | undefined)[],
-  requestId: string,
   isSending: boolean,
-  /** Whether a decision was sent and not answered, so that it may be stored. */
-  isUnanswered?: boolean,
+  /** Whether a decision was sent, and the service could not say whether it is stored. */
+  mayBeRecorded?: boolean,
   /** When the claim is renewed, and when it is released unless the officer acts. Both by performance.now(). */
   renewAt: number,
   releaseAt: number,

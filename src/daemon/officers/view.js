@@ -72,8 +72,6 @@ export function fillOnSight(frame, load) {
 export function notify(problem, done = '') {
   $('notice').textContent = problem;
   $('done').textContent = done;
-  if (problem || done)
-    $(problem ? 'notice' : 'done').scrollIntoView({ block: 'nearest' });
 }
 
 let visits = 0;

@@ -10,11 +10,13 @@ const REFUSALS = {
   CASE_DECIDED: 'This case is closed: it has been decided, or needs no finding any more.',
   CASE_EXPIRED: 'The time to decide this case is over.',
   CASE_UNKNOWN: 'This case has been erased.',
+  CASE_CHANGED: 'This case has changed.',
   CASE_RANK: 'This case needs an officer of a higher rank.',
   CASE_SAME_OFFICER: 'You have had a part in this case. It needs another officer.',
   REFERRAL_UNKNOWN: 'This person is no longer referred.',
   IMAGE_NOT_KEPT: 'No picture of this person is kept.',
   NO_REFERENCE: 'This person is not on file.',
+  ID_PATTERN: 'This id does not have the form that the gallery requires.',
   FACES_DIFFER: 'The faces differ.',
   DUPLICATE: 'The face is enrolled under another id.',
   EARLIER_FINDING: 'This person is referred to an officer.',
@@ -43,7 +45,8 @@ export function explain(error) {
     return t('This browser cannot show the picture\'s format.');
   if (!(error instanceof CallError))
     return error instanceof Error ? error.message : String(error);
-  return error.reason ? refusalText(error.reason) || t('The service refused: {0}.', error.message) : t('The service does not answer.');
+  const text = error.reason ? refusalText(error.reason) || t('The service refused: {0}.', error.message) : t('The service does not answer.');
+  return error.mayBeRecorded ? `${text} ${t('It is not known whether your last change was recorded. Look it up before you repeat it.')}` : text;
 }
 
 /** @type {(time: Time) => number} */
@@ -106,10 +109,12 @@ export function findingText(finding, found) {
 /** @type {(findings: Work['findings'], found: Case) => string[]} */
 export const candidateTexts = (findings, found) => findings.map((finding, i) => t('{0}: {1}', found.candidates[i], findingText(finding, found)));
 
-/** @type {(found: Case) => HTMLElement[]} Who found what. A case that an earlier version decided has no opinions. */
+/** @type {(found: Case) => Opinion[]} A case that an earlier version decided has its officer and finding, but no opinions. */
+export const opinionsOf = (found) => (found.state === DECIDED && !found.opinions.length ? [{ ...found, givenAt: found.decidedAt }] : found.opinions);
+
+/** @type {(found: Case) => HTMLElement[]} Who found what. */
 export function opinionLines(found) {
-  const former = found.state === DECIDED ? [{ ...found, givenAt: found.decidedAt, candidateFindings: [], isReview: false }] : [];
-  return (found.opinions.length ? found.opinions : former).map(({ officer, rank = 0, givenAt, finding, candidateFindings = [], note = '', isReview }) => {
+  return opinionsOf(found).map(({ officer, rank = 0, givenAt, finding, candidateFindings = [], note = '', isReview }) => {
     const text = finding ? candidateTexts(candidateFindings, found).join('\n') || findingText(finding, found)
       : t('The first finding is hidden until a second officer has decided.');
     return element('p', 'opinion', element('strong', '', isReview ? t('On review: {0}', text) : text), ' ', note && element('q', '', note),
