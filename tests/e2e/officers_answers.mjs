@@ -133,7 +133,7 @@ async function claims() {
   await loseAnswers(['ReleaseCase']);
   await ho.click('#back');
   await ho.waitForSelector('#list');
-  await until(ho, () => window.lost.times === Infinity && !document.getElementById('connection').innerText);
+  await until(ho, () => !document.getElementById('connection').innerText);
   assert.equal((await want('stored', id)).state, 'CASE_STATE_OPEN');
   await openCase(id);
   await press(ho, 'd');

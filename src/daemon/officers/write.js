@@ -47,7 +47,7 @@ export function takeUnsettled() {
 export async function write(rights, method, request, look) {
   const { officer } = desk, isChange = !ABOUT_CLAIMS.includes(method), content = JSON.stringify([rights?.purpose, method, request]);
   const wasUnsettled = unsettled.has(content), body = { ...request, requestId: unsettled.get(content) ?? crypto.randomUUID() };
-  let mayBeRecorded = false;
+  let keepsId = false;
   if (isChange)
     setUnsettled(content, body.requestId);
   try {
@@ -63,14 +63,16 @@ export async function write(rights, method, request, look) {
         }
         // The request must not go out under the next officer's name.
         if (!isPassing(error) || officer !== desk.officer) {
-          mayBeRecorded = isChange && (losses > 0 || wasUnsettled || isPassing(error)) && !provesNothingRecorded(error);
-          throw Object.assign(error, { mayBeRecorded });
+          error.mayBeRecorded = isChange && (losses > 0 || wasUnsettled || isPassing(error)) && !provesNothingRecorded(error);
+          // An id whose answer was erased would be refused for ever.
+          keepsId = error.mayBeRecorded && error.reason !== 'ANSWER_ERASED';
+          throw error;
         }
       }
     }
   } finally {
     showDoubt(body);
-    if (isChange && !mayBeRecorded)
+    if (isChange && !keepsId)
       setUnsettled(content);
   }
 }
