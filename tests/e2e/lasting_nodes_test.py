@@ -156,6 +156,15 @@ class Nodes(Lasting):
         self.postgres.ask("DELETE FROM public.slow")
         self.shares_the_suspicion()
 
+    def test_a_referral_after_a_stall_has_its_case(self) -> None:
+        """A session of the nodes' role locks the log and falls silent. The gate comes once half of the patience has passed."""
+        with self.postgres.session() as send:
+            send("SET application_name = 'stalled'; BEGIN; DO 'BEGIN PERFORM biomatch.lock_head(); END'")
+            wait_for(lambda: self.postgres.ask("SELECT pid FROM pg_stat_activity WHERE application_name = 'stalled' AND now() - state_change > '20s'"),
+                     "the stall to last")
+            self.assertEqual(self.two.desk.case(attack(self.one, "bea").case_id), ["bea"])
+        self.assertEqual(self.one.daemon.events("log_session_ended"), 1)
+
     def test_a_node_that_is_behind_calls_no_case_unknown(self) -> None:
         officer = {"purpose": "desk", "request_id": "early", "officer": "o", "rank": 1}
         calls = {"GetCase": {"purpose": "desk"}, "AwaitCase": {"purpose": "border"}, "ClaimCase": officer,

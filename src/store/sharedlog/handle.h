@@ -90,6 +90,7 @@ struct sharedlog {
 	char node_text[21];        /* as in notifications */
 	int64_t claimed_ns;        /* when the name was last known to be this daemon's alone */
 	int64_t vouched_ns;        /* when this node last sent its time */
+	int64_t looked_ns;         /* when a wait last looked for stalled sessions */
 	bool has_met_old_node;     /* that is why the last connection was given up */
 	int64_t old_node_quiet_ns; /* until then, no further old node is logged */
 	pthread_mutex_t dated_lock;
@@ -152,6 +153,10 @@ void old_nodes_report(struct sharedlog *log, const struct sharedlog_view *view);
 int stalled_end(const struct sharedlog *log, struct pg *pg, int64_t deadline_ns) BM_MUST_CHECK;
 /* Lets every long wait of the log's connection do that. */
 void stalled_watch(struct sharedlog *log);
+/* Lets the next wait do so almost at once, until stalled_watch is called again. */
+void stalled_look_early(struct sharedlog *log);
+/* Ends such sessions even if nobody waits for them. Any thread; it uses the side connection. */
+void stalled_end_abandoned(struct sharedlog *log, int64_t deadline_ns);
 
 /* The error of an answer that had to come: one that has not come closes the connection, too. */
 int sharedlog_must_end(struct sharedlog *log, int error) BM_MUST_CHECK;

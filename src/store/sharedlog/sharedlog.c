@@ -468,9 +468,11 @@ int sharedlog_lock(struct sharedlog *log, uint64_t after, const struct requests_
 		&params);
 	pg_sync(&log->pg);
 	pg_array_free(&wanted);
+	stalled_look_early(log);
 	error = pg_skip(&log->pg, deadline_ns);
 	if (!error)
 		error = pg_skip(&log->pg, deadline_ns);
+	stalled_watch(log);
 	if (!error)
 		error = sharedlog_take_view(log, deadline_ns);
 	if (!error)

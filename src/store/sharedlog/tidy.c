@@ -1,4 +1,4 @@
-/* Deletes the rows whose time is over. No write and no heartbeat depends on that. */
+/* Ends the sessions and deletes the rows whose time is over. No write or heartbeat waits for it. */
 #include "base/clock.h"
 #include "chains.h"
 #include "handle.h"
@@ -16,6 +16,8 @@ int sharedlog_tidy(struct sharedlog *log, int64_t deadline_ns)
 
 	pg_add_int(&params, (uint64_t)(clock_earliest_ms() - REQUESTS_REMEMBERED_MS));
 	pg_add_int(&params, (uint64_t)clock_earliest_ms());
+	/* This comes first, because such a session may hold rows that the deletions need. */
+	stalled_end_abandoned(log, deadline_ns);
 	error = schema_watch(log, deadline_ns);
 	/* Each deletion runs even if the other fails. The pruning leaves half of the time. */
 	unpruned = chains_prune(log, &own, log->audit_first,

@@ -178,7 +178,16 @@ static void other_writes(size_t entry_len)
 		fail_msg("%s", sharedlog_error(other));
 }
 
-static void stop_at_each_point(size_t entry_len)
+/* Without any write, the other node's upkeep ends a session that holds a row. */
+static void other_tidies_up(void)
+{
+	for (const int64_t end = soon(); ask("SELECT count(backend_xid) " CUT_OFF); usleep(2000)) {
+		assert_true(clock_monotonic_ns() < end);
+		assert_int_equal(sharedlog_tidy(other, soon()), 0);
+	}
+}
+
+static void stop_at_each_point(size_t entry_len, bool is_quiet)
 {
 	long held = 0;
 	int error = BM_ELOG;
@@ -191,6 +200,8 @@ static void stop_at_each_point(size_t entry_len)
 		error = play_round(cut, entry_len);
 		relay_settle();
 		held += ask("SELECT count(backend_xid) " CUT_OFF);
+		if (is_quiet)
+			other_tidies_up();
 		other_writes(1);
 		relay_close();
 		assert_true(error || relay.commits);
@@ -204,13 +215,20 @@ static void stop_at_each_point(size_t entry_len)
 static void test_write(void **state)
 {
 	(void)state;
-	stop_at_each_point(100);
+	stop_at_each_point(100, false);
 }
 
 static void test_sign_of_life(void **state)
 {
 	(void)state;
-	stop_at_each_point(0);
+	stop_at_each_point(0, false);
+}
+
+static void test_nobody_waits(void **state)
+{
+	(void)state;
+	stop_at_each_point(100, true);
+	stop_at_each_point(0, true);
 }
 
 static void stall_in_an_answer(void)
@@ -249,7 +267,7 @@ static void test_short_waits(void **state)
 	relay_close();
 }
 
-/* The other node gives up, and looks for stalled sessions once more when it connects again. */
+/* The other node gives up, and looks for stalled sessions in its upkeep and on reconnecting. */
 static void other_waits_in_vain(void)
 {
 	const int64_t wait_ns = CLOCK_NS_PER_MS * PATIENCE_MS * 10;
@@ -257,6 +275,7 @@ static void other_waits_in_vain(void)
 
 	assert_int_equal(sharedlog_lock(other, 0, NULL, 0, clock_monotonic_ns() + wait_ns, &view),
 			 BM_ELOG);
+	assert_int_equal(sharedlog_tidy(other, soon()), 0);
 	if (!sharedlog_connect(other, clock_monotonic_ns() + wait_ns))
 		sharedlog_disconnect(other);
 }
@@ -313,7 +332,7 @@ static int init(void **state)
 {
 	static char direct[256], relayed[256];
 	struct sharedlog_options options[] = {
-		{.conninfo = relayed, .node = "cut", .patience_ms = 60000},
+		{.conninfo = relayed, .node = "cut", .patience_ms = 3600000},
 		{.conninfo = direct, .node = "other", .patience_ms = PATIENCE_MS}};
 	const uint8_t key[KEYS_MASTER_LEN] = {7};
 	char path[128];
@@ -358,6 +377,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_write),
 		cmocka_unit_test(test_sign_of_life),
+		cmocka_unit_test(test_nobody_waits),
 		cmocka_unit_test(test_answer_not_read),
 		cmocka_unit_test(test_short_waits),
 		cmocka_unit_test(test_wait_for_the_standby_is_left_alone),
