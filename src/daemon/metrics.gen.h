@@ -83,6 +83,8 @@ extern const struct metric metric_estate_waiting;
 extern const struct metric metric_estate_overdue;
 extern const struct metric metric_estate_longest_wait_seconds;
 extern const struct metric metric_estate_site_away;
+extern const struct metric metric_travellers_total;
+extern const struct metric metric_travellers_stopped_total;
 extern const struct metric metric_gates_refuse;
 extern const struct metric metric_node_differs;
 extern const struct metric metric_estate_partial;

@@ -261,6 +261,14 @@ biomatch_estate_site_away:
   kind: gauge
   labels: [site]
   help: 1 if a site is open, and none of its open endpoints is connected.
+biomatch_travellers_total:
+  kind: counter
+  labels: [site, class, result]
+  help: "Travellers whose transaction has ended: through at the FIRST_TRY, through at a LATER_TRY, or STOPPED."
+biomatch_travellers_stopped_total:
+  kind: counter
+  labels: [site, class, reason]
+  help: Travellers who did not get through, by the one reason that stopped each.
 biomatch_gates_refuse:
   kind: gauge
   labels: [site, class, reason]

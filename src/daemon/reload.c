@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/stamp.h"
@@ -30,6 +31,9 @@
 #define TOKEN_RETRY 5
 /* For the certificates of all machines. */
 #define RELOAD_MACHINES_MEMORY ((size_t)256 << 20)
+
+/* A longer file of certificates counts as unchanged. */
+#define RELOAD_CERTIFICATES_MAX ((size_t)16 << 20)
 
 /* From one look at whether a call that waits for a reload is still wanted to the next. */
 #define LOOK_NS 100000000
@@ -383,6 +387,24 @@ static void daemon_apply_lists(struct daemon *daemon)
 		net_server_recheck(daemon->officers);
 }
 
+/* Unlike a stamp, this stays the same if a file is written again with the same content. */
+static uint64_t daemon_sum_certificates(const struct conf *conf)
+{
+	const char *const files[] = {conf->server.certificate, conf->server.client_ca};
+	uint64_t sums[2] = {0};
+
+	for (size_t i = 0; i < 2; i++) {
+		uint8_t *data;
+		size_t len;
+
+		if (!files[i] || file_read(files[i], RELOAD_CERTIFICATES_MAX, &data, &len))
+			continue;
+		sums[i] = bytes_checksum(data, len);
+		free(data);
+	}
+	return bytes_checksum(sums, sizeof(sums)) ?: 1;
+}
+
 void daemon_read_lists(struct daemon *daemon)
 {
 	const struct crls_files files = daemon_list_files(daemon->conf);
@@ -390,6 +412,8 @@ void daemon_read_lists(struct daemon *daemon)
 
 	/* Before they are read: a change meanwhile is then seen by the next tick. */
 	daemon->crl = crls_stamp(&files);
+	if (!daemon->certificates)
+		daemon->certificates = daemon_sum_certificates(daemon->conf);
 	/* The server loads its certificates next, and reports the same fault. */
 	(void)!crls_read(daemon->crls, &files, message);
 	daemon_apply_lists(daemon);
@@ -495,6 +519,8 @@ static int daemon_load_certificates(struct daemon *daemon, const struct reload *
 				    char message[DAEMON_MESSAGE_LEN])
 {
 	const uint64_t ca = stamp_of_path(daemon->conf->server.client_ca);
+	const uint64_t sum = daemon_sum_certificates(daemon->conf);
+	const uint64_t lists = crls_version(daemon->crls);
 	char line[POLICY_LINE_LEN];
 	int error;
 
@@ -515,6 +541,11 @@ static int daemon_load_certificates(struct daemon *daemon, const struct reload *
 		log_error("certificates_refused", "message=%s", message);
 	else
 		log_notice("certificates_taken", NULL);
+	if (reload &&
+	    ((!error && sum != daemon->certificates) || lists != crls_version(daemon->crls)))
+		service_note_reload(daemon->service, true);
+	if (!error)
+		daemon->certificates = sum;
 	daemon->crl_retry = error && (daemon->conf->server.crl || daemon->crl) ? CRL_RETRY : 0;
 	if (error == BM_ETOKEN || (error && atomic_load(&daemon->ops.server_key_fails)))
 		daemon->crl_retry = TOKEN_RETRY;
@@ -646,7 +677,7 @@ static void daemon_reload_parts(struct daemon *daemon, const char *config, struc
 		daemon_reload_policy(daemon, reload);
 	/* The new policy may stop travellers before the other parts are read. */
 	if (!reload->is_dry_run)
-		service_note_reload(daemon->service);
+		service_note_reload(daemon->service, false);
 	daemon_reload_certificates(daemon, reload);
 	error = reload->is_dry_run ? daemon_try_documents(daemon->conf, message)
 				   : daemon_reload_documents(daemon, message);

@@ -63,6 +63,7 @@ struct daemon {
 	unsigned crl_retry;    /* ticks until a refused file is tried again; 0 for none */
 	uint64_t policy_file;  /* stamp of the policy's file, as the daemon began with it */
 	uint64_t documents[2]; /* stamps of the CSCA certificates and lists in use */
+	uint64_t certificates; /* checksum of the server's certificate and the client CAs in use */
 	uint64_t held_ca;      /* stamp of the client CAs that wait for a confirmation; or 0 */
 	struct {
 		const char *path;

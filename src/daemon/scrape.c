@@ -1,6 +1,7 @@
 /* Collects the daemon's metrics, and writes them for a Prometheus scrape. */
 #include <math.h>
 #include <pthread.h>
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -403,61 +404,67 @@ static void scrape_write_certificates(FILE *out, const struct metric *metric, in
 				     (double)client_ca_ms / 1000);
 }
 
-/* Sites and classes with connections; those beyond are left out. */
-#define MAX_GROUPS 512
-
+/* The connected endpoint of a site and class whose certificate ends first. */
 struct scrape_group {
-	struct policy_endpoint endpoint; /* one of them */
+	struct scrape_group *next;
+	struct policy_endpoint endpoint;
 	int64_t ends_ms, lifetime_ms;
 };
 
 struct scrape_groups {
-	struct scrape_group list[MAX_GROUPS];
-	size_t n;
+	struct scrape_group *first, **end;
+	void *tree; /* owns the groups */
 };
+
+static int scrape_order_groups(const void *one, const void *other)
+{
+	const struct scrape_group *a = one, *b = other;
+
+	return strcmp(a->endpoint.site, b->endpoint.site)
+		       ?: strcmp(a->endpoint.class, b->endpoint.class);
+}
 
 static void scrape_add_peer(void *ctx, const struct net_peer *peer)
 {
 	struct scrape_groups *groups = ctx;
-	struct policy_endpoint endpoint;
-	size_t i = 0;
+	struct scrape_group **found, *group = calloc(1, sizeof(*group));
 
-	if (policy_endpoint_parse(peer->uri, &endpoint))
+	if (!group || policy_endpoint_parse(peer->uri, &group->endpoint) ||
+	    !(found = tsearch(group, &groups->tree, scrape_order_groups))) {
+		free(group);
 		return;
-	while (i < groups->n && (strcmp(groups->list[i].endpoint.site, endpoint.site) != 0 ||
-				 strcmp(groups->list[i].endpoint.class, endpoint.class) != 0))
-		i++;
-	if (i == MAX_GROUPS)
+	}
+	if (*found == group || peer->not_after_ms < (*found)->ends_ms) {
+		(*found)->ends_ms = peer->not_after_ms;
+		(*found)->lifetime_ms = peer->lifetime_ms;
+	}
+	if (*found != group) {
+		free(group);
 		return;
-	if (i == groups->n || peer->not_after_ms < groups->list[i].ends_ms)
-		groups->list[i] =
-			(struct scrape_group){endpoint, peer->not_after_ms, peer->lifetime_ms};
-	groups->n += i == groups->n;
+	}
+	*groups->end = group;
+	groups->end = &group->next;
 }
 
 /* Gates that were set up on one day lose their certificates on one day, too. */
 static void scrape_write_peers(const struct ops *ops, FILE *out)
 {
-	struct scrape_groups *groups = calloc(1, sizeof(*groups));
+	struct scrape_groups groups = {.end = &groups.first};
 
-	if (!groups)
-		return;
-	net_server_peers(ops->net, scrape_add_peer, groups);
+	net_server_peers(ops->net, scrape_add_peer, &groups);
 	if (ops->officers)
-		net_server_peers(ops->officers, scrape_add_peer, groups);
+		net_server_peers(ops->officers, scrape_add_peer, &groups);
 	metrics_write_head(out, &metric_estate_certificate_expiry_seconds);
-	for (size_t i = 0; i < groups->n; i++)
+	for (const struct scrape_group *g = groups.first; g; g = g->next)
 		metrics_write_sample(out, &metric_estate_certificate_expiry_seconds,
-				     (const char *[]){groups->list[i].endpoint.site,
-						      groups->list[i].endpoint.class},
-				     (double)groups->list[i].ends_ms / 1000);
+				     (const char *[]){g->endpoint.site, g->endpoint.class},
+				     (double)g->ends_ms / 1000);
 	metrics_write_head(out, &metric_estate_certificate_lifetime_seconds);
-	for (size_t i = 0; i < groups->n; i++)
+	for (const struct scrape_group *g = groups.first; g; g = g->next)
 		metrics_write_sample(out, &metric_estate_certificate_lifetime_seconds,
-				     (const char *[]){groups->list[i].endpoint.site,
-						      groups->list[i].endpoint.class},
-				     (double)groups->list[i].lifetime_ms / 1000);
-	free(groups);
+				     (const char *[]){g->endpoint.site, g->endpoint.class},
+				     (double)g->lifetime_ms / 1000);
+	tdestroy(groups.tree, free);
 }
 
 static void scrape_write_net(const struct ops *ops, FILE *out)

@@ -8,23 +8,52 @@
 /* The minutes of one bar in the chart of the hour. */
 #define TRAFFIC_BAR_MINUTES 3
 
-static bool traffic_make(const struct ops *ops, struct arena *arena, struct traffic_site **out)
+static bool traffic_is_made(int error)
 {
-	const int error = service_traffic(ops->service, arena, out);
-
 	if (error)
 		log_error("travellers_not_counted", "reason=%s", bm_error_reason(error));
 	return !error;
 }
 
+/* All three series of a class begin together, so that shares can be computed from the start. */
+static void traffic_write_totals(const struct traffic_site *sites, FILE *out)
+{
+	static const char *const results[] = {"FIRST_TRY", "LATER_TRY", "STOPPED"};
+
+	metrics_write_head(out, &metric_travellers_total);
+	for (const struct traffic_site *site = sites; site; site = site->next) {
+		for (const struct traffic_class *c = site->classes; c; c = c->next) {
+			const uint64_t counts[] = {c->first_try, c->later_try, c->stopped};
+
+			for (size_t i = 0; i < 3; i++)
+				metrics_write_sample(
+					out, &metric_travellers_total,
+					(const char *[]){site->name, c->name, results[i]},
+					(double)counts[i]);
+		}
+	}
+	metrics_write_head(out, &metric_travellers_stopped_total);
+	for (const struct traffic_site *site = sites; site; site = site->next) {
+		for (const struct traffic_class *c = site->classes; c; c = c->next) {
+			for (const struct traffic_result *r = c->reasons; r; r = r->next)
+				metrics_write_sample(out, &metric_travellers_stopped_total,
+						     (const char *[]){site->name, c->name, r->name},
+						     (double)r->travellers);
+		}
+	}
+}
+
 void traffic_write_metrics(const struct ops *ops, FILE *out)
 {
 	struct arena arena = {0};
-	struct traffic_site *sites;
+	struct traffic_site *totals;
+	struct traffic_table table;
 
-	if (traffic_make(ops, &arena, &sites)) {
+	if (traffic_is_made(service_traffic_totals(ops->service, &arena, &totals)))
+		traffic_write_totals(totals, out);
+	if (traffic_is_made(service_traffic(ops->service, &arena, &table))) {
 		metrics_write_head(out, &metric_gates_refuse);
-		for (const struct traffic_site *site = sites; site; site = site->next) {
+		for (const struct traffic_site *site = table.sites; site; site = site->next) {
 			for (const struct traffic_stop *s = site->stops; s; s = s->next)
 				metrics_write_sample(
 					out, &metric_gates_refuse,
@@ -57,47 +86,84 @@ static json_t *traffic_hour_json(const struct traffic_site *site)
 	return bars;
 }
 
-static json_t *traffic_stop_json(const struct traffic_stop *stop)
+/* Adds a member to the row, unless there was no such reload. */
+static json_t *traffic_add_reload(json_t *row, const char *name,
+				  const struct traffic_reload *reload)
 {
-	json_t *row =
-		json_pack("{s:o,s:o,s:I}", "class", json_page_text(stop->class), "reason",
-			  json_page_text(stop->reason), "since", (json_int_t)stop->since_ms / 1000);
-
-	if (!stop->reload_ms)
+	if (!reload->at_ms)
 		return row;
-	return json_page_add(row, json_pack("{s:{s:I,s:o}}", "reload", "at",
-					    (json_int_t)stop->reload_ms / 1000, "policy",
-					    json_page_text(stop->reload_policy)));
+	return json_page_add(row, json_pack("{s:{s:I,s:o}}", name, "at",
+					    (json_int_t)reload->at_ms / 1000, "policy",
+					    json_page_text(reload->policy)));
+}
+
+static json_t *traffic_stops_json(const struct traffic_stop *stop)
+{
+	json_t *list = json_array();
+
+	for (; stop; stop = stop->next) {
+		json_t *row = json_pack("{s:o,s:o}", "class", json_page_text(stop->class), "reason",
+					json_page_text(stop->reason));
+
+		if (stop->since_ms)
+			row = json_page_add(row, json_pack("{s:I}", "since",
+							   (json_int_t)stop->since_ms / 1000));
+		row = traffic_add_reload(row, "reload", &stop->reload);
+		list = json_page_add(list,
+				     traffic_add_reload(row, "earlier_reload", &stop->earlier));
+	}
+	return list;
+}
+
+static json_t *traffic_class_json(const struct traffic_class *class)
+{
+	const uint64_t passed = class->first_try + class->later_try;
+	json_t *reasons = json_array();
+
+	for (const struct traffic_result *r = class->reasons; r; r = r->next)
+		reasons = json_page_add(reasons,
+					json_pack("{s:o,s:I}", "reason", json_page_text(r->name),
+						  "travellers", (json_int_t)r->travellers));
+	return json_pack("{s:o,s:I,s:I,s:I,s:o}", "class", json_page_text(class->name),
+			 "travellers", (json_int_t)(passed + class->stopped), "passed",
+			 (json_int_t)passed, "first_try", (json_int_t) class->first_try, "reasons",
+			 reasons);
 }
 
 static json_t *traffic_site_json(const struct traffic_site *site)
 {
 	json_t *row = json_page_add(json_pack("{s:o}", "site", json_page_text(site->name)),
 				    traffic_counts_json(site->recent));
-	json_t *stops = json_array();
+	json_t *classes = json_array();
 
-	for (const struct traffic_stop *stop = site->stops; stop; stop = stop->next)
-		stops = json_page_add(stops, traffic_stop_json(stop));
-	return json_page_add(
-		row, json_pack("{s:o,s:o}", "stops", stops, "hour", traffic_hour_json(site)));
+	for (const struct traffic_class *class = site->classes; class; class = class->next)
+		classes = json_page_add(classes, traffic_class_json(class));
+	return json_page_add(row, json_pack("{s:b,s:o,s:o,s:o,s:o}", "mostly_stopped",
+					    site->is_mostly_stopped, "stops",
+					    traffic_stops_json(site->stops), "causes",
+					    traffic_stops_json(site->causes), "classes", classes,
+					    "hour", traffic_hour_json(site)));
 }
 
 json_t *traffic_json(const struct ops *ops)
 {
 	struct traffic_counts all = {0};
 	struct arena arena = {0};
-	struct traffic_site *sites;
+	struct traffic_table table;
 	json_t *root = NULL;
 
-	if (traffic_make(ops, &arena, &sites)) {
+	if (traffic_is_made(service_traffic(ops->service, &arena, &table))) {
 		json_t *list = json_array();
 
-		for (const struct traffic_site *site = sites; site; site = site->next) {
+		for (const struct traffic_site *site = table.sites; site; site = site->next) {
 			all.passed += site->recent.passed;
 			all.stopped += site->recent.stopped;
 			list = json_page_add(list, traffic_site_json(site));
 		}
-		root = json_page_add(traffic_counts_json(all), json_pack("{s:o}", "sites", list));
+		root = json_page_add(traffic_counts_json(all),
+				     json_pack("{s:I,s:b,s:o}", "since",
+					       (json_int_t)table.since_ms / 1000, "since_start",
+					       table.is_since_start, "sites", list));
 	}
 	arena_deinit(&arena);
 	return root;

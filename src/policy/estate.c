@@ -6,6 +6,7 @@
 #include "base/parse.h"
 #include "base/utc.h"
 #include "loaded.h"
+#include "posts.h"
 
 #define PART_MAX   63
 #define MAX_NUMBER 100000
@@ -28,6 +29,20 @@ bool estate_serves(const struct policy *policy, const struct estate_group *group
 			urgent |= p->operations;
 	}
 	return urgent & ESTATE_DECISIONS && !(bulk & 1u << POLICY_ADMIN);
+}
+
+bool policy_is_office(const struct policy *policy, const char *class)
+{
+	uint64_t urgent = 0, bulk = 0;
+
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *p = &policy->purposes[i];
+
+		if (policy_lists(p->classes, p->n_classes, class) && !p->rehearsal)
+			*(p->priority == BATCH_BULK ? &bulk : &urgent) |= p->operations;
+	}
+	return bulk & 1u << POLICY_ADMIN ||
+	       (bulk & ESTATE_DECISIONS && !(urgent & ESTATE_DECISIONS));
 }
 
 static bool estate_has_class(const struct policy *policy, const char *class)

@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/parse.h"
 #include "loaded.h"
 
 bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
@@ -53,34 +52,17 @@ static bool posts_is_proxied(const struct policy *policy, const char *class)
 	return false;
 }
 
-static uint32_t posts_count_listed(const struct policy *policy, const struct policy_endpoint *peer)
+uint32_t policy_count_peers(const struct policy *policy, const char *site, const char *class)
 {
-	uint64_t number, n = 0;
-	bool serves = false;
+	uint64_t n = 0;
 
-	if (parse_uint(peer->number, 1, UINT64_MAX, &number))
-		return 0;
+	if (posts_is_proxied(policy, class))
+		return 1;
 	for (size_t i = 0; i < policy->n_groups; i++) {
 		const struct estate_group *group = &policy->groups[i];
 
-		if (strcmp(group->site, peer->site) != 0 || strcmp(group->class, peer->class) != 0)
-			continue;
-		n += group->count - MIN(group->n_retired, group->count - 1);
-		serves = serves || (estate_lists(group, number) && estate_serves(policy, group));
+		if (!strcmp(group->site, site) && !strcmp(group->class, class))
+			n += group->count - MIN(group->n_retired, group->count - 1);
 	}
-	return serves ? (uint32_t)MIN(n, POLICY_PEERS_UNKNOWN - 1) : 0;
-}
-
-uint32_t policy_count_peers(const struct policy *policy, const struct policy_endpoint *peer)
-{
-	const struct estate_group any = {.class = peer->class, .supplier = ""};
-	uint32_t n;
-
-	if (strcmp(peer->deployment, policy->deployment) != 0)
-		return 0;
-	if (policy->n_groups)
-		n = posts_count_listed(policy, peer);
-	else
-		n = estate_serves(policy, &any) ? POLICY_PEERS_UNKNOWN : 0;
-	return n && posts_is_proxied(policy, peer->class) ? 1 : n;
+	return n ? (uint32_t)MIN(n, POLICY_PEERS_UNKNOWN - 1) : POLICY_PEERS_UNKNOWN;
 }

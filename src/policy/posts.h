@@ -33,12 +33,16 @@ bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 /* Returns whether the estate lists the endpoint, and it serves travellers. */
 bool policy_serves_travellers(const struct policy *policy, const char *peer_uri);
 /*
- * Returns 0 unless the endpoint serves travellers, on whichever days; that needs no estate.
- * Otherwise returns how many endpoints of its site and class can be told apart. That is 1 behind a
- * proxy, and POLICY_PEERS_UNKNOWN without an estate.
+ * Returns whether a class is that of administrators, or gets decisions only as bulk work.
+ * A class without purposes is no office, because a mistake may have taken them away.
+ */
+bool policy_is_office(const struct policy *policy, const char *class);
+/*
+ * Returns how many endpoints of a site and class can be told apart, on whichever days. That is 1
+ * behind a proxy, and POLICY_PEERS_UNKNOWN if the estate lists none.
  */
 #define POLICY_PEERS_UNKNOWN UINT32_MAX
-uint32_t policy_count_peers(const struct policy *policy, const struct policy_endpoint *peer);
+uint32_t policy_count_peers(const struct policy *policy, const char *site, const char *class);
 /* Returns the longest time that a traveller should wait for an officer. */
 uint64_t policy_max_wait_ms(const struct policy *policy);
 /* Returns false if the policy does not state the sites' time zone. */

@@ -77,13 +77,35 @@ struct traffic_counts {
 	unsigned passed, stopped;
 };
 
-/* Most travellers of one class at a site are stopped (travellers/stoppage.h). */
+/* A reload that has changed the policy or the certificates. */
+struct traffic_reload {
+	int64_t at_ms;   /* 0 for none */
+	char policy[68]; /* the version that was in force afterwards */
+};
+
+#define TRAFFIC_RESULT_LEN 48
+
+/* Most travellers of one class at a site are stopped. */
 struct traffic_stop {
 	struct traffic_stop *next;
-	char class[64], reason[48]; /* the commonest reason */
-	int64_t since_ms;
-	int64_t reload_ms;      /* of a reload that came just before; 0 for none */
-	char reload_policy[68]; /* the version that was in force after that reload */
+	char class[64], reason[TRAFFIC_RESULT_LEN]; /* the commonest reason */
+	int64_t since_ms;                           /* 0 if the latest travellers have passed */
+	struct traffic_reload reload;               /* the last one before that time */
+	struct traffic_reload earlier;              /* another one, if nobody has passed since */
+};
+
+/* The travellers of a class whom one reason has stopped. */
+struct traffic_result {
+	struct traffic_result *next;
+	char name[TRAFFIC_RESULT_LEN];
+	uint64_t travellers;
+};
+
+struct traffic_class {
+	struct traffic_class *next;
+	char name[64];
+	uint64_t first_try, later_try, stopped;
+	struct traffic_result *reasons; /* of those who were stopped */
 };
 
 #define TRAFFIC_MINUTES 60
@@ -94,14 +116,27 @@ struct traffic_site {
 	char name[64];
 	struct traffic_counts recent;                   /* of the last TRAFFIC_RECENT minutes */
 	struct traffic_counts minutes[TRAFFIC_MINUTES]; /* the present one first */
-	struct traffic_stop *stops;
+	struct traffic_class *classes;                  /* the recent travellers, by name */
+	bool is_mostly_stopped;      /* most recent travellers were stopped, whatever the cause */
+	struct traffic_stop *stops;  /* the classes that raise the alert (travellers/stoppage.h) */
+	struct traffic_stop *causes; /* the other classes that make the site mostly stopped */
 };
 
-/* Lists the sites that have had travellers in the last hour, at any daemon, by name. */
+struct traffic_table {
+	struct traffic_site *sites; /* those that have had travellers in the last hour, by name */
+	int64_t since_ms;           /* the recent travellers are counted from this time */
+	bool is_since_start; /* that is the daemon's start, so the span is shorter than usual */
+};
+
+/* Lists the travellers of all daemons. */
 int service_traffic(struct service *service, struct arena *arena,
-		    struct traffic_site **out) BM_MUST_CHECK;
-/* The daemon reports that it has reloaded its files. */
-void service_note_reload(struct service *service);
+		    struct traffic_table *out) BM_MUST_CHECK;
+/* Lists this daemon's travellers since its start whose results are final. Sites have only classes.
+ */
+int service_traffic_totals(struct service *service, struct arena *arena,
+			   struct traffic_site **out) BM_MUST_CHECK;
+/* The daemon reports a reload. The service finds out itself whether the policy has changed. */
+void service_note_reload(struct service *service, bool has_new_certificates);
 
 /* What the roll knows of a certificate. All is 0 for none. */
 struct sighted {

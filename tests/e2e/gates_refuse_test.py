@@ -3,6 +3,7 @@
 """A reload closes the gates of a leader and its standby, and every view says so. The steps share the two daemons."""
 import json
 import os
+import re
 import unittest
 
 import grpc
@@ -82,9 +83,9 @@ class GatesRefuseTest(Served):
             self.assertEqual(self.gates[number % 4].verify("s%d" % number, face, purpose="").decision, common.DECISION_MATCH)
 
     def test_the_service_says_so(self):
-        self.assertIn("warn travellers no travellers in the last 15 minutes", self.doctor())
+        self.assertIn("warn travellers no travellers since the start at ", self.doctor())
         self.let_pass()
-        wait_for(lambda: "good travellers 8 travellers in the last 15 minutes, 100 % passed" in self.doctor(), "both daemons' travellers")
+        wait_for(lambda: re.search(r"good travellers 8 travellers since the start at \S+, 100 % passed", self.doctor()), "both daemons' travellers")
 
         # None of these stops a site: an administrator, an import, and strangers at a door.
         for number in range(12):
@@ -95,8 +96,8 @@ class GatesRefuseTest(Served):
 
         self.assertIn("calls without a purpose become ambiguous", self.reload((POLICY % (TRANSIT, "hall, first: 9")).replace("one", "two", 1)))
         for number in range(10):
-            self.assertRaises(grpc.RpcError, self.gates[number % 4].verify, "s1", self.face, purpose="")
-            self.assertRaises(grpc.RpcError, self.bridge.verify, "s1", self.face, purpose="exit")
+            self.assertRaises(grpc.RpcError, self.gates[number % 4].verify, "u%d" % number, self.face, purpose="")
+            self.assertRaises(grpc.RpcError, self.bridge.verify, "u%d" % number, self.face, purpose="exit")
         both = ["site bridge, class gate, reason PEER_IDENTITY", "site hall, class gate, reason FIELD_MISSING"]
         for site in self.leader, self.standby:
             wait_for(lambda: alarms(site) == both, "the alerts")

@@ -42,7 +42,7 @@ class TopTest(Served):
 
     def test_the_daemon_ends(self):
         terminal = self.top(self.daemon.ops_port())
-        terminal.wait_for("No travellers in the last 15 minutes .*test admin connected")
+        terminal.wait_for("No travellers since the start at .*test admin connected")
         self.assertEqual(self.daemon.stop(), 0)
         terminal.press(" ")
         terminal.wait_for("no answer: ")

@@ -255,7 +255,6 @@ class TravellersTest(Lanes):
         self.assertTrue(channel.call(MATCHING + "Verify", matching.VerifyRequest(
             purpose="stage", gallery="people", subject_id="ada", probe=picture(NO_FACE), rehearsal=common.Rehearsal(decision=MATCH)),
             matching.VerifyResponse).rehearsed)
-        self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", channel.compares, self.bea, self.bea)
         self.lane.extract(self.bea)
         for _ in range(3):
             counter.enrols("bea", self.bea, request_id="once")

@@ -68,22 +68,39 @@ void doctor_estate(struct doctor *d, const json_t *table)
 			"another daemon does not report its endpoints, so they count as missing");
 }
 
+/* Returns how many lines it has said. */
+static size_t doctor_site_traffic(struct doctor *d, const json_t *site)
+{
+	const json_t *stops = json_object_get(site, "stops");
+	const json_t *causes = json_object_get(site, "causes");
+	char text[TRAFFIC_TEXT_LEN];
+
+	for (size_t i = 0; i < json_array_size(stops); i++)
+		doctor_say(d, DOCTOR_WRONG, "travellers",
+			   "see 'The gates refuse everybody' in the runbook", "%s",
+			   traffic_describe_stop(site, json_array_get(stops, i), text));
+	for (size_t i = 0; i < json_array_size(causes); i++)
+		doctor_say(d, DOCTOR_WARN, "travellers",
+			   "send somebody through; if that fails, see 'The gates refuse everybody' "
+			   "in the runbook",
+			   "%s", traffic_describe_cause(site, json_array_get(causes, i), text));
+	return json_array_size(stops) + json_array_size(causes);
+}
+
 void doctor_traffic(struct doctor *d, const json_t *traffic)
 {
+	const json_t *sites = json_object_get(traffic, "sites");
 	char text[TRAFFIC_TEXT_LEN];
 	size_t n = 0;
 
-	if (!traffic)
-		return;
-	for (; traffic_describe_stop(traffic, n, text); n++)
-		doctor_say(d, DOCTOR_WRONG, "travellers",
-			   "see 'The gates refuse everybody' in the runbook", "%s", text);
-	if (!n)
+	for (size_t i = 0; i < json_array_size(sites); i++)
+		n += doctor_site_traffic(d, json_array_get(sites, i));
+	if (traffic && !n)
 		doctor_say(d, roll_number(traffic, "passed") ? DOCTOR_GOOD : DOCTOR_WARN,
 			   "travellers",
 			   "nothing, if the sites are quiet; otherwise see 'The gates refuse "
 			   "everybody' in the runbook",
-			   "%s", traffic_describe(traffic, text));
+			   "%s", traffic_describe(traffic, NULL, text));
 }
 
 /* The metrics name only the first galleries, and add up the rest as "other". */

@@ -387,6 +387,8 @@ static void top_draw_verdict(const struct screen *screen)
 {
 	const json_t *alerts = json_object_get(screen->status, "alerts");
 	const json_t *traffic = json_object_get(screen->status, "traffic");
+	const size_t stopped = traffic_count_stopped(traffic);
+	char span[TRAFFIC_TEXT_LEN];
 	int colour = GOOD;
 	size_t n = 0;
 
@@ -396,19 +398,41 @@ static void top_draw_verdict(const struct screen *screen)
 		n += top_count_places(alerts, i) > 0;
 	if (n)
 		colour = BAD;
+	else if (stopped)
+		colour = WARN;
 	else if (traffic && !roll_number(traffic, "passed"))
 		colour = roll_number(traffic, "travellers") ? WARN : 0;
 	attron(A_BOLD | COLOR_PAIR(colour));
 	if (n)
 		printw("%zu problem%s", n, n == 1 ? "" : "s");
+	else if (stopped)
+		printw("Most travellers are stopped at %zu site%s", stopped,
+		       stopped == 1 ? "" : "s");
 	else if (colour == GOOD)
 		printw("All is well");
 	else
-		printw("%s in the last 15 minutes", colour ? "Nobody has passed" : "No travellers");
+		printw("%s %s", colour ? "Nobody has passed" : "No travellers",
+		       traffic_describe_span(traffic, span));
 	attroff(A_BOLD | COLOR_PAIR(colour));
 	top_draw_reasons(json_object_get(screen->status, "reasons"));
 	for (size_t i = 0; i < json_array_size(alerts) && getcury(stdscr) < LINES / 2; i++)
 		top_draw_problem(json_array_get(alerts, i), top_count_places(alerts, i));
+}
+
+/* Draws a line for each element of every site's list with this name. */
+static void top_draw_stops(const json_t *sites, const char *name,
+			   typeof(traffic_describe_stop) *describe, int colour)
+{
+	char text[TRAFFIC_TEXT_LEN];
+
+	attron(COLOR_PAIR(colour));
+	for (size_t s = 0; s < json_array_size(sites); s++) {
+		const json_t *site = json_array_get(sites, s), *list = json_object_get(site, name);
+
+		for (size_t i = 0; i < json_array_size(list) && getcury(stdscr) < LINES / 2; i++)
+			printw("%s\n", describe(site, json_array_get(list, i), text));
+	}
+	attroff(COLOR_PAIR(colour));
 }
 
 /* The stopped sites come first. The other lines leave half of the screen to the tables. */
@@ -418,18 +442,16 @@ static void top_draw_traffic(const struct screen *screen)
 	const json_t *sites = json_object_get(traffic, "sites");
 	char text[TRAFFIC_TEXT_LEN];
 
-	attron(COLOR_PAIR(BAD));
-	for (size_t i = 0; getcury(stdscr) < LINES / 2 && traffic_describe_stop(traffic, i, text);
-	     i++)
-		printw("%s\n", text);
-	attroff(COLOR_PAIR(BAD));
+	top_draw_stops(sites, "stops", traffic_describe_stop, BAD);
+	top_draw_stops(sites, "causes", traffic_describe_cause, WARN);
 	if (roll_number(traffic, "travellers"))
-		printw("%s\n", traffic_describe(traffic, text));
+		printw("%s\n", traffic_describe(traffic, NULL, text));
 	for (size_t i = 0; json_array_size(sites) > 1 && i < json_array_size(sites); i++) {
 		const json_t *site = json_array_get(sites, i);
 
 		if (getcury(stdscr) < LINES / 2)
-			printw("  %s: %s\n", roll_text(site, "site"), traffic_describe(site, text));
+			printw("  %s: %s\n", roll_text(site, "site"),
+			       traffic_describe(traffic, site, text));
 	}
 }
 

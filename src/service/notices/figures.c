@@ -6,8 +6,7 @@
 
 static int figures_make(struct service *service, struct arena *arena, struct bytes *out)
 {
-	static const enum metrics_id families[] = {METRICS_TRAVELLERS, METRICS_TRAVELLERS_STOPPED,
-						   METRICS_ESTATE_CALLS, METRICS_ESTATE_CONNECTIONS,
+	static const enum metrics_id families[] = {METRICS_ESTATE_CALLS, METRICS_ESTATE_CONNECTIONS,
 						   METRICS_ESTATE_LAST_CALL};
 	char *text = NULL;
 	FILE *stream = memstream_open(&text, &out->len);

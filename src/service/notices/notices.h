@@ -19,6 +19,7 @@ struct notices_topic {
 	int (*make)(struct service *service, struct arena *arena, struct bytes *out);
 	/* May be NULL. It gets each other node that is fresh, in every turn. */
 	int (*take)(struct service *service, const struct roster_node *node);
+	bool outlasts_node; /* take gets silent nodes, too */
 };
 extern const struct notices_topic figures_topic;
 

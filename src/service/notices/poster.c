@@ -211,7 +211,8 @@ static int notices_hear_node(struct notices *notices, struct arena *arena, struc
 	for (size_t i = 0;
 	     !error && i < ROSTER_TOPICS && notices->topics[i] && node->state.topics[i]; i++) {
 		error = notices_read_topic(notices, i, arena, node);
-		if (!error && notices->topics[i]->take && roster_fresh_ms(node))
+		if (!error && notices->topics[i]->take &&
+		    (notices->topics[i]->outlasts_node || roster_fresh_ms(node)))
 			error = notices->topics[i]->take(notices->service, node);
 	}
 	return error;

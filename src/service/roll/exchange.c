@@ -219,8 +219,8 @@ static int exchange_take_notice(struct service *service, const struct roster_nod
 
 int exchange_start(struct service *service)
 {
-	static const struct notices_topic topic = {"sightings", exchange_make_notice,
-						   exchange_take_notice};
+	static const struct notices_topic topic = {
+		.name = "sightings", .make = exchange_make_notice, .take = exchange_take_notice};
 	const struct service_leader *leader = &service->options.leader;
 	struct roll_peer *peer;
 

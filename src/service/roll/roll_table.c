@@ -1,4 +1,5 @@
 /* Joins the estate, the sightings and the queue of cases into the table. */
+#include <search.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -15,24 +16,55 @@ struct roll_making {
 	struct arena *arena;
 	struct roll_table *table;
 	int64_t now_ms;
+	void **sites; /* a tree of them, for tsearch */
 };
+
+static int roll_by_name(const void *one, const void *other)
+{
+	const struct roll_site *a = one, *b = other;
+
+	return strcmp(a->name, b->name);
+}
+
+static void roll_append_site(const void *node, VISIT when, void *ctx)
+{
+	struct roll_site *site = *(struct roll_site *const *)node, ***end = ctx;
+
+	if (when != postorder && when != leaf)
+		return;
+	site->next = NULL;
+	**end = site;
+	*end = &site->next;
+}
+
+/* Makes the table's list of the sites that were added so far. */
+static void roll_list_sites(const struct roll_making *m)
+{
+	struct roll_site **end = &m->table->sites;
+
+	twalk_r(*m->sites, roll_append_site, &end);
+}
+
+/* The arena owns the site. */
+static void roll_leave_site(void *site)
+{
+	(void)site;
+}
 
 /* Adds the site if it is new. Returns NULL if memory is out. */
 static struct roll_site *roll_get_site(const struct roll_making *m, const char *name)
 {
-	struct roll_site **at = &m->table->sites, *site;
+	struct roll_site **found = tfind(&(struct roll_site){.name = name}, m->sites, roll_by_name);
+	struct roll_site *site;
 
-	while (*at && strcmp((*at)->name, name) < 0)
-		at = &(*at)->next;
-	if (*at && !strcmp((*at)->name, name))
-		return *at;
+	if (found)
+		return *found;
 	site = arena_alloc(m->arena, sizeof(*site));
 	name = arena_strndup(m->arena, name, strlen(name));
 	if (!site || !name)
 		return NULL;
-	*site = (struct roll_site){.next = *at, .name = name, .duty = POLICY_OFFICE};
-	*at = site;
-	return site;
+	*site = (struct roll_site){.name = name, .duty = POLICY_OFFICE};
+	return tsearch(site, m->sites, roll_by_name) ? site : NULL;
 }
 
 /* The same for a group. */
@@ -136,6 +168,7 @@ static int roll_add_estate(const struct roll_making *m)
 			return BM_ENOMEM;
 		group->counts.expected += (unsigned)post.count;
 	}
+	roll_list_sites(m);
 	for (size_t at = 0; !error && policy_next_post(m->policy, m->now_ms, &at, &post);) {
 		group = roll_get_group(m, post.site, post.class);
 		error = group ? roll_add_post(m, &post, group) : BM_ENOMEM;
@@ -260,7 +293,8 @@ static void roll_finish_site(struct roll_site *site)
 int service_roll(struct service *service, struct arena *arena, struct roll_table *out)
 {
 	struct policy_ref *ref = service_ref_policy(service);
-	const struct roll_making m = {service, ref->policy, arena, out, clock_wall_ms()};
+	void *sites = NULL;
+	const struct roll_making m = {service, ref->policy, arena, out, clock_wall_ms(), &sites};
 	int error;
 
 	*out = (struct roll_table){.max_wait_ms = policy_max_wait_ms(m.policy)};
@@ -273,6 +307,8 @@ int service_roll(struct service *service, struct arena *arena, struct roll_table
 	if (!error)
 		error = roll_add_cases(&m);
 	policy_unref(ref);
+	roll_list_sites(&m);
+	tdestroy(sites, roll_leave_site);
 	for (struct roll_site *site = out->sites; !error && site; site = site->next) {
 		roll_finish_site(site);
 		roll_add_counts(&out->counts, &site->counts, false);

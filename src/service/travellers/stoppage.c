@@ -7,8 +7,6 @@
 #define STOPPAGE_RECOVERY 5
 /* The lead that must be left without any one endpoint. */
 #define STOPPAGE_OTHERS 3
-/* An endpoint that has stopped so many in a row before a run was failing by itself. */
-#define STOPPAGE_BEFORE 2
 
 /* The last visits, among which the stopped travellers have stayed in the lead. */
 struct stoppage_run {
@@ -23,9 +21,14 @@ bool visit_replaces(const struct visit *later, const struct visit *earlier)
 	return !later->reason || (!later->is_refused && !earlier->is_refused);
 }
 
+static bool stoppage_counts(const struct visit *visit, bool with_passers_by)
+{
+	return with_passers_by ? visit->reason != NULL : visit_is_stop(visit);
+}
+
 /* The visits of one endpoint are left out, unless `without` is NULL. */
 static struct stoppage_run stoppage_find_run(const struct visit *visits, size_t n,
-					     const uint32_t *without)
+					     const uint32_t *without, bool with_passers_by)
 {
 	struct stoppage_run run = {0};
 	int most = 0;
@@ -33,7 +36,7 @@ static struct stoppage_run stoppage_find_run(const struct visit *visits, size_t 
 	for (size_t i = 0; i < n; i++) {
 		if (without && visits[i].endpoint == *without)
 			continue;
-		run.lead += visit_is_stop(&visits[i]) ? 1 : -1;
+		run.lead += stoppage_counts(&visits[i], with_passers_by) ? 1 : -1;
 		most = MAX(most, run.lead);
 		if (run.lead <= 0 || most - run.lead >= STOPPAGE_RECOVERY) {
 			run = (struct stoppage_run){.first = i + 1};
@@ -75,7 +78,7 @@ static bool stoppage_is_shared(const struct visit *visits, size_t n, int lead, s
 {
 	for (size_t i = n, from = *first; i-- > from;) {
 		const struct stoppage_run others =
-			stoppage_find_run(visits, n, &visits[i].endpoint);
+			stoppage_find_run(visits, n, &visits[i].endpoint, false);
 		const int share = stoppage_share(visits, n, visits[i].endpoint, others.first);
 
 		if (others.lead < STOPPAGE_OTHERS || others.lead + share < lead)
@@ -86,37 +89,46 @@ static bool stoppage_is_shared(const struct visit *visits, size_t n, int lead, s
 	return true;
 }
 
-static const char *stoppage_find_reason(const struct visit *visits, size_t n)
+/*
+ * A stoppage begins with its commonest reason, because ordinary referrals may have come just
+ * before. But if those alone had been enough, it has begun with them.
+ */
+static struct stoppage stoppage_describe(const struct visit *visits, size_t n,
+					 struct stoppage_run run, bool with_passers_by)
 {
-	const char *commonest = NULL;
+	struct stoppage found = {.first = run.first, .lead = run.lead};
 	size_t most = 0;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = run.first; i < n; i++) {
 		size_t alike = 0;
 
-		for (size_t j = i; visit_is_stop(&visits[i]) && j < n; j++)
-			alike += visit_is_stop(&visits[j]) &&
+		for (size_t j = i; stoppage_counts(&visits[i], with_passers_by) && j < n; j++)
+			alike += stoppage_counts(&visits[j], with_passers_by) &&
 				 !strcmp(visits[i].reason, visits[j].reason);
 		if (alike > most) {
 			most = alike;
-			commonest = visits[i].reason;
+			found.reason = visits[i].reason;
+			found.first = i - run.first < STOPPAGE_LEAD ? i : run.first;
 		}
 	}
-	return commonest;
+	return found;
 }
 
 bool stoppage_find(const struct visit *visits, size_t n, uint32_t endpoints, bool has_begun,
 		   struct stoppage *out)
 {
 	const int lead = has_begun ? STOPPAGE_LEAD / 2 : STOPPAGE_LEAD;
-	struct stoppage_run run = stoppage_find_run(visits, n, NULL);
+	struct stoppage_run run = stoppage_find_run(visits, n, NULL, false);
 
 	if (run.lead < lead ||
 	    (endpoints >= STOPPAGE_SEVERAL && !stoppage_is_shared(visits, n, lead, &run.first)))
 		return false;
-	*out = (struct stoppage){.since_ms = visits[run.first].at_ms,
-				 .halfway_ms =
-					 visits[MIN(run.first + STOPPAGE_LEAD / 2, n - 1)].at_ms,
-				 .reason = stoppage_find_reason(visits + run.first, n - run.first)};
+	*out = stoppage_describe(visits, n, run, false);
 	return true;
+}
+
+bool stoppage_find_any(const struct visit *visits, size_t n, struct stoppage *out)
+{
+	*out = stoppage_describe(visits, n, stoppage_find_run(visits, n, NULL, true), true);
+	return out->reason;
 }

@@ -18,6 +18,8 @@
 #define STOPPAGE_LEAD 10
 /* From so many endpoints on, no single one makes a stoppage. */
 #define STOPPAGE_SEVERAL 4
+/* So many referrals in a row are ordinary. An endpoint that has stopped so many may be failing. */
+#define STOPPAGE_BEFORE 2
 /* A list need not have more visits of one endpoint. */
 #define STOPPAGE_OF_ENDPOINT 24
 
@@ -31,9 +33,9 @@ struct visit {
 };
 
 struct stoppage {
-	int64_t since_ms;   /* of the first stopped traveller */
-	int64_t halfway_ms; /* a change after this time has not caused it */
+	size_t first;       /* the visit with which it began */
 	const char *reason; /* the commonest one; it belongs to a visit */
+	int lead;           /* of the stopped travellers over the others */
 };
 
 static inline bool visit_is_stop(const struct visit *visit)
@@ -49,5 +51,7 @@ bool visit_replaces(const struct visit *later, const struct visit *earlier);
  */
 bool stoppage_find(const struct visit *visits, size_t n, uint32_t endpoints, bool has_begun,
 		   struct stoppage *out);
+/* The same without exemptions, and for any lead. It only dates what the counts have shown. */
+bool stoppage_find_any(const struct visit *visits, size_t n, struct stoppage *out);
 
 #endif

@@ -7,6 +7,7 @@
 #include "tally.h"
 
 #include <inttypes.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -18,9 +19,6 @@
 
 #define TALLY_PREFIX  "travellers/"
 #define TALLY_REST_MS 10000
-/* The most keys in memory, and in the store for one month. Further ones are not counted. */
-#define TALLY_ROWS    2048
-#define TALLY_RECORDS 8192
 
 enum tally_name {
 	TALLY_MONTH,
@@ -42,17 +40,19 @@ struct tally_record {
 };
 
 struct tally_row {
-	struct tally_key key; /* without the series */
-	uint64_t travellers;  /* that are not on disk */
-	uint64_t written;     /* of these, in the transaction under way */
+	struct tally_key key; /* without the series; first, because the tree compares keys */
+	struct tally_row *next;
+	uint64_t open;       /* travellers whose result may still change */
+	uint64_t travellers; /* that are not on disk */
+	uint64_t written;    /* of these, in the transaction under way */
 };
 
 struct tally {
 	struct service *service;
 	pthread_mutex_t lock; /* what follows */
-	uint64_t lost;        /* travellers who found no room, until the log has said so */
-	size_t n;
-	struct tally_row rows[TALLY_ROWS];
+	uint64_t lost;        /* travellers who found no memory, until the log has said so */
+	struct tally_row *rows;
+	void *tree; /* of the rows, for tsearch */
 };
 
 /* Makes a key, or the beginning of one, from its first n names. */
@@ -87,24 +87,66 @@ static const char *tally_node(const struct tally *tally)
 	return node ? node : "";
 }
 
-void tally_add(struct tally *tally, const struct traveller_place *place, const char *result)
+static int tally_order(const void *one, const void *other)
+{
+	const struct tally_key *a = one, *b = other;
+
+	if (a->len != b->len)
+		return a->len < b->len ? -1 : 1;
+	return memcmp(a->text, b->text, a->len);
+}
+
+/* Under the lock. Adds the row if it is new. Returns NULL if memory is out. */
+static struct tally_row *tally_get_row(struct tally *tally, const struct traveller_place *place,
+				       const char *result)
 {
 	char month[RATE_SAMPLE_MONTH_LEN + 1];
 	const char *names[] = {month, tally_node(tally), place->site, place->class, result};
+	struct tally_row **found, *row;
 	struct tally_key key;
-	size_t i = 0;
 
 	rate_sample_month(place->wall_ms, month);
 	key = tally_make_key(names, TALLY_SERIES);
+	found = tfind(&key, &tally->tree, tally_order);
+	if (found)
+		return *found;
+	row = malloc(sizeof(*row));
+	if (!row)
+		return NULL;
+	*row = (struct tally_row){.key = key, .next = tally->rows};
+	if (!tsearch(row, &tally->tree, tally_order)) {
+		free(row);
+		return NULL;
+	}
+	return tally->rows = row;
+}
+
+void tally_note(struct tally *tally, const struct traveller *before, const struct traveller *now)
+{
+	struct tally_row *row;
+
 	pthread_mutex_lock(&tally->lock);
-	while (i < tally->n && !tally_begins_with(&tally->rows[i].key, &key))
-		i++;
-	if (i == tally->n && i < TALLY_ROWS)
-		tally->rows[tally->n++] = (struct tally_row){.key = key};
-	if (i < tally->n)
-		tally->rows[i].travellers++;
-	else
+	row = before ? tally_get_row(tally, &before->place, before->result) : NULL;
+	if (row && row->open)
+		row->open--;
+	row = now ? tally_get_row(tally, &now->place, now->result) : NULL;
+	if (row)
+		row->open++;
+	pthread_mutex_unlock(&tally->lock);
+}
+
+void tally_add(struct tally *tally, const struct traveller_place *place, const char *result)
+{
+	struct tally_row *row;
+
+	pthread_mutex_lock(&tally->lock);
+	row = tally_get_row(tally, place, result);
+	if (row) {
+		row->open -= row->open > 0;
+		row->travellers++;
+	} else {
 		tally->lost++;
+	}
 	pthread_mutex_unlock(&tally->lock);
 }
 
@@ -164,12 +206,8 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 		error = tally_load(value, &record);
 		if (error)
 			return error;
-	} else if (tally_count_records(txn, month) < TALLY_RECORDS) {
-		if (!steady_read().leap_ms)
-			tally_forget_old(txn, month);
-	} else {
-		tally->lost += row->travellers;
-		return txn->error;
+	} else if (!steady_read().leap_ms) {
+		tally_forget_old(txn, month);
 	}
 	error = ledger_touch(tally->service->ledger, txn, tally_bytes(&key));
 	if (error)
@@ -186,10 +224,10 @@ static int tally_write_all(struct job_step *step)
 
 	ledger_begin(tally->service->ledger, LEDGER_TRAVELLERS);
 	pthread_mutex_lock(&tally->lock);
-	for (size_t i = 0; i < tally->n && !error; i++)
-		error = tally_write_row(tally, step->txn, &tally->rows[i]);
-	for (size_t i = 0; i < tally->n; i++)
-		tally->rows[i].written = error ? 0 : tally->rows[i].travellers;
+	for (const struct tally_row *row = tally->rows; row && !error; row = row->next)
+		error = row->travellers ? tally_write_row(tally, step->txn, row) : 0;
+	for (struct tally_row *row = tally->rows; row; row = row->next)
+		row->written = error ? 0 : row->travellers;
 	pthread_mutex_unlock(&tally->lock);
 	return error;
 }
@@ -198,21 +236,22 @@ static int tally_write_all(struct job_step *step)
 static void tally_written(void *ctx, int error)
 {
 	struct tally *tally = ctx;
-	size_t left = 0;
 
 	ledger_end(tally->service->ledger, LEDGER_TRAVELLERS, error);
 	if (error)
 		log_error("travellers_not_written", "reason=%s", bm_error_reason(error));
 	pthread_mutex_lock(&tally->lock);
-	for (size_t i = 0; i < tally->n; i++) {
-		struct tally_row row = tally->rows[i];
-
-		row.travellers -= error ? 0 : row.written;
-		row.written = 0;
-		if (row.travellers)
-			tally->rows[left++] = row;
+	for (struct tally_row **at = &tally->rows, *row; (row = *at);) {
+		row->travellers -= error ? 0 : row->written;
+		row->written = 0;
+		if (row->travellers || row->open) {
+			at = &row->next;
+			continue;
+		}
+		*at = row->next;
+		tdelete(row, &tally->tree, tally_order);
+		free(row);
 	}
-	tally->n = left;
 	if (tally->lost)
 		log_warning("travellers_not_counted", "travellers=%llu",
 			    (unsigned long long)tally->lost);
@@ -223,11 +262,12 @@ static void tally_written(void *ctx, int error)
 static uint64_t tally_backlog(void *ctx, struct db_txn *txn)
 {
 	struct tally *tally = ctx;
-	size_t n;
+	size_t n = 0;
 
 	(void)txn;
 	pthread_mutex_lock(&tally->lock);
-	n = tally->n;
+	for (const struct tally_row *row = tally->rows; row; row = row->next)
+		n += row->travellers > 0;
 	pthread_mutex_unlock(&tally->lock);
 	return n;
 }
@@ -310,6 +350,7 @@ void tally_close(struct tally *tally)
 	if (!tally)
 		return;
 	jobs_flush(tally->service->jobs, &tally_job);
+	tdestroy(tally->tree, free);
 	pthread_mutex_destroy(&tally->lock);
 	free(tally);
 }
@@ -347,18 +388,19 @@ int tally_report(struct tally *tally, struct service_call *call, struct db_txn *
 		 const char *month, Biomatch__V1__GetErrorRatesResponse *out)
 {
 	const struct tally_key from = tally_make_key((const char *[]){month, tally_node(tally)}, 2);
-	const size_t room = tally_count_records(txn, month) + TALLY_ROWS;
+	size_t room = tally_count_records(txn, month) + 1;
 	int error;
 
+	pthread_mutex_lock(&tally->lock);
+	for (const struct tally_row *row = tally->rows; row; row = row->next)
+		room++;
 	out->travellers = call_alloc(call, room * sizeof(*out->travellers));
 	error = out->travellers ? tally_list_stored(call, txn, &from, out) : BM_ENOMEM;
-	pthread_mutex_lock(&tally->lock);
-	for (size_t i = 0; i < tally->n && !error; i++) {
-		const struct tally_row *row = &tally->rows[i];
+	for (const struct tally_row *row = tally->rows; row && !error; row = row->next) {
+		const uint64_t travellers = row->travellers - row->written + row->open;
 
-		if (row->travellers > row->written && tally_begins_with(&row->key, &from))
-			error = tally_list(call, tally_bytes(&row->key),
-					   row->travellers - row->written, out);
+		if (travellers && tally_begins_with(&row->key, &from))
+			error = tally_list(call, tally_bytes(&row->key), travellers, out);
 	}
 	pthread_mutex_unlock(&tally->lock);
 	return error;

@@ -1,41 +1,144 @@
-/* Counts this daemon's travellers. */
+/* Adds up this daemon's travellers. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "traffic_state.h"
 
+static int traffic_order(const struct traffic_group *group, const char *site, const char *class)
+{
+	return strcmp(group->site, site) ?: strcmp(group->class, class);
+}
+
+/* Returns the index that the group has, or would have. */
+static size_t traffic_seek_group(const struct traffic_source *source, const char *site,
+				 const char *class)
+{
+	size_t low = 0, high = source->n_groups;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (traffic_order(source->groups[middle], site, class) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 struct traffic_group *traffic_find_group(const struct traffic_source *source, const char *site,
 					 const char *class)
 {
-	struct traffic_group *group = source->groups;
+	const size_t at = traffic_seek_group(source, site, class);
 
-	while (group && (strcmp(group->site, site) != 0 || strcmp(group->class, class) != 0))
-		group = group->next;
-	return group;
+	if (at == source->n_groups || traffic_order(source->groups[at], site, class))
+		return NULL;
+	return source->groups[at];
 }
 
-/* If the table is full, the new group replaces an idle one. Returns NULL if there is no room. */
-static struct traffic_group *traffic_add_group(struct traffic_source *own,
-					       const struct policy_endpoint *at, int64_t now_ms)
+struct traffic_group *traffic_get_group(struct traffic_source *source, const char *site,
+					const char *class)
 {
-	struct traffic_group *group = NULL;
-	size_t n = 0;
+	struct traffic_group *group = traffic_find_group(source, site, class);
+	size_t at;
 
-	for (struct traffic_group *other = own->groups; other; other = other->next, n++) {
-		if (!traffic_is_current(other, now_ms))
-			group = other;
+	if (group)
+		return group;
+	if (source->n_groups == source->room) {
+		const size_t room = 2 * source->room + 16;
+		struct traffic_group **groups = reallocarray(source->groups, room, sizeof(*groups));
+
+		if (!groups)
+			return NULL;
+		source->groups = groups;
+		source->room = room;
 	}
-	if (n < TRAFFIC_GROUPS && (group = arena_alloc(&own->arena, sizeof(*group)))) {
-		group->next = own->groups;
-		own->groups = group;
-	}
+	group = calloc(1, sizeof(*group));
 	if (!group)
 		return NULL;
-	*group = (struct traffic_group){.next = group->next};
-	strcpy(group->site, at->site);
-	strcpy(group->class, at->class);
-	return group;
+	snprintf(group->site, sizeof(group->site), "%s", site);
+	snprintf(group->class, sizeof(group->class), "%s", class);
+	at = traffic_seek_group(source, group->site, group->class);
+	memmove(source->groups + at + 1, source->groups + at,
+		(source->n_groups++ - at) * sizeof(*source->groups));
+	return source->groups[at] = group;
+}
+
+static struct traffic_cell *traffic_find_cell(const struct traffic_cells *cells, int64_t minute,
+					      const char *result)
+{
+	for (size_t i = cells->n; i--;) {
+		if (cells->list[i].minute == minute && !strcmp(cells->list[i].result, result))
+			return &cells->list[i];
+	}
+	return NULL;
+}
+
+int traffic_add_cell(struct traffic_cells *cells, int64_t minute, const char *result,
+		     uint64_t travellers)
+{
+	if (cells->n == cells->room) {
+		const size_t room = 2 * cells->room + 4;
+		struct traffic_cell *list = reallocarray(cells->list, room, sizeof(*list));
+
+		if (!list)
+			return BM_ENOMEM;
+		cells->list = list;
+		cells->room = room;
+	}
+	cells->list[cells->n++] = (struct traffic_cell){minute, result, travellers};
+	return 0;
+}
+
+/* Before a new cell is made, this drops those that are empty, or an hour away from it. */
+static void traffic_count_one(struct traffic_cells *cells, int64_t minute, const char *result)
+{
+	struct traffic_cell *cell = traffic_find_cell(cells, minute, result);
+	size_t kept = 0;
+
+	if (cell) {
+		cell->travellers++;
+		return;
+	}
+	for (size_t i = 0; i < cells->n; i++) {
+		if (cells->list[i].travellers &&
+		    llabs(minute - cells->list[i].minute) < TRAFFIC_MINUTES)
+			cells->list[kept++] = cells->list[i];
+	}
+	cells->n = kept;
+	(void)!traffic_add_cell(cells, minute, result, 1);
+}
+
+void traffic_note(struct traffic *traffic, const struct traveller *before,
+		  const struct traveller *now)
+{
+	const struct traveller_place *place = now ? &now->place : &before->place;
+	struct traffic_group *group;
+	struct traffic_cell *cell = NULL;
+
+	pthread_mutex_lock(&traffic->lock);
+	group = traffic_get_group(traffic->sources, place->site, place->class);
+	if (group && before)
+		cell = traffic_find_cell(&group->hour, before->place.wall_ms / TRAFFIC_MINUTE_MS,
+					 before->result);
+	if (cell && cell->travellers)
+		cell->travellers--;
+	if (group && now)
+		traffic_count_one(&group->hour, place->wall_ms / TRAFFIC_MINUTE_MS, now->result);
+	pthread_mutex_unlock(&traffic->lock);
+}
+
+void traffic_add_final(struct traffic *traffic, const struct traveller_place *place,
+		       const char *result)
+{
+	struct traffic_group *group;
+
+	pthread_mutex_lock(&traffic->lock);
+	group = traffic_get_group(traffic->sources, place->site, place->class);
+	if (group)
+		traffic_count_one(&group->totals, 0, result);
+	pthread_mutex_unlock(&traffic->lock);
 }
 
 static void traffic_note_endpoint(struct traffic_group *group, uint32_t endpoint, uint32_t peers)
@@ -49,54 +152,36 @@ static void traffic_note_endpoint(struct traffic_group *group, uint32_t endpoint
 	group->endpoints = peers == POLICY_PEERS_UNKNOWN ? group->n_seen : peers;
 }
 
-static void traffic_count(struct traffic_group *group, const struct visit *visit, bool adds)
-{
-	const int64_t number = visit->at_ms / TRAFFIC_MINUTE_MS;
-	struct traffic_minute *minute = &group->minutes[(uint64_t)number % TRAFFIC_MINUTES];
-	unsigned *count = visit->reason ? &minute->counts.stopped : &minute->counts.passed;
-
-	if (adds && minute->number != number)
-		*minute = (struct traffic_minute){.number = number};
-	if (adds)
-		++*count;
-	else if (minute->number == number && *count)
-		--*count;
-}
-
 static void traffic_remove_try(struct traffic_group *group, size_t i)
 {
 	group->n--;
 	memmove(&group->tries[i], &group->tries[i + 1], (group->n - i) * sizeof(*group->tries));
 }
 
-/* is_latest: the earlier try is the last one of the same endpoint. */
-static bool traffic_replaces(const struct traffic_try *try, const struct traffic_try *earlier,
-			     bool is_latest)
+/*
+ * An id that nobody has stands for one person only as long as the face stays the same. So one
+ * person who mistypes counts once, but not the people for whom the gates send one wrong id.
+ */
+static void traffic_name_by_face(const struct traffic_group *group, struct traffic_try *try)
 {
-	/* A lane whose frames are read again has stopped nobody with those that failed. */
-	if (try->is_frame && !try->visit.reason)
-		return earlier->is_frame && earlier->visit.endpoint == try->visit.endpoint;
-	if (try->traveller && try->traveller == earlier->traveller)
-		return !try->visit.is_refused || !earlier->visit.is_refused;
-	/* A denied call is in no transaction, but its traveller may have passed the step before. */
-	if (!try->traveller && is_latest && earlier->goes_on && earlier->step < try->step)
-		return true;
-	return visit_replaces(&try->visit, &earlier->visit);
+	const struct traffic_try *last = NULL;
+	const uint64_t parts[] = {try->visit.person, try->traveller};
+
+	try->id = try->visit.person;
+	for (size_t i = group->n; i-- && !last;)
+		last = group->tries[i].id == try->id ? &group->tries[i] : NULL;
+	if (last && last->face == try->face)
+		try->visit.person = last->visit.person;
+	else if (last)
+		try->visit.person = (uint32_t)bytes_checksum(parts, sizeof(parts));
 }
 
-static void traffic_correct(struct traffic_group *group, const struct traffic_try *try)
+static void traffic_remove_replaced(struct traffic_group *group, const struct traffic_try *try)
 {
-	bool has_seen_own = false;
-
 	for (size_t i = group->n; i--;) {
-		const struct traffic_try *earlier = &group->tries[i];
-		const bool is_own = earlier->visit.endpoint == try->visit.endpoint;
-
-		if (traffic_replaces(try, earlier, is_own && !has_seen_own)) {
-			traffic_count(group, &earlier->visit, false);
+		if (group->tries[i].traveller == try->traveller ||
+		    visit_replaces(&try->visit, &group->tries[i].visit))
 			traffic_remove_try(group, i);
-		}
-		has_seen_own |= is_own;
 	}
 }
 
@@ -116,34 +201,58 @@ static void traffic_append(struct traffic_group *group, const struct traffic_try
 	else if (group->n == TRAFFIC_VISITS)
 		traffic_remove_try(group, 0);
 	group->tries[group->n++] = *try;
-	traffic_count(group, &try->visit, true);
 }
 
-void traffic_add(struct traffic *traffic, const struct policy_endpoint *at, uint32_t peers,
-		 const struct traffic_try *try)
+void traffic_watch(struct traffic *traffic, const struct traveller_place *place, uint32_t peers,
+		   const struct traffic_try *try)
+{
+	struct traffic_try named = *try;
+	struct traffic_group *group;
+
+	pthread_mutex_lock(&traffic->lock);
+	group = traffic_get_group(traffic->sources, place->site, place->class);
+	if (group) {
+		traffic_note_endpoint(group, try->visit.endpoint, peers);
+		if (try->face)
+			traffic_name_by_face(group, &named);
+		traffic_remove_replaced(group, &named);
+		traffic_append(group, &named);
+	}
+	pthread_mutex_unlock(&traffic->lock);
+}
+
+void traffic_unwatch(struct traffic *traffic, const struct traveller_place *place,
+		     uint64_t traveller)
 {
 	struct traffic_group *group;
 
 	pthread_mutex_lock(&traffic->lock);
-	group = traffic_find_group(traffic->sources, at->site, at->class)
-			?: traffic_add_group(traffic->sources, at, try->visit.at_ms);
-	if (group) {
-		traffic_note_endpoint(group, try->visit.endpoint, peers);
-		traffic_correct(group, try);
-		if (!try->is_frame || try->visit.reason)
-			traffic_append(group, try);
-	}
+	group = traffic_find_group(traffic->sources, place->site, place->class);
+	if (group)
+		traffic_remove_replaced(group, &(struct traffic_try){.traveller = traveller});
 	pthread_mutex_unlock(&traffic->lock);
 }
 
 void traffic_note_reload(struct traffic *traffic, const char *policy, int64_t now_ms)
 {
-	struct traffic_source *own = traffic->sources;
+	struct traffic_reload *reloads = traffic->sources[0].reloads;
 
 	pthread_mutex_lock(&traffic->lock);
-	own->reload_ms = now_ms;
-	snprintf(own->reload_policy, sizeof(own->reload_policy), "%s", policy);
+	memmove(reloads + 1, reloads, (TRAFFIC_RELOADS - 1) * sizeof(*reloads));
+	reloads->at_ms = now_ms;
+	snprintf(reloads->policy, sizeof(reloads->policy), "%s", policy);
 	pthread_mutex_unlock(&traffic->lock);
+}
+
+void traffic_deinit_source(struct traffic_source *source)
+{
+	for (size_t i = 0; i < source->n_groups; i++) {
+		free(source->groups[i]->hour.list);
+		free(source->groups[i]->totals.list);
+		free(source->groups[i]);
+	}
+	free(source->groups);
+	arena_deinit(&source->arena);
 }
 
 struct traffic *traffic_new(uint64_t origin)
@@ -163,11 +272,7 @@ void traffic_free(struct traffic *traffic)
 	if (!traffic)
 		return;
 	for (size_t i = 0; i < traffic->n_sources; i++)
-		arena_deinit(&traffic->sources[i].arena);
-	for (struct traffic_alarm *alarm = traffic->alarms, *next; alarm; alarm = next) {
-		next = alarm->next;
-		free(alarm);
-	}
+		traffic_deinit_source(&traffic->sources[i]);
 	pthread_mutex_destroy(&traffic->lock);
 	free(traffic);
 }

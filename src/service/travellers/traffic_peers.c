@@ -2,14 +2,15 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "base/memstream.h"
 #include "biomatch/node/v1/node_service.pb-c.h"
 #include "net/wire/wire.h"
 #include "traffic_state.h"
 
-/* The memory for one peer's message. */
-#define TRAFFIC_MEMORY ((size_t)32 << 20)
+/* The reason of travellers whom a peer of version 1.6.0 has stopped. */
+#define TRAFFIC_NO_REASON "UNKNOWN"
 
-/* A group's message, with all that it points to. */
+/* A group's message, with all that it points to but its results. */
 struct traffic_packed {
 	Biomatch__Node__V1__TrafficGroup message;
 	uint32_t passed[TRAFFIC_MINUTES], stopped[TRAFFIC_MINUTES];
@@ -27,61 +28,128 @@ static void traffic_pack_visit(const struct visit *visit, Biomatch__Node__V1__Tr
 	out->is_passer_by = visit->is_passer_by;
 }
 
-/* The message stays the same while nobody comes, so that a cluster need not post it again. */
-static void traffic_pack_group(struct traffic_group *group, struct traffic_packed *out)
+/* Returns the newest minute in which the group has had a traveller, or 0 if that is long ago. */
+static int64_t traffic_newest_minute(const struct traffic_group *group, int64_t now_ms)
 {
-	Biomatch__Node__V1__TrafficGroup *message = &out->message;
+	int64_t newest = 0;
 
-	biomatch__node__v1__traffic_group__init(message);
+	for (size_t i = 0; i < group->hour.n; i++) {
+		const struct traffic_cell *cell = &group->hour.list[i];
+
+		if (cell->travellers &&
+		    traffic_is_within(cell->minute * TRAFFIC_MINUTE_MS, now_ms, TRAFFIC_HOUR_MS))
+			newest = MAX(newest, cell->minute);
+	}
+	return newest;
+}
+
+static int traffic_pack_cells(const struct traffic_cells *cells, struct arena *arena,
+			      Biomatch__Node__V1__TrafficGroup *out)
+{
+	Biomatch__Node__V1__TrafficResult *results =
+		arena_alloc(arena, cells->n * sizeof(*results));
+
+	out->results = arena_alloc(arena, cells->n * sizeof(*out->results));
+	if (!results || !out->results)
+		return BM_ENOMEM;
+	for (const struct traffic_cell *cell = cells->list; cell < cells->list + cells->n; cell++) {
+		const int64_t ago = out->minute - cell->minute;
+		uint32_t *sums = traveller_is_through(cell->result) ? out->passed : out->stopped;
+
+		if (ago < 0 || ago >= TRAFFIC_MINUTES || !cell->travellers)
+			continue;
+		sums[ago] += (uint32_t)cell->travellers;
+		out->n_passed = out->n_stopped = MAX(out->n_passed, (size_t)ago + 1);
+		if (ago > TRAFFIC_RECENT)
+			continue;
+		biomatch__node__v1__traffic_result__init(results);
+		results->ago = (uint32_t)ago;
+		results->result = (char *)(uintptr_t)cell->result;
+		results->travellers = (uint32_t)cell->travellers;
+		out->results[out->n_results++] = results++;
+	}
+	return 0;
+}
+
+static int traffic_write_message(const ProtobufCMessage *message, struct arena *scratch, FILE *out)
+{
+	uint8_t *data = arena_alloc(scratch, protobuf_c_message_get_packed_size(message) + 1);
+	const size_t len = data ? protobuf_c_message_pack(message, data) : 0;
+
+	return data && fwrite(data, 1, len, out) == len ? 0 : BM_ENOMEM;
+}
+
+/* The message stays the same while nobody comes, so that a cluster need not post it again. */
+static int traffic_write_group(struct traffic_group *group, int64_t minute, struct arena *scratch,
+			       FILE *out)
+{
+	Biomatch__Node__V1__Traffic part = BIOMATCH__NODE__V1__TRAFFIC__INIT;
+	struct traffic_packed packed = {.message = BIOMATCH__NODE__V1__TRAFFIC_GROUP__INIT};
+	Biomatch__Node__V1__TrafficGroup *message = &packed.message;
+
 	message->site = group->site;
 	message->endpoint_class = group->class;
 	message->endpoints = group->endpoints;
-	message->minute = group->tries[group->n - 1].visit.at_ms / TRAFFIC_MINUTE_MS;
-	message->passed = out->passed;
-	message->stopped = out->stopped;
-	message->n_passed = message->n_stopped = TRAFFIC_MINUTES;
-	for (int ago = 0; ago < TRAFFIC_MINUTES; ago++) {
-		const struct traffic_counts counts =
-			traffic_read_minute(group, message->minute - ago);
-
-		out->passed[ago] = counts.passed;
-		out->stopped[ago] = counts.stopped;
-	}
-	message->visits = out->list;
+	message->minute = minute;
+	message->passed = packed.passed;
+	message->stopped = packed.stopped;
+	message->visits = packed.list;
 	message->n_visits = group->n;
 	for (size_t i = 0; i < group->n; i++)
-		traffic_pack_visit(&group->tries[i].visit, out->list[i] = &out->visits[i]);
+		traffic_pack_visit(&group->tries[i].visit, packed.list[i] = &packed.visits[i]);
+	part.groups = &message;
+	part.n_groups = 1;
+	return traffic_pack_cells(&group->hour, scratch, message)
+		       ?: traffic_write_message(&part.base, scratch, out);
 }
 
+static int traffic_write_head(struct traffic_source *own, struct arena *scratch, FILE *out)
+{
+	Biomatch__Node__V1__Traffic message = BIOMATCH__NODE__V1__TRAFFIC__INIT;
+	Biomatch__Node__V1__TrafficReload earlier[TRAFFIC_RELOADS], *list[TRAFFIC_RELOADS];
+
+	message.origin = own->origin;
+	message.reload_ms = own->reloads[0].at_ms;
+	message.reload_policy = own->reloads[0].policy;
+	message.earlier_reloads = list;
+	for (size_t i = 1; i < TRAFFIC_RELOADS && own->reloads[i].at_ms; i++) {
+		biomatch__node__v1__traffic_reload__init(&earlier[i]);
+		earlier[i].at_ms = own->reloads[i].at_ms;
+		earlier[i].policy = own->reloads[i].policy;
+		list[message.n_earlier_reloads++] = &earlier[i];
+	}
+	return traffic_write_message(&message.base, scratch, out);
+}
+
+/* Messages that follow each other are read as one. So only one group is in memory at a time. */
 static int traffic_pack_source(struct traffic_source *own, int64_t now_ms, struct arena *arena,
 			       struct bytes *out)
 {
-	Biomatch__Node__V1__Traffic message = BIOMATCH__NODE__V1__TRAFFIC__INIT;
-	uint8_t *data;
+	struct arena scratch = {0};
+	char *text = NULL;
+	size_t len = 0, n = 0;
+	FILE *stream = memstream_open(&text, &len);
+	int error = 0;
 
-	message.origin = own->origin;
-	message.reload_ms = own->reload_ms;
-	message.reload_policy = own->reload_policy;
-	message.groups = arena_alloc(arena, TRAFFIC_GROUPS * sizeof(*message.groups));
-	if (!message.groups)
+	if (!stream)
 		return BM_ENOMEM;
-	for (struct traffic_group *group = own->groups; group; group = group->next) {
-		struct traffic_packed *packed;
+	for (size_t i = 0; i < own->n_groups && !error; i++) {
+		const int64_t minute = traffic_newest_minute(own->groups[i], now_ms);
 
-		if (!traffic_is_current(group, now_ms))
+		if (!minute)
 			continue;
-		packed = arena_alloc(arena, sizeof(*packed));
-		if (!packed)
-			return BM_ENOMEM;
-		traffic_pack_group(group, packed);
-		message.groups[message.n_groups++] = &packed->message;
+		error = traffic_write_group(own->groups[i], minute, &scratch, stream);
+		arena_reset(&scratch);
+		n++;
 	}
-	data = arena_alloc(arena, protobuf_c_message_get_packed_size(&message.base) + 1);
-	if (!data)
+	if (n && !error)
+		error = traffic_write_head(own, &scratch, stream);
+	arena_deinit(&scratch);
+	if (fclose(stream))
 		return BM_ENOMEM;
-	*out = (struct bytes){data,
-			      message.n_groups ? protobuf_c_message_pack(&message.base, data) : 0};
-	return 0;
+	*out = (struct bytes){(const uint8_t *)arena_strndup(arena, text ?: "", len), len};
+	free(text);
+	return error ?: (out->data ? 0 : BM_ENOMEM);
 }
 
 int traffic_pack(struct traffic *traffic, int64_t now_ms, struct arena *arena, struct bytes *out)
@@ -94,21 +162,43 @@ int traffic_pack(struct traffic *traffic, int64_t now_ms, struct arena *arena, s
 	return error;
 }
 
-/* A later version may keep more minutes or visits. The newest ones are used. */
-static void traffic_read_group(const Biomatch__Node__V1__TrafficGroup *from,
-			       struct traffic_group *group)
+/* Older minutes, and all of version 1.6.0, come without results. */
+static int traffic_read_cells(const Biomatch__Node__V1__TrafficGroup *from,
+			      struct traffic_cells *cells)
 {
 	const size_t minutes = MIN(MIN(from->n_passed, from->n_stopped), TRAFFIC_MINUTES);
+	int error = 0;
 
-	snprintf(group->site, sizeof(group->site), "%s", from->site);
-	snprintf(group->class, sizeof(group->class), "%s", from->endpoint_class);
-	group->endpoints = from->endpoints;
-	for (size_t ago = 0; ago < minutes && from->minute >= (int64_t)ago; ago++) {
-		const int64_t number = from->minute - (int64_t)ago;
+	if (from->minute < TRAFFIC_MINUTES || from->minute > INT32_MAX)
+		return 0;
+	for (size_t i = 0; i < from->n_results && !error; i++) {
+		const Biomatch__Node__V1__TrafficResult *one = from->results[i];
 
-		group->minutes[number % TRAFFIC_MINUTES] =
-			(struct traffic_minute){number, {from->passed[ago], from->stopped[ago]}};
+		if (one->ago <= TRAFFIC_RECENT)
+			error = traffic_add_cell(cells, from->minute - one->ago, one->result,
+						 one->travellers);
 	}
+	for (size_t ago = from->n_results ? TRAFFIC_RECENT + 1 : 0; ago < minutes && !error;
+	     ago++) {
+		const int64_t minute = from->minute - (int64_t)ago;
+
+		error = traffic_add_cell(cells, minute, TRAVELLER_FIRST_TRY, from->passed[ago])
+				?: traffic_add_cell(cells, minute, TRAFFIC_NO_REASON,
+						    from->stopped[ago]);
+	}
+	return error;
+}
+
+/* A later version may keep more minutes or visits. The newest ones are used. */
+static int traffic_read_group(const Biomatch__Node__V1__TrafficGroup *from,
+			      struct traffic_source *source)
+{
+	struct traffic_group *group = traffic_get_group(source, from->site, from->endpoint_class);
+
+	if (!group)
+		return BM_ENOMEM;
+	group->endpoints = from->endpoints;
+	group->n = 0;
 	for (size_t i = from->n_visits - MIN(from->n_visits, TRAFFIC_VISITS); i < from->n_visits;
 	     i++) {
 		const Biomatch__Node__V1__TrafficVisit *visit = from->visits[i];
@@ -121,6 +211,15 @@ static void traffic_read_group(const Biomatch__Node__V1__TrafficGroup *from,
 				       .is_refused = visit->is_refused,
 				       .is_passer_by = visit->is_passer_by};
 	}
+	return traffic_read_cells(from, &group->hour);
+}
+
+static struct traffic_reload traffic_read_reload(int64_t at_ms, const char *policy)
+{
+	struct traffic_reload reload = {.at_ms = at_ms};
+
+	snprintf(reload.policy, sizeof(reload.policy), "%s", policy);
+	return reload;
 }
 
 /* The message has more fields than a request may have. It does not nest, so it needs no scan. */
@@ -128,25 +227,20 @@ static int traffic_read_source(struct bytes packed, struct traffic_source *out)
 {
 	const Biomatch__Node__V1__Traffic *from;
 	ProtobufCMessage *message;
-	const int error = wire_unpack_trusted(&biomatch__node__v1__traffic__descriptor, &out->arena,
-					      packed, &message);
+	int error = wire_unpack_trusted(&biomatch__node__v1__traffic__descriptor, &out->arena,
+					packed, &message);
 
 	if (error)
 		return error;
 	from = (const void *)message;
 	out->origin = from->origin;
-	out->reload_ms = from->reload_ms;
-	snprintf(out->reload_policy, sizeof(out->reload_policy), "%s", from->reload_policy);
-	for (size_t i = 0; i < MIN(from->n_groups, TRAFFIC_GROUPS); i++) {
-		struct traffic_group *group = arena_alloc(&out->arena, sizeof(*group));
-
-		if (!group)
-			return BM_ENOMEM;
-		traffic_read_group(from->groups[i], group);
-		group->next = out->groups;
-		out->groups = group;
-	}
-	return 0;
+	out->reloads[0] = traffic_read_reload(from->reload_ms, from->reload_policy);
+	for (size_t i = 0; i < MIN(from->n_earlier_reloads, TRAFFIC_RELOADS - 1); i++)
+		out->reloads[i + 1] = traffic_read_reload(from->earlier_reloads[i]->at_ms,
+							  from->earlier_reloads[i]->policy);
+	for (size_t i = 0; i < from->n_groups && !error; i++)
+		error = traffic_read_group(from->groups[i], out);
+	return error;
 }
 
 /* Returns the place of a peer's former message, or a new one, or that of the stalest peer. */
@@ -173,18 +267,22 @@ int traffic_take(struct traffic *traffic, struct bytes packed, int64_t now_ms)
 
 	if (!packed.len)
 		return 0;
-	arena_init(&peer.arena, TRAFFIC_MEMORY);
 	error = traffic_read_source(packed, &peer);
 	if (!error && peer.origin != traffic->sources[0].origin) {
 		struct traffic_source *place, former;
 
 		pthread_mutex_lock(&traffic->lock);
+		for (size_t i = 0; i < peer.n_groups && !error; i++) {
+			if (!traffic_get_group(traffic->sources, peer.groups[i]->site,
+					       peer.groups[i]->class))
+				error = BM_ENOMEM;
+		}
 		place = traffic_place_peer(traffic, peer.origin);
 		former = *place;
 		*place = peer;
 		pthread_mutex_unlock(&traffic->lock);
 		peer = former;
 	}
-	arena_deinit(&peer.arena);
+	traffic_deinit_source(&peer);
 	return error;
 }

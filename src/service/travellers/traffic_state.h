@@ -6,52 +6,60 @@
 
 #include "traffic.h"
 
-#define TRAFFIC_MINUTE_MS INT64_C(60000)
-#define TRAFFIC_HOUR_MS   (TRAFFIC_MINUTES * TRAFFIC_MINUTE_MS)
-/* The most visits of a group, groups of a daemon, and daemons. */
+#define TRAFFIC_HOUR_MS (TRAFFIC_MINUTES * TRAFFIC_MINUTE_MS)
+/* The most visits of a group, reloads of a daemon, and daemons. */
 #define TRAFFIC_VISITS  64
-#define TRAFFIC_GROUPS  1024
+#define TRAFFIC_RELOADS 32
 #define TRAFFIC_DAEMONS 32
 
-/* The travellers of one site and class at one daemon. */
-struct traffic_group {
-	struct traffic_group *next;
-	char site[64], class[64];
-	uint32_t endpoints;
-	uint32_t seen[STOPPAGE_SEVERAL]; /* the first endpoints, in place of an estate */
-	unsigned n_seen;
-	struct traffic_minute {
-		int64_t number;
-		struct traffic_counts counts;
-	} minutes[TRAFFIC_MINUTES]; /* by their number, modulo the length */
-	size_t n;
-	struct traffic_try tries[TRAFFIC_VISITS]; /* oldest first */
-};
-
-/* A daemon, since its start. */
-struct traffic_source {
-	struct arena arena; /* of the groups and a peer's reasons */
-	uint64_t origin;
-	int64_t heard_ms, reload_ms;
-	char reload_policy[68];
-	struct traffic_group *groups;
+/* Travellers, by minute and result. */
+struct traffic_cells {
+	struct traffic_cell {
+		int64_t minute; /* since 1970 */
+		const char *result;
+		uint64_t travellers;
+	} * list;
+	size_t n, room;
 };
 
 /* A stoppage that was found. It remembers its beginning, which the visits soon lose. */
 struct traffic_alarm {
-	struct traffic_alarm *next;
-	char site[64];
 	struct traffic_stop stop;
 	int64_t found_ms;
-	bool holds; /* at the last judgement */
-	bool is_reported;
+	bool holds;      /* at the last judgement */
+	bool is_settled; /* its beginning no longer changes; the alert is then reported */
+};
+
+/* The travellers of one site and class at one daemon. */
+struct traffic_group {
+	char site[64], class[64];
+	struct traffic_cells hour;
+	uint32_t endpoints;
+	size_t n;
+	struct traffic_try tries[TRAFFIC_VISITS]; /* oldest first */
+
+	/* Only in this daemon's groups. It also has a group for each one of its peers. */
+	struct traffic_cells totals;     /* the final results since the start, all in minute 0 */
+	uint32_t seen[STOPPAGE_SEVERAL]; /* the first endpoints, in place of an estate */
+	unsigned n_seen;
+	struct traffic_alarm alarm; /* by the rule of the alert */
+	struct traffic_alarm run;   /* without its exemptions */
+};
+
+/* A daemon, since its start. */
+struct traffic_source {
+	struct arena arena; /* of a peer's message, to which its groups point */
+	uint64_t origin;
+	int64_t heard_ms;
+	struct traffic_reload reloads[TRAFFIC_RELOADS]; /* newest first */
+	struct traffic_group **groups;                  /* by site and class */
+	size_t n_groups, room;
 };
 
 struct traffic {
 	pthread_mutex_t lock;
 	struct traffic_source sources[TRAFFIC_DAEMONS]; /* the first is this daemon */
 	size_t n_sources;
-	struct traffic_alarm *alarms;
 	struct visit merged[TRAFFIC_DAEMONS * TRAFFIC_VISITS]; /* of the group that is judged */
 };
 
@@ -61,24 +69,14 @@ static inline bool traffic_is_within(int64_t at_ms, int64_t now_ms, int64_t span
 	return at_ms > now_ms - span_ms && at_ms < now_ms + 5 * TRAFFIC_MINUTE_MS;
 }
 
-/* Returns whether the group has had a traveller in the last hour. */
-static inline bool traffic_is_current(const struct traffic_group *group, int64_t now_ms)
-{
-	return group->n &&
-	       traffic_is_within(group->tries[group->n - 1].visit.at_ms, now_ms, TRAFFIC_HOUR_MS);
-}
-
-/* Returns the counts of a minute since 1970. */
-static inline struct traffic_counts traffic_read_minute(const struct traffic_group *group,
-							int64_t number)
-{
-	const struct traffic_minute *minute = &group->minutes[(uint64_t)number % TRAFFIC_MINUTES];
-
-	return minute->number == number ? minute->counts : (struct traffic_counts){0};
-}
-
 /* Returns NULL if the daemon has no such group. */
 struct traffic_group *traffic_find_group(const struct traffic_source *source, const char *site,
 					 const char *class);
+/* Adds the group if it is new. Returns NULL if memory is out. */
+struct traffic_group *traffic_get_group(struct traffic_source *source, const char *site,
+					const char *class);
+int traffic_add_cell(struct traffic_cells *cells, int64_t minute, const char *result,
+		     uint64_t travellers) BM_MUST_CHECK;
+void traffic_deinit_source(struct traffic_source *source);
 
 #endif

@@ -1,7 +1,10 @@
 /*
- * The only rule for who is one traveller (docs/operate.md#travellers). It joins the tries at an
- * endpoint into transactions, which number the captures for the next step and are counted for the
- * reports. It knows no calls, no clock and no lock.
+ * The only rule for who is one traveller, and what came of them (docs/operate.md#travellers). It
+ * joins the tries at an endpoint into transactions, which also number the captures for the next
+ * step. It knows no calls, no clock and no lock.
+ *
+ * A traveller is counted at the first try, and each further try corrects the result. The result is
+ * final when the transaction ends.
  *
  * An endpoint's latest transaction is kept under its spot. When another traveller comes, it is set
  * aside under its traveller's name, where a retake or a repeated request still finds it.
@@ -16,6 +19,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "base/clock.h"
 
@@ -42,7 +46,18 @@ struct traveller_place {
 	int64_t wall_ms;
 };
 
-/* One answered call. People and pictures are known by checksums, which are 0 for none. */
+/* A traveller as they are counted. The result is static. */
+struct traveller {
+	struct traveller_place place;
+	const char *result;
+};
+
+static inline bool traveller_is_through(const char *result)
+{
+	return !strcmp(result, TRAVELLER_FIRST_TRY) || !strcmp(result, TRAVELLER_LATER_TRY);
+}
+
+/* One call. People and pictures are known by checksums, which are 0 for none. */
 struct traveller_try {
 	uint64_t spot;        /* the endpoint, or the passage of a walk-through lane; never 0 */
 	uint64_t former_spot; /* the passage that this one replaces */
@@ -50,6 +65,8 @@ struct traveller_try {
 	uint64_t question;  /* the purpose and the method; never 0 */
 	uint64_t request;   /* the same in a repeated request */
 	uint64_t duplicate; /* the only subject that a search for duplicates has found */
+	uint64_t body; /* of the request's bytes, which are known even if the call fails early */
+	uint64_t face; /* tells people apart who are stopped, and have no known id or document */
 	enum traveller_step step;
 	const char *stop;      /* static: why the try did not pass; NULL if it passed */
 	bool wants_picture;    /* the next step is CAPTURE_AGAIN */
@@ -57,6 +74,10 @@ struct traveller_try {
 	bool is_last_step;     /* no enrolment can follow */
 	bool is_unreported;    /* the same for all tries of a spot */
 	bool shares_spot;      /* with other visitors, so the next call may be anybody's */
+	bool is_misspelt;      /* its id breaks the gallery's rule, so nobody looked at the face */
+	bool is_failure;       /* it was denied or met a fault, so it uses up no capture */
+	bool may_repeat;       /* after this failure, the client sends the same bytes again */
+	bool is_resent;        /* this failure says that its request id was used before */
 	int64_t now_ns;
 	struct traveller_place place;
 };
@@ -70,34 +91,52 @@ struct transaction_question {
 };
 
 struct transaction {
-	uint64_t key;              /* 0 in an unused slot */
-	uint64_t name;             /* the key for the time when it is set aside */
-	uint64_t serial;           /* counted from 1 */
-	struct traveller_try last; /* with the subject, document and duplicate of earlier tries */
+	uint64_t key;    /* 0 in an unused slot */
+	uint64_t name;   /* the key for the time when it is set aside */
+	uint64_t serial; /* of its traveller, counted from 1 */
+	struct traveller_try
+		last;       /* with the subject, document, face and duplicate of earlier tries */
+	const char *result; /* as it is counted; NULL if it is not */
 	const char *stops[TRAVELLER_STEPS]; /* of the last try of each step */
 	struct transaction_question questions[TRANSACTION_QUESTIONS];
+	struct {
+		const char *stop;
+		enum traveller_step step;
+		uint64_t body; /* if the client may repeat the call */
+	} failure;             /* of the latest call; all zeros if that was answered */
+	unsigned misspellings;
 	bool was_retaken, has_ended;
 };
 
 /* Zeroed, it has no transactions. */
 struct transactions {
-	/* Called once for each reported transaction, when it ends. result is static. */
+	/* Called for each change of the count. before or now is NULL if the traveller comes or
+	 * goes. */
+	void (*note)(void *ctx, const struct traveller *before, const struct traveller *now);
+	/* Called once for each traveller, when the result that was noted last is final. */
 	void (*count)(void *ctx, const struct traveller_place *place, const char *result);
 	void *ctx;
 	uint64_t begun;
 	struct transaction open[TRANSACTIONS_SETS][TRANSACTIONS_WAYS];
+	/* Where subjects were last asked for another picture. The newest of a set comes first. */
+	struct transaction_whereabouts {
+		uint64_t person, spot;
+	} asked[TRANSACTIONS_SETS][TRANSACTIONS_WAYS];
 };
 
 /* Returns the number that a try would have, from 1. Of its answer, only wants_photograph counts. */
 unsigned transactions_number(struct transactions *all, const struct traveller_try *try);
 /* A transaction as it is after a try. */
 struct transaction_state {
-	uint64_t serial;
+	uint64_t serial;  /* 0 if the try has not changed the count */
 	const char *stop; /* the reason of the first step that is not passed, or NULL */
 };
 /* Adds a try to its traveller's transaction, or begins one. */
 struct transaction_state transactions_add(struct transactions *all,
 					  const struct traveller_try *try);
+/* The latest traveller of a spot was none after all. Returns their serial, or 0 if it is too late.
+ */
+uint64_t transactions_withdraw(struct transactions *all, uint64_t spot);
 /* Ends the transactions whose pause is over; with CLOCK_FOREVER, all of them. */
 void transactions_expire(struct transactions *all, int64_t now_ns);
 

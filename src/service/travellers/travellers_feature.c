@@ -1,59 +1,64 @@
 /*
  * Travellers: how many get through, and what stops the others. The unit is a person's whole
- * transaction at an endpoint. It is counted when it ends, in the metrics and for the month's
- * report. Until then, it numbers the captures for the next step. The last hour's
- * traffic shows at once whether people get through.
+ * transaction at an endpoint, which also numbers the captures for the next step. The last hour's
+ * traffic, the metrics and the month's report all add up the same transactions.
  *
  * Page: docs/operate.md
  * Tests: unit/service/transactions_test unit/service/traffic_test e2e/travellers_test
- * e2e/gates_refuse_test
+ * e2e/gates_refuse_test e2e/one_count_test
  */
 #include <openssl/rand.h>
 #include <stdlib.h>
 
 #include "service/core/feature.h"
 #include "service/notices/notices.h"
+#include "service/standing/same_request.h"
 #include "tally.h"
 #include "travellers.h"
 #include "tries.h"
-#include "watch/metrics/metrics.h"
-
-/*
- * A wrong policy may take away a class's purposes, or a site's place in the estate. So the
- * endpoints that served travellers under one of the last few policies still count.
- */
-#define TRAVELLERS_POLICIES 8
 
 struct travellers {
 	struct tally *tally;
 	struct traffic *traffic;
-	pthread_mutex_t lock; /* of what follows; taken before that of the tally */
-	struct policy_ref *policies[TRAVELLERS_POLICIES]; /* the newest first, then NULL */
+	struct face_counts *faces; /* of stopped travellers who have no known id */
+	int64_t began_ns;
+	pthread_mutex_t lock; /* of what follows; taken before those of tally and traffic */
+	struct policy_ref *_Atomic policy; /* the last one that was looked at */
+	uint64_t policy_sum;
 	struct transactions transactions;
 };
 
 static const struct rpc *const rpcs[] = {NULL};
 
-/* All three series of a place begin together, so that shares can be computed from the start. */
+static void travellers_note(void *ctx, const struct traveller *before, const struct traveller *now)
+{
+	struct travellers *travellers = ctx;
+
+	tally_note(travellers->tally, before, now);
+	traffic_note(travellers->traffic, before, now);
+}
+
 static void travellers_count(void *ctx, const struct traveller_place *place, const char *result)
 {
-	struct service *service = ctx;
-	struct metrics *metrics = service->options.metrics;
-	const char *site = place->site, *class = place->class;
-	const bool is_first = !strcmp(result, TRAVELLER_FIRST_TRY),
-		   is_later = !strcmp(result, TRAVELLER_LATER_TRY),
-		   is_stopped = !is_first && !is_later;
+	struct travellers *travellers = ctx;
 
-	tally_add(service->travellers->tally, place, result);
-	if (is_stopped)
-		metrics_add(metrics, METRICS_TRAVELLERS_STOPPED,
-			    (const char *[]){site, class, result}, 1);
-	metrics_add(metrics, METRICS_TRAVELLERS, (const char *[]){site, class, TRAVELLER_FIRST_TRY},
-		    is_first);
-	metrics_add(metrics, METRICS_TRAVELLERS, (const char *[]){site, class, TRAVELLER_LATER_TRY},
-		    is_later);
-	metrics_add(metrics, METRICS_TRAVELLERS, (const char *[]){site, class, "STOPPED"},
-		    is_stopped);
+	tally_add(travellers->tally, place, result);
+	traffic_add_final(travellers->traffic, place, result);
+}
+
+/* Empty lines, and lines with only a comment, change no policy. */
+static uint64_t travellers_sum_policy(const struct policy *policy)
+{
+	uint64_t sum = 0;
+
+	for (const char *line = policy_yaml(policy); *line;) {
+		const size_t len = strcspn(line, "\n");
+
+		if (!strchr("#\n", line[strspn(line, " \t\r")]))
+			sum = same_request_mix(sum, bytes_checksum(line, len));
+		line += len + (line[len] != '\0');
+	}
+	return sum;
 }
 
 int travellers_pack(struct service *service, struct arena *arena, struct bytes *out)
@@ -73,8 +78,10 @@ static int travellers_take_notice(struct service *service, const struct roster_n
 
 static int travellers_open(struct service *service)
 {
-	static const struct notices_topic topic = {"traffic", travellers_pack,
-						   travellers_take_notice};
+	static const struct notices_topic topic = {.name = "traffic",
+						   .make = travellers_pack,
+						   .take = travellers_take_notice,
+						   .outlasts_node = true};
 	struct travellers *travellers = service->travellers = calloc(1, sizeof(*travellers));
 	uint64_t origin;
 
@@ -82,8 +89,11 @@ static int travellers_open(struct service *service)
 		return BM_ENOMEM;
 	pthread_mutex_init(&travellers->lock, NULL);
 	travellers->transactions.count = travellers_count;
-	travellers->transactions.ctx = service;
-	travellers->policies[0] = service_ref_policy(service);
+	travellers->transactions.note = travellers_note;
+	travellers->transactions.ctx = travellers;
+	travellers->began_ns = clock_monotonic_ns();
+	travellers->policy = service_ref_policy(service);
+	travellers->policy_sum = travellers_sum_policy(travellers->policy->policy);
 	if (RAND_bytes((uint8_t *)&origin, sizeof(origin)) != 1)
 		return BM_EINTERNAL;
 	travellers->traffic = traffic_new(origin);
@@ -91,46 +101,44 @@ static int travellers_open(struct service *service)
 		return BM_ENOMEM;
 	if (service->notices)
 		notices_add_topic(service, ROSTER_TRAFFIC, &topic);
-	return tally_open(service, &travellers->tally);
-}
-
-void service_note_reload(struct service *service)
-{
-	struct policy_ref *ref = service_ref_policy(service);
-
-	traffic_note_reload(service->travellers->traffic, policy_version(ref->policy),
-			    clock_wall_ms());
-	policy_unref(ref);
+	return face_counts_open(&travellers->faces) ?: tally_open(service, &travellers->tally);
 }
 
 /* A version that two persons have approved comes without a reload, and counts like one. */
-static void travellers_note_policy(struct service *service)
+void service_note_reload(struct service *service, bool has_new_certificates)
 {
 	struct travellers *travellers = service->travellers;
-	struct policy_ref **known = travellers->policies, *ref = service_ref_policy(service);
-	struct policy_ref *unused = ref;
+	struct policy_ref *ref;
+	uint64_t sum;
 
 	pthread_mutex_lock(&travellers->lock);
-	if (ref != known[0] &&
-	    strcmp(policy_yaml(ref->policy), policy_yaml(known[0]->policy)) != 0) {
-		unused = known[TRAVELLERS_POLICIES - 1];
-		memmove(known + 1, known, (TRAVELLERS_POLICIES - 1) * sizeof(*known));
-		known[0] = ref;
-		if (ref->number)
-			traffic_note_reload(travellers->traffic, policy_version(ref->policy),
-					    clock_wall_ms());
-	}
+	ref = service_ref_policy(service);
+	sum = ref == travellers->policy ? travellers->policy_sum
+					: travellers_sum_policy(ref->policy);
+	if (has_new_certificates || sum != travellers->policy_sum)
+		traffic_note_reload(travellers->traffic, policy_version(ref->policy),
+				    clock_wall_ms());
+	travellers->policy_sum = sum;
+	ref = atomic_exchange(&travellers->policy, ref);
 	pthread_mutex_unlock(&travellers->lock);
-	if (unused)
-		policy_unref(unused);
+	policy_unref(ref);
 }
 
-int service_traffic(struct service *service, struct arena *arena, struct traffic_site **out)
+int service_traffic(struct service *service, struct arena *arena, struct traffic_table *out)
 {
-	const int64_t now_ms = clock_wall_ms();
+	struct travellers *travellers = service->travellers;
+	const int64_t now_ms = clock_wall_ms(), span_ms = TRAFFIC_RECENT * TRAFFIC_MINUTE_MS;
+	const int64_t up_ms = (clock_monotonic_ns() - travellers->began_ns) / CLOCK_NS_PER_MS;
 
-	traffic_judge(service->travellers->traffic, now_ms);
-	return traffic_list(service->travellers->traffic, now_ms, arena, out);
+	out->is_since_start = up_ms < span_ms;
+	out->since_ms = now_ms - (out->is_since_start ? up_ms : span_ms);
+	traffic_judge(travellers->traffic, now_ms);
+	return traffic_list(travellers->traffic, now_ms, arena, &out->sites);
+}
+
+int service_traffic_totals(struct service *service, struct arena *arena, struct traffic_site **out)
+{
+	return traffic_list_totals(service->travellers->traffic, arena, out);
 }
 
 static void travellers_expire(struct travellers *travellers, int64_t now_ns)
@@ -143,7 +151,8 @@ static void travellers_expire(struct travellers *travellers, int64_t now_ns)
 static void travellers_tick(struct service *service)
 {
 	travellers_expire(service->travellers, clock_monotonic_ns());
-	travellers_note_policy(service);
+	face_counts_expire(service->travellers->faces, clock_monotonic_ns());
+	service_note_reload(service, false);
 	traffic_judge(service->travellers->traffic, clock_wall_ms());
 }
 
@@ -156,8 +165,8 @@ static void travellers_close(struct service *service)
 	travellers_expire(travellers, CLOCK_FOREVER);
 	tally_close(travellers->tally);
 	traffic_free(travellers->traffic);
-	for (size_t i = 0; i < TRAVELLERS_POLICIES && travellers->policies[i]; i++)
-		policy_unref(travellers->policies[i]);
+	face_counts_close(travellers->faces);
+	policy_unref(travellers->policy);
 	pthread_mutex_destroy(&travellers->lock);
 	free(travellers);
 }
@@ -177,42 +186,41 @@ int travellers_number_try(const struct service_call *call, bool refuses_photogra
 	return 0;
 }
 
-static void travellers_note_traffic(const struct service_call *call, const struct traffic_try *try)
+/* Under the lock. An office's calls are counted, but wake nobody. */
+static void travellers_add_try(struct travellers *travellers, const struct service_call *call,
+			       int error, const struct traveller_try *try)
 {
-	struct travellers *travellers = call->service->travellers;
-	struct policy_endpoint at;
-	uint32_t peers;
+	const struct transaction_state state = transactions_add(&travellers->transactions, try);
+	const struct policy *policy = call->policy->policy;
+	struct traffic_try visit;
 
-	if (policy_endpoint_parse(call->client.uri, &at))
+	if (!state.serial || policy_is_office(policy, try->place.class))
 		return;
-	peers = policy_count_peers(call->policy->policy, &at);
-	if (!peers) {
-		pthread_mutex_lock(&travellers->lock);
-		for (size_t i = 0; !peers && i < TRAVELLERS_POLICIES && travellers->policies[i];
-		     i++)
-			peers = policy_count_peers(travellers->policies[i]->policy, &at);
-		pthread_mutex_unlock(&travellers->lock);
-	}
-	if (peers)
-		traffic_add(travellers->traffic, &at, peers, try);
+	visit = tries_read_visit(call, error, try, &state);
+	traffic_watch(travellers->traffic, &try->place,
+		      policy_count_peers(policy, try->place.site, try->place.class), &visit);
 }
 
 /* The endpoint has no answer yet, so its tries are added in the order in which it makes them. */
 static void travellers_note_call(struct service_call *call, int error)
 {
 	struct travellers *travellers = call->service->travellers;
-	struct transaction_state state = {0};
-	struct traffic_try seen;
 	struct traveller_try try;
-	const bool is_try = tries_read(call, error, &try);
+	enum tries_news news;
+	uint64_t serial;
 
-	if (is_try) {
-		pthread_mutex_lock(&travellers->lock);
-		state = transactions_add(&travellers->transactions, &try);
-		pthread_mutex_unlock(&travellers->lock);
-	}
-	if (tries_read_traffic(call, error, is_try ? &try : NULL, &state, &seen))
-		travellers_note_traffic(call, &seen);
+	/* A new policy has to be dated before the first traveller whom it stops. */
+	if (call->policy && call->policy != travellers->policy)
+		service_note_reload(call->service, false);
+	news = tries_read(call, error, travellers->faces, &try);
+	if (news == TRIES_NOTHING)
+		return;
+	pthread_mutex_lock(&travellers->lock);
+	if (news == TRIES_TRY)
+		travellers_add_try(travellers, call, error, &try);
+	else if ((serial = transactions_withdraw(&travellers->transactions, try.spot)))
+		traffic_unwatch(travellers->traffic, &try.place, serial);
+	pthread_mutex_unlock(&travellers->lock);
 }
 
 static int travellers_report(struct service_call *call, struct db_txn *txn, const char *month,

@@ -1,7 +1,11 @@
 #include "tries.h"
 
+#include <limits.h>
+#include <sys/param.h>
+
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "policy/posts.h"
 #include "policy/step/step.h"
 #include "service/decide/duplicate_search.h"
 #include "service/decide/hint.h"
@@ -11,6 +15,13 @@
 #include "service/walk/lane.h"
 
 #define TRIES_REQUEST(name) (&biomatch__v1__##name##_request__descriptor)
+/* Nobody can count the people before a lane whose frames fail, so each such span stands for one. */
+#define TRIES_PASSAGE_NS (3 * CLOCK_NS_PER_SEC)
+/* The bytes at the end of a request that tell it from others. */
+#define TRIES_BODY_END 4096
+/* How long a face is recognised. One person with an unknown id stays one for the whole span. */
+#define TRIES_FACE_MS       (TRANSACTION_PAUSE_NS / CLOCK_NS_PER_MS)
+#define TRIES_UNKNOWN_ID_MS (TRAFFIC_RECENT * TRAFFIC_MINUTE_MS)
 
 /* Returns TRAVELLER_STEPS if the call is no try. In a rehearsal, each frame is a passage. */
 static enum traveller_step tries_find_step(const struct service_call *call)
@@ -36,7 +47,7 @@ const Biomatch__V1__Rehearsal *tries_script(const struct service_call *call)
 	return script ? *script : NULL;
 }
 
-/* After these errors the client sends the request again, or has sent it before. */
+/* After these errors the client sends the request again. */
 static bool tries_is_repeat(int error)
 {
 	switch (error) {
@@ -45,9 +56,6 @@ static bool tries_is_repeat(int error)
 	case BM_EDEADLINE:
 	case BM_ECANCELLED:
 	case BM_EFOLLOWER:
-	case BM_EEXISTS:
-	case BM_EERASED:
-	case BM_EREUSED:
 		return true;
 	default:
 		return bm_error_grpc(error) == GRPC_UNAVAILABLE;
@@ -68,10 +76,15 @@ static bool tries_follows_verdict(const struct service_call *call)
 	       answer->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
 }
 
-static bool tries_is_answer(const struct service_call *call, int error)
+/* Such a call has no answer, and no fault in its pictures. */
+static bool tries_is_failure(const struct service_call *call, int error)
 {
-	if (error)
-		return !tries_is_repeat(error) && bm_error_grpc(error) != GRPC_PERMISSION_DENIED;
+	return error && (!call->purpose || tries_is_repeat(error) || error == BM_EREUSED ||
+			 bm_error_grpc(error) == GRPC_PERMISSION_DENIED);
+}
+
+static bool tries_is_answer(const struct service_call *call)
+{
 	/* A passage is answered by its last search. Nobody waits for a capture that comes late. */
 	return !call->job.repeated && !tries_has_verdict(call, "UNDECIDED") &&
 	       !tries_follows_verdict(call) && call->outcome.reason != BM_ENEWER;
@@ -209,6 +222,16 @@ static bool tries_shares_spot(const struct service_call *call)
 	       !call->purpose->rehearsal && call->rpc != &walk_search_rpc;
 }
 
+/* This may run on the writer's thread, so it does not read whole pictures. */
+static uint64_t tries_sum_body(const struct service_call *call)
+{
+	const size_t len = call->request.body_len, end = MIN(len, TRIES_BODY_END);
+
+	if (!call->request.body || call->stream)
+		return 0;
+	return tries_mix(len, (struct bytes){call->request.body + len - end, end});
+}
+
 int tries_read_request(const struct service_call *call, struct traveller_try *out)
 {
 	const Biomatch__V1__Rehearsal *script = tries_script(call);
@@ -216,6 +239,7 @@ int tries_read_request(const struct service_call *call, struct traveller_try *ou
 	int error;
 
 	*out = (struct traveller_try){.purpose = tries_mix(0, bytes_of_text(call->purpose->name)),
+				      .body = tries_sum_body(call),
 				      .step = tries_find_step(call),
 				      .is_unreported = tries_is_unreported(call),
 				      .shares_spot = tries_shares_spot(call),
@@ -250,38 +274,128 @@ static int tries_read_answer(const struct service_call *call, struct traveller_t
 	return tries_name_subject(call, search->candidates[0]->subject_id, &out->duplicate);
 }
 
-bool tries_read(const struct service_call *call, int error, struct traveller_try *out)
+static bool tries_has_unknown_id(const struct service_call *call, const struct traveller_try *try)
 {
+	return try->subject && call->outcome.reason == BM_ENOREFERENCE;
+}
+
+/*
+ * Numbers the face of a stopped traveller whom nothing else tells from the next one. A try that
+ * passes gets no number: its picture may be unlike the one that has failed just before.
+ */
+static void tries_read_face(const struct service_call *call, struct face_counts *faces,
+			    struct traveller_try *try)
+{
+	const struct probe *capture = call->request.probes;
+	const bool has_unknown_id = tries_has_unknown_id(call, try);
+	const bool names_nobody = !try->subject && !try->document && !try->shares_spot;
+	struct face_attempt attempt;
+	uint32_t wait_ms;
+
+	if (!try->stop || try->is_unreported || call->stream || !(has_unknown_id || names_nobody) ||
+	    !capture || !capture->embedding || capture->shortfall)
+		return;
+	attempt = (struct face_attempt){
+		.owner = has_unknown_id ? tries_mix(try->subject, bytes_of_text(try->place.site))
+					: try->spot,
+		.face = probe_face(call->pack, capture),
+		.limit = UINT_MAX,
+		.window_ms = has_unknown_id ? TRIES_UNKNOWN_ID_MS : TRIES_FACE_MS};
+	if (face_counts_take(faces, &attempt, try->now_ns, &try->face, &wait_ms))
+		try->face = 0;
+}
+
+/* Returns whether a call that has failed was made for a traveller. A denied call has no purpose. */
+static bool tries_has_traveller(const struct service_call *call, const char *class)
+{
+	const struct policy *policy = call->policy->policy;
+	const struct policy_purpose *named = policy_find(policy, call->request.purpose ?: "");
+	const ProtobufCMessage *request = call->request.message;
+	const void *const *script = request ? call_field(request, "rehearsal") : NULL;
+
+	if (call->is_late || (script && *script) ||
+	    (call->stream && call->rpc->operation != POLICY_WALK))
+		return false;
+	if (call->purpose)
+		return !call->purpose->rehearsal && call->purpose->priority != BATCH_BULK;
+	if (named && named->priority == BATCH_BULK &&
+	    policy_has_operation(named, call->rpc->operation))
+		return false;
+	return !policy_is_office(policy, class);
+}
+
+/* The frames of a lane have one spot, apart from its passages. */
+static uint64_t tries_spot_of_frames(const struct service_call *call)
+{
+	return same_request_mix(tries_mix(0, bytes_of_text(call->client.uri)), POLICY_WALK) ?: 1;
+}
+
+static int tries_read_failure(const struct service_call *call, int error, struct traveller_try *out)
+{
+	const char *purpose = call->purpose ? call->purpose->name : call->request.purpose ?: "";
+	const char *subject = attempts_sole_subject(call);
+
+	*out = (struct traveller_try){.spot = tries_mix(0, bytes_of_text(call->client.uri)) ?: 1,
+				      .purpose = tries_mix(0, bytes_of_text(purpose)),
+				      .body = tries_sum_body(call),
+				      .step = call->stream ? TRAVELLER_COMPARE
+							   : tries_find_step(call),
+				      .stop = bm_error_reason(error),
+				      .shares_spot = call->purpose && tries_shares_spot(call),
+				      .is_failure = true,
+				      .may_repeat = tries_is_repeat(error),
+				      .is_resent = error == BM_EREUSED,
+				      .now_ns = clock_monotonic_ns()};
+	out->question = tries_mix(out->purpose, bytes_of_text(call->rpc->path)) ?: 1;
+	if (call->rpc == &walk_search_rpc) {
+		tries_read_passage(call, out);
+	} else if (call->rpc == &walk_frame_rpc) {
+		out->spot = tries_spot_of_frames(call);
+		out->document = same_request_mix((uint64_t)call->stream->client.opened_ns,
+						 (uint64_t)(out->now_ns / TRIES_PASSAGE_NS));
+	}
+	if (!subject && call->request.message)
+		subject = call_text(call, "subject_id");
+	return subject && *subject ? tries_name_subject(call, subject, &out->subject) : 0;
+}
+
+enum tries_news tries_read(const struct service_call *call, int error, struct face_counts *faces,
+			   struct traveller_try *out)
+{
+	const bool is_frame = call->rpc == &walk_frame_rpc && !call->outcome.is_rehearsed;
+	const bool is_failure = is_frame ? error : tries_is_failure(call, error);
 	struct policy_endpoint endpoint;
 
-	if (!call->purpose || tries_find_step(call) == TRAVELLER_STEPS ||
-	    !tries_is_answer(call, error) || policy_endpoint_parse(call->client.uri, &endpoint) ||
-	    tries_read_request(call, out))
-		return false;
+	/* These errors answer a request that has come before, or a lane that has closed. */
+	if (error == BM_EEXISTS || error == BM_EERASED || (error == BM_ECANCELLED && call->stream))
+		return TRIES_NOTHING;
+	if ((!is_frame && tries_find_step(call) == TRAVELLER_STEPS) ||
+	    policy_endpoint_parse(call->client.uri, &endpoint))
+		return TRIES_NOTHING;
+	if (is_failure) {
+		if (!tries_has_traveller(call, endpoint.class) ||
+		    tries_read_failure(call, error, out))
+			return TRIES_NOTHING;
+	} else if (is_frame) {
+		*out = (struct traveller_try){.spot = tries_spot_of_frames(call)};
+	} else if (!call->purpose || (!error && !tries_is_answer(call)) ||
+		   tries_read_request(call, out)) {
+		return TRIES_NOTHING;
+	}
 	strcpy(out->place.site, endpoint.site);
 	strcpy(out->place.class, endpoint.class);
 	out->place.wall_ms = clock_wall_ms();
-	if (!error)
-		return !tries_read_answer(call, out);
-	out->stop = bm_error_reason(error);
-	return true;
-}
-
-/* Nobody can count the people before a lane whose frames fail, so each such span stands for one. */
-#define TRIES_PASSAGE_NS (3 * CLOCK_NS_PER_SEC)
-
-/* A denied call has no purpose, but may name one. */
-static bool tries_has_traveller(const struct service_call *call, int error)
-{
-	const struct policy_purpose *purpose =
-		call->purpose ?: policy_find(call->policy->policy, call->request.purpose ?: "");
-
-	if (call->is_late || error == BM_EEXISTS || error == BM_EERASED ||
-	    (purpose && (purpose->rehearsal || purpose->priority == BATCH_BULK)))
-		return false;
-	if (call->stream)
-		return call->rpc->operation == POLICY_WALK && error != BM_ECANCELLED;
-	return tries_find_step(call) != TRAVELLER_STEPS;
+	if (error) {
+		out->stop = bm_error_reason(error);
+		out->is_misspelt = error == BM_EIDPATTERN;
+		return TRIES_TRY;
+	}
+	if (is_frame)
+		return TRIES_LANE_WORKS;
+	if (tries_read_answer(call, out))
+		return TRIES_NOTHING;
+	tries_read_face(call, faces, out);
+	return TRIES_TRY;
 }
 
 /* Returns whether the error is about the request or the service, and not about the person. */
@@ -319,44 +433,25 @@ static bool tries_is_passer_by(const struct service_call *call, int error, const
 	}
 }
 
-/* A client repeats some failed calls, here or at another daemon. Their pass then undoes this. */
-static void tries_read_failure(const struct service_call *call, int error, struct traffic_try *out)
+struct traffic_try tries_read_visit(const struct service_call *call, int error,
+				    const struct traveller_try *try,
+				    const struct transaction_state *state)
 {
-	const char *subject = call->request.message ? call_text(call, "subject_id") : NULL;
-	uint64_t person;
+	struct traffic_try out = {
+		.visit = {.at_ms = try->place.wall_ms,
+			  .endpoint = (uint32_t)tries_mix(0, bytes_of_text(call->client.uri)),
+			  .reason = state->stop,
+			  .is_refused = try->is_failure || tries_is_refusal(error),
+			  .is_passer_by =
+				  !try->is_failure && tries_is_passer_by(call, error, try->stop)},
+		.traveller = state->serial};
 
-	out->visit.reason = bm_error_reason(error);
-	out->visit.is_refused = true;
-	if (tries_is_repeat(error) && subject && *subject &&
-	    !tries_name_subject(call, subject, &person))
-		out->visit.person = (uint32_t)person;
-}
-
-bool tries_read_traffic(const struct service_call *call, int error, const struct traveller_try *try,
-			const struct transaction_state *state, struct traffic_try *out)
-{
-	if (!tries_has_traveller(call, error))
-		return false;
-	*out = (struct traffic_try){
-		.visit = {.at_ms = clock_wall_ms(),
-			  .endpoint = (uint32_t)tries_mix(0, bytes_of_text(call->client.uri))},
-		.step = tries_find_step(call),
-		.is_frame = call->rpc == &walk_frame_rpc};
-	if (out->is_frame) {
-		out->visit.reason = error ? bm_error_reason(error) : NULL;
-		out->traveller =
-			same_request_mix((uint64_t)call->stream->client.opened_ns,
-					 (uint64_t)(clock_monotonic_ns() / TRIES_PASSAGE_NS));
-	} else if (try) {
-		out->traveller = state->serial;
-		out->goes_on = !state->stop && !try->is_last_step;
-		out->visit.reason = state->stop;
-		out->visit.is_refused = tries_is_refusal(error);
-		out->visit.is_passer_by = tries_is_passer_by(call, error, try->stop);
-		if (!out->visit.is_refused)
-			out->visit.person = (uint32_t)(try->subject ?: try->document);
-	} else if (error) {
-		tries_read_failure(call, error, out);
-	}
-	return out->is_frame || try || error;
+	/* A client may repeat a failed call at another daemon. Its pass then undoes this visit. */
+	if (try->may_repeat)
+		out.visit.person = (uint32_t)try->subject;
+	else if (!out.visit.is_refused)
+		out.visit.person = (uint32_t)(try->subject ?: try->document);
+	if (tries_has_unknown_id(call, try))
+		out.face = try->face;
+	return out;
 }

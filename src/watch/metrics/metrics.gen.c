@@ -9,8 +9,6 @@ const struct metrics_family metrics_families[METRICS_FAMILIES] = {
 	{"biomatch_errors_total", "Calls that ended in an error, by reason", METRICS_COUNTER, 256, {"reason"}},
 	{"biomatch_denied_total", "Calls that the policy did not allow, or from an unknown endpoint", METRICS_COUNTER, 64, {"class"}},
 	{"biomatch_decisions_total", "Decisions, with the reason of a referral", METRICS_COUNTER, 1024, {"method", "decision", "reason", "class"}},
-	{"biomatch_travellers_total", "Travellers whose transaction has ended: through at the FIRST_TRY, through at a LATER_TRY, or STOPPED", METRICS_COUNTER, 1024, {"site", "class", "result"}},
-	{"biomatch_travellers_stopped_total", "Travellers who did not get through, by the one reason that stopped each", METRICS_COUNTER, 2048, {"site", "class", "reason"}},
 	{"biomatch_score_bands_total", "Comparisons, by the band of the score", METRICS_COUNTER, 64, {"method", "band"}},
 	{"biomatch_recognisability", "How well faces can be distinguished, including refused ones", METRICS_SHARES, 64, {"class"}},
 	{"biomatch_liveness_total", "Captures by their liveness (live, attack, too_close, camera_doubt, no_colour, no_verdict, pack_changed), and by the purpose's pad", METRICS_COUNTER, 1024, {"result", "mode", "class", "supplier"}},

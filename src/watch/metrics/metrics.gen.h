@@ -10,8 +10,6 @@ enum metrics_id {
 	METRICS_ERRORS /* reason */,
 	METRICS_DENIED /* class */,
 	METRICS_DECISIONS /* method, decision, reason, class */,
-	METRICS_TRAVELLERS /* site, class, result */,
-	METRICS_TRAVELLERS_STOPPED /* site, class, reason */,
 	METRICS_SCORE_BANDS /* method, band */,
 	METRICS_RECOGNISABILITY /* class */,
 	METRICS_LIVENESS /* result, mode, class, supplier */,

@@ -40,18 +40,6 @@ biomatch_decisions_total:
   labels: [method, decision, reason, class]
   series: 1024
   help: Decisions, with the reason of a referral.
-biomatch_travellers_total:
-  id: TRAVELLERS
-  kind: counter
-  labels: [site, class, result]
-  series: 1024
-  help: "Travellers whose transaction has ended: through at the FIRST_TRY, through at a LATER_TRY, or STOPPED."
-biomatch_travellers_stopped_total:
-  id: TRAVELLERS_STOPPED
-  kind: counter
-  labels: [site, class, reason]
-  series: 2048
-  help: Travellers who did not get through, by the one reason that stopped each.
 biomatch_score_bands_total:
   id: SCORE_BANDS
   kind: counter

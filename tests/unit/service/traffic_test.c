@@ -7,8 +7,11 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "biomatch/node/v1/node_service.pb-c.h"
 
 #define SECOND_MS INT64_C(1000)
 #define MINUTE_MS (60 * SECOND_MS)
@@ -19,11 +22,10 @@ struct hall {
 	unsigned n_nodes, gates;
 	int64_t now_ms;
 	uint32_t people;
-	uint64_t random;
+	uint64_t random, calls;
+	unsigned site; /* the number in its name */
 	struct arena arena;
 };
-
-static const struct policy_endpoint place = {.site = "hall", .class = "gate"};
 
 static struct hall hall_open(unsigned gates, unsigned n_nodes, uint64_t seed)
 {
@@ -52,9 +54,15 @@ static unsigned draw(struct hall *h, unsigned below)
 
 static void call(struct hall *h, unsigned gate, struct traffic_try try)
 {
-	try.visit.at_ms = ++h->now_ms;
+	struct traveller now = {{.class = "gate", .wall_ms = ++h->now_ms},
+				try.visit.reason ?: TRAVELLER_FIRST_TRY};
+
+	snprintf(now.place.site, sizeof(now.place.site), "hall-%04u", h->site);
+	try.visit.at_ms = h->now_ms;
 	try.visit.endpoint = gate;
-	traffic_add(h->nodes[gate % h->n_nodes], &place, h->gates, &try);
+	try.traveller = try.traveller ?: ~++h->calls;
+	traffic_note(h->nodes[gate % h->n_nodes], NULL, &now);
+	traffic_watch(h->nodes[gate % h->n_nodes], &now.place, h->gates, &try);
 }
 
 static void person_tries(struct hall *h, unsigned gate, uint32_t person, const char *reason)
@@ -106,8 +114,8 @@ static void test_ten_travellers_are_enough(void **state)
 
 		come(&h, 1000, NULL);
 		traffic_note_reload(h.nodes[h.n_nodes - 1], "two", h.now_ms);
-		began_ms = h.now_ms + 1;
 		come(&h, 3, "NO_FACE");
+		began_ms = h.now_ms + 1;
 		come(&h, 6, "NO_REFERENCE");
 		assert_null(stop_after(&h, MINUTE_MS));
 		come(&h, 1, "NO_MATCH");
@@ -116,7 +124,7 @@ static void test_ten_travellers_are_enough(void **state)
 		assert_non_null(stop);
 		assert_string_equal(stop->reason, "NO_REFERENCE");
 		assert_int_equal(stop->since_ms, began_ms);
-		assert_string_equal(stop->reload_policy, h.gates < h.n_nodes ? "" : "two");
+		assert_string_equal(stop->reload.policy, h.gates < h.n_nodes ? "" : "two");
 		assert_int_equal(look(&h, 0)->recent.passed, 1000);
 		assert_int_equal(look(&h, 0)->recent.stopped, 10);
 
@@ -139,7 +147,7 @@ static void test_three_gates_of_four(void **state)
 		come(&h, 1, NULL);
 	}
 	assert_non_null(stop_after(&h, MINUTE_MS));
-	assert_int_equal(stop_after(&h, 0)->reload_ms, 0);
+	assert_int_equal(stop_after(&h, 0)->reload.at_ms, 0);
 	assert_null(stop_after(&h, 15 * MINUTE_MS));
 	assert_int_equal(look(&h, 0)->recent.stopped, 0);
 	assert_null(look(&h, 45 * MINUTE_MS));
@@ -153,6 +161,8 @@ static void test_one_gate_is_no_stoppage(void **state)
 	(void)state;
 	for (uint32_t person = 1000; person < 1015; person++)
 		person_tries(&h, 3, person, "NO_FACE");
+	assert_true(look(&h, 0)->is_mostly_stopped);
+	assert_string_equal(look(&h, 0)->causes->reason, "NO_FACE");
 	for (uint32_t person = 1; person <= 10; person++) {
 		assert_null(stop_after(&h, MINUTE_MS));
 		person_tries(&h, person % 3, person, "NO_MATCH");
@@ -161,32 +171,110 @@ static void test_one_gate_is_no_stoppage(void **state)
 	hall_close(&h);
 }
 
-static void test_a_person_counts_once(void **state)
+static void give_unknown_id(struct hall *h, unsigned gate, uint64_t face)
 {
-	const struct traffic_try stale = {
-		.visit = {.person = 7, .reason = "STANDBY_STALE", .is_refused = true}};
-	struct hall h = hall_open(2, 1, 1);
+	call(h, gate,
+	     (struct traffic_try){.visit = {.person = UINT32_MAX - 1, .reason = "NO_REFERENCE"},
+				  .face = face});
+}
+
+static void test_one_unknown_id_for_many_faces(void **state)
+{
+	struct hall h = hall_open(4, 2, 1);
 
 	(void)state;
-	for (unsigned i = 0; i < 30; i++)
-		person_tries(&h, i % 2, 5, "NO_MATCH");
-	call(&h, 0, stale);
-	call(&h, 0, stale);
-	assert_int_equal(look(&h, 0)->recent.stopped, 3);
-	person_tries(&h, 1, 7, NULL);
-	assert_int_equal(look(&h, 0)->recent.stopped, 1);
-	call(&h, 0, (struct traffic_try){.traveller = 1, .goes_on = true});
-	assert_int_equal(look(&h, 0)->recent.passed, 2);
-	call(&h, 0, (struct traffic_try){.visit = {.reason = "PURPOSE_DENIED"}, .step = 2});
-	assert_int_equal(look(&h, 0)->recent.passed, 1);
-	for (unsigned i = 1; i <= 30; i++) {
-		call(&h, 0,
-		     (struct traffic_try){.visit.reason = "IMAGE_CORRUPT",
-					  .traveller = 100 + i,
-					  .is_frame = true});
-		call(&h, 0, (struct traffic_try){.is_frame = true});
+	for (unsigned i = 0; i < 60; i++)
+		give_unknown_id(&h, i % 4, 1);
+	assert_null(stop_after(&h, MINUTE_MS));
+	for (unsigned i = 0; i < 12; i++)
+		give_unknown_id(&h, i % 4, 2 + i % 9);
+	assert_non_null(stop_after(&h, MINUTE_MS));
+	hall_close(&h);
+}
+
+static int64_t reload(struct hall *h, const char *policy)
+{
+	traffic_note_reload(h->nodes[h->n_nodes - 1], policy, h->now_ms += MINUTE_MS);
+	return h->now_ms;
+}
+
+static void test_the_beginning_and_its_reload(void **state)
+{
+	static const char *const reasons[] = {"PURPOSE_DENIED", "NO_MATCH"};
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++) {
+		struct hall h = hall_open(2, 1 + i / 2, 1);
+		const struct traffic_stop *stop;
+		int64_t reload_ms;
+
+		reload(&h, "good");
+		come(&h, 4, NULL);
+		come(&h, 2, "NO_MATCH");
+		reload_ms = reload(&h, "bad");
+		come(&h, 5, reasons[i % 2]);
+		reload(&h, "later");
+		come(&h, 5, reasons[i % 2]);
+		stop = stop_after(&h, MINUTE_MS);
+		assert_int_equal(stop->since_ms, reload_ms + 1);
+		assert_string_equal(stop->reload.policy, "bad");
+		assert_int_equal(stop->earlier.at_ms, 0);
+
+		come(&h, 10, NULL);
+		assert_null(stop_after(&h, MINUTE_MS));
+		reload(&h, "bad");
+		reload(&h, "later");
+		come(&h, 10, reasons[i % 2]);
+		stop = stop_after(&h, MINUTE_MS);
+		assert_string_equal(stop->reload.policy, "later");
+		assert_string_equal(stop->earlier.policy, "bad");
+		hall_close(&h);
 	}
-	assert_int_equal(look(&h, 0)->recent.stopped, 2);
+}
+
+static void test_every_site_is_watched(void **state)
+{
+	struct hall h = hall_open(2, 2, 1);
+	unsigned n = 0;
+
+	(void)state;
+	for (unsigned i = 0; i < 3000; i++) {
+		h.site = i * 7 % 3000;
+		come(&h, 2, NULL);
+		come(&h, h.site % 1000 == 999 ? 10 : 0, "NO_MATCH");
+	}
+	for (const struct traffic_site *site = look(&h, MINUTE_MS); site; site = site->next, n++) {
+		assert_int_equal(strtoul(site->name + strlen("hall-"), NULL, 10), n);
+		assert_int_equal(site->classes->first_try, 2);
+		assert_int_equal(site->stops != NULL, n % 1000 == 999);
+	}
+	assert_int_equal(n, 3000);
+	hall_close(&h);
+}
+
+static void test_a_peer_that_sends_no_results(void **state)
+{
+	Biomatch__Node__V1__TrafficGroup group = BIOMATCH__NODE__V1__TRAFFIC_GROUP__INIT;
+	Biomatch__Node__V1__Traffic message = BIOMATCH__NODE__V1__TRAFFIC__INIT;
+	Biomatch__Node__V1__TrafficGroup *groups[] = {&group};
+	uint32_t passed[] = {3, 4}, stopped[] = {0, 2};
+	struct hall h = hall_open(1, 1, 1);
+	char site[] = "pier";
+	uint8_t data[128];
+	size_t len;
+
+	(void)state;
+	group.site = site;
+	group.minute = h.now_ms / MINUTE_MS;
+	group.passed = passed;
+	group.stopped = stopped;
+	group.n_passed = group.n_stopped = 2;
+	message.groups = groups;
+	message.n_groups = 1;
+	len = protobuf_c_message_pack(&message.base, data);
+	assert_int_equal(traffic_take(h.nodes[0], (struct bytes){data, len}, h.now_ms), 0);
+	assert_int_equal(look(&h, 0)->recent.passed, 7);
+	assert_int_equal(look(&h, 0)->classes->reasons->travellers, 2);
 	assert_int_equal(traffic_take(h.nodes[0], bytes_of_text("\x0a\x7f"), h.now_ms), BM_EPROTO);
 	hall_close(&h);
 }
@@ -225,6 +313,9 @@ static unsigned play_day(struct hall *h)
 			person_tries(h, draw(h, h->gates), UINT32_MAX, "NO_MATCH");
 		if (hour == 0 || hour == 16)
 			person_tries(h, 1, ++h->people, "NO_MATCH");
+		/* One person gives a mistyped id again and again, at any gate. */
+		for (unsigned i = 0; (hour == 4 || hour == 15) && minute % 60 < 15 && i < 4; i++)
+			give_unknown_id(h, draw(h, h->gates), 1 + hour);
 		if (hour == 5)
 			call(h, draw(h, h->gates), stranger);
 		alarms += stop_after(h, MINUTE_MS) != NULL;
@@ -260,7 +351,10 @@ int main(void)
 		cmocka_unit_test(test_ten_travellers_are_enough),
 		cmocka_unit_test(test_three_gates_of_four),
 		cmocka_unit_test(test_one_gate_is_no_stoppage),
-		cmocka_unit_test(test_a_person_counts_once),
+		cmocka_unit_test(test_one_unknown_id_for_many_faces),
+		cmocka_unit_test(test_the_beginning_and_its_reload),
+		cmocka_unit_test(test_every_site_is_watched),
+		cmocka_unit_test(test_a_peer_that_sends_no_results),
 		cmocka_unit_test(test_a_played_day_has_no_alarm),
 	};
 

@@ -19,7 +19,8 @@ struct hall {
 	struct transactions transactions;
 	int64_t now_ns;
 	size_t counted;
-	char results[256]; /* since the last look */
+	int passed, stopped; /* as the live page shows them */
+	char results[256];   /* since the last look */
 };
 
 static void hall_count(void *ctx, const struct traveller_place *place, const char *result)
@@ -32,6 +33,16 @@ static void hall_count(void *ctx, const struct traveller_place *place, const cha
 	snprintf(hall->results + len, sizeof(hall->results) - len, "%s%s", len ? " " : "", result);
 }
 
+static void hall_note(void *ctx, const struct traveller *before, const struct traveller *now)
+{
+	struct hall *hall = ctx;
+
+	if (before)
+		--*(traveller_is_through(before->result) ? &hall->passed : &hall->stopped);
+	if (now)
+		++*(traveller_is_through(now->result) ? &hall->passed : &hall->stopped);
+}
+
 static int hall_open(void **state)
 {
 	struct hall *hall = *state = calloc(1, sizeof(*hall));
@@ -39,14 +50,21 @@ static int hall_open(void **state)
 	if (!hall)
 		return -1;
 	hall->transactions.count = hall_count;
+	hall->transactions.note = hall_note;
 	hall->transactions.ctx = hall;
 	return 0;
 }
 
+/* In every case, the final count has the travellers who were shown at once. */
 static int hall_close(void **state)
 {
-	free(*state);
-	return 0;
+	struct hall *hall = *state;
+	bool agrees;
+
+	transactions_expire(&hall->transactions, CLOCK_FOREVER);
+	agrees = hall->passed + hall->stopped == (int)hall->counted;
+	free(hall);
+	return agrees ? 0 : -1;
 }
 
 /* A try, a second after the one before. Returns its number. The last one asks for no picture. */
@@ -321,6 +339,87 @@ static void test_one_picture_at_a_shared_endpoint_comes_to_an_end(void **state)
 		assert_int_equal(SEARCH(SHARED, NO_FACE, .request = 1), n);
 }
 
+#define DENIED .stop = "PURPOSE_DENIED", .is_failure = true
+#define BUSY   .stop = "OVERLOADED", .is_failure = true, .may_repeat = true
+
+static void expect_now(void **state, int passed, int stopped)
+{
+	const struct hall *hall = *state;
+
+	assert_int_equal(hall->passed, passed);
+	assert_int_equal(hall->stopped, stopped);
+}
+
+static void test_a_retake_corrects_the_count_however_many_came_between(void **state)
+{
+	for (uint64_t who = 1; who <= 10; who++)
+		GATE(.spot = who, .subject = who, NO_FACE);
+	for (uint64_t who = 11; who <= 1000; who++) {
+		((struct hall *)*state)->now_ns = 10 * CLOCK_NS_PER_SEC;
+		GATE(.spot = 1 + who % 82, .subject = who);
+	}
+	expect_now(state, 990, 10);
+	/* Half of them have changed to the next gate. */
+	for (uint64_t who = 1; who <= 10; who++)
+		GATE(.spot = who + who % 2, .subject = who);
+	expect_now(state, 1000, 0);
+}
+
+static void test_denied_calls(void **state)
+{
+	for (uint64_t body = 1; body <= 3; body++)
+		GATE(.subject = ADA, .body = body, DENIED);
+	expect_now(state, 0, 1);
+	for (uint64_t body = 4; body <= 6; body++)
+		SEARCH(.body = body, DENIED);
+	expect_now(state, 0, 4);
+	TRY(.subject = BEA);
+	expect_now(state, 1, 4);
+	ENROL(.purpose = 2, .body = 7, DENIED);
+	expect_now(state, 0, 5);
+}
+
+static void test_a_repeated_fault_is_no_try(void **state)
+{
+	GATE(.body = 1, BUSY);
+	GATE(.body = 1, BUSY);
+	GATE(.body = 2, BUSY);
+	expect_now(state, 0, 2);
+	assert_int_equal(GATE(.body = 1), 1);
+	assert_int_equal(GATE(.body = 2, NO_FACE), 1);
+	GATE(.body = 3, BUSY);
+	expect_now(state, 1, 1);
+	assert_int_equal(GATE(.body = 3), 2);
+	expect_after(state, TRANSACTION_PAUSE_NS, "FIRST_TRY LATER_TRY");
+}
+
+static void test_another_face_is_another_traveller(void **state)
+{
+	for (unsigned face = 1; face <= 2 * STEP_TRIES; face++)
+		assert_int_equal(GATE(.face = face, .stop = "NO_MATCH", .wants_picture = true),
+				 1 + (face - 1) % STEP_TRIES);
+	expect_now(state, 0, 6);
+	for (unsigned i = 0; i < 12; i++) {
+		GATE(.subject = ADA, .face = 1 + i / 4, .stop = "NO_REFERENCE");
+		GATE(.subject = ADA, NO_FACE);
+	}
+	expect_now(state, 0, 9);
+	for (unsigned i = 0; i < 2 * STEP_TRIES; i++)
+		GATE(.subject = BEA, .is_misspelt = true, .stop = "ID_PATTERN");
+	expect_now(state, 0, 11);
+}
+
+static void test_a_lane_that_works_again_has_stopped_nobody(void **state)
+{
+	struct hall *hall = *state;
+
+	GATE(.document = 1, .stop = "IMAGE_CORRUPT", .is_failure = true);
+	GATE(.document = 2, .stop = "IMAGE_CORRUPT", .is_failure = true);
+	assert_int_equal(transactions_withdraw(&hall->transactions, 1), 2);
+	assert_int_equal(transactions_withdraw(&hall->transactions, 1), 0);
+	expect_now(state, 0, 1);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, hall_open, hall_close)
 
 int main(void)
@@ -347,6 +446,11 @@ int main(void)
 		CASE(test_passages_replace_each_other),
 		CASE(test_a_full_set_ends_its_oldest_transaction),
 		CASE(test_a_whole_estate_tries_at_once),
+		CASE(test_a_retake_corrects_the_count_however_many_came_between),
+		CASE(test_denied_calls),
+		CASE(test_a_repeated_fault_is_no_try),
+		CASE(test_another_face_is_another_traveller),
+		CASE(test_a_lane_that_works_again_has_stopped_nobody),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
