@@ -105,7 +105,7 @@ class OneCountTest(Served):
         for _ in range(3):
             self.verify(self.pier, "s1", self.faces[1])
         counts = {"hall": (5, 5), "office": (4, 0), "pier": (1, 0)}
-        self.assertEqual((self.counts(), self.reported()), (counts, counts))
+        self.assertEqual(self.counts(), counts)
         self.assertEqual(self.sites()["hall"]["classes"], [{"class": "gate", "travellers": 5, "passed": 5, "first_try": 3, "reasons": []}])
         self.assertEqual([site["mostly_stopped"] for site in self.sites().values()], [False, True, True])
         doctor = self.doctor()
@@ -115,7 +115,7 @@ class OneCountTest(Served):
         top = Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % self.site.daemon.ops_port(), columns=160)
         top.wait_for(r"Most travellers are stopped at 2 sites .* 10 travellers since the start at \S+, 50 % passed")
 
-        # After a restart, no policy in memory has ever listed the pier.
+        # The stop ends the open transactions. After it, no policy in memory has ever listed the pier.
         self.begin()
         self.assertEqual((self.counts(), self.reported()), ({}, counts))
         self.assertIn("warn travellers no travellers since the start at ", self.doctor())

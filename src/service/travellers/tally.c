@@ -42,7 +42,6 @@ struct tally_record {
 struct tally_row {
 	struct tally_key key; /* without the series; first, because the tree compares keys */
 	struct tally_row *next;
-	uint64_t open;       /* travellers whose result may still change */
 	uint64_t travellers; /* that are not on disk */
 	uint64_t written;    /* of these, in the transaction under way */
 };
@@ -121,32 +120,16 @@ static struct tally_row *tally_get_row(struct tally *tally, const struct travell
 	return tally->rows = row;
 }
 
-void tally_note(struct tally *tally, const struct traveller *before, const struct traveller *now)
-{
-	struct tally_row *row;
-
-	pthread_mutex_lock(&tally->lock);
-	row = before ? tally_get_row(tally, &before->place, before->result) : NULL;
-	if (row && row->open)
-		row->open--;
-	row = now ? tally_get_row(tally, &now->place, now->result) : NULL;
-	if (row)
-		row->open++;
-	pthread_mutex_unlock(&tally->lock);
-}
-
 void tally_add(struct tally *tally, const struct traveller_place *place, const char *result)
 {
 	struct tally_row *row;
 
 	pthread_mutex_lock(&tally->lock);
 	row = tally_get_row(tally, place, result);
-	if (row) {
-		row->open -= row->open > 0;
+	if (row)
 		row->travellers++;
-	} else {
+	else
 		tally->lost++;
-	}
 	pthread_mutex_unlock(&tally->lock);
 }
 
@@ -225,7 +208,7 @@ static int tally_write_all(struct job_step *step)
 	ledger_begin(tally->service->ledger, LEDGER_TRAVELLERS);
 	pthread_mutex_lock(&tally->lock);
 	for (const struct tally_row *row = tally->rows; row && !error; row = row->next)
-		error = row->travellers ? tally_write_row(tally, step->txn, row) : 0;
+		error = tally_write_row(tally, step->txn, row);
 	for (struct tally_row *row = tally->rows; row; row = row->next)
 		row->written = error ? 0 : row->travellers;
 	pthread_mutex_unlock(&tally->lock);
@@ -244,7 +227,7 @@ static void tally_written(void *ctx, int error)
 	for (struct tally_row **at = &tally->rows, *row; (row = *at);) {
 		row->travellers -= error ? 0 : row->written;
 		row->written = 0;
-		if (row->travellers || row->open) {
+		if (row->travellers) {
 			at = &row->next;
 			continue;
 		}
@@ -267,7 +250,7 @@ static uint64_t tally_backlog(void *ctx, struct db_txn *txn)
 	(void)txn;
 	pthread_mutex_lock(&tally->lock);
 	for (const struct tally_row *row = tally->rows; row; row = row->next)
-		n += row->travellers > 0;
+		n++;
 	pthread_mutex_unlock(&tally->lock);
 	return n;
 }
@@ -397,7 +380,7 @@ int tally_report(struct tally *tally, struct service_call *call, struct db_txn *
 	out->travellers = call_alloc(call, room * sizeof(*out->travellers));
 	error = out->travellers ? tally_list_stored(call, txn, &from, out) : BM_ENOMEM;
 	for (const struct tally_row *row = tally->rows; row && !error; row = row->next) {
-		const uint64_t travellers = row->travellers - row->written + row->open;
+		const uint64_t travellers = row->travellers - row->written;
 
 		if (travellers && tally_begins_with(&row->key, &from))
 			error = tally_list(call, tally_bytes(&row->key), travellers, out);

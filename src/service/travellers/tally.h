@@ -18,10 +18,8 @@ int tally_open(struct service *service, struct tally **out) BM_MUST_CHECK;
 /* Writes the remaining counts, and waits for that. Nothing may be added any more. */
 void tally_close(struct tally *tally);
 
-/* These two are the callbacks of struct transactions. Only final results are written. */
-void tally_note(struct tally *tally, const struct traveller *before, const struct traveller *now);
 void tally_add(struct tally *tally, const struct traveller_place *place, const char *result);
-/* The writer's thread: this daemon's counts of a month, final or not, in the call's memory. */
+/* The writer's thread: this daemon's counts of a month, written or not, in the call's memory. */
 int tally_report(struct tally *tally, struct service_call *call, struct db_txn *txn,
 		 const char *month, Biomatch__V1__GetErrorRatesResponse *out) BM_MUST_CHECK;
 

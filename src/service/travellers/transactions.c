@@ -344,8 +344,9 @@ static void transactions_note_whereabouts(struct transactions *all, const struct
 }
 
 /*
- * A subject who passes may have been asked for another picture at a neighbouring endpoint. This
- * takes them out of the count there, and returns whether it did.
+ * A subject who passes may have left a neighbouring endpoint after a poor picture. This takes them
+ * out of the count there, and returns whether it did. A face that did not match stays stopped,
+ * because it may be that of somebody else.
  */
 static bool transactions_leave_others(struct transactions *all, const struct traveller_try *try)
 {
@@ -361,7 +362,8 @@ static bool transactions_leave_others(struct transactions *all, const struct tra
 		other = transactions_find(all, at->spot);
 		if (!other || other->last.subject != try->subject)
 			other = transactions_find(all, transaction_key(at->spot, try->subject));
-		if (other && other->result && transaction_waits(other, TRAVELLER_COMPARE) &&
+		if (other && other->result && other->last.is_poor &&
+		    transaction_waits(other, TRAVELLER_COMPARE) &&
 		    !transaction_is_over(other, try->now_ns)) {
 			transaction_withdraw(all, other);
 			has_left = true;
@@ -383,7 +385,7 @@ static void transactions_count_try(struct transactions *all, struct transaction 
 		transaction_take(transaction, try);
 	if (try->is_unreported)
 		return;
-	if (try->subject && try->wants_picture)
+	if (try->subject && try->is_poor)
 		transactions_note_whereabouts(all, try);
 	else if (try->subject && !try->stop)
 		transaction->was_retaken |= transactions_leave_others(all, try);

@@ -74,6 +74,7 @@ struct traveller_try {
 	bool is_last_step;     /* no enrolment can follow */
 	bool is_unreported;    /* the same for all tries of a spot */
 	bool shares_spot;      /* with other visitors, so the next call may be anybody's */
+	bool is_poor;          /* its picture was too poor to be compared */
 	bool is_misspelt;      /* its id breaks the gallery's rule, so nobody looked at the face */
 	bool is_failure;       /* it was denied or met a fault, so it uses up no capture */
 	bool may_repeat;       /* after this failure, the client sends the same bytes again */
@@ -118,7 +119,7 @@ struct transactions {
 	void *ctx;
 	uint64_t begun;
 	struct transaction open[TRANSACTIONS_SETS][TRANSACTIONS_WAYS];
-	/* Where subjects were last asked for another picture. The newest of a set comes first. */
+	/* Where subjects have lately had a poor picture. The newest of a set comes first. */
 	struct transaction_whereabouts {
 		uint64_t person, spot;
 	} asked[TRANSACTIONS_SETS][TRANSACTIONS_WAYS];

@@ -32,9 +32,8 @@ static const struct rpc *const rpcs[] = {NULL};
 
 static void travellers_note(void *ctx, const struct traveller *before, const struct traveller *now)
 {
-	struct travellers *travellers = ctx;
+	const struct travellers *travellers = ctx;
 
-	tally_note(travellers->tally, before, now);
 	traffic_note(travellers->traffic, before, now);
 }
 

@@ -261,12 +261,20 @@ int tries_read_request(const struct service_call *call, struct traveller_try *ou
 	return error;
 }
 
+static bool tries_is_poor(int finding)
+{
+	return finding == BM_ENOFACE || finding == BM_EFACESMALL || finding == BM_EMANYFACES ||
+	       finding == BM_EFACECUT || finding == BM_EUNRECOGNISABLE ||
+	       finding == BM_ELOWQUALITY || finding == BM_ENOROOM;
+}
+
 static int tries_read_answer(const struct service_call *call, struct traveller_try *out)
 {
 	const Biomatch__V1__IdentifyResponse *search = (const void *)call->outcome.response;
 	const Biomatch__V1__NextStep *next = tries_part(call, "next");
 
 	out->stop = tries_stop(call, out->step);
+	out->is_poor = tries_is_poor(call->outcome.reason);
 	out->wants_picture = next && next->step == NEXT_STEP(CAPTURE_AGAIN);
 	out->wants_photograph = out->wants_picture && next->hint->kind == HINT(OTHER_PHOTOGRAPH);
 	if (!tries_seeks_duplicates(call, out->step) || search->n_candidates != 1)
@@ -416,21 +424,8 @@ static bool tries_is_passer_by(const struct service_call *call, int error, const
 	if (!stop || (!is_lane && (tries_find_step(call) != TRAVELLER_SEARCH ||
 				   tries_seeks_duplicates(call, TRAVELLER_SEARCH))))
 		return false;
-	switch (finding) {
-	case 0:
-	case BM_ENOFACE:
-	case BM_EFACESMALL:
-	case BM_EATTEMPTS:
-		return true;
-	case BM_EMANYFACES:
-	case BM_EFACECUT:
-	case BM_EUNRECOGNISABLE:
-	case BM_ELOWQUALITY:
-	case BM_ENOROOM:
-		return is_lane;
-	default:
-		return false;
-	}
+	return !finding || finding == BM_ENOFACE || finding == BM_EFACESMALL ||
+	       finding == BM_EATTEMPTS || (is_lane && tries_is_poor(finding));
 }
 
 struct traffic_try tries_read_visit(const struct service_call *call, int error,

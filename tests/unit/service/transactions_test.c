@@ -353,7 +353,7 @@ static void expect_now(void **state, int passed, int stopped)
 static void test_a_retake_corrects_the_count_however_many_came_between(void **state)
 {
 	for (uint64_t who = 1; who <= 10; who++)
-		GATE(.spot = who, .subject = who, NO_FACE);
+		GATE(.spot = who, .subject = who, NO_FACE, .is_poor = true);
 	for (uint64_t who = 11; who <= 1000; who++) {
 		((struct hall *)*state)->now_ns = 10 * CLOCK_NS_PER_SEC;
 		GATE(.spot = 1 + who % 82, .subject = who);
@@ -363,6 +363,9 @@ static void test_a_retake_corrects_the_count_however_many_came_between(void **st
 	for (uint64_t who = 1; who <= 10; who++)
 		GATE(.spot = who + who % 2, .subject = who);
 	expect_now(state, 1000, 0);
+	GATE(.spot = 1, .subject = ADA, .stop = "NO_MATCH", .wants_picture = true);
+	GATE(.spot = 2, .subject = ADA);
+	expect_now(state, 1001, 1);
 }
 
 static void test_denied_calls(void **state)
