@@ -86,7 +86,7 @@ static const char *tally_node(const struct tally *tally)
 	return node ? node : "";
 }
 
-static int tally_order(const void *one, const void *other)
+static int tally_order_keys(const void *one, const void *other)
 {
 	const struct tally_key *a = one, *b = other;
 
@@ -106,14 +106,14 @@ static struct tally_row *tally_get_row(struct tally *tally, const struct travell
 
 	rate_sample_month(place->wall_ms, month);
 	key = tally_make_key(names, TALLY_SERIES);
-	found = tfind(&key, &tally->tree, tally_order);
+	found = tfind(&key, &tally->tree, tally_order_keys);
 	if (found)
 		return *found;
 	row = malloc(sizeof(*row));
 	if (!row)
 		return NULL;
 	*row = (struct tally_row){.key = key, .next = tally->rows};
-	if (!tsearch(row, &tally->tree, tally_order)) {
+	if (!tsearch(row, &tally->tree, tally_order_keys)) {
 		free(row);
 		return NULL;
 	}
@@ -232,7 +232,7 @@ static void tally_written(void *ctx, int error)
 			continue;
 		}
 		*at = row->next;
-		tdelete(row, &tally->tree, tally_order);
+		tdelete(row, &tally->tree, tally_order_keys);
 		free(row);
 	}
 	if (tally->lost)
