@@ -55,6 +55,7 @@ static const struct console_page facts[OPS_FACTS] = {
 	{.path = "/status", .type = "application/json", .render = status_render},
 	{.path = "/estate", .type = "application/json", .render = roll_render},
 	{.path = "/live", .type = "text/plain; charset=utf-8", .render = ops_render_live},
+	{.path = "/earlier", .type = "text/plain; charset=utf-8", .render = status_render_earlier},
 };
 
 int ops_open(struct ops *ops, const char *listen, const char *names, struct console **out,

@@ -19,7 +19,7 @@
 #include "watch/metrics/metrics.h"
 
 /* Pages that are rendered: metrics, liveness, readiness, status, estate and live figures. */
-#define OPS_FACTS 7
+#define OPS_FACTS 8
 
 /* The most options that the configuration may have. */
 #define OPS_OPTIONS 160

@@ -24,6 +24,11 @@
 #define READ_EVERY_MS 15000
 /* A page that is opened several times need not read the metrics each time. */
 #define FRESH_MS 1500
+/* So many readings are kept, at least so far apart, for the last minute of the live page's details.
+ */
+#define EARLIER_READINGS 7
+#define EARLIER_APART_MS 10000
+#define EARLIER_MS       60000
 
 struct status {
 	const struct ops *ops;
@@ -31,8 +36,36 @@ struct status {
 	pthread_mutex_t reading; /* held while the metrics are read, and for the two times */
 	int64_t read_ms, read_uptime_ms; /* when the newest reading was taken */
 	atomic_bool has_people;          /* in a gallery, at that time */
+	struct {
+		char *text;
+		int64_t uptime_ms;
+	} earlier[EARLIER_READINGS]; /* newest first; under the same lock */
 	struct ticker ticker;
 };
+
+/* Keeps the metrics as /live has them. Without memory, the page's minute is only shorter. */
+static void status_keep(struct status *status, const char *metrics)
+{
+	const int64_t uptime_ms = reading_uptime_ms();
+	char *text = NULL;
+	size_t len;
+	FILE *out;
+
+	if (status->earlier[0].text && uptime_ms - status->earlier[0].uptime_ms < EARLIER_APART_MS)
+		return;
+	out = memstream_open(&text, &len);
+	if (!out)
+		return;
+	fputs(metrics, out);
+	service_write_other_figures(status->ops->service, out);
+	if (fclose(out))
+		return;
+	free(status->earlier[EARLIER_READINGS - 1].text);
+	memmove(status->earlier + 1, status->earlier,
+		(EARLIER_READINGS - 1) * sizeof(*status->earlier));
+	status->earlier[0].text = text;
+	status->earlier[0].uptime_ms = uptime_ms;
+}
 
 static int status_read(struct status *status)
 {
@@ -49,6 +82,7 @@ static int status_read(struct status *status)
 		free(text);
 		return BM_ENOMEM;
 	}
+	status_keep(status, text);
 	error = reading_parse(text, &reading);
 	if (error)
 		return error;
@@ -100,6 +134,8 @@ void status_close(struct status *status)
 {
 	ticker_stop(&status->ticker);
 	alerts_close(status->alerts);
+	for (size_t i = 0; i < EARLIER_READINGS; i++)
+		free(status->earlier[i].text);
 	pthread_mutex_destroy(&status->reading);
 	free(status);
 }
@@ -229,6 +265,24 @@ static json_t *status_waiting_options(const struct ops *ops)
 								conf_rows[i].key));
 	}
 	return list;
+}
+
+int status_render_earlier(void *ops, FILE *out)
+{
+	struct status *status = ((const struct ops *)ops)->status;
+	size_t i = 0;
+	int64_t now_ms;
+
+	pthread_mutex_lock(&status->reading);
+	now_ms = reading_uptime_ms();
+	while (i + 1 < EARLIER_READINGS && status->earlier[i + 1].text &&
+	       now_ms - status->earlier[i].uptime_ms < EARLIER_MS)
+		i++;
+	if (status->earlier[i].text)
+		fprintf(out, "# AGE %lld\n%s", (long long)(now_ms - status->earlier[i].uptime_ms),
+			status->earlier[i].text);
+	pthread_mutex_unlock(&status->reading);
+	return 200;
 }
 
 int status_render(void *ops, FILE *out)

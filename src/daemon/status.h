@@ -24,5 +24,7 @@ void status_close(struct status *status);
 
 /* Writes the page as JSON; returns the HTTP status. */
 int status_render(void *ops, FILE *out);
+/* Writes /live as it was a minute ago, or at the start, after a line "# AGE milliseconds". */
+int status_render_earlier(void *ops, FILE *out);
 
 #endif

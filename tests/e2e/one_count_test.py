@@ -12,9 +12,9 @@ from typing import Any
 import grpc
 
 from daemons import Site
-from harness import BUILD, ROOT, own_port, run, this_month, wait_for
+from harness import BUILD, ROOT, own_port, played_clock, require, run, this_month, wait_for
 from messages import common, matching
-from screens import Terminal
+from screens import LOOKS, Terminal, look_at
 from served import MATCHING, Client, Served, picture, png
 
 POLICY = """version: %s
@@ -114,16 +114,65 @@ class OneCountTest(Served):
         self.assertRegex(doctor, r"pier has stopped 1 of 1 traveller; at class gate mostly by PEER_IDENTITY, since \S+ a reload came .* policy two")
         top = Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % self.site.daemon.ops_port(), columns=160)
         top.wait_for(r"Most travellers are stopped at 2 sites .* 10 travellers since the start at \S+, 50 % passed")
+        with self.subTest("the live page"):
+            require("browser", "node")
+            self.look_at_the_table()
 
         # The stop ends the open transactions. After it, no policy in memory has ever listed the pier.
         self.begin()
         self.assertEqual((self.counts(), self.reported()), ({}, counts))
         self.assertIn("warn travellers no travellers since the start at ", self.doctor())
+        with self.subTest("the live page after the restart"):
+            require("browser", "node")
+            self.assertRegex(self.first_sight("No travellers since the start at"), r"hall on demand no travellers since \d\d:\d\d ")
         self.let_pass(self.gates[0], 0, 1, 2)
         for number in range(25):
             self.verify(self.pier, "u%d" % number, self.faces[0])
         self.assertEqual(self.counts(), {"hall": (3, 3), "pier": (25, 0)})
         self.assertNotIn("good travellers", self.doctor())
+        with self.subTest("the live page with a site that the policy has dropped"):
+            require("browser", "node")
+            self.assertRegex(self.first_sight("pier"), r"28 travellers since \S+ · 10 % passed .* pier (most )?stopped 25 travellers ")
+
+    def first_sight(self, verdict: str) -> str:
+        return str(look_at(self.site.daemon, verdict, "tablet-en-GB", looks=LOOKS + "/restarted")["tablet-en-GB"]["first"]["text"])
+
+    def look_at_the_table(self) -> None:
+        names = ("wide-light", "zh-HK") + ("phone-light", "zh-CN", "wall-en-GB", "tablet-en-GB", "tablet-zh-HK", "tablet-zh-CN") * ("LOOKS" in os.environ)
+        looks = look_at(self.site.daemon, "office, pier", *names, looks=LOOKS + "/count")
+        look = looks["wide-light"]
+        self.assertRegex(look["first"]["text"],
+                         r"Most travellers are stopped at 2 sites most stopped office, pier .* 10 travellers since \d\d:\d\d · 50 % passed .* "
+                         r"door has stopped most travellers since \S+ the faces do not match.* A reload came just before, at \S+ with policy two")
+        self.assertEqual([[row[0], row[1], row[3]] for row in look["travellers"]],
+                         [[name, n, share + "\u00a0%"] for name, n, share in (
+                             ("All sites", "10", "50.0"), ("hall", "5", "100.0"), ("office", "4", "0.0"), ("pier", "1", "0.0"))])
+        self.assertEqual([(row[0].split()[-1], row[1]) for row in look["stops"]], [("NO_MATCH", "4"), ("PEER_IDENTITY", "1")])
+        self.assertIn("2 個地點的大部分旅客受阻", looks["zh-HK"]["verdict"])
+        self.assertNotRegex(looks["zh-HK"]["first"]["text"], r"(?i)\b(the|has|since|travellers?|passed|stopped)\b")
+        for one in look, looks["zh-HK"]:
+            self.assertEqual((one["overflow"], one["cut"], one["violations"]), (0, [], []))
+
+    def test_doors_that_name_no_purpose(self) -> None:
+        """A reload takes away their search. The details are opened only after the doors have called."""
+        self.reload(FIRST.replace("one", "two", 1).replace("classes: [door]", "classes: [lane]"))
+        for face in self.faces[:3]:
+            self.assertRaises(grpc.RpcError, self.door.call, MATCHING + "Identify", matching.IdentifyRequest(probe=face), matching.IdentifyResponse)
+        self.assertEqual([(cause["reason"], cause["reload"]["policy"]) for cause in self.sites()["office"]["causes"]], [("PURPOSE_DENIED", "two")])
+        require("browser", "node")
+        # The test moves the daemon's clock, so the calls are within its last minute on any machine.
+        now = int(time.time()) + 1
+        self.write("now", str(now))
+        self.site.environment = {**played_clock(self.path("now")), "FAKETIME_FMT": "%s"}
+        self.begin()
+        self.let_pass(self.gates[0], 0)
+        self.assertRaises(grpc.RpcError, self.door.call, MATCHING + "Identify", matching.IdentifyRequest(probe=self.faces[0]), matching.IdentifyResponse)
+        self.write("later", str(now + 11))
+        os.replace(self.path("later"), self.path("now"))
+        look = look_at(self.site.daemon, "office", "wide-light", looks=LOOKS + "/minute")["wide-light"]
+        self.assertIn("the policy does not allow the calls", look["first"]["text"])
+        self.assertEqual([row[2] for row in look["reasons"]], ["1"])
+        self.assertNotEqual(look["stages"], [])
 
     def test_alerts_and_their_reloads(self) -> None:
         def stops() -> dict[str, Any]:

@@ -40,11 +40,11 @@ class PageTest(Served):
         harbour, kiosk = (Client(self, self.daemon.port, name) for name in ("harbour", "kiosk"))
         harbour.verify("subject-0", picture(self.ada[1]))
         for _ in range(20):
-            self.assertRaises(grpc.RpcError, kiosk.identify, picture(self.ada[1]))
+            self.assertRaises(grpc.RpcError, kiosk.verify, "subject-0", picture(self.ada[1]))
         while not ended.is_set():
             harbour.verify("subject-0", picture(self.ada[1]))
             with self.assertRaises(grpc.RpcError):
-                kiosk.identify(picture(self.ada[1]))
+                kiosk.verify("subject-0", picture(self.ada[1]))
             ended.wait(1)
 
     def looks_at_work(self, verdict, *only):
@@ -88,21 +88,22 @@ class PageTest(Served):
         for name, label, cause in ("zh-HK", "類別", "政策不容許這些請求"), ("zh-CN", "类别", "策略不允许这些请求"):
             self.assertIn(label + " kiosk", chinese[name]["verdict"])
             self.assertIn(cause, chinese[name]["reasonsText"])
-            self.assertNotRegex(chinese[name]["verdict"].replace("kiosk", "") + chinese[name]["reasonsText"], "[a-z]")
+            self.assertNotRegex(chinese[name]["verdict"].replace("kiosk", "").replace("airport", "") + chinese[name]["reasonsText"], "[a-z]")
             self.assertEqual([chinese[name][key] for key in ("overflow", "cut", "broken")], [0, [], []])
 
     def travellers(self, look):
-        """At the hall, everybody was enrolled and two were verified. One did not match, and one had no reference."""
+        """At the hall, everybody was enrolled and two were verified. One did not match, and one had no reference. The kiosk has one id."""
         through = len(self.strangers) + 3
         share = "%.1f\u00a0%%" % (1000 * through // (through + 2) / 10)
         hall = [str(through + 2), share, share]
-        self.assertEqual(look["sites"], ["All sites", "hall", "harbour"])
+        self.assertEqual(look["sites"], ["All sites", "airport", "hall", "harbour"])
         self.assertEqual([row[0] for row in look["travellers"]], look["sites"])
-        self.assertEqual(look["travellers"][1][1:4], hall)
-        self.assertEqual(look["travellers"][2][2:], ["100.0\u00a0%"] * 2 + ["", "–"])
+        self.assertEqual(look["travellers"][2][1:4], hall)
+        self.assertEqual(look["travellers"][3][2:], ["100.0\u00a0%"] * 2 + ["", "–"])
         self.assertCountEqual([row[:2] for row in look["stops"]],
-                              [["the faces do not match NO_MATCH", "1"], ["the travellers have no usable face on file NO_REFERENCE", "1"]])
-        self.assertEqual([row[:4] for row in look["firstSite"]], [["All classes", *hall], ["lane", *hall]])
+                              [["the faces do not match NO_MATCH", "1"], ["the travellers have no usable face on file NO_REFERENCE", "1"],
+                               ["the policy does not allow the calls PURPOSE_DENIED", "1"]])
+        self.assertEqual([row[:3] for row in look["firstSite"]], [[name, "1", "0.0\u00a0%"] for name in ("All classes", "kiosk")])
 
     def figures(self, look):
         self.assertEqual([row[:4] for row in look["cases"]], [["gate", "1", "0", "0"]])
@@ -134,7 +135,7 @@ class PageTest(Served):
     def test_no_travellers(self):
         """On a daemon that has done nothing yet."""
         began = int(time.time())
-        for look in look_at(self.daemon, "No travellers in the last 15 minutes", "wide-light").values():
+        for look in look_at(self.daemon, "No travellers since the start at ", "wide-light").values():
             self.assertEqual((look["entries"], look["nodes"]), ([], []))
             self.assertEqual(look["figures"]["Verify p99"], "–")
             self.assertRegex(look["first"]["text"], "What to do next .* biomatch doctor .* biomatch cert endpoint .* biomatch import .* Connect a gate")

@@ -170,9 +170,9 @@ class DutyManagerTest(Estate):
         self.assertEqual({about for name, about in firing if name == "SiteAway"}, {"site macau-ferry-terminal"})
         self.assertRegex(looks["wide-light"]["first"]["text"],
                          r" %d problems critical .* critical .* warnings 8 travellers waiting, up to .* lo-wu long wait "
-                         r"7 travellers in 15 min · 0 %% passed "
+                         r"7 travellers since \S+ · 0 %% passed echannel-departure has stopped most travellers since .* NO_FACE "
                          r"echannel-departure 17 since (%s) · an officer is looking .* echannel-departure 13 [^-]* no officer yet [^-]* and 2 more "
-                         r"airport long wait .* macau-ferry-terminal no connection no travellers in 15 min "
+                         r"airport long wait .* macau-ferry-terminal no connection no travellers since \S+ "
                          r".* branch-offices closed .* Technical details Runbook$"
                          % (len(dict(firing)), minutes))
         self.assertRegex(looks["wide-light"]["roll"][0], r"7 of 82 echannel-departure\s+missing: № 1-10, 18-82")
@@ -188,7 +188,7 @@ class DutyManagerTest(Estate):
         for name in names[:2]:
             self.assertEqual((screens[name]["first"]["inView"], screens[name]["first"]["overflow"]), (18, 0))
             self.assertGreater(screens[name]["first"]["smallestType"], 23.5)
-        self.assertRegex(screens["wall-en-GB"]["first"]["text"], r"lo-wu echannel-departure 17 .* lo-wu long wait 7 travellers .* 7 waiting, up to")
+        self.assertRegex(screens["wall-en-GB"]["first"]["text"], r"lo-wu .* echannel-departure 17 .* lo-wu long wait 7 travellers .* 7 waiting, up to")
         self.assertNotIn("PASSPORT", self.daemon.page("/status")[1])
 
 

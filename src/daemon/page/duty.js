@@ -14,6 +14,8 @@ let now = 0;
 let offset;
 // Nobody is enrolled, and no traveller has come in the last hour.
 let isNew = false;
+/** @type {string | undefined} The time of the daemon's start, until it has counted travellers for 15 minutes. */
+let countedFrom;
 
 /** @type {(id: string) => HTMLElement} */
 const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
@@ -96,25 +98,38 @@ function problem(alike) {
 }
 
 /**
- * Without a problem, all is well only if somebody has got through.
- * @type {(status: Status) => [English, string]} The text and its colour.
+ * Without a problem, all is well only if somebody has got through, and no site stops most of its travellers.
+ * @type {(status: Status) => [string, string]} The text and its colour.
  */
 function calmVerdict({ estate, traffic }) {
+  const stopped = traffic.sites.filter((site) => site.mostly_stopped || site.stops.length).length;
+  if (stopped)
+    return [t(stopped === 1 ? 'Most travellers are stopped at 1 site' : 'Most travellers are stopped at {0} sites', stopped), 'warn'];
   if (!estate)
-    return ['The sites cannot be counted', 'warn'];
+    return [t('The sites cannot be counted'), 'warn'];
   if (traffic.passed)
-    return ['All is well', 'good'];
-  return traffic.travellers ? ['Nobody has passed in the last 15 minutes', 'warn'] : ['No travellers in the last 15 minutes', ''];
+    return [t('All is well'), 'good'];
+  return [countedFrom ? t('No travellers since the start at {0}', countedFrom) : t('No travellers in the last 15 minutes'), ''];
 }
+
+/**
+ * Names the sites that stop most travellers, but raise no alert.
+ * @type {(sites: string[]) => HTMLElement}
+ */
+const stoppedSites = (sites) => element('div', 'problem', element('span', 'badge warn', t('most stopped')), ' ',
+  element('strong', '', sites.slice(0, PLACES_NAMED).join(', ')), ' ', sites.length > PLACES_NAMED && `${t('and {0} other sites', sites.length - PLACES_NAMED)} `,
+  Object.assign(element('a', '', t('what to do')), { href: 'runbook#biomatchgatesrefuse' }));
 
 /** @type {(status: Status) => void} */
 function drawVerdict(status) {
   const { ready, reasons, alerts, host } = status, [calm, colour] = calmVerdict(status);
   const causes = [...new Set(alerts.map(({ alert }) => alert))].map((name) => alerts.filter(({ alert }) => alert === name));
   const [urgent, warnings] = ['critical', 'warning'].map((wanted) => causes.filter(([{ severity }]) => severity === wanted));
-  const verdict = causes.length ? t(causes.length === 1 ? '1 problem' : '{0} problems', causes.length) : t(calm);
+  const unalerted = status.traffic.sites.filter((site) => site.mostly_stopped && !site.stops.length).map(({ site }) => site);
+  const verdict = causes.length ? t(causes.length === 1 ? '1 problem' : '{0} problems', causes.length) : calm;
   $('verdict').className = urgent.length ? 'bad' : warnings.length ? 'warn' : colour;
   show('verdict', element('h2', '', verdict, !ready && element('small', '', t('not ready: {0}', reasons.join(', ')))), ...urgent.map(problem),
+    unalerted.length > 0 && stoppedSites(unalerted),
     warnings.length > 0 && fold('warnings', [t(warnings.length === 1 ? '1 warning' : '{0} warnings', warnings.length)], ...warnings.map(problem)));
   document.title = `${verdict} · ${host} · biomatchd`;
 }
@@ -147,6 +162,8 @@ const DUTIES = { open: 'open', away: 'no connection', closed: 'closed', irregula
 function siteState({ site, traffic }) {
   if (traffic?.stops.length)
     return { badge: t('stopped'), colour: 'bad', rank: -1 };
+  if (traffic?.mostly_stopped && site?.state !== 'away' && !site?.overdue)
+    return { badge: t('most stopped'), colour: 'warn', rank: 0 };
   if (!site)
     return { badge: '', colour: '', rank: 2 };
   const { state, overdue, missing } = site;
@@ -182,9 +199,10 @@ const travellerLine = (traveller, maxWait) => element('li', '',
  */
 function passesTexts(passes) {
   if (!passes?.travellers)
-    return [t('no travellers in 15 min')];
-  return [t(passes.travellers === 1 ? '1 traveller in 15 min' : '{0} travellers in 15 min', passes.travellers),
-    t('{0} % passed', Math.floor(100 * passes.passed / passes.travellers))];
+    return [countedFrom ? t('no travellers since {0}', countedFrom) : t('no travellers in 15 min')];
+  const { travellers, passed } = passes;
+  return [countedFrom ? t(travellers === 1 ? '1 traveller since {1}' : '{0} travellers since {1}', travellers, countedFrom)
+    : t(travellers === 1 ? '1 traveller in 15 min' : '{0} travellers in 15 min', travellers), t('{0} % passed', Math.floor(100 * passed / travellers))];
 }
 
 /** @type {(tag: string, attributes: Record<string, string>, ...children: Node[]) => Element} */
@@ -211,10 +229,14 @@ function hourChart(hour) {
     drawing('path', { class: 'ground', d: `M0 26h${4 * hour.length - 1}v1H0z` }));
 }
 
-/** @type {(stop: Stop) => HTMLElement} */
-const stopLine = (stop) => element('p', 'stop', element('strong', '', t('{0} is stopped {1}: {2}.', stop.class, since(stop.since), causeOf(stop.reason))),
-  ' ', element('code', '', stop.reason),
-  stop.reload !== undefined && element('span', '', t('A reload came just before, at {0}, with policy {1}.', clock(stop.reload.at), stop.reload.policy)));
+/** @type {(stop: Stop, alerts: boolean) => HTMLElement} */
+function stopLine({ class: name, reason, since: began, reload, earlier_reload: earlier }, alerts) {
+  const text = began === undefined ? t('{0} has stopped most travellers: {1}.', name, causeOf(reason))
+    : t(alerts ? '{0} is stopped {1}: {2}.' : '{0} has stopped most travellers {1}: {2}.', name, since(began), causeOf(reason));
+  return element('p', alerts ? 'stop' : 'stop mild', element('strong', '', text), ' ', element('code', '', reason),
+    reload !== undefined && element('span', '', t('A reload came just before, at {0}, with policy {1}.', clock(reload.at), reload.policy)),
+    earlier !== undefined && element('span', '', t('An earlier one came at {0}, with policy {1}.', clock(earlier.at), earlier.policy)));
+}
 
 /**
  * A site's stopped classes, and its queue.
@@ -222,7 +244,7 @@ const stopLine = (stop) => element('p', 'stop', element('strong', '', t('{0} is 
  */
 function troubleLines({ site, traffic }, maxWait) {
   const more = site ? site.waiting - site.travellers.length : 0;
-  return [...(traffic?.stops ?? []).map(stopLine),
+  return [...(traffic?.stops ?? []).map((stop) => stopLine(stop, true)), ...(traffic?.causes ?? []).map((stop) => stopLine(stop, false)),
     site !== undefined && site.waiting > 0 && element('ul', 'queue', ...site.travellers.map((one) => travellerLine(one, maxWait)),
       more > 0 && element('li', 'none', t('and {0} more', more)))];
 }
@@ -246,17 +268,18 @@ function listTiles(estate, traffic) {
   const sites = estate.sites.filter(({ expected, waiting }) => expected || waiting);
   /** @type {(tile: Tile) => number} */
   const urgency = (tile) => (tile.traffic?.stops.length ? Number.MAX_SAFE_INTEGER : tile.site?.longest_wait ?? 0);
-  return [...new Set([...sites, ...traffic.sites].map(({ site }) => site))]
-    .map((name) => ({ name, site: sites.find(({ site }) => site === name), traffic: traffic.sites.find(({ site }) => site === name) }))
+  const listed = new Map(sites.map((one) => [one.site, one])), counted = new Map(traffic.sites.map((one) => [one.site, one]));
+  return [...new Set([...listed.keys(), ...counted.keys()])]
+    .map((name) => ({ name, site: listed.get(name), traffic: counted.get(name) }))
     .sort((a, b) => urgency(b) - urgency(a) || siteState(a).rank - siteState(b).rank);
 }
 
 /** @type {(estate: Estate, traffic: Traffic) => void} */
 function drawRoll(estate, traffic) {
   const tiles = listTiles(estate, traffic);
-  const [busy, calm] = [true, false].map((needs) => tiles.filter((tile) => Boolean(tile.site?.waiting || tile.traffic?.stops.length) === needs));
+  const [busy, calm] = [true, false].map((needs) => tiles.filter((tile) => Boolean(tile.site?.waiting || tile.traffic?.stops.length || tile.traffic?.mostly_stopped) === needs));
   show('roll-title', estate.waiting ? waitText(estate) : t('Nobody is waiting for an officer'));
-  show('roll-sum', joined(traffic.travellers > 0 && joined(...passesTexts(traffic)),
+  show('roll-sum', joined((traffic.travellers > 0 || traffic.since_start) && joined(...passesTexts(traffic)),
     estate.expected > 0 && t('{0} of {1} endpoints connected', estate.connected, estate.expected),
     estate.missing > 0 && t('{0} missing', estate.missing), t('nobody should wait over {0}', duration(estate.max_wait)),
     estate.partial && t('another node does not report its endpoints')));
@@ -269,6 +292,7 @@ function drawRoll(estate, traffic) {
 function draw(status) {
   now = Date.parse(status.time) / 1000;
   offset = status.estate?.utc_offset;
+  countedFrom = status.traffic.since_start ? clock(status.traffic.since) : undefined;
   isNew = !status.has_people && status.traffic.sites.every(({ hour }) => hour.every(({ travellers }) => !travellers));
   document.body.classList.toggle('wall', WALL.matches);
   show('clock', clock(now));

@@ -7,7 +7,7 @@ const FAULTS = ['INTERNAL', 'UNAVAILABLE', 'DATA_LOSS', 'UNKNOWN'];
 const STAGES = ['queue', 'decode', 'detect', 'align', 'embed', 'quality', 'liveness', 'scan', 'commit'];
 
 const $ = (id) => document.getElementById(id);
-const readings = []; // of the last minute, oldest first
+const readings = []; // oldest first; the first is a minute old, unless the daemon is younger
 let charts = [], spans = [];
 let sought; // the part that the address names, until it has been scrolled to
 let latest, clock, t, causeOf; // from duty.js: the newest status, and the functions that write times and translate
@@ -102,11 +102,12 @@ function drawEnds({ ends = [] }) {
     'Nothing has a date.'));
 }
 
-// Says whose travellers and calls the tables have.
+// Says whose travellers and calls the tables have. A pair shares its travellers, but not its calls.
 function drawScope({ nodes }) {
   const missing = nodes && (nodes.length ? nodes.filter(({ reports }) => !reports).map(({ name }) => name).join(', ') : 'the other nodes');
-  const whole = nodes ? 'At all nodes, each since its own start.' : 'At this daemon.';
+  const calls = nodes ? 'At all nodes, each since its own start.' : 'At this daemon.';
   for (const note of document.querySelectorAll('.scope')) {
+    const whole = note.closest('#travellers-card') ? 'The same count as above. Whoever is asked for another picture is stopped until they pass.' : calls;
     note.classList.toggle('warn', Boolean(missing));
     note.textContent = missing ? `Incomplete: the latest figures of ${missing} are missing.` : whole;
   }
@@ -205,35 +206,41 @@ function drawReasons(before, now) {
 const chosenSite = () => new URLSearchParams(location.hash.slice(1)).get('site') ?? '';
 
 // The list is rebuilt only when it changes, because that closes it under the pointer.
-function offerSites(samples) {
-  const sites = [...new Set(['', chosenSite(), ...samples.map(({ labels }) => labels.site)])].sort();
+function offerSites(names) {
+  const sites = [...new Set(['', chosenSite(), ...names])].sort();
   if (sites.join() !== [...$('site').options].map(({ value }) => value).join())
     $('site').replaceChildren(...sites.map((site) => new Option(site || 'All sites', site)));
   if ($('site').value !== chosenSite())
     $('site').value = chosenSite();
 }
 
+// Adds up classes of /status. The reasons are pairs of a name and a number, the commonest first.
+function funnelOf(classes) {
+  const sum = (part) => classes.reduce((n, one) => n + one[part], 0);
+  const reasons = classes.flatMap((one) => one.reasons).map(({ reason, travellers }) => ({ labels: { reason }, value: travellers }));
+  return { all: sum('travellers'), first: sum('first_try'), through: sum('passed'), stops: tally(reasons, 'reason') };
+}
+
 // Shares are rounded down, so 100.0 % means everybody.
-function funnelRow(now, name, wanted) {
-  const of = (more) => now.sum('biomatch_travellers_total', { ...wanted, ...more });
-  const all = of({}), first = of({ result: 'FIRST_TRY' }), through = first + of({ result: 'LATER_TRY' });
+function funnelRow(name, classes) {
+  const { all, first, through, stops: [most] } = funnelOf(classes);
   const share = (n) => `${(Math.floor(1000 * n / all) / 10).toFixed(1)}\u00a0%`;
-  const [most] = tally(now.all('biomatch_travellers_stopped_total', wanted), 'reason');
   return [name, count(all), share(first), share(through),
     bar([0, first / all, 'good'], [first / all, through / all, 'later'], [through / all, 1, 'warn']), [most ? reasonText(most[0]) : '–', 'cause']];
 }
 
-// All sites, or the classes of the chosen one.
-function drawTravellers(now) {
-  const site = chosenSite(), wanted = site ? { site } : {}, by = site ? 'class' : 'site';
-  const all = now.sum('biomatch_travellers_total', wanted);
-  const names = tally(now.all('biomatch_travellers_total', wanted), by).filter(([, n]) => n).map(([name]) => name).sort();
-  const stops = tally(now.all('biomatch_travellers_stopped_total', wanted), 'reason');
-  offerSites(now.all('biomatch_travellers_total'));
+// All sites, or the classes of the chosen one. These are the travellers of the tiles above.
+function drawTravellers({ traffic }) {
+  const site = chosenSite(), sites = traffic.sites.filter(({ travellers }) => travellers);
+  const classes = sites.filter((one) => !site || one.site === site).flatMap((one) => one.classes);
+  const rows = site ? classes.map((one) => funnelRow(one.class, [one])) : sites.map((one) => funnelRow(one.site, one.classes));
+  const { all, stops } = funnelOf(classes);
+  const span = traffic.since_start ? `since the start at ${clock(traffic.since)}` : 'in the last 15 minutes';
+  offerSites(traffic.sites.map((one) => one.site));
+  $('travellers-span').textContent = `each with all their tries, ${span}`;
   $('travellers').replaceChildren(table([[site ? 'Class' : 'Site', ''], ['Travellers', 'number'], ['First try', 'number'], ['In the end', 'number'],
     ['', 'roomy split'], ['Main reason', 'roomy']],
-  all ? [funnelRow(now, site ? 'All classes' : 'All sites', wanted), ...names.map((name) => funnelRow(now, name, { ...wanted, [by]: name }))] : [],
-  'No traveller has been counted since the start.'));
+  all ? [funnelRow(site ? 'All classes' : 'All sites', classes), ...rows] : [], `No travellers ${span}.`));
   $('key').hidden = $('stops').hidden = !all;
   $('stops').replaceChildren(table([[t('Stopped by'), ''], [t('Travellers'), 'number'], [t('Share'), 'number']],
     all ? stops.map(([reason, n]) => [explained(reason), count(n), `${(100 * n / all).toFixed(2)}\u00a0%`]) : [], t('Nobody was stopped.')));
@@ -390,13 +397,23 @@ function drawCharts() {
   }
 }
 
-function take(now) {
+const textAt = async (path) => (await fetch(path, { signal: AbortSignal.timeout(PATIENCE_MS) })).text();
+
+// The readings have a gap while the details are folded, and another life of the daemon counts from 0.
+function continues(now) {
   const last = readings.at(-1), started = 'process_start_time_seconds';
-  // Another life of the daemon counts from 0.
-  if (last && last.one(started) !== now.one(started))
-    readings.length = 0;
+  return last && now.time - last.time < PATIENCE_MS && last.one(started) === now.one(started);
+}
+
+// The daemon keeps a reading from a minute ago, so that the last minute is whole as soon as the details are opened.
+async function earlierReadings() {
+  const text = await textAt('earlier'), age = /^# AGE (\d+)/.exec(text);
+  return age ? [new Reading(text, Date.now() - Number(age[1]))] : [];
+}
+
+function take(now) {
   readings.push(now);
-  while (now.time - readings[0].time > MINUTE_MS)
+  while (readings.length > 1 && now.time - readings[1].time >= MINUTE_MS)
     readings.shift();
 }
 
@@ -408,7 +425,6 @@ function drawDetails(status, now) {
   drawNodes(status);
   drawScope(status);
   drawEstate(readings[0], now);
-  drawTravellers(now);
   drawCases(now);
   if (charts.length)
     drawCharts();
@@ -431,8 +447,11 @@ async function showDetails(status, wording) {
   ({ clock, t, causeOf } = wording);
   if (!$('details').open)
     return;
-  const metrics = await fetch(status.nodes ? 'live' : 'metrics', { signal: AbortSignal.timeout(PATIENCE_MS) });
-  drawDetails(status, new Reading(await metrics.text(), Date.now()));
+  drawTravellers(status);
+  const now = new Reading(await textAt(status.nodes ? 'live' : 'metrics'), Date.now());
+  if (!continues(now))
+    readings.splice(0, Infinity, ...await earlierReadings());
+  drawDetails(status, now);
   // Only now does the page have its height, so the browser could not scroll there itself.
   sought?.scrollIntoView();
   sought = undefined;

@@ -9,9 +9,11 @@ interface Traveller { class: string; number: string; since: number; claimed: boo
 interface Site extends Counts { site: string; state: Duty; classes: Group[]; travellers: Traveller[] }
 interface Estate extends Counts { partial: boolean; max_wait: number; utc_offset?: number; sites: Site[] }
 interface Passes { travellers: number; passed: number }
-interface Stop { class: string; reason: string; since: number; reload?: { at: number; policy: string } }
-interface SiteTraffic extends Passes { site: string; stops: Stop[]; hour: Passes[] }
-interface Traffic extends Passes { sites: SiteTraffic[] }
+interface Reload { at: number; policy: string }
+interface Stop { class: string; reason: string; since?: number; reload?: Reload; earlier_reload?: Reload }
+// The classes in `stops` raise the alert. Those in `causes` do not, although they make their site mostly stopped.
+interface SiteTraffic extends Passes { site: string; mostly_stopped: boolean; stops: Stop[]; causes: Stop[]; hour: Passes[] }
+interface Traffic extends Passes { since: number; since_start: boolean; sites: SiteTraffic[] }
 interface Status { host: string; time: string; ready: boolean; has_people: boolean; reasons: string[]; alerts: Alert[]; estate: Estate | null; traffic: Traffic }
 // A site may be in the estate, have had travellers, or both.
 interface Tile { name: string; site?: Site; traffic?: SiteTraffic }

@@ -5,6 +5,8 @@
 
 #include "traffic_state.h"
 
+#define TRAFFIC_LEAP_MS 500
+
 static int traffic_order(const struct traffic_group *group, const char *site, const char *class)
 {
 	return strcmp(group->site, site) ?: strcmp(group->class, class);
@@ -120,12 +122,12 @@ void traffic_note(struct traffic *traffic, const struct traveller *before,
 	pthread_mutex_lock(&traffic->lock);
 	group = traffic_get_group(traffic->sources, place->site, place->class);
 	if (group && before)
-		cell = traffic_find_cell(&group->hour, before->place.wall_ms / TRAFFIC_MINUTE_MS,
+		cell = traffic_find_cell(&group->hour, before->place.steady_ms / TRAFFIC_MINUTE_MS,
 					 before->result);
 	if (cell && cell->travellers)
 		cell->travellers--;
 	if (group && now)
-		traffic_count_one(&group->hour, place->wall_ms / TRAFFIC_MINUTE_MS, now->result);
+		traffic_count_one(&group->hour, place->steady_ms / TRAFFIC_MINUTE_MS, now->result);
 	pthread_mutex_unlock(&traffic->lock);
 }
 
@@ -231,6 +233,14 @@ void traffic_unwatch(struct traffic *traffic, const struct traveller_place *plac
 	if (group)
 		traffic_remove_replaced(group, &(struct traffic_try){.traveller = traveller});
 	pthread_mutex_unlock(&traffic->lock);
+}
+
+/* A smaller change is noise, which would make dates flicker, and a cluster post its message again.
+ */
+void traffic_set_leap(struct traffic *traffic, int64_t leap_ms)
+{
+	if (llabs(leap_ms - traffic->leap_ms) >= TRAFFIC_LEAP_MS)
+		traffic->leap_ms = leap_ms;
 }
 
 void traffic_note_reload(struct traffic *traffic, const char *policy, int64_t now_ms)

@@ -3,7 +3,9 @@
  * what transactions.h counts, and keeps the latest travellers of each site and class for the alert.
  * Nothing is stored. The table grows with the sites and classes whose certificates have called.
  *
- * Times are those of the wall clock, which daemons share.
+ * The callers' times are steady: they begin as the wall clock, and do not follow its leaps. So a
+ * leap neither hides a stoppage nor empties the hour. Lists and messages have the wall clock's
+ * times.
  *
  * Thread: any.  Errors: BM_ENOMEM; a traveller who finds no memory is not counted.
  */
@@ -41,6 +43,8 @@ void traffic_watch(struct traffic *traffic, const struct traveller_place *place,
 		   const struct traffic_try *try);
 void traffic_unwatch(struct traffic *traffic, const struct traveller_place *place,
 		     uint64_t traveller);
+/* Says how far the wall clock is ahead of the steady time. */
+void traffic_set_leap(struct traffic *traffic, int64_t leap_ms);
 void traffic_note_reload(struct traffic *traffic, const char *policy, int64_t now_ms);
 /* Looks for stoppages, and forgets the peers that have been silent for an hour. */
 void traffic_judge(struct traffic *traffic, int64_t now_ms);

@@ -138,6 +138,15 @@ static int traffic_list_final(const struct traffic *traffic, const struct traffi
 	return error ?: traffic_keep_class(class, group, arena, site);
 }
 
+static void traffic_date_stops(struct traffic_stop *stop, int64_t leap_ms)
+{
+	for (; stop; stop = stop->next) {
+		stop->since_ms += stop->since_ms ? leap_ms : 0;
+		stop->reload.at_ms += stop->reload.at_ms ? leap_ms : 0;
+		stop->earlier.at_ms += stop->earlier.at_ms ? leap_ms : 0;
+	}
+}
+
 /* Judges a site, and puts it in front of the list unless it has had no travellers. */
 static int traffic_keep_site(const struct traffic_site *site, const char *name, struct arena *arena,
 			     struct traffic_site **list)
@@ -177,6 +186,8 @@ static int traffic_list_sites(struct traffic *traffic, typeof(traffic_list_recen
 		error = list_class(traffic, group, now_ms, arena, &site);
 		if (error || (i && !strcmp(own->groups[i - 1]->site, group->site)))
 			continue;
+		traffic_date_stops(site.stops, traffic->leap_ms);
+		traffic_date_stops(site.causes, traffic->leap_ms);
 		error = traffic_keep_site(&site, group->site, arena, out);
 		site = (struct traffic_site){0};
 	}

@@ -17,10 +17,18 @@ struct traffic_packed {
 	Biomatch__Node__V1__TrafficVisit visits[TRAFFIC_VISITS], *list[TRAFFIC_VISITS];
 };
 
-static void traffic_pack_visit(const struct visit *visit, Biomatch__Node__V1__TrafficVisit *out)
+/* Rounds a leap to whole minutes. */
+static int64_t traffic_leap_minutes(int64_t leap_ms)
+{
+	return (leap_ms + (leap_ms < 0 ? -TRAFFIC_MINUTE_MS : TRAFFIC_MINUTE_MS) / 2) /
+	       TRAFFIC_MINUTE_MS;
+}
+
+static void traffic_pack_visit(const struct visit *visit, int64_t leap_ms,
+			       Biomatch__Node__V1__TrafficVisit *out)
 {
 	biomatch__node__v1__traffic_visit__init(out);
-	out->at_ms = visit->at_ms;
+	out->at_ms = visit->at_ms + leap_ms;
 	out->endpoint = visit->endpoint;
 	out->person = visit->person;
 	out->reason = (char *)(uintptr_t)(visit->reason ?: "");
@@ -43,8 +51,8 @@ static int64_t traffic_newest_minute(const struct traffic_group *group, int64_t 
 	return newest;
 }
 
-static int traffic_pack_cells(const struct traffic_cells *cells, struct arena *arena,
-			      Biomatch__Node__V1__TrafficGroup *out)
+static int traffic_pack_cells(const struct traffic_cells *cells, int64_t minute,
+			      struct arena *arena, Biomatch__Node__V1__TrafficGroup *out)
 {
 	Biomatch__Node__V1__TrafficResult *results =
 		arena_alloc(arena, cells->n * sizeof(*results));
@@ -53,7 +61,7 @@ static int traffic_pack_cells(const struct traffic_cells *cells, struct arena *a
 	if (!results || !out->results)
 		return BM_ENOMEM;
 	for (const struct traffic_cell *cell = cells->list; cell < cells->list + cells->n; cell++) {
-		const int64_t ago = out->minute - cell->minute;
+		const int64_t ago = minute - cell->minute;
 		uint32_t *sums = traveller_is_through(cell->result) ? out->passed : out->stopped;
 
 		if (ago < 0 || ago >= TRAFFIC_MINUTES || !cell->travellers)
@@ -80,8 +88,8 @@ static int traffic_write_message(const ProtobufCMessage *message, struct arena *
 }
 
 /* The message stays the same while nobody comes, so that a cluster need not post it again. */
-static int traffic_write_group(struct traffic_group *group, int64_t minute, struct arena *scratch,
-			       FILE *out)
+static int traffic_write_group(struct traffic_group *group, int64_t minute, int64_t leap_ms,
+			       struct arena *scratch, FILE *out)
 {
 	Biomatch__Node__V1__Traffic part = BIOMATCH__NODE__V1__TRAFFIC__INIT;
 	struct traffic_packed packed = {.message = BIOMATCH__NODE__V1__TRAFFIC_GROUP__INIT};
@@ -90,31 +98,33 @@ static int traffic_write_group(struct traffic_group *group, int64_t minute, stru
 	message->site = group->site;
 	message->endpoint_class = group->class;
 	message->endpoints = group->endpoints;
-	message->minute = minute;
+	message->minute = minute + traffic_leap_minutes(leap_ms);
 	message->passed = packed.passed;
 	message->stopped = packed.stopped;
 	message->visits = packed.list;
 	message->n_visits = group->n;
 	for (size_t i = 0; i < group->n; i++)
-		traffic_pack_visit(&group->tries[i].visit, packed.list[i] = &packed.visits[i]);
+		traffic_pack_visit(&group->tries[i].visit, leap_ms,
+				   packed.list[i] = &packed.visits[i]);
 	part.groups = &message;
 	part.n_groups = 1;
-	return traffic_pack_cells(&group->hour, scratch, message)
+	return traffic_pack_cells(&group->hour, minute, scratch, message)
 		       ?: traffic_write_message(&part.base, scratch, out);
 }
 
-static int traffic_write_head(struct traffic_source *own, struct arena *scratch, FILE *out)
+static int traffic_write_head(struct traffic_source *own, int64_t leap_ms, struct arena *scratch,
+			      FILE *out)
 {
 	Biomatch__Node__V1__Traffic message = BIOMATCH__NODE__V1__TRAFFIC__INIT;
 	Biomatch__Node__V1__TrafficReload earlier[TRAFFIC_RELOADS], *list[TRAFFIC_RELOADS];
 
 	message.origin = own->origin;
-	message.reload_ms = own->reloads[0].at_ms;
+	message.reload_ms = own->reloads[0].at_ms ? own->reloads[0].at_ms + leap_ms : 0;
 	message.reload_policy = own->reloads[0].policy;
 	message.earlier_reloads = list;
 	for (size_t i = 1; i < TRAFFIC_RELOADS && own->reloads[i].at_ms; i++) {
 		biomatch__node__v1__traffic_reload__init(&earlier[i]);
-		earlier[i].at_ms = own->reloads[i].at_ms;
+		earlier[i].at_ms = own->reloads[i].at_ms + leap_ms;
 		earlier[i].policy = own->reloads[i].policy;
 		list[message.n_earlier_reloads++] = &earlier[i];
 	}
@@ -122,8 +132,8 @@ static int traffic_write_head(struct traffic_source *own, struct arena *scratch,
 }
 
 /* Messages that follow each other are read as one. So only one group is in memory at a time. */
-static int traffic_pack_source(struct traffic_source *own, int64_t now_ms, struct arena *arena,
-			       struct bytes *out)
+static int traffic_pack_source(struct traffic_source *own, int64_t now_ms, int64_t leap_ms,
+			       struct arena *arena, struct bytes *out)
 {
 	struct arena scratch = {0};
 	char *text = NULL;
@@ -138,12 +148,12 @@ static int traffic_pack_source(struct traffic_source *own, int64_t now_ms, struc
 
 		if (!minute)
 			continue;
-		error = traffic_write_group(own->groups[i], minute, &scratch, stream);
+		error = traffic_write_group(own->groups[i], minute, leap_ms, &scratch, stream);
 		arena_reset(&scratch);
 		n++;
 	}
 	if (n && !error)
-		error = traffic_write_head(own, &scratch, stream);
+		error = traffic_write_head(own, leap_ms, &scratch, stream);
 	arena_deinit(&scratch);
 	if (fclose(stream))
 		return BM_ENOMEM;
@@ -157,7 +167,7 @@ int traffic_pack(struct traffic *traffic, int64_t now_ms, struct arena *arena, s
 	int error;
 
 	pthread_mutex_lock(&traffic->lock);
-	error = traffic_pack_source(traffic->sources, now_ms, arena, out);
+	error = traffic_pack_source(traffic->sources, now_ms, traffic->leap_ms, arena, out);
 	pthread_mutex_unlock(&traffic->lock);
 	return error;
 }
@@ -243,6 +253,27 @@ static int traffic_read_source(struct bytes packed, struct traffic_source *out)
 	return error;
 }
 
+/* A time of 0 stays 0. The sum may wrap, because a peer can send any number. */
+static void traffic_shift(int64_t *at_ms, int64_t by_ms)
+{
+	*at_ms = *at_ms ? (int64_t)((uint64_t)*at_ms + (uint64_t)by_ms) : 0;
+}
+
+/* Turns a peer's times into this daemon's steady ones. */
+static void traffic_steady_source(struct traffic_source *peer, int64_t leap_ms)
+{
+	for (size_t i = 0; i < TRAFFIC_RELOADS; i++)
+		traffic_shift(&peer->reloads[i].at_ms, -leap_ms);
+	for (size_t g = 0; g < peer->n_groups; g++) {
+		struct traffic_group *group = peer->groups[g];
+
+		for (size_t i = 0; i < group->n; i++)
+			traffic_shift(&group->tries[i].visit.at_ms, -leap_ms);
+		for (size_t i = 0; i < group->hour.n; i++)
+			group->hour.list[i].minute -= traffic_leap_minutes(leap_ms);
+	}
+}
+
 /* Returns the place of a peer's former message, or a new one, or that of the stalest peer. */
 static struct traffic_source *traffic_place_peer(struct traffic *traffic, uint64_t origin)
 {
@@ -271,6 +302,7 @@ int traffic_take(struct traffic *traffic, struct bytes packed, int64_t now_ms)
 	if (!error && peer.origin != traffic->sources[0].origin) {
 		struct traffic_source *place, former;
 
+		traffic_steady_source(&peer, traffic->leap_ms);
 		pthread_mutex_lock(&traffic->lock);
 		for (size_t i = 0; i < peer.n_groups && !error; i++) {
 			if (!traffic_get_group(traffic->sources, peer.groups[i]->site,

@@ -60,6 +60,7 @@ struct traffic {
 	pthread_mutex_t lock;
 	struct traffic_source sources[TRAFFIC_DAEMONS]; /* the first is this daemon */
 	size_t n_sources;
+	_Atomic int64_t leap_ms;
 	struct visit merged[TRAFFIC_DAEMONS * TRAFFIC_VISITS]; /* of the group that is judged */
 };
 

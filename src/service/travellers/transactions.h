@@ -43,7 +43,8 @@ enum traveller_step { TRAVELLER_COMPARE, TRAVELLER_SEARCH, TRAVELLER_ENROL, TRAV
 /* Where and when a traveller is counted. */
 struct traveller_place {
 	char site[64], class[64];
-	int64_t wall_ms;
+	int64_t wall_ms;   /* for the month */
+	int64_t steady_ms; /* for the last hour (traffic.h) */
 };
 
 /* A traveller as they are counted. The result is static. */

@@ -16,19 +16,29 @@
 #include "tally.h"
 #include "travellers.h"
 #include "tries.h"
+#include "watch/alerts/reading.h"
 
 struct travellers {
 	struct tally *tally;
 	struct traffic *traffic;
 	struct face_counts *faces; /* of stopped travellers who have no known id */
-	int64_t began_ns;
-	pthread_mutex_t lock; /* of what follows; taken before those of tally and traffic */
+	int64_t began_ms, boot_ms; /* by the wall clock at the start */
+	pthread_mutex_t lock;      /* of what follows; taken before those of tally and traffic */
 	struct policy_ref *_Atomic policy; /* the last one that was looked at */
 	uint64_t policy_sum;
 	struct transactions transactions;
 };
 
 static const struct rpc *const rpcs[] = {NULL};
+
+/* Returns the steady time of traffic.h. */
+static int64_t travellers_now_ms(const struct travellers *travellers)
+{
+	const int64_t now_ms = travellers->boot_ms + reading_uptime_ms();
+
+	traffic_set_leap(travellers->traffic, clock_wall_ms() - now_ms);
+	return now_ms;
+}
 
 static void travellers_note(void *ctx, const struct traveller *before, const struct traveller *now)
 {
@@ -62,12 +72,14 @@ static uint64_t travellers_sum_policy(const struct policy *policy)
 
 int travellers_pack(struct service *service, struct arena *arena, struct bytes *out)
 {
-	return traffic_pack(service->travellers->traffic, clock_wall_ms(), arena, out);
+	return traffic_pack(service->travellers->traffic, travellers_now_ms(service->travellers),
+			    arena, out);
 }
 
 int travellers_take(struct service *service, struct bytes packed)
 {
-	return traffic_take(service->travellers->traffic, packed, clock_wall_ms());
+	return traffic_take(service->travellers->traffic, packed,
+			    travellers_now_ms(service->travellers));
 }
 
 static int travellers_take_notice(struct service *service, const struct roster_node *node)
@@ -90,7 +102,8 @@ static int travellers_open(struct service *service)
 	travellers->transactions.count = travellers_count;
 	travellers->transactions.note = travellers_note;
 	travellers->transactions.ctx = travellers;
-	travellers->began_ns = clock_monotonic_ns();
+	travellers->began_ms = clock_wall_ms();
+	travellers->boot_ms = travellers->began_ms - reading_uptime_ms();
 	travellers->policy = service_ref_policy(service);
 	travellers->policy_sum = travellers_sum_policy(travellers->policy->policy);
 	if (RAND_bytes((uint8_t *)&origin, sizeof(origin)) != 1)
@@ -116,7 +129,7 @@ void service_note_reload(struct service *service, bool has_new_certificates)
 					: travellers_sum_policy(ref->policy);
 	if (has_new_certificates || sum != travellers->policy_sum)
 		traffic_note_reload(travellers->traffic, policy_version(ref->policy),
-				    clock_wall_ms());
+				    travellers_now_ms(travellers));
 	travellers->policy_sum = sum;
 	ref = atomic_exchange(&travellers->policy, ref);
 	pthread_mutex_unlock(&travellers->lock);
@@ -126,11 +139,12 @@ void service_note_reload(struct service *service, bool has_new_certificates)
 int service_traffic(struct service *service, struct arena *arena, struct traffic_table *out)
 {
 	struct travellers *travellers = service->travellers;
-	const int64_t now_ms = clock_wall_ms(), span_ms = TRAFFIC_RECENT * TRAFFIC_MINUTE_MS;
-	const int64_t up_ms = (clock_monotonic_ns() - travellers->began_ns) / CLOCK_NS_PER_MS;
+	const int64_t now_ms = travellers_now_ms(travellers),
+		      span_ms = TRAFFIC_RECENT * TRAFFIC_MINUTE_MS;
+	const int64_t up_ms = now_ms - travellers->began_ms;
 
 	out->is_since_start = up_ms < span_ms;
-	out->since_ms = now_ms - (out->is_since_start ? up_ms : span_ms);
+	out->since_ms = clock_wall_ms() - (out->is_since_start ? up_ms : span_ms);
 	traffic_judge(travellers->traffic, now_ms);
 	return traffic_list(travellers->traffic, now_ms, arena, &out->sites);
 }
@@ -152,7 +166,7 @@ static void travellers_tick(struct service *service)
 	travellers_expire(service->travellers, clock_monotonic_ns());
 	face_counts_expire(service->travellers->faces, clock_monotonic_ns());
 	service_note_reload(service, false);
-	traffic_judge(service->travellers->traffic, clock_wall_ms());
+	traffic_judge(service->travellers->traffic, travellers_now_ms(service->travellers));
 }
 
 static void travellers_close(struct service *service)
@@ -215,6 +229,7 @@ static void travellers_note_call(struct service_call *call, int error)
 	if (news == TRIES_NOTHING)
 		return;
 	pthread_mutex_lock(&travellers->lock);
+	try.place.steady_ms = travellers_now_ms(travellers);
 	if (news == TRIES_TRY)
 		travellers_add_try(travellers, call, error, &try);
 	else if ((serial = transactions_withdraw(&travellers->transactions, try.spot)))

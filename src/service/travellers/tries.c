@@ -433,7 +433,7 @@ struct traffic_try tries_read_visit(const struct service_call *call, int error,
 				    const struct transaction_state *state)
 {
 	struct traffic_try out = {
-		.visit = {.at_ms = try->place.wall_ms,
+		.visit = {.at_ms = try->place.steady_ms,
 			  .endpoint = (uint32_t)tries_mix(0, bytes_of_text(call->client.uri)),
 			  .reason = state->stop,
 			  .is_refused = try->is_failure || tries_is_refusal(error),

@@ -14,9 +14,6 @@
 /* A smaller change of the boot's date is noise, which would make the dates of alerts flicker. */
 #define LEAP_MS 500
 
-/* What one rule is judged by: families are bounded to fewer combinations of labels. */
-#define GROUPS_MAX 1024
-
 static const struct selector verify_times = {"biomatch_rpc_seconds_bucket", {"method", "Verify"}};
 static const struct selector all_calls = {"biomatch_rpcs_total", {NULL}};
 static const struct selector good_calls = {"biomatch_rpcs_total", {"status", "OK"}};
@@ -28,27 +25,32 @@ struct group {
 	bool has_what, has_per;
 };
 
-/* A rule that holds, whether it fires already or not. */
+/* A group for which a rule holds, whether it fires already or not. */
 struct held {
-	const struct rule *rule;
 	char about[ALERTS_ABOUT_MAX];
 	int64_t since_ms; /* uptime */
-	bool holds;       /* at the newest reading */
+	bool is_pending;  /* alerts_list has yet to list it */
+};
+
+/* What holds of one rule. alerts_list sets the fields after the first two. */
+struct holding {
+	struct held *list; /* by what they are about */
+	size_t n;
+	int64_t wait_ms;
+	const char *first; /* what the first alert that fires is about; NULL if none fires */
+	bool is_unseen;    /* it fires only because of readiness, before the metrics show it */
 };
 
 struct alerts {
 	pthread_mutex_t lock;
 	struct history history;
 	int64_t boot_ms; /* by the newest wall clock; added to an uptime, it gives a date */
-	struct held held[ALERTS_MAX];
-	size_t n_held;
-	struct group groups[GROUPS_MAX]; /* of the rule that is being judged */
-	size_t n_groups;
+	struct holding holdings[]; /* one for each rule */
 };
 
 int alerts_open(struct alerts **out)
 {
-	struct alerts *alerts = calloc(1, sizeof(*alerts));
+	struct alerts *alerts = calloc(1, sizeof(*alerts) + n_rules * sizeof(*alerts->holdings));
 
 	if (!alerts)
 		return BM_ENOMEM;
@@ -59,6 +61,8 @@ int alerts_open(struct alerts **out)
 
 void alerts_close(struct alerts *alerts)
 {
+	for (size_t i = 0; i < n_rules; i++)
+		free(alerts->holdings[i].list);
 	history_deinit(&alerts->history);
 	pthread_mutex_destroy(&alerts->lock);
 	free(alerts);
@@ -88,51 +92,58 @@ static void alerts_describe_group(const struct rule *rule, const struct sample *
 	}
 }
 
-static struct group *alerts_find_group(struct alerts *alerts, const char *about)
+/* A struct group and a struct held begin with their text. */
+static int alerts_compare_about(const void *one, const void *other)
 {
-	struct group *group;
-
-	for (size_t i = 0; i < alerts->n_groups; i++) {
-		if (!strcmp(alerts->groups[i].about, about))
-			return &alerts->groups[i];
-	}
-	if (alerts->n_groups == GROUPS_MAX)
-		return NULL;
-	group = &alerts->groups[alerts->n_groups++];
-	*group = (struct group){0};
-	strcpy(group->about, about);
-	return group;
+	return strcmp(one, other);
 }
 
-/* Adds up the values of the rule by group. */
-static void alerts_gather_groups(struct alerts *alerts, const struct rule *rule)
+/* Adds up the groups that are about the same, and sorts them. Returns how many are left. */
+static size_t alerts_join_groups(struct group *groups, size_t n)
 {
-	const struct history *history = &alerts->history;
+	size_t kept = 0;
+
+	qsort(groups, n, sizeof(*groups), alerts_compare_about);
+	for (size_t i = 0; i < n; i++) {
+		struct group *last = &groups[kept ? kept - 1 : 0];
+
+		if (!kept || strcmp(last->about, groups[i].about) != 0) {
+			groups[kept++] = groups[i];
+			continue;
+		}
+		last->what += groups[i].what;
+		last->per += groups[i].per;
+		last->has_what |= groups[i].has_what;
+		last->has_per |= groups[i].has_per;
+	}
+	return kept;
+}
+
+/* Adds up the values of the rule by group. out has room for all series. Returns their number. */
+static size_t alerts_gather_groups(const struct history *history, const struct rule *rule,
+				   struct group *out)
+{
 	const struct history_point *now = history_newest(history);
 	const struct history_point *from =
 		history_before(history, now->at_ms - (int64_t)rule->window_s * 1000);
-	char about[ALERTS_ABOUT_MAX];
+	size_t n = 0;
 
-	alerts->n_groups = 0;
 	for (size_t i = 0; i < history->n_series; i++) {
 		const struct sample *series = &history->series[i];
 		bool what = history_selects(&rule->what, series);
 		bool per = rule->per.family && history_selects(&rule->per, series);
 		double value = history_value(now, i);
-		struct group *group;
 
 		if ((!what && !per) || !history_has(now, i))
 			continue;
-		alerts_describe_group(rule, series, about);
-		group = alerts_find_group(alerts, about);
-		if (!group)
-			return;
 		value -= rule->window_s ? history_value(from, i) : 0;
-		group->what += what ? value : 0;
-		group->per += per ? value : 0;
-		group->has_what |= what;
-		group->has_per |= per;
+		out[n] = (struct group){.what = what ? value : 0,
+					.per = per ? value : 0,
+					.has_what = what,
+					.has_per = per};
+		alerts_describe_group(rule, series, out[n++].about);
 	}
+	return alerts_join_groups(out, n);
 }
 
 static bool alerts_rule_holds(const struct rule *rule, const struct group *group, int64_t now_ms)
@@ -161,67 +172,66 @@ static bool alerts_rule_holds(const struct rule *rule, const struct group *group
 	}
 }
 
-/* Returns NULL if the list is full. A critical alert then takes the place of a warning. */
-static struct held *alerts_make_room(struct alerts *alerts, const struct rule *rule)
+static const struct held *alerts_find_held(const struct holding *holding, const char *about)
 {
-	if (alerts->n_held < ALERTS_MAX)
-		return &alerts->held[alerts->n_held++];
-	for (size_t i = ALERTS_MAX; rule->critical && i; i--) {
-		if (!alerts->held[i - 1].rule->critical)
-			return &alerts->held[i - 1];
-	}
-	return NULL;
+	if (!holding->n)
+		return NULL;
+	return bsearch(about, holding->list, holding->n, sizeof(*holding->list),
+		       alerts_compare_about);
 }
 
-static void alerts_note_held(struct alerts *alerts, const struct rule *rule, const char *about)
-{
-	struct held *held = alerts->held;
-
-	while (held < alerts->held + alerts->n_held &&
-	       (held->rule != rule || strcmp(held->about, about) != 0))
-		held++;
-	if (held == alerts->held + alerts->n_held) {
-		held = alerts_make_room(alerts, rule);
-		if (!held)
-			return;
-		*held = (struct held){.rule = rule,
-				      .since_ms = history_newest(&alerts->history)->at_ms};
-		strcpy(held->about, about);
-	}
-	held->holds = true;
-}
-
-static void alerts_judge_rule(struct alerts *alerts, const struct rule *rule)
+/* Leaves in groups those for which the rule holds. Returns their number. */
+static size_t alerts_judge_rule(const struct alerts *alerts, const struct rule *rule,
+				struct group *groups)
 {
 	const struct history_point *now = history_newest(&alerts->history), *from;
+	size_t n, kept = 0;
 
 	if (rule->test == RULE_P99_ABOVE) {
 		from = history_before(&alerts->history,
 				      now->at_ms - (int64_t)rule->window_s * 1000);
-		if (history_quantile(&alerts->history, &rule->what, from, now, 0.99) > rule->limit)
-			alerts_note_held(alerts, rule, "");
-		return;
+		*groups = (struct group){0};
+		return history_quantile(&alerts->history, &rule->what, from, now, 0.99) >
+		       rule->limit;
 	}
-	alerts_gather_groups(alerts, rule);
-	for (size_t i = 0; i < alerts->n_groups; i++) {
-		if (alerts_rule_holds(rule, &alerts->groups[i], alerts->boot_ms + now->at_ms))
-			alerts_note_held(alerts, rule, alerts->groups[i].about);
+	n = alerts_gather_groups(&alerts->history, rule, groups);
+	for (size_t i = 0; i < n; i++) {
+		if (alerts_rule_holds(rule, &groups[i], alerts->boot_ms + now->at_ms))
+			groups[kept++] = groups[i];
 	}
+	return kept;
 }
 
-static void alerts_judge_all(struct alerts *alerts)
+/* A group that has held before keeps its beginning. */
+static int alerts_hold(struct holding *holding, const struct group *groups, size_t n,
+		       int64_t now_ms)
 {
-	size_t kept = 0;
+	struct held *list = n ? calloc(n, sizeof(*list)) : NULL;
 
-	for (size_t i = 0; i < alerts->n_held; i++)
-		alerts->held[i].holds = false;
-	for (size_t i = 0; i < n_rules; i++)
-		alerts_judge_rule(alerts, &rules[i]);
-	for (size_t i = 0; i < alerts->n_held; i++) {
-		if (alerts->held[i].holds)
-			alerts->held[kept++] = alerts->held[i];
+	if (n && !list)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		const struct held *before = alerts_find_held(holding, groups[i].about);
+
+		strcpy(list[i].about, groups[i].about);
+		list[i].since_ms = before ? before->since_ms : now_ms;
 	}
-	alerts->n_held = kept;
+	free(holding->list);
+	*holding = (struct holding){.list = list, .n = n};
+	return 0;
+}
+
+static int alerts_judge_all(struct alerts *alerts)
+{
+	struct group *groups = reallocarray(NULL, alerts->history.n_series + 1, sizeof(*groups));
+	int error = groups ? 0 : BM_ENOMEM;
+
+	for (size_t i = 0; i < n_rules && !error; i++)
+		error = alerts_hold(&alerts->holdings[i], groups,
+				    alerts_judge_rule(alerts, &rules[i], groups),
+				    history_newest(&alerts->history)->at_ms);
+	free(groups);
+	return error;
 }
 
 int alerts_take(struct alerts *alerts, const struct reading *reading)
@@ -234,7 +244,7 @@ int alerts_take(struct alerts *alerts, const struct reading *reading)
 		alerts->boot_ms = boot_ms;
 	error = history_add(&alerts->history, reading, alerts_use);
 	if (!error)
-		alerts_judge_all(alerts);
+		error = alerts_judge_all(alerts);
 	pthread_mutex_unlock(&alerts->lock);
 	return error;
 }
@@ -266,13 +276,6 @@ static bool alerts_names_reason(const struct rule *rule, const char *const *reas
 	return n;
 }
 
-static bool alerts_has(const struct alert *list, size_t n, const char *name)
-{
-	while (n && strcmp(list[n - 1].name, name) != 0)
-		n--;
-	return n;
-}
-
 /* There must be one of this name. */
 static const struct rule *alerts_find_rule(const char *name)
 {
@@ -296,57 +299,109 @@ static bool alerts_is_part(const char *part, const char *whole)
 	return !strncmp(part, whole, len) && (!part[len] || part[len] == ',');
 }
 
-/* Whether one alert follows from another that fires about the same, or about more. */
-static bool alerts_follows(const struct alert *alert, const struct alert *list, size_t n)
+static bool alerts_fires(const struct holding *holding, const struct held *held, int64_t now_ms)
 {
-	const struct rule *rule = alerts_find_rule(alert->name);
+	return held && held->since_ms + holding->wait_ms <= now_ms;
+}
 
-	for (size_t i = 0; rule->follows && i < n; i++) {
+/* Returns whether a rule that fires does so about this, or about more. */
+static bool alerts_covers(const struct holding *holding, const char *about, int64_t now_ms)
+{
+	char whole[ALERTS_ABOUT_MAX];
+	char *comma;
+
+	if (alerts_is_part(about, holding->first))
+		return true;
+	strcpy(whole, about);
+	while (!alerts_fires(holding, alerts_find_held(holding, whole), now_ms)) {
+		comma = strrchr(whole, ',');
+		if (!comma)
+			return false;
+		*comma = '\0';
+	}
+	return true;
+}
+
+/* Whether one alert follows from another that fires about the same, or about more. */
+static bool alerts_follows(const struct alerts *alerts, const struct rule *rule, const char *about,
+			   int64_t now_ms)
+{
+	for (size_t i = 0; rule->follows && i < n_rules; i++) {
 		char for_this[2 * ALERTS_ABOUT_MAX];
 
-		snprintf(for_this, sizeof(for_this), "%s for %s", list[i].name, alert->about);
+		if (!alerts->holdings[i].first)
+			continue;
+		snprintf(for_this, sizeof(for_this), "%s for %s", rules[i].name, about);
 		if (history_is_one_of(for_this, rule->follows) ||
-		    (history_is_one_of(list[i].name, rule->follows) &&
-		     alerts_is_part(alert->about, list[i].about)))
+		    (history_is_one_of(rules[i].name, rule->follows) &&
+		     alerts_covers(&alerts->holdings[i], about, now_ms)))
 			return true;
 	}
 	return false;
 }
 
+static void alerts_find_firing(struct holding *holding, const struct rule *rule, bool at_once,
+			       int64_t now_ms)
+{
+	holding->wait_ms = at_once ? 0 : (int64_t)rule->for_s * 1000;
+	holding->is_unseen = at_once && !holding->n;
+	holding->first = holding->is_unseen ? "" : NULL;
+	for (struct held *held = holding->list; held && held < holding->list + holding->n; held++) {
+		held->is_pending = alerts_fires(holding, held, now_ms);
+		if (held->is_pending && !holding->first)
+			holding->first = held->about;
+	}
+}
+
+/* Adds up to `most` further alerts of a rule to a list of n. Returns the new length. */
+static size_t alerts_list_rule(struct alerts *alerts, size_t number, size_t most, int64_t now_ms,
+			       struct alert out[ALERTS_MAX], size_t n)
+{
+	struct holding *holding = &alerts->holdings[number];
+	const struct rule *rule = &rules[number];
+
+	if (holding->is_unseen && n < ALERTS_MAX && !alerts_follows(alerts, rule, "", now_ms))
+		out[n++] = alerts_of_rule(rule, "", alerts->boot_ms + now_ms);
+	holding->is_unseen = false;
+	for (size_t i = 0; i < holding->n && most && n < ALERTS_MAX; i++) {
+		struct held *held = &holding->list[i];
+
+		if (held->is_pending && !alerts_follows(alerts, rule, held->about, now_ms)) {
+			out[n++] =
+				alerts_of_rule(rule, held->about,
+					       alerts->boot_ms + held->since_ms + holding->wait_ms);
+			most--;
+		}
+		held->is_pending = false;
+	}
+	return n;
+}
+
 size_t alerts_list(struct alerts *alerts, const char *const *reasons, size_t n_reasons,
 		   struct alert out[ALERTS_MAX])
 {
-	bool follows[ALERTS_MAX];
+	/* If the list is too short for all places, it still names every rule that fires. */
+	static const struct {
+		size_t most;
+		bool with_warnings;
+	} rounds[] = {{1, true}, {16, false}, {ALERTS_MAX, false}, {ALERTS_MAX, true}};
 	int64_t now_ms;
-	size_t n = 0, kept = 0;
+	size_t n = 0;
 
 	pthread_mutex_lock(&alerts->lock);
-	now_ms = alerts->boot_ms +
-		 (alerts->history.n_points ? history_newest(&alerts->history)->at_ms : 0);
-	for (size_t i = 0; i < alerts->n_held; i++) {
-		const struct held *held = &alerts->held[i];
-		bool at_once = alerts_names_reason(held->rule, reasons, n_reasons);
-		int64_t fires_ms = alerts->boot_ms + held->since_ms +
-				   (at_once ? 0 : (int64_t)held->rule->for_s * 1000);
-
-		if (fires_ms <= now_ms)
-			out[n++] = alerts_of_rule(held->rule, held->about, fires_ms);
+	now_ms = alerts->history.n_points ? history_newest(&alerts->history)->at_ms : 0;
+	for (size_t i = 0; i < n_rules; i++)
+		alerts_find_firing(&alerts->holdings[i], &rules[i],
+				   alerts_names_reason(&rules[i], reasons, n_reasons), now_ms);
+	for (size_t round = 0; round < sizeof(rounds) / sizeof(*rounds); round++) {
+		for (size_t i = 0; i < n_rules; i++) {
+			if (rules[i].critical || rounds[round].with_warnings)
+				n = alerts_list_rule(alerts, i, rounds[round].most, now_ms, out, n);
+		}
 	}
 	pthread_mutex_unlock(&alerts->lock);
-	/* Readiness may know it before the metrics show it. */
-	for (size_t i = 0; i < n_rules && n < ALERTS_MAX; i++) {
-		if (alerts_names_reason(&rules[i], reasons, n_reasons) &&
-		    !alerts_has(out, n, rules[i].name))
-			out[n++] = alerts_of_rule(&rules[i], "", now_ms);
-	}
-	for (size_t i = 0; i < n; i++)
-		follows[i] = alerts_follows(&out[i], out, n);
-	for (size_t i = 0; i < n; i++) {
-		if (!follows[i])
-			out[kept++] = out[i];
-	}
-	qsort(out, kept, sizeof(out[0]), alerts_compare);
-	return kept;
+	qsort(out, n, sizeof(out[0]), alerts_compare);
+	return n;
 }
 
 static struct alerts_span alerts_span_between(const struct alerts *alerts,

@@ -53,7 +53,7 @@ int alerts_take(struct alerts *alerts, const struct reading *reading) BM_MUST_CH
 /*
  * The alerts that fire, critical ones first; returns how many. One that names the cause of a reason
  * for which the daemon is not ready fires at once, and one that only follows from another is left
- * out: a cause counts once.
+ * out: a cause counts once. If too many places fire, some are left out, but no rule.
  */
 size_t alerts_list(struct alerts *alerts, const char *const *reasons, size_t n_reasons,
 		   struct alert out[ALERTS_MAX]);

@@ -21,6 +21,7 @@ void history_deinit(struct history *history)
 	for (size_t i = 0; i < history->n_points; i++)
 		free(history->points[i]);
 	free(history->series);
+	free(history->order);
 	free(history->points);
 	*history = (struct history){0};
 }
@@ -55,24 +56,34 @@ static int history_add_series(struct history *history, const struct sample *samp
 	return 0;
 }
 
-/*
- * The number of the sample's series, which is added where it is new. Samples keep their order
- * from reading to reading, so the search begins behind the one found before.
- */
+/* Sets the number of the sample's series, which is added if it is new. */
 static int history_find_series(struct history *history, const struct sample *sample, size_t *at)
 {
-	for (size_t i = 0; i < history->n_series; i++) {
-		size_t next = (*at + 1 + i) % history->n_series;
-		const struct sample *series = &history->series[next];
+	size_t low = 0, high = history->n_series;
+	int error;
 
-		if (!strcmp(series->labels, sample->labels) &&
-		    !strcmp(series->name, sample->name)) {
-			*at = next;
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+		const struct sample *series = &history->series[history->order[middle]];
+		const int order = strcmp(series->labels, sample->labels)
+					  ?: strcmp(series->name, sample->name);
+
+		*at = history->order[middle];
+		if (!order)
 			return 0;
-		}
+		if (order < 0)
+			low = middle + 1;
+		else
+			high = middle;
 	}
 	*at = history->n_series;
-	return history_add_series(history, sample);
+	error = history_reserve((void **)&history->order, *at, &history->max_order, sizeof(*at))
+			?: history_add_series(history, sample);
+	if (error)
+		return error;
+	memmove(history->order + low + 1, history->order + low, (*at - low) * sizeof(*at));
+	history->order[low] = *at;
+	return 0;
 }
 
 /* How far apart readings of this age need to be. */
@@ -107,7 +118,7 @@ static void history_thin(struct history *history)
 static int history_number(struct history *history, const struct reading *reading,
 			  bool (*keep)(const char *family))
 {
-	size_t at = history->n_series - 1;
+	size_t at;
 	int error = 0;
 
 	for (size_t i = 0; !error && i < reading->n; i++) {
@@ -122,7 +133,7 @@ int history_add(struct history *history, const struct reading *reading,
 {
 	int error = history_number(history, reading, keep);
 	struct history_point *point;
-	size_t at = history->n_series - 1;
+	size_t at;
 
 	if (!error)
 		error = history_reserve((void **)&history->points, history->n_points,

@@ -21,7 +21,8 @@ struct history_point {
 
 struct history {
 	struct sample *series; /* without values */
-	size_t n_series, max_series;
+	size_t *order;         /* their numbers, by labels and name */
+	size_t n_series, max_series, max_order;
 	struct history_point **points; /* oldest first */
 	size_t n_points, max_points;
 };

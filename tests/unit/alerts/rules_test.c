@@ -353,6 +353,38 @@ static void test_critical_among_warnings(void **state)
 	alerts_close(alerts);
 }
 
+/* More sites are away than the list can name, and the gates of the last one refuse everybody. */
+static void test_no_site_is_beyond_the_rules(void **state)
+{
+	static struct alert list[ALERTS_MAX];
+	const char *severity;
+	struct alerts *alerts;
+
+	(void)state;
+	assert_int_equal(alerts_open(&alerts), 0);
+	for (int minute = 0; minute <= 30; minute += 15) {
+		struct reading reading;
+		char *text = NULL;
+		size_t len;
+		FILE *out = open_memstream(&text, &len);
+
+		assert_non_null(out);
+		for (int site = 0; site < 3000; site++)
+			fprintf(out,
+				"biomatch_estate_site_away{site=\"s%d\"} %d\n"
+				"biomatch_gates_refuse{site=\"s%d\",class=\"c\",reason=\"R\"} %d\n",
+				site, site < 2000, site, minute == 30 && site >= 2998);
+		assert_int_equal(fclose(out), 0);
+		assert_int_equal(reading_parse(text, &reading), 0);
+		reading.at_ms = reading.uptime_ms = (int64_t)minute * MINUTE_MS;
+		assert_int_equal(alerts_take(alerts, &reading), 0);
+		reading_deinit(&reading);
+	}
+	assert_int_equal(alerts_list(alerts, NULL, 0, list), ALERTS_MAX);
+	assert_int_equal(count_firing(alerts, "BiomatchGatesRefuse", &severity), 2);
+	alerts_close(alerts);
+}
+
 /*
  * Plays half an hour, in which the wall clock leaps before one minute. From the fifth minute on,
  * three rules hold: one at once, one after a wait, and one for a window of 15 minutes.
@@ -417,6 +449,7 @@ int main(void)
 		cmocka_unit_test(test_rules_are_those_of_the_file),
 		cmocka_unit_test(test_fires_when_prometheus_does),
 		cmocka_unit_test(test_critical_among_warnings),
+		cmocka_unit_test(test_no_site_is_beyond_the_rules),
 		cmocka_unit_test(test_keeps_the_last_hour),
 		cmocka_unit_test(test_a_cause_counts_once),
 		cmocka_unit_test(test_a_series_that_ends),

@@ -54,7 +54,7 @@ static unsigned draw(struct hall *h, unsigned below)
 
 static void call(struct hall *h, unsigned gate, struct traffic_try try)
 {
-	struct traveller now = {{.class = "gate", .wall_ms = ++h->now_ms},
+	struct traveller now = {{.class = "gate", .steady_ms = ++h->now_ms},
 				try.visit.reason ?: TRAVELLER_FIRST_TRY};
 
 	snprintf(now.place.site, sizeof(now.place.site), "hall-%04u", h->site);
@@ -252,6 +252,33 @@ static void test_every_site_is_watched(void **state)
 	hall_close(&h);
 }
 
+/* One daemon has started with a clock that was nine days ahead, and has since been corrected. */
+static void test_a_leap_changes_only_the_dates(void **state)
+{
+	const int64_t ahead_ms = 9 * 24 * 60 * MINUTE_MS;
+	struct hall wrong = hall_open(1, 1, 1), right = hall_open(2, 2, 1);
+	const int64_t began_ms = wrong.now_ms + 1;
+	struct bytes packed;
+
+	(void)state;
+	wrong.now_ms += ahead_ms;
+	come(&wrong, 10, "NO_MATCH");
+	traffic_set_leap(wrong.nodes[0], -ahead_ms);
+	assert_int_equal(stop_after(&wrong, MINUTE_MS)->since_ms, began_ms);
+	assert_int_equal(traffic_pack(wrong.nodes[0], wrong.now_ms, &wrong.arena, &packed), 0);
+	assert_int_equal(traffic_take(right.nodes[1], packed, right.now_ms), 0);
+	traffic_free(right.nodes[0]);
+	right.nodes[0] = right.nodes[--right.n_nodes];
+	assert_int_equal(stop_after(&right, MINUTE_MS)->since_ms, began_ms);
+	come(&right, 3, NULL);
+	assert_int_equal(traffic_pack(right.nodes[0], right.now_ms, &right.arena, &packed), 0);
+	assert_int_equal(traffic_take(wrong.nodes[0], packed, wrong.now_ms), 0);
+	assert_int_equal(look(&wrong, 0)->recent.passed, 3);
+	assert_int_equal(look(&right, 0)->recent.stopped, 10);
+	hall_close(&wrong);
+	hall_close(&right);
+}
+
 static void test_a_peer_that_sends_no_results(void **state)
 {
 	Biomatch__Node__V1__TrafficGroup group = BIOMATCH__NODE__V1__TRAFFIC_GROUP__INIT;
@@ -354,6 +381,7 @@ int main(void)
 		cmocka_unit_test(test_one_unknown_id_for_many_faces),
 		cmocka_unit_test(test_the_beginning_and_its_reload),
 		cmocka_unit_test(test_every_site_is_watched),
+		cmocka_unit_test(test_a_leap_changes_only_the_dates),
 		cmocka_unit_test(test_a_peer_that_sends_no_results),
 		cmocka_unit_test(test_a_played_day_has_no_alarm),
 	};
