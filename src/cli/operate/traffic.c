@@ -81,7 +81,11 @@ size_t traffic_count_stopped(const json_t *traffic)
 	const json_t *sites = json_object_get(traffic, "sites");
 	size_t n = 0;
 
-	for (size_t i = 0; i < json_array_size(sites); i++)
-		n += json_is_true(json_object_get(json_array_get(sites, i), "mostly_stopped"));
+	for (size_t i = 0; i < json_array_size(sites); i++) {
+		const json_t *site = json_array_get(sites, i);
+
+		n += json_is_true(json_object_get(site, "mostly_stopped")) ||
+		     json_array_size(json_object_get(site, "stops"));
+	}
 	return n;
 }

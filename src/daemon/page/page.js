@@ -113,11 +113,14 @@ function drawScope({ nodes }) {
   }
 }
 
+// A daemon that is younger than a minute must not show more calls a minute than it has had.
+const minutesBetween = (before, now) => Math.max(1, (now.time - before.time) / MINUTE_MS);
+
 function drawFigures(status, before, now) {
-  const minutes = (now.time - before.time) / MINUTE_MS;
+  const minutes = minutesBetween(before, now);
   const recent = changed(before, now, 'biomatch_rpcs_total');
   const total = outcomes(now.all('biomatch_rpcs_total'));
-  const perMinute = (n) => brief(minutes ? n / minutes : undefined);
+  const perMinute = (n) => brief(n / minutes);
   const workers = now.one('biomatch_pool_threads', { pool: 'face' }), down = now.one('biomatch_face_workers_down');
   const figures = [
     ['Calls a minute', perMinute(recent.answered + recent.refused + recent.failed), `${count(total.answered)} answered in all`],
@@ -140,7 +143,7 @@ function stateOf(recent, connections) {
 }
 
 function drawEstate(before, now) {
-  const minutes = (now.time - before.time) / MINUTE_MS;
+  const minutes = minutesBetween(before, now);
   const keys = new Map(['biomatch_estate_connections', 'biomatch_estate_last_call_seconds'].flatMap((name) => now.all(name))
     .map(({ labels: { site, class: kind } }) => [`${site} ${kind}`, { site, class: kind }]));
   const rows = [...keys.values()].map((who) => {
@@ -158,7 +161,7 @@ function drawEstate(before, now) {
     rows.map(({ who, recent, total, connections, last, state }, i) => [
       [who.site, i && rows[i - 1].who.site === who.site ? 'again' : ''], who.class, element('span', `badge ${state[1]}`, state[0]),
       count(connections), last === undefined ? '–' : `${duration(Math.max(0, Math.floor(now.time / 1000 - last)) || 1)} ago`,
-      brief(minutes ? (recent.answered + recent.refused + recent.failed) / minutes : undefined), count(total.answered),
+      brief((recent.answered + recent.refused + recent.failed) / minutes), count(total.answered),
       [count(total.refused), recent.refused ? 'warn' : ''], [count(total.failed), recent.failed ? 'bad' : '']]),
     'No endpoint has connected since the start.'));
 }
