@@ -118,6 +118,7 @@ static json_t *traffic_stops_json(const struct traffic_stop *stop)
 static json_t *traffic_class_json(const struct traffic_class *class)
 {
 	const uint64_t passed = class->first_try + class->later_try;
+	const uint64_t travellers = passed + class->stopped;
 	json_t *reasons = json_array();
 
 	for (const struct traffic_result *r = class->reasons; r; r = r->next)
@@ -125,9 +126,8 @@ static json_t *traffic_class_json(const struct traffic_class *class)
 					json_pack("{s:o,s:I}", "reason", json_page_text(r->name),
 						  "travellers", (json_int_t)r->travellers));
 	return json_pack("{s:o,s:I,s:I,s:I,s:o}", "class", json_page_text(class->name),
-			 "travellers", (json_int_t)(passed + class->stopped), "passed",
-			 (json_int_t)passed, "first_try", (json_int_t) class->first_try, "reasons",
-			 reasons);
+			 "travellers", (json_int_t)travellers, "passed", (json_int_t)passed,
+			 "first_try", (json_int_t) class->first_try, "reasons", reasons);
 }
 
 static json_t *traffic_site_json(const struct traffic_site *site)

@@ -64,7 +64,8 @@ struct traffic_group *traffic_get_group(struct traffic_source *source, const cha
 	at = traffic_seek_group(source, group->site, group->class);
 	memmove(source->groups + at + 1, source->groups + at,
 		(source->n_groups++ - at) * sizeof(*source->groups));
-	return source->groups[at] = group;
+	source->groups[at] = group;
+	return group;
 }
 
 static struct traffic_cell *traffic_find_cell(const struct traffic_cells *cells, int64_t minute,
