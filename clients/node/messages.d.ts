@@ -1327,6 +1327,8 @@ export interface EnrolRequest {
    */
   can_resend?: boolean | null | undefined;
   canResend?: boolean | null | undefined;
+  /** From FinishSignIn, if a registrar has signed in with the provider. */
+  session?: string | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -1554,6 +1556,15 @@ export interface ListSubjectsRequest {
   /** From the previous response, for the next page. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+  /**
+   * Lists only the subjects whose id contains this text, in any letter case; up to 128 bytes. Characters that the
+   * gallery's rule ignores do not count. Ids are stored encrypted, so the service has to read them all. A page
+   * therefore ends after 100 times page_size ids or a second of work, and may be empty although another follows.
+   */
+  id_contains?: string | null | undefined;
+  idContains?: string | null | undefined;
+  /** From FinishSignIn, if the officer has signed in with the provider. */
+  session?: string | null | undefined;
 }
 
 /** Asks which subjects need attention. */
@@ -3908,6 +3919,8 @@ export interface ListSubjectsResponse {
   subjects: ListedSubject[];
   /** Empty after the last page. */
   next_page_token: string;
+  /** Subjects that were read for this page, but whose ids lack `id_contains`. */
+  skipped: number;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5135,6 +5148,10 @@ export interface PurposeRights {
   own_reviews: boolean;
   /** Whether it declares an office of one, whose officer needs no second officer and no senior. */
   office_of_one: boolean;
+  /** Whether its `pictures` come from a camera, so that a page must not send files. */
+  camera_only: boolean;
+  /** Whether Enrol may set `refuse_duplicates`. */
+  finds_duplicates: boolean;
 }
 
 /** What the endpoint may do. */

@@ -405,10 +405,9 @@ static int daemon_open_net(struct daemon *d, const char *listen, char message[DA
 	return error;
 }
 
-/* A person sends small calls, one at a time. */
+/* A person sends one call at a time. */
 #define OFFICERS_CONNECTIONS 1024
 #define OFFICERS_STREAMS     16
-#define OFFICERS_MESSAGE     ((size_t)64 << 10)
 
 static int daemon_open_officers(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 {
@@ -418,15 +417,13 @@ static int daemon_open_officers(struct daemon *d, char message[DAEMON_MESSAGE_LE
 
 	if (!d->conf->officers.listen)
 		return 0;
-	officers_init(&d->officers_page, d->conf->officers.purpose,
-		      d->conf->officers.registrar_purpose);
+	officers_init(&d->officers_page, d->conf);
 	d->officers_options = daemon_net_options_of(d->conf, d->conf->officers.listen);
 	d->officers_options.web = &d->officers_page.web;
 	d->officers_options.crls = d->crls;
 	d->officers_options.threads = 1;
 	d->officers_options.max_connections = OFFICERS_CONNECTIONS;
 	d->officers_options.max_streams = OFFICERS_STREAMS;
-	d->officers_options.max_message = OFFICERS_MESSAGE;
 	error = net_server_open(&d->officers_options, &handler, &d->officers, reason);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "officers.listen: %s",

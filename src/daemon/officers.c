@@ -23,9 +23,17 @@ static const struct {
 	     {"/icon.svg", MEDIA_SVG, officers_icon},
 	     SCRIPTS(SERVE_SCRIPT)};
 #define EMBEDDED (sizeof(files) / sizeof(files[0]))
-_Static_assert(EMBEDDED + 2 == OFFICERS_FILES, "the header says how many");
+_Static_assert(EMBEDDED + 3 == OFFICERS_FILES, "the header says how many");
 
-void officers_init(struct officers *page, const char *casework, const char *registrar)
+/* Bytes of a request without a picture. */
+#define OFFICERS_MESSAGE ((size_t)64 << 10)
+
+static struct net_file officers_setting(const char *path, const char *value)
+{
+	return (struct net_file){path, MEDIA_TEXT, bytes_of_text(value ? value : "")};
+}
+
+void officers_init(struct officers *page, const struct conf *conf)
 {
 	for (size_t i = 0; i < EMBEDDED; i++)
 		page->files[i] = (struct net_file){
@@ -33,13 +41,14 @@ void officers_init(struct officers *page, const char *casework, const char *regi
 			.type = files[i].type,
 			.content = bytes_of_text(files[i].text),
 		};
-	page->files[EMBEDDED] = (struct net_file){"/purpose", MEDIA_TEXT, bytes_of_text(casework)};
+	page->files[EMBEDDED] = officers_setting("/purpose", conf->officers.purpose);
 	page->files[EMBEDDED + 1] =
-		(struct net_file){"/registrar-purpose", MEDIA_TEXT, bytes_of_text(registrar)};
+		officers_setting("/registrar-purpose", conf->officers.registrar_purpose);
+	page->files[EMBEDDED + 2] = officers_setting("/register-url", conf->officers.register_url);
 	page->web = (struct net_web){page->files, OFFICERS_FILES};
 }
 
-bool officers_may_call(const char *path)
+bool officers_may_call(const char *path, size_t *max_message)
 {
 	/* A path that ends with a slash stands for all RPCs of its service. */
 	static const char *const needed[] = {
@@ -47,6 +56,8 @@ bool officers_may_call(const char *path)
 		"/biomatch.v1.OfficerService/",
 		"/biomatch.v1.EnrolmentService/GetSubject",
 		"/biomatch.v1.EnrolmentService/GetImage",
+		"/biomatch.v1.EnrolmentService/ListSubjects",
+		"/biomatch.v1.EnrolmentService/FindErasures",
 		"/biomatch.v1.EnrolmentService/MergeSubjects",
 		"/biomatch.v1.EnrolmentService/MoveEncounter",
 		"/biomatch.v1.EnrolmentService/DeleteEncounter",
@@ -58,6 +69,11 @@ bool officers_may_call(const char *path)
 		"/biomatch.v1.AdminService/ReleaseLegalHold",
 	};
 
+	if (!strcmp(path, "/biomatch.v1.EnrolmentService/Enrol") ||
+	    !strcmp(path, "/biomatch.v1.EnrolmentService/UpdateEncounter"))
+		return true;
+	if (*max_message > OFFICERS_MESSAGE)
+		*max_message = OFFICERS_MESSAGE;
 	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++) {
 		const size_t len = strlen(needed[i]);
 

@@ -113,8 +113,9 @@ static int transport_open_call(void *ctx, struct net_call *net, const char *path
 static int transport_open_officers_call(void *ctx, struct net_call *net, const char *path,
 					size_t *max_message, void **state)
 {
-	return officers_may_call(path) ? transport_open_call(ctx, net, path, max_message, state)
-				       : BM_EUNIMPL;
+	return officers_may_call(path, max_message)
+		       ? transport_open_call(ctx, net, path, max_message, state)
+		       : BM_EUNIMPL;
 }
 
 static void transport_take_message(void *ctx, void *state, uint8_t *data, size_t len)

@@ -586,7 +586,7 @@ class PortTest(OfficersTest):
         self.refuses(403, HEADERS[0], HEADERS[2])
         for kind in ("application/grpc", "text/plain", "application/x-www-form-urlencoded"):
             self.refuses(415, *HEADERS[:2], "content-type: " + kind)
-        for other in (ADMIN + "ListGalleries", ADMIN + "DeleteGallery", ENROLMENT + "ListSubjects"):
+        for other in (ADMIN + "ListGalleries", ADMIN + "DeleteGallery", ENROLMENT + "ReadTemplate"):
             self.assertIn("grpc-status:12", self.call(other, *HEADERS, body=NO_BODY))
         self.assertRegex(self.call(SERVICE + "GetCase", *HEADERS), r"grpc-status:3\s+grpc-message:")
         # A request beyond what a person sends.

@@ -362,6 +362,7 @@ class Calls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -545,6 +546,8 @@ class Calls:
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> _enrolment_service.ListSubjectsResponse:
         """Lists the subjects of a gallery, if the purpose allows `list`."""
 
@@ -1561,6 +1564,7 @@ class AsyncCalls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -1744,6 +1748,8 @@ class AsyncCalls:
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> _enrolment_service.ListSubjectsResponse:
         """Lists the subjects of a gallery, if the purpose allows `list`."""
 

@@ -1,5 +1,6 @@
 #include "conf.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <openssl/objects.h>
 #include <stddef.h>
@@ -203,6 +204,55 @@ static int conf_check_oidc(const struct conf_table *l)
 	return 0;
 }
 
+#define CONF_SUBJECT "{subject}"
+
+/* Returns what is wrong with the address of the office's register, or NULL. */
+static const char *conf_find_link_fault(const char *url)
+{
+	const char *host = !strncasecmp(url, "https://", 8)  ? url + 8
+			   : !strncasecmp(url, "http://", 7) ? url + 7
+							     : NULL;
+	const char *port;
+	size_t len;
+
+	if (!host)
+		return "does not begin with https:// or http://";
+	len = strcspn(host, "/?#");
+	if (memchr(host, '{', len))
+		return "has a placeholder in its host, so an id could lead to another server";
+	if (memchr(host, '@', len))
+		return "has a login, which every desk could read";
+	if (!len || *host == ':')
+		return "has no host";
+	port = memrchr(host, ':', len);
+	if (port && host[len - 1] != ']' && conf_check_address(host, len))
+		return "has a port that is no number from 1 to 65535";
+	if (!strstr(host, CONF_SUBJECT))
+		return "has no place for the id";
+	for (const char *c = host; *c; c++) {
+		if (!strncmp(c, CONF_SUBJECT, strlen(CONF_SUBJECT)))
+			c += strlen(CONF_SUBJECT) - 1;
+		else if ((uint8_t)*c <= ' ' || strchr("{}\\", *c))
+			return "has a space, a backslash or an unknown placeholder";
+		/* Otherwise the id's first characters would complete the escape. */
+		else if (*c == '%' && !(isxdigit((uint8_t)c[1]) && isxdigit((uint8_t)c[2])))
+			return "has a % without two hexadecimal digits";
+	}
+	return NULL;
+}
+
+static int conf_check_link(const struct conf_table *l)
+{
+	const char *url = ((const struct conf *)l->values)->officers.register_url;
+	const char *fault = url ? conf_find_link_fault(url) : NULL;
+
+	return fault ? conf_refuse(l, "officers", "register_url",
+				   "officers.register_url %s; write it like "
+				   "https://register.example/people/" CONF_SUBJECT,
+				   fault)
+		     : 0;
+}
+
 static int conf_check(const struct conf_table *l)
 {
 	struct conf *c = l->values;
@@ -229,6 +279,8 @@ static int conf_check(const struct conf_table *l)
 		error = conf_check_fields(l, "id_field", c->officers.id_field);
 	if (!error)
 		error = conf_check_oidc(l);
+	if (!error)
+		error = conf_check_link(l);
 	return error ? error : conf_check_log(l);
 }
 

@@ -32,6 +32,7 @@ const struct conf_option conf_rows[] = {
 	{"officers", "listen", CONF_LISTEN_MAYBE, offsetof(struct conf, officers.listen), NULL, NULL, NULL, NULL},
 	{"officers", "purpose", CONF_TEXT, offsetof(struct conf, officers.purpose), "casework", NULL, NULL, NULL},
 	{"officers", "registrar_purpose", CONF_TEXT, offsetof(struct conf, officers.registrar_purpose), "registrar", NULL, NULL, NULL},
+	{"officers", "register_url", CONF_TEXT_MAYBE, offsetof(struct conf, officers.register_url), NULL, NULL, NULL, NULL},
 	{"officers", "name_field", CONF_TEXT, offsetof(struct conf, officers.name_field), "CN", NULL, NULL, NULL},
 	{"officers", "rank_field", CONF_TEXT, offsetof(struct conf, officers.rank_field), "title", NULL, NULL, NULL},
 	{"officers", "id_field", CONF_TEXT, offsetof(struct conf, officers.id_field), "UPN", NULL, NULL, NULL},

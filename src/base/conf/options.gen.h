@@ -44,6 +44,7 @@
 		char *listen; /* NULL if not set */ \
 		char *purpose; \
 		char *registrar_purpose; \
+		char *register_url; /* NULL if not set */ \
 		char *name_field; \
 		char *rank_field; \
 		char *id_field; \

@@ -227,7 +227,13 @@ officers:
       default: registrar
       text: >-
         The purpose under which the page shows and corrects a person's records. Endpoints to which it does not give the
-        operation `read` do not get that view.
+        operation `read` do not get that view. With `enrol` the page adds people, and with `list` it lists them.
+    register_url:
+      kind: text_maybe
+      text: >-
+        The http or https address of a person in your own register, with `{subject}` in place of the id, as in
+        `https://register.example/people/{subject}`. The page links each id to it. Only the officer's browser opens
+        that address.
     name_field:
       kind: text
       default: CN

@@ -83,6 +83,8 @@ static int rights_add_purpose(struct service_call *call, char *name,
 	rights->senior_rank = purpose->senior_rank;
 	rights->own_reviews = purpose->own_reviews;
 	rights->office_of_one = purpose->office_of_one;
+	rights->camera_only = purpose->pictures != POLICY_PICTURES_FILES;
+	rights->finds_duplicates = purpose->max_candidates != 0;
 	out->rights[out->n_rights++] = rights;
 	for (unsigned i = 0; !error && i < RIGHTS_OPERATIONS; i++) {
 		if (purpose->operations >> i & 1)

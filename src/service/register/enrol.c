@@ -332,6 +332,7 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 const struct rpc enrol_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/Enrol",
 	.operation = POLICY_ENROL,
+	.officer = OFFICER_NOTED,
 	.request = &biomatch__v1__enrol_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct enrol),

@@ -94,6 +94,13 @@ struct gallery_listed {
 int gallery_list_subjects(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			  const char *after, struct arena *arena, struct gallery_listed *out,
 			  size_t max, size_t *n) BM_MUST_CHECK;
+/*
+ * Shows only the ids of the same subjects, in the same order, which is much faster. It ends when
+ * visit returns anything but 0, and returns that.
+ */
+int gallery_each_id(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+		    const char *after, int (*visit)(void *ctx, const char *id),
+		    void *ctx) BM_MUST_CHECK;
 
 /*
  * The template of an encounter as the model gave it, also of one that is inactive or expired. This

@@ -38,6 +38,7 @@ static const struct asset assets[] = {{"/", MEDIA_HTML, assets_try_html},
 				      {TRY_DESK "/calls.js", MEDIA_SCRIPT, assets_calls_js},
 				      {TRY_DESK "/reasons.gen.js", MEDIA_SCRIPT, assets_reasons_js},
 				      {TRY_DESK "/registrar-purpose", MEDIA_TEXT, "registrar"},
+				      {TRY_DESK "/register-url", MEDIA_TEXT, ""},
 				      OWN_SCRIPTS(SERVE_OWN) OFFICERS_MODULES(SERVE_DESK)};
 
 const struct asset *assets_find(const char *path)

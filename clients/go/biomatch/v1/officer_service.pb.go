@@ -442,9 +442,13 @@ type PurposeRights struct {
 	// Whether it lets officers change a finding that they gave alone.
 	OwnReviews bool `protobuf:"varint,8,opt,name=own_reviews,json=ownReviews,proto3" json:"own_reviews,omitempty"`
 	// Whether it declares an office of one, whose officer needs no second officer and no senior.
-	OfficeOfOne   bool `protobuf:"varint,9,opt,name=office_of_one,json=officeOfOne,proto3" json:"office_of_one,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OfficeOfOne bool `protobuf:"varint,9,opt,name=office_of_one,json=officeOfOne,proto3" json:"office_of_one,omitempty"`
+	// Whether its `pictures` come from a camera, so that a page must not send files.
+	CameraOnly bool `protobuf:"varint,12,opt,name=camera_only,json=cameraOnly,proto3" json:"camera_only,omitempty"`
+	// Whether Enrol may set `refuse_duplicates`.
+	FindsDuplicates bool `protobuf:"varint,13,opt,name=finds_duplicates,json=findsDuplicates,proto3" json:"finds_duplicates,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PurposeRights) Reset() {
@@ -515,6 +519,20 @@ func (x *PurposeRights) GetOwnReviews() bool {
 func (x *PurposeRights) GetOfficeOfOne() bool {
 	if x != nil {
 		return x.OfficeOfOne
+	}
+	return false
+}
+
+func (x *PurposeRights) GetCameraOnly() bool {
+	if x != nil {
+		return x.CameraOnly
+	}
+	return false
+}
+
+func (x *PurposeRights) GetFindsDuplicates() bool {
+	if x != nil {
+		return x.FindsDuplicates
 	}
 	return false
 }
@@ -1626,7 +1644,7 @@ const file_biomatch_v1_officer_service_proto_rawDesc = "" +
 	"\x0eaccepts_stated\x18\x03 \x01(\bR\racceptsStated\x12!\n" +
 	"\fhas_provider\x18\x04 \x01(\bR\vhasProvider\"/\n" +
 	"\x11ListRightsRequest\x12\x1a\n" +
-	"\bpurposes\x18\x01 \x03(\tR\bpurposes\"\xcd\x01\n" +
+	"\bpurposes\x18\x01 \x03(\tR\bpurposes\"\x99\x02\n" +
 	"\rPurposeRights\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1e\n" +
 	"\n" +
@@ -1637,7 +1655,10 @@ const file_biomatch_v1_officer_service_proto_rawDesc = "" +
 	"seniorRank\x12\x1f\n" +
 	"\vown_reviews\x18\b \x01(\bR\n" +
 	"ownReviews\x12\"\n" +
-	"\roffice_of_one\x18\t \x01(\bR\vofficeOfOne\"\\\n" +
+	"\roffice_of_one\x18\t \x01(\bR\vofficeOfOne\x12\x1f\n" +
+	"\vcamera_only\x18\f \x01(\bR\n" +
+	"cameraOnly\x12)\n" +
+	"\x10finds_duplicates\x18\r \x01(\bR\x0ffindsDuplicates\"\\\n" +
 	"\x12ListRightsResponse\x122\n" +
 	"\x06rights\x18\x01 \x03(\v2\x1a.biomatch.v1.PurposeRightsR\x06rights\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\"7\n" +

@@ -15,7 +15,7 @@ from biomatch.v1 import common_pb2 as biomatch_dot_v1_dot_common__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!biomatch/v1/officer_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"l\n\x07Officer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04rank\x18\x02 \x01(\r\x12\x18\n\x10\x61uthenticated_by\x18\x03 \x01(\t\x12\n\n\x02id\x18\x04 \x01(\t\x12\r\n\x05title\x18\x05 \x01(\t\x12\x10\n\x08staff_id\x18\x06 \x01(\t\"5\n\x11GetOfficerRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"z\n\x12GetOfficerResponse\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07refusal\x18\x02 \x01(\t\x12\x16\n\x0e\x61\x63\x63\x65pts_stated\x18\x03 \x01(\x08\x12\x14\n\x0chas_provider\x18\x04 \x01(\x08\"%\n\x11ListRightsRequest\x12\x10\n\x08purposes\x18\x01 \x03(\t\"\x88\x01\n\rPurposeRights\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\noperations\x18\x02 \x03(\t\x12\x11\n\tgalleries\x18\x03 \x03(\t\x12\x13\n\x0bsenior_rank\x18\x04 \x01(\r\x12\x13\n\x0bown_reviews\x18\x08 \x01(\x08\x12\x15\n\roffice_of_one\x18\t \x01(\x08\"N\n\x12ListRightsResponse\x12*\n\x06rights\x18\x01 \x03(\x0b\x32\x1a.biomatch.v1.PurposeRights\x12\x0c\n\x04site\x18\x02 \x01(\t\"*\n\x12\x42\x65ginSignInRequest\x12\x14\n\x0credirect_uri\x18\x01 \x01(\t\"Y\n\x13\x42\x65ginSignInResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0e\n\x06ticket\x18\x02 \x01(\t\x12\x11\n\tuser_code\x18\x03 \x01(\t\x12\x12\n\ninterval_s\x18\x04 \x01(\r\"B\n\x13\x46inishSignInRequest\x12\x0e\n\x06ticket\x18\x01 \x01(\t\x12\x0c\n\x04\x63ode\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\"\xa2\x01\n\x14\x46inishSignInResponse\x12\x0f\n\x07session\x18\x01 \x01(\t\x12%\n\x07officer\x18\x02 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12+\n\x07\x65nds_at\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"!\n\x0eSignOutRequest\x12\x0f\n\x07session\x18\x0e \x01(\t\"V\n\x0fSignOutResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0f\n\x07warning\x18\x02 \x01(\t\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\\\n\x10\x45ndSignInRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x12\n\nsigned_out\x18\x03 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\":\n\x11\x45ndSignInResponse\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\x97\x01\n\x12ListHistoryRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07gallery\x18\x02 \x01(\t\x12\x12\n\nsubject_id\x18\x03 \x01(\t\x12\x11\n\tpage_size\x18\x04 \x01(\r\x12\x12\n\npage_token\x18\x05 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\x12\x13\n\x0b\x61wait_nodes\x18\n \x01(\x08\"\xfc\x02\n\x0cHistoryEvent\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12(\n\x04time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12&\n\x04kind\x18\x03 \x01(\x0e\x32\x18.biomatch.v1.HistoryKind\x12\x0e\n\x06method\x18\x04 \x01(\t\x12\x0f\n\x07outcome\x18\x05 \x01(\t\x12\x0e\n\x06reason\x18\x06 \x01(\t\x12\x13\n\x0breason_text\x18\x07 \x01(\t\x12#\n\x04hint\x18\x08 \x01(\x0e\x32\x15.biomatch.v1.HintKind\x12\x0f\n\x07gallery\x18\t \x01(\t\x12\x0f\n\x07purpose\x18\n \x01(\t\x12\x10\n\x08\x65ndpoint\x18\x0b \x01(\t\x12\x0f\n\x07officer\x18\x0c \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\r \x01(\t\x12\x17\n\x0funder_former_id\x18\x0e \x01(\x08\x12\r\n\x05score\x18\x0f \x01(\x02\x12\x11\n\tthreshold\x18\x10 \x01(\x02\x12\x0c\n\x04node\x18\x11 \x01(\t\"\x83\x02\n\x13ListHistoryResponse\x12)\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x19.biomatch.v1.HistoryEvent\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12%\n\x04gaps\x18\x03 \x03(\x0e\x32\x17.biomatch.v1.HistoryGap\x12\x31\n\rlog_begins_at\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\'\n\x08\x63overage\x18\x05 \x01(\x0b\x32\x15.biomatch.v1.Coverage\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"|\n\x0cSignInTicket\x12\x0f\n\x07\x62\x65gan_s\x18\x01 \x01(\x03\x12\x14\n\x0credirect_uri\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\x12\r\n\x05nonce\x18\x04 \x01(\t\x12\x0e\n\x06secret\x18\x05 \x01(\t\x12\x17\n\x0f\x64\x65vice_verifier\x18\x06 \x01(\t\"o\n\x0eOfficerSession\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07\x65nds_ms\x18\x02 \x01(\x03\x12\x0f\n\x07\x65ndings\x18\x03 \x01(\x04\x12\x14\n\x0csign_out_url\x18\x04 \x01(\t*\xee\x01\n\x0bHistoryKind\x12\x1c\n\x18HISTORY_KIND_UNSPECIFIED\x10\x00\x12\x19\n\x15HISTORY_KIND_DECISION\x10\x01\x12\x18\n\x14HISTORY_KIND_FAILURE\x10\x02\x12\x18\n\x14HISTORY_KIND_VERDICT\x10\x03\x12\x1a\n\x16HISTORY_KIND_ENROLMENT\x10\x04\x12 \n\x1cHISTORY_KIND_REFERRAL_LIFTED\x10\x05\x12\x1c\n\x18HISTORY_KIND_CASE_CLOSED\x10\x06\x12\x16\n\x12HISTORY_KIND_MERGE\x10\x07*\xc7\x01\n\nHistoryGap\x12\x1b\n\x17HISTORY_GAP_UNSPECIFIED\x10\x00\x12\x1b\n\x17HISTORY_GAP_OTHER_NODES\x10\x01\x12\x18\n\x14HISTORY_GAP_ARCHIVED\x10\x02\x12\x16\n\x12HISTORY_GAP_ERASED\x10\x03\x12\x18\n\x14HISTORY_GAP_RESTORED\x10\x04\x12\x17\n\x13HISTORY_GAP_DAMAGED\x10\x05\x12\x1a\n\x16HISTORY_GAP_FORMER_IDS\x10\x06\x32\xb9\x04\n\x0eOfficerService\x12M\n\nGetOfficer\x12\x1e.biomatch.v1.GetOfficerRequest\x1a\x1f.biomatch.v1.GetOfficerResponse\x12M\n\nListRights\x12\x1e.biomatch.v1.ListRightsRequest\x1a\x1f.biomatch.v1.ListRightsResponse\x12P\n\x0b\x42\x65ginSignIn\x12\x1f.biomatch.v1.BeginSignInRequest\x1a .biomatch.v1.BeginSignInResponse\x12S\n\x0c\x46inishSignIn\x12 .biomatch.v1.FinishSignInRequest\x1a!.biomatch.v1.FinishSignInResponse\x12\x44\n\x07SignOut\x12\x1b.biomatch.v1.SignOutRequest\x1a\x1c.biomatch.v1.SignOutResponse\x12J\n\tEndSignIn\x12\x1d.biomatch.v1.EndSignInRequest\x1a\x1e.biomatch.v1.EndSignInResponse\x12P\n\x0bListHistory\x12\x1f.biomatch.v1.ListHistoryRequest\x1a .biomatch.v1.ListHistoryResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!biomatch/v1/officer_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"l\n\x07Officer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04rank\x18\x02 \x01(\r\x12\x18\n\x10\x61uthenticated_by\x18\x03 \x01(\t\x12\n\n\x02id\x18\x04 \x01(\t\x12\r\n\x05title\x18\x05 \x01(\t\x12\x10\n\x08staff_id\x18\x06 \x01(\t\"5\n\x11GetOfficerRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"z\n\x12GetOfficerResponse\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07refusal\x18\x02 \x01(\t\x12\x16\n\x0e\x61\x63\x63\x65pts_stated\x18\x03 \x01(\x08\x12\x14\n\x0chas_provider\x18\x04 \x01(\x08\"%\n\x11ListRightsRequest\x12\x10\n\x08purposes\x18\x01 \x03(\t\"\xb7\x01\n\rPurposeRights\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\noperations\x18\x02 \x03(\t\x12\x11\n\tgalleries\x18\x03 \x03(\t\x12\x13\n\x0bsenior_rank\x18\x04 \x01(\r\x12\x13\n\x0bown_reviews\x18\x08 \x01(\x08\x12\x15\n\roffice_of_one\x18\t \x01(\x08\x12\x13\n\x0b\x63\x61mera_only\x18\x0c \x01(\x08\x12\x18\n\x10\x66inds_duplicates\x18\r \x01(\x08\"N\n\x12ListRightsResponse\x12*\n\x06rights\x18\x01 \x03(\x0b\x32\x1a.biomatch.v1.PurposeRights\x12\x0c\n\x04site\x18\x02 \x01(\t\"*\n\x12\x42\x65ginSignInRequest\x12\x14\n\x0credirect_uri\x18\x01 \x01(\t\"Y\n\x13\x42\x65ginSignInResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0e\n\x06ticket\x18\x02 \x01(\t\x12\x11\n\tuser_code\x18\x03 \x01(\t\x12\x12\n\ninterval_s\x18\x04 \x01(\r\"B\n\x13\x46inishSignInRequest\x12\x0e\n\x06ticket\x18\x01 \x01(\t\x12\x0c\n\x04\x63ode\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\"\xa2\x01\n\x14\x46inishSignInResponse\x12\x0f\n\x07session\x18\x01 \x01(\t\x12%\n\x07officer\x18\x02 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12+\n\x07\x65nds_at\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"!\n\x0eSignOutRequest\x12\x0f\n\x07session\x18\x0e \x01(\t\"V\n\x0fSignOutResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0f\n\x07warning\x18\x02 \x01(\t\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\\\n\x10\x45ndSignInRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x12\n\nsigned_out\x18\x03 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\":\n\x11\x45ndSignInResponse\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\x97\x01\n\x12ListHistoryRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07gallery\x18\x02 \x01(\t\x12\x12\n\nsubject_id\x18\x03 \x01(\t\x12\x11\n\tpage_size\x18\x04 \x01(\r\x12\x12\n\npage_token\x18\x05 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\x12\x13\n\x0b\x61wait_nodes\x18\n \x01(\x08\"\xfc\x02\n\x0cHistoryEvent\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12(\n\x04time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12&\n\x04kind\x18\x03 \x01(\x0e\x32\x18.biomatch.v1.HistoryKind\x12\x0e\n\x06method\x18\x04 \x01(\t\x12\x0f\n\x07outcome\x18\x05 \x01(\t\x12\x0e\n\x06reason\x18\x06 \x01(\t\x12\x13\n\x0breason_text\x18\x07 \x01(\t\x12#\n\x04hint\x18\x08 \x01(\x0e\x32\x15.biomatch.v1.HintKind\x12\x0f\n\x07gallery\x18\t \x01(\t\x12\x0f\n\x07purpose\x18\n \x01(\t\x12\x10\n\x08\x65ndpoint\x18\x0b \x01(\t\x12\x0f\n\x07officer\x18\x0c \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\r \x01(\t\x12\x17\n\x0funder_former_id\x18\x0e \x01(\x08\x12\r\n\x05score\x18\x0f \x01(\x02\x12\x11\n\tthreshold\x18\x10 \x01(\x02\x12\x0c\n\x04node\x18\x11 \x01(\t\"\x83\x02\n\x13ListHistoryResponse\x12)\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x19.biomatch.v1.HistoryEvent\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12%\n\x04gaps\x18\x03 \x03(\x0e\x32\x17.biomatch.v1.HistoryGap\x12\x31\n\rlog_begins_at\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\'\n\x08\x63overage\x18\x05 \x01(\x0b\x32\x15.biomatch.v1.Coverage\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"|\n\x0cSignInTicket\x12\x0f\n\x07\x62\x65gan_s\x18\x01 \x01(\x03\x12\x14\n\x0credirect_uri\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\x12\r\n\x05nonce\x18\x04 \x01(\t\x12\x0e\n\x06secret\x18\x05 \x01(\t\x12\x17\n\x0f\x64\x65vice_verifier\x18\x06 \x01(\t\"o\n\x0eOfficerSession\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07\x65nds_ms\x18\x02 \x01(\x03\x12\x0f\n\x07\x65ndings\x18\x03 \x01(\x04\x12\x14\n\x0csign_out_url\x18\x04 \x01(\t*\xee\x01\n\x0bHistoryKind\x12\x1c\n\x18HISTORY_KIND_UNSPECIFIED\x10\x00\x12\x19\n\x15HISTORY_KIND_DECISION\x10\x01\x12\x18\n\x14HISTORY_KIND_FAILURE\x10\x02\x12\x18\n\x14HISTORY_KIND_VERDICT\x10\x03\x12\x1a\n\x16HISTORY_KIND_ENROLMENT\x10\x04\x12 \n\x1cHISTORY_KIND_REFERRAL_LIFTED\x10\x05\x12\x1c\n\x18HISTORY_KIND_CASE_CLOSED\x10\x06\x12\x16\n\x12HISTORY_KIND_MERGE\x10\x07*\xc7\x01\n\nHistoryGap\x12\x1b\n\x17HISTORY_GAP_UNSPECIFIED\x10\x00\x12\x1b\n\x17HISTORY_GAP_OTHER_NODES\x10\x01\x12\x18\n\x14HISTORY_GAP_ARCHIVED\x10\x02\x12\x16\n\x12HISTORY_GAP_ERASED\x10\x03\x12\x18\n\x14HISTORY_GAP_RESTORED\x10\x04\x12\x17\n\x13HISTORY_GAP_DAMAGED\x10\x05\x12\x1a\n\x16HISTORY_GAP_FORMER_IDS\x10\x06\x32\xb9\x04\n\x0eOfficerService\x12M\n\nGetOfficer\x12\x1e.biomatch.v1.GetOfficerRequest\x1a\x1f.biomatch.v1.GetOfficerResponse\x12M\n\nListRights\x12\x1e.biomatch.v1.ListRightsRequest\x1a\x1f.biomatch.v1.ListRightsResponse\x12P\n\x0b\x42\x65ginSignIn\x12\x1f.biomatch.v1.BeginSignInRequest\x1a .biomatch.v1.BeginSignInResponse\x12S\n\x0c\x46inishSignIn\x12 .biomatch.v1.FinishSignInRequest\x1a!.biomatch.v1.FinishSignInResponse\x12\x44\n\x07SignOut\x12\x1b.biomatch.v1.SignOutRequest\x1a\x1c.biomatch.v1.SignOutResponse\x12J\n\tEndSignIn\x12\x1d.biomatch.v1.EndSignInRequest\x1a\x1e.biomatch.v1.EndSignInResponse\x12P\n\x0bListHistory\x12\x1f.biomatch.v1.ListHistoryRequest\x1a .biomatch.v1.ListHistoryResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.officer_service_pb2', globals())
@@ -23,10 +23,10 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z4git.example.org/biomatchd.git/clients/go/biomatch/v1'
-  _HISTORYKIND._serialized_start=2340
-  _HISTORYKIND._serialized_end=2578
-  _HISTORYGAP._serialized_start=2581
-  _HISTORYGAP._serialized_end=2780
+  _HISTORYKIND._serialized_start=2387
+  _HISTORYKIND._serialized_end=2625
+  _HISTORYGAP._serialized_start=2628
+  _HISTORYGAP._serialized_end=2827
   _OFFICER._serialized_start=109
   _OFFICER._serialized_end=217
   _GETOFFICERREQUEST._serialized_start=219
@@ -36,35 +36,35 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _LISTRIGHTSREQUEST._serialized_start=398
   _LISTRIGHTSREQUEST._serialized_end=435
   _PURPOSERIGHTS._serialized_start=438
-  _PURPOSERIGHTS._serialized_end=574
-  _LISTRIGHTSRESPONSE._serialized_start=576
-  _LISTRIGHTSRESPONSE._serialized_end=654
-  _BEGINSIGNINREQUEST._serialized_start=656
-  _BEGINSIGNINREQUEST._serialized_end=698
-  _BEGINSIGNINRESPONSE._serialized_start=700
-  _BEGINSIGNINRESPONSE._serialized_end=789
-  _FINISHSIGNINREQUEST._serialized_start=791
-  _FINISHSIGNINREQUEST._serialized_end=857
-  _FINISHSIGNINRESPONSE._serialized_start=860
-  _FINISHSIGNINRESPONSE._serialized_end=1022
-  _SIGNOUTREQUEST._serialized_start=1024
-  _SIGNOUTREQUEST._serialized_end=1057
-  _SIGNOUTRESPONSE._serialized_start=1059
-  _SIGNOUTRESPONSE._serialized_end=1145
-  _ENDSIGNINREQUEST._serialized_start=1147
-  _ENDSIGNINREQUEST._serialized_end=1239
-  _ENDSIGNINRESPONSE._serialized_start=1241
-  _ENDSIGNINRESPONSE._serialized_end=1299
-  _LISTHISTORYREQUEST._serialized_start=1302
-  _LISTHISTORYREQUEST._serialized_end=1453
-  _HISTORYEVENT._serialized_start=1456
-  _HISTORYEVENT._serialized_end=1836
-  _LISTHISTORYRESPONSE._serialized_start=1839
-  _LISTHISTORYRESPONSE._serialized_end=2098
-  _SIGNINTICKET._serialized_start=2100
-  _SIGNINTICKET._serialized_end=2224
-  _OFFICERSESSION._serialized_start=2226
-  _OFFICERSESSION._serialized_end=2337
-  _OFFICERSERVICE._serialized_start=2783
-  _OFFICERSERVICE._serialized_end=3352
+  _PURPOSERIGHTS._serialized_end=621
+  _LISTRIGHTSRESPONSE._serialized_start=623
+  _LISTRIGHTSRESPONSE._serialized_end=701
+  _BEGINSIGNINREQUEST._serialized_start=703
+  _BEGINSIGNINREQUEST._serialized_end=745
+  _BEGINSIGNINRESPONSE._serialized_start=747
+  _BEGINSIGNINRESPONSE._serialized_end=836
+  _FINISHSIGNINREQUEST._serialized_start=838
+  _FINISHSIGNINREQUEST._serialized_end=904
+  _FINISHSIGNINRESPONSE._serialized_start=907
+  _FINISHSIGNINRESPONSE._serialized_end=1069
+  _SIGNOUTREQUEST._serialized_start=1071
+  _SIGNOUTREQUEST._serialized_end=1104
+  _SIGNOUTRESPONSE._serialized_start=1106
+  _SIGNOUTRESPONSE._serialized_end=1192
+  _ENDSIGNINREQUEST._serialized_start=1194
+  _ENDSIGNINREQUEST._serialized_end=1286
+  _ENDSIGNINRESPONSE._serialized_start=1288
+  _ENDSIGNINRESPONSE._serialized_end=1346
+  _LISTHISTORYREQUEST._serialized_start=1349
+  _LISTHISTORYREQUEST._serialized_end=1500
+  _HISTORYEVENT._serialized_start=1503
+  _HISTORYEVENT._serialized_end=1883
+  _LISTHISTORYRESPONSE._serialized_start=1886
+  _LISTHISTORYRESPONSE._serialized_end=2145
+  _SIGNINTICKET._serialized_start=2147
+  _SIGNINTICKET._serialized_end=2271
+  _OFFICERSESSION._serialized_start=2273
+  _OFFICERSESSION._serialized_end=2384
+  _OFFICERSERVICE._serialized_start=2830
+  _OFFICERSERVICE._serialized_end=3399
 # @@protoc_insertion_point(module_scope)

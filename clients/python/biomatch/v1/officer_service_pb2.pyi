@@ -157,6 +157,8 @@ class PurposeRights(_protobuf.Message):
     SENIOR_RANK_FIELD_NUMBER: _t.ClassVar[int]
     OWN_REVIEWS_FIELD_NUMBER: _t.ClassVar[int]
     OFFICE_OF_ONE_FIELD_NUMBER: _t.ClassVar[int]
+    CAMERA_ONLY_FIELD_NUMBER: _t.ClassVar[int]
+    FINDS_DUPLICATES_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose."""
     @property
@@ -171,6 +173,10 @@ class PurposeRights(_protobuf.Message):
     """Whether it lets officers change a finding that they gave alone."""
     office_of_one: bool
     """Whether it declares an office of one, whose officer needs no second officer and no senior."""
+    camera_only: bool
+    """Whether its `pictures` come from a camera, so that a page must not send files."""
+    finds_duplicates: bool
+    """Whether Enrol may set `refuse_duplicates`."""
     def __init__(
         self,
         *,
@@ -180,9 +186,11 @@ class PurposeRights(_protobuf.Message):
         senior_rank: int | None = ...,
         own_reviews: bool | None = ...,
         office_of_one: bool | None = ...,
+        camera_only: bool | None = ...,
+        finds_duplicates: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "operations", "galleries", "senior_rank", "own_reviews", "office_of_one"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "operations", "galleries", "senior_rank", "own_reviews", "office_of_one", "camera_only", "finds_duplicates"]) -> None: ...
 
 class ListRightsResponse(_protobuf.Message):
     """What the endpoint may do."""

@@ -1348,6 +1348,7 @@ EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "document": "_enrolment_service.Document | DocumentDict | None",
     "age": "_matching_service.Age | AgeDict | None",
     "can_resend": "bool | None",
+    "session": "str | None",
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
 }, total=False)
 
@@ -1555,6 +1556,8 @@ ListSubjectsRequestDict = _t.TypedDict("ListSubjectsRequestDict", {
     "gallery": "str | None",
     "page_size": "int | None",
     "page_token": "str | None",
+    "id_contains": "str | None",
+    "session": "str | None",
 }, total=False)
 
 ListedSubjectDict = _t.TypedDict("ListedSubjectDict", {
@@ -1565,6 +1568,7 @@ ListedSubjectDict = _t.TypedDict("ListedSubjectDict", {
 ListSubjectsResponseDict = _t.TypedDict("ListSubjectsResponseDict", {
     "subjects": "_t.Iterable[_enrolment_service.ListedSubject | ListedSubjectDict] | None",
     "next_page_token": "str | None",
+    "skipped": "int | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -2748,6 +2752,8 @@ PurposeRightsDict = _t.TypedDict("PurposeRightsDict", {
     "senior_rank": "int | None",
     "own_reviews": "bool | None",
     "office_of_one": "bool | None",
+    "camera_only": "bool | None",
+    "finds_duplicates": "bool | None",
 }, total=False)
 
 ListRightsResponseDict = _t.TypedDict("ListRightsResponseDict", {

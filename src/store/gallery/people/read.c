@@ -58,27 +58,53 @@ static int read_listed(struct gallery_snapshot *snapshot, uint32_t gallery,
 	return 0;
 }
 
+/* A walk through the subjects that follow an id, whether that is enrolled or not. */
+struct read_walk {
+	struct db_each each;
+	uint8_t after[KEYS_PSEUDONYM_LEN];
+	bool is_resumed;
+	const uint8_t *pseudonym; /* of the subject at hand */
+};
+
+static int read_open_walk(struct gallery_snapshot *snapshot, uint32_t gallery, const char *after,
+			  struct read_walk *walk)
+{
+	struct record_key from;
+	int error;
+
+	*walk = (struct read_walk){.is_resumed = *after != '\0'};
+	error = *after ? subject_pseudonym(snapshot->store, gallery, after, walk->after) : 0;
+	if (error)
+		return error;
+	from = subject_key(gallery, walk->after);
+	db_each_open(&snapshot->txn, DB_SUBJECTS, key_bytes(&from), sizeof(gallery), &walk->each);
+	return 0;
+}
+
+static bool read_next_subject(struct read_walk *walk)
+{
+	while (db_each_next(&walk->each)) {
+		walk->pseudonym = walk->each.key.data + sizeof(uint32_t);
+		if (!walk->is_resumed ||
+		    memcmp(walk->pseudonym, walk->after, sizeof(walk->after)) != 0)
+			return true;
+	}
+	return false;
+}
+
 int gallery_list_subjects(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			  const char *after, struct arena *arena, struct gallery_listed *out,
 			  size_t max, size_t *n)
 {
-	uint8_t pseudonym[KEYS_PSEUDONYM_LEN] = {0};
-	struct record_key from;
 	struct subject subject;
-	struct db_each each;
-	int error = *after ? subject_pseudonym(snapshot->store, gallery->id, after, pseudonym) : 0;
+	struct read_walk walk;
+	int error = read_open_walk(snapshot, gallery->id, after, &walk);
 
 	*n = 0;
 	if (error)
 		return error;
-	from = subject_key(gallery->id, pseudonym);
-	db_each_open(&snapshot->txn, DB_SUBJECTS, key_bytes(&from), sizeof(gallery->id), &each);
-	while (!error && *n < max && db_each_next(&each)) {
-		const uint8_t *at = each.key.data + sizeof(gallery->id);
-
-		if (*after && !memcmp(at, pseudonym, sizeof(pseudonym)))
-			continue;
-		error = subject_read(&snapshot->txn, gallery->id, at, &subject);
+	while (!error && *n < max && read_next_subject(&walk)) {
+		error = subject_read(&snapshot->txn, gallery->id, walk.pseudonym, &subject);
 		/* A mark of somebody who has expired has no name. */
 		if (!error && subject.n) {
 			error = read_listed(snapshot, gallery->id, &subject, arena, &out[*n]);
@@ -87,7 +113,27 @@ int gallery_list_subjects(struct gallery_snapshot *snapshot, const struct galler
 		if (error == BM_ECORRUPT)
 			error = snapshot->txn.error;
 	}
-	db_each_close(&each);
+	db_each_close(&walk.each);
+	return error ? error : snapshot->txn.error;
+}
+
+int gallery_each_id(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+		    const char *after, int (*visit)(void *ctx, const char *id), void *ctx)
+{
+	char id[GALLERY_SUBJECT_MAX + 1];
+	struct read_walk walk;
+	int error = read_open_walk(snapshot, gallery->id, after, &walk);
+
+	if (error)
+		return error;
+	while (!error && read_next_subject(&walk)) {
+		error = subject_name(snapshot->store, &snapshot->txn, gallery->id, walk.pseudonym,
+				     id);
+		/* A mark has no name, and a damaged record was noted. */
+		error = error == BM_ECORRUPT ? snapshot->txn.error : error ?: visit(ctx, id);
+	}
+	db_each_close(&walk.each);
+	bytes_wipe(id, sizeof(id));
 	return error ? error : snapshot->txn.error;
 }
 
