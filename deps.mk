@@ -74,7 +74,7 @@ HEADERS_quality := quality.h ofiq.h region.h verdict.h
 LIBS_quality    := -lm
 
 DEPS_face    := base pack score nn quality document
-HEADERS_face := face.h lane.h codec/picture.h codec/video.h
+HEADERS_face := face.h geometry.h lane.h codec/picture.h codec/video.h
 LIBS_face    := -lopencv_dnn -lopencv_imgproc -lopencv_core -ljpeg -lturbojpeg -lpng16 -lz -lopenjp2 \
                 -lwebp -lwebpdemux -ltiff -lgif -lheif -lde265 -ldav1d -lstdc++
 

@@ -238,8 +238,9 @@
 #                    that open for uncertain. See docs/pictures.md#morphs. Default: none. For compare and
 #                    verify_document.
 #   portrait         true: a photograph that an applicant brings must meet the rules for passport portraits
-#                    (NOT_A_PORTRAIT). So must a picture for Analyse, so that a kiosk can take the photograph itself.
-#                    See docs/pictures.md#portraits. Default: false. For compare and analyse.
+#                    (NOT_A_PORTRAIT). So must every picture that is enrolled, and a picture for Analyse, which can also
+#                    cut the portrait out of a camera's frame. See docs/pictures.md#portraits. Default: false. For
+#                    compare, enrol, analyse and update.
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
 #                    for the error rates of each month. Nothing of it is stored with a person. See
 #                    docs/accuracy.md#report. Default: false. For verify.

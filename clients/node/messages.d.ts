@@ -2278,6 +2278,12 @@ export interface AnalyseRequest {
   purpose?: string | null | undefined;
   /** The picture. */
   image?: ImageInput | null | undefined;
+  /**
+   * True to cut a portrait of 35 by 45 millimetres out of a camera's frame, and to judge that part by the rules
+   * for passport portraits. Otherwise the picture is judged as it is.
+   */
+  cut_portrait?: boolean | null | undefined;
+  cutPortrait?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -4968,11 +4974,28 @@ export interface OfiqComponent {
   native: number;
 }
 
+/**
+ * A photograph of 35 by 45 millimetres for a card or passport. It was only cut out of a frame, turned upright
+ * and reduced.
+ */
+export interface Portrait {
+  /** The JPEG. It states its resolution, and has no other metadata. */
+  data: Bytes;
+  /** Its width in pixels, at most 840. */
+  width: number;
+  /** Its height in pixels, 9/7 of the width. */
+  height: number;
+  /** Its place in the frame: its upper left, upper right, lower right and lower left corner. */
+  corners: Point[];
+  /** Degrees clockwise by which that part was turned to have the face upright, -180 to 180. */
+  angle: number;
+}
+
 /** What is in a picture. */
 export interface AnalyseResponse {
   /**
    * True if the picture is usable as a probe or a reference. Under a purpose with `portrait`, it then meets the
-   * rules for passport portraits, too.
+   * rules for passport portraits, too. With cut_portrait, true if `portrait` meets them.
    */
   usable: boolean;
   /** Why not, if it is not. */
@@ -4995,6 +5018,12 @@ export interface AnalyseResponse {
   ofiq: OfiqComponent[];
   /** What to tell the person; READY if the picture cannot be improved much. */
   hint: Hint | null;
+  /**
+   * With cut_portrait: the photograph. Use it only if `usable` is true. If it is set, then quality, pose, ofiq and
+   * report.checks describe it, and the rest of `report` describes the frame. It is unset if the frame lacks room
+   * or pixels (NOT_A_PORTRAIT, with a hint), or was itself refused; ofiq is then empty.
+   */
+  portrait: Portrait | null;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
 }

@@ -56,7 +56,7 @@ struct options {
 	char *args[1 + CLI_MAX_EXPECTED];
 	size_t n_args;
 
-	char *request_id, *encounter, *report, *output, *annotate, *dg1, *age, *capture;
+	char *request_id, *encounter, *report, *output, *annotate, *portrait, *dg1, *age, *capture;
 	const char *document, *dg2, *sod;
 	int64_t issued_s;
 	struct list types, sites, subjects, images, operations, outcomes, columns, signers, lists;

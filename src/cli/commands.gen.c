@@ -71,6 +71,7 @@ enum {
 	KEY_ENCODING,
 	KEY_JOBS,
 	KEY_ANNOTATE,
+	KEY_PORTRAIT,
 	KEY_IMAGE,
 	KEY_AGE,
 	KEY_DOCUMENT,
@@ -281,8 +282,9 @@ const struct command commands[] = {
 	{"analyse", "FILE", "What is in a picture?",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"annotate", KEY_ANNOTATE, "FILE", 0, "Write the picture with faces, landmarks and decision to a new PNG file", 0},
+		{"portrait", KEY_PORTRAIT, "FILE", 0, "Cut a portrait of 35 by 45 millimetres out of the picture, and write it to a new JPEG file", 0},
 		{0}},
-	 run_analyse, NULL, "analyse live.jpg --annotate=seen.png", "", "Pictures, passports and lanes"},
+	 run_analyse, NULL, "analyse live.jpg --annotate=seen.png\nanalyse frame.jpg --portrait=card.jpg", "", "Pictures, passports and lanes"},
 	{"extract", "FILE TEMPLATE", "Turn a picture into a template file",
 	 2, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},

@@ -180,6 +180,10 @@ options:
     value: FILE
     help: Write the picture with faces, landmarks and decision to a new PNG file
     manual: "The file holds a face: delete it when you no longer need it."
+  portrait:
+    value: FILE
+    help: Cut a portrait of 35 by 45 millimetres out of the picture, and write it to a new JPEG file
+    manual: Only that part is judged. The file is written only if the portrait is usable.
   image:
     value: FILE
     field: images
@@ -840,11 +844,13 @@ commands:
     usage: FILE
     summary: What is in a picture?
     run: run_analyse
-    options: [annotate]
-    examples: analyse live.jpg --annotate=seen.png
+    options: [annotate, portrait]
+    examples:
+      - analyse live.jpg --annotate=seen.png
+      - analyse frame.jpg --portrait=card.jpg
     manual: >-
       Lists the faces in a picture, whether the picture is usable, and its quality by components from 0 to 100, worst
-      first.
+      first. With `--portrait`, it makes the photograph for a card or passport.
 
   extract:
     usage: FILE TEMPLATE

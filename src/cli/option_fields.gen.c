@@ -52,6 +52,7 @@ const struct option_field option_fields[] = {
 	{"encoding", OPTION_KIND_OF(encoding), offsetof(struct options, encoding), ~0u},
 	{"jobs", OPTION_KIND_OF(jobs), offsetof(struct options, jobs), 64},
 	{"annotate", OPTION_KIND_OF(annotate), offsetof(struct options, annotate), ~0u},
+	{"portrait", OPTION_KIND_OF(portrait), offsetof(struct options, portrait), ~0u},
 	{"image", OPTION_KIND_OF(images), offsetof(struct options, images), ~0u},
 	{"age", OPTION_KIND_OF(age), offsetof(struct options, age), ~0u},
 	{"document", OPTION_KIND_OF(document), offsetof(struct options, document), ~0u},

@@ -171,10 +171,10 @@ cv::Mat crop_window(const canvas &picture, cv::Matx23d by, const cv::Size &size,
 }
 
 cv::Mat crop_part_on(const canvas &picture, cv::Matx23d by, const cv::Size &size, int filter,
-		     const cv::Scalar &ground)
+		     int border, const cv::Scalar &ground)
 {
 	cv::Mat from = shrink(picture, size, by), part;
 
-	cv::warpAffine(from, part, by, size, filter, cv::BORDER_CONSTANT, ground);
+	cv::warpAffine(from, part, by, size, filter, border, ground);
 	return part;
 }

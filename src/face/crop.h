@@ -16,9 +16,9 @@ cv::Mat crop_wide(const canvas &picture, const cv::Rect &scene, cv::Matx23d by,
 /* As crop_part, with a replicated border. Pixels outside the window may be left black. Throws. */
 cv::Mat crop_window(const canvas &picture, cv::Matx23d by, const cv::Size &size,
 		    const cv::Rect &window);
-/* As crop_part, with one of OpenCV's interpolations, on a ground of one colour. Throws. */
+/* As crop_part, with one of OpenCV's interpolations. A constant border has this colour. Throws. */
 cv::Mat crop_part_on(const canvas &picture, cv::Matx23d by, const cv::Size &size, int filter,
-		     const cv::Scalar &ground);
+		     int border, const cv::Scalar &ground);
 
 /*
  * At another size, each pixel a mean of those it stands for. Fills to, which may be part of another

@@ -1,4 +1,5 @@
-/* New JPEG files of a picture: its portrait, or all of it for a screen. */
+/* New JPEG files of a picture: its portrait, the photograph for a card, or all of it for a screen.
+ */
 #include <algorithm>
 #include <new>
 
@@ -13,6 +14,7 @@ extern "C" {
 namespace
 {
 constexpr double DISPLAY_SIDE = 1600;
+constexpr double MM_PER_INCH = 25.4;
 
 /* Returns the quarter turns clockwise that make the main face upright. */
 int drawing_find_turn(struct face_engine *engine, const cv::Mat &pixels)
@@ -48,11 +50,16 @@ cv::Mat drawing_make(struct face_engine *engine, const std::vector<view> &sizes,
 {
 	if (drawing.kind == FACE_DRAW_DISPLAY)
 		return drawing_make_display(engine, sizes[0].picture.whole());
+	if (drawing.kind == FACE_DRAW_CUT)
+		return portrait_draw_cut(sizes, drawing.cut);
 	return portrait_draw(engine, sizes, {drawing.faces, drawing.faces + drawing.n_faces});
 }
 
-int drawing_encode(const cv::Mat &pixels, size_t limit, uint8_t *jpeg, size_t *len)
+int drawing_encode(const cv::Mat &pixels, const face_drawing &drawing, uint8_t *jpeg, size_t *len)
 {
+	const double dpi = drawing.kind == FACE_DRAW_CUT
+				   ? drawing.cut.units * MM_PER_INCH / FACE_CUT_UNIT_MM
+				   : 0;
 	struct picture drawn = {};
 
 	if (pixels.empty())
@@ -61,7 +68,8 @@ int drawing_encode(const cv::Mat &pixels, size_t limit, uint8_t *jpeg, size_t *l
 	drawn.pixels = pixels.data;
 	drawn.width = static_cast<uint32_t>(pixels.cols);
 	drawn.height = static_cast<uint32_t>(pixels.rows);
-	return picture_write_jpeg(&drawn, limit, jpeg, len);
+	return picture_write_jpeg(&drawn, static_cast<uint16_t>(cvRound(dpi)),
+				  face_drawing_limit(&drawing), jpeg, len);
 }
 } // namespace
 
@@ -80,7 +88,7 @@ int face_engine_draw(struct face_engine *engine, const uint8_t *data, size_t len
 		}
 		if (!error)
 			error = drawing_encode(drawing_make(engine, read->sizes, *drawing),
-					       face_drawing_limit(drawing), jpeg, jpeg_len);
+					       *drawing, jpeg, jpeg_len);
 	} catch (const std::bad_alloc &) {
 		error = BM_ENOMEM;
 	} catch (const std::exception &e) {

@@ -145,6 +145,20 @@ struct face_report {
 enum face_drawing_kind {
 	FACE_DRAW_PORTRAIT, /* the head of the main face, without bystanders */
 	FACE_DRAW_DISPLAY,  /* the whole picture, upright, at a size for a screen */
+	FACE_DRAW_CUT,      /* the photograph for a card: a part of the picture, not retouched */
+};
+
+/* The sides of that photograph, in units of 5 millimetres. */
+#define FACE_CUT_ACROSS  7u
+#define FACE_CUT_DOWN    9u
+#define FACE_CUT_UNIT_MM 5
+
+/* Its place in a picture, as framing.h finds it. */
+struct face_cut {
+	struct face_point middle; /* from the picture's edges */
+	float height;             /* in pixels of the picture */
+	float tilt;               /* degrees clockwise */
+	uint32_t units;           /* pixels of the JPEG for each unit */
 };
 
 /* What is to be drawn. The struct is flat, since it crosses the process boundary. */
@@ -153,6 +167,7 @@ struct face_drawing {
 	/* The faces of the picture's report. A portrait needs at least one. */
 	uint32_t n_faces;
 	struct face_found faces[FACE_MAX_FACES];
+	struct face_cut cut; /* with FACE_DRAW_CUT */
 };
 
 /* Returns the most bytes that the JPEG can have. */

@@ -43,9 +43,9 @@ constexpr uint8_t GREY = 128;
  */
 constexpr double REDUCED = 0.75;
 
-/* `by` maps the file's pixels to the template. The smallest view with enough pixels is read. */
+/* `by` maps the file's pixels to the window's. The smallest view with enough pixels is read. */
 cv::Mat portrait_cut(const std::vector<view> &sizes, const cv::Matx23d &by, const window &part,
-		     int filter)
+		     int filter, int border = cv::BORDER_CONSTANT)
 {
 	const cv::Matx23d to = (by - cv::Matx23d(0, 0, part.left, 0, 0, part.top)) * part.zoom;
 	const double zoom = std::hypot(to(0, 0), to(1, 0));
@@ -62,7 +62,7 @@ cv::Mat portrait_cut(const std::vector<view> &sizes, const cv::Matx23d &by, cons
 	return crop_part_on(from->picture,
 			    to * cv::Matx33d(scale, 0, shift, 0, scale, shift, 0, 0, 1),
 			    {cvRound(part.width * part.zoom), cvRound(part.height * part.zoom)},
-			    filter, cv::Scalar::all(GREY));
+			    filter, border, cv::Scalar::all(GREY));
 }
 
 /* Returns the head around a detector's box, which may be lying on its side. */
@@ -205,4 +205,20 @@ cv::Mat portrait_draw(struct face_engine *engine, const std::vector<view> &sizes
 	}
 	portrait_blur_around(portrait, head);
 	return portrait;
+}
+
+cv::Mat portrait_draw_cut(const std::vector<view> &sizes, const face_cut &cut)
+{
+	const cv::Size2d size(FACE_CUT_ACROSS * cut.units, FACE_CUT_DOWN * cut.units);
+	/* Both this middle and the window's are counted from pixel centres. */
+	const cv::Point2f middle(cut.middle.x - 0.5f, cut.middle.y - 0.5f);
+	const cv::Matx23d by =
+		cv::getRotationMatrix2D_(middle, static_cast<double>(cut.tilt),
+					 size.height / static_cast<double>(cut.height));
+	const window part = {static_cast<double>(middle.x) - (size.width - 1) / 2,
+			     static_cast<double>(middle.y) - (size.height - 1) / 2, size.width,
+			     size.height, 1};
+
+	/* The cut is inside the picture, but the filter reads past its outermost pixels. */
+	return portrait_cut(sizes, by, part, cv::INTER_CUBIC, cv::BORDER_REPLICATE);
 }

@@ -1,4 +1,4 @@
-/* The head of a picture's main face, upright and without bystanders. */
+/* The head of a picture's main face, upright: to be stored without bystanders, or for a card. */
 #ifndef FACE_PORTRAIT_H
 #define FACE_PORTRAIT_H
 
@@ -12,5 +12,7 @@
  */
 cv::Mat portrait_draw(struct face_engine *engine, const std::vector<view> &sizes,
 		      const std::vector<face_found> &faces);
+/* Only cuts, turns and reduces. Throws. */
+cv::Mat portrait_draw_cut(const std::vector<view> &sizes, const face_cut &cut);
 
 #endif

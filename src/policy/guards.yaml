@@ -49,6 +49,12 @@ guards:
     holds: *captures
     answers: [LOW_QUALITY]
     note: Walk first waits for a better frame.
+  portrait:
+    words: passport portrait
+    option: portrait
+    holds: [Compare, Chip, Analyse, Enrol, Document, Replace]
+    answers: [NOT_A_PORTRAIT]
+    note: It judges photographs and what is stored, but no capture that is only compared.
   one_face:
     words: one face alone
     option: one_face

@@ -483,10 +483,11 @@ morphs:
 portrait:
   words: passport portraits alone
   kind: flag
-  for: [compare, analyse]
+  for: [compare, stores, analyse]
   text: >-
-    true: a photograph that an applicant brings must meet the rules for passport portraits (NOT_A_PORTRAIT). So must a
-    picture for Analyse, so that a kiosk can take the photograph itself. See docs/pictures.md#portraits.
+    true: a photograph that an applicant brings must meet the rules for passport portraits (NOT_A_PORTRAIT). So must
+    every picture that is enrolled, and a picture for Analyse, which can also cut the portrait out of a camera's frame.
+    See docs/pictures.md#portraits.
 count_groups:
   words: counts groups of people
   kind: flag

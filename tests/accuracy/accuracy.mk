@@ -4,7 +4,7 @@ FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 FAIRFACE ?= $(dir $(FACES))fairface
 
 # Measurements are of the default pack, unless TEST_PACK names the other.
-MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs people journeys liveness lanes doors)
+MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs cutting people journeys liveness lanes doors)
 MEASURED := $(if $(filter faceplugin,$(TEST_PACK)),build/packs/faceplugin-0.0.1,build/test-packs/sface-1.0.0)
 $(MEASUREMENTS): export TEST_PACK := $(or $(TEST_PACK),sface)
 $(MEASUREMENTS): $(MEASURED)/manifest.yaml
@@ -46,6 +46,9 @@ accuracy-morphs: all
 
 accuracy-portraits: all
 	TMPDIR=/dev/shm tests/accuracy/portraits.py $B $(dir $(FACES)) $(MUCT)
+
+accuracy-cutting: all
+	TMPDIR=/dev/shm tests/accuracy/cutting.py $B $(dir $(FACES)) "CUHK=$(CUHK)" "MUCT=$(MUCT)" "CLONES=$(CLONES)" "NUMBERS=$(NUMBERS)" "SHEET=$(SHEET)"
 
 accuracy-people: all
 	$(if $(and $(CUHK),$(FGNET),$(FIW)),,$(error name the folders, as in "make $@ CUHK=DIR FGNET=DIR FIW=DIR"; see tests/accuracy/people.py))

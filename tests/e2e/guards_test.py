@@ -32,6 +32,7 @@ OPTIONS = {
     "liveness": {"pad": "refer", "pad_threshold": 0.999, "pad_room": 1},
     "freshness": {"pictures": "attended"},
     "quality": {"min_quality": {"inter_eye_distance": 100}},
+    "portrait": {"portrait": True},
     "one_face": {"one_face": True},
     "age": {"min_age": 7},
     "reference_age": {"max_reference_age": {0: "2y", 18: "10y"}},
@@ -70,6 +71,11 @@ class Obstacles:
         return scene.enrol().call()
 
     quality = liveness
+
+    def portrait(self, scene):
+        scene.show(self.site.capture)
+        scene.document = common.Probe(image={"data": self.site.photograph})
+        return scene.enrol().call()
 
     def camera_verdict(self, scene):
         scene.show(self.site.capture, camera_verdict=common.CAMERA_VERDICT_ATTACK)

@@ -8,7 +8,7 @@ import grpc
 
 from country import Country
 from harness import BUILD, ROOT, WAIT, run, wait_for
-from facefirst import MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
+from facefirst import MATCH, NO_MATCH, REFER, Lanes, Walk, opened, outcome
 from messages import admin, analysis, cases, common, enrolment, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, dg2, picture
 
@@ -80,6 +80,9 @@ class RehearsalTest(Lanes):
         self.assertEqual(ask(MATCHING, matching, "Identify", {"decision": MATCH, "subject_id": "bea"}, galleries=["people"],
                              probe=ANYTHING).candidates[0].subject_id, "bea")
         self.assertEqual(ask(ANALYSIS, analysis, "Analyse", {"decision": MATCH}, image=ANYTHING.image).hint.kind, common.HINT_KIND_READY)
+        portrait = ask(ANALYSIS, analysis, "Analyse", {"decision": MATCH}, image=ANYTHING.image, cut_portrait=True).portrait
+        self.assertEqual(opened(portrait.data).getcolors(), [(portrait.width * portrait.height, (128, 128, 128))])
+        self.assertEqual(self.lane.verify("ada", picture(portrait.data)).reason, common.REASON_NO_FACE)
         chip = dg2(self.ada[0])
         answer = ask(MATCHING, matching, "VerifyDocument", {"decision": MATCH, "document_finding": "SIGNATURE"}, probe=ANYTHING, dg2=chip,
                      sod=Country(self.path("country")).sign(chip))

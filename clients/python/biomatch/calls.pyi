@@ -1024,6 +1024,7 @@ class Calls:
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _analysis_service.AnalyseResponse:
         """What is in this picture? For photo kiosks and capture guidance."""
@@ -2226,6 +2227,7 @@ class AsyncCalls:
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _analysis_service.AnalyseResponse:
         """What is in this picture? For photo kiosks and capture guidance."""

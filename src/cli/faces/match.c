@@ -280,6 +280,36 @@ static void match_print_quality(const Biomatch__V1__AnalyseResponse *response)
 	}
 }
 
+/* A file that breaks a rule would be printed by mistake, so it is not written. */
+static int match_write_portrait(const struct cli *cli,
+				const Biomatch__V1__AnalyseResponse *response)
+{
+	int error;
+
+	if (!cli->options.portrait || !response->usable)
+		return EXIT_DONE;
+	if (!response->portrait)
+		return cli_fail(
+			cli, EXIT_SERVICE,
+			&(struct failure){.message = "this service cuts no portraits; upgrade it"});
+	error = file_write_new(cli->options.portrait, response->portrait->data.data,
+			       response->portrait->data.len, 0600);
+	return error ? cli_fail_file(cli, "write the portrait", error) : EXIT_DONE;
+}
+
+static void match_print_portrait(const Biomatch__V1__AnalyseResponse *response)
+{
+	const Biomatch__V1__Portrait *portrait = response->portrait;
+
+	if (!portrait || portrait->n_corners != 4)
+		return;
+	print_fact("portrait", "%u x %u, from %.0f,%.0f to %.0f,%.0f, turned by %.1f degrees%s",
+		   portrait->width, portrait->height, (double)portrait->corners[0]->x,
+		   (double)portrait->corners[0]->y, (double)portrait->corners[2]->x,
+		   (double)portrait->corners[2]->y, (double)portrait->angle,
+		   response->usable ? "" : "; not written");
+}
+
 int run_analyse(struct cli *cli)
 {
 	Biomatch__V1__AnalyseRequest request = BIOMATCH__V1__ANALYSE_REQUEST__INIT;
@@ -292,11 +322,15 @@ int run_analyse(struct cli *cli)
 		return result;
 	request.purpose = (char *)cli->options.purpose;
 	request.image = &probe.image;
+	request.cut_portrait = cli->options.portrait != NULL;
 	result = cli_call(cli, &analyse_method, &request.base, &reply);
 	probe_free(&probe);
 	if (result)
 		return result;
 	response = (const Biomatch__V1__AnalyseResponse *)reply;
+	result = match_write_portrait(cli, response);
+	if (result)
+		return result;
 	result = response->usable ? EXIT_DONE : EXIT_REFER;
 	if (annotate_write(cli,
 			   response->usable ? BIOMATCH__V1__DECISION__DECISION_UNSPECIFIED
@@ -309,6 +343,7 @@ int run_analyse(struct cli *cli)
 	print_fact("usable", "%s", response->usable ? "yes" : "no");
 	print_reason("reason", response->reason);
 	print_hint(response->hint);
+	match_print_portrait(response);
 	print_report("picture", response->report);
 	print_times(response->times, cli->elapsed_us);
 	if (response->report)

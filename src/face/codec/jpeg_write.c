@@ -18,6 +18,7 @@ struct encoder {
 	struct jpeg_destination_mgr to;
 	jmp_buf failed;
 	int error;
+	uint16_t dpi;
 	uint8_t *buffer;
 	size_t limit;
 	size_t len; /* of the whole file, which the buffer holds only if this is below the limit */
@@ -59,6 +60,8 @@ static void encoder_on_end(j_compress_ptr jpeg)
 static void encoder_compress(j_compress_ptr jpeg, const struct picture *picture, int quality,
 			     bool optimise)
 {
+	const struct encoder *encoder = jpeg->client_data;
+
 	jpeg->image_width = picture->width;
 	jpeg->image_height = picture->height;
 	jpeg->input_components = 3;
@@ -66,6 +69,10 @@ static void encoder_compress(j_compress_ptr jpeg, const struct picture *picture,
 	jpeg_set_defaults(jpeg);
 	jpeg_set_quality(jpeg, quality, TRUE);
 	jpeg->optimize_coding = optimise;
+	if (encoder->dpi) {
+		jpeg->density_unit = 1;
+		jpeg->X_density = jpeg->Y_density = encoder->dpi;
+	}
 	jpeg_start_compress(jpeg, TRUE);
 	while (jpeg->next_scanline < picture->height) {
 		JSAMPROW row = picture->pixels + (size_t)jpeg->next_scanline * picture->width * 3;
@@ -95,18 +102,20 @@ static int encoder_try(struct encoder *encoder, const struct picture *picture, i
 	return !encoder->error && encoder->len >= encoder->limit ? BM_EIMGSIZE : encoder->error;
 }
 
-int picture_write_jpeg(const struct picture *picture, size_t limit, uint8_t *jpeg, size_t *len)
+int picture_write_jpeg(const struct picture *picture, uint16_t dpi, size_t limit, uint8_t *jpeg,
+		       size_t *len)
 {
-	static const uint8_t qualities[] = {90, 86, 80, 72, 60, 45, 30, 15, 5};
+	static const uint8_t qualities[] = {95, 90, 86, 80, 72, 60, 45, 30, 15, 5};
 	struct encoder *encoder = calloc(1, sizeof(*encoder));
 	int error = BM_EIMGSIZE;
 
 	if (!encoder)
 		return BM_ENOMEM;
+	encoder->dpi = dpi;
 	encoder->buffer = jpeg;
 	encoder->limit = limit;
 	/* The standard tables need only one pass, so they are tried first. */
-	for (size_t i = 0; error == BM_EIMGSIZE && i < sizeof(qualities); i++) {
+	for (size_t i = dpi ? 0 : 1; error == BM_EIMGSIZE && i < sizeof(qualities); i++) {
 		error = encoder_try(encoder, picture, qualities[i], false);
 		if (error == BM_EIMGSIZE && (encoder->len - encoder->len / ENCODER_SAVING < limit ||
 					     i + 1 == sizeof(qualities)))

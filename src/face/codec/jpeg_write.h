@@ -10,9 +10,10 @@ extern "C" {
 
 /*
  * Lowers the quality until the file fits into the `limit` bytes at `jpeg`. Returns BM_EIMGSIZE if
- * it never does; BM_ENOMEM, BM_EINTERNAL.
+ * it never does; BM_ENOMEM, BM_EINTERNAL. A file for print states its `dpi`, and begins with a
+ * higher quality. Other files have 0.
  */
-int picture_write_jpeg(const struct picture *picture, size_t limit, uint8_t *jpeg,
+int picture_write_jpeg(const struct picture *picture, uint16_t dpi, size_t limit, uint8_t *jpeg,
 		       size_t *len) BM_MUST_CHECK;
 
 #ifdef __cplusplus

@@ -67,9 +67,11 @@ struct probe {
 	struct probe *next; /* of the request */
 	const char *field;  /* its path in the request */
 	enum probe_role role;
-	struct bytes picture;      /* of several frames the best one's, once they were looked at */
-	struct bytes portrait;     /* of that picture, if one was drawn to be stored */
-	unsigned wanted;           /* of a picture beside its template: FACE_* */
+	bool is_scene;         /* a portrait is to be cut out of it, and only that has to be good */
+	bool is_cut;           /* it is that portrait */
+	struct bytes picture;  /* of several frames the best one's, once they were looked at */
+	struct bytes portrait; /* of that picture, if one was drawn to be stored */
+	unsigned wanted;       /* of a picture beside its template: FACE_* */
 	struct face_region region; /* of a picture, in which the main face is chosen */
 	int64_t age_ms; /* of an enrolment that was sent late, by its time of capture; else 0 */
 	struct bytes sealed;        /* a template's data */

@@ -1,19 +1,29 @@
 #include <stdlib.h>
 
 #include "biomatch/v1/analysis_service.pb-c.h"
+#include "cutting.h"
 #include "face/quality/ofiq.h"
 #include "face/quality/quality.h"
 #include "hint.h"
 #include "report.h"
 #include "requirements.h"
 
+#define ANALYSIS_WANTED (FACE_QUALITY | FACE_BACKGROUND | FACE_OFIQ | FACE_SMALL_ONES)
+
 struct analysis {
 	struct probe picture;
+	struct cutting cutting;
 };
 
 static int analysis_face(struct service_call *call, struct faceworker *worker)
 {
-	return probe_run(call, worker, &((struct analysis *)call->state)->picture);
+	struct analysis *analysis = call->state;
+	const int error = probe_run(call, worker, &analysis->picture);
+
+	return error || !analysis->picture.is_scene
+		       ? error
+		       : cutting_run(call, worker, &analysis->picture, ANALYSIS_WANTED,
+				     &analysis->cutting);
 }
 
 static int analyse_prepare(struct service_call *call)
@@ -22,7 +32,10 @@ static int analyse_prepare(struct service_call *call)
 	struct analysis *analysis = call->state;
 	int error = call_allow(call, request->purpose, NULL);
 
-	analysis->picture.wanted = FACE_QUALITY | FACE_BACKGROUND | FACE_OFIQ | FACE_SMALL_ONES;
+	analysis->picture.is_scene = request->cut_portrait;
+	analysis->picture.wanted = request->cut_portrait
+					   ? FACE_QUALITY | FACE_SMALL_ONES | FACE_HOLD
+					   : ANALYSIS_WANTED;
 	return error ? error
 		     : probe_prepare_image(call, request->image, "image", &analysis->picture);
 }
@@ -99,12 +112,34 @@ static int analyse_fill_measures(struct service_call *call, const struct face_re
 	pose->roll = report->pose.roll;
 	out->pose = pose;
 	error = analyse_fill_quality(call, &report->quality, out);
-	return error ? error : analyse_fill_ofiq(call, report->ofiq, out);
+	return error || !(report->measured & FACE_OFIQ)
+		       ? error
+		       : analyse_fill_ofiq(call, report->ofiq, out);
+}
+
+/* The frame's report gets the portrait's checks, and its liveness if that has refused it. */
+static int analyse_fill_portrait(struct service_call *call, const struct cutting *cutting,
+				 Biomatch__V1__AnalyseResponse *out)
+{
+	const struct probe *portrait = &cutting->portrait;
+	const Biomatch__V1__ProbeReport *seen = probe_report(call, portrait);
+
+	out->portrait = cutting_report(call, &cutting->place, portrait->picture);
+	if (!seen || !out->portrait)
+		return BM_ENOMEM;
+	out->report->checks = seen->checks;
+	out->report->n_checks = seen->n_checks;
+	if (portrait->finding == BM_EATTACK || portrait->finding == BM_ENOROOM)
+		out->report->liveness = seen->liveness;
+	return 0;
 }
 
 static int analyse_decide(struct service_call *call, struct outcome *outcome)
 {
-	const struct probe *picture = &((struct analysis *)call->state)->picture;
+	const struct analysis *analysis = call->state;
+	const struct cutting *cutting = &analysis->cutting;
+	const struct probe *picture =
+		cutting->portrait.report ? &cutting->portrait : &analysis->picture;
 	Biomatch__V1__AnalyseResponse *out =
 		call_message(call, &biomatch__v1__analyse_response__descriptor);
 
@@ -114,10 +149,11 @@ static int analyse_decide(struct service_call *call, struct outcome *outcome)
 	out->reason = report_reason(picture->finding);
 	out->hint =
 		hint_make(call, hint_choose(call, picture, picture->finding ?: picture->shortfall));
-	out->report = probe_report(call, picture);
+	out->report = probe_report(call, &analysis->picture);
 	out->times = report_times(call);
 	outcome->response = &out->base;
-	if (!out->hint || !out->report || !out->times)
+	if (!out->hint || !out->report || !out->times ||
+	    (picture->is_cut && analyse_fill_portrait(call, cutting, out)))
 		return BM_ENOMEM;
 	return analyse_fill_measures(call, picture->report, out);
 }

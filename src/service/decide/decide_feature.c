@@ -3,6 +3,7 @@
  *
  * Page: docs/integrate.md
  * Tests: loopback/service_test e2e/service_test e2e/naming_test e2e/fresh_test e2e/retries_test
+ * e2e/cutting_test
  */
 #include "camera_faults.h"
 #include "dead_ends.h"

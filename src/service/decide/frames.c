@@ -58,7 +58,7 @@ static unsigned frames_weight(const struct probe *frame)
 /* Whether a frame's finding is about the whole capture. Another frame makes up for any other. */
 static bool frames_is_grave(const struct service_call *call, const struct probe *frame)
 {
-	return frame->finding == BM_ENOPORTRAIT ||
+	return (frame->finding == BM_ENOPORTRAIT && frame->role == PROBE_GIVEN) ||
 	       (frame->finding == BM_EMANYFACES && call->purpose->one_face) ||
 	       (frame->stale == FRESH_SEEN_BEFORE && !frame->report->finding);
 }

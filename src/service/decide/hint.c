@@ -2,6 +2,7 @@
 
 #include <math.h>
 
+#include "framing.h"
 #include "liveness.h"
 #include "requirements.h"
 
@@ -157,10 +158,12 @@ static Biomatch__V1__HintKind hint_of_picture(const struct face_report *report, 
 
 /*
  * The worst broken rule that the person can do something about. A wall or the camera's colours are
- * not up to them, but hair may hide the wall if they are close.
+ * not up to them, but hair may hide the wall if they are close. A portrait that was cut shows as
+ * much of the wall at any distance.
  */
-static Biomatch__V1__HintKind hint_of_portrait(const struct face_report *report)
+static Biomatch__V1__HintKind hint_of_portrait(const struct probe *probe)
 {
+	const struct face_report *report = probe->report;
 	Biomatch__V1__HintKind kind = HINT(SEE_OFFICER);
 	int most = 0;
 
@@ -168,7 +171,7 @@ static Biomatch__V1__HintKind hint_of_portrait(const struct face_report *report)
 		return HINT(MORE_LIGHT);
 	if (quality_shortfall(&report->quality, &quality_portrait, QUALITY_BACKGROUND_UNIFORMITY) >
 		    0 &&
-	    report->faces[0].height > HINT_HIDES_WALL * (float)report->height)
+	    !probe->is_cut && report->faces[0].height > HINT_HIDES_WALL * (float)report->height)
 		kind = HINT(STEP_BACK);
 	for (enum quality_component component = 0; component < QUALITY_COMPONENTS; component++) {
 		const int shortfall =
@@ -180,6 +183,33 @@ static Biomatch__V1__HintKind hint_of_portrait(const struct face_report *report)
 		}
 	}
 	return kind;
+}
+
+/* Why no portrait could be cut. The frame's left is the person's right. */
+static Biomatch__V1__HintKind hint_of_scene(const struct face_report *report)
+{
+	struct face_cut cut;
+
+	switch (framing_find(report, &cut)) {
+	case FRAMING_TILTED:
+		return HINT(HEAD_STRAIGHT);
+	case FRAMING_PIXELS:
+		return HINT(COME_CLOSER);
+	case FRAMING_ROOM:
+		return HINT(STEP_BACK);
+	case FRAMING_LEFT:
+		return HINT(MOVE_LEFT);
+	case FRAMING_RIGHT:
+		return HINT(MOVE_RIGHT);
+	case FRAMING_ABOVE:
+		return HINT(MOVE_DOWN);
+	case FRAMING_BELOW:
+		return HINT(MOVE_UP);
+	case FRAMING_ROOM_AND_PIXELS:
+	case FRAMING_FITS:
+		break;
+	}
+	return HINT(SEE_OFFICER);
 }
 
 static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
@@ -197,7 +227,7 @@ static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
 	if (requirements_asks_portrait(call, probe) && !finding)
 		return HINT(READY);
 	if (finding == BM_ENOPORTRAIT)
-		return hint_of_portrait(report);
+		return probe->is_scene ? hint_of_scene(report) : hint_of_portrait(probe);
 	if (finding == BM_ELOWQUALITY)
 		kind = hint_of_component(report, requirements_worst(call, probe));
 	return kind ? kind : hint_of_picture(report, finding != 0);

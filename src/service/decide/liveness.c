@@ -7,6 +7,7 @@
 #include "camera_faults.h"
 #include "face/pack/pack.h"
 #include "policy/step/attack.h"
+#include "requirements.h"
 #include "service/core/feature.h"
 #include "service/standing/attempts.h"
 #include "watch/metrics/metrics.h"
@@ -33,13 +34,11 @@ static bool liveness_rejects(const struct service_call *call)
 	       call->rpc->operation != POLICY_WALK;
 }
 
-/* The head has to fill a portrait. Analyse would otherwise ask to step back and to come closer in
+/* The head has to fill a portrait. Hints would otherwise ask to step back and to come closer in
  * turn. */
-static double liveness_least_room(const struct service_call *call)
+static double liveness_least_room(const struct service_call *call, const struct probe *probe)
 {
-	return call->purpose->portrait && call->rpc->operation == POLICY_ANALYSE
-		       ? 0
-		       : call->purpose->pad_room;
+	return requirements_asks_portrait(call, probe) ? 0 : call->purpose->pad_room;
 }
 
 /*
@@ -117,7 +116,7 @@ static enum liveness_result liveness_judge(const struct service_call *call,
 		return probe->verdict == FACE_VERDICT_LIVE ? LIVENESS_LIVE : LIVENESS_NO_VERDICT;
 	if (memcmp(report->liveness_id, call->pack->liveness_id, PACK_LIVENESS_ID_LEN) != 0)
 		return LIVENESS_PACK_CHANGED;
-	if (!pack_has_room(call->pack, report->room, liveness_least_room(call)))
+	if (!pack_has_room(call->pack, report->room, liveness_least_room(call, probe)))
 		return LIVENESS_NO_ROOM;
 	return report->colour < FACE_MIN_COLOUR ? LIVENESS_NO_COLOUR
 						: liveness_compare(&probe->liveness);

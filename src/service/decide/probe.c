@@ -20,12 +20,16 @@
 	(1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_UPDATE |  \
 	 1u << POLICY_WALK)
 
-/* The cameras of a lane have different views, so each frame of Walk names its own zone. */
+/*
+ * The cameras of a lane have different views, so each frame of Walk names its own zone. A portrait
+ * is not the camera's whole view either, and shows nobody else.
+ */
 static int probe_prepare_region(struct service_call *call, const Biomatch__V1__Region *from,
 				const char *field, struct probe *probe)
 {
 	if (!from) {
-		if (probe->role == PROBE_CAPTURE && call->rpc->operation != POLICY_WALK)
+		if (probe->role == PROBE_CAPTURE && call->rpc->operation != POLICY_WALK &&
+		    !requirements_asks_portrait(call, probe))
 			probe->region = policy_region(call->policy->policy, call->client.uri);
 		return 0;
 	}
@@ -394,7 +398,8 @@ void probe_judge(struct service_call *call, struct probe *probe, struct face_rep
 	probe->finding = report->finding;
 	probe->recognisability = report->recognisability;
 	if (!report->finding) {
-		telemetry_face(call, report->recognisability);
+		if (!probe->is_cut)
+			telemetry_face(call, report->recognisability);
 		requirements_check(call, probe);
 	}
 	liveness_look(call, probe);

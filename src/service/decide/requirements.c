@@ -1,6 +1,7 @@
 #include "requirements.h"
 #include "face/pack/pack.h"
 #include "face/quality/quality.h"
+#include "framing.h"
 #include "liveness.h"
 
 #include <math.h>
@@ -17,15 +18,25 @@ static const struct quality *requirements_minima(const struct service_call *call
 {
 	static const struct quality nothing;
 
+	if (probe->is_scene)
+		return &nothing;
 	return probe->role == PROBE_CAPTURE || requirements_stores_probe(call, probe)
 		       ? &call->purpose->min_quality
 		       : &nothing;
 }
 
+/* Whether the call accepts or refuses this picture as a person's photograph. */
+static bool requirements_takes_portrait(const struct service_call *call, const struct probe *probe)
+{
+	return probe->is_cut ||
+	       (call->purpose->portrait && !probe->is_scene &&
+		(call->rpc->operation == POLICY_ANALYSE || requirements_stores_probe(call, probe)));
+}
+
 bool requirements_asks_portrait(const struct service_call *call, const struct probe *probe)
 {
-	return call->purpose->portrait &&
-	       (probe->role == PROBE_GIVEN || call->rpc->operation == POLICY_ANALYSE);
+	return requirements_takes_portrait(call, probe) ||
+	       (call->purpose->portrait && probe->role == PROBE_GIVEN);
 }
 
 /* The least quality that the picture needs, by all that applies to it. */
@@ -74,6 +85,7 @@ unsigned requirements_rules(const struct service_call *call, const struct probe 
 	return (purpose->one_face || requirements_asks_portrait(call, probe) ? FACE_ALONE : 0) |
 	       (purpose->one_face && probe->role == PROBE_CAPTURE ? FACE_NO_COPIES : 0) |
 	       (purpose->keep_image == POLICY_KEEP_FILE && requirements_may_store(call) &&
+				!probe->is_scene &&
 				(probe->role == PROBE_CAPTURE ||
 				 requirements_stores_probe(call, probe))
 			? FACE_STORED
@@ -99,10 +111,10 @@ static bool requirements_tolerates(const struct service_call *call, const struct
 
 	/* A lane waits for a better frame, and a template could not say that it is poor. */
 	if (!call->purpose->compares_poor || operation == POLICY_WALK ||
-	    operation == POLICY_EXTRACT)
+	    operation == POLICY_EXTRACT || requirements_takes_portrait(call, probe))
 		return false;
 	if (operation == POLICY_ANALYSE)
-		return shortfall == BM_ELOWQUALITY && !call->purpose->portrait;
+		return shortfall == BM_ELOWQUALITY;
 	return shortfall == BM_ELOWQUALITY || !requirements_stores_probe(call, probe) ||
 	       gate->certain - probe->recognisability <=
 		       REQUIREMENTS_USELESS * (gate->certain - gate->probe);
@@ -130,8 +142,13 @@ float requirements_limit(const struct service_call *call, const struct probe *pr
 void requirements_check(const struct service_call *call, struct probe *probe)
 {
 	const struct quality *has = probe->report ? &probe->report->quality : NULL;
+	struct face_cut cut;
 	int shortfall = 0;
 
+	if (probe->is_scene && probe->report) {
+		probe->finding = framing_find(probe->report, &cut) ? BM_ENOPORTRAIT : 0;
+		return;
+	}
 	if (!requirements_is_recognisable(call, probe))
 		shortfall = BM_EUNRECOGNISABLE;
 	else if (has && quality_falls_short(has, requirements_minima(call, probe)))

@@ -2,8 +2,8 @@
  * What a purpose asks of a picture beyond a face that can be compared: that it
  * looks live, and is good enough. A capture is held to the purpose's own minima,
  * a photograph that it is compared with to the rules for portraits where the
- * purpose has them applied. Both apply to a picture for Analyse, and to a photograph
- * that is stored.
+ * purpose has them applied. Both apply to a picture for Analyse, and to any picture
+ * that is stored. If a portrait is cut out of a frame, they apply to the portrait alone.
  */
 #ifndef SERVICE_DECIDE_REQUIREMENTS_H
 #define SERVICE_DECIDE_REQUIREMENTS_H

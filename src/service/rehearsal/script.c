@@ -5,6 +5,7 @@
 #include "biomatch/v1/analysis_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
+#include "blank.h"
 #include "service/core/names.h"
 #include "service/decide/hint.h"
 #include "service/decide/match.h"
@@ -213,6 +214,7 @@ static void *script_enrol(struct service_call *call, struct scene *scene)
 
 static void *script_analyse(struct service_call *call, struct scene *scene)
 {
+	const Biomatch__V1__AnalyseRequest *request = (const void *)call->request.message;
 	Biomatch__V1__AnalyseResponse *out =
 		script_respond(call, &biomatch__v1__analyse_response__descriptor, scene);
 
@@ -220,7 +222,9 @@ static void *script_analyse(struct service_call *call, struct scene *scene)
 		return out;
 	out->usable = true;
 	out->hint = hint_make(call, scene->script->hint ? scene->script->hint : HINT(READY));
-	return out->hint ? out : NULL;
+	if (request->cut_portrait)
+		out->portrait = blank_make_portrait(call);
+	return out->hint && (out->portrait || !request->cut_portrait) ? out : NULL;
 }
 
 static void *script_walk(struct service_call *call, struct scene *scene)

@@ -148,6 +148,9 @@ type AnalyseRequest struct {
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// The picture.
 	Image *Image `protobuf:"bytes,2,opt,name=image,proto3" json:"image,omitempty"`
+	// True to cut a portrait of 35 by 45 millimetres out of a camera's frame, and to judge that part by the
+	// rules for passport portraits. Otherwise the picture is judged as it is.
+	CutPortrait bool `protobuf:"varint,3,opt,name=cut_portrait,json=cutPortrait,proto3" json:"cut_portrait,omitempty"`
 	// For a purpose with `rehearsal`: the answer that is wanted.
 	Rehearsal     *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -198,6 +201,13 @@ func (x *AnalyseRequest) GetImage() *Image {
 	return nil
 }
 
+func (x *AnalyseRequest) GetCutPortrait() bool {
+	if x != nil {
+		return x.CutPortrait
+	}
+	return false
+}
+
 func (x *AnalyseRequest) GetRehearsal() *Rehearsal {
 	if x != nil {
 		return x.Rehearsal
@@ -205,11 +215,94 @@ func (x *AnalyseRequest) GetRehearsal() *Rehearsal {
 	return nil
 }
 
+// A photograph of 35 by 45 millimetres for a card or passport. It was only cut out of a frame, turned
+// upright and reduced.
+type Portrait struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The JPEG. It states its resolution, and has no other metadata.
+	Data []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// Its width in pixels, at most 840.
+	Width uint32 `protobuf:"varint,2,opt,name=width,proto3" json:"width,omitempty"`
+	// Its height in pixels, 9/7 of the width.
+	Height uint32 `protobuf:"varint,3,opt,name=height,proto3" json:"height,omitempty"`
+	// Its place in the frame: its upper left, upper right, lower right and lower left corner.
+	Corners []*Point `protobuf:"bytes,4,rep,name=corners,proto3" json:"corners,omitempty"`
+	// Degrees clockwise by which that part was turned to have the face upright, -180 to 180.
+	Angle         float32 `protobuf:"fixed32,5,opt,name=angle,proto3" json:"angle,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Portrait) Reset() {
+	*x = Portrait{}
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Portrait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Portrait) ProtoMessage() {}
+
+func (x *Portrait) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Portrait.ProtoReflect.Descriptor instead.
+func (*Portrait) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Portrait) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *Portrait) GetWidth() uint32 {
+	if x != nil {
+		return x.Width
+	}
+	return 0
+}
+
+func (x *Portrait) GetHeight() uint32 {
+	if x != nil {
+		return x.Height
+	}
+	return 0
+}
+
+func (x *Portrait) GetCorners() []*Point {
+	if x != nil {
+		return x.Corners
+	}
+	return nil
+}
+
+func (x *Portrait) GetAngle() float32 {
+	if x != nil {
+		return x.Angle
+	}
+	return 0
+}
+
 // What is in a picture.
 type AnalyseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// True if the picture is usable as a probe or a reference. Under a purpose with `portrait`, it
-	// then meets the rules for passport portraits, too.
+	// then meets the rules for passport portraits, too. With cut_portrait, true if `portrait` meets them.
 	Usable bool `protobuf:"varint,1,opt,name=usable,proto3" json:"usable,omitempty"`
 	// Why not, if it is not.
 	Reason Reason `protobuf:"varint,2,opt,name=reason,proto3,enum=biomatch.v1.Reason" json:"reason,omitempty"`
@@ -227,6 +320,10 @@ type AnalyseResponse struct {
 	Ofiq []*OfiqComponent `protobuf:"bytes,7,rep,name=ofiq,proto3" json:"ofiq,omitempty"`
 	// What to tell the person; READY if the picture cannot be improved much.
 	Hint *Hint `protobuf:"bytes,8,opt,name=hint,proto3" json:"hint,omitempty"`
+	// With cut_portrait: the photograph. Use it only if `usable` is true. If it is set, then quality, pose,
+	// ofiq and report.checks describe it, and the rest of `report` describes the frame. It is unset if the
+	// frame lacks room or pixels (NOT_A_PORTRAIT, with a hint), or was itself refused; ofiq is then empty.
+	Portrait *Portrait `protobuf:"bytes,9,opt,name=portrait,proto3" json:"portrait,omitempty"`
 	// True if this answer was asked for in a rehearsal, and is about nobody.
 	Rehearsed     bool `protobuf:"varint,14,opt,name=rehearsed,proto3" json:"rehearsed,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -235,7 +332,7 @@ type AnalyseResponse struct {
 
 func (x *AnalyseResponse) Reset() {
 	*x = AnalyseResponse{}
-	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[3]
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -247,7 +344,7 @@ func (x *AnalyseResponse) String() string {
 func (*AnalyseResponse) ProtoMessage() {}
 
 func (x *AnalyseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[3]
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -260,7 +357,7 @@ func (x *AnalyseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnalyseResponse.ProtoReflect.Descriptor instead.
 func (*AnalyseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{3}
+	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AnalyseResponse) GetUsable() bool {
@@ -319,6 +416,13 @@ func (x *AnalyseResponse) GetHint() *Hint {
 	return nil
 }
 
+func (x *AnalyseResponse) GetPortrait() *Portrait {
+	if x != nil {
+		return x.Portrait
+	}
+	return nil
+}
+
 func (x *AnalyseResponse) GetRehearsed() bool {
 	if x != nil {
 		return x.Rehearsed
@@ -339,7 +443,7 @@ type ExtractRequest struct {
 
 func (x *ExtractRequest) Reset() {
 	*x = ExtractRequest{}
-	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[4]
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -351,7 +455,7 @@ func (x *ExtractRequest) String() string {
 func (*ExtractRequest) ProtoMessage() {}
 
 func (x *ExtractRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[4]
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -364,7 +468,7 @@ func (x *ExtractRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtractRequest.ProtoReflect.Descriptor instead.
 func (*ExtractRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{4}
+	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ExtractRequest) GetPurpose() string {
@@ -399,7 +503,7 @@ type ExtractResponse struct {
 
 func (x *ExtractResponse) Reset() {
 	*x = ExtractResponse{}
-	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[5]
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +515,7 @@ func (x *ExtractResponse) String() string {
 func (*ExtractResponse) ProtoMessage() {}
 
 func (x *ExtractResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[5]
+	mi := &file_biomatch_v1_analysis_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +528,7 @@ func (x *ExtractResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtractResponse.ProtoReflect.Descriptor instead.
 func (*ExtractResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{5}
+	return file_biomatch_v1_analysis_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ExtractResponse) GetTemplate() *Template {
@@ -466,11 +570,18 @@ const file_biomatch_v1_analysis_service_proto_rawDesc = "" +
 	"\rOfiqComponent\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value\x12\x16\n" +
-	"\x06native\x18\x03 \x01(\x02R\x06native\"\x8a\x01\n" +
+	"\x06native\x18\x03 \x01(\x02R\x06native\"\xad\x01\n" +
 	"\x0eAnalyseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12(\n" +
-	"\x05image\x18\x02 \x01(\v2\x12.biomatch.v1.ImageR\x05image\x124\n" +
-	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\"\x87\x03\n" +
+	"\x05image\x18\x02 \x01(\v2\x12.biomatch.v1.ImageR\x05image\x12!\n" +
+	"\fcut_portrait\x18\x03 \x01(\bR\vcutPortrait\x124\n" +
+	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\"\x90\x01\n" +
+	"\bPortrait\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12\x14\n" +
+	"\x05width\x18\x02 \x01(\rR\x05width\x12\x16\n" +
+	"\x06height\x18\x03 \x01(\rR\x06height\x12,\n" +
+	"\acorners\x18\x04 \x03(\v2\x12.biomatch.v1.PointR\acorners\x12\x14\n" +
+	"\x05angle\x18\x05 \x01(\x02R\x05angle\"\xba\x03\n" +
 	"\x0fAnalyseResponse\x12\x16\n" +
 	"\x06usable\x18\x01 \x01(\bR\x06usable\x12+\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\x13.biomatch.v1.ReasonR\x06reason\x120\n" +
@@ -479,7 +590,8 @@ const file_biomatch_v1_analysis_service_proto_rawDesc = "" +
 	"\aquality\x18\x05 \x03(\v2\x14.biomatch.v1.QualityR\aquality\x12)\n" +
 	"\x04pose\x18\x06 \x01(\v2\x15.biomatch.v1.HeadPoseR\x04pose\x12.\n" +
 	"\x04ofiq\x18\a \x03(\v2\x1a.biomatch.v1.OfiqComponentR\x04ofiq\x12%\n" +
-	"\x04hint\x18\b \x01(\v2\x11.biomatch.v1.HintR\x04hint\x12\x1c\n" +
+	"\x04hint\x18\b \x01(\v2\x11.biomatch.v1.HintR\x04hint\x121\n" +
+	"\bportrait\x18\t \x01(\v2\x15.biomatch.v1.PortraitR\bportrait\x12\x1c\n" +
 	"\trehearsed\x18\x0e \x01(\bR\trehearsed\"T\n" +
 	"\x0eExtractRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12(\n" +
@@ -505,48 +617,52 @@ func file_biomatch_v1_analysis_service_proto_rawDescGZIP() []byte {
 	return file_biomatch_v1_analysis_service_proto_rawDescData
 }
 
-var file_biomatch_v1_analysis_service_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_biomatch_v1_analysis_service_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_biomatch_v1_analysis_service_proto_goTypes = []any{
 	(*HeadPose)(nil),        // 0: biomatch.v1.HeadPose
 	(*OfiqComponent)(nil),   // 1: biomatch.v1.OfiqComponent
 	(*AnalyseRequest)(nil),  // 2: biomatch.v1.AnalyseRequest
-	(*AnalyseResponse)(nil), // 3: biomatch.v1.AnalyseResponse
-	(*ExtractRequest)(nil),  // 4: biomatch.v1.ExtractRequest
-	(*ExtractResponse)(nil), // 5: biomatch.v1.ExtractResponse
-	(*Image)(nil),           // 6: biomatch.v1.Image
-	(*Rehearsal)(nil),       // 7: biomatch.v1.Rehearsal
-	(Reason)(0),             // 8: biomatch.v1.Reason
-	(*ProbeReport)(nil),     // 9: biomatch.v1.ProbeReport
-	(*StageTimes)(nil),      // 10: biomatch.v1.StageTimes
-	(*Quality)(nil),         // 11: biomatch.v1.Quality
-	(*Hint)(nil),            // 12: biomatch.v1.Hint
-	(*Template)(nil),        // 13: biomatch.v1.Template
-	(*Receipt)(nil),         // 14: biomatch.v1.Receipt
+	(*Portrait)(nil),        // 3: biomatch.v1.Portrait
+	(*AnalyseResponse)(nil), // 4: biomatch.v1.AnalyseResponse
+	(*ExtractRequest)(nil),  // 5: biomatch.v1.ExtractRequest
+	(*ExtractResponse)(nil), // 6: biomatch.v1.ExtractResponse
+	(*Image)(nil),           // 7: biomatch.v1.Image
+	(*Rehearsal)(nil),       // 8: biomatch.v1.Rehearsal
+	(*Point)(nil),           // 9: biomatch.v1.Point
+	(Reason)(0),             // 10: biomatch.v1.Reason
+	(*ProbeReport)(nil),     // 11: biomatch.v1.ProbeReport
+	(*StageTimes)(nil),      // 12: biomatch.v1.StageTimes
+	(*Quality)(nil),         // 13: biomatch.v1.Quality
+	(*Hint)(nil),            // 14: biomatch.v1.Hint
+	(*Template)(nil),        // 15: biomatch.v1.Template
+	(*Receipt)(nil),         // 16: biomatch.v1.Receipt
 }
 var file_biomatch_v1_analysis_service_proto_depIdxs = []int32{
-	6,  // 0: biomatch.v1.AnalyseRequest.image:type_name -> biomatch.v1.Image
-	7,  // 1: biomatch.v1.AnalyseRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
-	8,  // 2: biomatch.v1.AnalyseResponse.reason:type_name -> biomatch.v1.Reason
-	9,  // 3: biomatch.v1.AnalyseResponse.report:type_name -> biomatch.v1.ProbeReport
-	10, // 4: biomatch.v1.AnalyseResponse.times:type_name -> biomatch.v1.StageTimes
-	11, // 5: biomatch.v1.AnalyseResponse.quality:type_name -> biomatch.v1.Quality
-	0,  // 6: biomatch.v1.AnalyseResponse.pose:type_name -> biomatch.v1.HeadPose
-	1,  // 7: biomatch.v1.AnalyseResponse.ofiq:type_name -> biomatch.v1.OfiqComponent
-	12, // 8: biomatch.v1.AnalyseResponse.hint:type_name -> biomatch.v1.Hint
-	6,  // 9: biomatch.v1.ExtractRequest.image:type_name -> biomatch.v1.Image
-	13, // 10: biomatch.v1.ExtractResponse.template:type_name -> biomatch.v1.Template
-	9,  // 11: biomatch.v1.ExtractResponse.report:type_name -> biomatch.v1.ProbeReport
-	10, // 12: biomatch.v1.ExtractResponse.times:type_name -> biomatch.v1.StageTimes
-	14, // 13: biomatch.v1.ExtractResponse.receipt:type_name -> biomatch.v1.Receipt
-	2,  // 14: biomatch.v1.AnalysisService.Analyse:input_type -> biomatch.v1.AnalyseRequest
-	4,  // 15: biomatch.v1.AnalysisService.Extract:input_type -> biomatch.v1.ExtractRequest
-	3,  // 16: biomatch.v1.AnalysisService.Analyse:output_type -> biomatch.v1.AnalyseResponse
-	5,  // 17: biomatch.v1.AnalysisService.Extract:output_type -> biomatch.v1.ExtractResponse
-	16, // [16:18] is the sub-list for method output_type
-	14, // [14:16] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	7,  // 0: biomatch.v1.AnalyseRequest.image:type_name -> biomatch.v1.Image
+	8,  // 1: biomatch.v1.AnalyseRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	9,  // 2: biomatch.v1.Portrait.corners:type_name -> biomatch.v1.Point
+	10, // 3: biomatch.v1.AnalyseResponse.reason:type_name -> biomatch.v1.Reason
+	11, // 4: biomatch.v1.AnalyseResponse.report:type_name -> biomatch.v1.ProbeReport
+	12, // 5: biomatch.v1.AnalyseResponse.times:type_name -> biomatch.v1.StageTimes
+	13, // 6: biomatch.v1.AnalyseResponse.quality:type_name -> biomatch.v1.Quality
+	0,  // 7: biomatch.v1.AnalyseResponse.pose:type_name -> biomatch.v1.HeadPose
+	1,  // 8: biomatch.v1.AnalyseResponse.ofiq:type_name -> biomatch.v1.OfiqComponent
+	14, // 9: biomatch.v1.AnalyseResponse.hint:type_name -> biomatch.v1.Hint
+	3,  // 10: biomatch.v1.AnalyseResponse.portrait:type_name -> biomatch.v1.Portrait
+	7,  // 11: biomatch.v1.ExtractRequest.image:type_name -> biomatch.v1.Image
+	15, // 12: biomatch.v1.ExtractResponse.template:type_name -> biomatch.v1.Template
+	11, // 13: biomatch.v1.ExtractResponse.report:type_name -> biomatch.v1.ProbeReport
+	12, // 14: biomatch.v1.ExtractResponse.times:type_name -> biomatch.v1.StageTimes
+	16, // 15: biomatch.v1.ExtractResponse.receipt:type_name -> biomatch.v1.Receipt
+	2,  // 16: biomatch.v1.AnalysisService.Analyse:input_type -> biomatch.v1.AnalyseRequest
+	5,  // 17: biomatch.v1.AnalysisService.Extract:input_type -> biomatch.v1.ExtractRequest
+	4,  // 18: biomatch.v1.AnalysisService.Analyse:output_type -> biomatch.v1.AnalyseResponse
+	6,  // 19: biomatch.v1.AnalysisService.Extract:output_type -> biomatch.v1.ExtractResponse
+	18, // [18:20] is the sub-list for method output_type
+	16, // [16:18] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_analysis_service_proto_init() }
@@ -561,7 +677,7 @@ func file_biomatch_v1_analysis_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_biomatch_v1_analysis_service_proto_rawDesc), len(file_biomatch_v1_analysis_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

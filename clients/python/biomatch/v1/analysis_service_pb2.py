@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from biomatch.v1 import common_pb2 as biomatch_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\"biomatch/v1/analysis_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\"%\n\x08HeadPose\x12\x0b\n\x03yaw\x18\x01 \x01(\x02\x12\x0c\n\x04roll\x18\x02 \x01(\x02\"<\n\rOfiqComponent\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x05\x12\x0e\n\x06native\x18\x03 \x01(\x02\"o\n\x0e\x41nalyseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12!\n\x05image\x18\x02 \x01(\x0b\x32\x12.biomatch.v1.Image\x12)\n\trehearsal\x18\x0e \x01(\x0b\x32\x16.biomatch.v1.Rehearsal\"\xc2\x02\n\x0f\x41nalyseResponse\x12\x0e\n\x06usable\x18\x01 \x01(\x08\x12#\n\x06reason\x18\x02 \x01(\x0e\x32\x13.biomatch.v1.Reason\x12(\n\x06report\x18\x03 \x01(\x0b\x32\x18.biomatch.v1.ProbeReport\x12&\n\x05times\x18\x04 \x01(\x0b\x32\x17.biomatch.v1.StageTimes\x12%\n\x07quality\x18\x05 \x03(\x0b\x32\x14.biomatch.v1.Quality\x12#\n\x04pose\x18\x06 \x01(\x0b\x32\x15.biomatch.v1.HeadPose\x12(\n\x04ofiq\x18\x07 \x03(\x0b\x32\x1a.biomatch.v1.OfiqComponent\x12\x1f\n\x04hint\x18\x08 \x01(\x0b\x32\x11.biomatch.v1.Hint\x12\x11\n\trehearsed\x18\x0e \x01(\x08\"D\n\x0e\x45xtractRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12!\n\x05image\x18\x02 \x01(\x0b\x32\x12.biomatch.v1.Image\"\xb3\x01\n\x0f\x45xtractResponse\x12\'\n\x08template\x18\x01 \x01(\x0b\x32\x15.biomatch.v1.Template\x12(\n\x06report\x18\x02 \x01(\x0b\x32\x18.biomatch.v1.ProbeReport\x12&\n\x05times\x18\x03 \x01(\x0b\x32\x17.biomatch.v1.StageTimes\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt2\x9d\x01\n\x0f\x41nalysisService\x12\x44\n\x07\x41nalyse\x12\x1b.biomatch.v1.AnalyseRequest\x1a\x1c.biomatch.v1.AnalyseResponse\x12\x44\n\x07\x45xtract\x12\x1b.biomatch.v1.ExtractRequest\x1a\x1c.biomatch.v1.ExtractResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\"biomatch/v1/analysis_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\"%\n\x08HeadPose\x12\x0b\n\x03yaw\x18\x01 \x01(\x02\x12\x0c\n\x04roll\x18\x02 \x01(\x02\"<\n\rOfiqComponent\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x05\x12\x0e\n\x06native\x18\x03 \x01(\x02\"\x85\x01\n\x0e\x41nalyseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12!\n\x05image\x18\x02 \x01(\x0b\x32\x12.biomatch.v1.Image\x12\x14\n\x0c\x63ut_portrait\x18\x03 \x01(\x08\x12)\n\trehearsal\x18\x0e \x01(\x0b\x32\x16.biomatch.v1.Rehearsal\"k\n\x08Portrait\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12\r\n\x05width\x18\x02 \x01(\r\x12\x0e\n\x06height\x18\x03 \x01(\r\x12#\n\x07\x63orners\x18\x04 \x03(\x0b\x32\x12.biomatch.v1.Point\x12\r\n\x05\x61ngle\x18\x05 \x01(\x02\"\xeb\x02\n\x0f\x41nalyseResponse\x12\x0e\n\x06usable\x18\x01 \x01(\x08\x12#\n\x06reason\x18\x02 \x01(\x0e\x32\x13.biomatch.v1.Reason\x12(\n\x06report\x18\x03 \x01(\x0b\x32\x18.biomatch.v1.ProbeReport\x12&\n\x05times\x18\x04 \x01(\x0b\x32\x17.biomatch.v1.StageTimes\x12%\n\x07quality\x18\x05 \x03(\x0b\x32\x14.biomatch.v1.Quality\x12#\n\x04pose\x18\x06 \x01(\x0b\x32\x15.biomatch.v1.HeadPose\x12(\n\x04ofiq\x18\x07 \x03(\x0b\x32\x1a.biomatch.v1.OfiqComponent\x12\x1f\n\x04hint\x18\x08 \x01(\x0b\x32\x11.biomatch.v1.Hint\x12\'\n\x08portrait\x18\t \x01(\x0b\x32\x15.biomatch.v1.Portrait\x12\x11\n\trehearsed\x18\x0e \x01(\x08\"D\n\x0e\x45xtractRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12!\n\x05image\x18\x02 \x01(\x0b\x32\x12.biomatch.v1.Image\"\xb3\x01\n\x0f\x45xtractResponse\x12\'\n\x08template\x18\x01 \x01(\x0b\x32\x15.biomatch.v1.Template\x12(\n\x06report\x18\x02 \x01(\x0b\x32\x18.biomatch.v1.ProbeReport\x12&\n\x05times\x18\x03 \x01(\x0b\x32\x17.biomatch.v1.StageTimes\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt2\x9d\x01\n\x0f\x41nalysisService\x12\x44\n\x07\x41nalyse\x12\x1b.biomatch.v1.AnalyseRequest\x1a\x1c.biomatch.v1.AnalyseResponse\x12\x44\n\x07\x45xtract\x12\x1b.biomatch.v1.ExtractRequest\x1a\x1c.biomatch.v1.ExtractResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.analysis_service_pb2', globals())
@@ -26,14 +26,16 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _HEADPOSE._serialized_end=114
   _OFIQCOMPONENT._serialized_start=116
   _OFIQCOMPONENT._serialized_end=176
-  _ANALYSEREQUEST._serialized_start=178
-  _ANALYSEREQUEST._serialized_end=289
-  _ANALYSERESPONSE._serialized_start=292
-  _ANALYSERESPONSE._serialized_end=614
-  _EXTRACTREQUEST._serialized_start=616
-  _EXTRACTREQUEST._serialized_end=684
-  _EXTRACTRESPONSE._serialized_start=687
-  _EXTRACTRESPONSE._serialized_end=866
-  _ANALYSISSERVICE._serialized_start=869
-  _ANALYSISSERVICE._serialized_end=1026
+  _ANALYSEREQUEST._serialized_start=179
+  _ANALYSEREQUEST._serialized_end=312
+  _PORTRAIT._serialized_start=314
+  _PORTRAIT._serialized_end=421
+  _ANALYSERESPONSE._serialized_start=424
+  _ANALYSERESPONSE._serialized_end=787
+  _EXTRACTREQUEST._serialized_start=789
+  _EXTRACTREQUEST._serialized_end=857
+  _EXTRACTRESPONSE._serialized_start=860
+  _EXTRACTRESPONSE._serialized_end=1039
+  _ANALYSISSERVICE._serialized_start=1042
+  _ANALYSISSERVICE._serialized_end=1199
 # @@protoc_insertion_point(module_scope)

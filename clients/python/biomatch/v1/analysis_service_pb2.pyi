@@ -49,12 +49,16 @@ class AnalyseRequest(_protobuf.Message):
     """Asks what is in a picture."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
     IMAGE_FIELD_NUMBER: _t.ClassVar[int]
+    CUT_PORTRAIT_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     @property
     def image(self) -> _common.Image:
         """The picture."""
+    cut_portrait: bool
+    """True to cut a portrait of 35 by 45 millimetres out of a camera's frame, and to judge that part by the
+    rules for passport portraits. Otherwise the picture is judged as it is."""
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
@@ -63,10 +67,42 @@ class AnalyseRequest(_protobuf.Message):
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["image", "rehearsal"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "image", "rehearsal"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "image", "cut_portrait", "rehearsal"]) -> None: ...
+
+class Portrait(_protobuf.Message):
+    """A photograph of 35 by 45 millimetres for a card or passport. It was only cut out of a frame, turned
+    upright and reduced."""
+    DATA_FIELD_NUMBER: _t.ClassVar[int]
+    WIDTH_FIELD_NUMBER: _t.ClassVar[int]
+    HEIGHT_FIELD_NUMBER: _t.ClassVar[int]
+    CORNERS_FIELD_NUMBER: _t.ClassVar[int]
+    ANGLE_FIELD_NUMBER: _t.ClassVar[int]
+    data: bytes
+    """The JPEG. It states its resolution, and has no other metadata."""
+    width: int
+    """Its width in pixels, at most 840."""
+    height: int
+    """Its height in pixels, 9/7 of the width."""
+    @property
+    def corners(self) -> _protobuf.Messages[_common.Point]:
+        """Its place in the frame: its upper left, upper right, lower right and lower left corner."""
+    angle: float
+    """Degrees clockwise by which that part was turned to have the face upright, -180 to 180."""
+    def __init__(
+        self,
+        *,
+        data: bytes | None = ...,
+        width: int | None = ...,
+        height: int | None = ...,
+        corners: _t.Iterable[_common.Point | _types.PointDict] | None = ...,
+        angle: float | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["data", "width", "height", "corners", "angle"]) -> None: ...
 
 class AnalyseResponse(_protobuf.Message):
     """What is in a picture."""
@@ -78,10 +114,11 @@ class AnalyseResponse(_protobuf.Message):
     POSE_FIELD_NUMBER: _t.ClassVar[int]
     OFIQ_FIELD_NUMBER: _t.ClassVar[int]
     HINT_FIELD_NUMBER: _t.ClassVar[int]
+    PORTRAIT_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     usable: bool
     """True if the picture is usable as a probe or a reference. Under a purpose with `portrait`, it then meets
-    the rules for passport portraits, too."""
+    the rules for passport portraits, too. With cut_portrait, true if `portrait` meets them."""
     reason: _common.Reason
     """Why not, if it is not."""
     @property
@@ -104,6 +141,11 @@ class AnalyseResponse(_protobuf.Message):
     @property
     def hint(self) -> _common.Hint:
         """What to tell the person; READY if the picture cannot be improved much."""
+    @property
+    def portrait(self) -> Portrait:
+        """With cut_portrait: the photograph. Use it only if `usable` is true. If it is set, then quality, pose, ofiq
+        and report.checks describe it, and the rest of `report` describes the frame. It is unset if the frame
+        lacks room or pixels (NOT_A_PORTRAIT, with a hint), or was itself refused; ofiq is then empty."""
     rehearsed: bool
     """True if this answer was asked for in a rehearsal, and is about nobody."""
     def __init__(
@@ -117,10 +159,11 @@ class AnalyseResponse(_protobuf.Message):
         pose: HeadPose | _types.HeadPoseDict | None = ...,
         ofiq: _t.Iterable[OfiqComponent | _types.OfiqComponentDict] | None = ...,
         hint: _common.Hint | _types.HintDict | None = ...,
+        portrait: Portrait | _types.PortraitDict | None = ...,
         rehearsed: bool | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["report", "times", "pose", "hint"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["usable", "reason", "report", "times", "quality", "pose", "ofiq", "hint", "rehearsed"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["report", "times", "pose", "hint", "portrait"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["usable", "reason", "report", "times", "quality", "pose", "ofiq", "hint", "portrait", "rehearsed"]) -> None: ...
 
 class ExtractRequest(_protobuf.Message):
     """Asks for a template."""

@@ -2452,7 +2452,16 @@ OfiqComponentDict = _t.TypedDict("OfiqComponentDict", {
 AnalyseRequestDict = _t.TypedDict("AnalyseRequestDict", {
     "purpose": "str | None",
     "image": "_common.Image | ImageDict | None",
+    "cut_portrait": "bool | None",
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
+}, total=False)
+
+PortraitDict = _t.TypedDict("PortraitDict", {
+    "data": "bytes | None",
+    "width": "int | None",
+    "height": "int | None",
+    "corners": "_t.Iterable[_common.Point | PointDict] | None",
+    "angle": "float | None",
 }, total=False)
 
 AnalyseResponseDict = _t.TypedDict("AnalyseResponseDict", {
@@ -2464,6 +2473,7 @@ AnalyseResponseDict = _t.TypedDict("AnalyseResponseDict", {
     "pose": "_analysis_service.HeadPose | HeadPoseDict | None",
     "ofiq": "_t.Iterable[_analysis_service.OfiqComponent | OfiqComponentDict] | None",
     "hint": "_common.Hint | HintDict | None",
+    "portrait": "_analysis_service.Portrait | PortraitDict | None",
     "rehearsed": "bool | None",
 }, total=False)
 
