@@ -40,7 +40,8 @@
 #                                     the register
 #                    identify_stored  who else looks like this subject? A search without anyone before the camera
 #                    template         the stored template of an encounter, sealed for this service
-#                    duplicates       who is in a gallery under two names? Compares everyone with everyone
+#                    duplicates       who is in a gallery under two names? Compares everyone with everyone, and opens
+#                                     cases about such pairs
 #                    backup           the whole store, sealed to a key that the caller names
 #                    read_policy      this policy and its history
 #                    propose_policy   a new version of it, where two persons decide

@@ -298,7 +298,8 @@ export type CaseQuestion =
   | 'CASE_QUESTION_NOBODY_ON_FILE'
   | 'CASE_QUESTION_DUPLICATE'
   | 'CASE_QUESTION_FURTHER_FACE'
-  | 'CASE_QUESTION_APPLICATION';
+  | 'CASE_QUESTION_APPLICATION'
+  | 'CASE_QUESTION_PAIR';
 
 /** What a standing referral stops. */
 export type ReferralStops =
@@ -388,6 +389,16 @@ export type DocumentResult =
   | 'DOCUMENT_RESULT_AUTHENTIC'
   | 'DOCUMENT_RESULT_NOT_AUTHENTIC'
   | 'DOCUMENT_RESULT_UNDETERMINED';
+
+/** Whether two subjects need a case. */
+export type PairState =
+  | 'PAIR_STATE_UNSPECIFIED'
+  | 'PAIR_STATE_NEEDS_CASE'
+  | 'PAIR_STATE_OPENED'
+  | 'PAIR_STATE_WAITING'
+  | 'PAIR_STATE_DECIDED'
+  | 'PAIR_STATE_NO_PICTURE'
+  | 'PAIR_STATE_NOT_ALIKE';
 
 /** Whether an encounter is used. */
 export type EncounterStatus =
@@ -601,6 +612,24 @@ export interface ReceiptInput {
   sequence?: Int64Input | null | undefined;
   /** The entry's hash, SHA-256. */
   hash?: BytesInput | null | undefined;
+}
+
+/** A comparison score, only for purposes with the right to see it. */
+export interface RawScoreInput {
+  /** Cosine similarity, -1 to 1. */
+  score?: number | null | undefined;
+  /** The threshold that it was compared with. It includes the deduction. */
+  threshold?: number | null | undefined;
+  /**
+   * The share of comparisons between different people that reach the corrected score, by the calibration. Beyond
+   * the calibration's range, its smallest or largest share.
+   */
+  fmr?: number | null | undefined;
+  /**
+   * The part of the score that both faces share with their neighbours in the sample, 0 or more. The corrected
+   * score is the score less this.
+   */
+  deduction?: number | null | undefined;
 }
 
 /**
@@ -1149,6 +1178,27 @@ export interface IdentifyRequest {
   nearest?: number | null | undefined;
 }
 
+/** A subject found by a search, at its best encounter. */
+export interface CandidateInput {
+  /** The gallery that holds the subject. */
+  gallery?: string | null | undefined;
+  /** The subject. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** The encounter that scored best. */
+  encounter_id?: string | null | undefined;
+  encounterId?: string | null | undefined;
+  /** The score, coarsely. */
+  band?: ScoreBand | null | undefined;
+  /** The exact score, where the purpose may see it. */
+  raw?: RawScoreInput | null | undefined;
+  /**
+   * The model that has found the subject. It is set only if a second model has taken part in the search. Scores of
+   * two models cannot be compared.
+   */
+  model?: string | null | undefined;
+}
+
 /** Asks who else looks like a subject. */
 export interface IdentifySubjectRequest {
   /** The purpose under which the endpoint asks. It may be left out if only one fits. */
@@ -1207,6 +1257,48 @@ export interface FindDuplicatesRequest {
   /** Where to go on: the `next_page_token` of the response before, from the same daemon. Empty at first. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+}
+
+/**
+ * Two references of different subjects that look alike. Two subjects with several encounters can be in several
+ * pairs.
+ */
+export interface DuplicatePairInput {
+  /** One of the subjects. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** Its encounter. */
+  encounter_id?: string | null | undefined;
+  encounterId?: string | null | undefined;
+  /** The other one. */
+  duplicate?: CandidateInput | null | undefined;
+}
+
+/** Asks which pairs need a case. */
+export interface RankDuplicatesRequest {
+  /** The purpose under which the endpoint asks; it must allow `duplicates`. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The gallery. A purpose has to open cases for duplicates there, or the call is denied. */
+  gallery?: string | null | undefined;
+  /** Up to 1,000 pairs, as FindDuplicates has returned them. Only the two subject ids of each are read. */
+  pairs?: readonly DuplicatePairInput[] | null | undefined;
+}
+
+/** Names two subjects who may be one person. Their order does not matter. */
+export interface OpenDuplicateCaseRequest {
+  /** The purpose under which the endpoint asks, as in RankDuplicates. */
+  purpose?: string | null | undefined;
+  /** Names this write, up to 64 bytes. Without it, a repeated call finds the pair WAITING. */
+  request_id?: string | null | undefined;
+  requestId?: string | null | undefined;
+  /** The gallery, as in RankDuplicates. */
+  gallery?: string | null | undefined;
+  /** One subject. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** The other one. */
+  other_id?: string | null | undefined;
+  otherId?: string | null | undefined;
 }
 
 /** Asks for a part of a measurement. */
@@ -3142,10 +3234,16 @@ export interface Case {
    * one on file, and none of the refused ones.
    */
   same_frees_holder: boolean;
-  /** The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back. */
+  /** The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them back. */
   set_aside: SetAside[];
   /** The subject's other ids, from findings of NEW_DOCUMENT. */
   linked_ids: string[];
+  /**
+   * Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the
+   * later first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets its
+   * pictures aside.
+   */
+  is_pair: boolean;
 }
 
 /** Where the case stands. An endpoint follows `next`. */
@@ -3610,6 +3708,26 @@ export interface FindDuplicatesResponse {
   basis: MatchBasis | null;
   /** Where the time went. */
   times: StageTimes | null;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** Where the pairs stand. */
+export interface RankDuplicatesResponse {
+  /** The state of each pair, in the request's order. */
+  states: PairState[];
+  /** The pairs that need a case, by their places in the request, from 0. The most similar one comes first. */
+  best: number[];
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** Whether a case was opened. */
+export interface OpenDuplicateCaseResponse {
+  /** OPENED, or why the pair gets no case. */
+  state: PairState;
+  /** With OPENED: the new case. */
+  case_id: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5528,6 +5646,16 @@ export interface Calls {
    * come first, so a call under load gets less far.
    */
   FindDuplicates(request: FindDuplicatesRequest, options?: CallOptions): Promise<FindDuplicatesResponse>;
+  /**
+   * Says which of these pairs need a case, the most similar first. It changes nothing. To find the best of more
+   * pairs than one call accepts, send the best ones of each call again with the next pairs.
+   */
+  RankDuplicates(request: RankDuplicatesRequest, options?: CallOptions): Promise<RankDuplicatesResponse>;
+  /**
+   * Opens a case about one pair, if it needs one. The case waits behind all other cases, and stops nobody. It
+   * needs the same officers as a duplicate of the purposes that enrol in the gallery.
+   */
+  OpenDuplicateCase(request: OpenDuplicateCaseRequest, options?: CallOptions): Promise<OpenDuplicateCaseResponse>;
   /**
    * How strict must a search of this gallery be? Searches with references of the gallery itself and returns error
    * rates by threshold. One call does a part: repeat it with the `measurement` of the response until that is

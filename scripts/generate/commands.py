@@ -33,11 +33,12 @@ def forms(command: Row) -> list[str]:
 def field_row(name: str, option: Row) -> str:
     field = option.get("field", symbol(name))
     kind = "OPTION_KIND_" + option["kind"].upper() if "kind" in option else f"OPTION_KIND_OF({field})"
-    return f"{{{c_text(name)}, {kind}, offsetof(struct options, {field}), {option.get('max', '~0u')}}}"
+    return f"{{{c_text(name)}, {kind}, offsetof(struct options, {field}), {option.get('max', '~0u')}, {c_text(option.get('bare'))}}}"
 
 
 def argp_rows(options: Row) -> list[str]:
-    return [f"{{{c_text(name)}, KEY_{symbol(name).upper()}, {c_text(option['value'])}, 0, {c_text(option['help'])}, 0}}"
+    return [f"{{{c_text(name)}, KEY_{symbol(name).upper()}, {c_text(option['value'])}, {'OPTION_ARG_OPTIONAL' if 'bare' in option else 0}, "
+            f"{c_text(option['help'])}, 0}}"
             for name, option in options.items()] + ["{0}"]
 
 
@@ -120,7 +121,7 @@ def option_texts(option: Row) -> Iterator[str]:
 def mdoc_options(options: Row) -> Iterator[str]:
     yield ".Bl -tag -width Ds"
     for name, option in options.items():
-        yield f".It Fl -{name}" + (f" Ns = Ns Ar {option['value']}" if option["value"] else "")
+        yield f".It Fl -{name}" + (f" Ns {'Op ' * ('bare' in option)}= Ns Ar {option['value']}" if option["value"] else "")
         yield from (line for text in option_texts(option) for line in roff(text))
     yield ".El"
 
@@ -164,7 +165,7 @@ def read() -> Row:
     """Returns the checked table, in which each command has its options and its topic."""
     source = load(SOURCE)
     options, commands = source["options"], source["commands"]
-    check(SOURCE, options, "help", "value field max kind manual")
+    check(SOURCE, options, "help", "value field max kind manual bare")
     check(SOURCE, commands, "summary examples", "usage arguments run call needs options manual program")
     for name, command in commands.items():
         if " " in name and name.split()[0] not in source["groups"]:

@@ -35,7 +35,7 @@ def code(text: str, language: str = "text") -> str:
 
 def command_options(options: Row) -> Iterator[str]:
     for name, option in options.items():
-        value = "=" + option["value"] if option["value"] else ""
+        value = ("[=%s]" if "bare" in option else "=%s") % option["value"] if option["value"] else ""
         yield f"`--{name}{value}`\n:   {prose(' '.join(commands.option_texts(option)))}"
 
 

@@ -89,7 +89,8 @@ struct options {
 	bool once, no_prune, salvage, all_nodes, nightly;
 	const char *node;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
-	char *resume;
+	char *resume, *on_file;
+	unsigned open_cases;
 	struct list zones;
 	const char *camera_ca, *area, *aspect;
 	uint32_t max_age_ms, open_timeout_ms;

@@ -36,7 +36,8 @@ struct option_field {
 	const char *name;
 	enum option_kind kind;
 	size_t offset;
-	unsigned max; /* of a count */
+	unsigned max;     /* of a count */
+	const char *bare; /* the value of an option that may come without one; else NULL */
 };
 
 /* By argp's key, less the first. */

@@ -87,6 +87,8 @@ enum {
 	KEY_BEFORE,
 	KEY_OUT,
 	KEY_FIRST,
+	KEY_OPEN_CASES,
+	KEY_ON_FILE,
 	KEY_RESUME,
 	KEY_GALLERY,
 	KEY_PROBES,
@@ -440,8 +442,10 @@ const struct command commands[] = {
 		{"out", KEY_OUT, "DIR", 0, "Write the pictures that are kept of each pair to this directory", 0},
 		{"resume", KEY_RESUME, "FILE", 0, "Keep the progress in this file, and go on from there if it exists", 0},
 		{"first", KEY_FIRST, "N", 0, "Go on where an interrupted search stopped", 0},
+		{"open-cases", KEY_OPEN_CASES, "N", OPTION_ARG_OPTIONAL, "Open cases for the N most similar pairs that have none [100]", 0},
+		{"dry-run", KEY_DRY_RUN, NULL, 0, "Only say which cases --open-cases would open", 0},
 		{0}},
-	 run_duplicates, NULL, "duplicates residents --resume=progress >pairs.csv", "with:duplicates", "People and their records"},
+	 run_duplicates, NULL, "duplicates residents --resume=progress >pairs.csv\nduplicates residents --resume=progress --open-cases=200 --dry-run >pairs.csv", "with:duplicates", "People and their records"},
 	{"renewals", "GALLERY", "Who should get a new reference?",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
@@ -496,8 +500,10 @@ const struct command commands[] = {
 	 run_cases_list, NULL, "cases list", "", "Officers"},
 	{"cases show", "CASE [FILE]\nCASE FILE PHOTOGRAPH", "Show a case, and write its picture to a new file",
 	 1, 3, NEEDS_BOTH, (const struct argp_option[]){
+		{"on-file", KEY_ON_FILE, "FILE", 0, "Write the picture on file to this new file", 0},
+		{"subject", KEY_SUBJECT, "SUBJECT", 0, "Whose picture --on-file writes, among the people whom the case names", 0},
 		{0}},
-	 run_cases_show, NULL, "cases show CASE live.jpg", "", "Officers"},
+	 run_cases_show, NULL, "cases show CASE live.jpg --on-file=kept.jpg", "", "Officers"},
 	{"cases next", "", "Claim the most urgent case, for 15 minutes",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},

@@ -3,7 +3,8 @@
 
 # By their long names. The type of the field in struct options (cli.h) says how a value is read: bool, char *,
 # struct list, int64_t for a time, unsigned or uint64_t for a number from 1 to `max`. `kind` names another reader.
-# `field` is the option's name by default. `manual` adds to `help` in the manual.
+# `field` is the option's name by default. With `bare`, the value may be left out, and is then that one.
+# `manual` adds to `help` in the manual.
 options:
   json:
     help: Print one JSON object, also for an error
@@ -239,6 +240,14 @@ options:
     value: N
     kind: place
     help: The number that the export must begin with [1]
+  open-cases:
+    value: N
+    max: 500
+    bare: 100
+    help: Open cases for the N most similar pairs that have none [100]
+  on-file:
+    value: FILE
+    help: Write the picture on file to this new file
   resume:
     value: FILE
     help: Keep the progress in this file, and go on from there if it exists
@@ -748,7 +757,11 @@ commands:
       - out
       - resume
       - first: Go on where an interrupted search stopped
-    examples: duplicates residents --resume=progress >pairs.csv
+      - open-cases
+      - dry-run: Only say which cases --open-cases would open
+    examples:
+      - duplicates residents --resume=progress >pairs.csv
+      - duplicates residents --resume=progress --open-cases=200 --dry-run >pairs.csv
     manual: >-
       Who is in a gallery under two names? Compares all references with each other and prints, as CSV, each pair of
       encounters of different subjects that look alike. Subjects that hang together by their pairs have the same group.
@@ -760,6 +773,11 @@ commands:
       has gone away. With `--resume=FILE`, repeat the same command after any interruption: it goes on, and prints all
       pairs at the end. The file names subjects, and is removed then. Without it, an interrupted search prints what it
       found, and the `--first=N` with which it goes on.
+
+      With `--open-cases`, the most similar pairs of the whole search become cases for officers, behind all other cases.
+      A pair gets none if it has a case already, was decided, or lacks a picture, so a repeated command opens the next
+      best ones. The table then has the further columns `state` and `case`, and the sums go to standard error. The file
+      of `--resume` stays while pairs are left, so that the next command needs no new search.
 
       An identifier that a spreadsheet would change, like 00123 or =1+1, gets an apostrophe in front, and a table that is
       not ASCII begins with a byte order mark. `--json` prints identifiers exactly.
@@ -1255,10 +1273,14 @@ commands:
     usage: ["CASE [FILE]", CASE FILE PHOTOGRAPH]
     summary: Show a case, and write its picture to a new file
     run: run_cases_show
-    examples: cases show CASE live.jpg
+    options:
+      - on-file
+      - subject: Whose picture --on-file writes, among the people whom the case names
+    examples: cases show CASE live.jpg --on-file=kept.jpg
     manual: >-
       Shows a case, and writes the picture that is stored with it to a new file. The photograph that an applicant brought
-      goes to the new file PHOTOGRAPH.
+      goes to the new file PHOTOGRAPH. `--on-file` writes the picture to compare with: that of a duplicate's first
+      candidate, or else that of the case's subject. For this the purpose needs `pictures_on_file`.
 
   cases next:
     summary: Claim the most urgent case, for 15 minutes

@@ -170,6 +170,7 @@ static error_t options_parse_option(int key, char *arg, struct argp_state *state
 	if (key < OPTION_FIRST_KEY || key >= option_end_key)
 		return ARGP_ERR_UNKNOWN;
 	option = &option_fields[key - OPTION_FIRST_KEY];
+	arg = arg ?: (char *)(uintptr_t)option->bare;
 	options_parse_value(option, arg, state, parser->options);
 	if (option->kind != OPTION_KIND_FLAG && option->kind != OPTION_KIND_LIST)
 		repeats_note(&parser->repeats, state, option->name, arg,
@@ -218,6 +219,12 @@ static const char *options_option_missing(const struct command *command, const s
 		return "--signer is given twice; give the one CA that signs";
 	if (o->first && o->resume)
 		return "give --first or --resume, not both";
+	if (o->first && o->open_cases)
+		return "--open-cases needs the pairs of a whole search; use --resume in place of "
+		       "--first";
+	if (o->dry_run && !o->open_cases && command->run == run_duplicates)
+		return "--dry-run needs --open-cases; without that option, the search changes "
+		       "nothing";
 	if (o->all && o->n_args)
 		return "--all finds this machine's files itself; leave out FILE";
 	if (command->needs & NEEDS_CONNECTION && !o->all) {

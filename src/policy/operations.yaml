@@ -140,9 +140,11 @@ template:
     nothing: [ReadTemplate]
 duplicates:
   traits: [gallery, searches, identifies]
-  text: who is in a gallery under two names? Compares everyone with everyone
+  text: who is in a gallery under two names? Compares everyone with everyone, and opens cases about such pairs
   replay:
-    nothing: [FindDuplicates]
+    nothing: [FindDuplicates, RankDuplicates]
+    listed:
+      OpenDuplicateCase: run biomatch duplicates --open-cases again
 backup:
   text: the whole store, sealed to a key that the caller names
   one_node:

@@ -91,6 +91,8 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "biomatch.v1.MatchingService/IdentifyEncounter", .how = POLICY_REPLAY_CASE, .under = POLICY_IDENTIFY_STORED, .advice = NULL},
 	{.operation = "biomatch.v1.MatchingService/IdentifySubject", .how = POLICY_REPLAY_CASE, .under = POLICY_IDENTIFY_STORED, .advice = NULL},
 	{.operation = "biomatch.v1.MatchingService/MeasureGallery", .how = POLICY_REPLAY_NOTHING, .under = POLICY_CALIBRATE, .advice = NULL},
+	{.operation = "biomatch.v1.MatchingService/OpenDuplicateCase", .how = POLICY_REPLAY_LISTED, .under = POLICY_DUPLICATES, .advice = "run biomatch duplicates --open-cases again"},
+	{.operation = "biomatch.v1.MatchingService/RankDuplicates", .how = POLICY_REPLAY_NOTHING, .under = POLICY_DUPLICATES, .advice = NULL},
 	{.operation = "biomatch.v1.MatchingService/Verify", .how = POLICY_REPLAY_CASE, .under = POLICY_VERIFY, .advice = NULL},
 	{.operation = "biomatch.v1.MatchingService/VerifyDocument", .how = POLICY_REPLAY_CASE, .under = POLICY_VERIFY_DOCUMENT, .advice = NULL},
 	{.operation = "biomatch.v1.OfficerService/BeginSignIn", .how = POLICY_REPLAY_NOTHING, .under = POLICY_CASES, .advice = NULL},

@@ -37,7 +37,7 @@ NAMING = {"gallery", "galleries", "case_id"}
 ME = "biomatch://example/test/admin/1"
 PURPOSE = """  - {name: %s, galleries: [%s], legal_basis: test, classes: [admin], priority: lane, operations: [%s], target_fmr: 0.001, target_fpir: 0.1,
      gallery_size: 100, max_candidates: 5, neighbours: off, min_age: 7, senior_rank: 1, attempts: {limit: 1, window: 1h},
-     pictures: files, identify_for: admission, officers: stated, cases: {open: [refer], keep: 1h, keep_image: true, refer_for: 1h}%s}
+     pictures: files, identify_for: admission, officers: stated, cases: {open: [refer, duplicate], keep: 1h, keep_image: true, refer_for: 1h}%s}
 """
 POLICY = ("version: test\ndeployment: example\ngalleries: {secret: {standing: ids}, open: {standing: ids}}\n"
           "purposes:\n" + "".join(PURPOSE % (name, galleries, ", ".join(TOGETHER), more) for name, galleries, more in (
@@ -159,6 +159,7 @@ NEEDS = {
     "KeepCalibration": Scene.measured,
     "LiftReferral": Scene.suspected,
     "SetLookAlikes": lambda s: {"other_id": "secret-0"},
+    "OpenDuplicateCase": lambda s: {"other_id": "secret-0"},
     "AwaitCase": lambda s: s.decided() | {"wait_ms": 1},
     "GetCase": Scene.case,
     "GetCasePicture": lambda s: s.claimed(probe={"image": s.image}) | {"picture": cases.CASE_PICTURE_CAPTURE},

@@ -337,6 +337,29 @@ galleries:
 
 
 @needs("browser", "node", "user-namespaces")
+class PairsTest(OfficersTest):
+    """From an import to both verdicts about two ids on file. The script has the assertions about the page."""
+    search = "galleries: [people], target_fpir: 0.002, gallery_size: 10, max_candidates: 5"
+    policy = POLICY + f"""  - {{name: desk, legal_basis: test, classes: [officer], operations: [cases], galleries: [people], pictures_on_file: true}}
+  - {{name: import, legal_basis: test, classes: [admin], operations: [enrol, duplicates], pictures: files, keep_image: true, {search}}}
+  - {{name: counter, legal_basis: test, classes: [lane], operations: [enrol], pictures: files, keep_image: true, {search},
+     cases: {{open: [duplicate], keep: 30d, keep_image: true, second_officer: [duplicate]}}}}
+"""
+
+    def test_pairs(self):
+        for number, name in enumerate(("Chan", "Wong"), 1):
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), f"biomatch://example/hall/officer/{number}", "--officer=" + name, "--rank=1")
+            self.home(name, name)
+        for subject, data in ("fay", FAY), ("fay2", retaken(FAY)), ("ada", self.ada[0]), ("ada2", self.ada[1]):
+            self.office.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+                purpose="import", gallery="people", subject_id=subject, reference=picture(data)), enrolment.EnrolResponse)
+        self.assertEqual(self.ask(self.daemon, "duplicates", "people", "--open-cases"), 0)
+        self.browse("officers_pairs.mjs")
+        self.assertEqual(self.lane.verify("fay2", picture(FAY)).reason, common.REASON_NO_REFERENCE)
+        self.assertEqual(self.lane.verify("ada", picture(self.ada[1])).reason, common.REASON_OTHER_FITS_BETTER)
+
+
+@needs("browser", "node", "user-namespaces")
 class GatesTest(OfficersTest):
     """Attempts at two gates. The script has the assertions, and draws the faces."""
     policy = POLICY + """  - {name: desk, legal_basis: test, classes: [officer], operations: [cases, history], officers: stated,

@@ -140,6 +140,7 @@ class OneAnswerTest(Halls):
             "AwaitCase": lambda: [self.outcome(self.call, site, "AwaitCase", who, case_id=cases[1], purpose="gate") for who in ENDPOINTS],
             "ListCases": {"state": "CASE_STATE_DECIDED"},
             "FindPseudonyms": {"prefixes": self.call(site, "QueryAudit", **ada).pseudonyms[0][:8]},
+            "RankDuplicates": {"pairs": [{"subject_id": "new", "duplicate": {"subject_id": other}} for other in ("old", "ada", "gone")]},
             "MeasureGallery": {"gallery": "crowd"}, "ListRights": {"purposes": ["office"]},
             **dict.fromkeys(("ListGalleries", "GetModels", "ListExpected", "ListDoubtfulPasses", "GetOfficer", "GetPolicy", "ListPolicies", "ListReferrals",
                              "MeasureLiveness", "FindDuplicates", "ListSubjects", "CheckSubjects", "ListRenewals", "GetRevocations",

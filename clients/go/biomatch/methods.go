@@ -466,6 +466,20 @@ func (c *Client) FindDuplicates(ctx context.Context, request *v1.FindDuplicatesR
 	return unary[v1.FindDuplicatesResponse](ctx, c, method{"biomatch.v1.MatchingService", "FindDuplicates"}, request)
 }
 
+// RankDuplicates is a call of MatchingService. Says which of these pairs need a case, the most similar first. It
+// changes nothing. To find the best of more pairs than one call accepts, send the best ones of each call again with
+// the next pairs.
+func (c *Client) RankDuplicates(ctx context.Context, request *v1.RankDuplicatesRequest) (*v1.RankDuplicatesResponse, error) {
+	return unary[v1.RankDuplicatesResponse](ctx, c, method{"biomatch.v1.MatchingService", "RankDuplicates"}, request)
+}
+
+// OpenDuplicateCase is a call of MatchingService. Opens a case about one pair, if it needs one. The case waits
+// behind all other cases, and stops nobody. It needs the same officers as a duplicate of the purposes that enrol in
+// the gallery.
+func (c *Client) OpenDuplicateCase(ctx context.Context, request *v1.OpenDuplicateCaseRequest) (*v1.OpenDuplicateCaseResponse, error) {
+	return unary[v1.OpenDuplicateCaseResponse](ctx, c, method{"biomatch.v1.MatchingService", "OpenDuplicateCase"}, request)
+}
+
 // MeasureGallery is a call of MatchingService. How strict must a search of this gallery be? Searches with
 // references of the gallery itself and returns error rates by threshold. One call does a part: repeat it with the
 // `measurement` of the response until that is complete.

@@ -333,6 +333,30 @@ class Calls:
         different subjects that look alike. Repeat the call with `next_page_token` until that is empty. Other
         searches come first, so a call under load gets less far."""
 
+    def RankDuplicates(
+        self,
+        request: _matching_service.RankDuplicatesRequest | _types.RankDuplicatesRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        pairs: _t.Iterable[_matching_service.DuplicatePair | _types.DuplicatePairDict] | None = ...,
+    ) -> _matching_service.RankDuplicatesResponse:
+        """Says which of these pairs need a case, the most similar first. It changes nothing. To find the best of
+        more pairs than one call accepts, send the best ones of each call again with the next pairs."""
+
+    def OpenDuplicateCase(
+        self,
+        request: _matching_service.OpenDuplicateCaseRequest | _types.OpenDuplicateCaseRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        request_id: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        other_id: str | None = ...,
+    ) -> _matching_service.OpenDuplicateCaseResponse:
+        """Opens a case about one pair, if it needs one. The case waits behind all other cases, and stops nobody. It
+        needs the same officers as a duplicate of the purposes that enrol in the gallery."""
+
     def MeasureGallery(
         self,
         request: _matching_service.MeasureGalleryRequest | _types.MeasureGalleryRequestDict | None = ...,
@@ -1535,6 +1559,30 @@ class AsyncCalls:
         """Finds who is in a gallery under two names, if the purpose allows `duplicates`: every pair of references of
         different subjects that look alike. Repeat the call with `next_page_token` until that is empty. Other
         searches come first, so a call under load gets less far."""
+
+    async def RankDuplicates(
+        self,
+        request: _matching_service.RankDuplicatesRequest | _types.RankDuplicatesRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        pairs: _t.Iterable[_matching_service.DuplicatePair | _types.DuplicatePairDict] | None = ...,
+    ) -> _matching_service.RankDuplicatesResponse:
+        """Says which of these pairs need a case, the most similar first. It changes nothing. To find the best of
+        more pairs than one call accepts, send the best ones of each call again with the next pairs."""
+
+    async def OpenDuplicateCase(
+        self,
+        request: _matching_service.OpenDuplicateCaseRequest | _types.OpenDuplicateCaseRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        request_id: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        other_id: str | None = ...,
+    ) -> _matching_service.OpenDuplicateCaseResponse:
+        """Opens a case about one pair, if it needs one. The case waits behind all other cases, and stops nobody. It
+        needs the same officers as a duplicate of the purposes that enrol in the gallery."""
 
     async def MeasureGallery(
         self,

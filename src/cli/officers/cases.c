@@ -302,7 +302,7 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	if (found->min_rank)
 		print_fact("least rank", "%u", found->min_rank);
 	cases_print_attempt(found);
-	if (!found->decided_at && !found->closed_at)
+	if (!found->decided_at && found->state != BIOMATCH__V1__CASE_STATE__CASE_STATE_CLOSED)
 		cases_print_question(found);
 	cases_print_opinions(found);
 	cases_print_text("officer", found->officer);
@@ -335,6 +335,29 @@ static int cases_write_image(struct cli *cli, const char *path, const Biomatch__
 	return error ? cli_fail_file(cli, "write the picture", error) : EXIT_DONE;
 }
 
+static int cases_write_on_file(struct cli *cli, const Biomatch__V1__Case *found)
+{
+	Biomatch__V1__GetCasePictureRequest request = BIOMATCH__V1__GET_CASE_PICTURE_REQUEST__INIT;
+	Biomatch__V1__Image image = BIOMATCH__V1__IMAGE__INIT;
+	const struct options *o = &cli->options;
+	const bool is_duplicate = !found->reason && !found->is_application && found->n_candidates;
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)(uintptr_t)o->purpose;
+	request.case_id = found->case_id;
+	request.picture = BIOMATCH__V1__CASE_PICTURE__CASE_PICTURE_ON_FILE;
+	request.subject_id = is_duplicate ? found->candidates[0] : found->subject_id;
+	if (o->subjects.n)
+		request.subject_id = o->subjects.items[0];
+	result = cli_call(cli, CASES_METHOD(GetCasePicture, get_case_picture), &request.base,
+			  &reply);
+	if (result)
+		return result;
+	image.data = ((const Biomatch__V1__GetCasePictureResponse *)reply)->data;
+	return cases_write_image(cli, o->on_file, &image, true, "picture");
+}
+
 int run_cases_show(struct cli *cli)
 {
 	Biomatch__V1__GetCaseRequest request = BIOMATCH__V1__GET_CASE_REQUEST__INIT;
@@ -343,6 +366,12 @@ int run_cases_show(struct cli *cli)
 	ProtobufCMessage *reply;
 	int result;
 
+	if (o->subjects.n > (o->on_file != NULL))
+		return cli_fail(
+			cli, EXIT_USAGE,
+			&(struct failure){
+				.message =
+					"give one --subject, with --on-file=FILE for its picture"});
 	request.purpose = (char *)(uintptr_t)o->purpose;
 	request.case_id = o->args[0];
 	result = cli_call(cli, CASES_METHOD(GetCase, get_case), &request.base, &reply);
@@ -355,6 +384,8 @@ int run_cases_show(struct cli *cli)
 	if (!result && o->n_args > 2)
 		result = cases_write_image(cli, o->args[2], response->photograph,
 					   response->found->has_photograph, "photograph");
+	if (!result && o->on_file)
+		result = cases_write_on_file(cli, response->found);
 	if (result)
 		return result;
 	if (o->json)
@@ -362,6 +393,8 @@ int run_cases_show(struct cli *cli)
 	cases_print_case(response->found);
 	for (size_t i = 1; i < o->n_args; i++)
 		print_fact("wrote", "%s", o->args[i]);
+	if (o->on_file)
+		print_fact("wrote", "%s", o->on_file);
 	print_receipt(response->receipt);
 	return EXIT_DONE;
 }

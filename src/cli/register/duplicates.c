@@ -241,22 +241,36 @@ static int twins_remove_journal(struct cli *cli)
 		       : EXIT_DONE;
 }
 
+/* What was found is printed after any failure. Only a whole search has the best pairs. */
+static int twins_conclude(struct duplicates *all, int result, bool *has_more)
+{
+	const int unsorted = twins_sort(all);
+	int printed;
+
+	if (unsorted)
+		return unsorted;
+	if (!result && all->cli->options.open_cases)
+		result = twins_open_cases(all, has_more);
+	printed = twins_print(all);
+	return result ?: printed;
+}
+
 int run_duplicates(struct cli *cli)
 {
 	struct duplicates all = {.cli = cli, .told_ns = clock_monotonic_ns()};
 	const unsigned long long set = cli->options.first_set, row = cli->options.first;
-	int result = cli->options.resume ? twins_open_journal(&all) : EXIT_DONE, printed;
+	int result = cli->options.open_cases ? twins_check_cases(&all) : EXIT_DONE;
+	bool has_more = false;
 
+	if (!result && cli->options.resume)
+		result = twins_open_journal(&all);
 	if (set)
 		snprintf(all.token, sizeof(all.token), "%u.%llu", (unsigned)set, row);
 	else if (row)
 		snprintf(all.token, sizeof(all.token), "%llu", row);
-	if (!result) {
-		result = twins_search(&all);
-		printed = twins_print(&all);
-		result = result ? result : printed;
-	}
-	if (!result && all.journal)
+	if (!result)
+		result = twins_conclude(&all, twins_search(&all), &has_more);
+	if (!result && all.journal && !has_more)
 		result = twins_remove_journal(cli);
 	if (all.journal)
 		fclose(all.journal);

@@ -1,4 +1,7 @@
-/* The state of `biomatch duplicates`. duplicates.c searches, and duplicates_report.c prints. */
+/*
+ * The state of `biomatch duplicates`. duplicates.c searches, duplicates_cases.c opens cases, and
+ * duplicates_report.c prints.
+ */
 #ifndef CLI_DUPLICATES_H
 #define CLI_DUPLICATES_H
 
@@ -13,6 +16,9 @@ struct twins {
 	char *subject[2], *encounter[2];
 	int band;
 	size_t group; /* from 1 on: subjects that hang together by their pairs */
+	/* With --open-cases. The pairs of the same two subjects share these. */
+	Biomatch__V1__PairState state;
+	char *case_id; /* NULL for none */
 };
 
 struct duplicates {
@@ -26,7 +32,14 @@ struct duplicates {
 	FILE *journal; /* NULL without --resume */
 };
 
-/* Groups and prints the pairs, and writes their pictures on request. Returns an exit code. */
+/* The next four return an exit code. This one groups and sorts the pairs, and drops repeated ones.
+ */
+int twins_sort(struct duplicates *all) BM_MUST_CHECK;
+/* Finds out before the search whether the service would open cases. */
+int twins_check_cases(struct duplicates *all) BM_MUST_CHECK;
+/* Opens the cases of sorted pairs, and reports the sums. *has_more says that pairs are left. */
+int twins_open_cases(struct duplicates *all, bool *has_more) BM_MUST_CHECK;
+/* Prints sorted pairs, and writes their pictures on request. */
 int twins_print(struct duplicates *all) BM_MUST_CHECK;
 void twins_free(struct duplicates *all);
 

@@ -16,6 +16,7 @@ static void twin_free(struct twins *pair)
 		free(pair->subject[side]);
 		free(pair->encounter[side]);
 	}
+	free(pair->case_id);
 }
 
 void twins_free(struct duplicates *all)
@@ -117,8 +118,8 @@ static void twins_print_header(const struct duplicates *all)
 	for (size_t i = 0; ascii && i < 2 * all->n; i++)
 		ascii = spelling_is_ascii(all->pairs[i / 2].subject[i % 2]) &&
 			spelling_is_ascii(all->pairs[i / 2].encounter[i % 2]);
-	printf("%sgroup,subject,encounter,other_subject,other_encounter,band\n",
-	       ascii ? "" : CSV_BYTE_ORDER_MARK);
+	printf("%sgroup,subject,encounter,other_subject,other_encounter,band%s\n",
+	       ascii ? "" : CSV_BYTE_ORDER_MARK, all->cli->options.open_cases ? ",state,case" : "");
 }
 
 static const char *twins_band(const struct twins *pair)
@@ -126,13 +127,23 @@ static const char *twins_band(const struct twins *pair)
 	return enum_text(&biomatch__v1__score_band__descriptor, pair->band, "SCORE_BAND_");
 }
 
-static int twins_print_json(const struct twins *pair)
+static const char *twins_state(const struct cli *cli, const struct twins *pair)
 {
-	json_t *line = json_pack("{s:I,s:o,s:o,s:o,s:o,s:s}", "group", (json_int_t)pair->group,
-				 "subject_id", text_json(pair->subject[0]), "encounter_id",
-				 text_json(pair->encounter[0]), "other_subject_id",
-				 text_json(pair->subject[1]), "other_encounter_id",
-				 text_json(pair->encounter[1]), "band", twins_band(pair));
+	if (pair->state == BIOMATCH__V1__PAIR_STATE__PAIR_STATE_OPENED && cli->options.dry_run)
+		return "WOULD_OPEN";
+	return pair->state ? enum_text(&biomatch__v1__pair_state__descriptor, (int)pair->state,
+				       "PAIR_STATE_")
+			   : "";
+}
+
+static int twins_print_json(const struct cli *cli, const struct twins *pair)
+{
+	json_t *line = json_pack(
+		"{s:I,s:o,s:o,s:o,s:o,s:s,s:s*,s:s*}", "group", (json_int_t)pair->group,
+		"subject_id", text_json(pair->subject[0]), "encounter_id",
+		text_json(pair->encounter[0]), "other_subject_id", text_json(pair->subject[1]),
+		"other_encounter_id", text_json(pair->encounter[1]), "band", twins_band(pair),
+		"state", pair->state ? twins_state(cli, pair) : NULL, "case_id", pair->case_id);
 
 	if (!line)
 		return BM_ENOMEM;
@@ -145,13 +156,16 @@ static int twins_print_json(const struct twins *pair)
 static int twins_print_pair(const struct cli *cli, const struct twins *pair)
 {
 	if (cli->options.json)
-		return twins_print_json(pair);
+		return twins_print_json(cli, pair);
 	printf("%zu,", pair->group);
 	for (int side = 0; side < 2; side++) {
 		twins_print_field(pair->subject[side]);
 		twins_print_field(pair->encounter[side]);
 	}
-	printf("%s\n", twins_band(pair));
+	fputs(twins_band(pair), stdout);
+	if (cli->options.open_cases)
+		printf(",%s,%s", twins_state(cli, pair), pair->case_id ?: "");
+	putchar('\n');
 	return 0;
 }
 
@@ -207,15 +221,24 @@ static void twins_drop_repeated(struct duplicates *all)
 	all->n = n;
 }
 
+int twins_sort(struct duplicates *all)
+{
+	const int error = twins_group(all);
+
+	if (error)
+		return cli_fail_file(all->cli, "sort the pairs", error);
+	if (all->n)
+		qsort(all->pairs, all->n, sizeof(*all->pairs), twins_by_group);
+	twins_drop_repeated(all);
+	return EXIT_DONE;
+}
+
 int twins_print(struct duplicates *all)
 {
 	struct cli *cli = all->cli;
-	int error = twins_group(all), result = EXIT_DONE;
+	int error = 0, result = EXIT_DONE;
 
-	if (!error && all->n)
-		qsort(all->pairs, all->n, sizeof(*all->pairs), twins_by_group);
-	twins_drop_repeated(all);
-	if (!error && !cli->options.json)
+	if (!cli->options.json)
 		twins_print_header(all);
 	for (size_t i = 0; !error && i < all->n; i++)
 		error = twins_print_pair(cli, &all->pairs[i]);

@@ -31,7 +31,7 @@ const isLost = (error) => reasonOf(error).startsWith('CASE_');
 const release = (caseId) => ask(desk.casework, 'ReleaseCase', { caseId }).catch(() => undefined);
 
 /** @type {(found: Case) => number} */
-const nextRenewal = (found) => performance.now() + (found.write || found.isApplication ? RENEW_MS : WATCH_MS);
+const nextRenewal = (found) => performance.now() + (found.write || found.isApplication || found.isPair ? RENEW_MS : WATCH_MS);
 
 /** @type {(found: Case, outlooks: Outlook[], patience: number) => void} */
 function open(found, outlooks, patience) {

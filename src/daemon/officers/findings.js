@@ -31,6 +31,8 @@ function figureOf({ found, people, at, capture = inOrder(found)[0] }, picture) {
   const { caseId, candidates, write } = found, subjectId = people[at], none = t('No picture of this call is kept.');
   if (picture === CAPTURE && capture)
     return captureFigure('live', found, capture);
+  if (picture === CAPTURE && found.isPair)
+    return figure('live', t('On file: {0}', found.subjectId), { caseId, picture });
   if (picture === CAPTURE && write?.isStoredFace)
     return figure('live', isMove(found) ? t('On file: {0}', candidates[0]) : t('Stored picture from {0}', write.gallery), { caseId, picture });
   if (picture === CAPTURE && isMove(found))

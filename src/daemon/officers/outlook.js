@@ -30,6 +30,13 @@ function aboutTraveller({ isApplication, decideBy }, { finding, passes, retries 
   return [t(finding === SAME ? 'Too late to let the traveller pass.' : 'Lets nobody pass.')];
 }
 
+/** @type {(found: Case, outlook: Outlook) => Sentences} The case has two ids, so the line says which one is barred. */
+function aboutPair({ subjectId, candidates }, { finding, bars }) {
+  if (bars)
+    return [t('Bars {0} for ten years, and it passes no gate. {1} stays.', subjectId, candidates[0])];
+  return [t(finding === DIFFERENT ? 'Remembers them as look-alikes.' : finding === NEW_DOCUMENT ? 'Links the ids.' : 'Changes neither record.')];
+}
+
 /** @type {(found: Case, outlook: Outlook) => Sentences} */
 function aboutReview({ finding: former, write }, { finding }) {
   const isStored = write?.state === APPLIED;
@@ -41,9 +48,9 @@ function aboutReview({ finding: former, write }, { finding }) {
 }
 
 /** @type {(found: Case, outlook: Outlook) => Sentences} */
-function aboutStanding({ referral, finding: former }, { passes, appliesWrite, bars, refusesPicture, referSeconds, endsReferral }) {
+function aboutStanding({ referral, isPair, finding: former }, { passes, appliesWrite, bars, refusesPicture, referSeconds, endsReferral }) {
   const isBarred = referral && isBar(referral), isReferred = /MATCHES|AT_GATES/.test(referral?.stops ?? '');
-  return [bars && t('Bars this id for ten years.'), refusesPicture && t('Refuses this picture for the id.'),
+  return [bars && !isPair && t('Bars this id for ten years.'), refusesPicture && t('Refuses this picture for the id.'),
     referSeconds && t('Gates refer this id for {0}.', duration(1000 * referSeconds)),
     endsReferral ? t(isBarred ? 'Ends the bar.' : 'Ends their referral.')
       : (passes || appliesWrite || former) && !referSeconds && (isBarred ? t('The bar stays.') : isReferred && t('The referral stays.'))];
@@ -52,7 +59,8 @@ function aboutStanding({ referral, finding: former }, { passes, appliesWrite, ba
 /** @type {(work: Work, findings: Work['findings']) => string} Some candidates may have no finding yet. */
 export function outlookText(work, findings) {
   const { found, isReview } = work, outlook = outlookOf(work, findings);
-  const about = isReview && !outlook.appliesWrite ? aboutReview : found.write ? aboutWrite : aboutTraveller;
+  const isNewBar = found.isPair && outlook.bars;
+  const about = isReview && !outlook.appliesWrite && !isNewBar ? aboutReview : found.write ? aboutWrite : found.isPair ? aboutPair : aboutTraveller;
   if (findings.includes(undefined) && outlook.finding !== SAME)
     return t(outlook.finding === UNDECIDED ? 'Goes to the next candidate. Nothing will be stored.' : 'Clears this candidate, and goes to the next.');
   const text = [...about(found, outlook), outlook.erases && !outlook.appliesWrite && t('The next enrolment erases the picture on file.'),

@@ -248,6 +248,11 @@ export const TEXTS = {
   'Uses the former picture again.': ['重新啟用原有相片。', '重新启用原有照片。'],
   'What was stored stays.': ['已登記的資料會保留。', '已登记的数据会保留。'],
   'Bars this id for ten years.': ['禁用此編號十年。', '禁用此编号十年。'],
+  'Bars {0} for ten years, and it passes no gate. {1} stays.': ['禁用 {0} 十年，該編號不能通過任何通道。{1} 保留。', '禁用 {0} 十年，该编号不能通过任何通道。{1} 保留。'],
+  'Remembers them as look-alikes.': ['記錄兩人只是容貌相似。', '记录两人只是面容相似。'],
+  'Changes neither record.': ['兩份檔案均不會更改。', '两份档案均不会更改。'],
+  'If it is one person, and {0} is the right id or was given by mistake, have a registrar merge the two ids instead.':
+    ['如屬同一人，而 {0} 才是正確編號或屬誤發，請改由登記主任合併兩個編號。', '如果是同一人，而 {0} 才是正确编号或属于误发，请改由登记员合并两个编号。'],
   'Refuses this picture for the id.': ['此編號不得使用此相片。', '此编号不得使用此照片。'],
   'Gates refer this id for {0}.': ['此編號 {0}內在通道須轉交人員處理。', '此编号 {0}内在通道须转交人工处理。'],
   'Ends the bar.': ['解除禁用。', '解除禁用。'],

@@ -89,11 +89,11 @@ export const scoreText = ({ score = 0, threshold }) => (threshold ? t('score {0}
 export const passedText = ({ subjectId, passedEndpoint, passedAt }) => t('{0} passed at {1} at {2}.', subjectId, place(passedEndpoint), clockTime(passedAt));
 
 /** @type {(found: Case) => boolean} */
-export const isDuplicate = (found) => found.question === 'CASE_QUESTION_DUPLICATE';
+export const isDuplicate = (found) => found.question === 'CASE_QUESTION_DUPLICATE' || found.question === 'CASE_QUESTION_PAIR';
 /** @type {(found: Case) => string} */
 export const person = (found) => found.subjectId || t('Applicant who is not on file');
-/** @type {(found: Case) => string[]} Whom the photograph of a suspected morph shows beside the applicant. */
-export const partners = (found) => (found.isApplication ? found.candidates : []);
+/** @type {(found: Case) => string[]} Whom the photograph of a suspected morph shows beside the applicant, or a pair's other id. */
+export const partners = (found) => (found.isApplication || found.isPair ? found.candidates : []);
 /** @type {(found: { reason?: string }) => string} A newer node may have stored a reason that this one does not know. */
 export const reasonText = (found) => inLanguage(REASONS[found.reason ?? 'REASON_UNSPECIFIED']?.text ?? [t('Referred')]);
 
@@ -125,7 +125,8 @@ export const writePlan = ({ write, subjectId, candidates, gallery }) => t(WRITES
   subjectId, candidates[0], gallery);
 
 /** @type {(found: Case) => string} What the officer has to check beyond the two faces; '' for nothing. */
-export const adviceText = ({ findings, earlierCaseIds }) => [
+export const adviceText = ({ findings, earlierCaseIds, isPair, subjectId }) => [
+  isPair && t('If it is one person, and {0} is the right id or was given by mistake, have a registrar merge the two ids instead.', subjectId),
   findings.includes(NEW_DOCUMENT) && t('If so, compare both documents: name and date of birth must agree, or a change be proven.'),
   findings.includes(FILE_WRONG) && t('If not, the file is wrong only if the document is genuine, shows this person and has exactly this id.'),
   earlierCaseIds.length && t('Check that this is not the face that was refused earlier.'),

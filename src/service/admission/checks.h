@@ -3,6 +3,7 @@
 #define SERVICE_ADMISSION_CHECKS_H
 
 #include "admission.h"
+#include "further.h"
 #include "service/decide/claim.h"
 
 /* further.c */
@@ -10,8 +11,6 @@ int further_load(struct service_call *call, struct db_txn *txn, const char *gall
 		 const char *subject, struct gallery_faces *out) BM_MUST_CHECK;
 /* Returns whether an encounter of the source is part of the write. */
 bool further_is_written(const struct admission *write, const struct gallery_encounter *encounter);
-/* Returns whether a subject has a reference that a search can find. */
-bool further_has_reference(const struct gallery_faces *faces);
 /*
  * Compares each face of the write with a subject, as Verify does, and returns the worst result.
  * out->compared is 0 if the subject has no face. `except` names an encounter to skip, or is NULL.

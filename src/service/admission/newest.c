@@ -12,11 +12,13 @@ static bool newest_counts(const struct gallery_encounter *one, int64_t now_ms)
 
 /* Whether another encounter of the same type wins. One that has expired wins over none. */
 static bool newest_is_beaten(const struct gallery_faces *has, const struct gallery_encounter *one,
-			     int64_t now_ms)
+			     bool only_active, int64_t now_ms)
 {
 	for (size_t i = 0; i < has->n; i++) {
 		const struct gallery_encounter *other = &has->encounters[i];
 
+		if (only_active && other->inactive)
+			continue;
 		if (strcmp(other->id, one->id) != 0 && !strcmp(other->type, one->type) &&
 		    newest_counts(other, now_ms) &&
 		    (!newest_counts(one, now_ms) || gallery_is_newer(other, one)))
@@ -36,7 +38,7 @@ int newest_check(const struct service_call *call, const struct gallery_faces *ha
 	if (replaced && newest_counts(replaced, now_ms) &&
 	    replaced->captured_ms > coming->captured_ms)
 		return BM_ENEWER;
-	return newest_is_beaten(has, coming, now_ms) ? BM_ENEWER : 0;
+	return newest_is_beaten(has, coming, false, now_ms) ? BM_ENEWER : 0;
 }
 
 static bool newest_has_type(const struct gallery_encounter *all, size_t n, const char *type)
@@ -65,9 +67,13 @@ int newest_keep(struct service_call *call, struct db_txn *txn, const char *subje
 	error = further_load(call, txn, change.gallery, subject, &has);
 	for (size_t i = 0; !error && !has.is_held && i < has.n; i++) {
 		const struct gallery_encounter *one = &has.encounters[i];
+		/* The merge of a barred id must not leave the person with only its inactive
+		 * pictures. */
+		const bool only_active =
+			call->admission->kind == WRITE_KIND(MERGE) && !one->inactive;
 
 		if (!newest_has_type(come, n, one->type) ||
-		    !newest_is_beaten(&has, one, change.now_ms))
+		    !newest_is_beaten(&has, one, only_active, change.now_ms))
 			continue;
 		strcpy(change.encounter.id, one->id);
 		error = gallery_apply(call->service->options.store, txn, &change, &left);

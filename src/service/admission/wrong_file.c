@@ -45,9 +45,9 @@ static int wrong_file_turn(struct service_call *call, struct db_txn *txn,
 		       ?: wrong_file_leave_entry(call, txn, &change);
 }
 
-/* The officers were not asked about a picture that came after the case. */
-static int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
-				const struct gallery_faces *faces, Biomatch__V1__Case *decided)
+/* FILE_WRONG is about pictures, so it spares those that came after the case. */
+int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
+			 const struct gallery_faces *faces, Biomatch__V1__Case *decided)
 {
 	Biomatch__V1__SetAside **all =
 		call_alloc(call, (decided->n_set_aside + faces->n + 1) * sizeof(*all));
@@ -62,7 +62,8 @@ static int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
 		struct gallery_encounter *one = &faces->encounters[i];
 		Biomatch__V1__SetAside *entry;
 
-		if (one->inactive || one->enrolled_ms > case_latest_ms(decided))
+		if (one->inactive ||
+		    (!decided->is_pair && one->enrolled_ms > case_latest_ms(decided)))
 			continue;
 		entry = call_message(call, &biomatch__v1__set_aside__descriptor);
 		if (!entry)
@@ -103,7 +104,7 @@ int wrong_file_correct(struct service_call *call, struct db_txn *txn, Biomatch__
 static bool wrong_file_is_undone(const Biomatch__V1__Case *reviewed, const char *gallery,
 				 const struct gallery_encounter *one)
 {
-	if (one->enrolled_ms >= case_ms(reviewed->decided_at))
+	if (!reviewed->is_pair && one->enrolled_ms >= case_ms(reviewed->decided_at))
 		return !one->inactive && !case_allows(reviewed);
 	for (size_t i = 0; one->inactive && i < reviewed->n_set_aside; i++) {
 		if (!strcmp(reviewed->set_aside[i]->gallery, gallery) &&

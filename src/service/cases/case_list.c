@@ -78,10 +78,10 @@ static bool list_cases_wants(const void *ctx, const Biomatch__V1__Case *message)
 /* Where the cases asked for are stored. */
 static unsigned list_cases_sets(Biomatch__V1__CaseState state)
 {
-	if (!state)
+	/* A merge closes the case of a pair without moving it. */
+	if (!state || state == CASE_STATE(CLOSED))
 		return CASES_ALL;
-	return state == CASE_STATE(DECIDED) || state == CASE_STATE(CLOSED) ? CASES_DECIDED
-									   : CASES_WAITING;
+	return state == CASE_STATE(DECIDED) ? CASES_DECIDED : CASES_WAITING;
 }
 
 static bool list_cases_next(struct service_call *call, struct db_txn *txn, struct case_list *list)

@@ -14,7 +14,7 @@
 
 #define PICTURE(name) BIOMATCH__V1__CASE_PICTURE__CASE_PICTURE_##name
 
-static bool case_picture_may_see_file(const struct policy_purpose *purpose)
+bool case_picture_may_see_file(const struct policy_purpose *purpose)
 {
 	return purpose->pictures_on_file || purpose->operations & 1u << POLICY_IMAGE;
 }
@@ -121,28 +121,37 @@ static int case_picture_prefer_active(struct service_call *call, const char **ga
 }
 
 static int case_picture_on_file(struct service_call *call, const Biomatch__V1__Case *found,
-				struct bytes *picture, Google__Protobuf__Timestamp **taken)
+				const char *subject, struct bytes *picture,
+				Google__Protobuf__Timestamp **taken)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
-	const bool is_subject = !strcmp(request->subject_id, found->subject_id);
+	const bool is_subject = !strcmp(subject, found->subject_id);
 	const char *gallery = is_subject ? case_gallery_on_file(found) : found->gallery;
-	const char *except = case_picture_in_question(found, request->subject_id);
+	const char *except = case_picture_in_question(found, subject);
 	int error = 0;
 
-	call->request.subject = request->subject_id;
-	if (!is_subject && !case_lists(found->candidates, found->n_candidates, request->subject_id))
+	call->request.subject = subject;
+	if (!is_subject && !case_lists(found->candidates, found->n_candidates, subject))
 		return call_fail(call, call_deny(call, BM_EDENIED), "subject_id",
 				 "the case does not name this person");
 	if (*found->moved_encounter_id && !is_subject)
 		call->request.encounter = found->moved_encounter_id;
 	/* A review needs the picture that the officers have found wrong. */
-	for (size_t i = 0; is_subject && i < found->n_set_aside; i++) {
+	for (size_t i = 0; is_subject && !found->is_pair && i < found->n_set_aside; i++) {
 		if (!strcmp(found->set_aside[i]->gallery, gallery))
 			call->request.encounter = found->set_aside[i]->encounter_id;
 	}
 	if (!call->request.encounter)
 		error = case_picture_prefer_active(call, &gallery, except);
 	return error ?: case_picture_kept(call, gallery, except, picture, taken);
+}
+
+int case_picture_of_pair(struct service_call *call, const Biomatch__V1__Case *found,
+			 struct bytes *out)
+{
+	Google__Protobuf__Timestamp *taken;
+	const int error = case_picture_on_file(call, found, found->subject_id, out, &taken);
+
+	return error == BM_ENOIMAGE || error == BM_ENOREFERENCE || error == BM_EEXPIRED ? 0 : error;
 }
 
 /* The picture is read where it is stored, so it is gone once its encounter is erased. */
@@ -197,7 +206,8 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 
 	if (!case_shows_image(call, found))
 		return call_fail(call, BM_ECASEOPEN, NULL, "its pictures are for whoever has it");
-	if (request->picture == PICTURE(CAPTURE) && found->write && found->write->is_stored_face)
+	if (request->picture == PICTURE(CAPTURE) &&
+	    (found->is_pair || (found->write && found->write->is_stored_face)))
 		return 0;
 	*taken = found->opened_at;
 	if (request->picture == PICTURE(CAPTURE))
@@ -229,7 +239,11 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	if (request->picture == PICTURE(ON_FILE))
-		error = case_picture_on_file(call, found, &picture, &out->taken_at);
+		error = case_picture_on_file(call, found, request->subject_id, &picture,
+					     &out->taken_at);
+	else if (found->is_pair)
+		error = case_picture_on_file(call, found, found->subject_id, &picture,
+					     &out->taken_at);
 	else if (!picture.len)
 		error = case_picture_of_write(call, found, &picture, &out->taken_at);
 	out->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};

@@ -39,12 +39,14 @@ static void count_add_purposes(struct service *service,
 	pthread_mutex_unlock(&service->lock);
 }
 
+/* Nobody waits for the case of a pair, and the next search opens it again if it has expired. */
 static double count_time_used(const Biomatch__V1__Case *message, int64_t now_ms)
 {
 	const int64_t from_ms = case_queued_ms(message);
 	const int64_t by_ms = case_ms(message->decide_by);
 
-	if (message->passed_at || !from_ms || by_ms <= from_ms || now_ms <= from_ms)
+	if (message->passed_at || message->is_pair || !from_ms || by_ms <= from_ms ||
+	    now_ms <= from_ms)
 		return 0;
 	return (double)(now_ms - from_ms) / (double)(by_ms - from_ms);
 }

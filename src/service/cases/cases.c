@@ -241,7 +241,7 @@ Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t no
 {
 	if (message->decided_at)
 		return CASE_STATE(DECIDED);
-	if (message->closed_at)
+	if (message->closed_at || case_is_merged_pair(message))
 		return CASE_STATE(CLOSED);
 	if (now_ms >= case_ms(message->decide_by))
 		return CASE_STATE(EXPIRED);

@@ -108,6 +108,13 @@ int case_erase_images(const struct service *service, struct db_txn *txn,
 /* Returns a finding's name in the audit log; NULL for a number that is no finding. */
 const char *case_finding_name(Biomatch__V1__CaseFinding finding);
 
+/* Returns whether the two ids of a pair have become one. The store has merged them in the case. */
+static inline bool case_is_merged_pair(const Biomatch__V1__Case *message)
+{
+	return message->is_pair &&
+	       (!message->n_candidates || !strcmp(message->subject_id, message->candidates[0]));
+}
+
 /* Returns whether Verify has opened the case. */
 static inline bool case_is_of_gate(const Biomatch__V1__Case *message)
 {

@@ -3,7 +3,7 @@
  *
  * Page: docs/cases.md
  * Tests: e2e/cases_test e2e/retakes_test e2e/verdicts_test e2e/officers_test e2e/lookalikes_test
- * e2e/counters_test
+ * e2e/counters_test e2e/pair_cases_test
  */
 #include <stdlib.h>
 
@@ -20,14 +20,26 @@
 extern const struct rpc list_cases_rpc, get_case_rpc, get_case_picture_rpc, claim_case_rpc,
 	await_case_rpc, next_case_rpc, renew_claim_rpc, release_case_rpc, decide_case_rpc,
 	review_case_rpc, list_referrals_rpc, lift_referral_rpc, undo_camera_rpc,
-	set_look_alikes_rpc;
+	set_look_alikes_rpc, rank_duplicates_rpc, open_duplicate_case_rpc;
 
 static const struct rpc *const rpcs[] = {
-	&list_cases_rpc,  &get_case_rpc,        &get_case_picture_rpc,
-	&claim_case_rpc,  &await_case_rpc,      &next_case_rpc,
-	&renew_claim_rpc, &release_case_rpc,    &decide_case_rpc,
-	&review_case_rpc, &list_referrals_rpc,  &lift_referral_rpc,
-	&undo_camera_rpc, &set_look_alikes_rpc, NULL,
+	&list_cases_rpc,
+	&get_case_rpc,
+	&get_case_picture_rpc,
+	&claim_case_rpc,
+	&await_case_rpc,
+	&next_case_rpc,
+	&renew_claim_rpc,
+	&release_case_rpc,
+	&decide_case_rpc,
+	&review_case_rpc,
+	&list_referrals_rpc,
+	&lift_referral_rpc,
+	&undo_camera_rpc,
+	&set_look_alikes_rpc,
+	&rank_duplicates_rpc,
+	&open_duplicate_case_rpc,
+	NULL,
 };
 
 extern const struct job old_cases_job, old_captures_job;

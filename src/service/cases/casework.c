@@ -47,6 +47,8 @@ static int case_examine(struct service_call *call, struct db_txn *txn, Biomatch_
 	message->state = case_state_for_officer(message);
 	if (message->is_application)
 		message->question = QUESTION(APPLICATION);
+	else if (message->is_pair)
+		message->question = QUESTION(PAIR);
 	else if (message->nobody_on_file)
 		message->question = QUESTION(NOBODY_ON_FILE);
 	else if (case_matter(message) == CASE_OF_FACE)
@@ -167,6 +169,8 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	}
 	if (call->purpose->office_of_one && !message->decided_at)
 		message->needs_second_officer = false;
+	if (message->is_pair)
+		message->has_image = case_picture_may_see_file(call->purpose);
 	case_hide_first_opinion(message);
 	for (size_t i = 0; !call->purpose->raw_scores && i < message->n_captures; i++)
 		message->captures[i]->raw = NULL;
@@ -272,7 +276,7 @@ const Biomatch__V1__CaseOpinion *case_own_opinion(const struct service_call *cal
 
 int case_check_waiting(struct service_call *call, const Biomatch__V1__Case *message)
 {
-	if (message->closed_at)
+	if (message->state == CASE_STATE(CLOSED))
 		return call_fail(call, BM_ECASEDECIDED, NULL,
 				 message->passed_at
 					 ? "the traveller has passed a gate, and needs no officer"
@@ -387,6 +391,8 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 		error = case_read_photograph(call->service, &txn, &call->arena,
 					     call->request.case_id, &photograph);
 	db_abort(&txn);
+	if (!error && out->found->is_pair && case_shows_image(call, out->found))
+		error = case_picture_of_pair(call, out->found, &image);
 	if (!error)
 		error = case_give_image(call, image, &out->image);
 	if (!error)

@@ -3,9 +3,13 @@
 #include "base/clock.h"
 #include "casework.h"
 #include "holder.h"
+#include "service/admission/further.h"
 #include "service/admission/matched.h"
+#include "service/admission/wrong_file.h"
+#include "service/core/ids.h"
 #include "service/decide/dead_ends.h"
 #include "service/standing/attempts.h"
+#include "service/standing/bars.h"
 #include "service/standing/blocking.h"
 #include "service/standing/links.h"
 #include "service/standing/standing.h"
@@ -201,12 +205,117 @@ static int effects_on_write(struct service_call *call, struct db_txn *txn, struc
 	return error ?: effects_forget_write(call, txn, *decided);
 }
 
+/*
+ * The person has to keep one id. So the other one must have a face in use, or be barred for a third
+ * id. Merges can turn two cases round, and both ids would otherwise be barred for each other.
+ */
+int effects_bars_pair(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *pair,
+		      bool *out)
+{
+	struct referrals_walk walk;
+	struct gallery_faces other;
+
+	*out = false;
+	if (case_is_merged_pair(pair))
+		return 0;
+	walk = referrals_barring(call, txn, pair->gallery, pair->candidates[0]);
+	walk.error = gallery_faces(call->service->options.store, txn, pair->gallery,
+				   pair->candidates[0], &call->arena, &other);
+	*out = !walk.error && further_has_reference(&other);
+	while (!*out && referrals_next(&walk)) {
+		Biomatch__V1__StandingReferral bar = {.gallery = pair->gallery};
+
+		walk.error = bars_name_first(&walk, &bar);
+		*out = bar.n_candidates && strcmp(bar.candidates[0], pair->subject_id) != 0;
+	}
+	return walk.error;
+}
+
+/* A bar stops only an id without a face in use, so the id's pictures are set aside with it. */
+static int effects_bar_pair(struct service_call *call, struct db_txn *txn,
+			    Biomatch__V1__Case *decided)
+{
+	struct gallery_faces faces;
+	bool bars;
+	const int error = effects_bars_pair(call, txn, decided, &bars);
+
+	if (error || !bars)
+		return error;
+	return effects_of_refusal(call, txn, decided)
+		?: gallery_faces(call->service->options.store, txn, decided->gallery,
+				 decided->subject_id, &call->arena, &faces)
+		?: wrong_file_set_aside(call, txn, &faces, decided);
+}
+
+static bool effects_has_set_aside(const void *subject, const Biomatch__V1__Case *message)
+{
+	return message->is_pair && message->n_set_aside && !case_is_merged_pair(message) &&
+	       !strcmp(message->subject_id, subject);
+}
+
+/*
+ * Several pairs can bar one id. Its pictures return when the last bar has ended, whichever case has
+ * set them aside. After a merge of the two they stay aside, since they may show another person.
+ * `reviewed` is a case that the caller will store, or NULL.
+ */
+static int effects_put_back(struct service_call *call, struct db_txn *txn,
+			    const struct gallery_target *id, Biomatch__V1__Case *reviewed)
+{
+	struct referrals_walk bars = referrals_barring(call, txn, id->gallery, id->subject);
+	struct history *all = NULL;
+	int error;
+
+	if (referrals_next(&bars) || bars.error)
+		return bars.error;
+	error = cases_among(call, txn, CASES_DECIDED, id, effects_has_set_aside, id->subject, &all);
+	for (; !error && all; all = all->next) {
+		if (reviewed && !strcmp(all->message->case_id, reviewed->case_id))
+			error = wrong_file_undo(call, txn, reviewed);
+		else
+			error = wrong_file_undo(call, txn, all->message)
+					?: case_write(call->service, txn, &call->arena,
+						      all->message);
+	}
+	return error;
+}
+
+int effects_of_lift(struct service_call *call, struct db_txn *txn, const char *gallery,
+		    const char *subject)
+{
+	struct gallery_target place;
+	size_t at = 0;
+	int error = 0;
+
+	while (ids_next_sharing(call, txn, gallery, subject, &at, &place, &error))
+		error = policy_has_gallery(call->purpose, place.gallery)
+				? effects_put_back(call, txn, &place, NULL)
+				: 0;
+	return error;
+}
+
+static int effects_on_pair(struct service_call *call, struct db_txn *txn, bool refused,
+			   Biomatch__V1__Case *decided)
+{
+	const struct gallery_target id = {decided->gallery, decided->subject_id};
+	int error = 0;
+
+	if (!refused && case_refuses(decided))
+		error = effects_bar_pair(call, txn, decided);
+	if (refused && !case_refuses(decided))
+		error = referrals_end(referrals_barring(call, txn, id.gallery, id.subject),
+				      decided->case_id)
+				?: effects_put_back(call, txn, &id, decided);
+	return error ?: blocking_record(call, txn, decided);
+}
+
 int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
 		  struct pending *pending, Biomatch__V1__Case **decided, bool *clears)
 {
 	int error = 0;
 
 	*clears = false;
+	if ((*decided)->is_pair)
+		return effects_on_pair(call, txn, refused, *decided);
 	if (*(*decided)->subject_id)
 		error = effects_on_standing(call, txn, refused, *decided, clears)
 				?: blocking_record(call, txn, *decided);

@@ -12,6 +12,9 @@ bool effects_is_adverse(const Biomatch__V1__Case *decided);
 /* Finds whether the verdict ends the id's suspicions. It changes nothing. */
 int effects_clears_id(struct service_call *call, struct db_txn *txn,
 		      const Biomatch__V1__Case *decided, bool *out) BM_MUST_CHECK;
+/* Finds whether SAME bars the subject of a pair. It changes nothing. */
+int effects_bars_pair(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *pair,
+		      bool *out) BM_MUST_CHECK;
 /* The writer's thread: refers or bars the subject of a decided case from now on. */
 int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
 		  Biomatch__V1__Reason reason, int64_t for_ms) BM_MUST_CHECK;
@@ -23,6 +26,9 @@ int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch_
 int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
 		  struct pending *pending, Biomatch__V1__Case **decided,
 		  bool *clears) BM_MUST_CHECK;
+/* The writer's thread, after a lift: puts back the pictures that were set aside with a bar. */
+int effects_of_lift(struct service_call *call, struct db_txn *txn, const char *gallery,
+		    const char *subject) BM_MUST_CHECK;
 /* After the commit. */
 void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided, bool clears);
 

@@ -32,7 +32,7 @@ struct opening {
 	bool may_open; /* otherwise a gate's capture only joins */
 };
 
-static int opening_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
+int opening_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
 {
 	snprintf(out, CASE_ID_LEN + 1, "%0*" PRIx64, CASE_TIME_LEN, (uint64_t)erase_ms);
 	return items_name_random(out + CASE_TIME_LEN);

@@ -83,7 +83,7 @@ static int opinion_read_candidates(struct service_call *call, const struct opini
 static int opinion_spread(struct service_call *call, const Biomatch__V1__Case *message,
 			  Biomatch__V1__CaseFinding others, Biomatch__V1__CaseOpinion *out)
 {
-	if (message->question != QUESTION(DUPLICATE))
+	if (message->question != QUESTION(DUPLICATE) && !message->is_pair)
 		return 0;
 	out->candidate_findings =
 		call_alloc(call, (message->n_candidates + 1) * sizeof(*out->candidate_findings));

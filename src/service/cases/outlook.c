@@ -12,6 +12,7 @@
 struct outlook_facts {
 	const Biomatch__V1__Case *message;
 	bool can_write;  /* a write waits, and neither the policy nor a bar rules it out */
+	bool can_bar;    /* a verdict against the person bars the id */
 	bool erases;     /* a verdict for the person erases a stored picture */
 	bool has_stored; /* the verdict under review has let a face in */
 };
@@ -98,7 +99,7 @@ static int outlook_find_erasure(struct service_call *call, struct db_txn *txn,
 
 static bool outlook_has_stored(const Biomatch__V1__Case *message, const struct gallery_faces *has)
 {
-	if (!case_allows(message) || message->finding == FINDING(FILE_WRONG))
+	if (!case_allows(message) || message->is_pair || message->finding == FINDING(FILE_WRONG))
 		return false;
 	for (size_t i = 0; i < has->n; i++) {
 		if (has->encounters[i].enrolled_ms >= case_ms(message->decided_at))
@@ -175,9 +176,9 @@ static void outlook_describe(const struct outlook_facts *facts, const Biomatch__
 	out->retries = allowed.is_cleared;
 	out->applies_write = facts->can_write && case_allows(trial);
 	out->erases = facts->erases && case_allows(trial) && trial->finding != FINDING(FILE_WRONG);
-	out->bars = refuses && case_matter(trial) == CASE_OF_DUPLICATE;
-	out->refuses_picture =
-		refuses && !out->bars && !case_is_of_gate(trial) && !facts->has_stored;
+	out->bars = refuses && facts->can_bar;
+	out->refuses_picture = refuses && case_matter(trial) != CASE_OF_DUPLICATE &&
+			       !case_is_of_gate(trial) && !facts->has_stored;
 	out->refer_seconds = outlook_refer_seconds(facts, trial);
 }
 
@@ -186,7 +187,8 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 {
 	const bool is_last =
 		message->decided_at || message->n_opinions > 1 || call->purpose->office_of_one;
-	struct outlook_facts facts = {.message = message};
+	struct outlook_facts facts = {.message = message,
+				      .can_bar = case_matter(message) == CASE_OF_DUPLICATE};
 	struct gallery_faces has = {0};
 	Biomatch__V1__Case trial = *message;
 	int error = 0;
@@ -200,6 +202,9 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 	if (error || !*out)
 		return error ?: BM_ENOMEM;
 	facts.has_stored = outlook_has_stored(message, &has);
+	error = message->is_pair ? effects_bars_pair(call, txn, message, &facts.can_bar) : 0;
+	if (error == BM_ECORRUPT)
+		error = txn->error;
 	trial.n_opinions = 0;
 	for (size_t i = 0; !error && i < message->n_findings; i++) {
 		Biomatch__V1__FindingOutlook *one =

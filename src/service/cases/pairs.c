@@ -75,7 +75,10 @@ static int pairs_withdraw(struct service_call *call, struct db_txn *txn, const s
 	return pairs_remove(call, txn, pair);
 }
 
-/* Ids are linked when the write is made (admission/linking.c). A review may come after that. */
+/*
+ * Ids are linked when the write is made (admission/linking.c). A review may come after that, and
+ * the case of a pair has no write.
+ */
 static int pairs_relink(struct service_call *call, struct db_txn *txn,
 			const Biomatch__V1__Case *reviewed)
 {
@@ -83,7 +86,8 @@ static int pairs_relink(struct service_call *call, struct db_txn *txn,
 	int error =
 		links_end(call, txn, reviewed->gallery, reviewed->subject_id, reviewed->case_id);
 
-	if (!error && reviewed->write && reviewed->write->state != WRITE_STATE(DROPPED))
+	if (!error && (reviewed->is_pair ||
+		       (reviewed->write && reviewed->write->state != WRITE_STATE(DROPPED))))
 		error = gallery_is_enrolled(call->service->options.store, txn, reviewed->gallery,
 					    reviewed->subject_id, &is_enrolled);
 	return error || !is_enrolled ? error : links_begin(call, txn, reviewed);
@@ -93,7 +97,7 @@ int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V
 		const Biomatch__V1__CaseOpinion *opinion)
 {
 	struct pair pair = {0};
-	int error = opinion->is_review && opinion->n_candidate_findings
+	int error = (opinion->is_review || decided->is_pair) && opinion->n_candidate_findings
 			    ? pairs_relink(call, txn, decided)
 			    : 0;
 

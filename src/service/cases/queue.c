@@ -171,7 +171,8 @@ static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *
 			    struct urgency urgency)
 {
 	const int64_t former_ms[] = {case_queued_ms(message) + URGENCY_DUE_MS,
-				     case_ms(message->decide_by), case_id_ms(message->case_id)};
+				     case_ms(message->decide_by), case_id_ms(message->case_id),
+				     case_ms(message->decide_by) + URGENCY_PAIR_MS};
 	struct queue_part *part = urgency.due_ms ? queue_part_of(queue, message) : NULL;
 	struct case_place place = {.value = case_ms(message->claimed_until),
 				   .until_ms = urgency.until_ms};

@@ -83,6 +83,8 @@ struct case_question case_question_row(Biomatch__V1__CaseQuestion value)
 		return (struct case_question){"Nobody is on file. What happens to this person?", {FINDING(ENROL), FINDING(TURNED_AWAY), FINDING(ATTACK), FINDING(UNDECIDED)}};
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_DUPLICATE:
 		return (struct case_question){"Is the applicant this person on file?", {FINDING(SAME), FINDING(NEW_DOCUMENT), FINDING(DIFFERENT), FINDING(UNDECIDED)}};
+	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_PAIR:
+		return (struct case_question){"Do these two ids belong to one person?", {FINDING(SAME), FINDING(NEW_DOCUMENT), FINDING(DIFFERENT), FINDING(UNDECIDED)}};
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_FURTHER_FACE:
 		return (struct case_question){"Does the new face belong to the person on file?", {FINDING(SAME), FINDING(DIFFERENT), FINDING(FILE_WRONG), FINDING(UNDECIDED)}};
 	case BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_APPLICATION:

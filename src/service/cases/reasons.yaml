@@ -34,7 +34,15 @@ questions:
     pictures: [CAPTURE, ON_FILE]
     findings:
       SAME: {key: i, text: ["Same person, second identity", 同一人，另有身分, 同一人，另有身份]}
-      NEW_DOCUMENT: {key: r, text: ["Same person, new document", 同一人，持新證件, 同一人，持新证件]}
+      NEW_DOCUMENT: &new_document {key: r, text: ["Same person, new document", 同一人，持新證件, 同一人，持新证件]}
+      DIFFERENT: *different
+      UNDECIDED: *undecided
+  PAIR:
+    text: ["Do these two ids belong to one person?", 這兩個編號是否屬於同一人？, 这两个编号是否属于同一人？]
+    pictures: [CAPTURE, ON_FILE]
+    findings:
+      SAME: {key: i, text: ["One person, two ids", 同一人，有兩個編號, 同一人，有两个编号]}
+      NEW_DOCUMENT: *new_document
       DIFFERENT: *different
       UNDECIDED: *undecided
   FURTHER_FACE:
@@ -54,7 +62,7 @@ questions:
       UNDECIDED: *undecided
 
 # A row for each Reason; a duplicate has UNSPECIFIED. Whatever the row says, an application has the question APPLICATION,
-# and a case without anybody on file has NOBODY_ON_FILE.
+# a pair has PAIR, and a case without anybody on file has NOBODY_ON_FILE.
 #
 # A case has the reason of its gravest capture. In rising order, gravity is: empty, poor and missed (the traveller tries
 # again first), unseen (nothing was compared), doubt, attack (the case stays when its subject passes).

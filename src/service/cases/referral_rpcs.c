@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "casework.h"
+#include "effects.h"
 #include "service/core/officer.h"
 #include "service/standing/attempts.h"
 #include "service/standing/blocking.h"
@@ -176,7 +177,7 @@ static int lift_referral(struct service_call *call, struct db_txn *txn, struct o
 	if (!n)
 		return call_fail(call, BM_ENOREFERRAL, "subject_id", NULL);
 	outcome->response = call_message(call, &biomatch__v1__lift_referral_response__descriptor);
-	return outcome->response ? 0 : BM_ENOMEM;
+	return outcome->response ? effects_of_lift(call, txn, gallery, subject) : BM_ENOMEM;
 }
 
 static void lift_referral_settle(struct service_call *call)

@@ -34,6 +34,8 @@ struct urgency urgency_of(const struct policy *policy, const Biomatch__V1__Case 
 
 	if (!case_is_queued(message, now_ms))
 		return (struct urgency){0};
+	if (message->is_pair)
+		return (struct urgency){by_ms + URGENCY_PAIR_MS, by_ms + URGENCY_PAIR_MS, false};
 	if (now_ms >= by_ms)
 		return (struct urgency){kept_ms, kept_ms, false};
 	if (by_ms - queued_ms <= URGENCY_OFFICE_MS)

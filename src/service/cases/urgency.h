@@ -12,6 +12,9 @@
 /* If a lane or a kiosk states no `within`, its cases are sorted as if it stated this. */
 #define URGENCY_DUE_MS (INT64_C(10) * 60 * 1000)
 
+/* The case of a pair is sorted as if it were due this much later, which is behind all others. */
+#define URGENCY_PAIR_MS ((int64_t)POLICY_MAX_CASE_MS)
+
 struct urgency {
 	int64_t due_ms;   /* the queue's order; 0 if the case is not in the queue */
 	int64_t until_ms; /* this answer holds until then, and at least until due_ms */

@@ -309,7 +309,8 @@ static int review_case(struct service_call *call, struct db_txn *txn, struct out
 		error = opinion_give(call, &verdict->request, out->reviewed);
 	if (!error)
 		error = verdict_reach(call, txn, &out->reviewed);
-	if (!error && !case_is_of_gate(out->reviewed) && *out->reviewed->subject_id)
+	if (!error && !case_is_of_gate(out->reviewed) && !out->reviewed->is_pair &&
+	    *out->reviewed->subject_id)
 		error = review_case_enrolment(call, txn, out);
 	if (error)
 		return error;

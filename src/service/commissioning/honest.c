@@ -109,6 +109,6 @@ void honest_note_case(struct service_call *call, const Biomatch__V1__Case *decid
 
 	if (decided->finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME &&
 	    decided->question != BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_DUPLICATE &&
-	    honest_name_endpoint(call, decided->endpoint, endpoint))
+	    !decided->is_pair && honest_name_endpoint(call, decided->endpoint, endpoint))
 		honest_report(honest_add_cleared(call, decided, endpoint));
 }

@@ -78,8 +78,7 @@ static int bars_read_link(struct service_call *call, struct db_txn *txn, const c
 	return error == BM_ECORRUPT ? txn->error : error;
 }
 
-/* Only a purpose with the bar's gallery learns the first id. */
-static int bars_name_first(const struct referrals_walk *walk, Biomatch__V1__StandingReferral *bar)
+int bars_name_first(const struct referrals_walk *walk, Biomatch__V1__StandingReferral *bar)
 {
 	const Biomatch__V1__StandingReferral *link = NULL;
 	char name[ITEM_NAME_LEN];

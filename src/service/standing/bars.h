@@ -24,6 +24,11 @@ struct bars_elsewhere {
 int bars_find_elsewhere(struct service_call *call, struct db_txn *txn, const char *gallery,
 			const char *subject, struct bars_elsewhere *out) BM_MUST_CHECK;
 
+/* Makes the first id the candidate of the bar at hand. Only a purpose with its gallery learns it.
+ */
+int bars_name_first(const struct referrals_walk *walk,
+		    Biomatch__V1__StandingReferral *bar) BM_MUST_CHECK;
+
 /* Links the bar of a confirmed duplicate to the first id, if the officers have found only one. */
 int bars_link(struct service_call *call, struct db_txn *txn,
 	      const Biomatch__V1__Case *confirmed) BM_MUST_CHECK;

@@ -18,7 +18,8 @@ enum blocking_state {
 
 static bool blocking_is_of_write(const Biomatch__V1__Case *cause)
 {
-	return case_matter(cause) != CASE_OF_GATE && (!cause->is_application || cause->write);
+	return case_matter(cause) != CASE_OF_GATE && !cause->is_pair &&
+	       (!cause->is_application || cause->write);
 }
 
 /* At a gate, only DIFFERENT refuses a face. The print in an attack has the holder's. */
@@ -170,7 +171,7 @@ static bool blocking_is_ended_by(const struct block *block, const Biomatch__V1__
 {
 	const enum case_matter matter = block->cause ? case_matter(block->cause) : CASE_OF_FACE;
 
-	if (!case_allows(verdict) || history_time_ms(verdict) < block->since_ms)
+	if (!case_allows(verdict) || verdict->is_pair || history_time_ms(verdict) < block->since_ms)
 		return false;
 	if (case_matter(verdict) == CASE_OF_FACE)
 		return matter != CASE_OF_DUPLICATE;

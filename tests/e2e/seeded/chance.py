@@ -9,7 +9,7 @@ PEOPLE = GALLERIES[0]
 WEIGHTS = {
     "enrol": 30, "replace": 3, "set_expiry": 2, "set_status": 3, "delete": 4, "erase": 4, "move": 4, "merge": 4, "refer_merge": 2, "spread": 3,
     "hold": 2, "release": 3, "expect": 5, "look_alikes": 6, "decide": 4, "wear": 2, "export": 2, "renew_gallery": 1, "drop_gallery": 0.5,
-    "come_to_gate": 3, "review": 2, "lift": 2, "end_sign_in": 0.3,
+    "come_to_gate": 3, "review": 2, "lift": 2, "open_pair": 2, "end_sign_in": 0.3,
     "intrude": 1, "bring_morph": 4, "pass_time": 2, "mistime": 2, "rotate": 1.5, "end_moves": 1, "search_audit": 0.5, "prune_audit": 1,
     "stage": 1, "cut_over": 1, "roll_back": 0.5, "drop_second": 1, "drop_first": 0.5, "hold_second": 1, "await_second": 1,
     "cut": 1, "heal": 2, "change_node": 1, "end_backup": 2, "fill_disk": 1, "starve": 0.5,
@@ -24,7 +24,7 @@ COSTLY = {
     "accept_threshold": 1.5, "calibrate": 0.5, "lose_and_replay": 1.2,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
-SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "waiting": 10, "disguise": 2,
+SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "waiting": 10, "disguise": 2, "two_ids": 5,
           "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
 
 
@@ -104,6 +104,15 @@ class Chance(random.Random):
             return "enrol", GALLERIES[1], subject, "e%d" % self.randrange(40), (person, self.score()), "card", 30, 0, purpose, purpose == "careful", "Enrol"
         return [("erase", GALLERIES[1], "B1"), apply("A1", 0, "plain"), apply("B1", 0, "careful"), apply("B1", 2, "careful")]
 
+    def two_ids(self, _):
+        """Something happens to the two ids of a pair, before the verdict and after it."""
+        one, other = self.sample(("A1", "A2", "A3"), 2)
+        opening = "open_pair", PEOPLE, one, other
+        changes = [("merge", PEOPLE, *self.sample((one, other), 2), self.choice(("plain", "newest"))), opening, ("lift", PEOPLE, one),
+                   self.arrive(other, "P3", 34), ("review", PEOPLE, self.choice(("SAME", "DIFFERENT"))), "erase", "pass_time", "kill", "export"]
+        return [("erase", PEOPLE, one), ("erase", PEOPLE, other), self.arrive(one, "P0", 11), self.arrive(other, "P3", 24), opening,
+                self.choice(changes), ("decide", PEOPLE, self.choice(("SAME", "SAME", "DIFFERENT"))), *self.sample(changes, 3), opening]
+
     def lost_link(self, _):
         return ["back_up", "spoil_backup", "enrol", "restore"]
 
@@ -178,6 +187,7 @@ class Chance(random.Random):
             "intrude": (self.choice(LISTS),),
             "bring_morph": self.sample(range(2), 2),
             "look_alikes": (person, other, self.random() < 0.1),
+            "open_pair": (*whose, target),
             "decide": (gallery, self.choice(("SAME", "DIFFERENT", "DIFFERENT"))),
             "review": (gallery, self.choice(("SAME", "DIFFERENT"))),
             "come_to_gate": (*whose, self.choice(GATES)),

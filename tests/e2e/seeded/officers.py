@@ -1,5 +1,5 @@
 """The steps from a referral at a gate to the officers' verdict, and its review."""
-from messages import cases, common
+from messages import cases, common, matching
 from seeded.pairs import Cluster
 from seeded.plain import GATES
 from seeded.reads import FINDINGS, decision
@@ -9,6 +9,7 @@ from seeded.table import Table
 OFFICERS = ({"officer": "Chan", "rank": 1}, {"officer": "Lee", "rank": 1}, {"officer": "Wong", "rank": 2})
 SENIOR = {"officer": "Ho", "rank": 3}
 STATES = {getattr(cases, "WRITE_STATE_" + name): name for name in ("WAITING", "APPLIED", "DROPPED", "REFERRED")}
+PAIR_STATES = {value: name.removeprefix("PAIR_STATE_") for name, value in vars(matching).items() if name.startswith("PAIR_STATE_")}
 
 
 def state(case):
@@ -66,9 +67,25 @@ class Officers(Table):
                 self.answer(self.pair.leader, "AwaitCase", purpose=purpose, case_id=case.case_id, wait_ms=1)
                 held.join_case(case.case_id, subject, set(case.candidates), purpose, person=person, is_earlier=case.reason == common.REASON_EARLIER_FINDING)
 
+    def open_pair(self, gallery, subject, other):
+        """The case of a pair stops nothing, so all other steps go on as if it were not there."""
+        self.before_several_writes()
+        self.free_disk()
+        answer = self.to_subject("OpenDuplicateCase", gallery, subject, other_id=self.spell(other), purpose="sweep")
+        state = answer if isinstance(answer, str) else PAIR_STATES[answer.state]
+        self.agree(state, lambda model: model.galleries[gallery].open_pair(getattr(answer, "case_id", ""), subject, other))
+
+    def is_barred(self, gallery, case, answered):
+        """Whether SAME bars the later id of a pair. The model has no links from a bar to its first id, so the answer may have to say."""
+        bars = case.about == "pair" and self.model.galleries[gallery].bars_pair(case)
+        if bars is not None:
+            return bars
+        return case.id in {one.case_id for one in self.answer(self.site(), "ListReferrals", gallery=gallery, subject_id=answered.subject_id).referrals}
+
     def decide(self, gallery, finding):
         """The newest case that can still be decided gets its next opinion."""
-        for case in [case for case in self.model.galleries[gallery].cases if not case.finding and not case.is_closed and case.ends > self.period][-1:]:
+        for case in [case for case in self.model.galleries[gallery].cases
+                     if not (case.finding or case.is_closed or case.is_merged_pair) and case.ends > self.period][-1:]:
             officer = OFFICERS[len(case.opinions)]
             self.before_several_writes()
             claimed = self.need("ClaimCase", case_id=case.id, **officer).claimed
@@ -76,7 +93,8 @@ class Officers(Table):
             self.free_disk()  # for the case's write
             decided = self.need("DecideCase", case_id=case.id, **officer, **fields).decided
             freed = claimed.earlier_case_ids if finding == "SAME" and claimed.same_frees_holder else ()
-            self.agree(state(decided), lambda model: model.galleries[gallery].decide(case.id, finding, cleared, decided.write.next_case_id, freed))
+            is_barred = self.is_barred(gallery, case, decided)
+            self.agree(state(decided), lambda model: model.galleries[gallery].decide(case.id, finding, cleared, decided.write.next_case_id, freed, is_barred))
             if case.about in GATES:
                 verdict = self.site().call("AwaitCase", purpose=case.about, case_id=case.id, wait_ms=1)
                 self.assertEqual(verdict.finding, FINDINGS[self.model.galleries[gallery].case(case.id).finding])
@@ -90,8 +108,9 @@ class Officers(Table):
             finding, cleared, fields = opinion(case, finding, self.answer(self.site(), "GetCase", case_id=case.id).found.findings)
             self.free_disk()
             answer = self.need("ReviewCase", case_id=case.id, note="seen again", **SENIOR, **fields)
-            self.agree(state(answer.reviewed),
-                       lambda model: model.galleries[gallery].review(case.id, finding, cleared, answer.reviewed.write.next_case_id, answer.encounters_since))
+            is_barred = self.is_barred(gallery, case, answer.reviewed)
+            self.agree(state(answer.reviewed), lambda model: model.galleries[gallery].review(
+                case.id, finding, cleared, answer.reviewed.write.next_case_id, answer.encounters_since, is_barred))
 
     def lift(self, gallery, subject):
         self.agree(self.to_subject("LiftReferral", gallery, subject, officer="Ng", rank=4), lambda model: model.galleries[gallery].lift(subject))

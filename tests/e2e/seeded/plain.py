@@ -59,7 +59,7 @@ class Case:
     subject: str
     candidates: set
     ends: int
-    about: str  # "morph", the purpose of a gate, or the reason for which a write was referred
+    about: str  # "morph", "pair", the purpose of a gate, or the reason for which a write was referred
     write: Write = None
     state: str = "WAITING"  # of the write; also REFUSED by the verdict, APPLIED, REFERRED or DROPPED
     is_readable: bool = True  # the model of its template is still in use
@@ -75,13 +75,18 @@ class Case:
     refuses_face: bool = False
     is_earlier: bool = False  # it was opened for an earlier finding
     person: int = None  # whose template it has
+    set_aside: frozenset = frozenset()  # the encounters of a pair's barred id
 
     def people(self):
         return self.candidates | {self.subject}
 
     @property
     def is_duplicate(self):
-        return self.about == "DUPLICATE"
+        return self.about in ("DUPLICATE", "pair")
+
+    @property
+    def is_merged_pair(self):
+        return self.about == "pair" and self.subject in self.candidates
 
     def allows(self):
         return self.finding in (("DIFFERENT",) if self.is_duplicate else ("SAME", "ENROL"))
@@ -447,7 +452,10 @@ class Gallery:
         for one in moved:
             self.remove(subject, one.id)
         for kind in {one.type for one in moved if purpose == "newest" and target not in self.holds}:
-            self.supersede(target, max((one for one in self.encounters(target) if one.type == kind), key=self.rank))
+            rivals = [one for one in self.encounters(target) if one.type == kind]
+            for one in rivals:
+                if any(self.rank(other) > self.rank(one) for other in rivals if other.active or not one.active):
+                    self.remove(target, one.id)
         return outcome
 
     def refer_merge(self, name, subject, target, write):
@@ -483,23 +491,74 @@ class Gallery:
             raise Refused("NO_REFERENCE")
         (self.pairs.discard if withdraw else self.pairs.add)(frozenset((subject, other)))
 
+    def pair_state(self, subject, other):
+        """What OpenDuplicateCase answers. Faces of one person are alike if both are close to that person's probe."""
+        both = [self.in_use(self.encounters(one)) for one in (subject, other)]
+        cases = [case for case in self.cases if case.is_duplicate and (case.finding or case.ends > self.now)
+                 and case.subject in (subject, other) and {subject, other} <= case.people()]
+        if any(not case.finding for case in cases):
+            return "WAITING"
+        if cases or other in self.look_alikes(subject) or {subject, other} & set(self.bars.values()):
+            return "DECIDED"
+        if not any(best_score(one.face, both[1]) for one in both[0]):
+            return "NOT_ALIKE"
+        return "OPENED" if all(any(one.face.has_picture for one in faces) for faces in both) else "NO_PICTURE"
+
+    def open_pair(self, name, subject, other):
+        state = self.pair_state(subject, other)
+        if state == "OPENED":
+            first, later = sorted((subject, other), key=lambda whose: (min(one.captured for one in self.encounters(whose)), whose))
+            self.open_case(name, later, [first], about="pair")
+        return state
+
+    def turn(self, subject, names, active):
+        for one in self.encounters(subject):
+            if one.id in names and not self.is_due(one):
+                self.put(subject, dataclasses.replace(one, active=active))
+
+    def conclude_pair(self, case, is_barred):
+        """The id's pictures are set aside with a bar, and return when its last bar ends. The table knows whether SAME bars."""
+        if case.refuses() and is_barred:
+            self.bars[case.id] = case.subject
+            case.set_aside |= {one.id for one in self.encounters(case.subject) if one.active}
+            self.turn(case.subject, case.set_aside, False)
+        elif not case.refuses():
+            self.put_back(case.subject)
+
+    def put_back(self, subject):
+        for case in self.cases:
+            if (case.about, case.subject, case.is_merged_pair) == ("pair", subject, False) and subject not in self.bars.values():
+                self.turn(subject, case.set_aside, True)
+                case.set_aside = frozenset()
+
+    def bars_pair(self, case):
+        """SAME bars the later id if the first one is in use. None says that the first is barred itself, so its link decides."""
+        (first,) = case.candidates
+        if case.is_merged_pair or self.in_use(self.encounters(first)):
+            return not case.is_merged_pair
+        return None if first in self.bars.values() else False
+
     def case(self, name):
         return next(case for case in self.cases if case.id == name)
 
-    def conclude(self, case, finding, cleared):
+    def conclude(self, case, finding, cleared, is_barred):
         """`cleared` are the candidates of a duplicate who were found to be other people."""
         if case.about in GATES and finding != "DIFFERENT":
             self.referrals.pop(case.id, None)
             self.at_gates.pop(case.id, None)
         elif case.about in GATES and case.finding != "DIFFERENT":
             self.referrals[case.id] = case.subject, self.now + REFERRAL_PERIODS
-        is_new = finding != case.finding
+        is_new, has_refused = finding != case.finding, case.refuses()
         case.finding, case.time = finding, next(CLOCK)
         if is_new:
             case.blocked_at = case.time if case.write and not case.allows() else 0
             case.refuses_face = case.refuses() and not case.is_duplicate
-            self.bars.pop(case.id, None)
-        if is_new and case.is_duplicate and case.refuses():
+            if case.about != "pair" or self.bars.get(case.id) == case.subject:  # a merge leaves the bar with the former id
+                self.bars.pop(case.id, None)
+        if case.about == "pair":
+            if has_refused != case.refuses():
+                self.conclude_pair(case, is_barred)
+        elif is_new and case.is_duplicate and case.refuses():
             self.bars[case.id] = case.subject
         self.end_blocks(case.subject)
         self.pairs |= {frozenset((case.subject, other)) for other in cleared - {case.subject}}
@@ -532,19 +591,19 @@ class Gallery:
                 self.end_blocks(case.subject)
         return case.write and case.state
 
-    def decide(self, name, finding, cleared, next_name, freed):
+    def decide(self, name, finding, cleared, next_name, freed, is_barred):
         """`freed` are the gates' cases whose refused faces are not the holder's."""
         case = self.case(name)
         self.at_gates.update((one, self.referrals.pop(one)) for one in freed if one in self.referrals)
         case.opinions += (finding,)
         if case.about != "guarded" or case.opinions.count(finding) == 2:
-            self.conclude(case, finding, cleared)
+            self.conclude(case, finding, cleared, is_barred)
         return self.complete(case, next_name)
 
-    def review(self, name, finding, cleared, next_name, has_enrolled):
+    def review(self, name, finding, cleared, next_name, has_enrolled, is_barred):
         case = self.case(name)
         case.is_reviewed = True
-        self.conclude(case, finding, cleared)
+        self.conclude(case, finding, cleared, is_barred)
         if case.is_duplicate:
             self.pairs -= {frozenset((case.subject, other)) for other in case.candidates - cleared}
         if has_enrolled:
@@ -560,6 +619,7 @@ class Gallery:
                 referrals.pop(name, None)
         for case in self.own_cases(subject):
             case.blocked_at, case.refuses_face = 0, False
+        self.put_back(subject)
 
     def note_renewal(self, subject, encounter):
         self.renewals.setdefault(subject, self.find(subject, encounter))

@@ -50,6 +50,7 @@ POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(
     % (name + kept, RARE * (name + kept == "plain"), KEEPS[kept], more) for name, more in PURPOSES.items() for kept in KEEPS if name in ENROLLING or not kept
 ) + "".join("  - {name: %s, legal_basis: test, priority: bulk, %s}\n" % purpose for purpose in {
     "standby": "classes: [standby], operations: [follow]",
+    "sweep": "classes: [admin], galleries: ['*'], operations: [duplicates], target_fpir: 0.01, gallery_size: 20, max_candidates: 8",
     "spare-test": "classes: [admin], galleries: ['*'], operations: [admin]",
     "learning": "classes: [camera], galleries: ['*'], operations: [verify], pictures: files, target_fmr: 0.001, pad: record, "
                 "pad_bpcer: 0.2, pad_room: 1, raw_scores: true",

@@ -37,7 +37,7 @@ const (
 	// or is an application.
 	CaseState_CASE_STATE_EXPIRED CaseState = 4
 	// Nobody has to decide it any more, because the subject has since passed at some gate, or after UndoCamera. It
-	// opens no gate: the person who waits may be somebody else.
+	// opens no gate: the person who waits may be somebody else. The case of a pair closes when its two ids are merged.
 	CaseState_CASE_STATE_CLOSED CaseState = 5
 )
 
@@ -184,6 +184,8 @@ const (
 	CaseQuestion_CASE_QUESTION_FURTHER_FACE CaseQuestion = 5
 	// Does the photograph show the applicant and nobody else?
 	CaseQuestion_CASE_QUESTION_APPLICATION CaseQuestion = 6
+	// Do these two ids belong to one person? It is answered like DUPLICATE, with one candidate.
+	CaseQuestion_CASE_QUESTION_PAIR CaseQuestion = 7
 )
 
 // Enum value maps for CaseQuestion.
@@ -196,6 +198,7 @@ var (
 		4: "CASE_QUESTION_DUPLICATE",
 		5: "CASE_QUESTION_FURTHER_FACE",
 		6: "CASE_QUESTION_APPLICATION",
+		7: "CASE_QUESTION_PAIR",
 	}
 	CaseQuestion_value = map[string]int32{
 		"CASE_QUESTION_UNSPECIFIED":    0,
@@ -205,6 +208,7 @@ var (
 		"CASE_QUESTION_DUPLICATE":      4,
 		"CASE_QUESTION_FURTHER_FACE":   5,
 		"CASE_QUESTION_APPLICATION":    6,
+		"CASE_QUESTION_PAIR":           7,
 	}
 )
 
@@ -1278,10 +1282,13 @@ type Case struct {
 	// With `earlier_case_ids`: whether SAME ends those referrals for this person. That needs a face that matches
 	// the one on file, and none of the refused ones.
 	SameFreesHolder bool `protobuf:"varint,74,opt,name=same_frees_holder,json=sameFreesHolder,proto3" json:"same_frees_holder,omitempty"`
-	// The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back.
+	// The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them back.
 	SetAside []*SetAside `protobuf:"bytes,75,rep,name=set_aside,json=setAside,proto3" json:"set_aside,omitempty"`
 	// The subject's other ids, from findings of NEW_DOCUMENT.
-	LinkedIds     []string `protobuf:"bytes,76,rep,name=linked_ids,json=linkedIds,proto3" json:"linked_ids,omitempty"`
+	LinkedIds []string `protobuf:"bytes,76,rep,name=linked_ids,json=linkedIds,proto3" json:"linked_ids,omitempty"`
+	// Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the later
+	// first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets its pictures aside.
+	IsPair        bool `protobuf:"varint,95,opt,name=is_pair,json=isPair,proto3" json:"is_pair,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1706,6 +1713,13 @@ func (x *Case) GetLinkedIds() []string {
 		return x.LinkedIds
 	}
 	return nil
+}
+
+func (x *Case) GetIsPair() bool {
+	if x != nil {
+		return x.IsPair
+	}
+	return false
 }
 
 // Asks for the verdict in a case.
@@ -4472,7 +4486,7 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\fface_differs\x18\f \x01(\bR\vfaceDiffers\"G\n" +
 	"\bSetAside\x12\x18\n" +
 	"\agallery\x18\x01 \x01(\tR\agallery\x12!\n" +
-	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\"\xbe\x11\n" +
+	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\"\xd7\x11\n" +
 	"\x04Case\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\tR\x06caseId\x12,\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x16.biomatch.v1.CaseStateR\x05state\x12\x1d\n" +
@@ -4540,7 +4554,8 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\x11same_frees_holder\x18J \x01(\bR\x0fsameFreesHolder\x122\n" +
 	"\tset_aside\x18K \x03(\v2\x15.biomatch.v1.SetAsideR\bsetAside\x12\x1d\n" +
 	"\n" +
-	"linked_ids\x18L \x03(\tR\tlinkedIds\"\x97\x01\n" +
+	"linked_ids\x18L \x03(\tR\tlinkedIds\x12\x17\n" +
+	"\ais_pair\x18_ \x01(\bR\x06isPair\"\x97\x01\n" +
 	"\x10AwaitCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x17\n" +
 	"\acase_id\x18\x02 \x01(\tR\x06caseId\x127\n" +
@@ -4797,7 +4812,7 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\x18CASE_FINDING_TURNED_AWAY\x10\x05\x12\x17\n" +
 	"\x13CASE_FINDING_ATTACK\x10\x06\x12\x1d\n" +
 	"\x19CASE_FINDING_NEW_DOCUMENT\x10\a\x12\x1b\n" +
-	"\x17CASE_FINDING_FILE_WRONG\x10\b*\xe2\x01\n" +
+	"\x17CASE_FINDING_FILE_WRONG\x10\b*\xfa\x01\n" +
 	"\fCaseQuestion\x12\x1d\n" +
 	"\x19CASE_QUESTION_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19CASE_QUESTION_SAME_PERSON\x10\x01\x12\x16\n" +
@@ -4805,7 +4820,8 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\x1cCASE_QUESTION_NOBODY_ON_FILE\x10\x03\x12\x1b\n" +
 	"\x17CASE_QUESTION_DUPLICATE\x10\x04\x12\x1e\n" +
 	"\x1aCASE_QUESTION_FURTHER_FACE\x10\x05\x12\x1d\n" +
-	"\x19CASE_QUESTION_APPLICATION\x10\x06*\xdf\x01\n" +
+	"\x19CASE_QUESTION_APPLICATION\x10\x06\x12\x16\n" +
+	"\x12CASE_QUESTION_PAIR\x10\a*\xdf\x01\n" +
 	"\rReferralStops\x12\x1e\n" +
 	"\x1aREFERRAL_STOPS_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REFERRAL_STOPS_MATCHES\x10\x01\x12\x1c\n" +

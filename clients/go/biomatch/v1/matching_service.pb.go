@@ -376,6 +376,74 @@ func (DocumentResult) EnumDescriptor() ([]byte, []int) {
 	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{4}
 }
 
+// Whether two subjects need a case.
+type PairState int32
+
+const (
+	PairState_PAIR_STATE_UNSPECIFIED PairState = 0
+	// They look alike, and no officer has been asked.
+	PairState_PAIR_STATE_NEEDS_CASE PairState = 1
+	// This call has opened their case.
+	PairState_PAIR_STATE_OPENED PairState = 2
+	// An earlier case about them waits for officers.
+	PairState_PAIR_STATE_WAITING PairState = 3
+	// Officers have decided their case, they are known look-alikes or linked ids, or one of the ids is barred.
+	PairState_PAIR_STATE_DECIDED PairState = 4
+	// No picture of one of them is kept, so officers could not compare them.
+	PairState_PAIR_STATE_NO_PICTURE PairState = 5
+	// FindDuplicates would not return them now. One of them may have been erased or merged.
+	PairState_PAIR_STATE_NOT_ALIKE PairState = 6
+)
+
+// Enum value maps for PairState.
+var (
+	PairState_name = map[int32]string{
+		0: "PAIR_STATE_UNSPECIFIED",
+		1: "PAIR_STATE_NEEDS_CASE",
+		2: "PAIR_STATE_OPENED",
+		3: "PAIR_STATE_WAITING",
+		4: "PAIR_STATE_DECIDED",
+		5: "PAIR_STATE_NO_PICTURE",
+		6: "PAIR_STATE_NOT_ALIKE",
+	}
+	PairState_value = map[string]int32{
+		"PAIR_STATE_UNSPECIFIED": 0,
+		"PAIR_STATE_NEEDS_CASE":  1,
+		"PAIR_STATE_OPENED":      2,
+		"PAIR_STATE_WAITING":     3,
+		"PAIR_STATE_DECIDED":     4,
+		"PAIR_STATE_NO_PICTURE":  5,
+		"PAIR_STATE_NOT_ALIKE":   6,
+	}
+)
+
+func (x PairState) Enum() *PairState {
+	p := new(PairState)
+	*p = x
+	return p
+}
+
+func (x PairState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PairState) Descriptor() protoreflect.EnumDescriptor {
+	return file_biomatch_v1_matching_service_proto_enumTypes[5].Descriptor()
+}
+
+func (PairState) Type() protoreflect.EnumType {
+	return &file_biomatch_v1_matching_service_proto_enumTypes[5]
+}
+
+func (x PairState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PairState.Descriptor instead.
+func (PairState) EnumDescriptor() ([]byte, []int) {
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{5}
+}
+
 // Groups that a person belongs to, as the document states them. They are counted for error rates if
 // the purpose has `count_groups`, and never stored with the person. They do not change the decision.
 type PersonGroups struct {
@@ -2551,6 +2619,280 @@ func (x *FindDuplicatesResponse) GetReceipt() *Receipt {
 	return nil
 }
 
+// Asks which pairs need a case.
+type RankDuplicatesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose under which the endpoint asks; it must allow `duplicates`. It may be left out if only one fits.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// The gallery. A purpose has to open cases for duplicates there, or the call is denied.
+	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	// Up to 1,000 pairs, as FindDuplicates has returned them. Only the two subject ids of each are read.
+	Pairs         []*DuplicatePair `protobuf:"bytes,3,rep,name=pairs,proto3" json:"pairs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RankDuplicatesRequest) Reset() {
+	*x = RankDuplicatesRequest{}
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RankDuplicatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RankDuplicatesRequest) ProtoMessage() {}
+
+func (x *RankDuplicatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RankDuplicatesRequest.ProtoReflect.Descriptor instead.
+func (*RankDuplicatesRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *RankDuplicatesRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *RankDuplicatesRequest) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+func (x *RankDuplicatesRequest) GetPairs() []*DuplicatePair {
+	if x != nil {
+		return x.Pairs
+	}
+	return nil
+}
+
+// Where the pairs stand.
+type RankDuplicatesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The state of each pair, in the request's order.
+	States []PairState `protobuf:"varint,1,rep,packed,name=states,proto3,enum=biomatch.v1.PairState" json:"states,omitempty"`
+	// The pairs that need a case, by their places in the request, from 0. The most similar one comes first.
+	Best []uint32 `protobuf:"varint,2,rep,packed,name=best,proto3" json:"best,omitempty"`
+	// The entry that this call left in the audit log.
+	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RankDuplicatesResponse) Reset() {
+	*x = RankDuplicatesResponse{}
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RankDuplicatesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RankDuplicatesResponse) ProtoMessage() {}
+
+func (x *RankDuplicatesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RankDuplicatesResponse.ProtoReflect.Descriptor instead.
+func (*RankDuplicatesResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *RankDuplicatesResponse) GetStates() []PairState {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
+func (x *RankDuplicatesResponse) GetBest() []uint32 {
+	if x != nil {
+		return x.Best
+	}
+	return nil
+}
+
+func (x *RankDuplicatesResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+// Names two subjects who may be one person. Their order does not matter.
+type OpenDuplicateCaseRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The purpose under which the endpoint asks, as in RankDuplicates.
+	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
+	// Names this write, up to 64 bytes. Without it, a repeated call finds the pair WAITING.
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The gallery, as in RankDuplicates.
+	Gallery string `protobuf:"bytes,3,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	// One subject.
+	SubjectId string `protobuf:"bytes,4,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
+	// The other one.
+	OtherId       string `protobuf:"bytes,5,opt,name=other_id,json=otherId,proto3" json:"other_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenDuplicateCaseRequest) Reset() {
+	*x = OpenDuplicateCaseRequest{}
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenDuplicateCaseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenDuplicateCaseRequest) ProtoMessage() {}
+
+func (x *OpenDuplicateCaseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenDuplicateCaseRequest.ProtoReflect.Descriptor instead.
+func (*OpenDuplicateCaseRequest) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *OpenDuplicateCaseRequest) GetPurpose() string {
+	if x != nil {
+		return x.Purpose
+	}
+	return ""
+}
+
+func (x *OpenDuplicateCaseRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *OpenDuplicateCaseRequest) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+func (x *OpenDuplicateCaseRequest) GetSubjectId() string {
+	if x != nil {
+		return x.SubjectId
+	}
+	return ""
+}
+
+func (x *OpenDuplicateCaseRequest) GetOtherId() string {
+	if x != nil {
+		return x.OtherId
+	}
+	return ""
+}
+
+// Whether a case was opened.
+type OpenDuplicateCaseResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// OPENED, or why the pair gets no case.
+	State PairState `protobuf:"varint,1,opt,name=state,proto3,enum=biomatch.v1.PairState" json:"state,omitempty"`
+	// With OPENED: the new case.
+	CaseId string `protobuf:"bytes,2,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	// The entry that this call left in the audit log.
+	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenDuplicateCaseResponse) Reset() {
+	*x = OpenDuplicateCaseResponse{}
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenDuplicateCaseResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenDuplicateCaseResponse) ProtoMessage() {}
+
+func (x *OpenDuplicateCaseResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenDuplicateCaseResponse.ProtoReflect.Descriptor instead.
+func (*OpenDuplicateCaseResponse) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *OpenDuplicateCaseResponse) GetState() PairState {
+	if x != nil {
+		return x.State
+	}
+	return PairState_PAIR_STATE_UNSPECIFIED
+}
+
+func (x *OpenDuplicateCaseResponse) GetCaseId() string {
+	if x != nil {
+		return x.CaseId
+	}
+	return ""
+}
+
+func (x *OpenDuplicateCaseResponse) GetReceipt() *Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
 // Asks for a part of a measurement.
 type MeasureGalleryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2571,7 +2913,7 @@ type MeasureGalleryRequest struct {
 
 func (x *MeasureGalleryRequest) Reset() {
 	*x = MeasureGalleryRequest{}
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[21]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2925,7 @@ func (x *MeasureGalleryRequest) String() string {
 func (*MeasureGalleryRequest) ProtoMessage() {}
 
 func (x *MeasureGalleryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[21]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2938,7 @@ func (x *MeasureGalleryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureGalleryRequest.ProtoReflect.Descriptor instead.
 func (*MeasureGalleryRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{21}
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MeasureGalleryRequest) GetPurpose() string {
@@ -2653,7 +2995,7 @@ type SearchPoint struct {
 
 func (x *SearchPoint) Reset() {
 	*x = SearchPoint{}
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[22]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +3007,7 @@ func (x *SearchPoint) String() string {
 func (*SearchPoint) ProtoMessage() {}
 
 func (x *SearchPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[22]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +3020,7 @@ func (x *SearchPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchPoint.ProtoReflect.Descriptor instead.
 func (*SearchPoint) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{22}
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SearchPoint) GetTargetFpir() float64 {
@@ -2738,7 +3080,7 @@ type ThresholdPair struct {
 
 func (x *ThresholdPair) Reset() {
 	*x = ThresholdPair{}
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[23]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2750,7 +3092,7 @@ func (x *ThresholdPair) String() string {
 func (*ThresholdPair) ProtoMessage() {}
 
 func (x *ThresholdPair) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[23]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +3105,7 @@ func (x *ThresholdPair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThresholdPair.ProtoReflect.Descriptor instead.
 func (*ThresholdPair) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{23}
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ThresholdPair) GetSubjectId() string {
@@ -2847,7 +3189,7 @@ type MeasureGalleryResponse struct {
 
 func (x *MeasureGalleryResponse) Reset() {
 	*x = MeasureGalleryResponse{}
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[24]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +3201,7 @@ func (x *MeasureGalleryResponse) String() string {
 func (*MeasureGalleryResponse) ProtoMessage() {}
 
 func (x *MeasureGalleryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_matching_service_proto_msgTypes[24]
+	mi := &file_biomatch_v1_matching_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3214,7 @@ func (x *MeasureGalleryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureGalleryResponse.ProtoReflect.Descriptor instead.
 func (*MeasureGalleryResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{24}
+	return file_biomatch_v1_matching_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MeasureGalleryResponse) GetMeasurement() []byte {
@@ -3157,6 +3499,26 @@ const file_biomatch_v1_matching_service_proto_rawDesc = "" +
 	"\x10more_than_listed\x18\x05 \x03(\tR\x0emoreThanListed\x12-\n" +
 	"\x05basis\x18\x06 \x01(\v2\x17.biomatch.v1.MatchBasisR\x05basis\x12-\n" +
 	"\x05times\x18\a \x01(\v2\x17.biomatch.v1.StageTimesR\x05times\x12.\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"}\n" +
+	"\x15RankDuplicatesRequest\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
+	"\agallery\x18\x02 \x01(\tR\agallery\x120\n" +
+	"\x05pairs\x18\x03 \x03(\v2\x1a.biomatch.v1.DuplicatePairR\x05pairs\"\x8c\x01\n" +
+	"\x16RankDuplicatesResponse\x12.\n" +
+	"\x06states\x18\x01 \x03(\x0e2\x16.biomatch.v1.PairStateR\x06states\x12\x12\n" +
+	"\x04best\x18\x02 \x03(\rR\x04best\x12.\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xa7\x01\n" +
+	"\x18OpenDuplicateCaseRequest\x12\x18\n" +
+	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
+	"\agallery\x18\x03 \x01(\tR\agallery\x12\x1d\n" +
+	"\n" +
+	"subject_id\x18\x04 \x01(\tR\tsubjectId\x12\x19\n" +
+	"\bother_id\x18\x05 \x01(\tR\aotherId\"\x92\x01\n" +
+	"\x19OpenDuplicateCaseResponse\x12,\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x16.biomatch.v1.PairStateR\x05state\x12\x17\n" +
+	"\acase_id\x18\x02 \x01(\tR\x06caseId\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x9d\x01\n" +
 	"\x15MeasureGalleryRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
@@ -3240,7 +3602,15 @@ const file_biomatch_v1_matching_service_proto_rawDesc = "" +
 	"\x1bDOCUMENT_RESULT_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19DOCUMENT_RESULT_AUTHENTIC\x10\x01\x12!\n" +
 	"\x1dDOCUMENT_RESULT_NOT_AUTHENTIC\x10\x02\x12 \n" +
-	"\x1cDOCUMENT_RESULT_UNDETERMINED\x10\x032\xb6\x05\n" +
+	"\x1cDOCUMENT_RESULT_UNDETERMINED\x10\x03*\xbe\x01\n" +
+	"\tPairState\x12\x1a\n" +
+	"\x16PAIR_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15PAIR_STATE_NEEDS_CASE\x10\x01\x12\x15\n" +
+	"\x11PAIR_STATE_OPENED\x10\x02\x12\x16\n" +
+	"\x12PAIR_STATE_WAITING\x10\x03\x12\x16\n" +
+	"\x12PAIR_STATE_DECIDED\x10\x04\x12\x19\n" +
+	"\x15PAIR_STATE_NO_PICTURE\x10\x05\x12\x18\n" +
+	"\x14PAIR_STATE_NOT_ALIKE\x10\x062\xf5\x06\n" +
 	"\x0fMatchingService\x12A\n" +
 	"\x06Verify\x12\x1a.biomatch.v1.VerifyRequest\x1a\x1b.biomatch.v1.VerifyResponse\x12D\n" +
 	"\aCompare\x12\x1b.biomatch.v1.CompareRequest\x1a\x1c.biomatch.v1.CompareResponse\x12Y\n" +
@@ -3249,6 +3619,8 @@ const file_biomatch_v1_matching_service_proto_rawDesc = "" +
 	"\x0fIdentifySubject\x12#.biomatch.v1.IdentifySubjectRequest\x1a$.biomatch.v1.IdentifySubjectResponse\x12b\n" +
 	"\x11IdentifyEncounter\x12%.biomatch.v1.IdentifyEncounterRequest\x1a&.biomatch.v1.IdentifyEncounterResponse\x12Y\n" +
 	"\x0eFindDuplicates\x12\".biomatch.v1.FindDuplicatesRequest\x1a#.biomatch.v1.FindDuplicatesResponse\x12Y\n" +
+	"\x0eRankDuplicates\x12\".biomatch.v1.RankDuplicatesRequest\x1a#.biomatch.v1.RankDuplicatesResponse\x12b\n" +
+	"\x11OpenDuplicateCase\x12%.biomatch.v1.OpenDuplicateCaseRequest\x1a&.biomatch.v1.OpenDuplicateCaseResponse\x12Y\n" +
 	"\x0eMeasureGallery\x12\".biomatch.v1.MeasureGalleryRequest\x1a#.biomatch.v1.MeasureGalleryResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3"
 
 var (
@@ -3263,169 +3635,183 @@ func file_biomatch_v1_matching_service_proto_rawDescGZIP() []byte {
 	return file_biomatch_v1_matching_service_proto_rawDescData
 }
 
-var file_biomatch_v1_matching_service_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_biomatch_v1_matching_service_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_biomatch_v1_matching_service_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_biomatch_v1_matching_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_biomatch_v1_matching_service_proto_goTypes = []any{
 	(AgeGroup)(0),                     // 0: biomatch.v1.AgeGroup
 	(Sex)(0),                          // 1: biomatch.v1.Sex
 	(DocumentFinding)(0),              // 2: biomatch.v1.DocumentFinding
 	(DocumentCheck)(0),                // 3: biomatch.v1.DocumentCheck
 	(DocumentResult)(0),               // 4: biomatch.v1.DocumentResult
-	(*PersonGroups)(nil),              // 5: biomatch.v1.PersonGroups
-	(*Age)(nil),                       // 6: biomatch.v1.Age
-	(*VerifyRequest)(nil),             // 7: biomatch.v1.VerifyRequest
-	(*VerifyResponse)(nil),            // 8: biomatch.v1.VerifyResponse
-	(*CompareRequest)(nil),            // 9: biomatch.v1.CompareRequest
-	(*CompareResponse)(nil),           // 10: biomatch.v1.CompareResponse
-	(*VerifyDocumentRequest)(nil),     // 11: biomatch.v1.VerifyDocumentRequest
-	(*DocumentRemark)(nil),            // 12: biomatch.v1.DocumentRemark
-	(*DocumentVerdict)(nil),           // 13: biomatch.v1.DocumentVerdict
-	(*VerifyDocumentResponse)(nil),    // 14: biomatch.v1.VerifyDocumentResponse
-	(*IdentifyFilter)(nil),            // 15: biomatch.v1.IdentifyFilter
-	(*IdentifyRequest)(nil),           // 16: biomatch.v1.IdentifyRequest
-	(*Candidate)(nil),                 // 17: biomatch.v1.Candidate
-	(*IdentifyResponse)(nil),          // 18: biomatch.v1.IdentifyResponse
-	(*IdentifySubjectRequest)(nil),    // 19: biomatch.v1.IdentifySubjectRequest
-	(*IdentifySubjectResponse)(nil),   // 20: biomatch.v1.IdentifySubjectResponse
-	(*IdentifyEncounterRequest)(nil),  // 21: biomatch.v1.IdentifyEncounterRequest
-	(*IdentifyEncounterResponse)(nil), // 22: biomatch.v1.IdentifyEncounterResponse
-	(*FindDuplicatesRequest)(nil),     // 23: biomatch.v1.FindDuplicatesRequest
-	(*DuplicatePair)(nil),             // 24: biomatch.v1.DuplicatePair
-	(*FindDuplicatesResponse)(nil),    // 25: biomatch.v1.FindDuplicatesResponse
-	(*MeasureGalleryRequest)(nil),     // 26: biomatch.v1.MeasureGalleryRequest
-	(*SearchPoint)(nil),               // 27: biomatch.v1.SearchPoint
-	(*ThresholdPair)(nil),             // 28: biomatch.v1.ThresholdPair
-	(*MeasureGalleryResponse)(nil),    // 29: biomatch.v1.MeasureGalleryResponse
-	(*Probe)(nil),                     // 30: biomatch.v1.Probe
-	(*Rehearsal)(nil),                 // 31: biomatch.v1.Rehearsal
-	(Decision)(0),                     // 32: biomatch.v1.Decision
-	(Reason)(0),                       // 33: biomatch.v1.Reason
-	(ScoreBand)(0),                    // 34: biomatch.v1.ScoreBand
-	(*RawScore)(nil),                  // 35: biomatch.v1.RawScore
-	(*MatchBasis)(nil),                // 36: biomatch.v1.MatchBasis
-	(*ProbeReport)(nil),               // 37: biomatch.v1.ProbeReport
-	(*StageTimes)(nil),                // 38: biomatch.v1.StageTimes
-	(*Hint)(nil),                      // 39: biomatch.v1.Hint
-	(*Receipt)(nil),                   // 40: biomatch.v1.Receipt
-	(*Template)(nil),                  // 41: biomatch.v1.Template
-	(*NextStep)(nil),                  // 42: biomatch.v1.NextStep
-	(*timestamppb.Timestamp)(nil),     // 43: google.protobuf.Timestamp
-	(*MeasuredShare)(nil),             // 44: biomatch.v1.MeasuredShare
+	(PairState)(0),                    // 5: biomatch.v1.PairState
+	(*PersonGroups)(nil),              // 6: biomatch.v1.PersonGroups
+	(*Age)(nil),                       // 7: biomatch.v1.Age
+	(*VerifyRequest)(nil),             // 8: biomatch.v1.VerifyRequest
+	(*VerifyResponse)(nil),            // 9: biomatch.v1.VerifyResponse
+	(*CompareRequest)(nil),            // 10: biomatch.v1.CompareRequest
+	(*CompareResponse)(nil),           // 11: biomatch.v1.CompareResponse
+	(*VerifyDocumentRequest)(nil),     // 12: biomatch.v1.VerifyDocumentRequest
+	(*DocumentRemark)(nil),            // 13: biomatch.v1.DocumentRemark
+	(*DocumentVerdict)(nil),           // 14: biomatch.v1.DocumentVerdict
+	(*VerifyDocumentResponse)(nil),    // 15: biomatch.v1.VerifyDocumentResponse
+	(*IdentifyFilter)(nil),            // 16: biomatch.v1.IdentifyFilter
+	(*IdentifyRequest)(nil),           // 17: biomatch.v1.IdentifyRequest
+	(*Candidate)(nil),                 // 18: biomatch.v1.Candidate
+	(*IdentifyResponse)(nil),          // 19: biomatch.v1.IdentifyResponse
+	(*IdentifySubjectRequest)(nil),    // 20: biomatch.v1.IdentifySubjectRequest
+	(*IdentifySubjectResponse)(nil),   // 21: biomatch.v1.IdentifySubjectResponse
+	(*IdentifyEncounterRequest)(nil),  // 22: biomatch.v1.IdentifyEncounterRequest
+	(*IdentifyEncounterResponse)(nil), // 23: biomatch.v1.IdentifyEncounterResponse
+	(*FindDuplicatesRequest)(nil),     // 24: biomatch.v1.FindDuplicatesRequest
+	(*DuplicatePair)(nil),             // 25: biomatch.v1.DuplicatePair
+	(*FindDuplicatesResponse)(nil),    // 26: biomatch.v1.FindDuplicatesResponse
+	(*RankDuplicatesRequest)(nil),     // 27: biomatch.v1.RankDuplicatesRequest
+	(*RankDuplicatesResponse)(nil),    // 28: biomatch.v1.RankDuplicatesResponse
+	(*OpenDuplicateCaseRequest)(nil),  // 29: biomatch.v1.OpenDuplicateCaseRequest
+	(*OpenDuplicateCaseResponse)(nil), // 30: biomatch.v1.OpenDuplicateCaseResponse
+	(*MeasureGalleryRequest)(nil),     // 31: biomatch.v1.MeasureGalleryRequest
+	(*SearchPoint)(nil),               // 32: biomatch.v1.SearchPoint
+	(*ThresholdPair)(nil),             // 33: biomatch.v1.ThresholdPair
+	(*MeasureGalleryResponse)(nil),    // 34: biomatch.v1.MeasureGalleryResponse
+	(*Probe)(nil),                     // 35: biomatch.v1.Probe
+	(*Rehearsal)(nil),                 // 36: biomatch.v1.Rehearsal
+	(Decision)(0),                     // 37: biomatch.v1.Decision
+	(Reason)(0),                       // 38: biomatch.v1.Reason
+	(ScoreBand)(0),                    // 39: biomatch.v1.ScoreBand
+	(*RawScore)(nil),                  // 40: biomatch.v1.RawScore
+	(*MatchBasis)(nil),                // 41: biomatch.v1.MatchBasis
+	(*ProbeReport)(nil),               // 42: biomatch.v1.ProbeReport
+	(*StageTimes)(nil),                // 43: biomatch.v1.StageTimes
+	(*Hint)(nil),                      // 44: biomatch.v1.Hint
+	(*Receipt)(nil),                   // 45: biomatch.v1.Receipt
+	(*Template)(nil),                  // 46: biomatch.v1.Template
+	(*NextStep)(nil),                  // 47: biomatch.v1.NextStep
+	(*timestamppb.Timestamp)(nil),     // 48: google.protobuf.Timestamp
+	(*MeasuredShare)(nil),             // 49: biomatch.v1.MeasuredShare
 }
 var file_biomatch_v1_matching_service_proto_depIdxs = []int32{
 	0,   // 0: biomatch.v1.PersonGroups.age_group:type_name -> biomatch.v1.AgeGroup
 	1,   // 1: biomatch.v1.PersonGroups.sex:type_name -> biomatch.v1.Sex
-	30,  // 2: biomatch.v1.VerifyRequest.probe:type_name -> biomatch.v1.Probe
-	5,   // 3: biomatch.v1.VerifyRequest.groups:type_name -> biomatch.v1.PersonGroups
-	6,   // 4: biomatch.v1.VerifyRequest.age:type_name -> biomatch.v1.Age
-	31,  // 5: biomatch.v1.VerifyRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
-	32,  // 6: biomatch.v1.VerifyResponse.decision:type_name -> biomatch.v1.Decision
-	33,  // 7: biomatch.v1.VerifyResponse.reason:type_name -> biomatch.v1.Reason
-	34,  // 8: biomatch.v1.VerifyResponse.band:type_name -> biomatch.v1.ScoreBand
-	35,  // 9: biomatch.v1.VerifyResponse.raw:type_name -> biomatch.v1.RawScore
-	36,  // 10: biomatch.v1.VerifyResponse.basis:type_name -> biomatch.v1.MatchBasis
-	37,  // 11: biomatch.v1.VerifyResponse.probe:type_name -> biomatch.v1.ProbeReport
-	38,  // 12: biomatch.v1.VerifyResponse.times:type_name -> biomatch.v1.StageTimes
-	39,  // 13: biomatch.v1.VerifyResponse.hint:type_name -> biomatch.v1.Hint
-	40,  // 14: biomatch.v1.VerifyResponse.receipt:type_name -> biomatch.v1.Receipt
-	41,  // 15: biomatch.v1.VerifyResponse.probe_template:type_name -> biomatch.v1.Template
-	42,  // 16: biomatch.v1.VerifyResponse.next:type_name -> biomatch.v1.NextStep
-	30,  // 17: biomatch.v1.CompareRequest.probe:type_name -> biomatch.v1.Probe
-	30,  // 18: biomatch.v1.CompareRequest.reference:type_name -> biomatch.v1.Probe
-	6,   // 19: biomatch.v1.CompareRequest.age:type_name -> biomatch.v1.Age
-	43,  // 20: biomatch.v1.CompareRequest.reference_captured_at:type_name -> google.protobuf.Timestamp
-	31,  // 21: biomatch.v1.CompareRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
-	32,  // 22: biomatch.v1.CompareResponse.decision:type_name -> biomatch.v1.Decision
-	33,  // 23: biomatch.v1.CompareResponse.reason:type_name -> biomatch.v1.Reason
-	34,  // 24: biomatch.v1.CompareResponse.band:type_name -> biomatch.v1.ScoreBand
-	35,  // 25: biomatch.v1.CompareResponse.raw:type_name -> biomatch.v1.RawScore
-	36,  // 26: biomatch.v1.CompareResponse.basis:type_name -> biomatch.v1.MatchBasis
-	37,  // 27: biomatch.v1.CompareResponse.probe:type_name -> biomatch.v1.ProbeReport
-	37,  // 28: biomatch.v1.CompareResponse.reference:type_name -> biomatch.v1.ProbeReport
-	38,  // 29: biomatch.v1.CompareResponse.times:type_name -> biomatch.v1.StageTimes
-	39,  // 30: biomatch.v1.CompareResponse.hint:type_name -> biomatch.v1.Hint
-	40,  // 31: biomatch.v1.CompareResponse.receipt:type_name -> biomatch.v1.Receipt
-	41,  // 32: biomatch.v1.CompareResponse.probe_template:type_name -> biomatch.v1.Template
-	41,  // 33: biomatch.v1.CompareResponse.reference_template:type_name -> biomatch.v1.Template
-	42,  // 34: biomatch.v1.CompareResponse.next:type_name -> biomatch.v1.NextStep
-	30,  // 35: biomatch.v1.VerifyDocumentRequest.probe:type_name -> biomatch.v1.Probe
-	6,   // 36: biomatch.v1.VerifyDocumentRequest.age:type_name -> biomatch.v1.Age
-	43,  // 37: biomatch.v1.VerifyDocumentRequest.reference_captured_at:type_name -> google.protobuf.Timestamp
-	31,  // 38: biomatch.v1.VerifyDocumentRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	35,  // 2: biomatch.v1.VerifyRequest.probe:type_name -> biomatch.v1.Probe
+	6,   // 3: biomatch.v1.VerifyRequest.groups:type_name -> biomatch.v1.PersonGroups
+	7,   // 4: biomatch.v1.VerifyRequest.age:type_name -> biomatch.v1.Age
+	36,  // 5: biomatch.v1.VerifyRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	37,  // 6: biomatch.v1.VerifyResponse.decision:type_name -> biomatch.v1.Decision
+	38,  // 7: biomatch.v1.VerifyResponse.reason:type_name -> biomatch.v1.Reason
+	39,  // 8: biomatch.v1.VerifyResponse.band:type_name -> biomatch.v1.ScoreBand
+	40,  // 9: biomatch.v1.VerifyResponse.raw:type_name -> biomatch.v1.RawScore
+	41,  // 10: biomatch.v1.VerifyResponse.basis:type_name -> biomatch.v1.MatchBasis
+	42,  // 11: biomatch.v1.VerifyResponse.probe:type_name -> biomatch.v1.ProbeReport
+	43,  // 12: biomatch.v1.VerifyResponse.times:type_name -> biomatch.v1.StageTimes
+	44,  // 13: biomatch.v1.VerifyResponse.hint:type_name -> biomatch.v1.Hint
+	45,  // 14: biomatch.v1.VerifyResponse.receipt:type_name -> biomatch.v1.Receipt
+	46,  // 15: biomatch.v1.VerifyResponse.probe_template:type_name -> biomatch.v1.Template
+	47,  // 16: biomatch.v1.VerifyResponse.next:type_name -> biomatch.v1.NextStep
+	35,  // 17: biomatch.v1.CompareRequest.probe:type_name -> biomatch.v1.Probe
+	35,  // 18: biomatch.v1.CompareRequest.reference:type_name -> biomatch.v1.Probe
+	7,   // 19: biomatch.v1.CompareRequest.age:type_name -> biomatch.v1.Age
+	48,  // 20: biomatch.v1.CompareRequest.reference_captured_at:type_name -> google.protobuf.Timestamp
+	36,  // 21: biomatch.v1.CompareRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	37,  // 22: biomatch.v1.CompareResponse.decision:type_name -> biomatch.v1.Decision
+	38,  // 23: biomatch.v1.CompareResponse.reason:type_name -> biomatch.v1.Reason
+	39,  // 24: biomatch.v1.CompareResponse.band:type_name -> biomatch.v1.ScoreBand
+	40,  // 25: biomatch.v1.CompareResponse.raw:type_name -> biomatch.v1.RawScore
+	41,  // 26: biomatch.v1.CompareResponse.basis:type_name -> biomatch.v1.MatchBasis
+	42,  // 27: biomatch.v1.CompareResponse.probe:type_name -> biomatch.v1.ProbeReport
+	42,  // 28: biomatch.v1.CompareResponse.reference:type_name -> biomatch.v1.ProbeReport
+	43,  // 29: biomatch.v1.CompareResponse.times:type_name -> biomatch.v1.StageTimes
+	44,  // 30: biomatch.v1.CompareResponse.hint:type_name -> biomatch.v1.Hint
+	45,  // 31: biomatch.v1.CompareResponse.receipt:type_name -> biomatch.v1.Receipt
+	46,  // 32: biomatch.v1.CompareResponse.probe_template:type_name -> biomatch.v1.Template
+	46,  // 33: biomatch.v1.CompareResponse.reference_template:type_name -> biomatch.v1.Template
+	47,  // 34: biomatch.v1.CompareResponse.next:type_name -> biomatch.v1.NextStep
+	35,  // 35: biomatch.v1.VerifyDocumentRequest.probe:type_name -> biomatch.v1.Probe
+	7,   // 36: biomatch.v1.VerifyDocumentRequest.age:type_name -> biomatch.v1.Age
+	48,  // 37: biomatch.v1.VerifyDocumentRequest.reference_captured_at:type_name -> google.protobuf.Timestamp
+	36,  // 38: biomatch.v1.VerifyDocumentRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
 	3,   // 39: biomatch.v1.DocumentRemark.check:type_name -> biomatch.v1.DocumentCheck
 	2,   // 40: biomatch.v1.DocumentRemark.finding:type_name -> biomatch.v1.DocumentFinding
 	2,   // 41: biomatch.v1.DocumentVerdict.finding:type_name -> biomatch.v1.DocumentFinding
 	4,   // 42: biomatch.v1.DocumentVerdict.result:type_name -> biomatch.v1.DocumentResult
-	12,  // 43: biomatch.v1.DocumentVerdict.remarks:type_name -> biomatch.v1.DocumentRemark
-	13,  // 44: biomatch.v1.VerifyDocumentResponse.document:type_name -> biomatch.v1.DocumentVerdict
-	10,  // 45: biomatch.v1.VerifyDocumentResponse.face:type_name -> biomatch.v1.CompareResponse
-	40,  // 46: biomatch.v1.VerifyDocumentResponse.receipt:type_name -> biomatch.v1.Receipt
-	42,  // 47: biomatch.v1.VerifyDocumentResponse.next:type_name -> biomatch.v1.NextStep
-	43,  // 48: biomatch.v1.IdentifyFilter.captured_from:type_name -> google.protobuf.Timestamp
-	43,  // 49: biomatch.v1.IdentifyFilter.captured_before:type_name -> google.protobuf.Timestamp
-	30,  // 50: biomatch.v1.IdentifyRequest.probe:type_name -> biomatch.v1.Probe
-	15,  // 51: biomatch.v1.IdentifyRequest.filter:type_name -> biomatch.v1.IdentifyFilter
-	31,  // 52: biomatch.v1.IdentifyRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
-	34,  // 53: biomatch.v1.Candidate.band:type_name -> biomatch.v1.ScoreBand
-	35,  // 54: biomatch.v1.Candidate.raw:type_name -> biomatch.v1.RawScore
-	32,  // 55: biomatch.v1.IdentifyResponse.decision:type_name -> biomatch.v1.Decision
-	33,  // 56: biomatch.v1.IdentifyResponse.reason:type_name -> biomatch.v1.Reason
-	17,  // 57: biomatch.v1.IdentifyResponse.candidates:type_name -> biomatch.v1.Candidate
-	36,  // 58: biomatch.v1.IdentifyResponse.basis:type_name -> biomatch.v1.MatchBasis
-	37,  // 59: biomatch.v1.IdentifyResponse.probe:type_name -> biomatch.v1.ProbeReport
-	38,  // 60: biomatch.v1.IdentifyResponse.times:type_name -> biomatch.v1.StageTimes
-	39,  // 61: biomatch.v1.IdentifyResponse.hint:type_name -> biomatch.v1.Hint
-	40,  // 62: biomatch.v1.IdentifyResponse.receipt:type_name -> biomatch.v1.Receipt
-	42,  // 63: biomatch.v1.IdentifyResponse.next:type_name -> biomatch.v1.NextStep
-	17,  // 64: biomatch.v1.IdentifyResponse.nearest:type_name -> biomatch.v1.Candidate
-	15,  // 65: biomatch.v1.IdentifySubjectRequest.filter:type_name -> biomatch.v1.IdentifyFilter
-	32,  // 66: biomatch.v1.IdentifySubjectResponse.decision:type_name -> biomatch.v1.Decision
-	17,  // 67: biomatch.v1.IdentifySubjectResponse.candidates:type_name -> biomatch.v1.Candidate
-	36,  // 68: biomatch.v1.IdentifySubjectResponse.basis:type_name -> biomatch.v1.MatchBasis
-	38,  // 69: biomatch.v1.IdentifySubjectResponse.times:type_name -> biomatch.v1.StageTimes
-	40,  // 70: biomatch.v1.IdentifySubjectResponse.receipt:type_name -> biomatch.v1.Receipt
-	17,  // 71: biomatch.v1.IdentifySubjectResponse.nearest:type_name -> biomatch.v1.Candidate
-	15,  // 72: biomatch.v1.IdentifyEncounterRequest.filter:type_name -> biomatch.v1.IdentifyFilter
-	32,  // 73: biomatch.v1.IdentifyEncounterResponse.decision:type_name -> biomatch.v1.Decision
-	17,  // 74: biomatch.v1.IdentifyEncounterResponse.candidates:type_name -> biomatch.v1.Candidate
-	36,  // 75: biomatch.v1.IdentifyEncounterResponse.basis:type_name -> biomatch.v1.MatchBasis
-	38,  // 76: biomatch.v1.IdentifyEncounterResponse.times:type_name -> biomatch.v1.StageTimes
-	40,  // 77: biomatch.v1.IdentifyEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
-	17,  // 78: biomatch.v1.IdentifyEncounterResponse.nearest:type_name -> biomatch.v1.Candidate
-	17,  // 79: biomatch.v1.DuplicatePair.duplicate:type_name -> biomatch.v1.Candidate
-	24,  // 80: biomatch.v1.FindDuplicatesResponse.pairs:type_name -> biomatch.v1.DuplicatePair
-	36,  // 81: biomatch.v1.FindDuplicatesResponse.basis:type_name -> biomatch.v1.MatchBasis
-	38,  // 82: biomatch.v1.FindDuplicatesResponse.times:type_name -> biomatch.v1.StageTimes
-	40,  // 83: biomatch.v1.FindDuplicatesResponse.receipt:type_name -> biomatch.v1.Receipt
-	44,  // 84: biomatch.v1.SearchPoint.fpir:type_name -> biomatch.v1.MeasuredShare
-	44,  // 85: biomatch.v1.SearchPoint.fpir_without_suspects:type_name -> biomatch.v1.MeasuredShare
-	44,  // 86: biomatch.v1.SearchPoint.fnir:type_name -> biomatch.v1.MeasuredShare
-	24,  // 87: biomatch.v1.MeasureGalleryResponse.suspects:type_name -> biomatch.v1.DuplicatePair
-	27,  // 88: biomatch.v1.MeasureGalleryResponse.points:type_name -> biomatch.v1.SearchPoint
-	38,  // 89: biomatch.v1.MeasureGalleryResponse.times:type_name -> biomatch.v1.StageTimes
-	28,  // 90: biomatch.v1.MeasureGalleryResponse.threshold_pairs:type_name -> biomatch.v1.ThresholdPair
-	40,  // 91: biomatch.v1.MeasureGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
-	7,   // 92: biomatch.v1.MatchingService.Verify:input_type -> biomatch.v1.VerifyRequest
-	9,   // 93: biomatch.v1.MatchingService.Compare:input_type -> biomatch.v1.CompareRequest
-	11,  // 94: biomatch.v1.MatchingService.VerifyDocument:input_type -> biomatch.v1.VerifyDocumentRequest
-	16,  // 95: biomatch.v1.MatchingService.Identify:input_type -> biomatch.v1.IdentifyRequest
-	19,  // 96: biomatch.v1.MatchingService.IdentifySubject:input_type -> biomatch.v1.IdentifySubjectRequest
-	21,  // 97: biomatch.v1.MatchingService.IdentifyEncounter:input_type -> biomatch.v1.IdentifyEncounterRequest
-	23,  // 98: biomatch.v1.MatchingService.FindDuplicates:input_type -> biomatch.v1.FindDuplicatesRequest
-	26,  // 99: biomatch.v1.MatchingService.MeasureGallery:input_type -> biomatch.v1.MeasureGalleryRequest
-	8,   // 100: biomatch.v1.MatchingService.Verify:output_type -> biomatch.v1.VerifyResponse
-	10,  // 101: biomatch.v1.MatchingService.Compare:output_type -> biomatch.v1.CompareResponse
-	14,  // 102: biomatch.v1.MatchingService.VerifyDocument:output_type -> biomatch.v1.VerifyDocumentResponse
-	18,  // 103: biomatch.v1.MatchingService.Identify:output_type -> biomatch.v1.IdentifyResponse
-	20,  // 104: biomatch.v1.MatchingService.IdentifySubject:output_type -> biomatch.v1.IdentifySubjectResponse
-	22,  // 105: biomatch.v1.MatchingService.IdentifyEncounter:output_type -> biomatch.v1.IdentifyEncounterResponse
-	25,  // 106: biomatch.v1.MatchingService.FindDuplicates:output_type -> biomatch.v1.FindDuplicatesResponse
-	29,  // 107: biomatch.v1.MatchingService.MeasureGallery:output_type -> biomatch.v1.MeasureGalleryResponse
-	100, // [100:108] is the sub-list for method output_type
-	92,  // [92:100] is the sub-list for method input_type
-	92,  // [92:92] is the sub-list for extension type_name
-	92,  // [92:92] is the sub-list for extension extendee
-	0,   // [0:92] is the sub-list for field type_name
+	13,  // 43: biomatch.v1.DocumentVerdict.remarks:type_name -> biomatch.v1.DocumentRemark
+	14,  // 44: biomatch.v1.VerifyDocumentResponse.document:type_name -> biomatch.v1.DocumentVerdict
+	11,  // 45: biomatch.v1.VerifyDocumentResponse.face:type_name -> biomatch.v1.CompareResponse
+	45,  // 46: biomatch.v1.VerifyDocumentResponse.receipt:type_name -> biomatch.v1.Receipt
+	47,  // 47: biomatch.v1.VerifyDocumentResponse.next:type_name -> biomatch.v1.NextStep
+	48,  // 48: biomatch.v1.IdentifyFilter.captured_from:type_name -> google.protobuf.Timestamp
+	48,  // 49: biomatch.v1.IdentifyFilter.captured_before:type_name -> google.protobuf.Timestamp
+	35,  // 50: biomatch.v1.IdentifyRequest.probe:type_name -> biomatch.v1.Probe
+	16,  // 51: biomatch.v1.IdentifyRequest.filter:type_name -> biomatch.v1.IdentifyFilter
+	36,  // 52: biomatch.v1.IdentifyRequest.rehearsal:type_name -> biomatch.v1.Rehearsal
+	39,  // 53: biomatch.v1.Candidate.band:type_name -> biomatch.v1.ScoreBand
+	40,  // 54: biomatch.v1.Candidate.raw:type_name -> biomatch.v1.RawScore
+	37,  // 55: biomatch.v1.IdentifyResponse.decision:type_name -> biomatch.v1.Decision
+	38,  // 56: biomatch.v1.IdentifyResponse.reason:type_name -> biomatch.v1.Reason
+	18,  // 57: biomatch.v1.IdentifyResponse.candidates:type_name -> biomatch.v1.Candidate
+	41,  // 58: biomatch.v1.IdentifyResponse.basis:type_name -> biomatch.v1.MatchBasis
+	42,  // 59: biomatch.v1.IdentifyResponse.probe:type_name -> biomatch.v1.ProbeReport
+	43,  // 60: biomatch.v1.IdentifyResponse.times:type_name -> biomatch.v1.StageTimes
+	44,  // 61: biomatch.v1.IdentifyResponse.hint:type_name -> biomatch.v1.Hint
+	45,  // 62: biomatch.v1.IdentifyResponse.receipt:type_name -> biomatch.v1.Receipt
+	47,  // 63: biomatch.v1.IdentifyResponse.next:type_name -> biomatch.v1.NextStep
+	18,  // 64: biomatch.v1.IdentifyResponse.nearest:type_name -> biomatch.v1.Candidate
+	16,  // 65: biomatch.v1.IdentifySubjectRequest.filter:type_name -> biomatch.v1.IdentifyFilter
+	37,  // 66: biomatch.v1.IdentifySubjectResponse.decision:type_name -> biomatch.v1.Decision
+	18,  // 67: biomatch.v1.IdentifySubjectResponse.candidates:type_name -> biomatch.v1.Candidate
+	41,  // 68: biomatch.v1.IdentifySubjectResponse.basis:type_name -> biomatch.v1.MatchBasis
+	43,  // 69: biomatch.v1.IdentifySubjectResponse.times:type_name -> biomatch.v1.StageTimes
+	45,  // 70: biomatch.v1.IdentifySubjectResponse.receipt:type_name -> biomatch.v1.Receipt
+	18,  // 71: biomatch.v1.IdentifySubjectResponse.nearest:type_name -> biomatch.v1.Candidate
+	16,  // 72: biomatch.v1.IdentifyEncounterRequest.filter:type_name -> biomatch.v1.IdentifyFilter
+	37,  // 73: biomatch.v1.IdentifyEncounterResponse.decision:type_name -> biomatch.v1.Decision
+	18,  // 74: biomatch.v1.IdentifyEncounterResponse.candidates:type_name -> biomatch.v1.Candidate
+	41,  // 75: biomatch.v1.IdentifyEncounterResponse.basis:type_name -> biomatch.v1.MatchBasis
+	43,  // 76: biomatch.v1.IdentifyEncounterResponse.times:type_name -> biomatch.v1.StageTimes
+	45,  // 77: biomatch.v1.IdentifyEncounterResponse.receipt:type_name -> biomatch.v1.Receipt
+	18,  // 78: biomatch.v1.IdentifyEncounterResponse.nearest:type_name -> biomatch.v1.Candidate
+	18,  // 79: biomatch.v1.DuplicatePair.duplicate:type_name -> biomatch.v1.Candidate
+	25,  // 80: biomatch.v1.FindDuplicatesResponse.pairs:type_name -> biomatch.v1.DuplicatePair
+	41,  // 81: biomatch.v1.FindDuplicatesResponse.basis:type_name -> biomatch.v1.MatchBasis
+	43,  // 82: biomatch.v1.FindDuplicatesResponse.times:type_name -> biomatch.v1.StageTimes
+	45,  // 83: biomatch.v1.FindDuplicatesResponse.receipt:type_name -> biomatch.v1.Receipt
+	25,  // 84: biomatch.v1.RankDuplicatesRequest.pairs:type_name -> biomatch.v1.DuplicatePair
+	5,   // 85: biomatch.v1.RankDuplicatesResponse.states:type_name -> biomatch.v1.PairState
+	45,  // 86: biomatch.v1.RankDuplicatesResponse.receipt:type_name -> biomatch.v1.Receipt
+	5,   // 87: biomatch.v1.OpenDuplicateCaseResponse.state:type_name -> biomatch.v1.PairState
+	45,  // 88: biomatch.v1.OpenDuplicateCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	49,  // 89: biomatch.v1.SearchPoint.fpir:type_name -> biomatch.v1.MeasuredShare
+	49,  // 90: biomatch.v1.SearchPoint.fpir_without_suspects:type_name -> biomatch.v1.MeasuredShare
+	49,  // 91: biomatch.v1.SearchPoint.fnir:type_name -> biomatch.v1.MeasuredShare
+	25,  // 92: biomatch.v1.MeasureGalleryResponse.suspects:type_name -> biomatch.v1.DuplicatePair
+	32,  // 93: biomatch.v1.MeasureGalleryResponse.points:type_name -> biomatch.v1.SearchPoint
+	43,  // 94: biomatch.v1.MeasureGalleryResponse.times:type_name -> biomatch.v1.StageTimes
+	33,  // 95: biomatch.v1.MeasureGalleryResponse.threshold_pairs:type_name -> biomatch.v1.ThresholdPair
+	45,  // 96: biomatch.v1.MeasureGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
+	8,   // 97: biomatch.v1.MatchingService.Verify:input_type -> biomatch.v1.VerifyRequest
+	10,  // 98: biomatch.v1.MatchingService.Compare:input_type -> biomatch.v1.CompareRequest
+	12,  // 99: biomatch.v1.MatchingService.VerifyDocument:input_type -> biomatch.v1.VerifyDocumentRequest
+	17,  // 100: biomatch.v1.MatchingService.Identify:input_type -> biomatch.v1.IdentifyRequest
+	20,  // 101: biomatch.v1.MatchingService.IdentifySubject:input_type -> biomatch.v1.IdentifySubjectRequest
+	22,  // 102: biomatch.v1.MatchingService.IdentifyEncounter:input_type -> biomatch.v1.IdentifyEncounterRequest
+	24,  // 103: biomatch.v1.MatchingService.FindDuplicates:input_type -> biomatch.v1.FindDuplicatesRequest
+	27,  // 104: biomatch.v1.MatchingService.RankDuplicates:input_type -> biomatch.v1.RankDuplicatesRequest
+	29,  // 105: biomatch.v1.MatchingService.OpenDuplicateCase:input_type -> biomatch.v1.OpenDuplicateCaseRequest
+	31,  // 106: biomatch.v1.MatchingService.MeasureGallery:input_type -> biomatch.v1.MeasureGalleryRequest
+	9,   // 107: biomatch.v1.MatchingService.Verify:output_type -> biomatch.v1.VerifyResponse
+	11,  // 108: biomatch.v1.MatchingService.Compare:output_type -> biomatch.v1.CompareResponse
+	15,  // 109: biomatch.v1.MatchingService.VerifyDocument:output_type -> biomatch.v1.VerifyDocumentResponse
+	19,  // 110: biomatch.v1.MatchingService.Identify:output_type -> biomatch.v1.IdentifyResponse
+	21,  // 111: biomatch.v1.MatchingService.IdentifySubject:output_type -> biomatch.v1.IdentifySubjectResponse
+	23,  // 112: biomatch.v1.MatchingService.IdentifyEncounter:output_type -> biomatch.v1.IdentifyEncounterResponse
+	26,  // 113: biomatch.v1.MatchingService.FindDuplicates:output_type -> biomatch.v1.FindDuplicatesResponse
+	28,  // 114: biomatch.v1.MatchingService.RankDuplicates:output_type -> biomatch.v1.RankDuplicatesResponse
+	30,  // 115: biomatch.v1.MatchingService.OpenDuplicateCase:output_type -> biomatch.v1.OpenDuplicateCaseResponse
+	34,  // 116: biomatch.v1.MatchingService.MeasureGallery:output_type -> biomatch.v1.MeasureGalleryResponse
+	107, // [107:117] is the sub-list for method output_type
+	97,  // [97:107] is the sub-list for method input_type
+	97,  // [97:97] is the sub-list for extension type_name
+	97,  // [97:97] is the sub-list for extension extendee
+	0,   // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_matching_service_proto_init() }
@@ -3443,8 +3829,8 @@ func file_biomatch_v1_matching_service_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_biomatch_v1_matching_service_proto_rawDesc), len(file_biomatch_v1_matching_service_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   25,
+			NumEnums:      6,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -28,7 +28,8 @@ CASE_STATE_EXPIRED: CaseState
 `refer_seconds`, or is an application."""
 CASE_STATE_CLOSED: CaseState
 """Nobody has to decide it any more, because the subject has since passed at some gate, or after UndoCamera.
-It opens no gate: the person who waits may be somebody else."""
+It opens no gate: the person who waits may be somebody else. The case of a pair closes when its two ids
+are merged."""
 
 class CaseFinding(_protobuf.Enum[_types.CaseFindingName]):
     """What an officer decides."""
@@ -71,6 +72,7 @@ class CaseQuestion(_protobuf.Enum[_types.CaseQuestionName]):
     CASE_QUESTION_DUPLICATE: _t.ClassVar[CaseQuestion]
     CASE_QUESTION_FURTHER_FACE: _t.ClassVar[CaseQuestion]
     CASE_QUESTION_APPLICATION: _t.ClassVar[CaseQuestion]
+    CASE_QUESTION_PAIR: _t.ClassVar[CaseQuestion]
 
 CASE_QUESTION_UNSPECIFIED: CaseQuestion
 CASE_QUESTION_SAME_PERSON: CaseQuestion
@@ -86,6 +88,8 @@ CASE_QUESTION_FURTHER_FACE: CaseQuestion
 is the candidate's."""
 CASE_QUESTION_APPLICATION: CaseQuestion
 """Does the photograph show the applicant and nobody else?"""
+CASE_QUESTION_PAIR: CaseQuestion
+"""Do these two ids belong to one person? It is answered like DUPLICATE, with one candidate."""
 
 class ReferralStops(_protobuf.Enum[_types.ReferralStopsName]):
     """What a standing referral stops."""
@@ -492,6 +496,7 @@ class Case(_protobuf.Message):
     SAME_FREES_HOLDER_FIELD_NUMBER: _t.ClassVar[int]
     SET_ASIDE_FIELD_NUMBER: _t.ClassVar[int]
     LINKED_IDS_FIELD_NUMBER: _t.ClassVar[int]
+    IS_PAIR_FIELD_NUMBER: _t.ClassVar[int]
     case_id: str
     """Its id, as in the answer that opened it."""
     state: CaseState
@@ -636,10 +641,15 @@ class Case(_protobuf.Message):
     the one on file, and none of the refused ones."""
     @property
     def set_aside(self) -> _protobuf.Messages[SetAside]:
-        """The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back."""
+        """The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them
+        back."""
     @property
     def linked_ids(self) -> _protobuf.Scalars[str]:
         """The subject's other ids, from findings of NEW_DOCUMENT."""
+    is_pair: bool
+    """Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the
+    later first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets
+    its pictures aside."""
     def __init__(
         self,
         *,
@@ -699,9 +709,10 @@ class Case(_protobuf.Message):
         same_frees_holder: bool | None = ...,
         set_aside: _t.Iterable[SetAside | _types.SetAsideDict] | None = ...,
         linked_ids: _t.Iterable[str] | None = ...,
+        is_pair: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral", "write", "joined_at", "offered_at", "passed_at"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken", "write_not_kept", "requests", "attempts", "earlier_case_ids", "same_frees_holder", "set_aside", "linked_ids"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken", "write_not_kept", "requests", "attempts", "earlier_case_ids", "same_frees_holder", "set_aside", "linked_ids", "is_pair"]) -> None: ...
 
 class AwaitCaseRequest(_protobuf.Message):
     """Asks for the verdict in a case."""

@@ -139,6 +139,30 @@ DOCUMENT_RESULT_UNDETERMINED: DocumentResult
 """No check failed, and one could not be made: this service lacks a certificate or a list, or must refer an
 algorithm to a person."""
 
+class PairState(_protobuf.Enum[_types.PairStateName]):
+    """Whether two subjects need a case."""
+    PAIR_STATE_UNSPECIFIED: _t.ClassVar[PairState]
+    PAIR_STATE_NEEDS_CASE: _t.ClassVar[PairState]
+    PAIR_STATE_OPENED: _t.ClassVar[PairState]
+    PAIR_STATE_WAITING: _t.ClassVar[PairState]
+    PAIR_STATE_DECIDED: _t.ClassVar[PairState]
+    PAIR_STATE_NO_PICTURE: _t.ClassVar[PairState]
+    PAIR_STATE_NOT_ALIKE: _t.ClassVar[PairState]
+
+PAIR_STATE_UNSPECIFIED: PairState
+PAIR_STATE_NEEDS_CASE: PairState
+"""They look alike, and no officer has been asked."""
+PAIR_STATE_OPENED: PairState
+"""This call has opened their case."""
+PAIR_STATE_WAITING: PairState
+"""An earlier case about them waits for officers."""
+PAIR_STATE_DECIDED: PairState
+"""Officers have decided their case, they are known look-alikes or linked ids, or one of the ids is barred."""
+PAIR_STATE_NO_PICTURE: PairState
+"""No picture of one of them is kept, so officers could not compare them."""
+PAIR_STATE_NOT_ALIKE: PairState
+"""FindDuplicates would not return them now. One of them may have been erased or merged."""
+
 class PersonGroups(_protobuf.Message):
     """Groups that a person belongs to, as the document states them. They are counted for error rates if the
     purpose has `count_groups`, and never stored with the person. They do not change the decision."""
@@ -1021,6 +1045,104 @@ class FindDuplicatesResponse(_protobuf.Message):
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["basis", "times", "receipt"]) -> bool: ...
     def ClearField(self, field_name: _t.Literal["pairs", "next_page_token", "searched", "references", "more_than_listed", "basis", "times", "receipt"]) -> None: ...
+
+class RankDuplicatesRequest(_protobuf.Message):
+    """Asks which pairs need a case."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    PAIRS_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the endpoint asks; it must allow `duplicates`. It may be left out if only one
+    fits."""
+    gallery: str
+    """The gallery. A purpose has to open cases for duplicates there, or the call is denied."""
+    @property
+    def pairs(self) -> _protobuf.Messages[DuplicatePair]:
+        """Up to 1,000 pairs, as FindDuplicates has returned them. Only the two subject ids of each are read."""
+    def __init__(
+        self,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        pairs: _t.Iterable[DuplicatePair | _types.DuplicatePairDict] | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "pairs"]) -> None: ...
+
+class RankDuplicatesResponse(_protobuf.Message):
+    """Where the pairs stand."""
+    STATES_FIELD_NUMBER: _t.ClassVar[int]
+    BEST_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def states(self) -> _protobuf.Scalars[PairState]:
+        """The state of each pair, in the request's order."""
+    @property
+    def best(self) -> _protobuf.Scalars[int]:
+        """The pairs that need a case, by their places in the request, from 0. The most similar one comes first."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        states: _t.Iterable[PairState | _types.PairStateName] | None = ...,
+        best: _t.Iterable[int] | None = ...,
+        receipt: _common.Receipt | _types.ReceiptDict | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["states", "best", "receipt"]) -> None: ...
+
+class OpenDuplicateCaseRequest(_protobuf.Message):
+    """Names two subjects who may be one person. Their order does not matter."""
+    PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    OTHER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    purpose: str
+    """The purpose under which the endpoint asks, as in RankDuplicates."""
+    request_id: str
+    """Names this write, up to 64 bytes. Without it, a repeated call finds the pair WAITING."""
+    gallery: str
+    """The gallery, as in RankDuplicates."""
+    subject_id: str
+    """One subject."""
+    other_id: str
+    """The other one."""
+    def __init__(
+        self,
+        *,
+        purpose: str | None = ...,
+        request_id: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        other_id: str | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "other_id"]) -> None: ...
+
+class OpenDuplicateCaseResponse(_protobuf.Message):
+    """Whether a case was opened."""
+    STATE_FIELD_NUMBER: _t.ClassVar[int]
+    CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
+    state: PairState
+    """OPENED, or why the pair gets no case."""
+    case_id: str
+    """With OPENED: the new case."""
+    @property
+    def receipt(self) -> _common.Receipt:
+        """The entry that this call left in the audit log."""
+    def __init__(
+        self,
+        *,
+        state: PairState | _types.PairStateName | None = ...,
+        case_id: str | None = ...,
+        receipt: _common.Receipt | _types.ReceiptDict | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["state", "case_id", "receipt"]) -> None: ...
 
 class MeasureGalleryRequest(_protobuf.Message):
     """Asks for a part of a measurement."""

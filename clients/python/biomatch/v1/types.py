@@ -301,6 +301,7 @@ CaseQuestionName = _t.Literal[
     "CASE_QUESTION_DUPLICATE",
     "CASE_QUESTION_FURTHER_FACE",
     "CASE_QUESTION_APPLICATION",
+    "CASE_QUESTION_PAIR",
 ]
 
 ReferralStopsName = _t.Literal[
@@ -387,6 +388,16 @@ DocumentResultName = _t.Literal[
     "DOCUMENT_RESULT_AUTHENTIC",
     "DOCUMENT_RESULT_NOT_AUTHENTIC",
     "DOCUMENT_RESULT_UNDETERMINED",
+]
+
+PairStateName = _t.Literal[
+    "PAIR_STATE_UNSPECIFIED",
+    "PAIR_STATE_NEEDS_CASE",
+    "PAIR_STATE_OPENED",
+    "PAIR_STATE_WAITING",
+    "PAIR_STATE_DECIDED",
+    "PAIR_STATE_NO_PICTURE",
+    "PAIR_STATE_NOT_ALIKE",
 ]
 
 EncounterStatusName = _t.Literal[
@@ -798,6 +809,7 @@ CaseDict = _t.TypedDict("CaseDict", {
     "same_frees_holder": "bool | None",
     "set_aside": "_t.Iterable[_case_service.SetAside | SetAsideDict] | None",
     "linked_ids": "_t.Iterable[str] | None",
+    "is_pair": "bool | None",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -1271,6 +1283,32 @@ FindDuplicatesResponseDict = _t.TypedDict("FindDuplicatesResponseDict", {
     "more_than_listed": "_t.Iterable[str] | None",
     "basis": "_common.MatchBasis | MatchBasisDict | None",
     "times": "_common.StageTimes | StageTimesDict | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
+RankDuplicatesRequestDict = _t.TypedDict("RankDuplicatesRequestDict", {
+    "purpose": "str | None",
+    "gallery": "str | None",
+    "pairs": "_t.Iterable[_matching_service.DuplicatePair | DuplicatePairDict] | None",
+}, total=False)
+
+RankDuplicatesResponseDict = _t.TypedDict("RankDuplicatesResponseDict", {
+    "states": "_t.Iterable[_matching_service.PairState | PairStateName] | None",
+    "best": "_t.Iterable[int] | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
+OpenDuplicateCaseRequestDict = _t.TypedDict("OpenDuplicateCaseRequestDict", {
+    "purpose": "str | None",
+    "request_id": "str | None",
+    "gallery": "str | None",
+    "subject_id": "str | None",
+    "other_id": "str | None",
+}, total=False)
+
+OpenDuplicateCaseResponseDict = _t.TypedDict("OpenDuplicateCaseResponseDict", {
+    "state": "_matching_service.PairState | PairStateName | None",
+    "case_id": "str | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 

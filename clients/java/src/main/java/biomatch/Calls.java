@@ -158,6 +158,10 @@ import biomatch.v1.MatchingServiceOuterClass.IdentifySubjectRequest;
 import biomatch.v1.MatchingServiceOuterClass.IdentifySubjectResponse;
 import biomatch.v1.MatchingServiceOuterClass.MeasureGalleryRequest;
 import biomatch.v1.MatchingServiceOuterClass.MeasureGalleryResponse;
+import biomatch.v1.MatchingServiceOuterClass.OpenDuplicateCaseRequest;
+import biomatch.v1.MatchingServiceOuterClass.OpenDuplicateCaseResponse;
+import biomatch.v1.MatchingServiceOuterClass.RankDuplicatesRequest;
+import biomatch.v1.MatchingServiceOuterClass.RankDuplicatesResponse;
 import biomatch.v1.MatchingServiceOuterClass.VerifyDocumentRequest;
 import biomatch.v1.MatchingServiceOuterClass.VerifyDocumentResponse;
 import biomatch.v1.MatchingServiceOuterClass.VerifyRequest;
@@ -752,6 +756,62 @@ public abstract sealed class Calls permits Client {
     var request = FindDuplicatesRequest.newBuilder();
     fields.accept(request);
     return findDuplicatesAsync(request.build());
+  }
+
+  /**
+   * Says which of these pairs need a case, the most similar first. It changes nothing. To find
+   * the best of more pairs than one call accepts, send the best ones of each call again with
+   * the next pairs.
+   */
+  public RankDuplicatesResponse rankDuplicates(RankDuplicatesRequest request) {
+    return Tasks.await(rankDuplicatesAsync(request));
+  }
+
+  /** Calls {@link #rankDuplicates(RankDuplicatesRequest)} with the fields that a lambda sets. */
+  public RankDuplicatesResponse rankDuplicates(Consumer<RankDuplicatesRequest.Builder> fields) {
+    var request = RankDuplicatesRequest.newBuilder();
+    fields.accept(request);
+    return rankDuplicates(request.build());
+  }
+
+  /** Begins {@link #rankDuplicates(RankDuplicatesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RankDuplicatesResponse> rankDuplicatesAsync(RankDuplicatesRequest request) {
+    return call("biomatch.v1.MatchingService/RankDuplicates", request, RankDuplicatesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #rankDuplicatesAsync(RankDuplicatesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RankDuplicatesResponse> rankDuplicatesAsync(Consumer<RankDuplicatesRequest.Builder> fields) {
+    var request = RankDuplicatesRequest.newBuilder();
+    fields.accept(request);
+    return rankDuplicatesAsync(request.build());
+  }
+
+  /**
+   * Opens a case about one pair, if it needs one. The case waits behind all other cases, and
+   * stops nobody. It needs the same officers as a duplicate of the purposes that enrol in the
+   * gallery.
+   */
+  public OpenDuplicateCaseResponse openDuplicateCase(OpenDuplicateCaseRequest request) {
+    return Tasks.await(openDuplicateCaseAsync(request));
+  }
+
+  /** Calls {@link #openDuplicateCase(OpenDuplicateCaseRequest)} with the fields that a lambda sets. */
+  public OpenDuplicateCaseResponse openDuplicateCase(Consumer<OpenDuplicateCaseRequest.Builder> fields) {
+    var request = OpenDuplicateCaseRequest.newBuilder();
+    fields.accept(request);
+    return openDuplicateCase(request.build());
+  }
+
+  /** Begins {@link #openDuplicateCase(OpenDuplicateCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<OpenDuplicateCaseResponse> openDuplicateCaseAsync(OpenDuplicateCaseRequest request) {
+    return call("biomatch.v1.MatchingService/OpenDuplicateCase", request, OpenDuplicateCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #openDuplicateCaseAsync(OpenDuplicateCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<OpenDuplicateCaseResponse> openDuplicateCaseAsync(Consumer<OpenDuplicateCaseRequest.Builder> fields) {
+    var request = OpenDuplicateCaseRequest.newBuilder();
+    fields.accept(request);
+    return openDuplicateCaseAsync(request.build());
   }
 
   /**

@@ -381,7 +381,8 @@ public final class Constants {
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
   /**
    * Nobody has to decide it any more, because the subject has since passed at some gate, or
-   * after UndoCamera. It opens no gate: the person who waits may be somebody else.
+   * after UndoCamera. It opens no gate: the person who waits may be somebody else. The case of
+   * a pair closes when its two ids are merged.
    */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_CLOSED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_CLOSED;
@@ -444,6 +445,9 @@ public final class Constants {
   /** Does the photograph show the applicant and nobody else? */
   public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_APPLICATION =
       biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_APPLICATION;
+  /** Do these two ids belong to one person? It is answered like DUPLICATE, with one candidate. */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_PAIR =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_PAIR;
   /** Only in exports of a release before 1.4.0. */
   public static final biomatch.v1.CaseServiceOuterClass.ReferralStops REFERRAL_STOPS_UNSPECIFIED =
       biomatch.v1.CaseServiceOuterClass.ReferralStops.REFERRAL_STOPS_UNSPECIFIED;
@@ -657,6 +661,31 @@ public final class Constants {
    */
   public static final biomatch.v1.MatchingServiceOuterClass.DocumentResult DOCUMENT_RESULT_UNDETERMINED =
       biomatch.v1.MatchingServiceOuterClass.DocumentResult.DOCUMENT_RESULT_UNDETERMINED;
+  /**
+   */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_UNSPECIFIED =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_UNSPECIFIED;
+  /** They look alike, and no officer has been asked. */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_NEEDS_CASE =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_NEEDS_CASE;
+  /** This call has opened their case. */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_OPENED =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_OPENED;
+  /** An earlier case about them waits for officers. */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_WAITING =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_WAITING;
+  /**
+   * Officers have decided their case, they are known look-alikes or linked ids, or one of the
+   * ids is barred.
+   */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_DECIDED =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_DECIDED;
+  /** No picture of one of them is kept, so officers could not compare them. */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_NO_PICTURE =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_NO_PICTURE;
+  /** FindDuplicates would not return them now. One of them may have been erased or merged. */
+  public static final biomatch.v1.MatchingServiceOuterClass.PairState PAIR_STATE_NOT_ALIKE =
+      biomatch.v1.MatchingServiceOuterClass.PairState.PAIR_STATE_NOT_ALIKE;
   /**
    */
   public static final biomatch.v1.EnrolmentServiceOuterClass.EncounterStatus ENCOUNTER_STATUS_UNSPECIFIED =
