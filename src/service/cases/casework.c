@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "holder.h"
 #include "offer.h"
+#include "on_file.h"
 #include "service/admission/pending.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
@@ -170,7 +171,7 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	if (call->purpose->office_of_one && !message->decided_at)
 		message->needs_second_officer = false;
 	if (message->is_pair)
-		message->has_image = case_picture_may_see_file(call->purpose);
+		message->has_image = on_file_may_see(call->purpose);
 	case_hide_first_opinion(message);
 	for (size_t i = 0; !call->purpose->raw_scores && i < message->n_captures; i++)
 		message->captures[i]->raw = NULL;
@@ -392,7 +393,7 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 					     call->request.case_id, &photograph);
 	db_abort(&txn);
 	if (!error && out->found->is_pair && case_shows_image(call, out->found))
-		error = case_picture_of_pair(call, out->found, &image);
+		error = on_file_read_pair(call, out->found, &image);
 	if (!error)
 		error = case_give_image(call, image, &out->image);
 	if (!error)

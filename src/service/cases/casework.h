@@ -54,12 +54,5 @@ int case_check_review(struct service_call *call, struct db_txn *txn,
  * case.
  */
 bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case *message);
-bool case_picture_may_see_file(const struct policy_purpose *purpose);
-/*
- * Reads the picture on file that takes the place of a pair's capture. It has no length if there is
- * none for this caller. The thread must have no transaction.
- */
-int case_picture_of_pair(struct service_call *call, const Biomatch__V1__Case *found,
-			 struct bytes *out) BM_MUST_CHECK;
 
 #endif
