@@ -8,7 +8,7 @@
 #include "base/conf/conf.h"
 #include "net/net.h"
 
-#define OFFICERS_FILES 32
+#define OFFICERS_FILES 35
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];
