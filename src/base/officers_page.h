@@ -9,10 +9,10 @@
 
 /* clang-format off */
 #define OFFICERS_MODULES(X) \
-	X(captures) X(claim) X(connection) X(corrections) X(desk) X(dialog) X(events) X(filters) \
-	X(findings) X(interruption) X(keys) X(language) X(lists) X(messages) X(officers) \
-	X(outlook) X(person) X(pictures) X(recorded) X(rows) X(sentences) X(sign_in) X(texts) \
-	X(tone) X(view) X(words) X(write)
+	X(captures) X(claim) X(connection) X(corrections) X(desk) X(dialog) X(enrol) X(events) \
+	X(filters) X(findings) X(interruption) X(keys) X(language) X(links) X(lists) \
+	X(messages) X(officers) X(outlook) X(people) X(person) X(photograph) X(pictures) \
+	X(recorded) X(rows) X(sentences) X(sign_in) X(texts) X(tone) X(view) X(words) X(write)
 /* clang-format on */
 
 #endif

@@ -8,7 +8,7 @@
 #include "base/conf/conf.h"
 #include "net/net.h"
 
-#define OFFICERS_FILES 35
+#define OFFICERS_FILES 39
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];

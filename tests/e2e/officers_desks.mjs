@@ -1,6 +1,7 @@
 // Browsers for the scripts of officers_test.py, which runs them as SCRIPT URL DIRECTORY WAIT. The directory has a home for each
 // browser, with its certificates. A script asks the test to act by a line with "wants", and gets a line with the result.
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import readline from 'node:readline';
 
@@ -11,6 +12,8 @@ const lines = readline.createInterface({ input: process.stdin })[Symbol.asyncIte
 const browsers = new Map(), pages = [];
 // These browsers run too little code for compiling to pay.
 const FRUGAL = ['--js-flags=--max-lazy --jitless', ...FEW_PIXELS];
+const film = path.join(directory, 'camera.y4m');
+const CAMERA = existsSync(film) ? ['--deny-permission-prompts', '--use-fake-device-for-media-stream', `--use-file-for-fake-video-capture=${film}`] : [];
 
 export const tell = (scene, found) => console.log(JSON.stringify({ scene, ...found }));
 
@@ -22,7 +25,7 @@ export async function want(wants, ...values) {
 // A window without any history, in the browser that has the certificates of this home.
 export async function open(home, options = {}) {
   const env = { ...process.env, HOME: path.join(directory, home), XDG_DATA_HOME: '', XDG_CONFIG_HOME: '' };
-  const browser = browsers.get(home) ?? await launch({ executablePath: path.join(directory, 'chromium'), env, args: FRUGAL });
+  const browser = browsers.get(home) ?? await launch({ executablePath: path.join(directory, 'chromium'), env, args: [...FRUGAL, ...CAMERA] });
   browsers.set(home, browser);
   const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, ...options }), page = await context.newPage();
   pages.push(page);

@@ -11,9 +11,7 @@ import itertools
 import json
 import os
 import re
-import shutil
 import signal
-import subprocess
 import unittest
 
 import grpc
@@ -22,26 +20,21 @@ from google.protobuf.json_format import MessageToDict
 
 import provider
 from applications import KIOSK, MORPHS, blend
+from browsers import Browsers
 from casework import FAY, GWEN, NOBODY, SAME, SERVICE, Cases, Officer, awaited, opening
-from harness import BUILD, ROOT, WAIT, needs, own_port, run, wait_for
+from harness import BUILD, needs, own_port, run, wait_for
 from messages import admin, audit, cases, common, enrolment, matching, officers
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read, retaken
 
 OFFICERS = "/biomatch.v1.OfficerService/"
-LOOKS = os.environ.get("LOOKS") or BUILD + "/officers"
 FACES = {"fay": FAY, "gwen": GWEN, "lena": read(sorted(glob.glob(PEOPLE + "/lena/*"))[0]), "nobody": NOBODY}
 LONG = "CHAN Tai Man, 陳大文, passport K12345678901234567890123456789"
-# Chromium reads its policies from one place: this one sees its own there.
-CHROMIUM = """#!/bin/sh
-exec unshare --mount --map-root-user sh -c 'mount -t tmpfs none /etc/chromium && mkdir -p /etc/chromium/policies/managed &&
-  cp "$0" /etc/chromium/policies/managed/ && exec chromium "$@"' %s "$@"
-"""
 HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: application/grpc-web+proto")
 JSON_HEADERS = ("sec-fetch-site: same-origin", "connect-protocol-version: 1", "content-type: application/json")
 NO_BODY = ("-X", "POST")  # curl 7 loses a refusal that comes while it still sends the body
 
 
-class OfficersTest(Cases):
+class OfficersTest(Browsers, Cases):
     """Cases, with a page for them."""
     policy = Cases.policy.replace("operations: [cases, hold]", "operations: [cases, hold, image]").replace(
         "target_fpir: 0.1\n    gallery_size: 100", "target_fpir: 0.002\n    gallery_size: 10").replace(
@@ -68,42 +61,6 @@ class OfficersTest(Cases):
 
     def stored(self, case):
         return MessageToDict(self.get(case).found)
-
-    def home(self, name, certificate=None):
-        """A browser's home that trusts the CA, with this certificate."""
-        store = "sql:" + self.path(name + "/.pki/nssdb")
-        os.makedirs(store[4:])
-        commands = [["certutil", "-d", store, "-N", "--empty-password"],
-                    ["certutil", "-d", store, "-A", "-n", "ca", "-t", "C,,", "-i", self.path("pki/ca.pem")]]
-        if certificate:
-            bundle = self.path(name + "/bundle.p12")
-            commands += [["openssl", "pkcs12", "-export", "-in", self.path("pki/%s.pem" % certificate), "-inkey",
-                          self.path("pki/%s.key" % certificate), "-out", bundle, "-passout", "pass:"],
-                         ["pk12util", "-d", store, "-i", bundle, "-W", ""]]
-        for command in commands:
-            done = run(*command)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def browse(self, script):
-        """Runs a script, and the methods that it wants. Returns what the browsers found, by scene."""
-        self.write("policy.json", json.dumps({"AutoSelectCertificateForUrls": ['{"pattern": "https://localhost", "filter": {}}']}))
-        self.write("chromium", CHROMIUM % self.path("policy.json"))
-        os.chmod(self.path("chromium"), 0o755)
-        found = {}
-        with subprocess.Popen(["node", os.path.join(ROOT, "tests/e2e", script), "https://localhost:%d/" % self.port, self.dir, str(WAIT)],
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
-            for line in node.stdout:
-                scene = json.loads(line)
-                if "wants" in scene:
-                    print(json.dumps(getattr(self, scene["wants"])(*scene["values"])), file=node.stdin, flush=True)
-                else:
-                    found[scene["scene"]] = scene
-        os.makedirs(LOOKS, exist_ok=True)
-        for name in os.listdir(self.dir):
-            if name.endswith(".png"):
-                shutil.copy(self.path(name), LOOKS)
-        self.assertEqual(node.returncode, 0, found)
-        return found
 
 
 @needs("browser", "node", "user-namespaces")

@@ -3,6 +3,8 @@
 'use strict';
 
 const PATIENCE_MS = 15000;
+// A request with a picture gets the time to send it at 100 kB/s.
+const BYTES_PER_MS = 100;
 
 /** Why a call failed. Without a reason the service was not reached, or its answer did not arrive. */
 class CallError extends Error {
@@ -30,9 +32,10 @@ const unanswered = ({ message }) => Promise.reject(new CallError(message));
 
 /** @type {<T>(path: string, request: object) => Promise<T>} */
 async function transmit(path, request) {
+  const body = JSON.stringify(request), patienceMs = PATIENCE_MS + Math.floor(body.length / BYTES_PER_MS);
   const response = await fetch(path, {
-    method: 'POST', body: JSON.stringify(request), cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS),
-    headers: { 'content-type': 'application/json', 'connect-protocol-version': '1', 'connect-timeout-ms': String(PATIENCE_MS) },
+    method: 'POST', body, cache: 'no-store', signal: AbortSignal.timeout(patienceMs),
+    headers: { 'content-type': 'application/json', 'connect-protocol-version': '1', 'connect-timeout-ms': String(patienceMs) },
   }).catch(unanswered);
   const answer = await response.json().catch(unanswered);
   if (!response.ok)

@@ -2,6 +2,7 @@
 import { ask, desk, except, reasonOf, registrarMay } from './desk.js';
 import { confirmAction, field } from './dialog.js';
 import { t } from './language.js';
+import { idLink } from './links.js';
 import { element, fillOnSight, image } from './view.js';
 import { explain, moment } from './words.js';
 import { write } from './write.js';
@@ -58,7 +59,7 @@ export async function transfer(subject, encounter) {
     return undefined;
   const from = subject.subjectId, to = target.subjectId;
   const theirs = target.isNew ? element('div', 'photo', t('Nobody has this id. A new record is made.')) : photo({ ...subject, subjectId: to });
-  const body = [element('div', 'pair', photo(subject, encounter), theirs, element('strong', '', from), element('strong', '', to)),
+  const body = [element('div', 'pair', photo(subject, encounter), theirs, element('strong', '', idLink(from)), element('strong', '', idLink(to))),
     say(t(encounter ? 'This encounter moves from {0} to {1}.' : 'All encounters, cases and holds of {0} move to {1}. {0} ceases to exist.', from, to))];
   return confirmAction({ title: titleOf(subject), body, verb: t(encounter ? 'Move' : 'Merge') }, async () => {
     const request = { ...subject, targetSubjectId: to };

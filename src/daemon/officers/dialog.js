@@ -14,16 +14,16 @@ export function field(label, type = 'text') {
  * Asks, and runs the action until it succeeds or the officer cancels. Resolves to the action's result, or to undefined.
  * If the dialog is closed while the action runs, its result or its refusal still reaches the officer.
  * @template T
- * @param {{ title: string, body: Child[], verb: string, isFinal?: boolean }} question
+ * @param {{ title: string, body: Child[], below?: Child, verb: string, isFinal?: boolean }} question
  * @param {() => Promise<T>} action
  * @returns {Promise<T | undefined>}
  */
-export function confirmAction({ title, body, verb, isFinal }, action) {
+export function confirmAction({ title, body, below = '', verb, isFinal }, action) {
   const dialog = Object.assign(element('dialog', 'card'), { ariaLabel: title });
   const problem = Object.assign(element('p', 'problem'), { role: 'alert' });
   const yes = element('button', isFinal ? 'main final' : 'main', verb), no = button('', () => dialog.close(), t('Cancel'));
   const doubt = Object.assign(element('p', 'warning connection'), { role: 'alert' }), { officer } = desk;
-  const form = element('form', '', element('h2', '', title), ...body, problem, doubt, element('div', 'actions', no, yes));
+  const form = element('form', '', element('h2', '', title), ...body, problem, below, doubt, element('div', 'actions', no, yes));
   form.autocomplete = 'off';
   dialog.addEventListener('cancel', (event) => yes.disabled && event.preventDefault());
   dialog.append(form);
@@ -41,6 +41,7 @@ export function confirmAction({ title, body, verb, isFinal }, action) {
         resolve(officer === desk.officer ? result : undefined);
       } catch (error) {
         problem.textContent = explain(error);
+        yes.scrollIntoView({ block: 'nearest' });
         if (!dialog.open && officer === desk.officer)
           notify(t('{0}: {1}', title, explain(error)));
       }

@@ -3,6 +3,7 @@
 import { attemptWarnings, captureFigure, drawCaptures, facelessLast, inOrder, showsLatestFace } from './captures.js';
 import { interrupt, isInterrupted } from './interruption.js';
 import { inLanguage, t } from './language.js';
+import { idLink, marked, withLink } from './links.js';
 import { CAPTURE, EARLIER, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
 import { outlookText, pledgeText } from './outlook.js';
 import { areShown, figure, resetLook } from './pictures.js';
@@ -10,7 +11,7 @@ import { resetTone } from './tone.js';
 import { $, button, element, fact, input, keyHint, show } from './view.js';
 import {
   adviceText, candidateTexts, findingText, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText,
-  referralText, timeLeft, timeWaited, writeResult,
+  referralLine, timeLeft, timeWaited, writeResult,
 } from './words.js';
 
 // True from a change of the case until its new pictures are on the screen.
@@ -32,11 +33,11 @@ function figureOf({ found, people, at, capture = inOrder(found)[0] }, picture) {
   if (picture === CAPTURE && capture)
     return captureFigure('live', found, capture);
   if (picture === CAPTURE && found.isPair)
-    return figure('live', t('On file: {0}', found.subjectId), { caseId, picture });
+    return figure('live', t('On file: {0}', marked(found.subjectId)), { caseId, picture });
   if (picture === CAPTURE && write?.isStoredFace)
-    return figure('live', isMove(found) ? t('On file: {0}', candidates[0]) : t('Stored picture from {0}', write.gallery), { caseId, picture });
+    return figure('live', isMove(found) ? t('On file: {0}', marked(candidates[0])) : t('Stored picture from {0}', write.gallery), { caseId, picture });
   if (picture === CAPTURE && isMove(found))
-    return figure('live', t('On file: {0}', candidates[0]), { caseId, picture: ON_FILE, subjectId: candidates[0] });
+    return figure('live', t('On file: {0}', marked(candidates[0])), { caseId, picture: ON_FILE, subjectId: candidates[0] });
   if (picture === CAPTURE)
     return figure('live', t('Taken at the endpoint'), found.hasImage ? { caseId, picture } : none);
   if (picture === PHOTOGRAPH)
@@ -44,8 +45,8 @@ function figureOf({ found, people, at, capture = inOrder(found)[0] }, picture) {
   if (!subjectId)
     return figure('kept', t('On file'), t('The applicant was not found on file.'));
   if (found.galleryOnFile && subjectId === found.subjectId)
-    return figure('kept', t('On file: {0}', t('{0} in {1}', subjectId, found.galleryOnFile)), { caseId, picture, subjectId });
-  return figure('kept', candidates.length ? t('On file: {0}', subjectId) : t('On file'), { caseId, picture, subjectId });
+    return figure('kept', t('On file: {0}', t('{0} in {1}', marked(subjectId), found.galleryOnFile)), { caseId, picture, subjectId });
+  return figure('kept', candidates.length ? t('On file: {0}', marked(subjectId)) : t('On file'), { caseId, picture, subjectId });
 }
 
 /** @type {(found: Case) => PictureKind[]} A document that the question is not about comes last. */
@@ -110,11 +111,11 @@ function drawFacts(work) {
   const warnings = attemptWarnings(found).join(' ');
   $('advice').textContent = adviceText(found);
   $('case-title').textContent = reasonText(found);
-  $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
-    ...found.linkedIds.map((id) => fact(t('Other document'), id)), fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor),
+  $('facts').replaceChildren(fact(t('Person'), idLink(found.subjectId) || person(found)), ...partners(found).map((id) => fact(t('Second person'), idLink(id))),
+    ...found.linkedIds.map((id) => fact(t('Other document'), idLink(id))), fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor),
     fact(t('Gallery'), found.write && found.gallery),
     found.captures.length ? '' : fact(t('Further captures'), String(found.joined || '')));
-  $('earlier').replaceChildren(found.referral ? element('p', isBar(found.referral) ? 'warning problem' : 'warning', referralText(found.referral)) : '',
+  $('earlier').replaceChildren(found.referral ? element('p', isBar(found.referral) ? 'warning problem' : 'warning', referralLine(found.referral)) : '',
     warnings && element('p', 'warning', warnings), stage && element('p', 'stage', stage), ...opinionLines(found));
   drawTimes(work);
 }
@@ -133,7 +134,7 @@ function offerChoices() {
 function candidateButton(work, subjectId, i) {
   const finding = isDuplicate(work.found) ? element('small', '', findingText(work.findings[i], work.found) || t('no finding yet')) : '';
   const made = button('plain', () => turnTo(work, i), i < 9 ? keyHint(String(i + 1)) : '', ` ${subjectId}`, finding);
-  return Object.assign(made, { ariaPressed: String(i === work.at) });
+  return withLink(Object.assign(made, { ariaPressed: String(i === work.at) }), subjectId);
 }
 
 /** @type {(work: Work, text: string) => string} A rival's picture may be shown, but the finding is about the subject. */

@@ -54,7 +54,7 @@ function keyInChoice(key, isHasty) {
   const focus = document.activeElement, endNote = () => $('decide').focus(), send = () => isHasty || decide();
   if (focus === $('note'))
     return press({ enter: endNote, escape: endNote }, key);
-  if (focus instanceof HTMLButtonElement && focus !== $('decide') && (key === 'enter' || key === ' '))
+  if (focus?.matches('a, button:not(#decide)') && (key === 'enter' || key === ' '))
     return false;
   if (!$('pledge').hidden && (key === 'y' || (key === ' ' && focus === $('pledged'))))
     return press({ [key]: () => isHasty || $('pledged').click() }, key);

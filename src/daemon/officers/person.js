@@ -1,12 +1,15 @@
 // The person's page: what happened under one id and, for a registrar, all that the permitted galleries hold.
 import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, releaseHold, transfer } from './corrections.js';
 import { ask, call, casesOf, desk, except, reasonOf, referralsOf, registrarMay } from './desk.js';
+import { addPerson, addPhotograph, replacePhotograph } from './enrol.js';
 import { showEvents } from './events.js';
 import { t } from './language.js';
+import { linked, marked } from './links.js';
 import { INACTIVE } from './messages.js';
+import { listPeople } from './people.js';
 import { caseButton, historyTable, liftButton } from './rows.js';
 import { $, button, element, fact, input, notify, onSubmit, show, thisVisit } from './view.js';
-import { explain, moment, ms, referralText } from './words.js';
+import { explain, moment, ms, referralLine } from './words.js';
 
 /** @typedef {import('./corrections.js').Outcome} Outcome */
 
@@ -37,7 +40,7 @@ async function correct(act) {
 const action = (operation, text, act) => (registrarMay(operation) && desk.officer?.authenticatedBy
   ? button(operation === 'delete' ? 'plain final' : 'plain', () => correct(act), t(text)) : '');
 
-/** @type {(text: string, control?: Child) => HTMLElement} */
+/** @type {(text: Child, control?: Child) => HTMLElement} */
 const warning = (text, control = '') => element('p', 'warning', element('span', '', text), control);
 
 /** @type {(subject: Subject, encounter: Encounter, isLast: boolean) => HTMLElement} */
@@ -47,7 +50,7 @@ function encounterCard(subject, encounter, isLast) {
     status === INACTIVE ? element('span', 'tag', t('not in use')) : '', expiresAt && ms(expiresAt) <= Date.now() ? element('span', 'tag', t('expired')) : '',
     element('dl', '', fact(t('Taken'), moment(capturedAt)), fact(t('Kind'), encounterType), fact(t('Where'), site), fact(t('Expires'), moment(expiresAt)),
       fact(t('Encounter'), element('small', '', encounterId))),
-    element('div', 'actions', action('update', 'Move', () => transfer(subject, encounter)),
+    element('div', 'actions', action('update', 'Replace', () => replacePhotograph(subject, encounter)), action('update', 'Move', () => transfer(subject, encounter)),
       action('delete', 'Erase', () => eraseEncounter(subject, encounter, isLast)))));
 }
 
@@ -64,7 +67,8 @@ async function holdLines(subject) {
 function recordHead(subject, isEnrolled) {
   // The operation `admin` includes `export`.
   const exporting = registrarMay('admin') ? 'admin' : 'export';
-  return element('div', 'bar', element('h2', '', t('{0} in {1}', subject.subjectId, subject.gallery)), element('div', 'actions',
+  return element('div', 'bar', element('h2', '', linked(t('{0} in {1}', marked(subject.subjectId), subject.gallery))), element('div', 'actions',
+    isEnrolled ? action('enrol', 'New photograph', () => addPhotograph(subject)) : '',
     ...isEnrolled ? [action('update', 'Merge', () => transfer(subject)), action('hold', 'Place a hold', () => placeHold(subject))] : [],
     action(exporting, 'Approve an export', () => approveExport(subject)), action(exporting, 'Export', () => exportSubject(subject)),
     action('delete', 'Erase the record', () => erase(subject.subjectId, [subject.gallery]))));
@@ -78,8 +82,8 @@ async function record(asked) {
   if (!found && !cases.length && !referrals.length)
     return undefined;
   return element('article', 'card', recordHead(subject, Boolean(found)), ...found?.legalHold ? await holdLines(subject) : [],
-    ...referrals.map((one) => warning(referralText(one), liftButton(one))),
-    ...(found?.linkedIds ?? []).map((id) => element('p', 'stage', t('{0}: {1}', t('Other document'), id))),
+    ...referrals.map((one) => warning(referralLine(one), liftButton(one))),
+    ...(found?.linkedIds ?? []).map((id) => element('p', 'stage', linked(t('{0}: {1}', t('Other document'), marked(id))))),
     found?.facesDiffer ? warning(t('The pictures of this record show different people.')) : '',
     element('h3', '', t('Encounters ({0})', encounters.length)),
     element('ul', 'encounters', ...encounters.map((one) => encounterCard(subject, one, encounters.length === 1))),
@@ -87,11 +91,15 @@ async function record(asked) {
     cases.length ? historyTable(cases.sort((a, b) => ms(b.openedAt) - ms(a.openedAt))) : '');
 }
 
+/** A gallery may have been created since the sign-in. */
+async function galleriesNow() {
+  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights ?? [];
+  return (rights ?? desk.registrar).galleries ?? [];
+}
+
 /** @type {(subjectId: string, isHere: () => boolean) => Promise<Child[]>} A gallery that cannot be read is never reported as empty. */
 async function records(subjectId, isHere) {
-  // A gallery may have been created since the sign-in.
-  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights ?? [];
-  const parts = [], empty = [], possible = new Set((rights ?? desk.registrar).galleries);
+  const parts = [], empty = [], possible = new Set(await galleriesNow());
   for (const gallery of possible) {
     const part = isHere() && await record({ gallery, subjectId }).catch((error) => {
       if (reasonOf(error) !== 'ID_PATTERN')
@@ -106,17 +114,40 @@ async function records(subjectId, isHere) {
   }
   if (!possible.size)
     parts.push(element('p', 'problem', t('No gallery accepts an id of this form. Check the id.')));
-  return [...parts, element('div', 'bar', element('p', 'aside', empty.length ? t('No record of {0} in: {1}.', subjectId, empty.join(', ')) : ''),
+  return [...parts, element('div', 'bar', element('p', 'aside', empty.length ? linked(t('No record of {0} in: {1}.', marked(subjectId), empty.join(', '))) : ''),
     possible.size ? action('delete', 'Erase in all galleries', () => erase(subjectId, [...possible])) : '')];
 }
 
+/** @type {(part: string) => Promise<void>} Without a part, it lists everybody. */
+async function findPeople(part) {
+  const isHere = thisVisit(), galleries = await galleriesNow().catch(() => desk.registrar?.galleries ?? []);
+  if (isHere())
+    await listPeople(galleries, part, lookUp);
+}
+
+/** @type {(part: string) => void} */
+function showList(part) {
+  lookUp('');
+  input('person-id').value = part;
+  input('person-id').blur();
+  findPeople(part);
+}
+
+function offerRegister() {
+  const mayList = registrarMay('list');
+  input('person-id').placeholder = t(mayList ? 'Id, or a part of it' : 'Id of the person');
+  $('people-actions').append(mayList ? button('plain', () => showList(''), t('List all')) : '',
+    desk.registrar?.galleries ? action('enrol', 'Add a person', () => addPerson(desk.registrar?.galleries ?? [])) : '');
+}
+
 /** Shows the person with this id; without one, the person who was shown last. */
-export async function showPerson(subjectId = shownId) {
+export async function showPerson(subjectId = shownId, mayBePart = false) {
   show('person', 'people');
   const isHere = thisVisit();
   input('person-id').value = shownId = subjectId;
   sessionStorage.setItem('sought', subjectId);
   $('read-only').hidden = !desk.registrar || Boolean(desk.officer?.authenticatedBy);
+  offerRegister();
   if (!subjectId) {
     $('person-id').focus();
     return;
@@ -128,12 +159,21 @@ export async function showPerson(subjectId = shownId) {
     return;
   $('records').append(element('p', 'none', t('Searching…')));
   const parts = await records(subjectId, isHere).catch((error) => [element('p', 'problem', explain(error))]);
-  if (isHere())
-    $('records').replaceChildren(...parts);
+  if (!isHere())
+    return;
+  $('records').replaceChildren(...parts);
+  // Finding a part reads every id, so the page does that by itself only if nobody has exactly this id.
+  if (registrarMay('list') && $('records').querySelector('article'))
+    $('records').append(element('p', '', button('plain', () => showList(subjectId), t('Find other ids that contain “{0}”', subjectId))));
+  else if (registrarMay('list') && mayBePart)
+    await findPeople(subjectId);
 }
 
-onSubmit('find-person', () => {
+/** @type {(id: string, mayBePart?: boolean) => void} */
+function lookUp(id, mayBePart = false) {
   notify('');
-  showPerson(input('person-id').value.trim());
-});
+  showPerson(id, mayBePart);
+}
+
+onSubmit('find-person', () => lookUp(input('person-id').value.trim(), true));
 addEventListener('changed', () => $('person').hidden || showPerson());

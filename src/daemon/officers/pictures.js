@@ -2,6 +2,7 @@
 // other pictures. A capture of several faces is shown whole. Zooming and moving act on all pictures together.
 import { ask, desk, reasonOf } from './desk.js';
 import { t } from './language.js';
+import { linked, unmarked } from './links.js';
 import { ON_FILE, PHOTOGRAPH } from './messages.js';
 import { $, button, copyOf, element, image, keyHint } from './view.js';
 import { explain, moment } from './words.js';
@@ -124,13 +125,13 @@ export function figure(id, name, content, hasSeveral = false) {
   } else {
     load(view, content, (img) => {
       const count = img.report?.faces?.length ?? 0, isWhole = hasSeveral || (count > 1 && content.picture !== ON_FILE);
-      view.replaceChildren(Object.assign(img, { alt: name, face: isWhole ? undefined : 0 }), isWhole && count ? faceButton(img, count) : '');
+      view.replaceChildren(Object.assign(img, { alt: unmarked(name), face: isWhole ? undefined : 0 }), isWhole && count ? faceButton(img, count) : '');
       // The service knows only when a photograph was brought, not when it was taken.
       time.textContent = content.picture === PHOTOGRAPH ? '' : moment(img.takenAt);
       drawPictures();
     });
   }
-  return frame(id, view, element('span', '', name), ' ', time);
+  return frame(id, view, linked(name), ' ', time);
 }
 
 /** @type {(request?: Asked<'GetCasePicture'>) => HTMLElement} A whole capture, small. Without a request, none is kept. */

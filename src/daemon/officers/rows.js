@@ -4,11 +4,12 @@ import { openCase } from './claim.js';
 import { ask, desk, isSeniorTo, reasonOf } from './desk.js';
 import { confirmAction } from './dialog.js';
 import { t } from './language.js';
+import { idLink, linked, marked } from './links.js';
 import { ATTACK, CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
 import { isOwn } from './recorded.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
-  isBar, isDuplicate, isReservation, moment, ms, opinionLines, opinionsOf, outlastsWait, partners, person, place, reasonText, referralText,
+  isBar, isDuplicate, isReservation, moment, ms, opinionLines, opinionsOf, outlastsWait, partners, person, place, reasonText, referralLine, referralText,
   stopsWrites, timeLeft, timeWaited, writeResult,
 } from './words.js';
 import { write } from './write.js';
@@ -106,7 +107,8 @@ const stateTag = (found) => element('span', 'tag', stateText(found));
 
 /** @type {(found: Case, more: Child) => Child[]} */
 const whoAndWhere = (found, more) => [
-  element('td', 'who', element('strong', '', [person(found), ...partners(found)].join(t(' and '))), element('small', '', reasonText(found)), more),
+  element('td', 'who', element('strong', '', linked([found.subjectId ? marked(found.subjectId) : person(found), ...partners(found).map(marked)].join(t(' and ')))),
+    element('small', '', reasonText(found)), more),
   element('td', 'where', place(found.endpoint), element('small', '', found.openedFor))];
 
 /** @type {(name: string, heads: string[], rows: Child[][]) => HTMLElement} */
@@ -153,5 +155,5 @@ export const caseButton = (caseId) => (caseId && desk.casework
 
 /** @type {(referrals: Referral[]) => HTMLElement} */
 export const referralTable = (referrals) => table('history', [t('Person'), t('Finding'), ''], referrals.map((one) => [
-  element('td', 'who', element('strong', '', one.subjectId ?? ''), element('small', '', [one.gallery, place(one.endpoint)].filter(Boolean).join(' · '))),
-  element('td', 'result', referralText(one), ' ', caseButton(one.caseId)), element('td', 'do', liftButton(one))]));
+  element('td', 'who', element('strong', '', idLink(one.subjectId)), element('small', '', [one.gallery, place(one.endpoint)].filter(Boolean).join(' · '))),
+  element('td', 'result', referralLine(one), ' ', caseButton(one.caseId)), element('td', 'do', liftButton(one))]));

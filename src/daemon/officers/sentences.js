@@ -32,6 +32,7 @@ const FAILURES = {
   IMAGE_FORMAT: 'the file was not a known kind of picture',
   IMAGE_TOO_LARGE: 'the picture was too large',
   IMAGE_TOO_SMALL: 'the picture was too small',
+  ALREADY_EXISTS: 'the picture was stored before',
   DOCUMENT_FACE: 'the picture in the chip could not be read',
   TOO_MANY_FRAMES: 'the device sent too many pictures',
   INVALID_ARGUMENT: 'the device sent an invalid request',

@@ -3,6 +3,7 @@ import { clearDesk, unsentText } from './claim.js';
 import { watch } from './connection.js';
 import { ask, call, desk } from './desk.js';
 import { t } from './language.js';
+import { setRegister } from './links.js';
 import { keepFacesOf } from './rows.js';
 import { $, input, notify, onSubmit, show } from './view.js';
 import { explain } from './words.js';
@@ -25,13 +26,14 @@ function begin(officer) {
 }
 
 async function learnRights() {
-  const purposes = await watch(Promise.all(['purpose', 'registrar-purpose'].map(async (name) => (await fetch(name)).text()))
+  const [register, ...purposes] = await watch(Promise.all(['register-url', 'purpose', 'registrar-purpose'].map(async (name) => (await fetch(name)).text()))
     .catch(() => Promise.reject(new CallError())));
   const { rights = [], site = '' } = await call('ListRights', { purposes });
   [desk.casework, desk.registrar] = ['cases', 'read'].map((needed, i) => rights.find(
     ({ purpose, operations }) => purpose === purposes[i] && operations?.includes(needed)));
   desk.history = rights.filter(({ operations }) => operations?.includes('history'));
   desk.site = site;
+  setRegister(register);
 }
 
 /** @type {(known: Answer<'GetOfficer'>) => Promise<void>} */

@@ -1,5 +1,6 @@
 // Refusals, times and cases in the officer's words.
 import { inLanguage, t } from './language.js';
+import { linked, marked } from './links.js';
 import { APPLIED, DECIDED, FILE_WRONG, NEW_DOCUMENT, WAITING } from './messages.js';
 import { element } from './view.js';
 
@@ -115,9 +116,9 @@ export const opinionsOf = (found) => (found.state === DECIDED && !found.opinions
 /** @type {(found: Case) => HTMLElement[]} Who found what. */
 export function opinionLines(found) {
   return opinionsOf(found).map(({ officer, rank = 0, givenAt, finding, candidateFindings = [], note = '', isReview }) => {
-    const text = finding ? candidateTexts(candidateFindings, found).join('\n') || findingText(finding, found)
+    const text = finding ? candidateTexts(candidateFindings, { ...found, candidates: found.candidates.map(marked) }).join('\n') || findingText(finding, found)
       : t('The first finding is hidden until a second officer has decided.');
-    return element('p', 'opinion', element('strong', '', isReview ? t('On review: {0}', text) : text), ' ', note && element('q', '', note),
+    return element('p', 'opinion', element('strong', '', linked(isReview ? t('On review: {0}', text) : text)), ' ', note && element('q', '', note),
       element('small', '', `${t('{0}, rank {1}', officer, rank)} · ${moment(givenAt)}`));
   });
 }
@@ -183,3 +184,6 @@ export function referralText(referral) {
     return t('Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.', moment(until), reasonText(referral));
   return t('Referred at every gate until {0}. Finding of {1}: {2}.', moment(until), officer, findingText(finding));
 }
+
+/** @type {(referral: Referral) => HTMLElement} */
+export const referralLine = (referral) => linked(referralText({ ...referral, subjectId: marked(referral.subjectId), candidates: referral.candidates?.map(marked) }));
