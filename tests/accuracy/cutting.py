@@ -7,7 +7,7 @@ FACES   has london and ontario, each with a folder for each person
 CUHK    has the CUHK student photographs, at any depth
 MUCT    has the MUCT Face Database, at any depth; its frontal camera is used
 CLONES  is a folder for a clone of NUAA, whose people and prints are used
-SHEET   gets a JPEG of all portraits. Those that break a rule have a red bar
+SHEET   gets a picture of all portraits. Those that break a rule have a red bar
 
 Only odd people are used, because the geometry was designed on even ones.
 """
@@ -97,7 +97,7 @@ def write_sheet(answers: list) -> None:
         if not answer.usable:
             cell.paste("red", (0, CELL[1] - 6, *CELL))
         sheet.paste(cell, (i % COLUMNS * CELL[0], i // COLUMNS * CELL[1]))
-    sheet.save(OPTIONS["SHEET"], "JPEG", quality=90)
+    sheet.save(OPTIONS["SHEET"], quality=90)
 
 
 class Cutting(Served):

@@ -21,6 +21,7 @@ from served import POLICY, Client, picture, read
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], operations: [analyse, enrol], galleries: [people], priority: lane, %s}\n"
 SITTER = os.path.join(DATA, "faces/london/%s/%s_neutral.jpg")
+TILT = 3  # The usual sitter holds his head so many degrees clockwise.
 CREATED = enrolment.ENROL_OUTCOME_CREATED
 
 
@@ -45,7 +46,7 @@ class CuttingTest(Lanes):
     workers = 1
     policy = (POLICY + PURPOSE % ("card", "pictures: files, portrait: true, max_frames: 2, keep_image: true")
               + PURPOSE % ("counter", "pictures: attended, portrait: true, pad: refer, pad_threshold: 0.001, pad_room: 1.7")
-              + PURPOSE % ("wary", "pictures: files, portrait: true, pad: refer, pad_threshold: 0.999")
+              + PURPOSE % ("wary", "pictures: files, portrait: true, pad: refer, pad_threshold: 0.001, pad_room: 8")
               + PURPOSE % ("lenient", "pictures: files, portrait: true, poor_pictures: compare, min_quality: {recognisability: 100}")
               + "estate:\n  - {site: test, class: admin, count: 1}\n  - {site: hall, class: lane, count: 1}\n"
               "  - {site: booth, class: lane, count: 1, region: {right: 0.4}}\n")
@@ -67,7 +68,7 @@ class CuttingTest(Lanes):
         self.assertAlmostEqual(25.4 * photo.height / photo.info["dpi"][1], 45, delta=0.1)
         self.assertLessEqual(photo.height, math.dist(corners[0], corners[3]) + 0.01)
         self.assertTrue(all(-0.01 <= x <= frame.width + 0.01 and -0.01 <= y <= frame.height + 0.01 for x, y in corners), corners)
-        self.assertAlmostEqual((portrait.angle - angle + 180) % 360, 180, delta=3)
+        self.assertAlmostEqual((portrait.angle + TILT - angle + 180) % 360, 180, delta=1.5)
         self.assertLess(abs(answer.pose.roll), 3)
         part = frame.transform(photo.size, Image.QUAD, [n for i in (0, 3, 2, 1) for n in corners[i]], Image.BILINEAR)
         self.assertLess(np.abs(np.asarray(part, float) - np.asarray(photo, float)).mean(), 2)
@@ -116,10 +117,10 @@ class CuttingTest(Lanes):
         answer = self.analyse(encoded(sitter(), quality=20))
         self.assertEqual((answer.reason, answer.HasField("portrait")), (common.REASON_NOT_A_PORTRAIT, True))
         self.assertIn(common.QUALITY_COMPONENT_COMPRESSION, [check.component for check in answer.report.checks if check.value < check.minimum])
-        for answer in (self.analyse(saved(sitter().point(lambda level: level // 16 * 16)), "wary"),
-                       send(self.lane, "Analyse", purpose="card", cut_portrait=True,
-                            image={"data": saved(sitter()), "camera_verdict": common.CAMERA_VERDICT_ATTACK})):
-            self.assertEqual((answer.reason, answer.HasField("portrait")), (common.REASON_PRESENTATION_ATTACK, False))
+        answer = self.analyse(saved(sitter().crop((100, 0, 800, 900))), "wary")
+        self.assertEqual((answer.reason, answer.HasField("portrait")), (common.REASON_LIVENESS_NOT_JUDGED, False))
+        answer = send(self.lane, "Analyse", purpose="card", cut_portrait=True, image={"data": saved(sitter()), "camera_verdict": common.CAMERA_VERDICT_ATTACK})
+        self.assertEqual((answer.reason, answer.HasField("portrait")), (common.REASON_PRESENTATION_ATTACK, False))
 
     def test_a_bystander_counts_only_in_the_portrait(self):
         frame = widened(sitter(), (1600, 900), (350, 0))
@@ -152,7 +153,7 @@ class CuttingTest(Lanes):
         sitter().save(self.path("frame.png"))
         sitter().resize((500, 500)).save(self.path("far.png"))
         ask = ("analyse", "--purpose=card", "--portrait=card.jpg")
-        self.assertIn("Come closer", self.biomatch(*ask, "far.png", name="lane", status=3))
+        self.assertIn("come closer", self.biomatch(*ask, "far.png", name="lane", status=3))
         self.assertFalse(os.path.exists(self.path("card.jpg")))
         self.assertRegex(self.biomatch(*ask, "frame.png", name="lane"), r"portrait +\d+ x \d+, from")
         self.assertEqual(read(self.path("card.jpg")), self.analyse(read(self.path("frame.png"))).portrait.data)

@@ -8,9 +8,10 @@
 #define FRAMING_SHAPE   ((double)FACE_CUT_ACROSS / FACE_CUT_DOWN)
 /*
  * The head's share of the height, from chin to crown. ICAO allows 70 to 80 per cent. The first
- * figure is the aim, and a tight frame gets up to the second.
+ * figure is the aim: it is low, since chins are a little further down than the landmarks suggest.
+ * A tight frame gets up to the second.
  */
-#define FRAMING_HEAD      75
+#define FRAMING_HEAD      73
 #define FRAMING_HEAD_MOST 79
 /* The eyes' distance from the top, as a share of the height: the aim, and the most. */
 #define FRAMING_EYES      0.46
