@@ -7,7 +7,6 @@
 #include "camera_faults.h"
 #include "face/pack/pack.h"
 #include "policy/step/attack.h"
-#include "requirements.h"
 #include "service/core/feature.h"
 #include "service/standing/attempts.h"
 #include "watch/metrics/metrics.h"
@@ -32,13 +31,6 @@ static bool liveness_rejects(const struct service_call *call)
 {
 	return call->purpose->pad == POLICY_PAD_REJECT && call->rpc->operation != POLICY_ANALYSE &&
 	       call->rpc->operation != POLICY_WALK;
-}
-
-/* The head has to fill a portrait. Hints would otherwise ask to step back and to come closer in
- * turn. */
-static double liveness_least_room(const struct service_call *call, const struct probe *probe)
-{
-	return requirements_asks_portrait(call, probe) ? 0 : call->purpose->pad_room;
 }
 
 /*
@@ -102,7 +94,7 @@ static int liveness_excuse(const struct service_call *call, const struct probe *
 }
 
 static enum liveness_result liveness_judge(const struct service_call *call,
-					   const struct probe *probe)
+					   const struct probe *probe, double least_room)
 {
 	const struct face_report *report = probe->report;
 
@@ -116,13 +108,13 @@ static enum liveness_result liveness_judge(const struct service_call *call,
 		return probe->verdict == FACE_VERDICT_LIVE ? LIVENESS_LIVE : LIVENESS_NO_VERDICT;
 	if (memcmp(report->liveness_id, call->pack->liveness_id, PACK_LIVENESS_ID_LEN) != 0)
 		return LIVENESS_PACK_CHANGED;
-	if (!pack_has_room(call->pack, report->room, liveness_least_room(call, probe)))
+	if (!pack_has_room(call->pack, report->room, least_room))
 		return LIVENESS_NO_ROOM;
 	return report->colour < FACE_MIN_COLOUR ? LIVENESS_NO_COLOUR
 						: liveness_compare(&probe->liveness);
 }
 
-void liveness_look(const struct service_call *call, struct probe *probe)
+void liveness_look(const struct service_call *call, struct probe *probe, double least_room)
 {
 	struct liveness *liveness = &probe->liveness;
 
@@ -132,7 +124,7 @@ void liveness_look(const struct service_call *call, struct probe *probe)
 		probe->verdict = probe->report->verdict;
 	liveness->by_camera |= probe->verdict > FACE_VERDICT_LIVE;
 	liveness->score = probe->report->liveness;
-	liveness->result = liveness_judge(call, probe);
+	liveness->result = liveness_judge(call, probe, least_room);
 	if (liveness->result >= LIVENESS_LIVE && liveness_is_withheld(call))
 		liveness->result = LIVENESS_UNSEEN;
 	else if (probe->verdict == FACE_VERDICT_ATTACK)

@@ -16,7 +16,7 @@ int liveness_prepare(struct service_call *call, Biomatch__V1__CameraVerdict verd
  * gets a finding. So does a dark, blurred, covered or poor one that does not look live. A capture
  * that its camera calls an attack gets that finding under every purpose.
  */
-void liveness_look(const struct service_call *call, struct probe *probe);
+void liveness_look(const struct service_call *call, struct probe *probe, double least_room);
 /* Whether a frame looks so live that no other is needed, or the purpose does not ask. */
 bool liveness_is_clear(const struct service_call *call, const struct probe *frame);
 /*

@@ -402,7 +402,9 @@ void probe_judge(struct service_call *call, struct probe *probe, struct face_rep
 			telemetry_face(call, report->recognisability);
 		requirements_check(call, probe);
 	}
-	liveness_look(call, probe);
+	/* A head has to fill a portrait. Hints would otherwise send the person back and forth. */
+	liveness_look(call, probe,
+		      requirements_asks_portrait(call, probe) ? 0 : call->purpose->pad_room);
 	if (!probe->finding)
 		probe->embedding = report->embedding;
 }
