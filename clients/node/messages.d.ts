@@ -298,7 +298,8 @@ export type CaseQuestion =
   | 'CASE_QUESTION_NOBODY_ON_FILE'
   | 'CASE_QUESTION_DUPLICATE'
   | 'CASE_QUESTION_FURTHER_FACE'
-  | 'CASE_QUESTION_APPLICATION';
+  | 'CASE_QUESTION_APPLICATION'
+  | 'CASE_QUESTION_PAIR';
 
 /** What a standing referral stops. */
 export type ReferralStops =
@@ -388,6 +389,16 @@ export type DocumentResult =
   | 'DOCUMENT_RESULT_AUTHENTIC'
   | 'DOCUMENT_RESULT_NOT_AUTHENTIC'
   | 'DOCUMENT_RESULT_UNDETERMINED';
+
+/** Whether two subjects need a case. */
+export type PairState =
+  | 'PAIR_STATE_UNSPECIFIED'
+  | 'PAIR_STATE_NEEDS_CASE'
+  | 'PAIR_STATE_OPENED'
+  | 'PAIR_STATE_WAITING'
+  | 'PAIR_STATE_DECIDED'
+  | 'PAIR_STATE_NO_PICTURE'
+  | 'PAIR_STATE_NOT_ALIKE';
 
 /** Whether an encounter is used. */
 export type EncounterStatus =
@@ -607,6 +618,24 @@ export interface ReceiptInput {
   sequence?: Int64Input | null | undefined;
   /** The entry's hash, SHA-256. */
   hash?: BytesInput | null | undefined;
+}
+
+/** A comparison score, only for purposes with the right to see it. */
+export interface RawScoreInput {
+  /** Cosine similarity, -1 to 1. */
+  score?: number | null | undefined;
+  /** The threshold that it was compared with. It includes the deduction. */
+  threshold?: number | null | undefined;
+  /**
+   * The share of comparisons between different people that reach the corrected score, by the calibration. Beyond
+   * the calibration's range, its smallest or largest share.
+   */
+  fmr?: number | null | undefined;
+  /**
+   * The part of the score that both faces share with their neighbours in the sample, 0 or more. The corrected
+   * score is the score less this.
+   */
+  deduction?: number | null | undefined;
 }
 
 /**
@@ -1171,6 +1200,27 @@ export interface IdentifyRequest {
   nearest?: number | null | undefined;
 }
 
+/** A subject found by a search, at its best encounter. */
+export interface CandidateInput {
+  /** The gallery that holds the subject. */
+  gallery?: string | null | undefined;
+  /** The subject. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** The encounter that scored best. */
+  encounter_id?: string | null | undefined;
+  encounterId?: string | null | undefined;
+  /** The score, coarsely. */
+  band?: ScoreBand | null | undefined;
+  /** The exact score, where the purpose may see it. */
+  raw?: RawScoreInput | null | undefined;
+  /**
+   * The model that has found the subject. It is set only if a second model has taken part in the search. Scores of
+   * two models cannot be compared.
+   */
+  model?: string | null | undefined;
+}
+
 /** Asks who else looks like a subject. */
 export interface IdentifySubjectRequest {
   /** The purpose under which the endpoint asks. It may be left out if only one fits. */
@@ -1229,6 +1279,48 @@ export interface FindDuplicatesRequest {
   /** Where to go on: the `next_page_token` of the response before, from the same daemon. Empty at first. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+}
+
+/**
+ * Two references of different subjects that look alike. Two subjects with several encounters can be in several
+ * pairs.
+ */
+export interface DuplicatePairInput {
+  /** One of the subjects. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** Its encounter. */
+  encounter_id?: string | null | undefined;
+  encounterId?: string | null | undefined;
+  /** The other one. */
+  duplicate?: CandidateInput | null | undefined;
+}
+
+/** Asks which pairs need a case. */
+export interface RankDuplicatesRequest {
+  /** The purpose under which the endpoint asks; it must allow `duplicates`. It may be left out if only one fits. */
+  purpose?: string | null | undefined;
+  /** The gallery. A purpose has to open cases for duplicates there, or the call is denied. */
+  gallery?: string | null | undefined;
+  /** Up to 1,000 pairs, as FindDuplicates has returned them. Only the two subject ids of each are read. */
+  pairs?: readonly DuplicatePairInput[] | null | undefined;
+}
+
+/** Names two subjects who may be one person. Their order does not matter. */
+export interface OpenDuplicateCaseRequest {
+  /** The purpose under which the endpoint asks, as in RankDuplicates. */
+  purpose?: string | null | undefined;
+  /** Names this write, up to 64 bytes. Without it, a repeated call finds the pair WAITING. */
+  request_id?: string | null | undefined;
+  requestId?: string | null | undefined;
+  /** The gallery, as in RankDuplicates. */
+  gallery?: string | null | undefined;
+  /** One subject. */
+  subject_id?: string | null | undefined;
+  subjectId?: string | null | undefined;
+  /** The other one. */
+  other_id?: string | null | undefined;
+  otherId?: string | null | undefined;
 }
 
 /** Asks for a part of a measurement. */
@@ -1349,6 +1441,8 @@ export interface EnrolRequest {
    */
   can_resend?: boolean | null | undefined;
   canResend?: boolean | null | undefined;
+  /** From FinishSignIn, if a registrar has signed in with the provider. */
+  session?: string | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
   /**
@@ -1592,6 +1686,15 @@ export interface ListSubjectsRequest {
   /** From the previous response, for the next page. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+  /**
+   * Lists only the subjects whose id contains this text, in any letter case; up to 128 bytes. Characters that the
+   * gallery's rule ignores do not count. Ids are stored encrypted, so the service has to read them all. A page
+   * therefore ends after 100 times page_size ids or a second of work, and may be empty although another follows.
+   */
+  id_contains?: string | null | undefined;
+  idContains?: string | null | undefined;
+  /** From FinishSignIn, if the officer has signed in with the provider. */
+  session?: string | null | undefined;
 }
 
 /** Asks which subjects need attention. */
@@ -2342,6 +2445,12 @@ export interface AnalyseRequest {
   purpose?: string | null | undefined;
   /** The picture. */
   image?: ImageInput | null | undefined;
+  /**
+   * True to cut a portrait of 35 by 45 millimetres out of a camera's frame, and to judge that part by the rules
+   * for passport portraits. Otherwise the picture is judged as it is.
+   */
+  cut_portrait?: boolean | null | undefined;
+  cutPortrait?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -3200,10 +3309,16 @@ export interface Case {
    * one on file, and none of the refused ones.
    */
   same_frees_holder: boolean;
-  /** The pictures that the finding FILE_WRONG has set aside. A review that withdraws it puts them back. */
+  /** The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them back. */
   set_aside: SetAside[];
   /** The subject's other ids, from findings of NEW_DOCUMENT. */
   linked_ids: string[];
+  /**
+   * Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the
+   * later first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets its
+   * pictures aside.
+   */
+  is_pair: boolean;
 }
 
 /** Where the case stands. An endpoint follows `next`. */
@@ -3679,6 +3794,26 @@ export interface FindDuplicatesResponse {
   receipt: Receipt | null;
 }
 
+/** Where the pairs stand. */
+export interface RankDuplicatesResponse {
+  /** The state of each pair, in the request's order. */
+  states: PairState[];
+  /** The pairs that need a case, by their places in the request, from 0. The most similar one comes first. */
+  best: number[];
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
+/** Whether a case was opened. */
+export interface OpenDuplicateCaseResponse {
+  /** OPENED, or why the pair gets no case. */
+  state: PairState;
+  /** With OPENED: the new case. */
+  case_id: string;
+  /** The entry that this call left in the audit log. */
+  receipt: Receipt | null;
+}
+
 /** What a search does at one threshold. */
 export interface SearchPoint {
   /** The target. With a confidence of 95 % the true FPIR is no larger. */
@@ -3995,6 +4130,8 @@ export interface ListSubjectsResponse {
   subjects: ListedSubject[];
   /** Empty after the last page. */
   next_page_token: string;
+  /** Subjects that were read for this page, but whose ids lack `id_contains`. */
+  skipped: number;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5110,11 +5247,28 @@ export interface OfiqComponent {
   native: number;
 }
 
+/**
+ * A photograph of 35 by 45 millimetres for a card or passport. It was only cut out of a frame, turned upright
+ * and reduced.
+ */
+export interface Portrait {
+  /** The JPEG. It states its resolution, and has no other metadata. */
+  data: Bytes;
+  /** Its width in pixels, at most 840. */
+  width: number;
+  /** Its height in pixels, 9/7 of the width. */
+  height: number;
+  /** Its place in the frame: its upper left, upper right, lower right and lower left corner. */
+  corners: Point[];
+  /** Degrees clockwise by which that part was turned to have the face upright, -180 to 180. */
+  angle: number;
+}
+
 /** What is in a picture. */
 export interface AnalyseResponse {
   /**
    * True if the picture is usable as a probe or a reference. Under a purpose with `portrait`, it then meets the
-   * rules for passport portraits, too.
+   * rules for passport portraits, too. With cut_portrait, true if `portrait` meets them.
    */
   usable: boolean;
   /** Why not, if it is not. */
@@ -5137,6 +5291,12 @@ export interface AnalyseResponse {
   ofiq: OfiqComponent[];
   /** What to tell the person; READY if the picture cannot be improved much. */
   hint: Hint | null;
+  /**
+   * With cut_portrait: the photograph. Use it only if `usable` is true. If it is set, then quality, pose, ofiq and
+   * report.checks describe it, and the rest of `report` describes the frame. It is unset if the frame lacks room
+   * or pixels (NOT_A_PORTRAIT, with a hint), or was itself refused; ofiq is then empty.
+   */
+  portrait: Portrait | null;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
 }
@@ -5290,6 +5450,10 @@ export interface PurposeRights {
   own_reviews: boolean;
   /** Whether it declares an office of one, whose officer needs no second officer and no senior. */
   office_of_one: boolean;
+  /** Whether its `pictures` come from a camera, so that a page must not send files. */
+  camera_only: boolean;
+  /** Whether Enrol may set `refuse_duplicates`. */
+  finds_duplicates: boolean;
 }
 
 /** What the endpoint may do. */
@@ -5637,6 +5801,16 @@ export interface Calls {
    * come first, so a call under load gets less far.
    */
   FindDuplicates(request: FindDuplicatesRequest, options?: CallOptions): Promise<FindDuplicatesResponse>;
+  /**
+   * Says which of these pairs need a case, the most similar first. It changes nothing. To find the best of more
+   * pairs than one call accepts, send the best ones of each call again with the next pairs.
+   */
+  RankDuplicates(request: RankDuplicatesRequest, options?: CallOptions): Promise<RankDuplicatesResponse>;
+  /**
+   * Opens a case about one pair, if it needs one. The case waits behind all other cases, and stops nobody. It
+   * needs the same officers as a duplicate of the purposes that enrol in the gallery.
+   */
+  OpenDuplicateCase(request: OpenDuplicateCaseRequest, options?: CallOptions): Promise<OpenDuplicateCaseResponse>;
   /**
    * How strict must a search of this gallery be? Searches with references of the gallery itself and returns error
    * rates by threshold. One call does a part: repeat it with the `measurement` of the response until that is

@@ -56,7 +56,7 @@ struct options {
 	char *args[1 + CLI_MAX_EXPECTED];
 	size_t n_args;
 
-	char *request_id, *encounter, *report, *output, *annotate, *dg1, *age, *capture;
+	char *request_id, *encounter, *report, *output, *annotate, *portrait, *dg1, *age, *capture;
 	const char *document, *dg2, *sod;
 	int64_t issued_s;
 	struct list types, sites, subjects, images, operations, outcomes, columns, signers, lists;
@@ -91,7 +91,8 @@ struct options {
 	bool once, no_prune, salvage, all_nodes, nightly;
 	const char *node;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
-	char *resume;
+	char *resume, *on_file;
+	unsigned open_cases;
 	struct list zones;
 	const char *camera_ca, *area, *aspect, *check_settings;
 	uint32_t max_age_ms, open_timeout_ms;

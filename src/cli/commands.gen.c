@@ -73,6 +73,7 @@ enum {
 	KEY_IDS_AS_LISTED,
 	KEY_JOBS,
 	KEY_ANNOTATE,
+	KEY_PORTRAIT,
 	KEY_IMAGE,
 	KEY_AGE,
 	KEY_DOCUMENT,
@@ -88,6 +89,8 @@ enum {
 	KEY_BEFORE,
 	KEY_OUT,
 	KEY_FIRST,
+	KEY_OPEN_CASES,
+	KEY_ON_FILE,
 	KEY_RESUME,
 	KEY_GALLERY,
 	KEY_PROBES,
@@ -287,8 +290,9 @@ const struct command commands[] = {
 	{"analyse", "FILE", "What is in a picture?",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"annotate", KEY_ANNOTATE, "FILE", 0, "Write the picture with faces, landmarks and decision to a new PNG file", 0},
+		{"portrait", KEY_PORTRAIT, "FILE", 0, "Cut a portrait of 35 by 45 millimetres out of the picture, and write it to a new JPEG file", 0},
 		{0}},
-	 run_analyse, NULL, "analyse live.jpg --annotate=seen.png", "", "Pictures, passports and lanes"},
+	 run_analyse, NULL, "analyse live.jpg --annotate=seen.png\nanalyse frame.jpg --portrait=card.jpg", "", "Pictures, passports and lanes"},
 	{"extract", "FILE TEMPLATE", "Turn a picture into a template file",
 	 2, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
@@ -446,8 +450,10 @@ const struct command commands[] = {
 		{"out", KEY_OUT, "DIR", 0, "Write the pictures that are kept of each pair to this directory", 0},
 		{"resume", KEY_RESUME, "FILE", 0, "Keep the progress in this file, and go on from there if it exists", 0},
 		{"first", KEY_FIRST, "N", 0, "Go on where an interrupted search stopped", 0},
+		{"open-cases", KEY_OPEN_CASES, "N", OPTION_ARG_OPTIONAL, "Open cases for the N most similar pairs that have none [100]", 0},
+		{"dry-run", KEY_DRY_RUN, NULL, 0, "Only say which cases --open-cases would open", 0},
 		{0}},
-	 run_duplicates, NULL, "duplicates residents --resume=progress >pairs.csv", "with:duplicates", "People and their records"},
+	 run_duplicates, NULL, "duplicates residents --resume=progress >pairs.csv\nduplicates residents --resume=progress --open-cases=200 --dry-run >pairs.csv", "with:duplicates", "People and their records"},
 	{"renewals", "GALLERY", "Who should get a new reference?",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
@@ -502,8 +508,10 @@ const struct command commands[] = {
 	 run_cases_list, NULL, "cases list", "", "Officers"},
 	{"cases show", "CASE [FILE]\nCASE FILE PHOTOGRAPH", "Show a case, and write its picture to a new file",
 	 1, 3, NEEDS_BOTH, (const struct argp_option[]){
+		{"on-file", KEY_ON_FILE, "FILE", 0, "Write the picture on file to this new file", 0},
+		{"subject", KEY_SUBJECT, "SUBJECT", 0, "Whose picture --on-file writes, among the people whom the case names", 0},
 		{0}},
-	 run_cases_show, NULL, "cases show CASE live.jpg", "", "Officers"},
+	 run_cases_show, NULL, "cases show CASE live.jpg --on-file=kept.jpg", "", "Officers"},
 	{"cases next", "", "Claim the most urgent case, for 15 minutes",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},

@@ -336,6 +336,30 @@ class Calls:
         different subjects that look alike. Repeat the call with `next_page_token` until that is empty. Other
         searches come first, so a call under load gets less far."""
 
+    def RankDuplicates(
+        self,
+        request: _matching_service.RankDuplicatesRequest | _types.RankDuplicatesRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        pairs: _t.Iterable[_matching_service.DuplicatePair | _types.DuplicatePairDict] | None = ...,
+    ) -> _matching_service.RankDuplicatesResponse:
+        """Says which of these pairs need a case, the most similar first. It changes nothing. To find the best of
+        more pairs than one call accepts, send the best ones of each call again with the next pairs."""
+
+    def OpenDuplicateCase(
+        self,
+        request: _matching_service.OpenDuplicateCaseRequest | _types.OpenDuplicateCaseRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        request_id: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        other_id: str | None = ...,
+    ) -> _matching_service.OpenDuplicateCaseResponse:
+        """Opens a case about one pair, if it needs one. The case waits behind all other cases, and stops nobody. It
+        needs the same officers as a duplicate of the purposes that enrol in the gallery."""
+
     def MeasureGallery(
         self,
         request: _matching_service.MeasureGalleryRequest | _types.MeasureGalleryRequestDict | None = ...,
@@ -365,6 +389,7 @@ class Calls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
@@ -554,6 +579,8 @@ class Calls:
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> _enrolment_service.ListSubjectsResponse:
         """Lists the subjects of a gallery, if the purpose allows `list`."""
 
@@ -1063,6 +1090,7 @@ class Calls:
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _analysis_service.AnalyseResponse:
         """What is in this picture? For photo kiosks and capture guidance."""
@@ -1577,6 +1605,30 @@ class AsyncCalls:
         different subjects that look alike. Repeat the call with `next_page_token` until that is empty. Other
         searches come first, so a call under load gets less far."""
 
+    async def RankDuplicates(
+        self,
+        request: _matching_service.RankDuplicatesRequest | _types.RankDuplicatesRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        gallery: str | None = ...,
+        pairs: _t.Iterable[_matching_service.DuplicatePair | _types.DuplicatePairDict] | None = ...,
+    ) -> _matching_service.RankDuplicatesResponse:
+        """Says which of these pairs need a case, the most similar first. It changes nothing. To find the best of
+        more pairs than one call accepts, send the best ones of each call again with the next pairs."""
+
+    async def OpenDuplicateCase(
+        self,
+        request: _matching_service.OpenDuplicateCaseRequest | _types.OpenDuplicateCaseRequestDict | None = ...,
+        *,
+        purpose: str | None = ...,
+        request_id: str | None = ...,
+        gallery: str | None = ...,
+        subject_id: str | None = ...,
+        other_id: str | None = ...,
+    ) -> _matching_service.OpenDuplicateCaseResponse:
+        """Opens a case about one pair, if it needs one. The case waits behind all other cases, and stops nobody. It
+        needs the same officers as a duplicate of the purposes that enrol in the gallery."""
+
     async def MeasureGallery(
         self,
         request: _matching_service.MeasureGalleryRequest | _types.MeasureGalleryRequestDict | None = ...,
@@ -1606,6 +1658,7 @@ class AsyncCalls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
@@ -1795,6 +1848,8 @@ class AsyncCalls:
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> _enrolment_service.ListSubjectsResponse:
         """Lists the subjects of a gallery, if the purpose allows `list`."""
 
@@ -2304,6 +2359,7 @@ class AsyncCalls:
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _analysis_service.AnalyseResponse:
         """What is in this picture? For photo kiosks and capture guidance."""

@@ -64,7 +64,7 @@ function setSending(work, isSending) {
 }
 
 /** @type {(found: Case) => number} */
-const nextRenewal = (found) => performance.now() + (found.write || found.isApplication ? RENEW_MS : WATCH_MS);
+const nextRenewal = (found) => performance.now() + (found.write || found.isApplication || found.isPair ? RENEW_MS : WATCH_MS);
 
 /** @type {(found: Case, outlooks: Outlook[], patience: number) => void} */
 function open(found, outlooks, patience) {

@@ -301,6 +301,7 @@ CaseQuestionName = _t.Literal[
     "CASE_QUESTION_DUPLICATE",
     "CASE_QUESTION_FURTHER_FACE",
     "CASE_QUESTION_APPLICATION",
+    "CASE_QUESTION_PAIR",
 ]
 
 ReferralStopsName = _t.Literal[
@@ -387,6 +388,16 @@ DocumentResultName = _t.Literal[
     "DOCUMENT_RESULT_AUTHENTIC",
     "DOCUMENT_RESULT_NOT_AUTHENTIC",
     "DOCUMENT_RESULT_UNDETERMINED",
+]
+
+PairStateName = _t.Literal[
+    "PAIR_STATE_UNSPECIFIED",
+    "PAIR_STATE_NEEDS_CASE",
+    "PAIR_STATE_OPENED",
+    "PAIR_STATE_WAITING",
+    "PAIR_STATE_DECIDED",
+    "PAIR_STATE_NO_PICTURE",
+    "PAIR_STATE_NOT_ALIKE",
 ]
 
 EncounterStatusName = _t.Literal[
@@ -804,6 +815,7 @@ CaseDict = _t.TypedDict("CaseDict", {
     "same_frees_holder": "bool | None",
     "set_aside": "_t.Iterable[_case_service.SetAside | SetAsideDict] | None",
     "linked_ids": "_t.Iterable[str] | None",
+    "is_pair": "bool | None",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -1285,6 +1297,32 @@ FindDuplicatesResponseDict = _t.TypedDict("FindDuplicatesResponseDict", {
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
+RankDuplicatesRequestDict = _t.TypedDict("RankDuplicatesRequestDict", {
+    "purpose": "str | None",
+    "gallery": "str | None",
+    "pairs": "_t.Iterable[_matching_service.DuplicatePair | DuplicatePairDict] | None",
+}, total=False)
+
+RankDuplicatesResponseDict = _t.TypedDict("RankDuplicatesResponseDict", {
+    "states": "_t.Iterable[_matching_service.PairState | PairStateName] | None",
+    "best": "_t.Iterable[int] | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
+OpenDuplicateCaseRequestDict = _t.TypedDict("OpenDuplicateCaseRequestDict", {
+    "purpose": "str | None",
+    "request_id": "str | None",
+    "gallery": "str | None",
+    "subject_id": "str | None",
+    "other_id": "str | None",
+}, total=False)
+
+OpenDuplicateCaseResponseDict = _t.TypedDict("OpenDuplicateCaseResponseDict", {
+    "state": "_matching_service.PairState | PairStateName | None",
+    "case_id": "str | None",
+    "receipt": "_common.Receipt | ReceiptDict | None",
+}, total=False)
+
 MeasureGalleryRequestDict = _t.TypedDict("MeasureGalleryRequestDict", {
     "purpose": "str | None",
     "gallery": "str | None",
@@ -1359,6 +1397,7 @@ EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "document": "_enrolment_service.Document | DocumentDict | None",
     "age": "_matching_service.Age | AgeDict | None",
     "can_resend": "bool | None",
+    "session": "str | None",
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
     "skip_known": "bool | None",
     "examined": "bytes | None",
@@ -1571,6 +1610,8 @@ ListSubjectsRequestDict = _t.TypedDict("ListSubjectsRequestDict", {
     "gallery": "str | None",
     "page_size": "int | None",
     "page_token": "str | None",
+    "id_contains": "str | None",
+    "session": "str | None",
 }, total=False)
 
 ListedSubjectDict = _t.TypedDict("ListedSubjectDict", {
@@ -1581,6 +1622,7 @@ ListedSubjectDict = _t.TypedDict("ListedSubjectDict", {
 ListSubjectsResponseDict = _t.TypedDict("ListSubjectsResponseDict", {
     "subjects": "_t.Iterable[_enrolment_service.ListedSubject | ListedSubjectDict] | None",
     "next_page_token": "str | None",
+    "skipped": "int | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -2519,7 +2561,16 @@ OfiqComponentDict = _t.TypedDict("OfiqComponentDict", {
 AnalyseRequestDict = _t.TypedDict("AnalyseRequestDict", {
     "purpose": "str | None",
     "image": "_common.Image | ImageDict | None",
+    "cut_portrait": "bool | None",
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
+}, total=False)
+
+PortraitDict = _t.TypedDict("PortraitDict", {
+    "data": "bytes | None",
+    "width": "int | None",
+    "height": "int | None",
+    "corners": "_t.Iterable[_common.Point | PointDict] | None",
+    "angle": "float | None",
 }, total=False)
 
 AnalyseResponseDict = _t.TypedDict("AnalyseResponseDict", {
@@ -2531,6 +2582,7 @@ AnalyseResponseDict = _t.TypedDict("AnalyseResponseDict", {
     "pose": "_analysis_service.HeadPose | HeadPoseDict | None",
     "ofiq": "_t.Iterable[_analysis_service.OfiqComponent | OfiqComponentDict] | None",
     "hint": "_common.Hint | HintDict | None",
+    "portrait": "_analysis_service.Portrait | PortraitDict | None",
     "rehearsed": "bool | None",
 }, total=False)
 
@@ -2819,6 +2871,8 @@ PurposeRightsDict = _t.TypedDict("PurposeRightsDict", {
     "senior_rank": "int | None",
     "own_reviews": "bool | None",
     "office_of_one": "bool | None",
+    "camera_only": "bool | None",
+    "finds_duplicates": "bool | None",
 }, total=False)
 
 ListRightsResponseDict = _t.TypedDict("ListRightsResponseDict", {
