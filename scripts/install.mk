@@ -58,7 +58,7 @@ install: all install-dev
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/prometheus config/prometheus/biomatchd.rules.yml
 	sed -i 's|/usr/share/doc|$(PREFIX)/share/doc|' $(DESTDIR)$(PREFIX)/share/biomatch/prometheus/biomatchd.rules.yml
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/biomatchd docs/runbook.md
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch config/postgresql/sharedlog.sql config/policy.yaml config/hongkong.yaml config/doors.yaml docs/openapi.json
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch config/postgresql/sharedlog.sql config/policy.yaml config/hongkong.yaml config/doors.yaml config/cards.yaml docs/openapi.json
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/patroni $(wildcard config/patroni/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/siem $(wildcard config/siem/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/grafana config/grafana/biomatchd.json

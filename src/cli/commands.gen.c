@@ -175,7 +175,7 @@ const struct argp_option connect_options[] = {
 const struct command commands[] = {
 	{"try", "[FOLDER]\n--policy=NAME [-- COMMAND...]", "Start a private service, for your own photographs and camera or for your tests",
 	 0, CLI_MAX_EXPECTED, 0, (const struct argp_option[]){
-		{"policy", KEY_POLICY, "FILE", 0, "Start a throw-away service under this file, or under doors, example or hongkong", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "Start a throw-away service under this file, or under cards, doors, example or hongkong", 0},
 		{"port", KEY_PORT, "N", 0, "The port of the page [8440, or a free one]", 0},
 		{"service-port", KEY_SERVICE_PORT, "N", 0, "The port of the service, if it is free [any]", 0},
 		{"no-browser", KEY_NO_BROWSER, NULL, 0, "Print the page's address, and open no browser", 0},
@@ -185,7 +185,7 @@ const struct command commands[] = {
 	 run_try, NULL, "try\ntry my-trial --no-browser --port=9000\ntry --policy=hongkong -- sh test.sh", "", "Start here"},
 	{"evaluate", "PAIRS.csv", "Play logged captures and references through a private service, and report who gets through",
 	 1, 1, 0, (const struct argp_option[]){
-		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]", 0},
 		{"purpose", KEY_PURPOSE, "NAME", 0, "The purpose whose decisions are played [the only one that fits]", 0},
 		{"pack", KEY_PACK, "NAME", 0, "The model pack, by its name or directory [that of this machine's service, or sface]", 0},
 		{"second-policy", KEY_SECOND_POLICY, "FILE", 0, "Play the list under this policy, too, and show who is treated differently", 0},
@@ -670,7 +670,7 @@ const struct command commands[] = {
 	{"policy close", "PURPOSE...", "Take purposes out of the policy's file, as after an import",
 	 1, CLI_MAX_ARGS, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]", 0},
 		{"force", KEY_FORCE, NULL, 0, "Close a purpose although its cases wait; their faces will not be stored", 0},
 		{0}},
 	 run_policy_close, NULL, "policy close register-import", "", "Policy"},
@@ -826,7 +826,7 @@ const struct command commands[] = {
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "List who would get a certificate, and write nothing", 0},
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
 		{0}},
 	 run_cert_officers, NULL, "cert officers officers.csv officers\ncert officers registrars.csv officers --class=registrar", "", "Certificates and keys"},
@@ -840,7 +840,7 @@ const struct command commands[] = {
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "List the endpoints that would get a certificate, and write nothing", 0},
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
 		{0}},
 	 run_cert_estate, NULL, "cert estate certificates --requests=requests\ncert estate certificates --site=lo-wu --class=echannel-departure\ncert estate certificates --renew", "", "Certificates and keys"},
@@ -848,7 +848,7 @@ const struct command commands[] = {
 	 0, 0, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
-		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or doors, example or hongkong [policy.file of the configuration]", 0},
+		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]", 0},
 		{"seen", KEY_SEEN, "FILE", 0, "A saved copy of a daemon's page /certificates, for a CA without a network", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "List what would be renewed, and write nothing", 0},
 		{0}},

@@ -393,7 +393,7 @@ options:
     help: The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]
   policy:
     value: FILE
-    help: A policy's file, or doors, example or hongkong [policy.file of the configuration]
+    help: A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]
   seen:
     value: FILE
     help: A saved copy of a daemon's page /certificates, for a CA without a network
@@ -1411,7 +1411,7 @@ commands:
     needs: nothing
     examples: [policy check policy.yaml, policy check doors]
     manual: >-
-      FILE may also be `doors`, `example` or `hongkong`. If the file is refused, all its faults are listed, and the exit
+      FILE may also be `cards`, `doors`, `example` or `hongkong`. If the file is refused, all its faults are listed, and the exit
       status is 6. Otherwise each finding of the review has a line. The status is 1 if a line begins with `doubtful` or
       `not ready`; a `warning` leaves it at 0. `init`, `try`, `reload`, `doctor` and `biomatchd --check-config` print
       the same findings. This command reads no pack and no store, so only `biomatchd --check-config` can tell whether
@@ -1787,7 +1787,7 @@ commands:
     run: run_try
     needs: nothing
     options:
-      - policy: Start a throw-away service under this file, or under doors, example or hongkong
+      - policy: Start a throw-away service under this file, or under cards, doors, example or hongkong
       - port
       - service-port
       - no-browser
@@ -1874,8 +1874,8 @@ commands:
       these files exists, nothing is changed. `--request` makes a certificate request, `pki/server.csr`, for an
       authority of your own instead of a new one.
 
-      `--policy` is required, unless `policy.file` exists. The shipped policies are `doors`, `hongkong` and, only for
-      the tutorials, `example`.
+      `--policy` is required, unless `policy.file` exists. The shipped policies are `cards`, `doors`, `hongkong` and,
+      only for the tutorials, `example`.
       The administrator is the policy's first endpoint with the operation `admin`. `--policy` replaces `policy.file`,
       whose former text is kept with the suffix `.before`. It also makes the store, with each gallery that the policy
       names and its rule for ids. With `--request` or a shared log, `gallery create --policy` makes them later.
@@ -2039,7 +2039,8 @@ commands:
     examples: cert endpoint test-ca lane biomatch://example/hall/lane/1
     manual: >-
       Makes an endpoint's key and certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER. If the CA is in `pki` of
-      a service with an estate, this command and `cert sign` warn of a name that is not listed or is there twice.
+      a service, or beside a `policy.yaml`, this command and `cert sign` warn of a deployment or a class that the policy
+      lacks. If it has an estate, they also warn of a name that is not listed or is there twice.
 
   cert sign:
     usage: CA REQUEST OUT NAME...

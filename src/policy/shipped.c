@@ -7,8 +7,10 @@
 
 static const char *shipped_file(const char *name)
 {
-	static const char *const files[][2] = {
-		{"doors", "doors.yaml"}, {"example", "policy.yaml"}, {"hongkong", "hongkong.yaml"}};
+	static const char *const files[][2] = {{"cards", "cards.yaml"},
+					       {"doors", "doors.yaml"},
+					       {"example", "policy.yaml"},
+					       {"hongkong", "hongkong.yaml"}};
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
 		if (!strcmp(name, files[i][0]))
@@ -32,7 +34,7 @@ int policy_locate(const char *name, char path[PATH_MAX], char message[POLICY_MES
 	snprintf(
 		message, POLICY_MESSAGE_LEN, "%.256s: %s", name,
 		file ? "this policy is not installed; install the package biomatchd, or name a file"
-		     : "No such file or shipped policy; name a file, or doors, example or "
+		     : "No such file or shipped policy; name a file, or cards, doors, example or "
 		       "hongkong");
 	return BM_ECONF;
 }

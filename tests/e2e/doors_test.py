@@ -7,7 +7,6 @@ import re
 import shlex
 import shutil
 import subprocess
-import tempfile
 import unittest
 import urllib.request
 
@@ -15,52 +14,24 @@ import numpy
 
 from doorstep import LOGIN, film, http_device, rtsp_camera, spawn
 from drawn import DIM, Seal
-from harness import BUILD, PACK, ROOT, WAIT, Folder, needs, own_port, run, wait_for
+from followed import Followed
+from harness import BUILD, ROOT, WAIT, needs, own_port, wait_for
 from messages import enrolment
 from served import ENROLMENT, PEOPLE, Client, read
-from shipped import CONFIGURATION, DAEMON, SYSTEMCTL, pages
+from shipped import pages
 from shots import stamped
 
-# The commands that work on the service's files get the configuration of this test.
-BIOMATCH = f"""#!/bin/sh
-case $* in init*--policy*) set -- "$@" --pack={PACK} ;; esac
-case $1 in init|cert|doctor) set -- "$@" --config=%s ;; *) set -- "$@" --timeout=3m ;; esac
-exec %s/biomatch "$@"
-"""
 # The shipped purposes store portraits, and so refuse computed templates.
 DRAWING = "\npurposes:\n  - {name: drawing, legal_basis: test, classes: [admin], operations: [enrol], pictures: files, galleries: [people]}\n"
 IDENTIFY = "biomatch identify people again.png --cert=certificates/office/door/5.pem --key=certificates/office/door/5.key"
 
 
-class Doors(Folder, unittest.TestCase):
+class Doors(Followed):
     def setUp(self) -> None:
-        self.dir, self.port, self.ops = tempfile.mkdtemp(prefix="biomatch-doors-"), own_port(self), own_port(self)
-        self.addCleanup(shutil.rmtree, self.dir)
-        self.clean_offline()
-        for name in ("store", "bin", "photos/E1001"):
-            os.makedirs(self.path(name))
+        super().setUp()
+        os.mkdir(self.path("photos/E1001"))
         for source, name in (("ada/02", "photos/E1001/portrait"), ("ada/01", "live"), ("bea/01", "portrait")):
             shutil.copy("%s/%s.jpg" % (PEOPLE, source), self.path(name + ".jpg"))
-        shutil.copy(ROOT + "/config/policy.yaml", self.dir)
-        config = self.path("biomatchd.yaml")
-        self.write(config, (CONFIGURATION % (self.port, PACK, BUILD)).replace(":0", ":%d" % self.ops, 1))
-        self.write("pid", "none")
-        for name, text in (("biomatch", BIOMATCH % (config, BUILD)), ("biomatchd", DAEMON % (BUILD, config)), ("systemctl", SYSTEMCTL)):
-            self.write("bin/" + name, text)
-            os.chmod(self.path("bin/" + name), 0o755)
-        self.addCleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
-
-    def shell(self, *commands: str) -> list[str]:
-        environment = {**os.environ, "PATH": self.path("bin") + ":" + os.environ["PATH"], "BIOMATCH_PROFILES": self.path("profiles.yaml")}
-        return pages.run(commands, self.dir, self.dir, environment, 5 * WAIT)
-
-    def follow(self, section: str) -> list[str]:
-        """Runs a section's commands, which must print the lines that it shows."""
-        found = pages.blocks(pages.read("docs/doors.md#" + section))
-        printed = self.shell(*(block[1] for block in found))
-        shown = [pages.shortened(text, block[2] or "") for text, block in zip(printed, found)]
-        self.assertEqual(pages.differences(found, shown), [], "".join(printed))
-        return printed
 
     def add_people(self, n: int) -> None:
         shipped, seal = read(self.path("policy.yaml")).decode(), Seal(self.path("store.key"))
@@ -81,7 +52,7 @@ class Doors(Folder, unittest.TestCase):
 
     def test_page(self) -> None:
         text = pages.read("docs/doors.md")
-        _, certified, _, _, found = self.follow("set-it-up")
+        _, certified, _, _, found = self.follow("docs/doors.md#set-it-up")
         self.assertIn("5 issued", certified)
         self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
 
@@ -96,7 +67,7 @@ class Doors(Folder, unittest.TestCase):
         self.assertAlmostEqual(float(used), 0.4, 1)
         self.assertEqual(json.loads(self.page("/status"))["alerts"], [])
 
-        self.assertRegex(self.follow("if-a-door-refuses-somebody")[-1], "(?i)same")
+        self.assertRegex(self.follow("docs/doors.md#if-a-door-refuses-somebody")[-1], "(?i)same")
         self.shell("biomatch cases review $(biomatch cases list | grep DECIDED | head -1 | cut -f1) undecided --note=mistake")
         self.shell(*sorted(re.findall(r"\| `(biomatch [^`]*)` \|", text), key=lambda command: "delete" in command))
 

@@ -114,7 +114,7 @@ class ReviewTest(Place):
         self.assertIn("doubtful: collection: FMR 0.05", self.check(MENDED.replace("0.001", "0.05"), NO).stdout)
 
     def test_shipped_policies_get_no_advice(self) -> None:
-        for name in ("doors", "hongkong"):
+        for name in ("cards", "doors", "hongkong"):
             done = run(BIOMATCH, "policy", "check", name, cwd=self.dir)
             self.assertEqual((done.returncode, done.stdout), (0, name + " is good\n"), done.stderr)
             self.write("policy.yaml", Path(ROOT, "config", name + ".yaml").read_text(encoding="utf-8"))

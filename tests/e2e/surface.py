@@ -83,7 +83,7 @@ class Surface:
         for path in glob.glob(self.root + "/config/*.yaml"):
             name = os.path.basename(path)
             at: list[str] = []
-            if name in ("policy.yaml", "hongkong.yaml", "doors.yaml"):
+            if name in ("policy.yaml", "hongkong.yaml", "doors.yaml", "cards.yaml"):
                 continue
             for indent, key in re.findall(r"^( *)#?([a-z_0-9]+):", self.text(path), re.M):
                 at = at[:len(indent) // 2] + [key]

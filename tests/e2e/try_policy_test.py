@@ -137,7 +137,7 @@ class TryPolicyTest(unittest.TestCase):
 
         evaluate = "evaluate", ROOT + "/config/sample/pairs.csv"
         for words in ("try",), evaluate, ("cert", "estate", "out"), ("policy", "close", "door"):
-            self.assertIn("doors, example or hongkong", said(*words, "--policy=hong"), words)
+            self.assertIn("cards, doors, example or hongkong", said(*words, "--policy=hong"), words)
         self.assertIn('doors has no purpose "departure"', said(*evaluate, "--policy=hongkong", "--second-policy=doors", "--purpose=departure"))
         self.assertIn("a shipped policy is not changed", said("policy", "close", "no-such-purpose", "--policy=example"))
 

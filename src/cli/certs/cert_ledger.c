@@ -2,10 +2,13 @@
 
 #include <libgen.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "cli/core/policy_file.h"
 #include "policy/members.h"
+#include "policy/needs.h"
 
 static bool ledger_add_valid(struct cert_ledger *ledger, const struct cert_entry *entry)
 {
@@ -75,22 +78,51 @@ static const char *ledger_doubt(const struct policy *policy, const struct cert_r
 	return why;
 }
 
+/* Warns if no purpose could serve the endpoint, and returns whether it did. */
+static bool ledger_warn_of_name(const struct policy *policy, const char *uri)
+{
+	struct policy_endpoint endpoint;
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(policy, &n);
+
+	if (policy_endpoint_parse(uri, &endpoint))
+		return false;
+	if (!policy_admits(policy, uri)) {
+		fprintf(stderr,
+			"warning: %s: the policy is for another deployment: \"%s\", not \"%s\"\n",
+			uri, policy_deployment(policy), endpoint.deployment);
+		return true;
+	}
+	for (size_t i = 0; i < n; i++) {
+		if (policy_has_class(&purposes[i], endpoint.class))
+			return false;
+	}
+	fprintf(stderr,
+		"warning: %s: no purpose of the policy has the class \"%s\"; check its spelling, "
+		"or add it to a purpose\n",
+		uri, endpoint.class);
+	return true;
+}
+
 void cert_ledger_warn(const struct cert_record *record, const X509 *cert, const struct issuer *by)
 {
-	char path[PATH_MAX], config[PATH_MAX], message[POLICY_MESSAGE_LEN];
+	char path[PATH_MAX], base[PATH_MAX], message[POLICY_MESSAGE_LEN];
 	struct cert_entry entry;
 	struct policy *policy;
-	const char *why;
+	const char *folder, *why = NULL;
 
 	if (!cert_entry_init(&entry, cert, by->cert) || !certname_is_endpoint(entry.name))
 		return;
-	snprintf(path, sizeof(path), "%s", by->base);
-	snprintf(config, sizeof(config), "%.4000s/../biomatchd.yaml", dirname(path));
-	policy_file_locate(config, path);
+	snprintf(base, sizeof(base), "%s", by->base);
+	folder = dirname(base);
+	policy_file_locate(PATH_IN(folder, "../biomatchd.yaml"), path);
+	if (access(path, F_OK))
+		policy_file_locate(PATH_IN(folder, "biomatchd.yaml"), path);
 	policy = policy_file_read(path, message);
 	if (!policy)
 		return;
-	why = policy_has_estate(policy) ? ledger_doubt(policy, record, &entry, by->cert) : NULL;
+	if (!ledger_warn_of_name(policy, entry.name) && policy_has_estate(policy))
+		why = ledger_doubt(policy, record, &entry, by->cert);
 	if (why)
 		fprintf(stderr, "warning: %s: %s\n", entry.name, why);
 	policy_close(policy);

@@ -20,8 +20,8 @@ void cert_ledger_deinit(struct cert_ledger *ledger);
 const char *cert_ledger_conflict(const struct cert_ledger *ledger, const char *uri,
 				 const char *key);
 /*
- * Warns of a single new certificate that the estate does not list, or that is there twice. The
- * estate is that of the service in whose folder pki the CA is. Without one it says nothing.
+ * Warns of a single new certificate that the policy has no use for, or that is there twice. The
+ * policy is in the folder above the CA's, or else in the CA's own. Without one it says nothing.
  */
 void cert_ledger_warn(const struct cert_record *record, const X509 *cert, const struct issuer *by);
 

@@ -600,7 +600,8 @@ static void doctor_example(struct doctor *d)
 	if (d->policy && policy_is_example(d->policy))
 		doctor_say(
 			d, DOCTOR_LACKS, "example",
-			"for real people, begin with doors.yaml or hongkong.yaml, or write your "
+			"for real people, begin with cards.yaml, doors.yaml or hongkong.yaml, or "
+			"write your "
 			"own policy (docs/policy.md)",
 			"the policy %s is for the tutorials, and a print or a copied file passes "
 			"its gates",

@@ -28,7 +28,8 @@ int init_policy_begin(const struct cli *cli, const char *config, struct init_pol
 			cli, EXIT_USAGE,
 			&(struct failure){
 				.message = "a new service needs a policy, and none is in place",
-				.hint = "add --policy=doors for an office, --policy=hongkong for "
+				.hint = "add --policy=doors for an office, --policy=cards for "
+					"identity cards, --policy=hongkong for "
 					"a border, or --policy=FILE; --policy=example is only "
 					"for the tutorials"});
 	result = policy_file_open(cli, o->policy ?: out->path, &out->policy);

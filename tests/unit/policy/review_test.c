@@ -246,7 +246,8 @@ static void test_a_removed_purpose_waits_only_for_several_gates(void **state)
 
 static void test_shipped_policies_raise_no_doubt(void **state)
 {
-	static char none[] = "", trial[] = " trial ", people[] = " people ";
+	static char none[] = "", trial[] = " trial ", people[] = " people ",
+		    residents[] = " residents ";
 	static const struct {
 		const char *path;
 		char *stores[4];
@@ -255,6 +256,7 @@ static void test_shipped_policies_raise_no_doubt(void **state)
 		{HONGKONG, {none, trial, created}, 0},
 		{EXAMPLE, {none, trial, created}, 0},
 		{"config/doors.yaml", {none, people}, 0},
+		{"config/cards.yaml", {none, residents}, 0},
 		{"src/tools/try/policy.yaml", {none, trial}, 1},
 	};
 	struct policy_review review;
