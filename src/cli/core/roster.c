@@ -10,12 +10,16 @@
 #include "base/text/spelling.h"
 #include "headings.h"
 #include "subject_cell.h"
+#include "subject_damage.h"
 
 /* Numbers up to here may count rows, even if some rows were taken out. */
 #define ROSTER_MAX_ROW_NUMBER 99999
 /* Databases write a day of the year 9999 for "never". */
 #define ROSTER_NEVER_S  INT64_C(253370764800)
-#define ROSTER_HEADINGS 14
+#define ROSTER_HEADINGS 16
+
+/* The columns that judge a pair: the former decision, and the two forms of the truth. */
+#define ROSTER_JUDGEMENTS (ROSTER_SAME - ROSTER_FORMER + 1)
 
 static const char *const roster_headings[ROSTER_COLUMNS][ROSTER_HEADINGS] = {
 	{"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"},
@@ -34,12 +38,12 @@ static const char *const roster_pair_headings[ROSTER_PAIR_COLUMNS][ROSTER_HEADIN
 			    "traveller id"},
 	[ROSTER_FILE] = {"capture", "capture file", "capture image", "capture path", "capture 1",
 			 "frame 1", "frames", "probe", "probe file", "live", "live image",
-			 "live photo", "file b"},
+			 "live photo", "file b", "file y", "img2"},
 	[ROSTER_CAPTURED] = {"captured", "captured at", "capture date", "date", "timestamp"},
 	[ROSTER_SITE] = {"site", "location"},
 	[ROSTER_REFERENCE] = {"reference", "reference file", "reference image", "reference photo",
 			      "reference path", "ref", "document photo", "passport photo", "dg2",
-			      "file a"},
+			      "file a", "file x", "img1"},
 	{"capture 2", "frame 2"},
 	{"capture 3", "frame 3"},
 	{"capture 4", "frame 4"},
@@ -50,8 +54,10 @@ static const char *const roster_pair_headings[ROSTER_PAIR_COLUMNS][ROSTER_HEADIN
 	[ROSTER_FORMER] = {"former", "former decision", "former result", "former system", "old",
 			   "old decision", "old result", "old system", "legacy",
 			   "previous decision", "decision", "result", "outcome"},
-	[ROSTER_IMPOSTOR] = {"impostor", "imposter"},
-	[ROSTER_SAME] = {"same", "same person", "genuine", "mated", "truth"},
+	[ROSTER_IMPOSTOR] = {"impostor", "imposter", "is impostor", "is imposter"},
+	[ROSTER_SAME] = {"same", "same person", "genuine", "mated", "truth", "ground truth",
+			 "label", "actual", "actuals", "is same", "is same person", "same identity",
+			 "is genuine", "is mated"},
 	[ROSTER_TRANSACTION] = {"transaction", "transaction id"},
 };
 
@@ -75,6 +81,7 @@ struct roster {
 	struct csv *csv;
 	struct csv_format format;
 	const char *chosen[CSV_MAX_WANTED][2]; /* by --column, or as the list has them */
+	const char *judgements[ROSTER_JUDGEMENTS][ROSTER_HEADINGS]; /* without the chosen */
 	size_t rows;
 	enum date_order order;
 	size_t order_row; /* the first that proves the order */
@@ -82,6 +89,8 @@ struct roster {
 	size_t subjects, numbers, small, successors;
 	uint64_t last_number;
 	bool has_one; /* a subject is 1 */
+	struct subject_damage damage;
+	bool has_times[ROSTER_PAIR_COLUMNS]; /* a date of the column has another time than 00:00 */
 	char message[CSV_MESSAGE_LEN];
 };
 
@@ -93,10 +102,36 @@ const char *roster_name(const struct roster *roster, size_t column)
 	return *(is_known ? roster->headings[column] : roster->chosen[column]);
 }
 
+bool roster_is_chosen(const struct roster *roster, size_t column)
+{
+	return roster->format.columns[column].names == roster->chosen[column];
+}
+
 static bool roster_requires(const struct roster *roster, size_t column)
 {
 	return column == ROSTER_FILE ||
 	       column == (roster->of_pairs ? ROSTER_REFERENCE : ROSTER_SUBJECT);
+}
+
+/* With --column=same=Decision, that column is no longer the former decision as well. */
+static void roster_part_judgements(struct roster *roster)
+{
+	for (size_t c = ROSTER_FORMER; c <= ROSTER_SAME; c++) {
+		const char **left = roster->judgements[c - ROSTER_FORMER];
+
+		if (roster_is_chosen(roster, c))
+			continue;
+		roster->format.columns[c].names = left;
+		for (const char *const *name = roster->headings[c]; *name; name++) {
+			bool is_taken = false;
+
+			for (size_t other = ROSTER_FORMER; other <= ROSTER_SAME; other++)
+				is_taken |= *roster->chosen[other] &&
+					    spelling_alike(*roster->chosen[other], *name);
+			if (!is_taken)
+				*left++ = *name;
+		}
+	}
 }
 
 /* Returns what is wrong with the options, or NULL. */
@@ -118,6 +153,8 @@ static const char *roster_read_options(struct roster *roster, enum roster_kind k
 				roster->chosen);
 	if (wrong)
 		return wrong;
+	if (roster->of_pairs)
+		roster_part_judgements(roster);
 	if (o->dates && !strcasecmp(o->dates, "dmy"))
 		roster->order = DATE_DAY_FIRST;
 	else if (o->dates && !strcasecmp(o->dates, "mdy"))
@@ -141,18 +178,32 @@ static void roster_survey_subject(struct roster *roster, const char *subject)
 	roster->last_number = number;
 }
 
+/* The captures of a list of pairs are named after events, and not after people. */
+static const char *roster_path_of_subject(const struct roster *roster, const char *const *cells)
+{
+	return roster->of_pairs ? "" : cells[ROSTER_FILE];
+}
+
 static int roster_survey(void *ctx, const struct csv_row *row)
 {
 	struct roster *roster = ctx;
-	const enum date_order order = date_order_of(row->cells[ROSTER_CAPTURED]) |
-				      date_order_of(row->cells[ROSTER_EXPIRES]) |
-				      date_order_of(row->cells[ROSTER_ISSUED]) |
-				      date_order_of(row->cells[ROSTER_BORN]);
+	static const enum roster_column dated[] = {ROSTER_CAPTURED, ROSTER_EXPIRES, ROSTER_ISSUED,
+						   ROSTER_BORN};
+	enum date_order order = DATE_UNKNOWN;
 
 	roster->rows++;
 	if (row->fault)
 		return 0;
+	for (size_t i = 0; i < sizeof(dated) / sizeof(dated[0]); i++) {
+		const char *cell = row->cells[dated[i]];
+
+		order |= date_order_of(cell);
+		roster->has_times[dated[i]] =
+			roster->has_times[dated[i]] || (*cell && date_has_time(cell));
+	}
 	roster_survey_subject(roster, row->cells[ROSTER_SUBJECT]);
+	subject_damage_survey(&roster->damage, row->cells[ROSTER_SUBJECT],
+			      roster_path_of_subject(roster, row->cells));
 	if (roster->options->dates || order == DATE_UNKNOWN)
 		return 0;
 	roster->order |= order;
@@ -321,8 +372,16 @@ static void roster_check_subject(const struct roster *roster, struct roster_row 
 	if (!*subject && roster->of_pairs)
 		return;
 	if (!*subject)
-		roster_refuse(row, ROSTER_SUBJECT_MISSING, "the row has no subject");
-	else if (subject_cell_is_spoilt(subject, roster->has_one, message, sizeof(message)))
+		roster_refuse(row, ROSTER_SUBJECT_MISSING, "%s",
+			      row->cells->is_cut
+				      ? "the row ends before the subject's column; complete or "
+					"remove it, and save all rows in one encoding"
+				      : "the row has no subject");
+	else if (subject_cell_is_spoilt(subject, roster->has_one, message, sizeof(message)) ||
+		 (!roster->options->ids_as_listed &&
+		  subject_damage_find(&roster->damage, row->written[ROSTER_SUBJECT],
+				      roster_path_of_subject(roster, row->written), message,
+				      sizeof(message))))
 		roster_refuse(row, ROSTER_SUBJECT_INVALID, "%s", message);
 }
 
@@ -341,7 +400,7 @@ static bool roster_read_date(const struct roster *roster, struct roster_row *row
 
 	if (!*text)
 		return false;
-	fault = date_parse(text, roster->order, seconds);
+	fault = date_parse_cell(text, roster->order, !roster->has_times[column], seconds);
 	why = faults[fault];
 	if (!why && column == ROSTER_CAPTURED && *seconds > time(NULL) + ROSTER_ZONE_S)
 		why = "is in the future";
@@ -371,7 +430,7 @@ struct roster_visit {
 static int roster_check_row(void *ctx, const struct csv_row *cells)
 {
 	const struct roster_visit *v = ctx;
-	struct roster_row row = {.number = cells->number};
+	struct roster_row row = {.number = cells->number, .cells = cells};
 	char plain[CSV_MAX_WANTED][SPELLING_MAX];
 
 	if (cells->fault)

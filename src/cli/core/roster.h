@@ -47,6 +47,7 @@ enum roster_fault {
 
 struct roster_row {
 	size_t number;
+	const struct csv_row *cells;
 	/* As written, and in plain spelling, except for the file; "" for none. */
 	const char *written[CSV_MAX_WANTED], *plain[CSV_MAX_WANTED];
 	bool dated;
@@ -71,6 +72,8 @@ size_t roster_rows(const struct roster *roster);
 const char *roster_heading(const struct roster *roster, size_t column);
 /* Returns our name for a column that the list has, as in "subject". */
 const char *roster_name(const struct roster *roster, size_t column);
+/* Whether --column has given one of our columns a heading, or has turned it off. */
+bool roster_is_chosen(const struct roster *roster, size_t column);
 bool roster_has_expiry(const struct roster *roster);
 /* Whether the subjects have a vague heading, and another column may have them instead. */
 bool roster_has_rival(const struct roster *roster);
