@@ -1327,6 +1327,8 @@ export interface EnrolRequest {
    */
   can_resend?: boolean | null | undefined;
   canResend?: boolean | null | undefined;
+  /** From FinishSignIn, if a registrar has signed in with the provider. */
+  session?: string | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -1554,6 +1556,15 @@ export interface ListSubjectsRequest {
   /** From the previous response, for the next page. */
   page_token?: string | null | undefined;
   pageToken?: string | null | undefined;
+  /**
+   * Lists only the subjects whose id contains this text, in any letter case; up to 128 bytes. Characters that the
+   * gallery's rule ignores do not count. Ids are stored encrypted, so the service has to read them all. A page
+   * therefore ends after 100 times page_size ids or a second of work, and may be empty although another follows.
+   */
+  id_contains?: string | null | undefined;
+  idContains?: string | null | undefined;
+  /** From FinishSignIn, if the officer has signed in with the provider. */
+  session?: string | null | undefined;
 }
 
 /** Asks which subjects need attention. */
@@ -2267,6 +2278,12 @@ export interface AnalyseRequest {
   purpose?: string | null | undefined;
   /** The picture. */
   image?: ImageInput | null | undefined;
+  /**
+   * True to cut a portrait of 35 by 45 millimetres out of a camera's frame, and to judge that part by the rules
+   * for passport portraits. Otherwise the picture is judged as it is.
+   */
+  cut_portrait?: boolean | null | undefined;
+  cutPortrait?: boolean | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -3908,6 +3925,8 @@ export interface ListSubjectsResponse {
   subjects: ListedSubject[];
   /** Empty after the last page. */
   next_page_token: string;
+  /** Subjects that were read for this page, but whose ids lack `id_contains`. */
+  skipped: number;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4955,11 +4974,28 @@ export interface OfiqComponent {
   native: number;
 }
 
+/**
+ * A photograph of 35 by 45 millimetres for a card or passport. It was only cut out of a frame, turned upright
+ * and reduced.
+ */
+export interface Portrait {
+  /** The JPEG. It states its resolution, and has no other metadata. */
+  data: Bytes;
+  /** Its width in pixels, at most 840. */
+  width: number;
+  /** Its height in pixels, 9/7 of the width. */
+  height: number;
+  /** Its place in the frame: its upper left, upper right, lower right and lower left corner. */
+  corners: Point[];
+  /** Degrees clockwise by which that part was turned to have the face upright, -180 to 180. */
+  angle: number;
+}
+
 /** What is in a picture. */
 export interface AnalyseResponse {
   /**
    * True if the picture is usable as a probe or a reference. Under a purpose with `portrait`, it then meets the
-   * rules for passport portraits, too.
+   * rules for passport portraits, too. With cut_portrait, true if `portrait` meets them.
    */
   usable: boolean;
   /** Why not, if it is not. */
@@ -4982,6 +5018,12 @@ export interface AnalyseResponse {
   ofiq: OfiqComponent[];
   /** What to tell the person; READY if the picture cannot be improved much. */
   hint: Hint | null;
+  /**
+   * With cut_portrait: the photograph. Use it only if `usable` is true. If it is set, then quality, pose, ofiq and
+   * report.checks describe it, and the rest of `report` describes the frame. It is unset if the frame lacks room
+   * or pixels (NOT_A_PORTRAIT, with a hint), or was itself refused; ofiq is then empty.
+   */
+  portrait: Portrait | null;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
 }
@@ -5135,6 +5177,10 @@ export interface PurposeRights {
   own_reviews: boolean;
   /** Whether it declares an office of one, whose officer needs no second officer and no senior. */
   office_of_one: boolean;
+  /** Whether its `pictures` come from a camera, so that a page must not send files. */
+  camera_only: boolean;
+  /** Whether Enrol may set `refuse_duplicates`. */
+  finds_duplicates: boolean;
 }
 
 /** What the endpoint may do. */

@@ -54,6 +54,7 @@ const struct option_field option_fields[] = {
 	{"ids-as-listed", OPTION_KIND_OF(ids_as_listed), offsetof(struct options, ids_as_listed), ~0u},
 	{"jobs", OPTION_KIND_OF(jobs), offsetof(struct options, jobs), 64},
 	{"annotate", OPTION_KIND_OF(annotate), offsetof(struct options, annotate), ~0u},
+	{"portrait", OPTION_KIND_OF(portrait), offsetof(struct options, portrait), ~0u},
 	{"image", OPTION_KIND_OF(images), offsetof(struct options, images), ~0u},
 	{"age", OPTION_KIND_OF(age), offsetof(struct options, age), ~0u},
 	{"document", OPTION_KIND_OF(document), offsetof(struct options, document), ~0u},

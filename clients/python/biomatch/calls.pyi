@@ -362,6 +362,7 @@ class Calls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -545,6 +546,8 @@ class Calls:
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> _enrolment_service.ListSubjectsResponse:
         """Lists the subjects of a gallery, if the purpose allows `list`."""
 
@@ -1021,6 +1024,7 @@ class Calls:
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _analysis_service.AnalyseResponse:
         """What is in this picture? For photo kiosks and capture guidance."""
@@ -1561,6 +1565,7 @@ class AsyncCalls:
         document: _enrolment_service.Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -1744,6 +1749,8 @@ class AsyncCalls:
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> _enrolment_service.ListSubjectsResponse:
         """Lists the subjects of a gallery, if the purpose allows `list`."""
 
@@ -2220,6 +2227,7 @@ class AsyncCalls:
         *,
         purpose: str | None = ...,
         image: _common.Image | _types.ImageDict | None = ...,
+        cut_portrait: bool | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
     ) -> _analysis_service.AnalyseResponse:
         """What is in this picture? For photo kiosks and capture guidance."""
