@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -80,7 +81,9 @@ static int bind_address(const struct addrinfo *at, bool alone)
 
 	if (fd < 0)
 		return -1;
+	/* Connections inherit TCP_NODELAY. Without it, an answer's second write waits for 40 ms. */
 	if (!setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
+	    !setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) &&
 	    (at->ai_family != AF_INET6 ||
 	     !setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &only, sizeof(only))) &&
 	    !listen_bind(fd, at) && !listen(fd, BACKLOG))

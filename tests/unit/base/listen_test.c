@@ -7,6 +7,8 @@
 #include <cmocka.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -70,10 +72,34 @@ static void test_address_that_comes_late(void **state)
 	listen_close(&listening);
 }
 
+static void test_connections_send_at_once(void **state)
+{
+	struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	const int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct listening listening;
+	socklen_t len = sizeof(int);
+	int accepted, is_on = 0;
+	char message[256];
+
+	(void)state;
+	assert_int_equal(listen_open("127.0.0.1:0", &listening, message), 0);
+	at.sin_port = htons(listening.port);
+	assert_int_equal(connect(client, (struct sockaddr *)&at, sizeof(at)), 0);
+	assert_int_equal(poll(&(struct pollfd){.fd = listening.fds[0], .events = POLLIN}, 1, -1),
+			 1);
+	accepted = accept4(listening.fds[0], NULL, NULL, SOCK_CLOEXEC);
+	assert_int_equal(getsockopt(accepted, IPPROTO_TCP, TCP_NODELAY, &is_on, &len), 0);
+	assert_true(is_on);
+	close(accepted);
+	close(client);
+	listen_close(&listening);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_missing_address),
+		cmocka_unit_test(test_connections_send_at_once),
 		cmocka_unit_test(test_address_that_comes_late),
 	};
 
