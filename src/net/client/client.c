@@ -248,6 +248,13 @@ const char *client_last_case(const struct biomatch_client *client)
 	return client->case_id;
 }
 
+/* A page of cases has more fields than a request may have. */
+static int client_unpack(const ProtobufCMessageDescriptor *type, struct arena *arena,
+			 struct bytes packed, ProtobufCMessage **out)
+{
+	return wire_scan_reply(type, packed) ?: wire_unpack_trusted(type, arena, packed, out);
+}
+
 static int read_reply(struct biomatch_client *client, const struct call *call,
 		      const ProtobufCMessageDescriptor *type, struct arena *arena,
 		      ProtobufCMessage **reply)
@@ -257,8 +264,8 @@ static int read_reply(struct biomatch_client *client, const struct call *call,
 	if (!error && (!call->reply || call->reply_got < call->reply_len))
 		error = BM_EPROTO;
 	if (!error)
-		error = wire_unpack(type, arena, (struct bytes){call->reply, call->reply_len},
-				    reply);
+		error = client_unpack(type, arena, (struct bytes){call->reply, call->reply_len},
+				      reply);
 	if (error)
 		return fault_set(&client->fault, error, "the reply cannot be read: %s",
 				 bm_error_text(error));
@@ -324,7 +331,7 @@ static int take_message(void *ctx, struct bytes packed)
 	int error;
 
 	arena_reset(u->arena);
-	error = wire_unpack(u->type, u->arena, packed, &message);
+	error = client_unpack(u->type, u->arena, packed, &message);
 	if (!error && u->call->unanswered && client_is_answer(message))
 		u->call->unanswered--;
 	if (!error && u->call->window)

@@ -1,3 +1,4 @@
+#include <limits.h>
 #include <stdbool.h>
 
 #include "base/protobuf.h"
@@ -93,6 +94,13 @@ static int scan_message(const ProtobufCMessageDescriptor *type, struct bytes dat
 int wire_scan(const ProtobufCMessageDescriptor *type, struct bytes data)
 {
 	int fields_left = WIRE_MAX_FIELDS;
+
+	return scan_message(type, data, 1, &fields_left);
+}
+
+int wire_scan_reply(const ProtobufCMessageDescriptor *type, struct bytes data)
+{
+	int fields_left = INT_MAX;
 
 	return scan_message(type, data, 1, &fields_left);
 }

@@ -31,6 +31,8 @@
  * BM_EPROTO for everything else. data.data may be NULL when data.len is 0.
  */
 int wire_scan(const ProtobufCMessageDescriptor *type, struct bytes data) BM_MUST_CHECK;
+/* The same without a limit on fields, for a reply of the service. Its size limits them. */
+int wire_scan_reply(const ProtobufCMessageDescriptor *type, struct bytes data) BM_MUST_CHECK;
 /* Scans, then unpacks into the arena; BM_ETOOBIG when its limit is reached. */
 int wire_unpack(const ProtobufCMessageDescriptor *type, struct arena *arena, struct bytes data,
 		ProtobufCMessage **out) BM_MUST_CHECK;

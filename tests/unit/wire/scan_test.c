@@ -257,6 +257,8 @@ static void limits_the_elements(void **state)
 	assert_int_equal(try_bytes(REPORT, data, 2 * many), BM_ETOOBIG);
 	assert_int_equal(try_bytes(REPORT, data, (size_t)2 * WIRE_MAX_FIELDS + 2), BM_ETOOBIG);
 	assert_int_equal(try_bytes(REPORT, data, (size_t)2 * WIRE_MAX_FIELDS), 0);
+	assert_int_equal(wire_scan_reply(REPORT, (struct bytes){data, 2 * many}), 0);
+	assert_int_equal(wire_scan_reply(REPORT, (struct bytes){data, 2 * many - 1}), BM_EPROTO);
 	free(data);
 }
 
