@@ -101,7 +101,7 @@ enum grpc_status {
 	X(EIDPATTERN, "ID_PATTERN", INVALID_ARGUMENT,                                              \
 	  "the subject id does not match the gallery's pattern; correct the id")                   \
 	X(EPROTO, "MESSAGE_MALFORMED", INVALID_ARGUMENT,                                           \
-	  "the message is not valid protobuf of this type")                                        \
+	  "the message is malformed, or of another type")                                          \
 	X(ETOOBIG, "MESSAGE_TOO_LARGE", RESOURCE_EXHAUSTED,                                        \
 	  "the message is larger than the service accepts")                                        \
 	X(EIMGFORMAT, "IMAGE_FORMAT", INVALID_ARGUMENT,                                            \

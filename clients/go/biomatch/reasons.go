@@ -77,7 +77,7 @@ const (
 	ReasonFieldMissing Reason = "FIELD_MISSING"
 	// ReasonIDPattern (INVALID_ARGUMENT): the subject id does not match the gallery's pattern; correct the id.
 	ReasonIDPattern Reason = "ID_PATTERN"
-	// ReasonMessageMalformed (INVALID_ARGUMENT): the message is not valid protobuf of this type.
+	// ReasonMessageMalformed (INVALID_ARGUMENT): the message is malformed, or of another type.
 	ReasonMessageMalformed Reason = "MESSAGE_MALFORMED"
 	// ReasonMessageTooLarge (RESOURCE_EXHAUSTED): the message is larger than the service accepts.
 	ReasonMessageTooLarge Reason = "MESSAGE_TOO_LARGE"

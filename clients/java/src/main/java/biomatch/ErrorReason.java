@@ -104,7 +104,7 @@ public enum ErrorReason {
   FIELD_MISSING,
   /** INVALID_ARGUMENT: the subject id does not match the gallery's pattern; correct the id. */
   ID_PATTERN,
-  /** INVALID_ARGUMENT: the message is not valid protobuf of this type. */
+  /** INVALID_ARGUMENT: the message is malformed, or of another type. */
   MESSAGE_MALFORMED,
   /** RESOURCE_EXHAUSTED: the message is larger than the service accepts. */
   MESSAGE_TOO_LARGE,
