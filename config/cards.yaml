@@ -56,6 +56,7 @@ purposes:
     calibration: gallery
     senior_rank: 3
     cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate]}
+    priority: bulk  # Otherwise a registrar's desk would count as a counter.
 
   # The former register is imported without a search for each face. So end with `biomatch policy close register-import`.
   - name: register-import

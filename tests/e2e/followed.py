@@ -11,7 +11,7 @@ from shipped import CONFIGURATION, DAEMON, SYSTEMCTL, pages
 BIOMATCH = f"""#!/bin/sh
 case $* in init*--policy*) set -- "$@" --pack={PACK} ;; esac
 case "$1 $2" in
-"cert endpoint") ;;
+"cert endpoint"|"cert ca") ;;
 init*|cert*|doctor*|"policy close") set -- "$@" --config=%s ;;
 *) set -- "$@" --timeout=3m ;;
 esac
