@@ -62,7 +62,7 @@ purposes:
   - name: register-import
     legal_basis: registration of persons
     classes: [admin]
-    operations: [enrol]
+    operations: [enrol, read]
     galleries: [residents]
     pictures: files
     keep_image: portrait
@@ -74,7 +74,7 @@ purposes:
   - name: administration
     legal_basis: operation of the service, and accuracy of the register
     classes: [admin]
-    operations: [admin, read, calibrate, duplicates, read_policy]
+    operations: [admin, calibrate, duplicates, read_policy]
     galleries: ["*"]
     target_fpir: 0.01
     calibration: gallery
