@@ -47,7 +47,7 @@ void plan_check_room(struct plan *plan, struct folder *folder, const struct item
 	const struct plan_limit *limit = &plan->by_pack;
 	const uint64_t before = plan->references + plan->rehearsed;
 	uint64_t after = before;
-	char message[320];
+	char message[384];
 
 	if (!folder_goes_on(folder))
 		return;

@@ -488,6 +488,8 @@ type EnrolRequest struct {
 	// leader then compares, and answers REFER with not_stored. It needs document, request_id and
 	// encounter.captured_at, and has no effect in BulkEnrol.
 	CanResend bool `protobuf:"varint,12,opt,name=can_resend,json=canResend,proto3" json:"can_resend,omitempty"`
+	// From FinishSignIn, if a registrar has signed in with the provider.
+	Session string `protobuf:"bytes,13,opt,name=session,proto3" json:"session,omitempty"`
 	// For a purpose with `rehearsal`: the answer that is wanted.
 	Rehearsal *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
 	// True to store no picture that the subject has already, whatever its encounter_id or encoding. The call then fails
@@ -604,6 +606,13 @@ func (x *EnrolRequest) GetCanResend() bool {
 		return x.CanResend
 	}
 	return false
+}
+
+func (x *EnrolRequest) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
 }
 
 func (x *EnrolRequest) GetRehearsal() *Rehearsal {
@@ -2718,7 +2727,13 @@ type ListSubjectsRequest struct {
 	// The most subjects to return, 1 to 1000; 0 for 100.
 	PageSize uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// From the previous response, for the next page.
-	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Lists only the subjects whose id contains this text, in any letter case; up to 128 bytes. Characters that the
+	// gallery's rule ignores do not count. Ids are stored encrypted, so the service has to read them all. A page
+	// therefore ends after 100 times page_size ids or a second of work, and may be empty although another follows.
+	IdContains string `protobuf:"bytes,5,opt,name=id_contains,json=idContains,proto3" json:"id_contains,omitempty"`
+	// From FinishSignIn, if the officer has signed in with the provider.
+	Session       string `protobuf:"bytes,14,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2777,6 +2792,20 @@ func (x *ListSubjectsRequest) GetPageSize() uint32 {
 func (x *ListSubjectsRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListSubjectsRequest) GetIdContains() string {
+	if x != nil {
+		return x.IdContains
+	}
+	return ""
+}
+
+func (x *ListSubjectsRequest) GetSession() string {
+	if x != nil {
+		return x.Session
 	}
 	return ""
 }
@@ -2844,6 +2873,8 @@ type ListSubjectsResponse struct {
 	Subjects []*ListedSubject `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`
 	// Empty after the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// Subjects that were read for this page, but whose ids lack `id_contains`.
+	Skipped uint32 `protobuf:"varint,3,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2892,6 +2923,13 @@ func (x *ListSubjectsResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListSubjectsResponse) GetSkipped() uint32 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
 }
 
 func (x *ListSubjectsResponse) GetReceipt() *Receipt {
@@ -4345,7 +4383,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\x03sod\x18\x03 \x01(\fR\x03sod\x12\x10\n" +
 	"\x03dg1\x18\x04 \x01(\fR\x03dg1\x12;\n" +
 	"\vcaptured_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"capturedAt\"\xaa\x04\n" +
+	"capturedAt\"\xc4\x04\n" +
 	"\fEnrolRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -4361,7 +4399,8 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	" \x01(\v2\x15.biomatch.v1.DocumentR\bdocument\x12\"\n" +
 	"\x03age\x18\v \x01(\v2\x10.biomatch.v1.AgeR\x03age\x12\x1d\n" +
 	"\n" +
-	"can_resend\x18\f \x01(\bR\tcanResend\x124\n" +
+	"can_resend\x18\f \x01(\bR\tcanResend\x12\x18\n" +
+	"\asession\x18\r \x01(\tR\asession\x124\n" +
 	"\trehearsal\x18\x0e \x01(\v2\x16.biomatch.v1.RehearsalR\trehearsal\x12\x1d\n" +
 	"\n" +
 	"skip_known\x18\x10 \x01(\bR\tskipKnown\x12\x1a\n" +
@@ -4571,20 +4610,24 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\v \x01(\rR\n" +
 	"superseded\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x85\x01\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xc0\x01\n" +
 	"\x13ListSubjectsRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
 	"\agallery\x18\x02 \x01(\tR\agallery\x12\x1b\n" +
 	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tR\tpageToken\"S\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\x12\x1f\n" +
+	"\vid_contains\x18\x05 \x01(\tR\n" +
+	"idContains\x12\x18\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"S\n" +
 	"\rListedSubject\x12\x1d\n" +
 	"\n" +
 	"subject_id\x18\x01 \x01(\tR\tsubjectId\x12#\n" +
-	"\rencounter_ids\x18\x02 \x03(\tR\fencounterIds\"\xa6\x01\n" +
+	"\rencounter_ids\x18\x02 \x03(\tR\fencounterIds\"\xc0\x01\n" +
 	"\x14ListSubjectsResponse\x126\n" +
 	"\bsubjects\x18\x01 \x03(\v2\x1a.biomatch.v1.ListedSubjectR\bsubjects\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12.\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x18\n" +
+	"\askipped\x18\x03 \x01(\rR\askipped\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x86\x01\n" +
 	"\x14CheckSubjectsRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +

@@ -163,6 +163,7 @@ class EnrolRequest(_protobuf.Message):
     DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
     AGE_FIELD_NUMBER: _t.ClassVar[int]
     CAN_RESEND_FIELD_NUMBER: _t.ClassVar[int]
+    SESSION_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     SKIP_KNOWN_FIELD_NUMBER: _t.ClassVar[int]
     EXAMINED_FIELD_NUMBER: _t.ClassVar[int]
@@ -200,6 +201,8 @@ class EnrolRequest(_protobuf.Message):
     """True if the caller can keep this request and send it again later. A daemon without its shared log or
     leader then compares, and answers REFER with not_stored. It needs document, request_id and
     encounter.captured_at, and has no effect in BulkEnrol."""
+    session: str
+    """From FinishSignIn, if a registrar has signed in with the provider."""
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
@@ -223,12 +226,13 @@ class EnrolRequest(_protobuf.Message):
         document: Document | _types.DocumentDict | None = ...,
         age: _matching_service.Age | _types.AgeDict | None = ...,
         can_resend: bool | None = ...,
+        session: str | None = ...,
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "rehearsal", "skip_known", "examined"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "session", "rehearsal", "skip_known", "examined"]) -> None: ...
 
 class EnrolResponse(_protobuf.Message):
     """What became of an enrolment."""
@@ -1027,6 +1031,8 @@ class ListSubjectsRequest(_protobuf.Message):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _t.ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    ID_CONTAINS_FIELD_NUMBER: _t.ClassVar[int]
+    SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     gallery: str
@@ -1035,6 +1041,13 @@ class ListSubjectsRequest(_protobuf.Message):
     """The most subjects to return, 1 to 1000; 0 for 100."""
     page_token: str
     """From the previous response, for the next page."""
+    id_contains: str
+    """Lists only the subjects whose id contains this text, in any letter case; up to 128 bytes. Characters that
+    the gallery's rule ignores do not count. Ids are stored encrypted, so the service has to read them all. A
+    page therefore ends after 100 times page_size ids or a second of work, and may be empty although another
+    follows."""
+    session: str
+    """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
         self,
         *,
@@ -1042,9 +1055,11 @@ class ListSubjectsRequest(_protobuf.Message):
         gallery: str | None = ...,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        id_contains: str | None = ...,
+        session: str | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "page_size", "page_token"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "page_size", "page_token", "id_contains", "session"]) -> None: ...
 
 class ListedSubject(_protobuf.Message):
     """A subject and its encounters by their ids."""
@@ -1068,6 +1083,7 @@ class ListSubjectsResponse(_protobuf.Message):
     """A page of subjects."""
     SUBJECTS_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _t.ClassVar[int]
+    SKIPPED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def subjects(self) -> _protobuf.Messages[ListedSubject]:
@@ -1075,6 +1091,8 @@ class ListSubjectsResponse(_protobuf.Message):
         everyone else is listed once."""
     next_page_token: str
     """Empty after the last page."""
+    skipped: int
+    """Subjects that were read for this page, but whose ids lack `id_contains`."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1083,10 +1101,11 @@ class ListSubjectsResponse(_protobuf.Message):
         *,
         subjects: _t.Iterable[ListedSubject | _types.ListedSubjectDict] | None = ...,
         next_page_token: str | None = ...,
+        skipped: int | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["subjects", "next_page_token", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["subjects", "next_page_token", "skipped", "receipt"]) -> None: ...
 
 class CheckSubjectsRequest(_protobuf.Message):
     """Asks which subjects need attention."""
