@@ -121,7 +121,7 @@ class GatesRefuseTest(Served):
         looks = look_at(self.leader.daemon, "hall gate", "wide-light", "zh-HK", "zh-CN", looks=LOOKS + "/stopped")
         self.assertRegex(looks["wide-light"]["first"]["text"],
                          r"hall stopped 18 travellers since \S+ · 44 % passed gate is stopped since \d\d:\d\d: the calls lack a field, such as the "
-                         r"purpose\. FIELD_MISSING A reload came just before, at \d\d:\d\d, with policy two\. .* pier on demand [1-9]\d travellers")
+                         r"purpose\. FIELD_MISSING A reload came just before, at \d\d:\d\d, with policy two\. .* pier most stopped [1-9]\d travellers")
         self.assertEqual(looks["wide-light"]["entry"], "BiomatchGatesRefuse")
         for name, words in (("zh-HK", "請求缺少欄位"), ("zh-CN", "请求缺少字段")):
             self.assertIn(words, looks[name]["first"]["text"])

@@ -401,9 +401,12 @@ struct transaction_state transactions_add(struct transactions *all, const struct
 
 	/* The repeat of a finished traveller's request must not disturb the next traveller. */
 	if (own && (own->has_ended || (try->is_resent && try->step == own->last.step))) {
-		if (!try->is_failure)
-			transaction_take(own, try);
-		return (struct transaction_state){0};
+		if (try->is_failure)
+			return (struct transaction_state){0};
+		/* The count stays, but the alert has to learn that the endpoint works now. */
+		transaction_take(own, try);
+		return (struct transaction_state){try->is_unreported ? 0 : own->serial,
+						  transaction_stop(own)};
 	}
 	transaction = transactions_remove(own);
 	if (transaction_changes_hands(&transaction, try))

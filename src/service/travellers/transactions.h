@@ -130,7 +130,7 @@ struct transactions {
 unsigned transactions_number(struct transactions *all, const struct traveller_try *try);
 /* A transaction as it is after a try. */
 struct transaction_state {
-	uint64_t serial;  /* 0 if the try has not changed the count */
+	uint64_t serial;  /* 0 if the try says nothing about a traveller */
 	const char *stop; /* the reason of the first step that is not passed, or NULL */
 };
 /* Adds a try to its traveller's transaction, or begins one. */
