@@ -2,8 +2,8 @@
 # Build: release
 """docs/cards.md as it is printed, the example of a station under config/cards.yaml, and a gate that is added."""
 import io
-import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -37,8 +37,8 @@ class CardsTest(Followed):
 
     def decide(self, finding: str, *officers: int) -> None:
         def waiting() -> list[str]:
-            listed, = self.shell(OFFICER % 1 + "list --queue --json")
-            return [case["id"] for case in json.loads(listed).get("cases", [])]
+            listed, = self.shell(OFFICER % 1 + "list --queue")
+            return re.findall(r"(?m)^[0-9a-f]+-[0-9a-f]{16}", listed)
         wait_for(waiting, "a case")
         case, = waiting()
         for officer in officers:
@@ -46,7 +46,7 @@ class CardsTest(Followed):
 
     @needs("data")
     def test_page_and_station(self) -> None:
-        applicant, renewed, new, other = sorted(int(name) for name in os.listdir(DATA + "/faces/london") if name.isdigit())[:4]
+        collector, renewed, new, other, applicant = 3, 5, 7, 9, 11  # Their smiles meet the rules for portraits, too.
         shutil.copy(portrait(applicant), self.path("applicant.jpg"))
         shutil.copy(portrait(applicant, "smiling"), self.path("again.jpg"))
         shutil.copy(portrait(renewed, "smiling"), self.path("photos/R1.jpg"))
@@ -67,11 +67,13 @@ class CardsTest(Followed):
         self.decide("different", 2)
         self.ended(station, 3)
 
+        self.ended(self.station("N3", portrait(collector)), 0)
         kiosk, listed, audited, doctor = self.shell(
-            AS + "as certificates/office/kiosk/1 verify residents A100 again.jpg", "as officers/office/registrar/1 subject list residents",
+            AS + "as certificates/office/kiosk/1 verify residents N3 " + portrait(collector, "smiling"),
+            "as officers/office/registrar/1 subject list residents",
             "as auditor audit query --operation=Enrol", "biomatch doctor || true")
         self.assertRegex(kiosk, "decision +MATCH")
-        self.assertCountEqual(listed.split(), ["A100", "N1", "R1"])
+        self.assertCountEqual([line.split()[0] for line in listed.splitlines()], ["A100", "N1", "N3", "R1"])
         self.assertIn("DUPLICATE", audited)
         self.assertRegex(doctor, r"go live +not yet; mend: backup key, backup, copy, archive\n")
 
