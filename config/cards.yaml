@@ -5,7 +5,7 @@ version: cards-1
 deployment: cards
 
 galleries:
-  # Every new id is searched for among all residents. A further picture has to match its resident.
+  # The face of every new id is searched for, except in the import. A further picture has to match its resident.
   residents: {target_fmr: 0.0001, duplicate_check: new_subjects, erase_rank: 3, reserve_ids: 10y}
 
 purposes:
