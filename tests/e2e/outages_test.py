@@ -169,7 +169,7 @@ CASES = (
     Case("The host has more processors than the service may use", Machine.bind, "", (), "nothing to do", lambda m: None),
     Case("The machine gets its address after the service has started", Machine.come_late, "", (), "nothing to do", lambda m: None),
     Case("The client CA has ended, and with it all that it signed", lambda m: m.go(3650 * DAY),
-         "TLS", ("CERTIFICATE_EXPIRED", "BiomatchCertificateExpired (certificate server)", "BiomatchCertificateExpired (certificate client_ca)"),
+         "TLS", ("CERTIFICATE_EXPIRED", "BiomatchCertificateExpired (certificate client_ca)", "BiomatchCertificateExpired (certificate server)"),
          "the next CA in `server.client_ca`, and `biomatch renew --signer` for all that the former one signed", Machine.replace_ca),
     Case("The calibration of a gallery ends within five weeks", Machine.age_calibration,
          "", ("BiomatchCalibrationEnds (gallery people, limit age)",), "`biomatch calibrate --gallery`", Machine.measure),
