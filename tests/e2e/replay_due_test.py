@@ -190,6 +190,8 @@ class PairTest(Pair):
         self.b.copy_from(self.a)
 
     def test_a_standby_waits_only_with_its_leader(self):
+        wait_for(self.b.ready, "the standby to reach its leader")
+        self.in_step()
         self.assertFalse(self.is_due(self.b))
         self.restore_leader()
         self.a.stop()
