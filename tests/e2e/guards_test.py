@@ -281,7 +281,9 @@ class ColumnsTest(unittest.TestCase):
             return kind.rpartition(".")[2] in wanted or any(has(field.type_name, *wanted) for field in fields.get(kind, ()))
         found = {rpc.name for file in files for service in file.service for rpc in service.method
                  if has(rpc.input_type, "Image", "Template") or has(rpc.output_type, "Decision")}
-        for path in glob.glob(ROOT + "/src/service/*/*.c"):
+        sources = glob.glob(ROOT + "/src/service/**/*.c", recursive=True)
+        self.assertTrue(sources)
+        for path in sources:
             found |= set(re.findall(r'\.path = "[^"]*/(\w+)",[^}]*\.operation = POLICY_(?:ENROL|UPDATE),', read(path).decode()))
         # An import asks these before it enrols. They store no face.
         for rpc in "FindErasures", "PlanImport", "ExamineFile", "CompareFiles":

@@ -128,7 +128,8 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(chosen("src/store/README.md"), ["e2e/commands_test.py", "e2e/docs_test.py"])
         self.assertIn("unit/db/db_test", chosen("Makefile"))
         # It fails if a feature names a test that does not exist.
-        self.assertGreater(len(chosen(*(os.path.relpath(path, ROOT) for path in glob.glob(ROOT + "/src/service/*/*_feature.c")))), 64)
+        features = glob.glob(ROOT + "/src/service/**/*_feature.c", recursive=True)
+        self.assertGreater(len(chosen(*(os.path.relpath(path, ROOT) for path in features))), 64)
 
     def test_the_quick_tier_has_every_module(self):
         for folder in glob.glob(ROOT + "/tests/unit/*"):
