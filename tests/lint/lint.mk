@@ -1,7 +1,8 @@
 # Checks the sources without running them. The Makefile describes each command.
 
-layers: $(foreach m,$(MODULES),$B/layers/$m.so)
+layers: $(foreach m,$(MODULES),$B/layers/$m.so) $(OWN:%=$B/lib/lib%.a)
 	tests/lint/layers
+	tests/lint/rooms $B
 
 # For clangd and other tools of editors.
 define compile_command
@@ -76,8 +77,7 @@ analyse: analyse-patterns analyse-paths
 
 objects: $(SOURCES:src/%=$B/obj/%.o)
 
-lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format
-	tests/lint/rooms $B
+lint-c: layers check-format
 	tests/lint/circles $B
 	tests/lint/lengths
 	tests/lint/statics
