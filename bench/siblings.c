@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "service/cameras/siblings.h"
+#include "service/matching/cameras/siblings.h"
 
 #define GATES          20
 #define MONTHLY_BLOCKS (30 * 2000 / CAMERA_BLOCK)

@@ -19,9 +19,9 @@ import tempfile
 from harness import BUILD, ROOT
 
 AREAS = {
-    "rights": "core/allow.c core/officer.c officers/rights.c cases/case_checks.c",
-    "erasure": "standing/erasure.c register/retention.c register/subject.c cases/old_cases.c",
-    "standing": "standing/*.c", "admission": "admission/*.c", "cases": "cases/*.c",
+    "rights": "core/allow.c core/officer.c access/officers/rights.c cases/case_checks.c",
+    "erasure": "matching/standing/erasure.c enrolment/register/retention.c enrolment/register/subject.c cases/old_cases.c",
+    "standing": "matching/standing/*.c", "admission": "enrolment/admission/*.c", "cases": "cases/*.c",
 }
 EACH = 8
 # The cheapest come first.

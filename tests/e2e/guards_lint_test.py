@@ -16,7 +16,7 @@ class LintTest(unittest.TestCase):
         files = {"stores": "change.kind = GALLERY_PUT;", "matches": "out->decision = DECISION(MATCH);",
                  "refers": "out->decision = DECISION(REFER); /* GALLERY_PUT */", "asks": "naming_decide(call); out->decision = judged;"}
         for name, code in files.items():
-            (root / f"src/service/register/{name}.c").write_text(code, encoding="utf-8")
+            (root / f"src/service/enrolment/register/{name}.c").write_text(code, encoding="utf-8")
         done = run(ROOT + "/tests/lint/guards", cwd=root)
         self.assertEqual((done.returncode, re.findall(r"(\w+)\.c:", done.stderr)), (1, ["matches", "stores"]))
 

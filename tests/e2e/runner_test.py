@@ -117,7 +117,7 @@ class RunnerTest(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stderr)
             return done.stdout.split()
 
-        decide = chosen("src/service/decide/verify.c")
+        decide = chosen("src/service/matching/decide/verify.c")
         self.assertLessEqual({"loopback/service_test", "e2e/naming_test.py", "unit/service/step_test"}, set(decide))
         self.assertNotIn("e2e/cases_test.py", decide)
         self.assertIn("e2e/counters_test.py", chosen("src/service/cases/sequel.c"))

@@ -11,7 +11,7 @@
 #include "biomatch/node/v1/measurement.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "service/strictness/successor.h"
+#include "service/matching/strictness/successor.h"
 
 #define MEASURE "/biomatch.v1.MatchingService/MeasureGallery"
 #define KEEP    "/biomatch.v1.AdminService/KeepCalibration"

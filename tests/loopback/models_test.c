@@ -5,7 +5,7 @@
 
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
-#include "service/strictness/measurement.h"
+#include "service/matching/strictness/measurement.h"
 #include "store/gallery/gallery.h"
 
 #define ADMIN    "/biomatch.v1.AdminService/"

@@ -4,7 +4,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "service/register/subject.h"
+#include "service/enrolment/register/subject.h"
 #include "store/audit/audit.h"
 #include "store/db/damage.h"
 #include "store/gallery/faces.h"

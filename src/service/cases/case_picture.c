@@ -4,9 +4,9 @@
 #include "casework.h"
 #include "holder.h"
 #include "on_file.h"
-#include "service/admission/pending.h"
-#include "service/decide/kept.h"
-#include "service/decide/probe.h"
+#include "service/enrolment/admission/pending.h"
+#include "service/matching/decide/kept.h"
+#include "service/matching/decide/probe.h"
 #include "store/db/db.h"
 
 #define PICTURE(name) BIOMATCH__V1__CASE_PICTURE__CASE_PICTURE_##name

@@ -12,11 +12,11 @@
 
 #include "base/clock.h"
 #include "sequel.h"
-#include "service/admission/pending.h"
 #include "service/core/audit_entry.h"
 #include "service/core/items.h"
-#include "service/rates/correction.h"
-#include "service/standing/blocking.h"
+#include "service/enrolment/admission/pending.h"
+#include "service/matching/rates/correction.h"
+#include "service/matching/standing/blocking.h"
 
 #define CASE_PREFIX    "case/"
 #define DECIDED_PREFIX "case-decided/"

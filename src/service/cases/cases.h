@@ -9,7 +9,7 @@
 #include "reasons.h"
 #include "service/core/feature.h"
 #include "service/core/items.h"
-#include "service/decide/remembered.h"
+#include "service/matching/decide/remembered.h"
 
 /* "TIME-RANDOM", both in hex. */
 #define CASE_ID_LEN   (ITEM_TIME_LEN + ITEM_RANDOM_LEN)

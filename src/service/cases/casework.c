@@ -7,12 +7,12 @@
 #include "holder.h"
 #include "offer.h"
 #include "on_file.h"
-#include "service/admission/pending.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
-#include "service/standing/bars.h"
-#include "service/standing/links.h"
-#include "service/standing/referrals.h"
+#include "service/enrolment/admission/pending.h"
+#include "service/matching/standing/bars.h"
+#include "service/matching/standing/links.h"
+#include "service/matching/standing/referrals.h"
 
 /* A move, a merge or a copy must not take a face away from its bar, so the source counts, too. */
 static int case_find_bars(struct service_call *call, struct db_txn *txn,

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "cases.h"
-#include "service/standing/blocking.h"
+#include "service/matching/standing/blocking.h"
 
 #define CONVERSION_AT_ONCE 64
 

@@ -3,7 +3,7 @@
 #define SERVICE_CASES_EFFECTS_H
 
 #include "cases.h"
-#include "service/admission/pending.h"
+#include "service/enrolment/admission/pending.h"
 
 /* Returns whether a verdict for the person would apply the case's write. */
 bool effects_has_write(const Biomatch__V1__Case *message);

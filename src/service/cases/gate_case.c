@@ -8,9 +8,9 @@
 #include "queue.h"
 #include "repeated.h"
 #include "service/core/ids.h"
-#include "service/decide/hint.h"
-#include "service/decide/kept.h"
-#include "service/standing/standing.h"
+#include "service/matching/decide/hint.h"
+#include "service/matching/decide/kept.h"
+#include "service/matching/standing/standing.h"
 
 /* The case that a capture joins. */
 struct gate_attempt {

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "policy/galleries.h"
-#include "service/admission/further.h"
-#include "service/standing/blocking.h"
+#include "service/enrolment/admission/further.h"
+#include "service/matching/standing/blocking.h"
 
 /* An officer cannot be asked to look at more refused faces. Further ones wait for the next SAME. */
 #define HOLDER_EARLIER_MAX 8

@@ -1,7 +1,7 @@
 /* The jobs that erase cases when their time is over. */
 #include "base/clock.h"
 #include "offer.h"
-#include "service/standing/blocking.h"
+#include "service/matching/standing/blocking.h"
 
 #define OLD_CASES_AT_ONCE   8
 #define OLD_CASES_STRAYS_MS (INT64_C(10) * 60 * 1000)

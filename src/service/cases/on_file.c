@@ -1,10 +1,10 @@
 #include "on_file.h"
 
-#include "service/admission/pending.h"
 #include "service/core/allow.h"
 #include "service/core/ids.h"
 #include "service/core/times.h"
-#include "service/register/image.h"
+#include "service/enrolment/admission/pending.h"
+#include "service/enrolment/register/image.h"
 
 bool on_file_may_see(const struct policy_purpose *purpose)
 {

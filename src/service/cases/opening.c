@@ -7,13 +7,13 @@
 #include "base/clock.h"
 #include "gate_case.h"
 #include "repeated.h"
-#include "service/admission/pending.h"
 #include "service/core/times.h"
-#include "service/decide/kept.h"
-#include "service/decide/report.h"
-#include "service/rates/correction.h"
-#include "service/standing/blocking.h"
-#include "service/standing/standing.h"
+#include "service/enrolment/admission/pending.h"
+#include "service/matching/decide/kept.h"
+#include "service/matching/decide/report.h"
+#include "service/matching/rates/correction.h"
+#include "service/matching/standing/blocking.h"
+#include "service/matching/standing/standing.h"
 
 /*
  * If a shared log hangs, a plain NO_MATCH waits only this long, and is then answered without a

@@ -5,7 +5,7 @@
 #include "effects.h"
 #include "policy/galleries.h"
 #include "prospect.h"
-#include "service/standing/referrals.h"
+#include "service/matching/standing/referrals.h"
 #include "store/gallery/faces.h"
 
 /* The facts that are the same for every finding. */

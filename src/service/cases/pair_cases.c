@@ -9,12 +9,12 @@
 
 #include "base/clock.h"
 #include "opening.h"
-#include "service/admission/further.h"
 #include "service/core/times.h"
-#include "service/decide/search.h"
-#include "service/decide/sieve.h"
-#include "service/standing/blocking.h"
-#include "service/standing/links.h"
+#include "service/enrolment/admission/further.h"
+#include "service/matching/decide/search.h"
+#include "service/matching/decide/sieve.h"
+#include "service/matching/standing/blocking.h"
+#include "service/matching/standing/links.h"
 #include "store/gallery/lookalikes.h"
 
 #define PAIR(name) BIOMATCH__V1__PAIR_STATE__PAIR_STATE_##name

@@ -8,7 +8,7 @@
 #include "service/core/officer.h"
 #include "service/core/protections.h"
 #include "service/core/times.h"
-#include "service/standing/links.h"
+#include "service/matching/standing/links.h"
 #include "store/gallery/lookalikes.h"
 
 struct pair {

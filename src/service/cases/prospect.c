@@ -1,8 +1,8 @@
 #include "prospect.h"
 
 #include "base/clock.h"
-#include "service/decide/dead_ends.h"
-#include "service/standing/referrals.h"
+#include "service/matching/decide/dead_ends.h"
+#include "service/matching/standing/referrals.h"
 
 bool prospect_may_open_gate(const Biomatch__V1__Case *message)
 {

@@ -2,7 +2,7 @@
 #ifndef SERVICE_CASES_REASONS_H
 #define SERVICE_CASES_REASONS_H
 
-#include "service/standing/history.h"
+#include "service/matching/standing/history.h"
 
 #define QUESTION(name)    BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_##name
 #define CASE_REASON(name) BIOMATCH__V1__REASON__REASON_##name

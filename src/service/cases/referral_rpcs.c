@@ -5,8 +5,8 @@
 #include "casework.h"
 #include "effects.h"
 #include "service/core/officer.h"
-#include "service/standing/attempts.h"
-#include "service/standing/blocking.h"
+#include "service/matching/standing/attempts.h"
+#include "service/matching/standing/blocking.h"
 
 #define REFERRALS_PAGE 100
 

@@ -5,8 +5,8 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "service/standing/attempts.h"
-#include "service/standing/same_request.h"
+#include "service/matching/standing/attempts.h"
+#include "service/matching/standing/same_request.h"
 
 #define REPEATED_TAG_LEN sizeof(uint64_t)
 #define REPEATED_TAGS    8

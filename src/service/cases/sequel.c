@@ -8,8 +8,8 @@
 #include "queue.h"
 #include "service/core/backlog.h"
 #include "service/core/ids.h"
-#include "service/decide/duplicate_search.h"
-#include "service/standing/attempts.h"
+#include "service/matching/decide/duplicate_search.h"
+#include "service/matching/standing/attempts.h"
 
 int sequel_open(struct service *service)
 {

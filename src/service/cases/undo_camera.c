@@ -10,10 +10,10 @@
 #include "service/core/audit_entry.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
-#include "service/decide/dead_ends.h"
-#include "service/standing/attempts.h"
-#include "service/standing/referrals.h"
-#include "service/standing/unshared.h"
+#include "service/matching/decide/dead_ends.h"
+#include "service/matching/standing/attempts.h"
+#include "service/matching/standing/referrals.h"
+#include "service/matching/standing/unshared.h"
 
 /* The most records that a page reads, and the most that it undoes. */
 #define UNDO_READS   256

@@ -3,9 +3,9 @@
 #include "effects.h"
 #include "opinion.h"
 #include "pairs.h"
-#include "service/admission/wrong_file.h"
 #include "service/core/feature.h"
-#include "service/rates/correction.h"
+#include "service/enrolment/admission/wrong_file.h"
+#include "service/matching/rates/correction.h"
 #include "store/gallery/faces.h"
 
 /* The state of a call. */

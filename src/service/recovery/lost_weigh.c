@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "lost.h"
 #include "policy/replay.h"
-#include "service/standing/history.h"
+#include "service/matching/standing/history.h"
 #include "store/audit/search.h"
 
 #define OPERATIONS(...) ((const char *const[]){__VA_ARGS__, NULL})

@@ -1,7 +1,7 @@
 #include "recovery.h"
 
 #include "service/core/allow.h"
-#include "service/standing/history.h"
+#include "service/matching/standing/history.h"
 #include "store/gallery/kinds.h"
 
 #define RECOVERY_CASES "case"

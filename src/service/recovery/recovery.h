@@ -5,7 +5,7 @@
 #include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/recovery_service.pb-c.h"
 #include "service/core/call.h"
-#include "service/standing/referrals.h"
+#include "service/matching/standing/referrals.h"
 
 /* The context under which handles and page tokens are sealed. */
 #define RECOVERY_HANDLE "recovery handle"

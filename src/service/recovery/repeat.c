@@ -4,11 +4,11 @@
  */
 #include "base/clock.h"
 #include "lost.h"
-#include "service/admission/admission.h"
+#include "service/access/revocations/stored_lists.h"
 #include "service/core/audit_entry.h"
 #include "service/core/times.h"
-#include "service/revocations/stored_lists.h"
-#include "service/standing/referrals.h"
+#include "service/enrolment/admission/admission.h"
+#include "service/matching/standing/referrals.h"
 #include "store/audit/fork.h"
 
 static int repeat_prepare(struct service_call *call)

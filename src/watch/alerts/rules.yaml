@@ -30,7 +30,7 @@ BiomatchRestarts:
     changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
     or changes(process_start_time_seconds{app_kubernetes_io_name="biomatchd"}[30m]) > 2
 
-# This rule watches the result, whatever the cause. src/service/travellers/stoppage.h judges it, over all nodes.
+# This rule watches the result, whatever the cause. src/service/endpoints/travellers/stoppage.h judges it, over all nodes.
 BiomatchGatesRefuse:
   summary: The gates refuse everybody, or most travellers.
   severity: critical

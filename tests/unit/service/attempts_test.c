@@ -1,6 +1,6 @@
 /* Counting attempts: the limit, the window, what is given back, and more names than there is room
  * for. */
-#include "service/standing/attempt_counts.h"
+#include "service/matching/standing/attempt_counts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

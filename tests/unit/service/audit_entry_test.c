@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "service/decide/probe.h"
+#include "service/matching/decide/probe.h"
 
 static const struct pack pack = {
 	.version = "1",

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "face/pack/pack.h"
-#include "service/commissioning/drift.h"
+#include "service/matching/commissioning/drift.h"
 
 #define GATES 82
 

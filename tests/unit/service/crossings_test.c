@@ -1,5 +1,5 @@
 /* One answer for each crossing, and few tries for a print, at 5, 10 and 30 frames a second. */
-#include "service/walk/passages.h"
+#include "service/endpoints/walk/passages.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "service/feeds/feed_health.h"
+#include "service/audit/feeds/feed_health.h"
 
 static void test_silence(void **state)
 {

@@ -9,10 +9,10 @@
 
 #include "base/clock.h"
 #include "match/score/score.h"
-#include "service/decide/camera_faults.h"
-#include "service/decide/copies.h"
-#include "service/decide/recent.h"
-#include "service/standing/face_counts.h"
+#include "service/matching/decide/camera_faults.h"
+#include "service/matching/decide/copies.h"
+#include "service/matching/decide/recent.h"
+#include "service/matching/standing/face_counts.h"
 
 #define DIM    64
 #define MINUTE (60 * CLOCK_NS_PER_SEC)

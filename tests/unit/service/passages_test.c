@@ -1,5 +1,5 @@
 /* Passages with drawn faces and a clock of the test's own. */
-#include "service/walk/questions.h"
+#include "service/endpoints/walk/questions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

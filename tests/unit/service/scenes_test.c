@@ -2,7 +2,7 @@
  * Seeded scenes of drawn people who approach, cross, hide each other, wear masks, follow closely
  * and carry prints. Searches take some frames, and sometimes fail. Settled places stay unread.
  */
-#include "service/walk/questions.h"
+#include "service/endpoints/walk/questions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

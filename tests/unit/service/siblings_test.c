@@ -1,5 +1,5 @@
 /* A camera among its siblings: when it differs, and when it does not. */
-#include "service/cameras/siblings.h"
+#include "service/matching/cameras/siblings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Which traffic counts as a stoppage, on a clock that the test moves. */
-#include "service/travellers/traffic.h"
+#include "service/endpoints/travellers/traffic.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The rule that joins tries into the transactions of travellers, on a clock that the test moves. */
-#include "service/travellers/transactions.h"
+#include "service/endpoints/travellers/transactions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

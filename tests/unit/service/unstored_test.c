@@ -1,5 +1,5 @@
 /* The memory of answers that had not_stored. */
-#include "service/register/unstored.h"
+#include "service/enrolment/register/unstored.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

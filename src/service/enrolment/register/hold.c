@@ -1,0 +1,125 @@
+/* Legal holds: placed, released, listed. */
+#include "base/clock.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/times.h"
+#include "service/matching/decide/match.h"
+#include "subject.h"
+
+static int hold_change(struct service_call *call, struct db_txn *txn, enum gallery_change_kind kind,
+		       uint32_t *holds)
+{
+	const struct gallery_change change = {
+		.kind = kind,
+		.gallery = call->request.galleries[0],
+		.subject = call->request.subject,
+		.matter = call_text(call, "matter"),
+		.now_ms = clock_wall_ms(),
+	};
+	struct gallery_outcome outcome = {0};
+	int error = gallery_apply(call->service->options.store, txn, &change, &outcome);
+
+	*holds = outcome.holds;
+	return error == BM_EEXISTS ? call_fail(call, error, "matter", "the hold stands already")
+				   : error;
+}
+
+static int place_hold(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__PlaceLegalHoldResponse *out =
+		call_message(call, &biomatch__v1__place_legal_hold_response__descriptor);
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	return hold_change(call, txn, GALLERY_HOLD, &out->holds);
+}
+
+const struct rpc place_legal_hold_rpc = {
+	.path = "/biomatch.v1.AdminService/PlaceLegalHold",
+	.operation = POLICY_HOLD,
+	.officer = OFFICER_NOTED,
+	.request = &biomatch__v1__place_legal_hold_request__descriptor,
+	.audit = true,
+	.prepare = subject_prepare,
+	.apply = place_hold,
+	.shared = true,
+};
+
+static int release_hold(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__ReleaseLegalHoldResponse *out =
+		call_message(call, &biomatch__v1__release_legal_hold_response__descriptor);
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	return hold_change(call, txn, GALLERY_RELEASE, &out->holds);
+}
+
+const struct rpc release_legal_hold_rpc = {
+	.path = "/biomatch.v1.AdminService/ReleaseLegalHold",
+	.operation = POLICY_HOLD,
+	.officer = OFFICER_NEEDED,
+	.request = &biomatch__v1__release_legal_hold_request__descriptor,
+	.audit = true,
+	.prepare = subject_prepare,
+	.apply = release_hold,
+	.shared = true,
+};
+
+static int list_holds_read(struct service_call *call, struct gallery_hold *holds, size_t *n)
+{
+	const Biomatch__V1__ListLegalHoldsRequest *request = (const void *)call->request.message;
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery;
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	error = find_gallery(call, snapshot, request->gallery, "gallery", &gallery);
+	if (!error)
+		error = gallery_holds(snapshot, &gallery, request->subject_id, holds, n);
+	gallery_snapshot_close(snapshot);
+	return error;
+}
+
+static int list_holds(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__ListLegalHoldsResponse *out =
+		call_message(call, &biomatch__v1__list_legal_holds_response__descriptor);
+	/* In the arena, which is wiped. */
+	struct gallery_hold *holds = call_alloc(call, GALLERY_MAX_HOLDS * sizeof(*holds));
+	size_t n;
+	int error = out && holds ? list_holds_read(call, holds, &n) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	out->holds = call_alloc(call, (n + 1) * sizeof(*out->holds));
+	if (!out->holds)
+		return BM_ENOMEM;
+	for (; out->n_holds < n; out->n_holds++) {
+		Biomatch__V1__LegalHold *hold =
+			call_message(call, &biomatch__v1__legal_hold__descriptor);
+
+		if (!hold)
+			return BM_ENOMEM;
+		hold->matter = holds[out->n_holds].matter;
+		hold->placed_at = time_to_wire(call, holds[out->n_holds].placed_ms);
+		if (!hold->placed_at)
+			return BM_ENOMEM;
+		out->holds[out->n_holds] = hold;
+	}
+	outcome->response = &out->base;
+	outcome->listed = n;
+	return 0;
+}
+
+const struct rpc list_legal_holds_rpc = {
+	.path = "/biomatch.v1.AdminService/ListLegalHolds",
+	.operation = POLICY_HOLD,
+	.officer = OFFICER_NOTED,
+	.request = &biomatch__v1__list_legal_holds_request__descriptor,
+	.audit = true,
+	.prepare = subject_prepare,
+	.read = list_holds,
+};
