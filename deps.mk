@@ -4,7 +4,8 @@
 #   DEPS_x     the modules that x may include and link
 #   HEADERS_x  the headers of x that other modules may include; x.h where nothing is said
 #   LIBS_x     its system libraries, which the table at the end describes
-#   ROOM_x/y   the other subfolders of a large module that its subfolder y may include and call (tests/lint/rooms)
+#   ROOM_x/y   the other subfolders of a large module that its subfolder y may include and call. They must be in the lines
+#              above y's, so these lines also state an order (tests/lint/rooms)
 
 LIBRARY_DIRS := base base/batch base/conf base/text \
                 match/accuracy match/neighbours match/product match/score \
@@ -164,6 +165,15 @@ DEPS_service := base conf protojson text accuracy passport wire audit changes sc
                 metrics quality client neighbours backup fsck outbound step sharedlog alerts
 HEADERS_service := service.h certificates.h peer_state.h roll.h feeds.h cluster.h joining.h stored_policy.h
 LIBS_service := -ljansson
+ROOM_service/core        :=
+ROOM_service/replication := core
+ROOM_service/access      := core replication
+ROOM_service/matching    := core replication
+ROOM_service/audit       := core replication matching
+ROOM_service/enrolment   := core replication matching audit
+ROOM_service/cases       := core matching audit enrolment
+ROOM_service/recovery    := core replication access matching audit enrolment
+ROOM_service/endpoints   := core replication access matching cases
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump fsck client

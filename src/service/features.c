@@ -9,7 +9,7 @@ extern const struct feature standing_feature, admission_feature, decide_feature,
 	notices_feature, log_upkeep_feature, certificates_feature;
 
 /*
- * A feature may include core and the features before it; `make layers` checks that. A feature that
+ * This is the order in which the features open; deps.mk says which may use which. A feature that
  * writes when it drains comes before the standby, which then ends the streams of changes.
  */
 const struct feature *const service_features[] = {
