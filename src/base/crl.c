@@ -90,6 +90,18 @@ int crl_init(struct crl *crl, struct bytes der, const STACK_OF(X509) * cas)
 	return error ? error : crl_identify(der, &crl->id);
 }
 
+int crl_init_copy(struct crl *crl, const struct crl *from)
+{
+	*crl = *from;
+	crl->der = malloc(from->len);
+	crl->parsed = X509_CRL_up_ref(from->parsed) == 1 ? from->parsed : NULL;
+	crl->number = from->number ? ASN1_INTEGER_dup(from->number) : NULL;
+	if (!crl->der || !crl->parsed || (from->number && !crl->number))
+		return BM_ENOMEM;
+	memcpy(crl->der, from->der, from->len);
+	return 0;
+}
+
 void crl_deinit(struct crl *crl)
 {
 	ASN1_INTEGER_free(crl->number);

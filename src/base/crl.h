@@ -36,6 +36,8 @@ struct crl {
 int crl_identify(struct bytes der, struct crl_id *out) BM_MUST_CHECK;
 /* Call crl_deinit after a failure, too. */
 int crl_init(struct crl *crl, struct bytes der, const STACK_OF(X509) * cas) BM_MUST_CHECK;
+/* The copy borrows the same CA. Call crl_deinit after a failure, too. */
+int crl_init_copy(struct crl *crl, const struct crl *from) BM_MUST_CHECK;
 void crl_deinit(struct crl *crl);
 
 /* Compares names and keys: a CA that is renewed with another key has lists of its own. */

@@ -78,6 +78,31 @@ void crls_unref(struct crls *crls)
 	free(crls);
 }
 
+struct crls *crls_clone(struct crls *crls)
+{
+	struct crls *clone = crls_new();
+	int error = clone ? 0 : BM_ENOMEM;
+
+	pthread_mutex_lock(&crls->change_lock);
+	if (!error && X509_add_certs(clone->cas, crls->cas, X509_ADD_FLAG_UP_REF) != 1)
+		error = BM_ENOMEM;
+	for (const struct crls_entry *from = crls->first; !error && from; from = from->next) {
+		struct crls_entry *entry = malloc(sizeof(*entry));
+
+		if (entry) {
+			*entry = *from;
+			entry->next = clone->first;
+			clone->first = entry;
+		}
+		error = entry ? crl_init_copy(&entry->crl, &from->crl) : BM_ENOMEM;
+	}
+	pthread_mutex_unlock(&crls->change_lock);
+	if (!error)
+		return clone;
+	crls_unref(clone);
+	return NULL;
+}
+
 uint64_t crls_version(struct crls *crls)
 {
 	return atomic_load(&crls->version);

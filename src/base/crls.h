@@ -16,6 +16,8 @@ struct crls;
 
 /* Returns NULL if memory is out. */
 struct crls *crls_new(void);
+/* Returns a set with the same CAs and lists, which changes by itself; NULL if memory is out. */
+struct crls *crls_clone(struct crls *crls);
 struct crls *crls_ref(struct crls *crls);
 void crls_unref(struct crls *crls);
 
@@ -82,6 +84,8 @@ uint64_t crls_stamp(const struct crls_files *files);
 /* crls_verify.c */
 /* Lets a store of CAs refuse what the lists revoke. The store keeps a reference. */
 int crls_attach(struct crls *crls, X509_STORE *store) BM_MUST_CHECK;
+/* Attaches another set in place of the first one. No other thread may use the store yet. */
+int crls_replace(struct crls *crls, X509_STORE *store) BM_MUST_CHECK;
 struct crls *crls_attached(const X509_STORE *store);
 /* The check that crls_attach installs, for a caller that installs a stricter one. */
 int crls_check(X509_STORE_CTX *at);

@@ -26,13 +26,23 @@ static bool crls_find_index(void)
 	return found;
 }
 
-int crls_attach(struct crls *crls, X509_STORE *store)
+int crls_replace(struct crls *crls, X509_STORE *store)
 {
-	if (!crls_find_index() || X509_STORE_set_ex_data(store, crls_index, crls) != 1)
+	struct crls *former = crls_attached(store);
+
+	if (X509_STORE_set_ex_data(store, crls_index, crls) != 1)
 		return BM_ENOMEM;
 	crls_ref(crls);
-	X509_STORE_set_check_revocation(store, crls_check);
+	crls_unref(former);
 	return 0;
+}
+
+int crls_attach(struct crls *crls, X509_STORE *store)
+{
+	if (!crls_find_index())
+		return BM_ENOMEM;
+	X509_STORE_set_check_revocation(store, crls_check);
+	return crls_replace(crls, store);
 }
 
 struct crls *crls_attached(const X509_STORE *store)

@@ -19,7 +19,7 @@ static int certificates_add_row(void *ctx, const Biomatch__Node__V1__MachineCert
 		machine->certificate, "until", (json_int_t)machine->until_s, "used_until",
 		(json_int_t)machine->used_until_s, "seen", (json_int_t)machine->seen_s, "fetched",
 		machine->used_from_s >= machine->from_s, "revoked", is_revoked, "listed",
-		!*machine->name || service_lists_endpoint(page->service, machine->name));
+		!*machine->name || service_lists_endpoint(page->service, NULL, machine->name));
 
 	(void)is_stored;
 	return json_array_append_new(page->rows, row) ? BM_ENOMEM : 0;

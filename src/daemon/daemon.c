@@ -160,7 +160,7 @@ static int daemon_open_inputs(struct daemon *d, bool verify_pack, char message[D
 	if (!error)
 		error = daemon_open_policy(d, message);
 	if (!error)
-		error = daemon_open_trust(d, &d->trust, message);
+		error = daemon_open_trust(d, message);
 	if (!error)
 		error = daemon_check_leader(conf, message);
 	if (!error)
@@ -626,9 +626,7 @@ bool daemon_tick(struct daemon *daemon)
 {
 	service_tick(daemon->service);
 	writer_set_ready(daemon->writer, ops_is_ready(&daemon->ops));
-	daemon_watch_crl(daemon);
-	daemon_watch_documents(daemon);
-	daemon_watch_configuration(daemon);
+	daemon_watch_files(daemon);
 	daemon_answer_dry_run(daemon);
 	return daemon_watch_parts(daemon);
 }

@@ -32,10 +32,11 @@ uint16_t daemon_port(const struct daemon *daemon);
  * of the configuration store.map_size, log.level and max_age. What is not valid is logged and not
  * used.
  */
-void daemon_reload(struct daemon *daemon, const char *config);
+void daemon_reload(struct daemon *daemon);
 /*
- * Names the configuration's file, and its content at the start. Both are borrowed. With them, a
- * tick answers dry runs of a reload, and notices the options that wait for a restart.
+ * Names the configuration's file, and its content at the start. Both are borrowed. A reload needs
+ * them. With them, a tick also answers dry runs of a reload, and notices the options that wait for
+ * a restart.
  */
 void daemon_set_source(struct daemon *daemon, const char *config, const struct conf *given);
 /* Every second. False while a part hangs: do not notify the watchdog then. */

@@ -100,15 +100,12 @@ static bool lockout_write_name(const GENERAL_NAME *name, char out[CERTNAME_MAX])
 	       inet_ntop(AF_INET6, name->d.ip->data, out, CERTNAME_MAX);
 }
 
-int lockout_check_names(X509 *in_use, const char *path, char message[DAEMON_MESSAGE_LEN])
+int lockout_check_names(X509 *in_use, X509 *next, char message[DAEMON_MESSAGE_LEN])
 {
 	GENERAL_NAMES *names = X509_get_ext_d2i(in_use, NID_subject_alt_name, NULL, NULL);
-	/* The server reports a file that cannot be read. */
-	STACK_OF(X509) *chain = certs_read(path);
-	X509 *next = sk_X509_value(chain, 0);
 	char lost[2 * CERTNAME_MAX] = "", text[CERTNAME_MAX];
 
-	for (int i = 0; next && i < sk_GENERAL_NAME_num(names); i++) {
+	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
 		GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
 		const size_t len = strlen(lost);
 
@@ -116,7 +113,6 @@ int lockout_check_names(X509 *in_use, const char *path, char message[DAEMON_MESS
 			snprintf(lost + len, sizeof(lost) - len, "%s%s", len ? ", " : "", text);
 	}
 	GENERAL_NAMES_free(names);
-	certs_free(chain);
 	ERR_clear_error();
 	if (!*lost)
 		return 0;

@@ -18,9 +18,8 @@ int lockout_check_sender(const struct policy *policy, const char *uri,
 /* Checks the administrator whom `biomatch init` has made, if admin.pem is beside the CA. */
 int lockout_check_local(const struct conf *conf, const struct policy *policy,
 			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
-/* Checks that the server's certificate in a file has every name of the one in use. */
-int lockout_check_names(X509 *in_use, const char *path,
-			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Checks that the server's next certificate has every name of the one in use. */
+int lockout_check_names(X509 *in_use, X509 *next, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /*
  * Appends a line for each finding of a review. has_caller: one caller reads the lines. was_refused:
  * an earlier review has refused the same client CAs.

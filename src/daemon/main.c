@@ -359,11 +359,11 @@ static int main_write_port(const char *path, uint16_t port)
 	return file_replace(path, text, (size_t)len, 0644);
 }
 
-static void main_reload(struct daemon *daemon, const char *config)
+static void main_reload(struct daemon *daemon)
 {
 	sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%lld",
 		   (long long)(clock_monotonic_ns() / CLOCK_NS_PER_US));
-	daemon_reload(daemon, config);
+	daemon_reload(daemon);
 	sd_notify(0, "READY=1");
 }
 
@@ -388,7 +388,7 @@ static bool main_serve(struct daemon *daemon, const char *config, struct choice 
 			break;
 		/* A call's late signal must not load the policy that was just refused for it. */
 		if (signal == SIGHUP && (from.si_pid != getpid() || daemon_reload_is_asked(daemon)))
-			main_reload(daemon, config);
+			main_reload(daemon);
 		if (daemon_tick(daemon))
 			sd_notify(0, "WATCHDOG=1");
 		if (choice_watch(choice, daemon, pack))

@@ -82,12 +82,6 @@ struct daemon {
 	} reloads;
 };
 
-/* *out is NULL where none is configured. */
-int daemon_open_trust(struct daemon *d, struct passive_trust **out,
-		      char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
-/* Whether two persons decide about the policy, and not its file. */
-bool daemon_has_two_persons(const struct conf *conf);
-
 /*
  * A reload that a call asks for, on its thread; ctx is the daemon. The main thread makes it, as
  * after the signal. A dry run waits for the next tick.
@@ -102,24 +96,33 @@ void daemon_answer_dry_run(struct daemon *daemon);
 
 /* Frees the parts. */
 void daemon_forget_reload(struct reload *reload);
+
+/*
+ * Reloads what must take effect without a signal: revocations, a fetched certificate, and the lists
+ * of revoked document signers, which come from elsewhere at their own times.
+ */
+void daemon_watch_files(struct daemon *daemon);
+
+/* reload_policy.c */
+/* Whether two persons decide about the policy, and not its file. */
+bool daemon_has_two_persons(const struct conf *conf);
 /* Logs the doubts of the policy in force, with which the daemon serves all the same. */
 void daemon_log_doubts(struct daemon *daemon);
 
-/* Lists of revoked document signers come from elsewhere, at their own times. */
-void daemon_watch_documents(struct daemon *daemon);
-/* A revocation must take effect without a signal. */
-void daemon_watch_crl(struct daemon *daemon);
+/* reload_certificates.c */
 /* Puts the files' good lists in force, whatever is wrong with other files or with the key. */
 void daemon_read_lists(struct daemon *daemon);
+/* The same if a file of lists has changed since. */
+void daemon_read_changed_lists(struct daemon *daemon);
+/* Call it at every tick. It also closes the connections that a stored list has revoked. */
+bool daemon_certificates_are_due(struct daemon *daemon);
+
+/* reload_documents.c */
+/* Sets daemon->trust at the start. */
+int daemon_open_trust(struct daemon *daemon, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+bool daemon_documents_have_changed(const struct daemon *daemon);
 
 /* reload_options.c */
-struct options_report {
-	char message[CONF_MESSAGE_LEN];
-	/* A line for each option. The caller frees both, which may be NULL. */
-	char *changes, *waiting;
-};
-int daemon_reload_options(struct daemon *daemon, const char *config, bool is_dry_run,
-			  struct options_report *out) BM_MUST_CHECK;
 /* Notes which options of a changed file wait for a restart, also without a reload. */
 void daemon_watch_configuration(struct daemon *daemon);
 

@@ -7,8 +7,7 @@
 #include "base/log.h"
 #include "base/memstream.h"
 #include "base/stamp.h"
-#include "policy/review.h"
-#include "reload.h"
+#include "candidate.h"
 #include "store/db/db.h"
 #include "store/writer/writer.h"
 
@@ -111,40 +110,38 @@ static int options_grow_map(struct daemon *daemon, uint64_t bytes)
 	return 0;
 }
 
-/* It takes the configuration. */
-static int options_apply(struct daemon *daemon, struct conf *conf, const char *waiting)
+int reload_load_options(const struct daemon *daemon, struct candidate *candidate,
+			struct service_reloaded *out)
 {
+	const int error = options_open(daemon, daemon->source.path, &candidate->conf, out->message);
+
+	if (error)
+		return error;
+	out->review = options_list(daemon, candidate->conf, false);
+	out->needs_restart = options_list(daemon, candidate->conf, true);
+	return out->review && out->needs_restart ? 0 : BM_ENOMEM;
+}
+
+int reload_commit_options(struct daemon *daemon, struct candidate *candidate, int verdict,
+			  struct service_reloaded *out)
+{
+	struct conf *conf = candidate->conf;
 	char name[POLICY_LINE_LEN];
 
+	if (verdict) {
+		log_error("configuration_refused", "message=%s",
+			  *out->message ? out->message : bm_error_text(verdict));
+		return verdict;
+	}
 	log_set_level(conf->log.level);
 	writer_set_max_age(daemon->writer,
 			   daemon->log ? conf->store.postgresql.max_age : conf->follow.max_age);
-	for (const char *at = waiting; *at;) {
+	for (const char *at = out->needs_restart; *at;) {
 		policy_review_line(&at, name);
 		log_warning("option_needs_restart", "option=%s", name);
 	}
 	options_publish(daemon, conf);
-	if (daemon->source.applied)
-		conf_close(daemon->source.applied);
+	candidate->conf = daemon->source.applied;
 	daemon->source.applied = conf;
 	return options_grow_map(daemon, conf->store.map_size);
-}
-
-int daemon_reload_options(struct daemon *daemon, const char *config, bool is_dry_run,
-			  struct options_report *out)
-{
-	struct conf *conf;
-	int error = options_open(daemon, config, &conf, out->message);
-
-	if (error && !is_dry_run)
-		log_error("configuration_refused", "message=%s", out->message);
-	if (error)
-		return error;
-	out->changes = options_list(daemon, conf, false);
-	out->waiting = options_list(daemon, conf, true);
-	error = out->changes && out->waiting ? 0 : BM_ENOMEM;
-	if (!error && !is_dry_run)
-		return options_apply(daemon, conf, out->waiting);
-	conf_close(conf);
-	return error;
 }

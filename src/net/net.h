@@ -34,6 +34,7 @@
 
 struct crls;
 struct net_server;
+struct ssl_ctx_st;
 struct net_stopped;
 struct net_call;
 
@@ -154,13 +155,11 @@ int net_server_open(const struct net_options *options, const struct net_handler 
 /* The port bound, for a listen port of 0. */
 uint16_t net_server_port(const struct net_server *server);
 /*
- * Reads the certificates and the revocation lists again. Open connections go on
- * under the server's certificate that they have seen, but one whose own is no
- * longer good is closed, its calls being cancelled. A server's certificate that is not valid
- * now does not replace one that is (BM_ETLS).
+ * Reads the certificates and the revocation lists into a candidate, for SSL_CTX_free, and changes
+ * nothing. Returns BM_ETLS if the server's certificate is not valid now, and the one in use is.
  */
-int net_server_reload(struct net_server *server, const struct net_options *options,
-		      char message[256]) BM_MUST_CHECK;
+int net_server_load(struct net_server *server, const struct net_options *options,
+		    struct ssl_ctx_st **out, char message[256]) BM_MUST_CHECK;
 /* An endpoint that has been connected before, with its certificate in PEM. */
 struct net_remembered {
 	struct net_remembered *next;
@@ -175,15 +174,18 @@ struct net_review {
 };
 /*
  * Adds the connected and the remembered endpoints to a review, and changes nothing. What a list has
- * revoked is not counted, and neither are unusable files, which a reload refuses. remembered, uri
- * and serial may be NULL.
+ * revoked is not counted. remembered, uri and serial may be NULL.
  */
-int net_server_review(struct net_server *server, const struct net_options *options,
+int net_server_review(struct net_server *server, struct ssl_ctx_st *candidate,
 		      const struct net_remembered *remembered, const char *uri, const char *serial,
 		      struct net_review *out) BM_MUST_CHECK;
-/* Returns what net_server_reload would, and changes nothing. */
-int net_server_try_reload(struct net_server *server, const struct net_options *options,
-			  char message[256]) BM_MUST_CHECK;
+/*
+ * Puts a candidate in force, and takes a reference to it. Open connections continue under the
+ * server's certificate that they have seen. A connection whose own certificate is no longer good is
+ * closed, and its calls are cancelled.
+ */
+int net_server_commit(struct net_server *server, const struct net_options *options,
+		      struct ssl_ctx_st *candidate) BM_MUST_CHECK;
 /* Closes the connections that a list in options.crls has revoked meanwhile. */
 void net_server_recheck(struct net_server *server);
 /* Returns the certificate in use, for X509_free, or NULL. */

@@ -101,10 +101,12 @@ static int revocation_check_complete(X509_STORE *store, X509_STORE *before, cons
 	return 0;
 }
 
+/* Before a reload is committed, the files' lists go into a copy, and so do not come into force. */
 static int revocation_attach(X509_STORE *store, X509_STORE *before, struct crls *shared)
 {
-	struct crls *known = shared || !before ? shared : crls_attached(before);
-	struct crls *crls = known ? crls_ref(known) : crls_new();
+	struct crls *crls = before   ? crls_clone(crls_attached(before))
+			    : shared ? crls_ref(shared)
+				     : crls_new();
 	const int error = crls ? crls_attach(crls, store) : BM_ENOMEM;
 
 	crls_unref(crls);
@@ -131,6 +133,16 @@ int revocation_load(X509_STORE *store, X509_STORE *before, const struct net_opti
 	sk_X509_OBJECT_sort(objects);
 	return revocation_check_complete(store, before, files.crl ? files.crl : files.client_ca,
 					 message);
+}
+
+int revocation_commit(X509_STORE *store, X509_STORE *before, const struct net_options *options)
+{
+	const struct crls_files files = {options->client_ca, options->crl, options->own_crl};
+	char message[256];
+
+	/* Other threads add stored lists to the set in force, so the copy cannot take its place. */
+	return crls_read(crls_attached(before), &files, message)
+		       ?: crls_replace(crls_attached(before), store);
 }
 
 bool tls_verify_client(X509_STORE *store, X509 *certificate, STACK_OF(X509) * chain)

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/crls.h"
 #include "base/pkcs11.h"
 #include "base/tlsconf.h"
 #include "lobby.h"
@@ -108,59 +107,47 @@ uint16_t net_server_port(const struct net_server *server)
 	return lobby_port(server->lobby);
 }
 
-static int server_load_tls(struct net_server *server, const struct net_options *options,
-			   SSL_CTX **out, char message[256])
+int net_server_load(struct net_server *server, const struct net_options *options, SSL_CTX **out,
+		    char message[256])
 {
-	SSL_CTX *before = core_tls(&server->core);
-	int error = tls_context(options, before, out, message);
+	SSL_CTX *before = core_tls(&server->core), *candidate = NULL;
+	int error = tls_context(options, before, &candidate, message);
 
 	/* With an expired one, nobody could connect any more. */
-	if (!error && tlsconf_is_current(before) && !tlsconf_is_current(*out)) {
+	if (!error && tlsconf_is_current(before) && !tlsconf_is_current(candidate)) {
 		snprintf(message, 256,
 			 "%.120s: has ended or is not valid yet; the former one stays",
 			 options->certificate);
-		SSL_CTX_free(*out);
+		SSL_CTX_free(candidate);
 		error = BM_ETLS;
 	}
+	if (!error)
+		*out = candidate;
 	SSL_CTX_free(before);
 	return error;
 }
 
-int net_server_reload(struct net_server *server, const struct net_options *options,
-		      char message[256])
-{
-	SSL_CTX *fresh;
-	const int error = server_load_tls(server, options, &fresh, message);
-
-	if (error)
-		return error;
-	/* Connections that use the one before hold references of their own. */
-	SSL_CTX_free(core_set_tls(&server->core, fresh));
-	net_server_recheck(server);
-	return 0;
-}
-
-/* The files' revocation lists go into a set of their own, so that they do not come into force. */
-int net_server_try_reload(struct net_server *server, const struct net_options *options,
-			  char message[256])
-{
-	struct net_options trial = *options;
-	SSL_CTX *fresh;
-	int error;
-
-	trial.crls = crls_new();
-	error = trial.crls ? server_load_tls(server, &trial, &fresh, message) : BM_ENOMEM;
-	if (!error)
-		SSL_CTX_free(fresh);
-	crls_unref(trial.crls);
-	return error;
-}
-
-int net_server_review(struct net_server *server, const struct net_options *options,
+int net_server_review(struct net_server *server, SSL_CTX *candidate,
 		      const struct net_remembered *remembered, const char *uri, const char *serial,
 		      struct net_review *out)
 {
-	return tls_review(&server->core, options, remembered, uri, serial, out);
+	return tls_review(&server->core, candidate, remembered, uri, serial, out);
+}
+
+int net_server_commit(struct net_server *server, const struct net_options *options,
+		      SSL_CTX *candidate)
+{
+	SSL_CTX *before = core_tls(&server->core);
+	const int error = revocation_commit(SSL_CTX_get_cert_store(candidate),
+					    SSL_CTX_get_cert_store(before), options);
+
+	SSL_CTX_free(before);
+	if (error || SSL_CTX_up_ref(candidate) != 1)
+		return error ?: BM_ENOMEM;
+	/* Connections that use the one before hold references of their own. */
+	SSL_CTX_free(core_set_tls(&server->core, candidate));
+	net_server_recheck(server);
+	return 0;
 }
 
 void net_server_recheck(struct net_server *server)

@@ -31,13 +31,17 @@ void tls_set_meter(SSL *ssl, struct net_meter *meter);
 
 /* revocation.c */
 /*
- * Adds the lists of the files to those seen before (crls.h), and lets the store apply them to
- * every certificate of a chain. BM_ETLS for a file
- * without, a list that none of the CAs has signed, or a CA without a list beside others, unless
- * this is a start (before is NULL) or it had none before either.
+ * Adds the lists of the files to those seen before (crls.h), and lets the store apply them to every
+ * certificate of a chain. before is NULL at a start; otherwise its lists stay as they are. Returns
+ * BM_ETLS for a file without a list, or for a list that none of the CAs has signed. The same holds
+ * for a CA without a list beside others, unless this is a start or it had none before either.
  */
 int revocation_load(X509_STORE *store, X509_STORE *before, const struct net_options *options,
 		    char message[256]) BM_MUST_CHECK;
+/* Adds the files' lists to those in force, and lets a store that was loaded beside `before` use
+ * them. */
+int revocation_commit(X509_STORE *store, X509_STORE *before,
+		      const struct net_options *options) BM_MUST_CHECK;
 /* Returns the next client CA, or NULL. *at is 0 at first. */
 X509 *tls_next_ca(X509_STORE *store, int *at);
 /* Returns whether the CA needs a list and has none. */
@@ -51,9 +55,8 @@ bool revocation_trusts(X509_STORE *store, SSL *ssl);
 
 /* tls_review.c: see net_server_review. */
 struct net_core;
-int tls_review(struct net_core *core, const struct net_options *options,
-	       const struct net_remembered *remembered, const char *uri, const char *serial,
-	       struct net_review *out) BM_MUST_CHECK;
+int tls_review(struct net_core *core, SSL_CTX *candidate, const struct net_remembered *remembered,
+	       const char *uri, const char *serial, struct net_review *out) BM_MUST_CHECK;
 
 /* tls_person.c: adds name and title to the peer that tls_peer has read, if it has both. */
 void tls_read_person(const SSL *ssl, const struct net_options *options, struct net_peer *peer);

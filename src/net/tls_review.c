@@ -110,38 +110,45 @@ static bool review_has_former_issuer(SSL_CTX *tls, X509 *certificate)
 }
 
 /* The server cannot see whom its endpoints trust. They do trust its present CA, and their own. */
-static bool review_has_unknown_root(SSL_CTX *tls, const struct net_options *options)
+static bool review_is_known(SSL_CTX *tls, const STACK_OF(X509) * cas, X509 *certificate)
 {
-	STACK_OF(X509) *chain = certs_read(options->certificate);
-	STACK_OF(X509) *cas = certs_read(options->client_ca);
-	bool is_known = sk_X509_num(chain) <= 0;
+	return review_has_former_issuer(tls, certificate) || certs_find_signer(cas, certificate);
+}
 
+static bool review_has_unknown_root(SSL_CTX *tls, SSL_CTX *candidate, const STACK_OF(X509) * cas)
+{
+	STACK_OF(X509) *chain = NULL;
+	bool is_known = review_is_known(tls, cas, SSL_CTX_get0_certificate(candidate));
+
+	if (SSL_CTX_get0_chain_certs(candidate, &chain) != 1)
+		return !is_known;
 	for (int i = 0; !is_known && i < sk_X509_num(chain); i++)
-		is_known = review_has_former_issuer(tls, sk_X509_value(chain, i)) ||
-			   certs_find_signer(cas, sk_X509_value(chain, i));
-	certs_free(cas);
-	certs_free(chain);
+		is_known = review_is_known(tls, cas, sk_X509_value(chain, i));
 	return !is_known;
 }
 
-int tls_review(struct net_core *core, const struct net_options *options,
-	       const struct net_remembered *remembered, const char *uri, const char *serial,
-	       struct net_review *out)
+int tls_review(struct net_core *core, SSL_CTX *candidate, const struct net_remembered *remembered,
+	       const char *uri, const char *serial, struct net_review *out)
 {
 	SSL_CTX *tls = core_tls(core);
+	STACK_OF(X509) *cas = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(candidate));
+	/* It has no lists, because a revocation locks nobody out by mistake. */
 	X509_STORE *next = X509_STORE_new();
 	struct shown *list = NULL;
 	const struct review review = {SSL_CTX_get_cert_store(tls), next, uri, serial, out};
-	int error = next ? places_copy(core, &list) : BM_ENOMEM;
+	int error = cas && next ? places_copy(core, &list) : BM_ENOMEM;
 
-	if (!error && X509_STORE_load_file(next, options->client_ca) == 1) {
+	for (int i = 0; !error && i < sk_X509_num(cas); i++)
+		error = X509_STORE_add_cert(next, sk_X509_value(cas, i)) == 1 ? 0 : BM_ENOMEM;
+	if (!error) {
 		tls_limit_chains(next);
 		error = review_add_remembered(remembered, &list) ?: review_endpoints(&review, list);
-		out->has_unknown_root |= review_has_unknown_root(tls, options);
+		out->has_unknown_root |= review_has_unknown_root(tls, candidate, cas);
 	}
 	ERR_clear_error();
 	shown_free(list);
 	X509_STORE_free(next);
+	certs_free(cas);
 	SSL_CTX_free(tls);
 	return error;
 }

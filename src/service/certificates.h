@@ -15,6 +15,7 @@
 #include "biomatch/error.h"
 #include "biomatch/node/v1/certificate_service.pb-c.h"
 
+struct policy;
 struct service;
 
 int service_certificates(struct service *service,
@@ -22,8 +23,8 @@ int service_certificates(struct service *service,
 				      const Biomatch__Node__V1__MachineCertificate *machine,
 				      bool is_revoked, bool is_stored),
 			 void *ctx) BM_MUST_CHECK;
-/* Returns whether the policy in force has this endpoint, today or later. */
-bool service_lists_endpoint(struct service *service, const char *uri);
+/* Returns whether `next`, or else the policy in force, has this endpoint, today or later. */
+bool service_lists_endpoint(struct service *service, const struct policy *next, const char *uri);
 /* The transport reports that a machine's connection has begun or ended. */
 void service_note_certificate(struct service *service, const X509 *certificate, const char *uri,
 			      bool began);

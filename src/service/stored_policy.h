@@ -36,8 +36,11 @@ int stored_policy_load(const struct stored_policy *stored, const struct policy *
 
 /* Returns whether a version has come into force for which no file stands in yet, and one must. */
 bool service_wants_policy_file(struct service *service);
-/* Lets the file stand in for that version. A dry run only checks that it may. */
-int service_use_policy_file(struct service *service, const struct policy *file, bool is_dry_run,
+/* Checks that the file may stand in for that version, and returns the version's number. */
+int service_check_policy_file(struct service *service, const struct policy *file, uint64_t *number,
+			      char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Lets the file stand in. Returns BM_EPOLICYOVER if another version has come into force since. */
+int service_use_policy_file(struct service *service, const struct policy *file, uint64_t number,
 			    char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
 /*
  * Returns whether the daemon has to stop, and says why: it began without a stored version, and its

@@ -126,6 +126,26 @@ class Slips(Place):
         self.cert("key", self.path("store.key"))
         self.assertRegex(self.say("reload", "--dry-run", status=REFUSED), "keys +would be refused.*another key")
 
+    def test_a_dry_run_puts_no_list_in_force(self) -> None:
+        self.serve()
+        shutil.copytree(self.path("pki"), self.path("elsewhere"))
+        self.cert("revoke", self.path("elsewhere/ca"), self.path("elsewhere/second.pem"))
+        self.write("pki/ca.pem", "".join(Path(self.path("elsewhere/ca." + kind)).read_text() for kind in ("pem", "crl")))
+        self.assertRegex(self.say("reload", "--dry-run"), "certificates +would be taken")
+        self.say("health", who="second")
+        self.assertRegex(self.say("reload"), "certificates +taken")
+        self.assertNotEqual(run(BUILD + "/biomatch", "health", *self.client_options(self.daemon.port, "second")).returncode, 0)
+
+    def test_a_dry_run_prints_what_the_reload_prints(self) -> None:
+        self.serve("activation: two_persons")
+        self.write("policy.yaml", SLIP)
+        self.edit("biomatchd.yaml", "ops:\n", "log: {level: error}\nops:\n")
+        self.certify("localhost")
+        preview, real = (json.loads(self.say("reload", "--json", *words, status=REFUSED))["parts"] for words in (["--dry-run"], []))
+        self.assertEqual(preview, real)
+        self.assertEqual([part["part"] for part in real if not part.get("taken")], ["policy", "certificates"])
+        self.assertIn(SAID, real[2]["review"])
+
     def test_an_automatic_map_waits_for_nothing(self) -> None:
         """The daemon's own map takes up addresses, so `auto` may now come out smaller than at the start."""
         self.serve()
@@ -210,6 +230,7 @@ class Slips(Place):
         # A gate that has left the estate holds nothing up.
         self.write("policy.yaml", POLICY.replace("count: 9", "count: 9, retired: [1]"))
         self.write("pki/ca.pem", former + spare)
+        self.assertRegex(self.say("reload", "--dry-run"), "certificates +would be taken")
         self.assertRegex(self.say("reload"), "certificates +taken")
 
     def test_a_signal_does_not_load_a_refused_ca(self) -> None:

@@ -55,6 +55,16 @@ static inline void test_store_key(struct test_store *s, const char *name, uint8_
 	assert_int_equal(file_write_new(path, key, sizeof(key), 0600), 0);
 }
 
+static inline void test_store_add_keys(struct test_store *s, const char *path)
+{
+	struct keys *next;
+
+	assert_int_equal(keys_open(path, &next), 0);
+	assert_int_equal(keys_check_successor(s->keys, next), 0);
+	keys_extend(s->keys, next);
+	keys_close(next);
+}
+
 /* Loads n generations of the key. The first is the key of test_store_init. */
 static inline void test_store_generations(struct test_store *s, size_t n)
 {
@@ -66,7 +76,7 @@ static inline void test_store_generations(struct test_store *s, size_t n)
 		memset(keys[i], (int)(7 + i), KEYS_MASTER_LEN);
 	test_store_path(s, "key", path);
 	assert_int_equal(file_replace(path, keys, n * KEYS_MASTER_LEN, 0600), 0);
-	assert_int_equal(keys_reload(s->keys, path), 0);
+	test_store_add_keys(s, path);
 }
 
 static inline void test_store_open(struct test_store *s, uint64_t map_size)

@@ -99,28 +99,6 @@ struct masters {
 	size_t n;
 };
 
-/* Adds the generations that are new; those that are known must be the same. */
-static int take_generations(struct keys *keys, const struct masters *masters, bool is_trial)
-{
-	unsigned known = keys_generations(keys);
-	int error =
-		masters->n < known ? keyfile_fail("generations were removed; put them back") : 0;
-
-	for (unsigned i = 0; !error && i < (is_trial ? known : masters->n); i++) {
-		struct generation made;
-
-		error = derive_generation(masters->keys[i], &made);
-		if (!error && i >= known)
-			keys->generations[i] = made;
-		else if (!error && memcmp(&made, &keys->generations[i], sizeof(made)))
-			error = keyfile_fail("it is another key; put the store's key back");
-		bytes_wipe(&made, sizeof(made));
-	}
-	if (!error && !is_trial)
-		atomic_store(&keys->n_generations, (unsigned)masters->n);
-	return error;
-}
-
 static int read_masters(const char *path, struct masters *out)
 {
 	struct keysource source;
@@ -133,25 +111,23 @@ static int read_masters(const char *path, struct masters *out)
 	return error;
 }
 
-static int keys_read_again(struct keys *keys, const char *path, bool is_trial)
+int keys_check_successor(const struct keys *keys, const struct keys *next)
 {
-	struct masters masters;
-	int error = read_masters(path, &masters);
+	const unsigned known = keys_generations(keys);
 
-	if (!error)
-		error = take_generations(keys, &masters, is_trial);
-	bytes_wipe(&masters, sizeof(masters));
-	return error;
+	if (keys_generations(next) < known)
+		return keyfile_fail("generations were removed; put them back");
+	if (memcmp(next->generations, keys->generations, known * sizeof(*keys->generations)) != 0)
+		return keyfile_fail("it is another key; put the store's key back");
+	return 0;
 }
 
-int keys_reload(struct keys *keys, const char *path)
+void keys_extend(struct keys *keys, const struct keys *next)
 {
-	return keys_read_again(keys, path, false);
-}
-
-int keys_try_reload(struct keys *keys, const char *path)
-{
-	return keys_read_again(keys, path, true);
+	for (unsigned i = keys_generations(keys); i < keys_generations(next); i++) {
+		keys->generations[i] = next->generations[i];
+		atomic_store(&keys->n_generations, i + 1);
+	}
 }
 
 unsigned keys_generations(const struct keys *keys)
@@ -178,8 +154,9 @@ int keys_open(const char *path, struct keys **out)
 	if (madvise(keys, mapped_len(), MADV_DONTDUMP))
 		log_warning("key_in_core_dumps", NULL);
 	error = derive_uses(masters.keys[0], keys);
-	if (!error)
-		error = take_generations(keys, &masters, false);
+	for (size_t i = 0; !error && i < masters.n; i++)
+		error = derive_generation(masters.keys[i], &keys->generations[i]);
+	atomic_store(&keys->n_generations, (unsigned)masters.n);
 	if (error)
 		keys_close(keys);
 	else

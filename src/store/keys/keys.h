@@ -9,7 +9,7 @@
  * store's for ever: its pseudonyms and the seals of ids are under it. Templates,
  * pictures, items and the change log move to later ones.
  *
- * Thread: any once open and given its signing key; keys_reload, which only adds
+ * Thread: any once open and given its signing key; keys_extend, which only adds
  * generations, from one at a time.
  * Errors: BM_EKEY, BM_ENOMEM, BM_ETEMPLATE from keys_unseal.
  * Owns: the key material, in locked memory that core dumps leave out; wiped by
@@ -55,10 +55,10 @@ struct keys;
  * keysource_explain has the cause of a failure (base/keysource.h).
  */
 int keys_open(const char *path, struct keys **out) BM_MUST_CHECK;
-/* Takes the generations that were added to the file. BM_EKEY where others were changed. */
-int keys_reload(struct keys *keys, const char *path) BM_MUST_CHECK;
-/* Returns what keys_reload would, and changes nothing. */
-int keys_try_reload(struct keys *keys, const char *path) BM_MUST_CHECK;
+/* Returns BM_EKEY unless `next` begins with all generations of `keys`. */
+int keys_check_successor(const struct keys *keys, const struct keys *next) BM_MUST_CHECK;
+/* Adds the further generations of such a successor. */
+void keys_extend(struct keys *keys, const struct keys *next);
 /* How many there are; the newest is one less. */
 unsigned keys_generations(const struct keys *keys);
 void keys_close(struct keys *keys);

@@ -59,7 +59,9 @@ void inside_tick(struct inside *site)
 void inside_reload(struct inside *site, const char *config)
 {
 	inside_own = site;
-	daemon_reload(site->daemon, config);
+	daemon_set_source(site->daemon, config, site->conf);
+	daemon_reload(site->daemon);
+	daemon_set_source(site->daemon, NULL, NULL); /* the name is only borrowed */
 }
 
 void inside_look(struct inside *site, struct inside_state *out)

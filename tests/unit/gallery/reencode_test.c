@@ -101,7 +101,7 @@ static int init(void **state)
 		leave(p, i);
 	test_maintain(&p->s);
 	write_key(p, "two", 2, 8, path);
-	assert_int_equal(keys_reload(p->s.keys, path), 0);
+	test_store_add_keys(&p->s, path);
 	*state = p;
 	return 0;
 }

@@ -120,6 +120,17 @@ static void test_values_are_pinned(void **state)
 	keys_close(keys);
 }
 
+static int reload(struct keys *keys, const char *path)
+{
+	struct keys *next = NULL;
+	const int error = keys_open(path, &next) ?: keys_check_successor(keys, next);
+
+	if (!error)
+		keys_extend(keys, next);
+	keys_close(next);
+	return error;
+}
+
 /* Generations are added behind the first, and only there. */
 static void test_generations(void **state)
 {
@@ -136,9 +147,7 @@ static void test_generations(void **state)
 	assert_int_equal(keys_stream(keys, 1, 1, second, sizeof(second)), BM_EKEY);
 	key_path(longer, "longer");
 	assert_int_equal(file_write_new(longer, masters, sizeof(masters), 0600), 0);
-	assert_int_equal(keys_try_reload(keys, longer), 0);
-	assert_int_equal(keys_generations(keys), 1);
-	assert_int_equal(keys_reload(keys, longer), 0);
+	assert_int_equal(reload(keys, longer), 0);
 	assert_int_equal(keys_generations(keys), 3);
 	assert_int_equal(keys_stream(keys, 0, 1, again, sizeof(again)), 0);
 	assert_memory_equal(first, again, sizeof(first));
@@ -148,15 +157,15 @@ static void test_generations(void **state)
 	keys_fingerprint(keys, 2, again);
 	assert_memory_not_equal(first, again, 16);
 	key_path(path, "generations");
-	assert_int_equal(keys_reload(keys, path), BM_EKEY);
+	assert_int_equal(reload(keys, path), BM_EKEY);
 	masters[1][0] ^= 1;
 	key_path(path, "changed");
 	assert_int_equal(file_write_new(path, masters, sizeof(masters), 0600), 0);
-	assert_int_equal(keys_reload(keys, path), BM_EKEY);
+	assert_int_equal(reload(keys, path), BM_EKEY);
 	assert_int_equal(keys_generations(keys), 3);
 	key_path(path, "odd");
 	assert_int_equal(file_write_new(path, masters, sizeof(masters) - 1, 0600), 0);
-	assert_int_equal(keys_reload(keys, path), BM_EKEY);
+	assert_int_equal(reload(keys, path), BM_EKEY);
 	keys_close(keys);
 }
 

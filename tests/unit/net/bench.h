@@ -216,4 +216,14 @@ static inline int remove_certificates(void **state)
 	return rmdir(dir);
 }
 
+static inline int bench_reload(struct bench *b)
+{
+	SSL_CTX *candidate = NULL;
+	const int error = net_server_load(b->server, &b->options, &candidate, b->message)
+				  ?: net_server_commit(b->server, &b->options, candidate);
+
+	SSL_CTX_free(candidate);
+	return error;
+}
+
 #endif

@@ -16,7 +16,7 @@ static int revoke_by(struct bench *b, const char *name)
 	snprintf(path, sizeof(path), "%s/%s.pem", dir, name);
 	b->options.crl = path;
 	b->message[0] = '\0';
-	return net_server_reload(b->server, &b->options, b->message);
+	return bench_reload(b);
 }
 
 static void test_open_connections_end(void **state)
@@ -177,7 +177,7 @@ static void test_every_ca_needs_its_list(void **state)
 	join_files("cas", "ca", "other-ca");
 	snprintf(path, sizeof(path), "%s/cas.pem", dir);
 	b.options.client_ca = path;
-	assert_int_equal(net_server_reload(b.server, &b.options, b.message), 0);
+	assert_int_equal(bench_reload(&b), 0);
 	assert_int_equal(revoke_by(&b, "crl"), BM_ETLS);
 	assert_non_null(strstr(b.message, "no revocation list of the client CA /CN=other-ca"));
 	assert_true(is_let_in(&b, "stranger", TLS1_3_VERSION));

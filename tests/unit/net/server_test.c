@@ -32,7 +32,7 @@ static void test_certificates(void **state)
 
 	snprintf(revoking, sizeof(revoking), "%s/ca-revoking.pem", dir);
 	b.options.client_ca = revoking;
-	assert_int_equal(net_server_reload(b.server, &b.options, b.message), 0);
+	assert_int_equal(bench_reload(&b), 0);
 	assert_true(is_let_in(&b, "kiosk", TLS1_3_VERSION));
 	assert_false(is_let_in(&b, "revoked", TLS1_3_VERSION));
 	b.options.client_ca = b.client_ca;
@@ -48,21 +48,21 @@ static void test_reload_keeps_connections(void **state)
 	(void)state;
 	client_request(c, 1, "/test/Echo", NULL);
 	EVENTUALLY(b.record.opens == 1);
-	assert_int_equal(net_server_reload(b.server, &b.options, b.message), 0);
+	assert_int_equal(bench_reload(&b), 0);
 	client_message(c, 1, "hello", 5, true);
 	check_message(client_end(c, 1), 0, "hello");
 
 	/* Under other CAs, those that came with a certificate of the old have to go. */
 	snprintf(other, sizeof(other), "%s/other-ca.pem", dir);
 	b.options.client_ca = other;
-	assert_int_equal(net_server_reload(b.server, &b.options, b.message), 0);
+	assert_int_equal(bench_reload(&b), 0);
 	CLIENT_UNTIL(c, false);
 	assert_false(is_let_in(&b, "kiosk", TLS1_3_VERSION));
 	assert_true(is_let_in(&b, "stranger", TLS1_3_VERSION));
 
 	/* What cannot be read changes nothing. */
 	b.options.client_ca = "/nonexistent/ca.pem";
-	assert_int_equal(net_server_reload(b.server, &b.options, b.message), BM_ETLS);
+	assert_int_equal(bench_reload(&b), BM_ETLS);
 	assert_non_null(strstr(b.message, "/nonexistent/ca.pem"));
 	assert_true(is_let_in(&b, "stranger", TLS1_3_VERSION));
 	end(&b, c);

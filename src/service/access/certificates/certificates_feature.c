@@ -25,12 +25,13 @@ void service_note_certificate(struct service *service, const X509 *certificate, 
 		log_warning("certificate_not_noted", "reason=%s", bm_error_reason(BM_ENOMEM));
 }
 
-bool service_lists_endpoint(struct service *service, const char *uri)
+bool service_lists_endpoint(struct service *service, const struct policy *next, const char *uri)
 {
 	struct policy_ref *ref = service_ref_policy(service);
+	const struct policy *policy = next ?: ref->policy;
 	struct policy_member member;
-	const bool is_listed = !policy_why_unlisted(ref->policy, uri) ||
-			       policy_find_member(ref->policy, uri, &member);
+	const bool is_listed =
+		!policy_why_unlisted(policy, uri) || policy_find_member(policy, uri, &member);
 
 	policy_unref(ref);
 	return is_listed;

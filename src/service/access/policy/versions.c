@@ -602,32 +602,36 @@ bool service_wants_policy_file(struct service *service)
 	return wants;
 }
 
-static int versions_try_file(struct service *service, const struct stored_policy *stored,
-			     const struct policy *file, char message[POLICY_MESSAGE_LEN])
+int service_check_policy_file(struct service *service, const struct policy *file, uint64_t *number,
+			      char message[POLICY_MESSAGE_LEN])
 {
+	struct stored_policy stored;
 	struct policy *policy;
+	struct arena arena;
 	bool is_file;
-	const int error =
-		stored_policy_load(stored, file, service_pack(service), &policy, &is_file, message);
+	int error = BM_EPOLICYOVER;
 
-	if (!error)
+	arena_init(&arena, STORED_POLICY_MEMORY);
+	if (versions_read_wanting(service, &arena, &stored))
+		error = stored_policy_load(&stored, file, service_pack(service), &policy, &is_file,
+					   message);
+	if (!error) {
+		*number = stored.number;
 		policy_close(policy);
+	}
+	arena_deinit(&arena);
 	return error;
 }
 
-int service_use_policy_file(struct service *service, const struct policy *file, bool is_dry_run,
+int service_use_policy_file(struct service *service, const struct policy *file, uint64_t number,
 			    char message[POLICY_MESSAGE_LEN])
 {
 	struct stored_policy stored;
 	struct arena arena;
-	int error;
+	int error = BM_EPOLICYOVER;
 
 	arena_init(&arena, STORED_POLICY_MEMORY);
-	if (!versions_read_wanting(service, &arena, &stored))
-		error = BM_EPOLICYOVER;
-	else if (is_dry_run)
-		error = versions_try_file(service, &stored, file, message);
-	else
+	if (versions_read_wanting(service, &arena, &stored) && stored.number == number)
 		error = versions_use_now(service, &stored, file, message);
 	arena_deinit(&arena);
 	return error;
