@@ -106,6 +106,7 @@ include tests/support/avx512/avx512.mk
 include tests/fuzz/fuzz.mk
 
 tests: all $(UNIT_BIN) $(FUZZ_BIN) $B/tests/crash/powercut_test $(SHIMS)
+	$(foreach list,UNIT_SRC LOOPBACK_SRC FUZZ_BIN,$(if $($(list)),,$(error $(list) has no file)))
 
 unit: tests
 	tests/run $B unit fuzz loopback

@@ -93,6 +93,11 @@ class MarksTest(unittest.TestCase):
             self.assertEqual(self.every - self.left(), spared, path)
             self.sh("git reset -q --hard HEAD~")
 
+    def test_a_pattern_without_a_file_fails(self):
+        self.sh("check_patterns; git rm -q tests/e2e/machines_test.py; ! check_patterns")
+        done = run("bash", "-ec", ". .ci/marks; check_patterns", cwd=ROOT)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_another_compiler_or_library_voids_all(self):
         self.program("dpkg-query", "echo debootstrap 1 installed; echo liblmdb0 1 installed")
         self.assertEqual(self.left(), set())

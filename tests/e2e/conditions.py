@@ -69,10 +69,14 @@ def conditions_of(source):
                 yield Condition(source, start, end, int("&&" in operators), words)
 
 
+def sources_of(pattern):
+    return glob.glob("src/service/" + pattern) or sys.exit("no source matches src/service/" + pattern)
+
+
 def draw(chance):
     drawn, seen = [], set()
     for patterns in AREAS.values():
-        sources = {source for pattern in patterns.split() for source in glob.glob("src/service/" + pattern)} - seen
+        sources = {source for pattern in patterns.split() for source in sources_of(pattern)} - seen
         seen |= sources
         drawn += chance.sample([one for source in sorted(sources) for one in conditions_of(source)], EACH)
     return dict(enumerate(drawn, 1))
@@ -109,7 +113,7 @@ def play(test, removed=0):
 def main():
     os.chdir(ROOT)
     left = {n: one for n, one in draw(random.Random(int(os.environ.get("SEED", 1)))).items() if str(n) in sys.argv[1:] or not sys.argv[1:]}
-    count = len(left)
+    count = len(left) or sys.exit("the conditions have the numbers 1 to %d" % (EACH * len(AREAS)))
     build(left)
     for test in os.environ.get("TESTS", "").split() or TESTS:
         failure, met = play(test) if left else ("", set())

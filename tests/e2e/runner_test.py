@@ -6,6 +6,7 @@ import glob
 import os
 import pathlib
 import re
+import runpy
 import shutil
 import tempfile
 import unittest
@@ -195,6 +196,20 @@ class RunnerTest(unittest.TestCase):
         self.write("tests/e2e/killed_test.sh", "kill -PIPE $$")
         self.write("tests/unit/some/unbuilt_test.c", "")
         self.assertRegex(self.run_tests(status=1, TEST_JOBS="1"), r"(?s)status 3\n.*status 141\n.*it does not start.*\n0 passed, 3 failed")
+
+    def test_an_empty_selection_fails(self):
+        self.assertIn("there are no tests", self.run_tests(status=1))
+        self.write("tests/e2e/some_test.sh", "")
+        self.assertIn("no test is called moon", self.run_tests("all moon", status=1))
+        self.assertIn("no test is called moon", self.run_tests("all -moon", status=1))
+        self.assertIn("leave no test", self.run_tests("all -some", status=1))
+        self.write("tests/unit/some/deeper/some_test.c", "")
+        self.assertIn("no test matches tests/unit/", self.run_tests(status=1))
+
+    def test_each_pattern_of_this_checkout_has_tests(self):
+        for patterns in runpy.run_path(ROOT + "/tests/run")["SUITES"].values():
+            for pattern in patterns:
+                self.assertTrue(glob.glob(pattern, root_dir=ROOT, recursive=True), pattern)
 
     def test_unknown_need(self):
         self.write("tests/e2e/some_test.sh", "# Needs: moon\n")
