@@ -302,10 +302,10 @@ demo: ## set up, build, start the daemon, enrol, verify, compare, identify
 
 screenshot: all ## renew the pictures of `biomatch try`, the live page and the officer's guide in docs/images
 	./scripts/setup tests
-	node tests/e2e/try_screenshot.mjs $B docs/images/try.png
-	LOOKS=$B/officers tests/e2e/officers_test.py $B GatesTest
+	node tests/e2e/support/try_screenshot.mjs $B docs/images/try.png
+	LOOKS=$B/officers tests/e2e/cases/officers_test.py $B GatesTest
 	cp $B/officers/officers-*.png docs/images
-	tests/e2e/page_test.py $B PageTest.test_page
+	tests/e2e/daemon/page_test.py $B PageTest.test_page
 	cp $B/page/wide-light.png docs/images/operate-page.png
 
 demo-walk: ## set up, build, and show a walk-through lane with three cameras, in build/demo-walk.png
@@ -335,7 +335,7 @@ released: all ## with a release: keep what it offers in tests/released, for all 
 	@git diff --quiet HEAD || { echo "released: the folder is named after HEAD; commit your changes first" >&2; false; }
 	@! ls -d tests/released/$$(cat VERSION)+* 2>/dev/null || { echo "released: this number is taken; raise VERSION" >&2; false; }
 	tests/lint/protos
-	tests/e2e/freeze.py $B $$(cat VERSION)+$$(git rev-parse HEAD | cut -c-7)
+	tests/e2e/support/freeze.py $B $$(cat VERSION)+$$(git rev-parse HEAD | cut -c-7)
 
 clean: ## remove what this MODE built
 	rm -rf $B

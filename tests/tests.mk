@@ -72,22 +72,22 @@ $B/tests/crash/%.so: tests/crash/%.c tests/crash/%.h
 # Hide the warnings of PostgreSQL from a daemon, slow its disk down, and list its orders to face workers.
 $B/tests/e2e/orders.so: $(wildcard src/face/*.h) src/face/worker/faceworker.h
 $B/tests/e2e/large_pages.so: tests/support/lmdb_meta.h
-$B/tests/e2e/%.so: tests/e2e/%.c
+$B/tests/e2e/%.so: tests/e2e/support/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
 
 MAIN_biomatch-face-quick := $(MAIN_biomatch-face)
 $(eval $(call program_rule,biomatch-face-quick))
-$B/biomatch-face-quick: $B/obj/tests/e2e/quick_worker.c.o | $B/biomatch-face-quick-opencv
-$B/biomatch-face-quick: private LDFLAGS += $B/obj/tests/e2e/quick_worker.c.o -Wl,--wrap=pack_check_models
+$B/biomatch-face-quick: $B/obj/tests/e2e/support/quick_worker.c.o | $B/biomatch-face-quick-opencv
+$B/biomatch-face-quick: private LDFLAGS += $B/obj/tests/e2e/support/quick_worker.c.o -Wl,--wrap=pack_check_models
 $B/biomatch-face-quick-opencv: | $B/biomatch-face-opencv
 	$(Q)ln -sf biomatch-face-opencv $@
 
-$B/biomatch-face-idle: tests/e2e/idle_worker.c src/face/worker/faceworker.h | $B/biomatch-face-quick
+$B/biomatch-face-idle: tests/e2e/support/idle_worker.c src/face/worker/faceworker.h | $B/biomatch-face-quick
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) $< -o $@
 
-include tests/e2e/seeded/seeded.mk
+include tests/e2e/support/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so $B/tests/e2e/leaps.so $B/tests/e2e/uptime.so \
                  $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-idle \
@@ -149,38 +149,38 @@ test-crash: $B/tests/crash/powercut_test
 
 test-cluster: all $(SHIMS)
 	./scripts/setup cluster
-	CYCLES=$(or $(CYCLES),300) tests/e2e/machines_test.py $B
+	CYCLES=$(or $(CYCLES),300) tests/e2e/replication/machines_test.py $B
 
 test-seeded: all $(SHIMS)
 	./scripts/setup tests
-	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/seeded_test.py $B
+	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/daemon/seeded_test.py $B
 
 test-decade: all $(SHIMS)
 	./scripts/setup tests
-	printf '%s\n' PairTest ClusterTest | YEARS=10 xargs -n 1 -P 2 tests/e2e/outages_decade_test.py $B
+	printf '%s\n' PairTest ClusterTest | YEARS=10 xargs -n 1 -P 2 tests/e2e/recovery/outages_decade_test.py $B
 
 test-unmended: all $(SHIMS)
 	./scripts/setup tests
-	tests/e2e/unmended.py $B
+	tests/e2e/support/unmended.py $B
 
 test-keycloak: all
 	./scripts/setup tests
-	tests/e2e/keycloak.py $B
+	tests/e2e/support/keycloak.py $B
 
 test-search: $B/tests/unit/gallery/search_test
 	SEARCH_GALLERIES=10000 $<
 
 test-memory: all $(SHIMS)
-	MEMORY_SHARE=1 tests/e2e/memory_test.py $B
+	MEMORY_SHARE=1 tests/e2e/daemon/memory_test.py $B
 
 build/ir100.onnx: bench/recognisers_graphs.py $(PEERS)/installed
 	PYTHONPATH=bench $(PEERS)/bin/python -B -c 'import recognisers_graphs as g; open("$@", "wb").write(g.NETWORKS["ir100"]())'
 
 test-stage: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-calibrate) build/ir100.onnx
-	tests/e2e/stage_large.py $B build/ir100.onnx
+	tests/e2e/support/stage_large.py $B build/ir100.onnx
 
 test-reload: all
-	RELOADS=1000 tests/e2e/reload_test.py $B
+	RELOADS=1000 tests/e2e/access/reload_test.py $B
 
 # The main end-to-end tests, which do not depend on the pack.
 BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport gate fresh)
@@ -217,7 +217,7 @@ test-oldest:
 	+tests/oldest $(JOBS)
 
 test-runtimes: all
-	tests/e2e/runtimes.py $B
+	tests/e2e/support/runtimes.py $B
 
 test-arm64:
 	tests/fresh-root --with build/uplot tests/arm64

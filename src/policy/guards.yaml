@@ -1,5 +1,5 @@
 # Which guard holds in which call. `make generated` writes the tables of docs/guards-reference.md from this file, and the
-# table by which a policy is warned of a guard that one of its operations ignores. tests/e2e/guards_test.py tries every cell.
+# table by which a policy is warned of a guard that one of its operations ignores. tests/e2e/access/guards_test.py tries every cell.
 
 # A column has its operation, the RPCs that it stands for, and a `text` if their names do not say all.
 columns:

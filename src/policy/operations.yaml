@@ -17,7 +17,7 @@
 #   listed       the replay lists it with this advice
 #
 # `one_node` names the RPCs that are about the daemon which answers, and says why. Every other RPC must give the same answer
-# at each node of a cluster as on a single daemon. tests/e2e/one_answer_test.py fails for an RPC that it does not know.
+# at each node of a cluster as on a single daemon. tests/e2e/replication/one_answer_test.py fails for an RPC that it does not know.
 
 verify:
   traits: [gallery, captures, compares]

@@ -17,7 +17,7 @@ import uuid
 if len(sys.argv) != 3:
     sys.exit(__doc__)
 NUAA = glob.escape(os.path.abspath(sys.argv.pop()))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 
 import unittest  # noqa: E402
 

@@ -30,7 +30,7 @@ if len(sys.argv) < 3:
 FACES, OPTIONS = sys.argv[2], dict(word.split("=", 1) for word in sys.argv[3:])
 REMAINDER = int(OPTIONS.get("NUMBERS") != "even")
 del sys.argv[2:]
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 
 import unittest  # noqa: E402
 

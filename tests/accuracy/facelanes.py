@@ -23,7 +23,7 @@ from PIL import ImageEnhance, ImageFilter, ImageOps
 
 PICTURES = os.path.abspath(sys.argv.pop(2)) if len(sys.argv) > 2 else sys.exit(__doc__)
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[2:]]
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 
 import unittest  # noqa: E402
 

@@ -40,7 +40,7 @@ if len(sys.argv) < 5 or set(sys.argv[5:]) - set(PARTS):
     sys.exit(__doc__)
 FACES, SETS, OUT = map(os.path.abspath, sys.argv[2:5])
 sys.argv[2:] = [PARTS[part] for part in sys.argv[5:] or PARTS]
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 os.environ.setdefault("TEST_PACK", "sface")
 
 import unittest  # noqa: E402

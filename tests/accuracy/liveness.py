@@ -24,7 +24,7 @@ import yaml
 if len(sys.argv) < 4:
     sys.exit(__doc__)
 FORMER, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 
 from border import PROFILE, THROUGH, Border, may_try_again, prepared, reissued, word  # noqa: E402
 from harness import BUILD, DATA, FETCHED, new_pack  # noqa: E402

@@ -3,7 +3,7 @@
 
 Usage: morphs.py BUILD_DIR FACES [MORE...]
 
-FACES  has lfw_dev, london and ontario, each with a folder for each person; see also tests/e2e/studio.py
+FACES  has lfw_dev, london and ontario, each with a folder for each person; see also tests/e2e/support/studio.py
 MORE   are folders of further people for the gallery, one picture each
 
 The gallery has one picture of everybody. Honest applicants are those people of LFW whom the pack's remainders were not measured on
@@ -30,7 +30,7 @@ if len(sys.argv) < 3:
     sys.exit(__doc__)
 FACES, *MORE = map(os.path.abspath, sys.argv[2:])
 del sys.argv[2:]
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 
 import unittest  # noqa: E402
 

@@ -3,7 +3,7 @@
 
 Usage: people.py BUILD_DIR FACES CUHK FGNET FIW odd|even|all [PART...]
 
-FACES   has lfw_dev, london and ontario, each with a folder for each person, and lfw_dev_groups.csv; see also tests/e2e/studio.py
+FACES   has lfw_dev, london and ontario, each with a folder for each person, and lfw_dev_groups.csv; see also tests/e2e/support/studio.py
 CUHK    has the student photographs of the CUHK Face Sketch database: f-005-01.jpg, ...
 FGNET   has the FG-NET Aging Database: 001A02.JPG, ...
 FIW     has train_relationships.csv and the training part of Families in the Wild: F0001/MID1/P00001_face0.jpg, ...
@@ -36,7 +36,7 @@ if len(sys.argv) < 7 or sys.argv[6] not in ("odd", "even", "all"):
 FACES, CUHK, FGNET, FIW = map(os.path.abspath, sys.argv[2:6])
 NUMBERS = {"odd": {1}, "even": {0}, "all": {0, 1}}[sys.argv[6]]
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[7:]]
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 
 import unittest  # noqa: E402
 

@@ -22,7 +22,7 @@ if len(sys.argv) not in (3, 4):
     sys.exit(__doc__)
 FACES, *MUCT = sys.argv[2:]
 del sys.argv[2:]
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 
 import unittest  # noqa: E402
 

@@ -31,7 +31,7 @@ if len(sys.argv) < 4:
     sys.exit(__doc__)
 FACES, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[2:]]
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 
 from doorstep import LOGIN, film, play_once, rtsp_camera, spawn  # noqa: E402
 from doorway import Doorway  # noqa: E402

@@ -27,7 +27,7 @@ if len(sys.argv) < 4:
     sys.exit(__doc__)
 PROGRAMS, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[2:]]
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 
 from border import taken, word  # noqa: E402
 from facefirst import MATCH, REFER, Walk, manual_lane  # noqa: E402

@@ -19,7 +19,7 @@ from PIL import Image, ImageFilter
 
 COUNT = int(sys.argv.pop()) if len(sys.argv) == 4 else 100
 PICTURES = os.path.abspath(sys.argv.pop()) if len(sys.argv) == 3 else sys.exit(__doc__)
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 
 import unittest  # noqa: E402
 

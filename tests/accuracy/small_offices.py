@@ -28,7 +28,7 @@ if len(sys.argv) < 4:
     sys.exit(__doc__)
 FACES, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[2:]]
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 
 from doorway import Doorway, doors_policy, walk  # noqa: E402
 from guarded import send  # noqa: E402

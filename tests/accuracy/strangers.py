@@ -23,7 +23,7 @@ import webcams
 if len(sys.argv) < 4:
     sys.exit(__doc__)
 FACES, CLONES = (os.path.abspath(sys.argv.pop(2)) for _ in range(2))
-sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
+sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e/support"))
 
 from doorway import Doorway, doors_policy, identify, walk  # noqa: E402
 from harness import new_pack, wait_for  # noqa: E402

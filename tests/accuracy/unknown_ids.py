@@ -18,7 +18,7 @@ from typing import Any
 if len(sys.argv) != 3:
     sys.exit(__doc__)
 FACES = os.path.abspath(sys.argv.pop(2))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/support"))
 os.environ.setdefault("TEST_PACK", "sface")
 
 from harness import ROOT, wait_for  # noqa: E402

@@ -17,7 +17,7 @@ enum alloc_mode {
 	ALLOC_OUTAGE, /* every one behind the first `after` fails */
 };
 
-/* tests/e2e/memory_test.py knows this layout, too. */
+/* tests/e2e/daemon/memory_test.py knows this layout, too. */
 struct alloc_control {
 	_Atomic uint32_t mode;
 	uint32_t share;                        /* of ALLOC_ONCE: one in so many places takes part */

@@ -85,9 +85,21 @@ NEEDS = {
 }
 
 
+def name_of(path):
+    """The name of a test: its path below tests/, without the suffix of a source in C or the folder of an end-to-end test."""
+    return "e2e/" + os.path.basename(path) if path.startswith("tests/e2e/") else path.removeprefix("tests/").removesuffix(".c")
+
+
+@functools.cache
 def source(name):
-    """The file of a test, which is named as tests/run names it."""
-    return os.path.join("tests", name if name.startswith("e2e/") else name + ".c")
+    """The file of the test that has this name."""
+    if not name.startswith("e2e/"):
+        return "tests/%s.c" % name
+    file = os.path.basename(name)
+    found = glob.glob("tests/e2e/*/" + file, root_dir=ROOT)
+    if len(found) != 1 or os.path.exists(os.path.join(ROOT, "tests", name)):
+        sys.exit("%s has to be in exactly one folder of tests/e2e; see tests/e2e/README.md" % file)
+    return found[0]
 
 
 @functools.cache

@@ -41,7 +41,7 @@ func wantError(t *testing.T, err error, targets ...error) {
 func file(t *testing.T, name string) string {
 	folder := os.Getenv("TEST_FOLDER")
 	if folder == "" {
-		t.Skip("tests/e2e/client_go_test.py runs this with a daemon")
+		t.Skip("tests/e2e/clients/client_go_test.py runs this with a daemon")
 	}
 	return filepath.Join(folder, name)
 }

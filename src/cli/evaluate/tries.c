@@ -1,7 +1,7 @@
 /*
  * Follows a traveller's tries as a gate does. step_decide names each step. The private daemon has
  * judged each row alone, so this file supplies what a real one would know of attempts and cases.
- * GatesTest in tests/e2e/evaluate_test.py compares the two.
+ * GatesTest in tests/e2e/cli/evaluate_test.py compares the two.
  */
 #include "lot.h"
 #include "policy/step/attack.h"

@@ -4,7 +4,7 @@
  * that an earlier version left out of order can be read, and is repaired when the store is opened.
  *
  * The linker wraps five functions, so that the test can play the upkeep of version 1.0.0 and
- * interrupt a repair. tests/e2e/released_rotation_test.py has a store that the release wrote
+ * interrupt a repair. e2e/released_rotation_test.py has a store that the release wrote
  * itself.
  */
 #include "store.h"
