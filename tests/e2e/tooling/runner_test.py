@@ -207,6 +207,20 @@ class RunnerTest(unittest.TestCase):
         self.write("tests/unit/some/deeper/some_test.c", "")
         self.assertIn("no test matches tests/unit/", self.run_tests(status=1))
 
+    def test_a_test_is_chosen_by_its_name_its_file_or_its_folder(self):
+        for name in "cli/cli_test.sh", "cli/top_test.sh", "clients/client_test.sh":
+            self.write("tests/e2e/" + name, "")
+        for words, expected in (("e2e/top_test", ["top"]), ("e2e/cli/top_test.sh", ["top"]), ("e2e/cli", ["cli", "top"]),
+                                ("all -e2e/cli/", ["client"]), ("cli", ["cli", "client"])):
+            self.assertEqual(sorted(re.findall(r"(?m)^ok +e2e/(\w+)_test", self.run_tests(words))), expected, words)
+
+    def test_a_misplaced_test_fails_every_run(self):
+        self.write("tests/e2e/area/some_test.sh", "")
+        for name in "loose_test.sh", "some_test.sh", "other/some_test.sh", "area/deeper/deep_test.sh":
+            self.write("tests/e2e/" + name, "")
+            self.assertIn("exactly one folder", self.run_tests("some", status=1), name)
+            os.remove(self.dir + "/tests/e2e/" + name)
+
     def test_each_pattern_of_this_checkout_has_tests(self):
         for patterns in runpy.run_path(ROOT + "/tests/run")["SUITES"].values():
             for pattern in patterns:
