@@ -9,14 +9,13 @@
 #include "base/file.h"
 #include "base/unit_status.h"
 #include "blindfold.h"
-#include "door_settings.h"
+#include "cli/core/door_settings.h"
 #include "feed.h"
 #include "fitting.h"
 #include "opener.h"
 #include "visits.h"
 
 #define DOOR_CAMERA          "BIOMATCH_CAMERA"
-#define DOOR_SETTINGS_MAX    (1 << 20)
 #define DOOR_FPS             10
 #define DOOR_MAX_AGE_MS      1000
 #define DOOR_OPEN_TIMEOUT_MS 3000

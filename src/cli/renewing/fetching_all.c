@@ -13,6 +13,7 @@
 #include "base/parse.h"
 #include "cli/certs/cert_record.h"
 #include "cli/certs/cert_served.h"
+#include "cli/core/door_settings.h"
 #include "cli/core/local.h"
 #include "fetching.h"
 #include "seen.h"
@@ -223,44 +224,26 @@ static void fetching_profiles(struct fetching *run, const char *folder)
 	yaml_tree_close(tree);
 }
 
-/* Copies the value, if this line of a door's file sets the variable or has the option in OPTIONS.
- */
-static void fetching_door_value(const char *line, const char *variable, const char *option,
-				char out[FETCHING_LINE])
-{
-	const char *at = NULL, *ends = "'\"\r\n";
-
-	line += strspn(line, " \t");
-	if (!strncmp(line, variable, strlen(variable))) {
-		at = line + strlen(variable);
-	} else if (!strncmp(line, "OPTIONS", strlen("OPTIONS")) && (at = strstr(line, option))) {
-		at += strlen(option);
-		ends = " '\"\r\n";
-	}
-	if (!at || !strspn(at, " ="))
-		return;
-	at += strspn(at, " ='\"");
-	snprintf(out, FETCHING_LINE, "%.*s", (int)strcspn(at, ends), at);
-}
-
 /* systemd copies a door's files when it starts, so the door needs a restart. */
 static void fetching_door(struct fetching *run, const char *folder, const char *config)
 {
 	const char *name = config + strlen(folder) + 1;
 	const int len = (int)(strlen(name) - strlen(".conf"));
 	struct local_endpoint one = {0};
-	FILE *file = fopen(config, "re");
 	char line[FETCHING_LINE];
+	uint8_t *text;
+	size_t size;
+	const int error = file_read(config, DOOR_SETTINGS_MAX, &text, &size);
 
-	if (!file) {
-		fetching_fail(run, EXIT_LOCAL, config, "cannot be used", strerror(errno));
+	if (error) {
+		fetching_fail(run, EXIT_LOCAL, config, "cannot be used",
+			      error == BM_EIO ? strerror(errno) : bm_error_text(error));
 		return;
 	}
-	while (fgets(line, sizeof(line), file)) {
-		fetching_door_value(line, "BIOMATCH_TARGET", "--target", one.target);
-		fetching_door_value(line, "BIOMATCH_SERVER_NAME", "--server-name", one.server_name);
-	}
-	fclose(file);
+	door_settings_find((char *)text, "BIOMATCH_TARGET", "--target", one.target, FETCHING_LINE);
+	door_settings_find((char *)text, "BIOMATCH_SERVER_NAME", "--server-name", one.server_name,
+			   FETCHING_LINE);
+	bytes_discard(text, size);
 	snprintf(one.certificate, PATH_MAX, "%.3000s/%.*s.pem", folder, len, name);
 	snprintf(one.key, PATH_MAX, "%.3000s/%.*s.key", folder, len, name);
 	file_join(one.ca, folder, "ca.pem");

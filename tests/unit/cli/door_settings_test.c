@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/lane/door_settings.h"
+#include "cli/core/door_settings.h"
 
 #define FIRST "BIOMATCH_CAMERA='rtsp://door:a #b@camera/main'\n"
 
@@ -92,12 +92,33 @@ static void test_any_text_ends(void **state)
 	}
 }
 
+static void test_the_target_is_found(void **state)
+{
+	static const char *const cases[][2] = {
+		{FIRST, ""},
+		{FIRST " BIOMATCH_TARGET = 'a:1'\r\n", "a:1"},
+		{"BIOMATCH_TARGET=a:1\nBIOMATCH_TARGET=b:2\nBIOMATCH_TARGETS=c:3\n", "b:2"},
+		{"OPTIONS='--fps=5\n  --target b:2'\nBIOMATCH_TARGET=a:1\n", "b:2"},
+		{"OPTIONS=--fps=5 \\\n --target=b:2 --area=1,2,3,4\n", "b:2"},
+		{"# OPTIONS=--target=b:2\nBIOMATCH_OPEN='x\nBIOMATCH_TARGET=a:1'\nOPEN='", ""},
+	};
+	char target[16];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		door_settings_find(cases[i][0], "BIOMATCH_TARGET", "--target", target,
+				   sizeof(target));
+		assert_string_equal(target, cases[i][1]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_good_files),
 		cmocka_unit_test(test_faults),
 		cmocka_unit_test(test_any_text_ends),
+		cmocka_unit_test(test_the_target_is_found),
 	};
 
 	return cmocka_run_group_tests_name("door_settings", tests, NULL, NULL);

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/unicode.h"
@@ -35,17 +36,30 @@ static bool settings_has(const char *from, const char *end, const char *text)
 	return memmem(from, (size_t)(end - from), text, strlen(text));
 }
 
+/* Returns the value behind NAME=, or NULL if systemd sees no assignment here. */
+static const char *settings_skip_name(const char *name)
+{
+	const size_t len = strspn(name, SETTINGS_NAME);
+	const char *sign = name + len + strspn(name + len, " \t");
+
+	return len && !isdigit((unsigned char)*name) && *sign == '=' ? sign + 1 : NULL;
+}
+
+static bool settings_is_named(const char *at, const char *name)
+{
+	return strspn(at, SETTINGS_NAME) == strlen(name) && !strncmp(at, name, strlen(name));
+}
+
 /* Advances *at to the end of one assignment. */
 static const char *settings_check_assignment(const char **at, bool *has_options)
 {
 	const char *name = *at;
-	const size_t len = strspn(name, SETTINGS_NAME);
-	const bool is_options = len == strlen("OPTIONS") && !strncmp(name, "OPTIONS", len);
+	const bool is_options = settings_is_named(name, "OPTIONS");
 	/* The shell that runs this command knows comments. */
 	const bool is_command = !strncmp(name, "BIOMATCH_OPEN", strlen("BIOMATCH_OPEN"));
-	const char *value = name + len + strspn(name + len, " \t"), *bare;
+	const char *value = settings_skip_name(name), *bare;
 
-	if (!len || isdigit((unsigned char)*name) || *value++ != '=')
+	if (!value)
 		return "systemd drops this line; write NAME=VALUE, with no word such as export "
 		       "before it";
 	*at = settings_skip_value(value, &bare);
@@ -89,4 +103,23 @@ const char *door_settings_check(const char *text, size_t *line)
 	for (*line = 1; text < start; text++)
 		*line += *text == '\n';
 	return fault;
+}
+
+void door_settings_find(const char *text, const char *variable, const char *option, char *out,
+			size_t room)
+{
+	const char *of_variable = "", *of_option = NULL, *found;
+
+	for (const char *at = text; at && *(at += strspn(at, " \t\r\n"));) {
+		const char *name = at, *value = settings_skip_name(name), *bare;
+
+		at = value ? settings_skip_value(value, &bare) : at + strcspn(at, "\r\n");
+		if (value && at && settings_is_named(name, variable))
+			of_variable = value;
+		if (value && at && settings_is_named(name, "OPTIONS"))
+			of_option = memmem(value, (size_t)(at - value), option, strlen(option));
+	}
+	found = of_option ? of_option + strlen(option) : of_variable;
+	found += strspn(found, " \t='\"");
+	snprintf(out, room, "%.*s", (int)strcspn(found, " \t\\'\"\r\n"), found);
 }
