@@ -111,11 +111,9 @@ static int upgrade_check_inputs(const struct conf *given)
 	_exit(error ? upgrade_fail(error, message) : EX_OK);
 }
 
-/* A node or a standby that can still catch up has lost nothing, as in service/core/awaited.c. */
 static int upgrade_read_replay(const struct conf *conf, bool *is_due,
 			       char message[DAEMON_MESSAGE_LEN])
 {
-	struct audit_replay_due due;
 	struct db_txn txn;
 	struct db *db;
 	int error = db_open_reader(conf->store.path, conf->store.map_size, &db, message);
@@ -128,10 +126,7 @@ static int upgrade_read_replay(const struct conf *conf, bool *is_due,
 			!strcmp(conf->store.log, "postgresql") ||
 			(conf->follow.leader && changes_role(&txn) != CHANGES_PROMOTED);
 
-		due = audit_replay_due(&txn);
-		*is_due = due.pending == AUDIT_MAY_CATCH_UP
-				  ? !may_catch_up
-				  : audit_has_pending_loss(due) || due.round % 2;
+		*is_due = audit_awaits_replay(audit_replay_due(&txn), may_catch_up);
 		error = txn.error;
 		db_abort(&txn);
 	}

@@ -313,7 +313,7 @@ static int seed_mark_store(struct seed *seed, const char *node)
 		return error;
 	audit_set_node(&seed->txn, node);
 	due = audit_replay_due(&seed->txn);
-	if (audit_has_pending_loss(due) || due.round % 2)
+	if (audit_awaits_replay(due, false))
 		due.pending = AUDIT_HAS_LOST;
 	audit_set_replay_due(&seed->txn, due);
 	return db_commit(&seed->txn);

@@ -5,14 +5,10 @@
 /* A standby that is promoted before it has caught up can no longer get what it lacks. */
 bool awaited_replay(const struct service *service, struct db_txn *txn)
 {
-	const struct audit_replay_due due = audit_replay_due(txn);
 	const bool may_catch_up = service->options.cluster.log ||
 				  writer_role(service->options.writer) == WRITER_FOLLOWS;
 
-	/* A copy of a store that awaited its replay has the same erased people. */
-	if (due.round % 2)
-		return true;
-	return due.pending == AUDIT_MAY_CATCH_UP ? !may_catch_up : audit_has_pending_loss(due);
+	return audit_awaits_replay(audit_replay_due(txn), may_catch_up);
 }
 
 bool awaited_warning(const struct service *service, struct db_txn *txn)

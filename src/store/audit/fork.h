@@ -55,6 +55,14 @@ static inline bool audit_has_pending_loss(struct audit_replay_due due)
 	return due.pending && due.pending != AUDIT_UNREADABLE;
 }
 
+/* may_catch_up: the store is a node's or a following standby's, and can still get what it lacks. */
+static inline bool audit_awaits_replay(struct audit_replay_due due, bool may_catch_up)
+{
+	/* A copy of a store that awaited its replay has the same erased people. */
+	return due.round % 2 || (audit_has_pending_loss(due) &&
+				 !(due.pending == AUDIT_MAY_CATCH_UP && may_catch_up));
+}
+
 /* A missing record reads as all zeros, and a damaged one as AUDIT_UNREADABLE. */
 struct audit_replay_due audit_replay_due(struct db_txn *txn);
 /* Writes only if the record has changed. */

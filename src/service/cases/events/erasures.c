@@ -351,15 +351,13 @@ static int erasures_report_gaps(struct erasures *e)
 
 static int erasures_read(struct service_call *call, struct outcome *outcome)
 {
-	const struct policy_purpose *reader;
 	struct erasures *e = call->state;
 	int error;
 
 	*e = (struct erasures){.call = call,
 			       .request = (const void *)call->request.message,
 			       .out = BIOMATCH__V1__FIND_ERASURES_RESPONSE__INIT};
-	e->may_read = !policy_decide(call->policy->policy, call->client.uri, call->purpose->name,
-				     POLICY_READ, e->request->gallery, &reader);
+	e->may_read = policy_has_operation(call->purpose, POLICY_READ);
 	e->out.leave_out = true;
 	e->out.erased = call_alloc(call, (e->request->n_rows + 1) * sizeof(*e->out.erased));
 	e->rows = call_alloc(call, (e->request->n_rows + 1) * sizeof(*e->rows));

@@ -196,7 +196,6 @@ static int examine_other_faces(struct examine *e, const char *subject)
 static int examine_face(struct service_call *call, struct faceworker *worker)
 {
 	const Biomatch__V1__ExamineFileRequest *request = (const void *)call->request.message;
-	const struct policy_purpose *reader;
 	struct examine *e = call->state;
 	int error = probe_hash(call, &e->probe) ?: probe_read(call, &e->probe, 1);
 
@@ -206,8 +205,7 @@ static int examine_face(struct service_call *call, struct faceworker *worker)
 		return error;
 	e->call = call;
 	e->worker = worker;
-	e->may_read = !policy_decide(call->policy->policy, call->client.uri, call->purpose->name,
-				     POLICY_READ, request->gallery, &reader);
+	e->may_read = policy_has_operation(call->purpose, POLICY_READ);
 	e->out.has_face = e->probe.embedding != NULL;
 	error = examined_seal(call, &e->probe, &e->out.examined);
 	if (error || !e->out.has_face || !*request->subject_id)
