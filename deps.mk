@@ -44,8 +44,8 @@ HEADERS_conf := conf.h table.h yaml.h
 LIBS_conf    := -lyaml
 
 DEPS_text    := base
-HEADERS_text := csv.h date.h spelling.h
-LIBS_text    := -lunistring
+HEADERS_text := csv.h date.h id_form.h spelling.h
+LIBS_text    := -lpcre2-8 -lunistring
 
 DEPS_score    := base
 HEADERS_score := score.h code.h screen.h
@@ -150,7 +150,7 @@ HEADERS_writer := writer.h backlog.h budget.h handover.h jobs.h trouble.h
 
 DEPS_fsck := base audit changes db gallery wire
 
-DEPS_dump := base audit changes db gallery wire
+DEPS_dump := base audit changes db gallery text wire
 
 DEPS_policy    := base conf text pack batch quality
 HEADERS_policy := cameras.h galleries.h members.h needs.h policy.h replay.h review.h posts.h shipped.h
@@ -254,6 +254,7 @@ LIBRARY_openblas      := openblas 0.3.21 openblas_config.h openblas
 LIBRARY_opencv_core   := opencv4 4.6 opencv2/core/version.hpp opencv4
 LIBRARY_openjp2       := libopenjp2 2.4
 LIBRARY_p11-kit       := p11-kit-1 0.24
+LIBRARY_pcre2-8       := libpcre2-8 10.40
 LIBRARY_png16         := libpng16 1.6.37
 LIBRARY_pq            := libpq 13
 LIBRARY_protobuf-c    := libprotobuf-c 1.3.3

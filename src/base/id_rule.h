@@ -1,8 +1,6 @@
 /*
  * The rule for the subject ids of a gallery: a normal form, and a pattern that it has to match.
- *
- * A pattern is a regular expression without repeated groups and back references. It is matched as
- * it is read, in time linear in its length and without memory, so no pattern can hold up a call.
+ * text/id_form.h makes and applies rules.
  *
  * Thread: any.  Errors: none.  Owns: nothing.
  */
@@ -37,12 +35,6 @@ static inline bool id_rule_is_whole(const struct id_rule *rule)
 	return !rule->pattern[sizeof(rule->pattern) - 1] &&
 	       !rule->ignored[sizeof(rule->ignored) - 1];
 }
-
-/* Returns NULL, or a sentence about what is wrong. */
-const char *id_rule_init(struct id_rule *rule, const char *pattern, unsigned letter_case,
-			 const char *ignored);
-/* Brings an id to its normal form, in place. False if that is empty, too long or does not match. */
-bool id_rule_apply(const struct id_rule *rule, char *id);
 
 /*
  * A spelling says how an id differs from its normal form, and holds nothing else of it: that of

@@ -1105,8 +1105,8 @@ commands:
     manual: >-
       Replaces the gallery's rule for subject ids; `--pattern=` alone removes it. Subjects that are enrolled keep their
       ids. `gallery check` lists those that break the rule, and `subject merge` renames them. A pattern may have
-      characters, a dot, lists as in `[0-9A]`, each with `?`, `*`, `+`, `{6}` or `{1,2}`; `|`; and groups, which may be
-      followed by `?`.
+      characters, a dot, lists as in `[0-9A]`, each with `?`, `*`, `+`, `{6}` or `{1,2}`; `|`; and groups, which may have
+      such a count, too. `\d` is a digit, `\w` also a letter or `_`, and `[[:upper:]]` a capital letter.
 
   gallery check:
     usage: NAME

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/names.h"
+#include "base/text/id_form.h"
 #include "option.h"
 
 _Static_assert(offsetof(struct gallery_rules, rules) == 0, "the kinds get the address of rules");
@@ -44,11 +45,13 @@ static int rules_load_option(struct policy_loader *l, const struct yaml_value *v
 static int rules_make_id_rule(struct policy_loader *l, const struct yaml_value *map,
 			      struct gallery_rules *out)
 {
+	char text[ID_RULE_FAULT_LEN];
 	const char *ignored = out->ignore ?: "";
-	const char *key =
-		id_rule_init(&out->id_rule, "", out->letter_case, ignored) ? "ignore" : "pattern";
+	const char *key = id_rule_init(&out->id_rule, "", out->letter_case, ignored, text)
+				  ? "ignore"
+				  : "pattern";
 	const char *fault =
-		id_rule_init(&out->id_rule, out->pattern ?: "", out->letter_case, ignored);
+		id_rule_init(&out->id_rule, out->pattern ?: "", out->letter_case, ignored, text);
 
 	if (!fault)
 		return 0;

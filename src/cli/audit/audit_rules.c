@@ -8,6 +8,7 @@
 
 #include "audit.h"
 #include "base/file.h"
+#include "base/text/id_form.h"
 #include "base/text/spelling.h"
 
 #define RULES_FILE "id-rules.json"
@@ -111,7 +112,7 @@ static int rules_name(const struct keys *keys, const char *gallery, const char *
 static int rules_name_under(json_t *from, const struct keys *keys, const char *gallery,
 			    const char *id, struct audit_names *names)
 {
-	char normal[ID_RULE_ID_MAX + 1], spelt[ID_RULE_ID_MAX + 1];
+	char normal[ID_RULE_ID_MAX + 1], spelt[ID_RULE_ID_MAX + 1], fault[ID_RULE_FAULT_LEN];
 	const char *its, *ignored;
 	struct id_rule rule;
 	json_t *spellings;
@@ -120,7 +121,7 @@ static int rules_name_under(json_t *from, const struct keys *keys, const char *g
 	if (json_unpack(from, "{s:s, s:b, s:b, s:s, s:o}", "gallery", &its, "upper", &upper,
 			"lower", &lower, "ignored", &ignored, "spellings", &spellings) ||
 	    id_rule_init(&rule, "", (unsigned)(upper * ID_RULE_UPPER + lower * ID_RULE_LOWER),
-			 ignored))
+			 ignored, fault))
 		return BM_ECORRUPT;
 	if (strcmp(its, gallery) != 0)
 		return 0;

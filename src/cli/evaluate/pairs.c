@@ -1,6 +1,7 @@
 /* Turns the rows of the list into pairs. */
 #include <time.h>
 
+#include "base/text/id_form.h"
 #include "base/text/spelling.h"
 #include "cli/core/folder.h"
 #include "evaluation.h"

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "base/text/id_form.h"
+
 static const struct method plan_method = {"/biomatch.v1.EnrolmentService/PlanImport",
 					  &biomatch__v1__plan_import_response__descriptor, true};
 
@@ -31,7 +33,10 @@ void plan_ask(struct plan *plan, struct folder_worker *worker)
 	} else if (!r) {
 		folder_give_up(worker, &a);
 	} else {
-		if (id_rule_init(&plan->rule, r->id_pattern, r->id_letter_case, r->id_ignored))
+		char fault[ID_RULE_FAULT_LEN];
+
+		if (id_rule_init(&plan->rule, r->id_pattern, r->id_letter_case, r->id_ignored,
+				 fault))
 			plan->rule = (struct id_rule){0};
 		plan->references = r->references;
 		plan->is_unsearched |= !r->searches;

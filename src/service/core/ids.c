@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/text/id_form.h"
 #include "base/text/spelling.h"
 #include "policy/galleries.h"
 #include "store/gallery/named.h"

@@ -9,6 +9,7 @@
 
 #include "base/disk.h"
 #include "base/sorter.h"
+#include "base/text/id_form.h"
 #include "net/wire/wire.h"
 #include "store/audit/audit.h"
 #include "store/gallery/carry.h"
@@ -199,8 +200,9 @@ static int load_id_rule(struct loader *loader, const struct gallery_change *crea
 					      .image = {(const uint8_t *)&rule, sizeof(rule)},
 					      .now_ms = created->now_ms};
 	struct gallery_outcome outcome;
+	char fault[ID_RULE_FAULT_LEN];
 
-	if (id_rule_init(&rule, from->pattern, from->letter_case, from->ignored))
+	if (id_rule_init(&rule, from->pattern, from->letter_case, from->ignored, fault))
 		return BM_EDUMP;
 	return load_apply(loader, &change, &outcome);
 }

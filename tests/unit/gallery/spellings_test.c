@@ -35,13 +35,13 @@ static void fill(struct test_store *s, void (*name)(unsigned i, char out[32]))
 
 static void set_rule(struct test_store *s, const char *ignored)
 {
-	struct id_rule rule;
+	struct id_rule rule = {.letter_case = ID_RULE_UPPER};
 	const struct gallery_change change = {.kind = GALLERY_SET_ID_RULE,
 					      .gallery = "g",
 					      .image = {(const uint8_t *)&rule, sizeof(rule)}};
 	struct gallery_outcome outcome;
 
-	assert_null(id_rule_init(&rule, "", ID_RULE_UPPER, ignored));
+	snprintf(rule.ignored, sizeof(rule.ignored), "%s", ignored);
 	assert_int_equal(test_apply(s, &change, &outcome), 0);
 }
 

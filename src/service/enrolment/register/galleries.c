@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/names.h"
+#include "base/text/id_form.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/allow.h"
 #include "service/core/times.h"
@@ -116,13 +117,15 @@ static int galleries_change(struct service_call *call, struct db_txn *txn,
 static int gallery_prepare_rule(struct service_call *call)
 {
 	const Biomatch__V1__IdRule *const *from = call_field(call->request.message, "id_rule");
+	char text[ID_RULE_FAULT_LEN];
 	const char *fault;
 	int error = gallery_prepare(call);
 
 	if (error || !*from)
 		return error;
-	fault = id_rule_init(call->state, (*from)->pattern, (*from)->letter_case, (*from)->ignored);
-	return fault ? call_fail(call, BM_EINVAL, "id_rule", fault) : 0;
+	fault = id_rule_init(call->state, (*from)->pattern, (*from)->letter_case, (*from)->ignored,
+			     text);
+	return fault ? call_failf(call, BM_EINVAL, "id_rule", "%s", fault) : 0;
 }
 
 static int galleries_set_rule(struct service_call *call, struct db_txn *txn,

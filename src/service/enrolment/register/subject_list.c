@@ -1,5 +1,6 @@
 /* What a register reads of a gallery: who is in it, and the template of an encounter. */
 #include "base/clock.h"
+#include "base/text/id_form.h"
 #include "base/text/spelling.h"
 #include "service/matching/decide/match.h"
 #include "service/matching/decide/probe.h"
