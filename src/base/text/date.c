@@ -1,7 +1,8 @@
 #include "date.h"
 
 #include <ctype.h>
-#include <stdbool.h>
+#include <fnmatch.h>
+#include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -13,30 +14,48 @@
 #define DATE_FIRST_YEAR 1000
 #define DATE_1900_S     INT64_C(-2208988800)
 #define DATE_1904_S     INT64_C(-2082844800)
+#define DATE_DIGITS     "0123456789"
+#define DATE_COUNT(a)   (sizeof(a) / sizeof((a)[0]))
 
-/* A date taken apart. A part without digits is the name of a month. */
+/* The forms of a day, once its parts are joined by hyphens. Those of an order need it chosen. */
+static const struct {
+	const char *format;
+	enum date_order order;
+} date_days[] = {
+	{"%Y-%m-%d", DATE_UNKNOWN}, {"%Y-%b-%d", DATE_UNKNOWN},   {"%d-%b-%Y", DATE_UNKNOWN},
+	{"%b-%d-%Y", DATE_UNKNOWN}, {"%d-%m-%Y", DATE_DAY_FIRST}, {"%m-%d-%Y", DATE_MONTH_FIRST},
+};
+
+/* strptime alone would read 13:4 as 13:04, and 0860 as 08:06:00. */
+static const struct {
+	const char *shape, *format;
+} date_clocks[] = {
+	{"?(?)?:??", "%H:%M"},
+	{"?(?)?:??:??", "%H:%M:%S"},
+	{"????", "%H%M"},
+	{"??????", "%H%M%S"},
+};
+
 struct date_parts {
-	char text[DATE_TEXT_MAX];
-	int value[3], digits[3];
-	bool dotted, compact;
+	char text[DATE_TEXT_MAX], day[DATE_TEXT_MAX + 3];
+	bool has_year, is_dotted, is_compact;
 	const char *time; /* the rest of the text */
+	/* The day by each order, and the bit 1 << order for each one that fits. */
+	struct tm by_order[DATE_MIXED];
+	unsigned fits;
 };
 
-/* In English, German, French, Spanish, Italian, Portuguese and Dutch. */
-static const char *const date_months[12] = {
-	" january januar jänner janvier enero gennaio janeiro januari",
-	" february februar février febrero febbraio fevereiro februari",
-	" march märz mrz mars marzo março maart mrt",
-	" april avril abril aprile",
-	" may mai mayo maggio maio mei",
-	" june juni juin junio giugno junho",
-	" july juli juillet julio luglio julho",
-	" august août agosto augustus",
-	" september septembre septiembre settembre setembro",
-	" october oktober octobre octubre ottobre outubro",
-	" november novembre noviembre novembro",
-	" december dezember décembre diciembre dicembre dezembro",
-};
+/* Returns whether the whole text has the format. Months have their English names in any locale. */
+static bool date_fits(const char *text, const char *format, struct tm *tm)
+{
+	const locale_t plain = newlocale(LC_ALL_MASK, "C", NULL);
+
+	if (!plain)
+		return false;
+	text = strptime_l(text, format, tm, plain);
+	freelocale(plain);
+	return text && !*text;
+}
 
 static bool date_skip(const char **p, const char *word)
 {
@@ -48,127 +67,95 @@ static bool date_skip(const char **p, const char *word)
 	return true;
 }
 
-/* Reads up to max digits, and returns how many there were. */
-static int date_read_number(const char **p, int max, int *value)
-{
-	int n = 0;
-
-	for (*value = 0; n < max && isdigit((unsigned char)**p); n++)
-		*value = *value * 10 + *(*p)++ - '0';
-	return n;
-}
-
-/* The only month whose name begins with the word at p; else 0. */
-static int date_read_month(const char **p)
-{
-	const size_t len = strcspn(*p, " .,-/0123456789");
-	char word[DATE_TEXT_MAX + 1] = " ";
-	int month = 0, found = 0;
-
-	memcpy(word + 1, *p, len);
-	*p += len;
-	for (int i = 0; len >= 3 && i < 12; i++) {
-		if (strstr(date_months[i], word)) {
-			month = i + 1;
-			found++;
-		}
-	}
-	return found == 1 ? month : 0;
-}
-
-static void date_skip_separators(const char **p, bool last)
+static void date_skip_separators(const char **p, bool is_last)
 {
 	static const char *const endings[] = {"年", "月", "日", "년", "월",
 					      "일", "st", "nd", "rd", "th"};
 
-	for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
+	for (size_t i = 0; i < DATE_COUNT(endings); i++)
 		date_skip(p, endings[i]);
-	*p += strspn(*p, last ? " .,t" : " .,-/:");
-	date_skip(p, "de ");
+	*p += strspn(*p, is_last ? " .,t" : " .,-/:");
 }
 
+/* Returns false unless the text begins with three numbers, or with two and the name of a month. */
 static bool date_split(const char *text, struct date_parts *out)
 {
 	const char *p = out->text;
-	size_t digits;
-	bool compact;
+	char *to = out->day;
+	size_t len, names = 0;
 
 	if (spelling_fold(text, out->text, sizeof(out->text)))
 		return false;
-	digits = strspn(p, "0123456789");
-	compact = out->compact = digits == strlen("20260131") || digits == strlen("202601311345") ||
-				 digits == strlen("20260131134500");
+	len = strspn(p, DATE_DIGITS);
+	out->is_compact = len == strlen("20260131") || len == strlen("202601311345") ||
+			  len == strlen("20260131134500");
 	for (int i = 0; i < 3; i++) {
-		out->digits[i] = date_read_number(&p, compact && i ? 2 : 4, &out->value[i]);
-		if (!out->digits[i] && !(out->value[i] = date_read_month(&p)))
+		const size_t digits = out->is_compact ? (i ? 2 : 4) : strspn(p, DATE_DIGITS);
+
+		len = digits ?: strspn(p, "abcdefghijklmnopqrstuvwxyz");
+		*(char *)mempcpy(to, p, len) = '\0';
+		/* British spreadsheets write "Sept". */
+		if (!strcmp(to, "sept"))
+			to[strlen("sep")] = '\0';
+		if (digits > 4 ||
+		    (!digits && (i == 2 || names++ || !date_fits(to, "%b", &(struct tm){0}))))
 			return false;
-		if (!compact && out->digits[i] && isdigit((unsigned char)*p))
-			return false;
-		if (!i)
-			out->dotted = *p == '.';
+		out->has_year |= digits == 4 && i != 1;
+		to = stpcpy(to + strlen(to), i == 2 ? "" : "-");
+		p += len;
+		out->is_dotted |= !i && *p == '.';
 		date_skip_separators(&p, i == 2);
 	}
 	out->time = p;
-	return out->digits[2] && (out->digits[0] || out->digits[1]);
+	for (size_t i = 0; i < DATE_COUNT(date_days); i++) {
+		struct tm tm = {0};
+
+		if (date_fits(out->day, date_days[i].format, &tm) &&
+		    tm.tm_year + 1900 >= DATE_FIRST_YEAR) {
+			out->by_order[date_days[i].order] = tm;
+			out->fits |= 1u << date_days[i].order;
+		}
+	}
+	return true;
 }
 
 static enum date_order date_proven_order(const struct date_parts *d)
 {
-	if (d->value[0] > 12 && d->value[0] <= 31 && d->value[1] <= 12)
-		return DATE_DAY_FIRST;
-	return d->value[1] > 12 && d->value[1] <= 31 && d->value[0] <= 12 ? DATE_MONTH_FIRST
-									  : DATE_UNKNOWN;
+	return d->fits == 1u << DATE_DAY_FIRST     ? DATE_DAY_FIRST
+	       : d->fits == 1u << DATE_MONTH_FIRST ? DATE_MONTH_FIRST
+						   : DATE_UNKNOWN;
 }
 
 enum date_order date_order_of(const char *text)
 {
 	struct date_parts d = {0};
 
-	if (!date_split(text, &d) || !d.digits[0] || !d.digits[1] || d.digits[2] != 4)
-		return DATE_UNKNOWN;
-	return date_proven_order(&d);
-}
-
-/* The order of a date that ends with its year. */
-static enum date_order date_choose_order(const struct date_parts *d, enum date_order given)
-{
-	if (!d->digits[0] || !d->digits[1])
-		return d->digits[0] ? DATE_DAY_FIRST : DATE_MONTH_FIRST;
-	if (given == DATE_DAY_FIRST || (given == DATE_MONTH_FIRST && !d->dotted))
-		return given;
-	if (d->value[0] > 12 || d->value[0] == d->value[1])
-		return DATE_DAY_FIRST;
-	if (d->value[1] > 12)
-		return DATE_MONTH_FIRST;
-	return d->dotted && given == DATE_UNKNOWN ? DATE_DAY_FIRST : DATE_UNKNOWN;
+	return date_split(text, &d) ? date_proven_order(&d) : DATE_UNKNOWN;
 }
 
 static enum date_fault date_read_day(const struct date_parts *d, enum date_order order,
 				     struct tm *tm)
 {
-	int year = 0, month = 1, day = 2;
+	const struct tm *day_first = &d->by_order[DATE_DAY_FIRST];
 	struct tm normal;
 
-	if (d->digits[0] != 4) {
-		if (d->digits[2] != 4)
-			return DATE_SHORT_YEAR;
-		order = date_choose_order(d, order);
-		if (order == DATE_UNKNOWN)
-			return DATE_AMBIGUOUS;
-		year = 2;
-		month = order == DATE_DAY_FIRST;
-		day = !month;
-	}
-	*tm = (struct tm){.tm_year = d->value[year] - 1900,
-			  .tm_mon = d->value[month] - 1,
-			  .tm_mday = d->value[day]};
+	if (!d->has_year)
+		return DATE_SHORT_YEAR;
+	if (!d->fits || d->fits & 1u << DATE_UNKNOWN)
+		order = DATE_UNKNOWN;
+	else if (order == DATE_DAY_FIRST || (order == DATE_MONTH_FIRST && !d->is_dotted))
+		; /* The caller's order holds, even if no such day exists. */
+	else if (date_proven_order(d))
+		order = date_proven_order(d);
+	else if (day_first->tm_mday == day_first->tm_mon + 1 || (d->is_dotted && !order))
+		order = DATE_DAY_FIRST;
+	else
+		return DATE_AMBIGUOUS;
+	normal = *tm = d->by_order[order];
 	/* timegm moves the 31st of February into March. */
-	normal = *tm;
 	timegm(&normal);
-	return d->value[year] < DATE_FIRST_YEAR || normal.tm_mday != tm->tm_mday ||
-			       normal.tm_mon != tm->tm_mon
-		       ? DATE_NO_SUCH_DAY
-		       : DATE_GOOD;
+	return d->fits & 1u << order && normal.tm_mday == tm->tm_mday ? DATE_GOOD
+								      : DATE_NO_SUCH_DAY;
 }
 
 /* The hours that the word for a half of the day adds; -1 if there is no such word at p. */
@@ -177,7 +164,7 @@ static int date_read_half(const char **p)
 	static const char *const words[] = {"am",   "pm",   "a.m.", "p.m.", "上午",
 					    "下午", "午前", "午後", "오전", "오후"};
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+	for (size_t i = 0; i < DATE_COUNT(words); i++) {
 		if (date_skip(p, words[i])) {
 			date_skip(p, " ");
 			return i % 2 ? 12 : 0;
@@ -187,19 +174,22 @@ static int date_read_half(const char **p)
 }
 
 /* After a compact date, the time may be compact, too: 20260131134500. */
-static bool date_read_clock(const char **p, bool compact, struct tm *tm)
+static bool date_read_clock(const char **p, bool is_compact, struct tm *tm)
 {
 	int half = date_read_half(p);
+	const size_t len = strspn(*p, DATE_DIGITS ":");
+	char clock[DATE_TEXT_MAX] = "";
+	bool fits = false;
 
-	compact = compact && strspn(*p, "0123456789") >= strlen("1345");
-	if (!date_read_number(p, 2, &tm->tm_hour) || !(compact || date_skip(p, ":")) ||
-	    date_read_number(p, 2, &tm->tm_min) != 2)
-		return false;
-	if ((compact ? isdigit((unsigned char)**p) : date_skip(p, ":")) &&
-	    date_read_number(p, 2, &tm->tm_sec) != 2)
+	memcpy(clock, *p, len);
+	*p += len;
+	for (size_t i = 0; !fits && i < DATE_COUNT(date_clocks); i++)
+		fits = !fnmatch(date_clocks[i].shape, clock, FNM_EXTMATCH) &&
+		       date_fits(clock, date_clocks[i].format, tm);
+	if (!fits || (!is_compact && !strchr(clock, ':')))
 		return false;
 	if (date_skip(p, ".") || date_skip(p, ","))
-		*p += strspn(*p, "0123456789");
+		*p += strspn(*p, DATE_DIGITS);
 	date_skip(p, " ");
 	if (half < 0)
 		half = date_read_half(p);
@@ -208,7 +198,7 @@ static bool date_read_clock(const char **p, bool compact, struct tm *tm)
 			return false;
 		tm->tm_hour = tm->tm_hour % 12 + half;
 	}
-	return tm->tm_hour < 24 && tm->tm_min < 60 && tm->tm_sec <= 60;
+	return tm->tm_sec <= 60;
 }
 
 /* The zone is the end of the text. */
@@ -218,10 +208,10 @@ static bool date_read_zone(const char *p, long *offset_s)
 
 	if (!date_skip(&p, "utc") && !date_skip(&p, "gmt"))
 		date_skip(&p, "z");
-	if (*p)
-		p = strptime(p, "%z", &zone);
+	if (*p && !date_fits(p, "%z", &zone))
+		return false;
 	*offset_s = zone.tm_gmtoff;
-	return p && !*p;
+	return true;
 }
 
 /* A date with its time of day, if it has one. */
@@ -242,7 +232,7 @@ static enum date_fault date_read(const char *text, enum date_order order, struct
 	if (fault)
 		return fault;
 	out->has_clock = *d.time;
-	if ((out->has_clock && !date_read_clock(&d.time, d.compact, &out->tm)) ||
+	if ((out->has_clock && !date_read_clock(&d.time, d.is_compact, &out->tm)) ||
 	    !date_read_zone(d.time, &out->offset_s))
 		return DATE_MALFORMED;
 	out->has_zone = *d.time;

@@ -1,7 +1,8 @@
 /*
  * Dates as offices write them: 2026-01-31, 20260131, 31.01.2026, 31/01/2026, 1/31/2026, 31 Jan
  * 2026, 2026年1月31日, each with or without a time and a zone. A day alone begins at midnight UTC.
- * A time without a zone is local time, also 00:00. The year has four digits.
+ * A time without a zone is local time, also 00:00. The year has four digits. Months have
+ * their English names.
  *
  * Thread: any.  Errors: enum date_fault.  Owns: nothing.
  */

@@ -34,8 +34,8 @@ static void test_forms(void **state)
 					   "1/31/2026",
 					   "31-Jan-2026",
 					   "January 31st, 2026",
-					   "31 janv. 2026",
-					   "31 de enero de 2026",
+					   "Jan. 31, 2026",
+					   "2026-Jan-31",
 					   "31JAN2026",
 					   "2026年1月31日",
 					   "2026. 1. 31.",
@@ -55,6 +55,7 @@ static void test_forms(void **state)
 	for (size_t i = 0; i < sizeof(days) / sizeof(days[0]); i++)
 		assert_int_equal(parsed(days[i], DATE_UNKNOWN), DAY);
 	assert_int_equal(parsed("01.02.2026", DATE_UNKNOWN), DAY + 86400);
+	assert_int_equal(parsed("1 Sept 2026", DATE_UNKNOWN), parsed("2026-09-01", DATE_UNKNOWN));
 }
 
 static void test_midnight(void **state)
@@ -90,6 +91,10 @@ static void test_faults(void **state)
 		{"31.06.2026", DATE_UNKNOWN, DATE_NO_SUCH_DAY},
 		{"1/31/2026", DATE_DAY_FIRST, DATE_NO_SUCH_DAY},
 		{"0026-01-31", DATE_UNKNOWN, DATE_NO_SUCH_DAY},
+		{"2026-13-01", DATE_UNKNOWN, DATE_NO_SUCH_DAY},
+		{"2026131", DATE_UNKNOWN, DATE_MALFORMED},
+		{"2026-01-31 13:4", DATE_UNKNOWN, DATE_MALFORMED},
+		{"202601310860", DATE_UNKNOWN, DATE_MALFORMED},
 		{"46053", DATE_UNKNOWN, DATE_MALFORMED},
 		{"1 jui 2026", DATE_UNKNOWN, DATE_MALFORMED},
 		{"2026-01-31 25:00", DATE_UNKNOWN, DATE_MALFORMED},
