@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/populate.h"
 
@@ -82,28 +83,10 @@ char *grpc_message_encode(const char *s, size_t max)
 
 char *grpc_binary_encode(const uint8_t *data, size_t len)
 {
-	static const char alphabet[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	char *out = malloc((len + 2) / 3 * 4 + 1), *p = out;
+	char *out = malloc(BASE64_TEXT_SIZE(len));
 
-	if (!out)
-		return NULL;
-	for (size_t i = 0; i < len; i += 3) {
-		size_t left = len - i;
-		uint32_t v = (uint32_t)data[i] << 16;
-
-		if (left > 1)
-			v |= (uint32_t)data[i + 1] << 8;
-		if (left > 2)
-			v |= data[i + 2];
-		*p++ = alphabet[v >> 18];
-		*p++ = alphabet[v >> 12 & 63];
-		if (left > 1)
-			*p++ = alphabet[v >> 6 & 63];
-		if (left > 2)
-			*p++ = alphabet[v & 63];
-	}
-	*p = '\0';
+	if (out)
+		base64_encode((struct bytes){data, len}, BASE64_UNPADDED, out);
 	return out;
 }
 

@@ -1,10 +1,10 @@
 #include "ldif.h"
 
-#include <limits.h>
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include "base/base64.h"
 
 /* A line with those that continue it, which begin with a space. */
 struct ldif_line {
@@ -68,29 +68,12 @@ static bool ldif_find_value(struct bytes *text)
 	return false;
 }
 
-/* Decodes Base64, which folding may have broken anywhere, into as much room as it has itself. */
-static int ldif_decode(struct bytes text, uint8_t *out, size_t *len)
-{
-	EVP_ENCODE_CTX *ctx = EVP_ENCODE_CTX_new();
-	int written = 0, last = 0, error = 0;
-
-	if (!ctx)
-		return BM_ENOMEM;
-	EVP_DecodeInit(ctx);
-	if (text.len > INT_MAX ||
-	    EVP_DecodeUpdate(ctx, out, &written, text.data, (int)text.len) < 0 ||
-	    EVP_DecodeFinal(ctx, out + written, &last) < 0)
-		error = BM_EINVAL;
-	EVP_ENCODE_CTX_free(ctx);
-	*len = (size_t)written + (size_t)last;
-	return error;
-}
-
 static int ldif_read_value(struct bytes text, const struct source_sink *sink)
 {
-	uint8_t *der = malloc(text.len + 1);
+	uint8_t *der = malloc(BASE64_BYTES_SIZE(text.len));
 	size_t len;
-	int error = der ? ldif_decode(text, der, &len) : BM_ENOMEM;
+	/* Folding may have broken the text anywhere. */
+	int error = der ? base64_decode(text, BASE64_SPACES, der, &len) : BM_ENOMEM;
 
 	if (!error)
 		error = source_read_der((struct bytes){der, len}, sink);

@@ -2,6 +2,7 @@
  * What a service sends to the C client. Even first byte: the rest is fed to the HTTP/2 session as
  * it is. Odd: it is the body of an answer, in pieces whose lengths the bytes say.
  */
+#include "base/base64.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "fuzz.h"
 #include "net/client/call.h"
@@ -47,7 +48,7 @@ static void read_answer(struct call *call)
 	arena_init(&arena, 16 << 20);
 	call_decode_text(call->message);
 	REQUIRE(strlen(call->message) < sizeof(call->message));
-	if (!call_decode_base64(call->details, &len)) {
+	if (!base64_decode(bytes_of_text(call->details), "", (uint8_t *)call->details, &len)) {
 		REQUIRE(len < sizeof(call->details));
 		(void)!wire_unpack_error((struct bytes){(const uint8_t *)call->details, len},
 					 &arena, &told);

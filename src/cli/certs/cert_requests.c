@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/unicode.h"
 
@@ -51,15 +52,16 @@ static int cert_requests_decode(struct cert_requests *all, const char *dashes)
 {
 	const char *text = dashes + strspn(dashes, "-");
 	const size_t len = strcspn(text, "-");
-	uint8_t *der = malloc(len + 1);
+	uint8_t *der = malloc(BASE64_BYTES_SIZE(len));
 	const uint8_t *at = der;
 	X509_REQ *request;
-	int size;
+	size_t size;
 
 	if (!der)
 		return BM_ENOMEM;
-	size = EVP_DecodeBlock(der, (const uint8_t *)text, (int)len);
-	request = size > 0 ? d2i_X509_REQ(NULL, &at, size) : NULL;
+	request = base64_decode((struct bytes){(const uint8_t *)text, len}, "=", der, &size)
+			  ? NULL
+			  : d2i_X509_REQ(NULL, &at, (long)size);
 	free(der);
 	return cert_requests_add(all, request);
 }

@@ -1,7 +1,7 @@
 /* The page's listings of single rows. */
 #include <inttypes.h>
-#include <openssl/evp.h>
 
+#include "base/base64.h"
 #include "cli/core/folder.h"
 #include "cli/launch/launch.h"
 #include "cli/report/chart.h"
@@ -14,12 +14,14 @@
 
 static void sheet_base64(FILE *out, const char *data, size_t len)
 {
-	unsigned char text[SHEET_BLOCK / 3 * 4 + 1];
+	char text[BASE64_TEXT_SIZE(SHEET_BLOCK)];
 
 	for (size_t at = 0; at < len; at += SHEET_BLOCK) {
-		EVP_EncodeBlock(text, (const unsigned char *)data + at,
-				(int)(len - at < SHEET_BLOCK ? len - at : SHEET_BLOCK));
-		fputs((const char *)text, out);
+		const struct bytes block = {(const uint8_t *)data + at,
+					    len - at < SHEET_BLOCK ? len - at : SHEET_BLOCK};
+
+		base64_encode(block, BASE64_PADDED, text);
+		fputs(text, out);
 	}
 }
 

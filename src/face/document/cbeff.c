@@ -2,22 +2,18 @@
 
 #include <expat.h>
 #include <limits.h>
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "record.h"
 
 /* Expat puts this between a namespace and a name. */
 #define SEPARATOR ' '
 
-/* What EVP_DecodeUpdate may write beyond three quarters of what it is given. */
-#define DECODE_SPARE 64u
-
 struct cbeff_reader {
 	XML_Parser parser;
-	EVP_ENCODE_CTX *base64;
-	uint8_t *block;
+	uint8_t *block; /* its text, and after its end its bytes */
 	size_t room, len;
 	bool inside; /* a data block */
 	bool broken; /* what it holds is not Base64 */
@@ -58,13 +54,11 @@ static void XMLCALL cbeff_begin(void *data, const char *name, const char **attri
 	reader->inside = true;
 	reader->broken = false;
 	reader->len = 0;
-	EVP_DecodeInit(reader->base64);
 }
 
 static void XMLCALL cbeff_text(void *data, const char *text, int len)
 {
 	struct cbeff_reader *reader = data;
-	int written = 0;
 
 	if (reader->in_type) {
 		size_t room = sizeof(reader->type) - 1 - strlen(reader->type);
@@ -73,17 +67,17 @@ static void XMLCALL cbeff_text(void *data, const char *text, int len)
 	}
 	if (!reader->inside || reader->broken)
 		return;
-	if (EVP_DecodeUpdate(reader->base64, reader->block + reader->len, &written,
-			     (const unsigned char *)text, len) < 0)
-		reader->broken = true;
-	else
-		reader->len += (size_t)written;
+	/* Only a text beyond ASCII can be longer than the file. */
+	reader->broken = (size_t)len > reader->room - reader->len;
+	if (reader->broken)
+		return;
+	memcpy(reader->block + reader->len, text, (size_t)len);
+	reader->len += (size_t)len;
 }
 
 static void XMLCALL cbeff_end(void *data, const char *name)
 {
 	struct cbeff_reader *reader = data;
-	int written = 0;
 
 	reader->in_type = false;
 	if (reader->depth-- == reader->info_depth)
@@ -91,10 +85,9 @@ static void XMLCALL cbeff_end(void *data, const char *name)
 	if (!reader->inside || !cbeff_is(name, "BDB"))
 		return;
 	reader->inside = false;
-	if (reader->broken ||
-	    EVP_DecodeFinal(reader->base64, reader->block + reader->len, &written) < 0)
+	if (reader->broken || base64_decode((struct bytes){reader->block, reader->len},
+					    BASE64_SPACES, reader->block, &reader->len))
 		return;
-	reader->len += (size_t)written;
 	reader->found = record_recognise((struct bytes){reader->block, reader->len});
 	if (reader->found)
 		(void)XML_StopParser(reader->parser, XML_FALSE);
@@ -126,11 +119,10 @@ bool cbeff_recognise(struct bytes file)
 
 static int cbeff_open(struct cbeff_reader *reader, size_t len)
 {
-	reader->room = len / 4 * 3 + DECODE_SPARE;
+	reader->room = len + 1;
 	reader->block = malloc(reader->room);
-	reader->base64 = EVP_ENCODE_CTX_new();
 	reader->parser = XML_ParserCreateNS(NULL, SEPARATOR);
-	if (!reader->block || !reader->base64 || !reader->parser)
+	if (!reader->block || !reader->parser)
 		return BM_ENOMEM;
 		/*
 		 * Otherwise expat asks the kernel for one, which the face worker may not; addresses
@@ -162,7 +154,6 @@ int cbeff_find_face(struct bytes file, struct bytes *block, uint8_t **memory, si
 	if (!reader.found)
 		reader.len = 0;
 	XML_ParserFree(reader.parser);
-	EVP_ENCODE_CTX_free(reader.base64);
 	if (error) {
 		bytes_discard(reader.block, reader.room);
 		return error;

@@ -1,10 +1,10 @@
 /* Reads and validates a pack's manifest. Each section has a table of its fields. */
 #include <endian.h>
 #include <math.h>
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/parse.h"
 #include "loading.h"
@@ -416,19 +416,13 @@ static int read_liveness(struct pack_open *open, const struct yaml_value *sectio
 static int manifest_decode(struct pack_open *open, const struct yaml_value *v, void **out,
 			   int *bytes)
 {
-	size_t len = v->kind == YAML_SCALAR ? strlen(v->text) : 0, n = 0;
-	uint8_t *text = arena_alloc(&open->arena, len + 1);
+	const struct bytes text = bytes_of_text(v->kind == YAML_SCALAR ? v->text : "");
+	size_t len;
 
-	*out = arena_alloc(&open->arena, len + 1);
-	if (!text || !*out)
+	*out = arena_alloc(&open->arena, BASE64_BYTES_SIZE(text.len));
+	if (!*out)
 		return BM_ENOMEM;
-	for (size_t i = 0; i < len; i++) {
-		if (!strchr(" \n", v->text[i]))
-			text[n++] = (uint8_t)v->text[i];
-	}
-	*bytes = n ? EVP_DecodeBlock(*out, text, (int)n) : -1;
-	for (size_t i = n; *bytes > 0 && i && text[i - 1] == '='; i--)
-		--*bytes;
+	*bytes = base64_decode(text, BASE64_SPACES, *out, &len) || !len ? -1 : (int)len;
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/keysource.h"
 #include "base/pem.h"
 #include "base/pkcs11.h"
@@ -79,39 +80,6 @@ int sealed_keys_read(struct sealed_keys *keys, const char *path, char message[25
 	keysource_explain(path, error, reason, sizeof(reason));
 	snprintf(message, 256, "datashare.key: %s", reason);
 	return error == BM_ETOKEN ? error : BM_ECONF;
-}
-
-/* Both alphabets of Base64, with or without padding and line ends. */
-static int sealed_decode(uint8_t *data, size_t *len)
-{
-	EVP_ENCODE_CTX *decoder = EVP_ENCODE_CTX_new();
-	int n = 0, rest = 0, error = decoder ? 0 : BM_ENOMEM;
-	size_t digits = 0;
-
-	for (size_t i = 0; i < *len; i++) {
-		uint8_t c = data[i];
-
-		if (c == '=' || c == '\r' || c == '\n')
-			continue;
-		data[digits++] = c == '-' ? '+' : c == '_' ? '/' : c;
-	}
-	if (!error) {
-		/* A group of four that is not whole is completed apart. */
-		uint8_t last[4] = {'=', '=', '=', '='};
-		size_t whole = digits / 4 * 4;
-
-		memcpy(last, data + whole, digits - whole);
-		EVP_DecodeInit(decoder);
-		if (EVP_DecodeUpdate(decoder, data, &n, data, (int)whole) < 0 ||
-		    (digits > whole && EVP_DecodeUpdate(decoder, data + n, &rest, last, 4) < 0))
-			error = BM_EINVAL;
-		n += rest;
-		if (!error && EVP_DecodeFinal(decoder, data + n, &rest) < 0)
-			error = BM_EINVAL;
-	}
-	EVP_ENCODE_CTX_free(decoder);
-	*len = (size_t)n + (size_t)rest;
-	return error;
 }
 
 static bool sealed_open_key(EVP_PKEY *rsa, struct bytes sealed, uint8_t key[MAX_RSA])
@@ -190,7 +158,9 @@ int sealed_open(const struct sealed_keys *keys, uint8_t *data, size_t *len)
 	struct sealed_document document;
 	uint8_t key[MAX_RSA];
 	const uint8_t *split;
-	int error = *len > INT_MAX ? BM_EINVAL : sealed_decode(data, len);
+	int error = *len > INT_MAX ? BM_EINVAL
+				   : base64_decode((struct bytes){data, *len}, BASE64_SPACES "=",
+						   data, len);
 	struct bytes head, body;
 	bool ok;
 

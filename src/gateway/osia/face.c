@@ -1,9 +1,9 @@
 #include "face.h"
 
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/utc.h"
 #include "gateway/endpoint.h"
@@ -18,23 +18,14 @@ static const char *face_text(const json_t *item, const char *name)
 /* Whitespace between the characters is allowed, and nothing else. */
 static int face_decode(struct ask *ask, const char *text, ProtobufCBinaryData *out)
 {
-	size_t len = strlen(text);
-	uint8_t *data = ask_alloc(ask, len / 4 * 3 + 64);
-	EVP_ENCODE_CTX *decoder = EVP_ENCODE_CTX_new();
-	int n = 0, rest = 0, status = 0;
+	const struct bytes encoded = bytes_of_text(text);
 
-	if (!data || !decoder)
-		status = ask_no_memory(ask);
-	if (!status) {
-		EVP_DecodeInit(decoder);
-		/* A length of more than an int was refused with the body. */
-		if (EVP_DecodeUpdate(decoder, data, &n, (const uint8_t *)text, (int)len) < 0 ||
-		    EVP_DecodeFinal(decoder, data + n, &rest) < 0 || !(n + rest))
-			status = ask_invalid(ask, "an image or template is not Base64");
-	}
-	EVP_ENCODE_CTX_free(decoder);
-	*out = (ProtobufCBinaryData){(size_t)(n + rest), data};
-	return status;
+	*out = (ProtobufCBinaryData){0, ask_alloc(ask, BASE64_BYTES_SIZE(encoded.len))};
+	if (!out->data)
+		return ask_no_memory(ask);
+	if (base64_decode(encoded, BASE64_SPACES, out->data, &out->len) || !out->len)
+		return ask_invalid(ask, "an image or template is not Base64");
+	return 0;
 }
 
 static int face_read_template(struct ask *ask, const json_t *item, const char *text,
@@ -210,16 +201,15 @@ int face_read_probe(struct ask *ask, const char *field, Biomatch__V1__Probe **pr
 
 json_t *face_encode(const ProtobufCBinaryData *data)
 {
-	char *text = malloc(data->len / 3 * 4 + 5);
+	char *text = malloc(BASE64_TEXT_SIZE(data->len));
 	json_t *out;
-	int len;
+	size_t len;
 
 	if (!text)
 		return NULL;
-	/* The service's messages are far below the largest int. */
-	len = EVP_EncodeBlock((uint8_t *)text, data->data, (int)data->len);
-	out = json_stringn_nocheck(text, (size_t)len);
-	bytes_discard(text, (size_t)len);
+	len = base64_encode((struct bytes){data->data, data->len}, BASE64_PADDED, text);
+	out = json_stringn_nocheck(text, len);
+	bytes_discard(text, len);
 	return out;
 }
 

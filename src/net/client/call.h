@@ -76,7 +76,5 @@ nghttp2_session_callbacks *call_callbacks_new(void);
 
 /* Decodes percent signs in place. */
 void call_decode_text(char *text);
-/* Decodes base64, padded or not, in place; BM_EPROTO when it is none. */
-int call_decode_base64(char *text, size_t *len) BM_MUST_CHECK;
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/backoff.h"
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
@@ -205,7 +206,8 @@ static void read_details(struct call *call, struct arena *arena, struct biomatch
 	struct wire_told told;
 	size_t len;
 
-	if (!call->details[0] || call_decode_base64(call->details, &len) ||
+	if (!call->details[0] ||
+	    base64_decode(bytes_of_text(call->details), "", (uint8_t *)call->details, &len) ||
 	    wire_unpack_error((struct bytes){(uint8_t *)call->details, len}, arena, &told))
 		return;
 	/* grpc-message is cut sooner than the text in the details. */

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/base64.h"
 #include "tokens.h"
 #include "values.h"
 
@@ -96,7 +97,8 @@ static int decode_bytes(struct decoder *d, ProtobufCBinaryData *out)
 
 	if (cause)
 		return decode_fail_syntax(d, cause);
-	if (!values_parse_base64(out))
+	if (base64_decode((struct bytes){out->data, out->len}, BASE64_LINE_ENDS, out->data,
+			  &out->len))
 		return decode_fail(d, "expected base64, without spaces or a data: prefix");
 	if (out->len)
 		return decode_keep(d, out);

@@ -1,11 +1,11 @@
 /* Writes messages and errors as JSON. */
 #include <ctype.h>
 #include <inttypes.h>
-#include <openssl/evp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/base64.h"
 #include "google/protobuf/duration.pb-c.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
@@ -102,17 +102,17 @@ static void encode_string(struct encoder *e, struct bytes text)
 	encode_put(e, "\"");
 }
 
-static void encode_base64(struct encoder *e, const ProtobufCBinaryData *bytes, bool is_padded)
+static void encode_base64(struct encoder *e, const ProtobufCBinaryData *bytes,
+			  enum base64_form form)
 {
+	const size_t most = BASE64_TEXT_SIZE(bytes->len) - 1;
 	uint8_t *to;
 
 	encode_put(e, "\"");
-	to = encode_extend(e, (bytes->len + 2) / 3 * 4);
-	if (!to)
-		return;
-	EVP_EncodeBlock(to, bytes->data, (int)bytes->len);
-	if (!is_padded)
-		e->text.len -= (3 - bytes->len % 3) % 3;
+	to = encode_extend(e, most);
+	if (to)
+		e->text.len -= most - base64_encode((struct bytes){bytes->data, bytes->len}, form,
+						    (char *)to);
 	encode_put(e, "\"");
 }
 
@@ -169,7 +169,7 @@ static void encode_value(struct encoder *e, const ProtobufCFieldDescriptor *fiel
 		encode_string(e, bytes_of_text(*(const char *const *)value));
 		break;
 	case PROTOBUF_C_TYPE_BYTES:
-		encode_base64(e, value, true);
+		encode_base64(e, value, BASE64_PADDED);
 		break;
 	case PROTOBUF_C_TYPE_MESSAGE:
 		encode_message(e, *(const ProtobufCMessage *const *)value);
@@ -311,7 +311,7 @@ static void encode_detail(struct encoder *e, const Google__Protobuf__Any *any)
 		}
 	}
 	encode_put(e, ",\"value\":");
-	encode_base64(e, &any->value, false);
+	encode_base64(e, &any->value, BASE64_UNPADDED);
 	encode_put(e, "}");
 }
 

@@ -3,7 +3,6 @@
 #include <ctype.h>
 #include <float.h>
 #include <math.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -13,8 +12,6 @@
 #define VALUES_DIGITS "0123456789"
 /* Every double fits, even without an exponent. */
 #define VALUES_NUMBER_MAX 400
-/* This bit is above the 24 bits of a group of base64. */
-#define VALUES_NOT_BASE64 (1u << 24)
 
 void values_name(const ProtobufCFieldDescriptor *field, char out[VALUES_TEXT])
 {
@@ -163,78 +160,5 @@ bool values_format_time(const Google__Protobuf__Timestamp *time, char out[VALUES
 	snprintf(out, VALUES_TEXT, "\"%04d-%02d-%02dT%02d:%02d:%02d%.*sZ\"", tm.tm_year + 1900,
 		 tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec,
 		 time->nanos ? digits + 1 : 0, fraction);
-	return true;
-}
-
-/* The bits of a character at each of the four places of a group. */
-static uint32_t values_base64[4][256];
-
-static void values_make_base64(void)
-{
-	static const char alphabet[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" VALUES_DIGITS "+/";
-
-	for (int c = 0; c < 256; c++) {
-		const char *at = memchr(alphabet, c == '-' ? '+' : c == '_' ? '/' : c, 64);
-
-		for (int place = 0; place < 4; place++)
-			values_base64[place][c] = at ? (uint32_t)(at - alphabet) << (18 - 6 * place)
-						     : VALUES_NOT_BASE64;
-	}
-}
-
-/* Writes three bytes for each group, and overwrites one more. */
-static bool values_decode_groups(uint8_t *text, size_t n)
-{
-	const uint8_t *from = text;
-	uint32_t all = 0;
-
-	for (; n; n--, from += 4, text += 3) {
-		const uint32_t bits = values_base64[0][from[0]] | values_base64[1][from[1]] |
-				      values_base64[2][from[2]] | values_base64[3][from[3]];
-
-		all |= bits;
-		bytes_put_be32(text, bits << 8);
-	}
-	return all < VALUES_NOT_BASE64;
-}
-
-static void values_remove(ProtobufCBinaryData *text, int unwanted)
-{
-	const uint8_t *end = text->data + text->len;
-	uint8_t *to = memchr(text->data, unwanted, text->len);
-
-	if (!to)
-		return;
-	for (const uint8_t *found = to; found;) {
-		const uint8_t *from = found + 1;
-		size_t len;
-
-		found = memchr(from, unwanted, (size_t)(end - from));
-		len = (size_t)((found ? found : end) - from);
-		memmove(to, from, len);
-		to += len;
-	}
-	text->len = (size_t)(to - text->data);
-}
-
-bool values_parse_base64(ProtobufCBinaryData *text)
-{
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	uint8_t last[4] = {'A', 'A', 'A', 'A'};
-	size_t len;
-
-	values_remove(text, '\n');
-	values_remove(text, '\r');
-	len = text->len;
-	pthread_once(&once, values_make_base64);
-	if (len && len % 4 == 0 && text->data[len - 1] == '=')
-		len -= 1 + (text->data[len - 2] == '=');
-	memcpy(last, text->data + len / 4 * 4, len % 4);
-	if (len % 4 == 1 || !values_decode_groups(text->data, len / 4) ||
-	    !values_decode_groups(last, 1))
-		return false;
-	text->len = len * 3 / 4;
-	memcpy(text->data + len / 4 * 3, last, text->len % 3);
 	return true;
 }

@@ -16,8 +16,6 @@ void values_name(const ProtobufCFieldDescriptor *field, char out[VALUES_TEXT]);
 bool values_parse_integer(struct bytes text, bool *is_negative, uint64_t *magnitude);
 bool values_parse_real(struct bytes text, bool is_float, double *out);
 bool values_parse_time(const char *text, Google__Protobuf__Timestamp *out);
-/* Decodes in place. Accepts both alphabets, with or without padding and line ends. */
-bool values_parse_base64(ProtobufCBinaryData *text);
 
 /* These write JSON values, with quotes if they need them. */
 void values_format_real(double value, bool is_float, char out[VALUES_TEXT]);

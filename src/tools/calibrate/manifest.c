@@ -1,11 +1,11 @@
 #include <endian.h>
 #include <math.h>
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/file.h"
 #include "base/memstream.h"
 #include "calibrate.h"
@@ -100,14 +100,14 @@ char *manifest_quote(const char *text, char out[MAX_QUOTED])
 /* Base64 in lines that fit a page. */
 static int manifest_print_bytes(FILE *to, int indent, const char *name, const void *bytes, size_t n)
 {
-	unsigned char *text = malloc(n * 3 / 2 + 8);
-	int len;
+	char *text = malloc(BASE64_TEXT_SIZE(n));
+	size_t len;
 
 	if (!text)
 		return BM_ENOMEM;
-	len = EVP_EncodeBlock(text, bytes, (int)n);
+	len = base64_encode((struct bytes){bytes, n}, BASE64_PADDED, text);
 	fprintf(to, "%*s%s: >-\n", indent, "", name);
-	for (int i = 0; i < len; i += 112)
+	for (size_t i = 0; i < len; i += 112)
 		fprintf(to, "%*s%.112s\n", indent + 2, "", text + i);
 	free(text);
 	return 0;

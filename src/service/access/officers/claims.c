@@ -1,8 +1,8 @@
 #include "claims.h"
 
-#include <openssl/evp.h>
 #include <stdio.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "service/core/officer.h"
 
@@ -15,19 +15,13 @@
 static json_t *claims_decode(struct service_call *call, const char *token)
 {
 	const char *begin = strchr(token, '.');
-	const size_t len = begin ? strcspn(begin + 1, ".") : 0, padded = (len + 3) / 4 * 4;
-	uint8_t *text = call_alloc(call, padded + 1), *plain = call_alloc(call, padded + 1);
+	size_t len = begin ? strcspn(begin + 1, ".") : 0;
+	uint8_t *plain = call_alloc(call, BASE64_BYTES_SIZE(len));
 
-	if (!len || !text || !plain)
+	if (!len || !plain ||
+	    base64_decode((struct bytes){(const uint8_t *)begin + 1, len}, "", plain, &len))
 		return NULL;
-	memset(text, '=', padded);
-	for (size_t i = 0; i < len; i++)
-		text[i] = (uint8_t)(begin[i + 1] == '-'   ? '+'
-				    : begin[i + 1] == '_' ? '/'
-							  : begin[i + 1]);
-	if (EVP_DecodeBlock(plain, text, (int)padded) < 0)
-		return NULL;
-	return json_loadb((const char *)plain, len * 3 / 4, JSON_REJECT_DUPLICATES, NULL);
+	return json_loadb((const char *)plain, len, JSON_REJECT_DUPLICATES, NULL);
 }
 
 static bool claims_are_for(const json_t *claims, const char *client)

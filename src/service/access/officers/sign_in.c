@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "claims.h"
 #include "service/core/officer.h"
@@ -170,10 +171,7 @@ static bool sign_in_challenge(const char *verifier, char out[SIGN_IN_CHALLENGE_M
 
 	if (EVP_Digest(verifier, strlen(verifier), digest, NULL, EVP_sha256(), NULL) != 1)
 		return false;
-	EVP_EncodeBlock((uint8_t *)out, digest, sizeof(digest));
-	for (char *c = out; *c; c++)
-		*c = (char)(*c == '+' ? '-' : *c == '/' ? '_' : *c);
-	out[strcspn(out, "=")] = '\0';
+	base64_encode((struct bytes){digest, sizeof(digest)}, BASE64_URL, out);
 	return true;
 }
 
