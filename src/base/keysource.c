@@ -122,9 +122,8 @@ int keysource_wrap(const char *uri, struct bytes key, struct keyfile *out)
 	if (error)
 		return error;
 	text += sprintf(text, KEYSOURCE_WRAPPED "%s\n", uri);
-	for (size_t i = 0; i < len; i++)
-		text += sprintf(text, "%02x", wrapped[i]);
-	text += sprintf(text, "\n");
+	bytes_to_hex(wrapped, len, text);
+	text = stpcpy(text + 2 * len, "\n");
 	out->len = (size_t)(text - (char *)out->data);
 	return 0;
 }

@@ -1,3 +1,4 @@
+#include <ctype.h>
 #include <png.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -11,18 +12,11 @@
  */
 #define PROFILE_MAX 4096
 
-static int png_hex_digit(uint8_t c)
-{
-	static const char digits[] = "0123456789abcdef";
-	const char *at = c ? strchr(digits, c | 0x20) : NULL;
-
-	return at ? (int)(at - digits) : -1;
-}
-
 /* "\nexif\n    1234\n4d4d002a...": a name, a length, the bytes. */
 static void read_profile(const uint8_t *text, size_t len, struct picture_view *view)
 {
 	uint8_t exif[PROFILE_MAX / 2];
+	char digits[PROFILE_MAX + 1];
 	size_t at = 0, n = 0;
 
 	for (unsigned lines = 0; lines < 3; lines++) {
@@ -32,16 +26,13 @@ static void read_profile(const uint8_t *text, size_t len, struct picture_view *v
 			return;
 		at = (size_t)(end - text) + 1;
 	}
-	for (int high = -1; at < len; at++) {
-		int digit = png_hex_digit(text[at]);
-
-		if (digit < 0)
-			continue;
-		if (high >= 0)
-			exif[n++] = (uint8_t)(high << 4 | digit);
-		high = high >= 0 ? -1 : digit;
+	for (; at < len; at++) {
+		if (isxdigit(text[at]))
+			digits[n++] = (char)text[at];
 	}
-	exif_read_view((struct bytes){exif, n}, view);
+	digits[n / 2 * 2] = '\0';
+	if (!bytes_from_hex(digits, exif, n / 2))
+		exif_read_view((struct bytes){exif, n / 2}, view);
 }
 
 static void inflate_profile(struct bytes packed, struct picture_view *view)

@@ -43,16 +43,15 @@ struct bytes tokens_number(struct tokens *tokens)
 /* Reads \uXXXX. */
 static bool tokens_code_unit(struct tokens *tokens, uint32_t *out)
 {
+	char hex[sizeof("ffff")] = "";
+	uint8_t pair[2];
+
 	if (!tokens_take_here(tokens, "\\u") || tokens->end - tokens->at < 4)
 		return false;
-	*out = 0;
-	for (int i = 0; i < 4; i++) {
-		const int c = *tokens->at++;
-
-		if (!isxdigit(c))
-			return false;
-		*out = *out << 4 | (uint32_t)(isdigit(c) ? c - '0' : tolower(c) - 'a' + 10);
-	}
+	if (bytes_from_hex(memcpy(hex, tokens->at, 4), pair, sizeof(pair)))
+		return false;
+	tokens->at += 4;
+	*out = (uint32_t)pair[0] << 8 | pair[1];
 	return true;
 }
 
