@@ -1,9 +1,9 @@
 #include "pkcs11_uri.h"
 
-#include <openssl/crypto.h>
 #include <string.h>
 
 #include "keyfile.h"
+#include "percent.h"
 
 /* Tools print these, too. The other attributes and the key's use identify the key without them. */
 static const char *const pkcs11_ignored[] = {
@@ -18,22 +18,9 @@ bool pkcs11_is_uri(const char *name)
 
 static bool pkcs11_uri_decode(const char *text, const char *end, struct pkcs11_value *out)
 {
-	for (out->len = 0; text < end && out->len + 1 < sizeof(out->text); text++) {
-		int byte = (unsigned char)*text;
-
-		if (byte == '%') {
-			const int high = end - text > 2 ? OPENSSL_hexchar2int(text[1]) : -1;
-			const int low = high < 0 ? -1 : OPENSSL_hexchar2int(text[2]);
-
-			if (low < 0)
-				return false;
-			byte = high << 4 | low;
-			text += 2;
-		}
-		out->text[out->len++] = (char)byte;
-	}
-	out->text[out->len] = '\0';
-	return text == end;
+	out->len = sizeof(out->text);
+	return !percent_decode((struct bytes){(const uint8_t *)text, (size_t)(end - text)}, true,
+			       out->text, &out->len);
 }
 
 static bool pkcs11_uri_names(const char *attribute, const char *name)

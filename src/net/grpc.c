@@ -7,6 +7,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/percent.h"
 #include "base/populate.h"
 
 #define TIMEOUT_DIGITS 8
@@ -58,26 +59,13 @@ bool grpc_content_type(const char *type, const char *s, size_t len)
 
 char *grpc_message_encode(const char *s, size_t max)
 {
-	static const char digits[] = "0123456789ABCDEF";
-	const char *end = s + strnlen(s, max);
-	char *out = malloc(3 * (size_t)(end - s) + 1), *p = out;
+	const size_t len = strnlen(s, max);
+	char *out = calloc(3 * len + 1, 1), *end = out;
 
-	if (!out)
-		return NULL;
-	for (; s < end; s++) {
-		unsigned char c = (unsigned char)*s;
-		/* HTTP/2 forbids a space at either end of a value, and the cut may leave one. */
-		const bool is_outer_space = c == ' ' && (p == out || s + 1 == end);
-
-		if (c >= 0x20 && c <= 0x7e && c != '%' && !is_outer_space) {
-			*p++ = (char)c;
-		} else {
-			*p++ = '%';
-			*p++ = digits[c >> 4];
-			*p++ = digits[c & 15];
-		}
-	}
-	*p = '\0';
+	/* HTTP/2 forbids a space at either end of a value, and the cut may leave one. */
+	for (size_t i = 0; out && i < len; i++)
+		end = percent_encode((struct bytes){(const uint8_t *)s + i, 1},
+				     !i || i + 1 == len ? " " : "", end);
 	return out;
 }
 

@@ -3,6 +3,7 @@
  * it is. Odd: it is the body of an answer, in pieces whose lengths the bytes say.
  */
 #include "base/base64.h"
+#include "base/percent.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "fuzz.h"
 #include "net/client/call.h"
@@ -43,10 +44,10 @@ static void read_answer(struct call *call)
 	struct wire_told told;
 	ProtobufCMessage *reply;
 	struct arena arena;
-	size_t len;
+	size_t len = sizeof(call->message);
 
 	arena_init(&arena, 16 << 20);
-	call_decode_text(call->message);
+	(void)!percent_decode(bytes_of_text(call->message), false, call->message, &len);
 	REQUIRE(strlen(call->message) < sizeof(call->message));
 	if (!base64_decode(bytes_of_text(call->details), "", (uint8_t *)call->details, &len)) {
 		REQUIRE(len < sizeof(call->details));

@@ -74,7 +74,4 @@ int call_run_stream(struct call *call, struct connection *c, const struct target
 /* The session callbacks that call_run relies on; NULL when out of memory. */
 nghttp2_session_callbacks *call_callbacks_new(void);
 
-/* Decodes percent signs in place. */
-void call_decode_text(char *text);
-
 #endif

@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/percent.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "call.h"
@@ -222,6 +223,8 @@ static void read_details(struct call *call, struct arena *arena, struct biomatch
 static int read_status(struct biomatch_client *client, struct call *call, struct arena *arena,
 		       struct biomatch_status *status)
 {
+	size_t len = sizeof(call->message);
+
 	*status = (struct biomatch_status){.message = "", .reason = "", .field = ""};
 	if (call->grpc_status < 0 && call->http_status > 0 && call->http_status != 200) {
 		status->code = http_to_grpc(call->http_status);
@@ -236,7 +239,8 @@ static int read_status(struct biomatch_client *client, struct call *call, struct
 				       ? (enum grpc_status)call->grpc_status
 				       : GRPC_UNKNOWN;
 	}
-	call_decode_text(call->message);
+	/* gRPC says that a badly encoded message is passed on as it is. */
+	(void)!percent_decode(bytes_of_text(call->message), false, call->message, &len);
 	status->message = arena_strndup(arena, call->message, strlen(call->message));
 	if (!status->message)
 		return fault_set(&client->fault, BM_ENOMEM, "out of memory");

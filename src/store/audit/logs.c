@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/percent.h"
+
 /* Each search of a log looks twice as far ahead as the one before, up to this many entries. */
 #define LOGS_AHEAD 64
 
@@ -167,6 +169,7 @@ bool audit_logs_have_more(const struct audit_logs *logs)
 	return false;
 }
 
+/* Stored files have these names, with small hex digits and plain UTF-8, unlike percent_encode's. */
 const char *audit_node_to_file(const char *node, char out[AUDIT_NODE_FILE_LEN])
 {
 	char *at = out;
@@ -185,16 +188,11 @@ const char *audit_node_to_file(const char *node, char out[AUDIT_NODE_FILE_LEN])
 
 bool audit_node_of_file(const char *file, char out[AUDIT_NODE_LEN])
 {
-	const char *at = file, *end = strrchr(file, '.');
+	const char *end = strrchr(file, '.') ?: file;
 	char again[AUDIT_NODE_FILE_LEN];
-	size_t len = 0;
+	size_t len = AUDIT_NODE_LEN;
 
-	while (end && at < end && len < AUDIT_NODE_LEN - 1) {
-		const bool is_escaped = *at == '%' && end - at > 2;
-
-		out[len++] = (char)(is_escaped ? strtol((char[]){at[1], at[2], 0}, NULL, 16) : *at);
-		at += is_escaped ? 3 : 1;
-	}
-	out[len] = '\0';
-	return len && !strcmp(audit_node_to_file(out, again), file);
+	return !percent_decode((struct bytes){(const uint8_t *)file, (size_t)(end - file)}, false,
+			       out, &len) &&
+	       len && !strcmp(audit_node_to_file(out, again), file);
 }

@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "base/memstream.h"
+#include "base/percent.h"
 #include "net/outbound/outbound.h"
 #include "session.h"
 
@@ -17,7 +18,6 @@
 #define REQUEST_STALL_S   60L
 #define REQUEST_MAX_INFO  (16 << 20)
 #define REQUEST_MAX_TOKEN 4096
-#define REQUEST_PLAIN     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-~"
 
 static size_t request_on_body(char *data, size_t size, size_t n, void *arg)
 {
@@ -174,27 +174,12 @@ int hub_request_open(struct hub *hub)
 	return 0;
 }
 
-/* Percent-encodes every character that is not plain. out has three bytes for each of text. */
-static const char *request_escape(const char *text, const char *plain, char *out)
-{
-	char *to = out;
-
-	for (; *text; text++) {
-		if (strchr(plain, *text))
-			*to++ = *text;
-		else
-			to += sprintf(to, "%%%02X", (unsigned)(unsigned char)*text);
-	}
-	*to = '\0';
-	return out;
-}
-
 void hub_request_url(const struct hub *hub, char url[HUB_MAX_URL])
 {
 	const struct hub_file *file = hub->file;
 	char name[3 * sizeof(file->name)];
 
-	request_escape(file->name, REQUEST_PLAIN "/", name);
+	percent_encode(bytes_of_text(file->name), PERCENT_PATH, name);
 	if (hub->is_folder)
 		snprintf(url, HUB_MAX_URL, "%s/%s", hub->endpoint, name);
 	else
@@ -364,9 +349,9 @@ int hub_request_info(struct hub *hub, json_t **out)
 	hub->to = memstream_open(&text, &len);
 	if (!hub->to)
 		return BM_ENOMEM;
+	percent_encode(bytes_of_text(hub->file->revision), PERCENT_PATH "/", revision);
 	snprintf(url, sizeof(url), "%s/api/models/%s/revision/%s?blobs=true", hub->endpoint,
-		 hub->file->repository,
-		 request_escape(hub->file->revision, REQUEST_PLAIN, revision));
+		 hub->file->repository, revision);
 	error = request_repeat(hub, url, request_from_start);
 	if (fclose(hub->to))
 		error = BM_ENOMEM;
