@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/exif_tags.h"
 #include "base/text/date.h"
 
 #define TAKEN_TAG_EXIF   0x8769
@@ -10,35 +11,10 @@
 #define TAKEN_TAG_OFFSET 0x9011 /* their zones, in the same order */
 #define TAKEN_TIME_LEN   19     /* 2026:01:31 13:45:00 */
 #define TAKEN_OFFSET_LEN 6      /* +08:00 */
-#define TAKEN_ENTRY_LEN  12
 #define TAKEN_MAX_TRIES  8
 #define TAKEN_XMP_LEN    40
 #define TAKEN_1980_S     315532800
 #define TAKEN_2000_S     946684800
-
-/* A number in the byte order of the TIFF header; 0 beyond the end. */
-static size_t taken_number(struct bytes tiff, size_t at, size_t len)
-{
-	size_t value = 0;
-
-	for (size_t i = 0; at + len <= tiff.len && i < len; i++)
-		value = value << 8 | tiff.data[at + (tiff.data[0] == 'M' ? i : len - 1 - i)];
-	return value;
-}
-
-/* Where a tag of a directory points; 0 for none. */
-static size_t taken_find(struct bytes tiff, size_t directory, size_t tag)
-{
-	const size_t n = directory ? taken_number(tiff, directory, 2) : 0;
-
-	for (size_t i = 0; i < n; i++) {
-		const size_t entry = directory + 2 + i * TAKEN_ENTRY_LEN;
-
-		if (taken_number(tiff, entry, 2) == tag)
-			return taken_number(tiff, entry + 8, 4);
-	}
-	return 0;
-}
 
 /* The clock of a camera that has lost its power begins again at one of a few days. */
 static bool taken_parse(const char *text, int64_t *seconds)
@@ -50,9 +26,9 @@ static bool taken_parse(const char *text, int64_t *seconds)
 
 static bool taken_read(struct bytes tiff, size_t next, int64_t *seconds)
 {
-	const size_t exif = taken_find(tiff, taken_number(tiff, 4, 4), TAKEN_TAG_EXIF);
-	const size_t time = taken_find(tiff, exif, TAKEN_TAG_TIME + next);
-	const size_t offset = taken_find(tiff, exif, TAKEN_TAG_OFFSET + next);
+	const size_t exif = exif_get_offset(tiff, exif_first_directory(tiff), TAKEN_TAG_EXIF);
+	const size_t time = exif_get_offset(tiff, exif, TAKEN_TAG_TIME + next);
+	const size_t offset = exif_get_offset(tiff, exif, TAKEN_TAG_OFFSET + next);
 	char text[TAKEN_TIME_LEN + TAKEN_OFFSET_LEN + 1] = "";
 
 	if (!time || time + TAKEN_TIME_LEN > tiff.len)
