@@ -181,7 +181,7 @@ DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog 
 DEPS_launch := base client wire
 LIBS_launch := -ljansson
 
-DEPS_cli := launch pack policy step text alerts passport accuracy base conf client outbound wire audit keys
+DEPS_cli := launch pack policy step text alerts passport accuracy base conf client outbound protojson wire audit keys
 LIBS_cli := -ljansson -lncurses -lunistring -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core

@@ -1,23 +1,28 @@
 /* Writes messages and errors as JSON. */
 #include <ctype.h>
 #include <inttypes.h>
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/base64.h"
+#include "base/utc.h"
 #include "google/protobuf/duration.pb-c.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
 #include "values.h"
 
 #define ENCODE_SPARE 1024
+/* A hash, a pseudonym or a signature is no longer; a template or a picture always is. */
+#define ENCODE_HEX_MAX 64
 
 /* After the first error, nothing more is written. */
 struct encoder {
 	ProtobufCBinaryData text;
 	size_t room;
 	struct arena arena;
+	bool is_plain; /* see protojson_write_plain */
 	int error;
 };
 
@@ -116,11 +121,29 @@ static void encode_base64(struct encoder *e, const ProtobufCBinaryData *bytes,
 	encode_put(e, "\"");
 }
 
+static void encode_bytes(struct encoder *e, const ProtobufCBinaryData *bytes)
+{
+	char hex[2 * ENCODE_HEX_MAX + 1];
+
+	if (!e->is_plain) {
+		encode_base64(e, bytes, BASE64_PADDED);
+	} else if (bytes->len > ENCODE_HEX_MAX) {
+		encode_print(e, "{\"bytes\":%zu}", bytes->len);
+	} else {
+		bytes_to_hex(bytes->data, bytes->len, hex);
+		encode_string(e, bytes_of_text(hex));
+	}
+}
+
 static void encode_real(struct encoder *e, double value, bool is_float)
 {
 	char text[VALUES_TEXT];
 
-	values_format_real(value, is_float, text);
+	/* The exponent keeps a reader from taking 1.0 for an integer. */
+	if (e->is_plain && isfinite(value))
+		snprintf(text, sizeof(text), "%.16e", value);
+	else
+		values_format_real(value, is_float, text);
 	encode_put(e, text);
 }
 
@@ -147,11 +170,16 @@ static void encode_value(struct encoder *e, const ProtobufCFieldDescriptor *fiel
 		encode_print(e, "%" PRIu32, *(const uint32_t *)value);
 		break;
 	case PROTOBUF_C_TYPE_INT64:
-		encode_print(e, "\"%" PRId64 "\"", *(const int64_t *)value);
+		encode_print(e, e->is_plain ? "%" PRId64 : "\"%" PRId64 "\"",
+			     *(const int64_t *)value);
 		break;
 	case PROTOBUF_C_TYPE_UINT64:
 	case PROTOBUF_C_TYPE_FIXED64:
-		encode_print(e, "\"%" PRIu64 "\"", *(const uint64_t *)value);
+		encode_print(e,
+			     e->is_plain && *(const uint64_t *)value <= INT64_MAX ? "%" PRIu64
+										  : "\"%" PRIu64
+										    "\"",
+			     *(const uint64_t *)value);
 		break;
 	case PROTOBUF_C_TYPE_FLOAT:
 		encode_real(e, *(const float *)value, true);
@@ -169,7 +197,7 @@ static void encode_value(struct encoder *e, const ProtobufCFieldDescriptor *fiel
 		encode_string(e, bytes_of_text(*(const char *const *)value));
 		break;
 	case PROTOBUF_C_TYPE_BYTES:
-		encode_base64(e, value, BASE64_PADDED);
+		encode_bytes(e, value);
 		break;
 	case PROTOBUF_C_TYPE_MESSAGE:
 		encode_message(e, *(const ProtobufCMessage *const *)value);
@@ -182,23 +210,26 @@ static void encode_value(struct encoder *e, const ProtobufCFieldDescriptor *fiel
 static void encode_array(struct encoder *e, const ProtobufCFieldDescriptor *field,
 			 const uint8_t *array, size_t n)
 {
+	encode_put(e, "[");
 	for (size_t i = 0; i < n; i++) {
-		encode_put(e, i ? "," : "[");
+		encode_put(e, i ? "," : "");
 		encode_value(e, field, array + i * wire_value_size(field));
 	}
 	encode_put(e, "]");
 }
 
 /* The mapping omits a default value, unless it is the choice of a oneof. */
-static bool encode_is_set(const ProtobufCFieldDescriptor *field, const void *value,
-			  const void *quantifier)
+static bool encode_is_set(const struct encoder *e, const ProtobufCFieldDescriptor *field,
+			  const void *value, const void *quantifier)
 {
 	static const uint8_t zeros[sizeof(uint64_t)];
 
 	if (field->label == PROTOBUF_C_LABEL_REPEATED)
-		return *(const size_t *)quantifier;
+		return e->is_plain || *(const size_t *)quantifier;
 	if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF)
 		return *(const uint32_t *)quantifier == field->id;
+	if (e->is_plain && field->type != PROTOBUF_C_TYPE_MESSAGE)
+		return true;
 	if (field->type == PROTOBUF_C_TYPE_STRING)
 		return **(const char *const *)value;
 	if (field->type == PROTOBUF_C_TYPE_BYTES)
@@ -212,7 +243,7 @@ static void encode_key(struct encoder *e, const ProtobufCFieldDescriptor *field,
 
 	values_name(field, name);
 	encode_put(e, is_first ? "\"" : ",\"");
-	encode_put(e, name);
+	encode_put(e, e->is_plain ? field->name : name);
 	encode_put(e, "\":");
 }
 
@@ -224,7 +255,7 @@ static void encode_object(struct encoder *e, const ProtobufCMessage *message)
 		const void *value = (const uint8_t *)message + field->offset;
 		const void *quantifier = (const uint8_t *)message + field->quantifier_offset;
 
-		if (!encode_is_set(field, value, quantifier))
+		if (!encode_is_set(e, field, value, quantifier))
 			continue;
 		encode_key(e, field, !written++);
 		if (field->label == PROTOBUF_C_LABEL_REPEATED)
@@ -240,7 +271,9 @@ static void encode_time(struct encoder *e, const Google__Protobuf__Timestamp *ti
 {
 	char text[VALUES_TEXT];
 
-	if (values_format_time(time, text))
+	if (e->is_plain)
+		encode_string(e, bytes_of_text(utc_format_time(time->seconds, text)));
+	else if (values_format_time(time, text))
 		encode_put(e, text);
 	else
 		e->error = BM_EINTERNAL;
@@ -256,7 +289,7 @@ static void encode_message(struct encoder *e, const ProtobufCMessage *message)
 {
 	if (message->descriptor == &google__protobuf__timestamp__descriptor)
 		encode_time(e, (const void *)message);
-	else if (message->descriptor == &google__protobuf__duration__descriptor)
+	else if (!e->is_plain && message->descriptor == &google__protobuf__duration__descriptor)
 		encode_delay(e, (const void *)message);
 	else
 		encode_object(e, message);
@@ -291,6 +324,14 @@ int protojson_write(const ProtobufCMessageDescriptor *type, struct bytes packed,
 	struct encoder e = {0};
 
 	encode_packed(&e, type, packed);
+	return encode_finish(&e, out);
+}
+
+int protojson_write_plain(const ProtobufCMessage *message, ProtobufCBinaryData *out)
+{
+	struct encoder e = {.is_plain = true};
+
+	encode_message(&e, message);
 	return encode_finish(&e, out);
 }
 

@@ -31,6 +31,12 @@ int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
  */
 int protojson_write(const ProtobufCMessageDescriptor *type, struct bytes packed,
 		    ProtobufCBinaryData *out) BM_MUST_CHECK;
+/*
+ * The same in the form of `biomatch --json`, which is for scripts, and is never read again. Keys
+ * are the protos' names, default values are written, and integers are numbers up to INT64_MAX.
+ * Times have whole seconds. Short bytes are hexadecimal, and others are written as their length.
+ */
+int protojson_write_plain(const ProtobufCMessage *message, ProtobufCBinaryData *out) BM_MUST_CHECK;
 /* Writes an error of the Connect protocol. details is a packed google.rpc.Status, or empty. */
 int protojson_write_error(enum grpc_status code, struct bytes message, struct bytes details,
 			  ProtobufCBinaryData *out) BM_MUST_CHECK;

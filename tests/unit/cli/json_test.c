@@ -116,8 +116,7 @@ static json_t *put_value(FILE *out, const ProtobufCFieldDescriptor *field, unsig
 	case PROTOBUF_C_TYPE_MESSAGE:
 		return put_message(out, field, depth);
 	default:
-		fail_msg("%s has a new type; teach it to message_json and to this test",
-			 field->name);
+		fail_msg("%s has a new type; teach it to protojson and to this test", field->name);
 		return NULL;
 	}
 }
@@ -277,11 +276,31 @@ static void test_numbers_beyond_json(void **state)
 	expect_text(&basis.base, "target_rate", "-Infinity");
 }
 
+static void test_defaults_and_long_bytes(void **state)
+{
+	Biomatch__V1__Template template = BIOMATCH__V1__TEMPLATE__INIT;
+	Biomatch__V1__MatchBasis basis = BIOMATCH__V1__MATCH_BASIS__INIT;
+	uint8_t data[65] = {0};
+	json_t *printed = message_json(&basis.base);
+
+	(void)state;
+	assert_true(json_is_real(json_object_get(printed, "target_rate")));
+	json_decref(printed);
+	expect_text(&template.base, "data", "");
+	template.data = (ProtobufCBinaryData){sizeof(data), data};
+	printed = message_json(&template.base);
+	assert_int_equal(
+		json_integer_value(json_object_get(json_object_get(printed, "data"), "bytes")),
+		sizeof(data));
+	json_decref(printed);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_message_type),
 		cmocka_unit_test(test_numbers_beyond_json),
+		cmocka_unit_test(test_defaults_and_long_bytes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
