@@ -9,6 +9,9 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/installed.h"
+
+#define LOCAL_MISSING "%s is not installed beside %s/"
 
 const char *local_config(const struct options *options)
 {
@@ -56,20 +59,22 @@ int local_rewrite(const char *path, const char *text)
 	return !geteuid() && chown(target, st.st_uid, st.st_gid) ? BM_EIO : 0;
 }
 
+bool local_find(const char *name, char path[PATH_MAX])
+{
+	if (installed_find_program(name, path))
+		return true;
+	fprintf(stderr, LOCAL_MISSING "\n", name, path);
+	return false;
+}
+
 void local_exec(const char *name, const char *const argv[])
 {
-	static const char *const places[] = {"", "../libexec/", "../sbin/", "../lib/biomatch/"};
-	char self[PATH_MAX] = "", path[PATH_MAX + 64];
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *slash = n > 0 ? strrchr(self, '/') : NULL;
+	char path[PATH_MAX];
 
-	if (slash)
-		slash[1] = '\0';
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(path, sizeof(path), "%s%s%s", self, places[i], name);
-		execv(path, (char *const *)(uintptr_t)argv);
-	}
-	fprintf(stderr, "%s is not installed beside %s\n", name, self);
+	if (!local_find(name, path))
+		return;
+	execv(path, (char *const *)(uintptr_t)argv);
+	fprintf(stderr, "%s cannot be run: %m\n", path);
 }
 
 bool local_run(const char *const argv[])

@@ -16,10 +16,10 @@
 /* The default of officers.purpose. */
 #define LOCAL_CASEWORK "casework"
 
-/*
- * Runs another program of the project, of this build or installed, in place of this one. Returns
- * only where there is none, which is then printed.
+/* Finds another program of the project, of this build or installed, or prints that it is missing.
  */
+bool local_find(const char *name, char path[PATH_MAX]) BM_MUST_CHECK;
+/* Runs such a program in place of this one. Returns only after it has printed a failure. */
 void local_exec(const char *name, const char *const argv[]);
 /* The service's configuration file: --config or the place where packages put it. */
 const char *local_config(const struct options *options);

@@ -1,6 +1,5 @@
 /* The project's other programs, as children that cannot outlive their parent. */
 #include <fcntl.h>
-#include <libgen.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -9,26 +8,17 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/installed.h"
 #include "base/memstream.h"
 #include "launch.h"
 
 int child_locate(const char *name, char path[PATH_MAX])
 {
-	static const char *const places[] = {".", "../bin", "../sbin", "../libexec"};
-	char self[PATH_MAX] = "", candidate[PATH_MAX + 64];
-	const char *dir;
-
-	if (readlink("/proc/self/exe", self, sizeof(self) - 1) <= 0)
-		return launch_fail("/proc/self/exe cannot be read: %m; mount /proc");
-	dir = dirname(self);
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(candidate, sizeof(candidate), "%s/%s/%s", dir, places[i], name);
-		if (realpath(candidate, path))
-			return 0;
-	}
+	if (installed_find_program(name, path))
+		return 0;
 	return launch_fail("%s is not installed beside %s; install the packages biomatchd and "
 			   "biomatch-client, or run 'make demo'",
-			   name, dir);
+			   name, path);
 }
 
 /* A session of its own keeps Ctrl-C from the child, so that the parent can end it in order. */

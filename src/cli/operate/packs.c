@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/conf/yaml.h"
+#include "base/installed.h"
 #include "base/memstream.h"
 #include "cli/core/local.h"
 #include "face/pack/pack.h"
@@ -72,12 +73,9 @@ static bool packs_is_shipped(const struct yaml_value *pack)
 /* Returns whether this program is installed, and may add a pack to the installation. */
 static bool packs_may_install(void)
 {
-	char self[PATH_MAX] = "", path[PATH_MAX + 32];
+	char path[PATH_MAX];
 
-	if (readlink("/proc/self/exe", self, sizeof(self) - 1) <= 0)
-		return false;
-	snprintf(path, sizeof(path), "%s/../share/biomatch/packs", dirname(self));
-	return !access(path, W_OK);
+	return installed_find("../share/biomatch", "packs", path) && !access(path, W_OK);
 }
 
 /*

@@ -1,11 +1,11 @@
 /* The list of known packs. */
 #include <jansson.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/installed.h"
 #include "packs.h"
 
 #define KNOWN_ROW "%-11s %-19s %5s  %-13s %-13s %-13s %s\n"
@@ -13,10 +13,8 @@
 /* The program is in PREFIX/libexec, or in build/MODE of a checkout. */
 static void known_locate(struct known *known)
 {
-	char self[PATH_MAX] = "";
-	const char *above = readlink("/proc/self/exe", self, sizeof(self) - 1) > 0
-				    ? dirname(dirname(self))
-				    : ".";
+	char found[PATH_MAX];
+	const char *above = installed_find("..", ".", found) ? found : ".";
 
 	known->is_installed = !access(PATH_IN(above, "share/biomatch/recipes"), F_OK);
 	if (known->is_installed) {
