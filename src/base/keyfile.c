@@ -2,16 +2,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "file.h"
+#include "spawning.h"
 
 struct keyfile_place {
 	char path[PATH_MAX];
@@ -175,41 +174,24 @@ static int keyfile_read_all(int fd, struct keyfile *out)
 	return 0;
 }
 
-/* Returns the process of systemd-creds, which writes the key to fd; 0 if it cannot be started. */
-static pid_t keyfile_spawn(const struct keyfile_place *place, int fd)
+static int keyfile_decrypt(const struct keyfile_place *place, struct keyfile *out)
 {
 	char name[NAME_MAX + 8];
 	const char *const argv[] = {"systemd-creds", "decrypt", name, "--", place->path, "-", NULL};
-	posix_spawn_file_actions_t actions;
-	pid_t pid = 0;
-
-	snprintf(name, sizeof(name), "--name=%s", place->credential);
-	if (posix_spawn_file_actions_init(&actions))
-		return 0;
-	if (posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO) ||
-	    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0) ||
-	    posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ))
-		pid = 0;
-	posix_spawn_file_actions_destroy(&actions);
-	return pid;
-}
-
-static int keyfile_decrypt(const struct keyfile_place *place, struct keyfile *out)
-{
-	int ends[2], error, status = 0;
+	const struct spawn how = {
+		.argv = argv, .fds = {SPAWN_SAME, SPAWN_PIPE, SPAWN_NULL}, .n_fds = 3};
+	int from, error, status;
 	pid_t pid;
 
-	if (pipe2(ends, O_CLOEXEC))
-		return keyfile_fail("%s", strerror(errno));
-	pid = keyfile_spawn(place, ends[1]);
-	close(ends[1]);
-	error = keyfile_read_all(ends[0], out);
-	close(ends[0]);
-	if (!pid)
+	snprintf(name, sizeof(name), "--name=%s", place->credential);
+	pid = spawn_start(&how, &from);
+	if (pid < 0)
 		return keyfile_fail("it is an encrypted credential; install systemd-creds");
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
-	if (error || (!status && out->len))
+	error = keyfile_read_all(from, out);
+	close(from);
+	/* If SIGCHLD is ignored, there is no status, and the key's own checks have to do. */
+	status = spawn_wait(pid);
+	if (error || (status <= 0 && out->len))
 		return error;
 	if (geteuid())
 		return keyfile_fail("it is an encrypted credential; run this with sudo");

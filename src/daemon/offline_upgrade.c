@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -17,6 +16,7 @@
 #include "base/crypto.h"
 #include "base/file.h"
 #include "base/keysource.h"
+#include "base/spawning.h"
 #include "base/unfinished.h"
 #include "base/version.h"
 #include "choice.h"
@@ -79,15 +79,6 @@ static const char *upgrade_coming(const struct upgrade_file *file)
 	return file->new_text ? file->new_path : file->path;
 }
 
-/* Returns the child's exit status, or -1 if it has none. */
-static int upgrade_await(pid_t pid)
-{
-	int status;
-
-	return pid > 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status)
-									       : -1;
-}
-
 /* The checks of --check-config. They give up the right to read the keys, so a child makes them. */
 static int upgrade_check_inputs(const struct conf *given)
 {
@@ -101,8 +92,10 @@ static int upgrade_check_inputs(const struct conf *given)
 	(void)fflush(stdout);
 	pid = fork();
 	if (pid) {
-		status = upgrade_await(pid);
-		return status < 0 ? upgrade_fail(BM_EINTERNAL, "the check did not end") : status;
+		status = spawn_wait(pid);
+		return status < 0 || status > 128
+			       ? upgrade_fail(BM_EINTERNAL, "the check did not end")
+			       : status;
 	}
 	error = daemon_check(&conf, message);
 	if (!error && *message)
@@ -160,35 +153,50 @@ static int upgrade_read_store(const struct conf *given, struct upgrade_check *ch
 	return error ? upgrade_fail(error, message) : EX_OK;
 }
 
-/* In the child that becomes diff(1). That program may be unable to read the files themselves. */
-static void upgrade_pass_text(const char *text, char path[32])
+/* diff(1) may be unable to read the files themselves. Returns a descriptor, or -1. */
+static int upgrade_pass_text(const char *text)
 {
-	const int fd = memfd_create("text", 0);
+	const int fd = memfd_create("text", MFD_CLOEXEC);
 
-	if (fd < 0 || file_write_full(fd, text, strlen(text)))
-		_exit(EX_OSERR);
-	snprintf(path, 32, "/proc/self/fd/%d", fd);
+	if (fd < 0 || !file_write_full(fd, text, strlen(text)))
+		return fd;
+	close(fd);
+	return -1;
 }
 
 static int upgrade_print_difference(const char *name, const char *text,
 				    const struct upgrade_file *file)
 {
 	const char *coming = file->new_text ?: file->text;
-	char from[32], to[32];
-	pid_t pid;
+	const char *const argv[] = {"diff",
+				    "--unified=0",
+				    "--show-function-line=name:",
+				    "--label",
+				    name,
+				    "--label",
+				    upgrade_coming(file),
+				    "/proc/self/fd/3",
+				    "/proc/self/fd/4",
+				    NULL};
+	int from, to, status = -1;
 
 	if (!strcmp(text, coming))
 		return EX_OK;
 	(void)fflush(stdout);
-	pid = fork();
-	if (!pid) {
-		upgrade_pass_text(text, from);
-		upgrade_pass_text(coming, to);
-		execlp("diff", "diff", "--unified=0", "--show-function-line=name:", "--label", name,
-		       "--label", upgrade_coming(file), from, to, NULL);
-		_exit(EX_UNAVAILABLE);
+	from = upgrade_pass_text(text);
+	to = upgrade_pass_text(coming);
+	if (from >= 0 && to >= 0) {
+		const struct spawn how = {.argv = argv,
+					  .fds = {SPAWN_SAME, SPAWN_SAME, SPAWN_SAME, from, to},
+					  .n_fds = 5};
+
+		status = spawn_wait(spawn_start(&how, NULL));
 	}
-	return upgrade_await(pid) == 1
+	if (from >= 0)
+		close(from);
+	if (to >= 0)
+		close(to);
+	return status == 1
 		       ? EX_OK
 		       : upgrade_fail(BM_EIO, "the differences cannot be printed; install diff");
 }

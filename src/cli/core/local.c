@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/installed.h"
+#include "base/spawning.h"
 
 #define LOCAL_MISSING "%s is not installed beside %s/"
 
@@ -79,17 +79,11 @@ void local_exec(const char *name, const char *const argv[])
 
 bool local_run(const char *const argv[])
 {
-	int status = -1;
-	pid_t pid;
+	const struct spawn how = {
+		.argv = argv, .fds = {SPAWN_SAME, SPAWN_NULL, SPAWN_NULL}, .n_fds = 3};
 
 	fflush(stdout);
-	pid = fork();
-	if (!pid) {
-		if (freopen("/dev/null", "w", stdout) && freopen("/dev/null", "w", stderr))
-			execvp(argv[0], (char *const *)(uintptr_t)argv);
-		_exit(127);
-	}
-	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+	return !spawn_wait(spawn_start(&how, NULL));
 }
 
 /* Whether a process is a daemon, and not a command that has the store open. */
@@ -154,33 +148,33 @@ static void local_read_last_line(FILE *from, local_on_line *on_line, void *ctx,
 static bool local_run_daemon(const char *option, const char *config, local_on_line *on_line,
 			     void *ctx, char message[LOCAL_MESSAGE])
 {
-	int ends[2], status = -1;
+	const char *const argv[] = {"biomatchd", option, "--config", config, NULL};
+	char path[PATH_MAX];
+	const struct spawn how = {.argv = argv,
+				  .path = path,
+				  .fds = {SPAWN_SAME, SPAWN_PIPE, SPAWN_PIPE},
+				  .n_fds = 3};
+	int output;
 	FILE *from;
 	pid_t pid;
 
-	snprintf(message, LOCAL_MESSAGE, "biomatchd %s: cannot be run", option);
-	if (pipe(ends))
+	if (!installed_find_program(argv[0], path)) {
+		snprintf(message, LOCAL_MESSAGE, LOCAL_MISSING, argv[0], path);
 		return false;
-	fflush(stdout);
-	pid = fork();
-	if (!pid) {
-		dup2(ends[1], STDOUT_FILENO);
-		dup2(ends[1], STDERR_FILENO);
-		close(ends[0]);
-		close(ends[1]);
-		local_exec("biomatchd",
-			   (const char *[]){"biomatchd", option, "--config", config, NULL});
-		_exit(127);
 	}
-	close(ends[1]);
-	from = fdopen(ends[0], "r");
+	snprintf(message, LOCAL_MESSAGE, "biomatchd %s: cannot be run", option);
+	fflush(stdout);
+	pid = spawn_start(&how, &output);
+	if (pid < 0)
+		return false;
+	from = fdopen(output, "r");
 	if (from) {
 		local_read_last_line(from, on_line, ctx, message);
 		fclose(from);
 	} else {
-		close(ends[0]);
+		close(output);
 	}
-	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+	return !spawn_wait(pid);
 }
 
 bool local_ask_daemon(const char *option, const char *config, char message[LOCAL_MESSAGE])

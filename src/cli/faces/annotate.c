@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/memstream.h"
+#include "base/spawning.h"
 #include "cli/cli.h"
 #include "cli/core/local.h"
 
@@ -103,31 +103,23 @@ static int annotation_add(struct annotation *a, const char *file,
 }
 
 /* The program between two pipes, its standard input and output. */
-static pid_t annotation_start(const struct annotation *a, int *to, int *from)
+static pid_t annotation_start(const struct annotation *a, const char *program, int *to, int *from)
 {
 	const char *const argv[] = {"biomatch-annotate",           a->text, a->colour, a->faces[0],
 				    a->n > 1 ? a->faces[1] : NULL, NULL};
-	int in[2], out[2];
+	int in[2];
 	pid_t pid;
 
 	if (pipe2(in, O_CLOEXEC))
 		return -1;
-	if (pipe2(out, O_CLOEXEC)) {
-		close(in[0]);
-		close(in[1]);
-		return -1;
-	}
-	pid = fork();
-	if (!pid) {
-		dup2(in[0], STDIN_FILENO);
-		dup2(out[1], STDOUT_FILENO);
-		local_exec("biomatch-annotate", argv);
-		_exit(127);
-	}
+	pid = spawn_start(
+		&(struct spawn){
+			.argv = argv, .path = program, .fds = {in[0], SPAWN_PIPE}, .n_fds = 2},
+		from);
 	close(in[0]);
-	close(out[1]);
+	if (pid < 0)
+		close(in[1]);
 	*to = in[1];
-	*from = out[0];
 	return pid;
 }
 
@@ -154,9 +146,13 @@ static int annotation_save(int from, const char *path)
 static int annotation_run(const struct cli *cli, const struct annotation *a)
 {
 	const char *path = cli->options.annotate;
-	int to, from, status = -1, error, saved;
-	pid_t pid = annotation_start(a, &to, &from);
+	char program[PATH_MAX];
+	int to, from, error, saved;
+	pid_t pid;
 
+	if (!local_find("biomatch-annotate", program))
+		return EXIT_LOCAL;
+	pid = annotation_start(a, program, &to, &from);
 	if (pid < 0)
 		return cli_fail_file(cli, "start biomatch-annotate", BM_EIO);
 	/* Where it has ended already, its status says more than a broken pipe. */
@@ -167,7 +163,7 @@ static int annotation_run(const struct cli *cli, const struct annotation *a)
 	error = annotation_save(from, path);
 	saved = errno;
 	close(from);
-	if (waitpid(pid, &status, 0) != pid || (status && !error)) {
+	if (spawn_wait(pid) && !error) {
 		(void)unlink(path);
 		return EXIT_LOCAL;
 	}

@@ -1,15 +1,13 @@
 #include "subprocess.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/spawning.h"
 #include "blindfold.h"
 #include "cli/core/local.h"
 
@@ -29,7 +27,7 @@ static const char **subprocess_environment(const char *const variables[])
 }
 
 /* The descriptors are copied first, because one may have the number that another needs. */
-static bool subprocess_prepare(pid_t parent, const int fds[SUBPROCESS_FDS])
+static bool subprocess_prepare(const int fds[SUBPROCESS_FDS])
 {
 	const int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
 	int copies[SUBPROCESS_FDS];
@@ -41,8 +39,7 @@ static bool subprocess_prepare(pid_t parent, const int fds[SUBPROCESS_FDS])
 			return false;
 	}
 	closefrom(SUBPROCESS_FDS);
-	return signal(SIGPIPE, SIG_DFL) != SIG_ERR && setsid() > 0 &&
-	       !prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent;
+	return signal(SIGPIPE, SIG_DFL) != SIG_ERR && setsid() > 0;
 }
 
 pid_t subprocess_start(enum subprocess_kind kind, const char *const argv[],
@@ -51,12 +48,12 @@ pid_t subprocess_start(enum subprocess_kind kind, const char *const argv[],
 	const char **environment = subprocess_environment(variables);
 	const bool hides = kind == SUBPROCESS_BLINDFOLDED && blindfold_is_required();
 	const int blindfold = hides ? blindfold_open() : -1;
-	const pid_t parent = getpid(), pid = environment ? fork() : -1;
+	const pid_t pid = environment ? spawn_fork_tied() : -1;
 
 	if (!pid) {
 		if (hides && !blindfold_put_on(blindfold))
 			_exit(SUBPROCESS_NOT_BLINDFOLDED);
-		if (!subprocess_prepare(parent, fds))
+		if (!subprocess_prepare(fds))
 			_exit(SUBPROCESS_NOT_FOUND);
 		if (kind == SUBPROCESS_OWN)
 			local_exec(argv[0], argv);
@@ -73,12 +70,8 @@ pid_t subprocess_start(enum subprocess_kind kind, const char *const argv[],
 
 int subprocess_end(pid_t pid)
 {
-	int status = 0;
-
 	/* A process that has only just started has no group yet. */
 	(void)kill(pid, SIGKILL);
 	(void)kill(-pid, SIGKILL);
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	return spawn_wait(pid);
 }

@@ -1,15 +1,13 @@
 /* The project's other programs, as children that cannot outlive their parent. */
 #include <fcntl.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/installed.h"
 #include "base/memstream.h"
+#include "base/spawning.h"
 #include "launch.h"
 
 int child_locate(const char *name, char path[PATH_MAX])
@@ -22,31 +20,30 @@ int child_locate(const char *name, char path[PATH_MAX])
 }
 
 /* A session of its own keeps Ctrl-C from the child, so that the parent can end it in order. */
-static bool child_prepare(pid_t parent, const int fds[3])
+static bool child_prepare(const int fds[3])
 {
 	for (int i = 0; i < 3; i++) {
 		if (fds[i] != i && dup2(fds[i], i) < 0)
 			return false;
 	}
-	return setsid() > 0 && !prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent;
+	return setsid() > 0;
 }
 
 int child_start(const char *const argv[], const int fds[3], pid_t *out)
 {
-	const pid_t parent = getpid();
 	char path[PATH_MAX];
 	int error = child_locate(argv[0], path);
 	pid_t pid;
 
 	if (error)
 		return error;
-	pid = fork();
+	pid = spawn_fork_tied();
 	if (pid < 0)
 		return launch_fail("%s cannot be started: %m", argv[0]);
 	if (!pid) {
-		if (child_prepare(parent, fds))
+		if (child_prepare(fds))
 			execv(path, (char *const *)(uintptr_t)argv);
-		_exit(127);
+		_exit(SPAWN_NOT_FOUND);
 	}
 	*out = pid;
 	return 0;
@@ -70,7 +67,7 @@ static bool child_read(int fd, char **data, size_t *len)
 /* Runs a program to its end, and returns true if its status is 0. The caller frees *output. */
 static bool child_run(const char *const argv[], int input, int errors, char **output, size_t *len)
 {
-	int ends[2], error, status = -1;
+	int ends[2], error;
 	bool is_read;
 	pid_t pid = 0;
 
@@ -82,7 +79,7 @@ static bool child_run(const char *const argv[], int input, int errors, char **ou
 	close(ends[1]);
 	is_read = child_read(ends[0], output, len);
 	close(ends[0]);
-	return !error && waitpid(pid, &status, 0) == pid && !status && is_read;
+	return !error && !spawn_wait(pid) && is_read;
 }
 
 /* A warning of a child that succeeded is part of the progress, and no error. */

@@ -1,17 +1,16 @@
 /* packs, and init's choice of a pack. The program biomatch-packs has the hub's client. */
-#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/conf/yaml.h"
 #include "base/installed.h"
 #include "base/memstream.h"
+#include "base/spawning.h"
 #include "cli/core/local.h"
 #include "face/pack/pack.h"
 #include "packs.h"
@@ -85,7 +84,10 @@ static bool packs_may_install(void)
 static bool packs_fetch(const char *name, char line[PATH_MAX])
 {
 	const char *argv[5] = {PACKS_PROGRAM};
-	int ends[2], status = -1;
+	char path[PATH_MAX];
+	const struct spawn how = {
+		.argv = argv, .path = path, .fds = {SPAWN_SAME, SPAWN_PIPE}, .n_fds = 2};
+	int output;
 	size_t n = 1;
 	FILE *from;
 	pid_t pid;
@@ -95,24 +97,18 @@ static bool packs_fetch(const char *name, char line[PATH_MAX])
 	argv[n++] = name ? "--" : "--default";
 	argv[n] = name ?: "--no-fallback";
 	*line = '\0';
-	if (fflush(stdout) || pipe2(ends, O_CLOEXEC))
+	pid = !fflush(stdout) && local_find(PACKS_PROGRAM, path) ? spawn_start(&how, &output) : -1;
+	if (pid < 0)
 		return false;
-	pid = fork();
-	if (!pid) {
-		if (dup2(ends[1], STDOUT_FILENO) >= 0)
-			local_exec(PACKS_PROGRAM, argv);
-		_exit(127);
-	}
-	close(ends[1]);
-	from = fdopen(ends[0], "r");
+	from = fdopen(output, "r");
 	if (!from || !fgets(line, PATH_MAX, from))
 		*line = '\0';
 	line[strcspn(line, "\n")] = '\0';
 	if (from)
 		fclose(from);
 	else
-		close(ends[0]);
-	return pid > 0 && waitpid(pid, &status, 0) == pid && !status && *line;
+		close(output);
+	return !spawn_wait(pid) && *line;
 }
 
 static void packs_print_scalar(FILE *to, const char *text)

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/spawning.h"
 #include "face/pack/pack.h"
 #include "report.h"
 #include "said.h"
@@ -282,48 +282,6 @@ static int meet_looker(struct faceworker *worker, int64_t until_ns)
 }
 
 /*
- * Socket and pipe are duplicated above the descriptors that the worker expects, and the weights
- * come first, so that putting one in its place cannot cover another.
- */
-static int fill_actions(posix_spawn_file_actions_t *actions, int weights, int socket, int said)
-{
-	int rc = posix_spawn_file_actions_adddup2(actions, weights, FACEWORKER_WEIGHTS_FD);
-
-	if (!rc)
-		rc = posix_spawn_file_actions_adddup2(actions, socket, FACEWORKER_SOCKET_FD);
-	if (!rc)
-		rc = posix_spawn_file_actions_adddup2(actions, said, STDOUT_FILENO);
-	if (!rc)
-		rc = posix_spawn_file_actions_adddup2(actions, said, STDERR_FILENO);
-	if (!rc)
-		rc = posix_spawn_file_actions_addopen(actions, STDIN_FILENO, "/dev/null", O_RDONLY,
-						      0);
-	/* Whatever a library or whoever started the daemon left open stays here. */
-	if (!rc)
-		rc = posix_spawn_file_actions_addclosefrom_np(actions, FACEWORKER_WEIGHTS_FD + 1);
-	return rc;
-}
-
-static int fill_attributes(posix_spawnattr_t *attributes)
-{
-	sigset_t none, all;
-	int rc;
-
-	sigemptyset(&none);
-	sigfillset(&all);
-	rc = posix_spawnattr_setsigmask(attributes, &none);
-	if (!rc)
-		rc = posix_spawnattr_setsigdefault(attributes, &all);
-	if (!rc)
-		rc = posix_spawnattr_setpgroup(attributes, 0);
-	if (!rc)
-		rc = posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSIGMASK |
-								  POSIX_SPAWN_SETSIGDEF |
-								  POSIX_SPAWN_SETPGROUP);
-	return rc;
-}
-
-/*
  * Huge pages for the heap, all functions bound at start (LD_BIND_NOW), and no restartable
  * sequences, which src/face/sandbox/memory.c rules out.
  */
@@ -331,45 +289,33 @@ static int fill_attributes(posix_spawnattr_t *attributes)
 
 static int spawn(const struct faceworker *worker, int socket, int said, pid_t *pid)
 {
-	char memory_limit[32],
-		*environment[] = {(char *)"LC_ALL=C", (char *)"LD_BIND_NOW=1",
-				  (char *)"OPENBLAS_NUM_THREADS=1", (char *)TUNABLES, NULL};
+	static const char *const environment[] = {"LC_ALL=C", "LD_BIND_NOW=1",
+						  "OPENBLAS_NUM_THREADS=1", TUNABLES, NULL};
 	const char *program = worker->options.program;
-	const char *precision = worker->options.precision;
-	char *argv[] = {(char *)(uintptr_t)program, (char *)(uintptr_t)worker->options.pack_dir,
-			memory_limit, (char *)(uintptr_t)precision, NULL};
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attributes;
-	int rc;
+	char memory_limit[32];
+	sigset_t all;
+	const struct spawn how = {
+		.argv = (const char *[]){program, worker->options.pack_dir, memory_limit,
+					 worker->options.precision, NULL},
+		.path = program,
+		.environment = environment,
+		.fds = {SPAWN_NULL, said, said, [FACEWORKER_SOCKET_FD] = socket,
+			[FACEWORKER_WEIGHTS_FD] = worker->weights->fd},
+		.n_fds = FACEWORKER_WEIGHTS_FD + 1,
+		/* Whatever a library or whoever started the daemon left open stays here. */
+		.closes_others = true,
+		.flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP,
+		.defaults = &all,
+	};
 
 	snprintf(memory_limit, sizeof(memory_limit), "%llu",
 		 (unsigned long long)worker->options.max_memory);
-	if (posix_spawn_file_actions_init(&actions))
-		return BM_ENOMEM;
-	if (posix_spawnattr_init(&attributes)) {
-		posix_spawn_file_actions_destroy(&actions);
-		return BM_ENOMEM;
-	}
-	rc = fill_actions(&actions, worker->weights->fd, socket, said);
-	if (!rc)
-		rc = fill_attributes(&attributes);
-	if (!rc)
-		rc = posix_spawn(pid, program, &actions, &attributes, argv, environment);
-	posix_spawnattr_destroy(&attributes);
-	posix_spawn_file_actions_destroy(&actions);
-	if (rc)
-		log_error("face_worker_not_started", "program=%s error=%s", program, strerror(rc));
-	return rc ? BM_EWORKER : 0;
-}
-
-/* Moves a descriptor out of the way of the fixed ones. */
-static int move_up(int *fd)
-{
-	int up = fcntl(*fd, F_DUPFD_CLOEXEC, 16);
-
-	close(*fd);
-	*fd = up;
-	return up < 0 ? BM_EWORKER : 0;
+	sigfillset(&all);
+	*pid = spawn_start(&how, NULL);
+	if (*pid > 0)
+		return 0;
+	log_error("face_worker_not_started", "program=%s error=%s", program, strerror(errno));
+	return BM_EWORKER;
 }
 
 /* The template with its ends of a socket and of a pipe, which does not block it either. */
@@ -386,11 +332,7 @@ static int spawn_template(struct faceworker *worker)
 		return BM_EWORKER;
 	}
 	worker->said = (struct said){.fd = ends[0]};
-	error = move_up(&pair[1]);
-	if (move_up(&ends[1]) && !error)
-		error = BM_EWORKER;
-	if (!error)
-		error = spawn(worker, pair[1], ends[1], &pid);
+	error = spawn(worker, pair[1], ends[1], &pid);
 	close_socket(&pair[1]);
 	close_socket(&ends[1]);
 	if (error)

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/memstream.h"
+#include "base/spawning.h"
 #include "packs.h"
 
 /* Levels of a folder that are searched; enough for the cache of the hub's own tools. */
@@ -62,22 +62,15 @@ uint8_t *models_run(const char *const argv[], int input, size_t *len)
 {
 	char *text = NULL;
 	FILE *to = memstream_open(&text, len);
-	int ends[2], status = -1;
+	const struct spawn how = {.argv = argv, .fds = {input, SPAWN_PIPE, SPAWN_NULL}, .n_fds = 3};
+	int output;
+	const pid_t pid = to ? spawn_start(&how, &output) : -1;
 	bool good = false;
 
-	if (to && !pipe2(ends, O_CLOEXEC)) {
-		const pid_t pid = fork();
-
-		if (!pid) {
-			if (dup2(input, STDIN_FILENO) >= 0 && dup2(ends[1], STDOUT_FILENO) >= 0 &&
-			    freopen("/dev/null", "w", stderr))
-				execvp(argv[0], (char *const *)(uintptr_t)argv);
-			_exit(127);
-		}
-		close(ends[1]);
-		good = models_read_all(ends[0], to);
-		close(ends[0]);
-		good = pid > 0 && waitpid(pid, &status, 0) == pid && !status && good;
+	if (pid > 0) {
+		good = models_read_all(output, to);
+		close(output);
+		good = !spawn_wait(pid) && good;
 	}
 	if (to && !fclose(to) && good)
 		return (uint8_t *)text;

@@ -1,10 +1,9 @@
 /* What the user gets once the trial runs: lines in the terminal, and the page in a browser. */
-#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/spawning.h"
 #include "try.h"
 
 #define WELCOME_FILE "open.html"
@@ -26,18 +25,19 @@ static bool welcome_launch(const char *path)
 {
 	static const char script[] = "cd / && set -- ${BROWSER:-xdg-open} \"$1\" && "
 				     "command -v \"$1\" && { \"$@\" & }";
-	int status = -1;
-	const pid_t pid = fork();
+	sigset_t defaults;
+	const struct spawn how = {
+		.argv = (const char *[]){"sh", "-c", script, "sh", path, NULL},
+		.path = "/bin/sh",
+		.fds = {SPAWN_SAME, SPAWN_NULL, SPAWN_NULL},
+		.n_fds = 3,
+		.flags = POSIX_SPAWN_SETSID,
+		.defaults = &defaults,
+	};
 
-	if (!pid) {
-		const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-
-		if (null >= 0 && dup2(null, STDOUT_FILENO) >= 0 && dup2(null, STDERR_FILENO) >= 0 &&
-		    setsid() > 0 && signal(SIGPIPE, SIG_DFL) != SIG_ERR)
-			execl("/bin/sh", "sh", "-c", script, "sh", path, (char *)NULL);
-		_exit(127);
-	}
-	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+	sigemptyset(&defaults);
+	sigaddset(&defaults, SIGPIPE);
+	return !spawn_wait(spawn_start(&how, NULL));
 }
 
 /* All users can read a process's arguments, so the browser gets the secret in a private file. */

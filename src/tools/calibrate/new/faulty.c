@@ -1,14 +1,12 @@
 /* The pictures with faults that a gate is learnt from; scripts/faults draws them. */
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/spawning.h"
 #include "new.h"
 #include "tools/calibrate/progress.h"
 
@@ -64,21 +62,21 @@ static void faulty_follow(struct draft *d, int fd)
 static int faulty_draw(struct draft *d, const char *list, const char *out)
 {
 	char script[PATH_MAX];
-	int status = -1, ends[2];
+	int ends[2];
 	pid_t child;
 
 	path_of_own(script, "../share/biomatch/faults", "../../scripts/faults");
 	if (pipe2(ends, O_CLOEXEC))
 		return complain(BM_EIO, "%s cannot be started: %m", script);
-	child = fork();
+	child = spawn_fork_tied();
 	if (!child) {
-		if (!prctl(PR_SET_PDEATHSIG, SIGKILL) && dup2(ends[1], STDOUT_FILENO) >= 0)
+		if (dup2(ends[1], STDOUT_FILENO) >= 0)
 			execl(script, script, "--eyes", list, out, NULL);
-		_exit(127);
+		_exit(SPAWN_NOT_FOUND);
 	}
 	close(ends[1]);
 	faulty_follow(d, ends[0]);
-	if (child > 0 && waitpid(child, &status, 0) == child && !status)
+	if (!spawn_wait(child))
 		return 0;
 	return complain(BM_EIO,
 			"%s failed; it needs python3-numpy, python3-pil and room beside the pack; "

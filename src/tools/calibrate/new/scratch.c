@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/spawning.h"
 #include "new.h"
 
 static int scratch_remove_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
@@ -105,10 +106,9 @@ int scratch_run(const char *path, int (*make)(const char *dir, const void *arg),
 	error = scratch_own(dir, &fd);
 	if (error)
 		goto out;
-	child = prctl(PR_SET_CHILD_SUBREAPER, 1) ? -1 : fork();
+	child = prctl(PR_SET_CHILD_SUBREAPER, 1) ? -1 : spawn_fork_tied();
 	if (!child)
-		exit(prctl(PR_SET_PDEATHSIG, SIGKILL) || sigprocmask(SIG_SETMASK, &before, NULL) ||
-		     make(dir, arg));
+		exit(sigprocmask(SIG_SETMASK, &before, NULL) || make(dir, arg));
 	error = child < 0 ? complain(BM_EIO, "no process can be started: %m")
 			  : scratch_wait(child, &signals);
 	if (!error)
