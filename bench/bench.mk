@@ -69,10 +69,10 @@ bench-worker: $B/bench/worker all ## measure what a process for each picture cos
 	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) \
 		$< $(or $(FACE),$B/biomatch-face) build/packs/faceplugin-0.0.1 build/samples/people/ada/01.jpg $(BENCH_ARGS)
 
-# The peers, from PyPI. OpenVINO's only other dependency is its telemetry.
+# The peers, from PyPI. OpenVINO's only other dependency is its telemetry. ONNX Runtime has no build for Python 3.15.
 PEERS ?= build/peers
 $(PEERS)/installed:
-	python3 -m venv $(@D)
+	cd bench && python$$(cat .python-version) -m venv --clear $(abspath $(@D))
 	$(@D)/bin/pip install --quiet faiss-cpu onnx onnxruntime pillow pyyaml safetensors huggingface_hub
 	$(@D)/bin/pip install --quiet --no-deps openvino
 	@touch $@

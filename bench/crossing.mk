@@ -1,4 +1,4 @@
-# The calls of a hall with a camera's frames, beside a released commit and a pipeline of other people's libraries.
+# The calls of a hall with a camera's frames, beside a pipeline of other people's libraries.
 $(PEERS)/installed-opencv: $(PEERS)/installed
 	$(@D)/bin/pip install --quiet opencv-python-headless
 	@touch $@
@@ -10,9 +10,8 @@ build/timed/%/build/release/biomatchd:
 	cp -r $(UPLOT) build/timed/$*/build/
 	$(MAKE) -s -C build/timed/$* $(JOBS) MODE=release WERROR= build/release/biomatch-face build/release/biomatchd >/dev/null
 
-BESIDE ?= build/timed/7c83d6b
 .PHONY: bench-crossing
-bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs bench/timed_face) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside 7c83d6b and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
+bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs bench/timed_face) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures, arrivals and a lane with whole frames, beside OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT or build/timed/COMMIT adds another build
 	bench/crossing $B $(NATION_PACK) $(BESIDE:%=--beside=%) --peer=$(PEERS)/bin/python $(BENCH_ARGS)
 
 .PHONY: bench-licensed

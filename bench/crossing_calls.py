@@ -17,7 +17,7 @@ NEAR, ARRIVAL = "1x1080p", "arrival"
 DEFAULT = (NEAR, "1xfar", "1xupright", "1xempty", "3x1080p", "3xfar", "3xupright", "3xpale", "3xempty", "3x4K", "3xstranger", ARRIVAL)
 ALL = (ARRIVAL, *("%dx%s" % (frames, view) for frames in (1, 2, 3) for view in (*VIEWS, "stranger")))
 # The most processor time of a scene, as a multiple of another side's, or of this build's for a near face.
-GOALS = {(NEAR, "the peer"): 0.67, (ARRIVAL, "90de61d"): 0.6, ("1xfar", NEAR): 1.25, ("1xupright", NEAR): 1.25, ("1xempty", NEAR): 0.7}
+GOALS = {(NEAR, "the peer"): 0.67, ("1xfar", NEAR): 1.25, ("1xupright", NEAR): 1.25, ("1xempty", NEAR): 0.7}
 GROUP = 5  # travellers between two readings; Linux counts the time of ended processes in steps of 10 ms
 PEER_MATCHES = 0.4  # cosine
 

@@ -1,27 +1,27 @@
 """crossing_peer.py PACK: a frame's work with libjpeg-turbo, OpenCV, and the faster of OpenVINO and ONNX Runtime for each network.
 
-It reads lines "REFERENCE FRAME HEIGHT", which name two files, and answers each with "MILLISECONDS COSINE LIVENESS" for the frame.
+It first prints one line with each network's library and precision, which bench/peer_choice.py chooses on the sample people.
+Then it reads lines "REFERENCE FRAME HEIGHT", which name two files, and answers each with "MILLISECONDS COSINE LIVENESS" for the frame.
 If REFERENCE is "-", it reads every face, and answers "MILLISECONDS FACES".
-The networks run in float32, since the peers' int8 changes templates too much (bench/recognisers). The peer has it easier than the
-daemon: it knows the camera's size, judges only the quality that a gate asks for, and has no TLS, sandbox, store or audit log.
+The peer has it easier than the daemon: it knows the camera's size, judges only the quality that a gate asks for, and has no TLS,
+sandbox, store or audit log.
 """
 import hashlib
 import os
 import sys
 import time
-import timeit
 import zlib
 from pathlib import Path
-from typing import Any, Callable
+from typing import Any
 
-# A measurement reports to nobody.
-os.environ.update(ORT_DISABLE_TELEMETRY="1", OPENBLAS_NUM_THREADS="1")
+os.environ["OPENBLAS_NUM_THREADS"] = "1"
 
 import cv2  # noqa: E402
 import numpy as np  # noqa: E402
-import onnxruntime  # noqa: E402
-import openvino  # noqa: E402
 import yaml  # noqa: E402
+
+from peer_choice import LIMITS, choose  # noqa: E402
+from peer_networks import Peers, Run, load_tidy, open_onnxruntime  # noqa: E402
 
 # Eyes, nose and mouth corners of an aligned face, as complex numbers.
 ARCFACE = np.array([38.2946 + 51.6963j, 73.5318 + 51.5014j, 56.0252 + 71.7366j, 41.5493 + 92.3655j, 70.7299 + 92.2041j])
@@ -29,36 +29,28 @@ BOX_CORNER, BOX_SIDE = -0.4 + 6.6j, 113  # a detector's usual box on that face
 REDUCED = {1: cv2.IMREAD_COLOR, 2: cv2.IMREAD_REDUCED_COLOR_2, 4: cv2.IMREAD_REDUCED_COLOR_4}
 LEAST_HEIGHT = 480  # of a decoded frame
 LEAST_EYES = 16  # pixels between them; the daemon reads no smaller face either
-
-Run = Callable[[np.ndarray], Any]
-
-
-def open_openvino(path: Path, shape: list[int]) -> Run:
-    core = openvino.Core()
-    model = core.read_model(path)
-    model.reshape(shape)
-    request = core.compile_model(model, "CPU", {"INFERENCE_NUM_THREADS": 1, "NUM_STREAMS": 1, "ENABLE_CPU_PINNING": False,
-                                                "CPU_DENORMALS_OPTIMIZATION": True, "INFERENCE_PRECISION_HINT": "f32"}).create_infer_request()
-    return lambda tensor: request.infer({0: tensor}, share_inputs=True, share_outputs=True).to_tuple()
-
-
-def open_onnxruntime(path: Path) -> Run:
-    options = onnxruntime.SessionOptions()
-    options.intra_op_num_threads = options.inter_op_num_threads = 1
-    options.log_severity_level = 3
-    options.add_session_config_entry("session.set_denormal_as_zero", "1")
-    session = onnxruntime.InferenceSession(str(path), options, providers=["CPUExecutionProvider"])
-    name = session.get_inputs()[0].name
-    return lambda tensor: session.run(None, {name: tensor})
+SAMPLES = Path(__file__).resolve().parents[1] / "build/samples/people"
+TRIAL_FACES, TRIAL_TURNS = 16, 5
 
 
 class Network:
-    def __init__(self, pack: Path, entry: dict[str, Any]) -> None:
+    """Runs in float32 and keeps its inputs, until `settle` has tried every library and precision on them."""
+
+    def __init__(self, pack: Path, entry: dict[str, Any], our_precision: str) -> None:
         self.entry, self.size = entry, (entry["width"], entry["height"])
-        shape = [1, 1 if entry["colour"] == "grey" else 3, entry["height"], entry["width"]]
-        tensor = np.ones(shape, np.float32)
-        self.run = min(open_openvino(pack / entry["file"], shape), open_onnxruntime(pack / entry["file"]),
-                       key=lambda run: min(timeit.repeat(lambda: run(tensor), timer=time.process_time, repeat=5, number=1)))
+        self.path, self.our_precision, self.seen = pack / entry["file"], our_precision, list[np.ndarray]()
+        exact = open_onnxruntime(load_tidy(self.path))
+
+        def run_and_keep(tensor: np.ndarray) -> Any:
+            self.seen.append(tensor)
+            return exact(tensor)
+        self.run: Run = run_and_keep
+
+    def settle(self) -> str:
+        peers = Peers(self.path, self.seen)
+        best = choose(peers.try_all(self.seen[:1], TRIAL_TURNS)[0], self.our_precision)
+        self.run = peers.runs[best.name]
+        return "%s: %s" % (self.path.stem, best)
 
     def __call__(self, picture: np.ndarray) -> Any:
         entry = self.entry
@@ -89,8 +81,14 @@ def judge_quality(face: np.ndarray, points: np.ndarray) -> tuple[float, ...]:
 class Pipeline:
     def __init__(self, pack: Path) -> None:
         manifest, liveness = (yaml.safe_load((pack / name).read_bytes()) for name in ("manifest.yaml", "liveness.yaml"))
-        self.detector, self.landmarks, self.embedding = (Network(pack, manifest[name]) for name in ("detector", "landmarks", "embedding"))
-        self.liveness = [Network(pack, entry) for entry in liveness["networks"]]
+        # The peer is held to the coarsest precision that the daemon may use for a network on any processor.
+        self.detector, self.landmarks = (Network(pack, manifest[name], "f32") for name in ("detector", "landmarks"))
+        self.embedding = Network(pack, manifest["embedding"], max(manifest["precisions"]["allowed"], key=LIMITS.__getitem__))
+        self.liveness = [Network(pack, entry, "int16") for entry in liveness["networks"]]
+        samples = sorted(SAMPLES.rglob("*.jpg"))
+        for path in samples[::max(len(samples) // TRIAL_FACES, 1)][:TRIAL_FACES]:
+            self.look(path.read_bytes(), 1)
+        self.settings = [network.settle() for network in (self.detector, self.landmarks, self.embedding, *self.liveness)]
 
     def detect(self, picture: np.ndarray) -> tuple[complex, float]:
         """Returns the middle and the height of the surest face."""
@@ -152,8 +150,8 @@ class Pipeline:
 
 def main() -> None:
     cv2.setNumThreads(1)
-    onnxruntime.disable_telemetry_events()
     pipeline, references = Pipeline(Path(sys.argv[1])), {}
+    print(*pipeline.settings, sep="; ", flush=True)
     for line in sys.stdin:
         reference, frame, height = line.split()
         if reference != "-" and reference not in references:

@@ -92,6 +92,9 @@ class Peer:
     def __init__(self, stack: contextlib.ExitStack, python: str, pack: Path) -> None:
         self.process = stack.enter_context(subprocess.Popen([python, "-B", ROOT / "bench/crossing_peer.py", pack],
                                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        assert self.process.stdout
+        settings = self.process.stdout.readline().strip() or sys.exit("the peer has failed")
+        print("The peer's networks, each in the fastest precision that is exact enough:", *settings.split("; "), sep="\n  ")
 
     def enrol(self, subject: str, frame: bytes) -> None:
         Path(subject).write_bytes(frame)

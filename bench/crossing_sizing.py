@@ -6,7 +6,6 @@ from nation_report import Row
 # stand far away, a tenth meet an upright camera, and for 15 % every frame is read, as for a stranger. Empty captures are repeated.
 # The 30,000 calls of kiosks and offices count as arrivals.
 DAY = {"3x1080p": 369, "3xfar": 134, "3xupright": 67, "3xstranger": 100, "3xempty": 30, "arrival": 180}
-GOALS = {"7c83d6b": 0.75}  # for the mean of these calls
 PEAK = 200  # calls a second
 LOAD = 0.7  # the share of the time for which the cores are busy
 CAMERAS, FRAMES = 3, 10  # a lane's cameras, and each one's frames a second
@@ -25,8 +24,8 @@ def extrapolate(ours: Daemon, *others: Daemon) -> list[Row]:
     rows, costs = [], ours.costs
     if DAY.keys() <= costs.keys():
         ms = mean_of_day(ours)
-        rows += [Row("the day's mix beside " + other.name, ms / mean_of_day(other), "times", GOALS.get(other.name),
-                     "%.1f and %.1f ms" % (ms, mean_of_day(other))) for other in others]
+        rows += [Row("the day's mix beside " + other.name, ms / mean_of_day(other), "times",
+                     note="%.1f and %.1f ms" % (ms, mean_of_day(other))) for other in others]
         rows += [count_cores("the day's mix of calls", 1000 * sum(DAY.values()) / 86400, ms), count_cores("the same at the peak", PEAK, ms)]
     if "walk-live" in costs:
         rows.append(count_cores("a full walk-through lane with %d cameras" % CAMERAS, CAMERAS * FRAMES, costs["walk-live"]))

@@ -30,7 +30,6 @@ PURPOSE = """\
      compare_cameras: true, %s}
 """
 PURPOSES = "".join(PURPOSE % scene for scene in SCENES.items())
-GOALS = {"90de61d": 0.33}
 IN_VIEW, APART, FRAME_MS = 7, 8, 100  # people; frames between two of them; ten frames a second
 FARTHEST, NEAREST = 260, 900  # a portrait's side, pixels
 RIVAL = 0.8  # as in the gates of docs/examples
@@ -115,5 +114,5 @@ def measure(scene: str, hall: Hall) -> list[Row]:
     print("%s, %d people in %d frames" % (scene, n, len(lanes[0].frames)))
     ours, *others = [lane.end() for lane in lanes]
     hall.daemons[0].costs[scene] = ours
-    return [Row("%s beside %s" % (scene, daemon.name), ours / cost, "times", GOALS.get(daemon.name), "%.1f and %.1f ms" % (ours, cost))
+    return [Row("%s beside %s" % (scene, daemon.name), ours / cost, "times", note="%.1f and %.1f ms" % (ours, cost))
             for daemon, cost in zip(hall.daemons[1:], others)]
