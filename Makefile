@@ -99,6 +99,7 @@ CFLAGS_avx2_code   := -mavx2
 CFLAGS_avx2_screen := -mavx2
 CFLAGS_avx2_split  := -mavx2
 CFLAGS_avx512_head := -mavx512bw
+CFLAGS_avx512_screen := -mavx512bw
 CFLAGS_avx512_code := -O3 -mavx2 -mavx512f -mavx512bw -mavx512vl -mavx512dq -mavx512vbmi -mavx512vnni
 else ifneq ($(filter aarch64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
 CFLAGS_neon_int8 := -march=armv8.2-a+dotprod

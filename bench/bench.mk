@@ -1,6 +1,6 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
 REMOTE  := serve corrected soak fleet honest strict nation nation_fill years scattered
-BENCHES := align embed face camera worker timed_face identify writer cluster audit audit_search siblings $(REMOTE)
+BENCHES := align embed face camera worker timed_face identify duplicates writer cluster audit audit_search siblings $(REMOTE)
 
 USES_align    := face
 USES_embed    := face
@@ -9,12 +9,14 @@ USES_camera   := base
 USES_worker   := $(call linked,sandbox)
 USES_timed_face := sandbox
 USES_identify := product gallery
+USES_duplicates := score
 USES_writer   := writer
 USES_cluster  := writer
 USES_audit    := writer
 USES_audit_search := audit
 USES_siblings := service
 OBJ_identify  := set.c peer.c ways.c stored.c whole.c nearest.c fill.c
+OBJ_duplicates := set.c
 OBJ_serve     := fill.c
 OBJ_nation    := nation_store.c nation_log.c nation_calls.c
 OBJ_nation_fill := nation_store.c
@@ -81,6 +83,10 @@ BENCH_ARGS   ?=
 # Idle threads of OpenMP must not spin beside ours.
 bench: $B/bench/identify $(PEERS)/installed ## measure searches of 128 and 512 values beside faiss; BENCH_ARGS="-n 100000" for less
 	$(foreach d,$(if $(filter -d% -e% -h,$(BENCH_ARGS)),512,128 512),OMP_WAIT_POLICY=passive $< -p $(PEERS)/bin/python -d $d $(BENCH_ARGS) &&) true
+
+.PHONY: bench-duplicates
+bench-duplicates: $B/bench/duplicates ## measure the comparisons of FindDuplicates with AVX-512 beside AVX2; BENCH_ARGS=ROWS
+	$< $(BENCH_ARGS)
 
 bench-store: $B/tests/unit/writer/cost_test ## count the bytes that a person takes and a change writes; BENCH_ARGS=PEOPLE
 	COST_PEOPLE=$(or $(BENCH_ARGS),400000) $<

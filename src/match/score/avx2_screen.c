@@ -6,7 +6,7 @@
 
 #define TILE_ROWS 4
 
-static void avx2_screen_unpack(const uint8_t *codes, struct screen_block *block)
+void avx2_screen_unpack(const uint8_t *codes, struct screen_block *block)
 {
 	const __m256i low = _mm256_set1_epi8(15);
 

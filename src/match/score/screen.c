@@ -71,16 +71,18 @@ static bool portable_screen_multiply(const struct screen_block *block,
 	return any;
 }
 
+const struct screen_kernel screen_portable = {portable_screen_unpack, portable_screen_multiply};
+
 static const struct screen_kernel *screen_kernel(void)
 {
-	static const struct screen_kernel portable = {portable_screen_unpack,
-						      portable_screen_multiply};
-
 #if defined(__x86_64__)
+	/* score_init chooses these two only if the processor has AVX-512BW. */
+	if (score_kernel() == &score_avx512 || score_kernel() == &score_avx512bw)
+		return &screen_avx512bw;
 	if (score_kernel() != &score_portable)
 		return &screen_avx2;
 #endif
-	return &portable;
+	return &screen_portable;
 }
 
 /* Returns the offset of a probe's group. For the end of the last group, that is the total size. */

@@ -33,8 +33,11 @@ struct screen_kernel {
 			 uint32_t masks[NIBBLE_BLOCK]);
 };
 
+extern const struct screen_kernel screen_portable;
 #if defined(__x86_64__)
-extern const struct screen_kernel screen_avx2;
+extern const struct screen_kernel screen_avx2, screen_avx512bw;
+/* Both use it, since a block is unpacked once for all groups. */
+void avx2_screen_unpack(const uint8_t *codes, struct screen_block *block);
 #endif
 
 #endif

@@ -2,9 +2,14 @@
 EMULATED_OBJ := $(addprefix $B/obj/emulated/,avx512.o avx512_bf16.o avx512_int16.o avx512_int8.o avx512bw_int8.o)
 # From -O2 on, gcc fuses products and sums. With this tuning it copies 32 bytes at a time, which is five times as fast here.
 CFLAGS_emulated := -O2 -g1 -UNDEBUG -Wno-psabi $(if $(CFLAGS_avx2),$(CFLAGS_avx2_int16) -mtune=skylake-avx512)
+EMULATED_SCREEN := $B/obj/emulated/avx512_screen.o
 $(EMULATED_OBJ): $B/obj/emulated/%.o: src/face/nn/kernels/%.c
+$(EMULATED_SCREEN): src/match/score/avx512_screen.c
+$(EMULATED_OBJ) $(EMULATED_SCREEN):
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) -Itests/support/avx512 $(CFLAGS) $(CFLAGS_emulated) -c $< -o $@
+$B/tests/unit/score/screen_kernel_test: $(EMULATED_SCREEN)
+$B/tests/unit/score/screen_kernel_test: private LDFLAGS += $(EMULATED_SCREEN)
 EMULATED_TESTS := $(patsubst %.c,$B/%,$(wildcard tests/unit/*/emulated_*_test.c))
 $(EMULATED_TESTS): $(EMULATED_OBJ)
 $(EMULATED_TESTS): LDFLAGS += $(EMULATED_OBJ)

@@ -1,7 +1,7 @@
 /*
- * Stands in for the compiler's header: the AVX-512 instructions that src/face/nn uses, so that
- * those kernels are tested on processors with AVX2 alone. Each rounds as the real one does, because
- * the last bit can decide which pixels of a picture are cut out.
+ * Stands in for the compiler's header: the AVX-512 instructions of src/face/nn and of the screen,
+ * so that those kernels are tested on processors with AVX2 alone. Each rounds as the real one does,
+ * because the last bit can decide which pixels of a picture are cut out.
  */
 #ifndef TESTS_AVX512_IMMINTRIN_H
 #define TESTS_AVX512_IMMINTRIN_H
@@ -128,6 +128,31 @@ static inline __m512i _mm512_dpbusd_epi32(__m512i sum, __m512i a, __m512i b)
 
 #define _mm512_add_epi16(a, b)  ((__m512i)((emulated_words)(a) + (emulated_words)(b)))
 #define _mm512_madd_epi16(a, b) _mm512_dpwssd_epi32((__m512i){0}, a, b)
+
+#define _mm512_set1_epi32(x) ((__m512i){0} + (x))
+#define _mm512_set1_epi16(x) ((__m512i)((emulated_words){0} + (uint16_t)(x)))
+
+/* The real one also faults at an address that is not aligned. */
+static inline __m512i _mm512_load_si512(const void *p)
+{
+	__m512i x;
+
+	if ((uintptr_t)p % sizeof(x))
+		__builtin_trap();
+	memcpy(&x, p, sizeof(x));
+	return x;
+}
+
+static inline uint32_t _mm512_cmpgt_epi16_mask(__m512i a, __m512i b)
+{
+	uint32_t mask = 0;
+
+	for (unsigned i = 0; i < 32; i++)
+		mask |= (uint32_t)((int16_t)((emulated_words)a)[i] >
+				   (int16_t)((emulated_words)b)[i])
+			<< i;
+	return mask;
+}
 
 /* AVX2 has the same instruction for each half, so sums saturate as the real ones do. */
 static inline __m512i _mm512_maddubs_epi16(__m512i a, __m512i b)

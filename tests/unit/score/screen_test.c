@@ -78,9 +78,12 @@ static void check(size_t dim, float bar, bool has_spike)
 	memcpy(probes + (PROBES - 1) * dim, rows + (ROWS - 1) * dim, dim * sizeof(float));
 	assert_int_equal(score_init("portable"), 0);
 	scan(dim, bar, portable);
-	assert_int_equal(score_init(NULL), 0);
-	scan(dim, bar, found);
-	assert_memory_equal(found, portable, sizeof(found));
+	for (size_t i = 0; score_kernel_at(i); i++) {
+		if (score_init(score_kernel_at(i)->name))
+			continue;
+		scan(dim, bar, found);
+		assert_memory_equal(found, portable, sizeof(found));
+	}
 	for (size_t i = 0; i < PROBES * ROWS; i++) {
 		const size_t p = i / ROWS, r = i % ROWS;
 
