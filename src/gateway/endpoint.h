@@ -40,6 +40,8 @@ struct endpoint_program {
 
 /* Runs it until SIGTERM or SIGINT, and returns its exit status. */
 int endpoint_main(const struct endpoint_program *program, int argc, char **argv);
+/* Wipes and frees memory from malloc, for libraries that hold pictures. Accepts NULL. */
+void endpoint_discard(void *memory);
 
 /* The service. */
 

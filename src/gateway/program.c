@@ -1,4 +1,5 @@
 #include <argp.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,11 +77,17 @@ static int program_fail(const struct endpoint_program *program, int error, const
 		       : EX_CONFIG;
 }
 
+void endpoint_discard(void *memory)
+{
+	bytes_discard(memory, malloc_usable_size(memory));
+}
+
 /* Pictures of people pass through this process: nothing of it is written anywhere. */
 static void program_harden(sigset_t *signals)
 {
 	const struct rlimit none = {0, 0};
 
+	json_set_alloc_funcs(malloc, endpoint_discard);
 	umask(077);
 	setrlimit(RLIMIT_CORE, &none);
 #ifndef __SANITIZE_ADDRESS__

@@ -206,6 +206,17 @@ def samples(text):
     return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in text.splitlines() if line[0] != "#")}
 
 
+def in_memory(process, *secrets):
+    """Returns whether the heaps or stacks of a process hold one of the secrets. Only root may look."""
+    with open("/proc/%d/maps" % process.pid, "rb") as maps, open("/proc/%d/mem" % process.pid, "rb", buffering=0) as memory:
+        for low, high in re.findall(rb"^(\w+)-(\w+) rw-p \w+ 00:00", maps.read(), re.M):
+            with contextlib.suppress(OSError):
+                data = os.pread(memory.fileno(), int(high, 16) - int(low, 16), int(low, 16))
+                if any(secret in data for secret in secrets):
+                    return True
+    return False
+
+
 def own_port(case):
     """One that a daemon can be started on again and again: no other test has it, and the kernel gives it to nobody."""
     for port in range(20000, 32768):

@@ -17,7 +17,7 @@ import requests
 from google.protobuf import json_format
 
 import http2
-from harness import ROOT, WAIT, needs, run, stopped, wait_for
+from harness import ROOT, WAIT, in_memory, needs, run, stopped, wait_for
 from json_calls import MESSAGES, TYPE, UNARY, Json, JsonServed, image
 from messages import audit, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, picture, read, told
@@ -183,30 +183,20 @@ class ClientsTest(Calls):
         self.assertEqual(json.load(busy.getresponse())["decision"], "DECISION_MATCH")
         self.assertEqual(self.daemon.process.wait(WAIT), 0)
 
-    def in_memory(self, *secrets: bytes) -> bool:
-        process = f"/proc/{self.daemon.process.pid}"
-        with open(process + "/mem", "rb", buffering=0) as memory:
-            for low, high in re.findall(rb"^(\w+)-(\w+) rw-p \w+ 00:00", read(process + "/maps"), re.M):
-                with contextlib.suppress(OSError):
-                    data = os.pread(memory.fileno(), int(high, 16) - int(low, 16), int(low, 16))
-                    if any(secret in data for secret in secrets):
-                        return True
-        return False
-
     @needs("root", "release")
     def test_requests_are_wiped(self) -> None:
         request = {**ADA, "subjectId": os.urandom(30).hex(), "probe": image(self.ada[1])}
         secrets = request["subjectId"].encode()[20:], self.ada[1][2000:2100], request["probe"]["image"]["data"].encode()[-200:-100]
         with self.connect().sock as unfinished:
             unfinished.sendall(head("Content-Length: 9999999", path=VERIFY) + json.dumps(request).encode())
-            wait_for(lambda: self.in_memory(secrets[2]), "the search to find an unfinished request")
+            wait_for(lambda: in_memory(self.daemon.process, secrets[2]), "the search to find an unfinished request")
         for version in VERSIONS:
             self.assertEqual([self.curl(VERIFY, body, version)[0] for body in (request, {**request, "x": 1})], [200, 400])
         for encoding in ("utf-8", "utf-16"):
             packed = gzip.compress(json.dumps(request).encode(encoding))
             self.assertEqual([self.send(VERIFY, body).status_code for body in (packed, packed[:-1])], [200, 400])
         in_iconv = json.dumps(request)[-200:-150].encode("utf-32-le")
-        wait_for(lambda: not self.in_memory(*secrets, in_iconv), "the requests to be wiped")
+        wait_for(lambda: not in_memory(self.daemon.process, *secrets, in_iconv), "the requests to be wiped")
 
 
 class SizeTest(Calls):

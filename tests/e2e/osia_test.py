@@ -15,7 +15,7 @@ import threading
 import time
 import unittest
 
-from harness import BUILD, WAIT, preloaded, run, wait_for
+from harness import BUILD, WAIT, in_memory, needs, preloaded, run, wait_for
 from messages import common, enrolment
 from osia import Issuer, Osia, Receiver
 from served import GROUP, read
@@ -62,11 +62,25 @@ class OsiaTest(Osia):
         text = json.dumps(self.encounter(biometricData=face))
         for encoding in ("utf-8-sig", "utf-16"):
             self.assertEqual(self.ask("POST", "persons/ada/encounters", text.encode(encoding)).status, 200, encoding)
+        escaped = text.replace("/", "\\/").replace("+", "\\u002B").replace("=", "\\u003d")
+        self.assertEqual(self.ask("POST", "persons/ada/encounters", escaped.encode()).status, 200)
+        self.assertIn("line 1, column %d" % (len(text) + 1), self.ask("POST", "persons", text.encode() + b"]").json["message"])
         unmarked, named = text.encode("utf-16-be"), {"Content-Type": "application/json; charset=UTF-16BE"}
         self.assertEqual(self.ask("POST", "persons/ada/encounters", unmarked, headers=named).status, 200)
         self.assertIn("charset in Content-Type", self.ask("POST", "persons/ada/encounters", unmarked).json["message"])
         packed = self.ask("POST", "persons", gzip.compress(text.encode()), headers={"Content-Encoding": "gzip"})
         self.assertIn("send it uncompressed", packed.json["message"])
+
+    @needs("root", "release")
+    def test_bodies_are_wiped(self):
+        text = json.dumps(self.encounter(self.ada[0])).encode()
+        secrets = [text[at:at + 64] for at in range(1000, len(text) - 100, 2000)]
+        with self.connect() as unfinished:
+            unfinished.request("POST", "/v1/persons", text, {"Content-Length": "999999"})
+            wait_for(lambda: in_memory(self.gateway, *secrets), "the search to find an unfinished request")
+        for body, status in ((text, 200), (text.replace(b"/", b"\\/"), 200), (text + b"]", 400)):
+            self.assertEqual(self.ask("POST", "persons/ada/encounters", body).status, status)
+        wait_for(lambda: not in_memory(self.gateway, *secrets), "the bodies to be wiped")
 
     def test_searches_and_templates(self):
         for person, picture in (("ada", self.ada[0]), ("again", self.ada[1]), ("other", self.strangers[0])):

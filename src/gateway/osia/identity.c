@@ -85,6 +85,7 @@ int identity_open(const char *certificate, const char *private_key, const char *
 	if (!tls)
 		return identity_fail("cannot set up TLS for", certificate, message);
 	SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS);
+	SSL_CTX_set_options(tls, SSL_OP_CLEANSE_PLAINTEXT);
 	SSL_CTX_set_info_callback(tls, identity_note_refusal);
 	if (!tlsconf_limit_server(tls, allows_tls_1_2))
 		error = identity_fail("cannot set up TLS for", certificate, message);

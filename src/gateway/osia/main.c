@@ -1,4 +1,6 @@
 /* biomatch-osia: answers OSIA's ABIS interface over HTTPS, and asks biomatchd over gRPC. */
+#include <event2/event.h>
+#include <stdlib.h>
 #include <sysexits.h>
 #include <systemd/sd-daemon.h>
 
@@ -67,6 +69,7 @@ int main(int argc, char **argv)
 		.close = osia_close,
 	};
 
+	event_set_mem_functions(malloc, realloc, endpoint_discard);
 	pages_exit_on_faults(EX_IOERR);
 	return endpoint_main(&program, argc, argv);
 }
