@@ -120,7 +120,7 @@ static int service_start(struct service *service)
 	if (!error)
 		error = timers_open(&service->timers);
 	if (!error)
-		error = afterwork_open(call_release, &service->afterwork);
+		error = afterwork_open(&service->afterwork);
 	if (!error)
 		error = service_open_pools(service);
 	while (!error && service->features[service->n_features])

@@ -11,7 +11,6 @@
 
 struct afterwork {
 	struct batch_pool *pool;
-	void (*release)(struct service_call *call);
 	pthread_mutex_t lock;
 	pthread_cond_t progress;
 	uint64_t announced, done; /* calls */
@@ -26,7 +25,7 @@ static void afterwork_do(struct afterwork *afterwork, struct batch_item *item, b
 	afterwork->done++;
 	pthread_cond_broadcast(&afterwork->progress);
 	pthread_mutex_unlock(&afterwork->lock);
-	afterwork->release(call);
+	call_release(call);
 }
 
 static void afterwork_run(void *ctx, void *state, struct batch_item *item)
@@ -41,7 +40,7 @@ static void afterwork_drop(void *ctx, struct batch_item *item, int error)
 	afterwork_do(ctx, item, false);
 }
 
-int afterwork_open(void (*release)(struct service_call *call), struct afterwork **out)
+int afterwork_open(struct afterwork **out)
 {
 	struct afterwork *afterwork = calloc(1, sizeof(*afterwork));
 	const struct batch_pool_options pool = {
@@ -56,7 +55,6 @@ int afterwork_open(void (*release)(struct service_call *call), struct afterwork 
 
 	if (!afterwork)
 		return BM_ENOMEM;
-	afterwork->release = release;
 	pthread_mutex_init(&afterwork->lock, NULL);
 	pthread_cond_init(&afterwork->progress, NULL);
 	*out = afterwork;

@@ -10,8 +10,7 @@
 #include "call.h"
 
 /* Call afterwork_close after a failure, too. */
-int afterwork_open(void (*release)(struct service_call *call),
-		   struct afterwork **out) BM_MUST_CHECK;
+int afterwork_open(struct afterwork **out) BM_MUST_CHECK;
 /* All calls must have ended. afterwork may be NULL. */
 void afterwork_close(struct afterwork *afterwork);
 

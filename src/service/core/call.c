@@ -222,3 +222,38 @@ bool call_should_stop(void *ctx)
 
 	return call_given_up(call) || clock_monotonic_ns() >= call->client.deadline_ns;
 }
+
+void call_wipe(uint8_t **data, size_t len)
+{
+	bytes_discard(*data, len);
+	*data = NULL;
+}
+
+void call_unref(struct service_call *call)
+{
+	if (atomic_fetch_sub(&call->owners, 1) == 1) {
+		free(call->client.uri);
+		free(call->client.person);
+		free(call->client.title);
+		free(call->client.serial);
+		free(call->client.staff_id);
+		free(call->client.traceparent);
+		free(call);
+	}
+}
+
+void call_release(struct service_call *call)
+{
+	struct service *service = call->service;
+
+	call_wipe(&call->request.body, call->request.body_len);
+	call_wipe(&call->reply, call->reply_len);
+	arena_deinit(&call->arena);
+	policy_unref(call->policy);
+	call->policy = NULL;
+	call_unref(call);
+	pthread_mutex_lock(&service->lock);
+	if (--service->open == 0)
+		pthread_cond_broadcast(&service->idle);
+	pthread_mutex_unlock(&service->lock);
+}

@@ -125,19 +125,18 @@ struct service_call {
 
 	/*
 	 * Runs on a face thread between the decision and the writer; may be NULL. It is left out if
-	 * no worker is free in time, and the decision stands.
+	 * no worker is free in time, and the decision stands. matching/decide/kept.c sets it.
 	 */
 	void (*draw)(struct service_call *call, struct faceworker *worker);
 	/*
 	 * Runs after the answer (afterwork.h); may be NULL. Under overload, has_time is false and
-	 * it must not read the store.
+	 * it must not read the store. matching/decide/verify.c sets it.
 	 */
 	void (*afterwork)(struct service_call *call, bool has_time);
 
 	struct call_questions questions;
 	struct call_subcalls subcalls;
 	struct service_call *stream; /* whose request this call serves; else NULL */
-	void (*note_failure)(struct service_call *stream, int error); /* then: before it ends */
 	struct outcome outcome;
 	struct wire_error error; /* why it fails */
 	int denied;              /* what policy said; 0 where it allowed */
@@ -147,8 +146,7 @@ struct service_call {
 	Biomatch__V1__AuditEntry *entry;
 	uint8_t *reply; /* the response, packed */
 	size_t reply_len;
-	/* If set, a prepare thread only sends the reply with this, even if the call is dropped. */
-	void (*send_reply)(struct service_call *call);
+	bool has_only_reply_left; /* a prepare thread sends it, even if the call is dropped */
 	struct call_times times;
 };
 
@@ -214,5 +212,12 @@ int call_may_change(struct service_call *call);
 bool call_given_up(struct service_call *call);
 /* For loops that poll: true when the caller has gone or the deadline has passed. */
 bool call_should_stop(void *ctx);
+
+/* Wipes and frees a request's body or a packed reply. */
+void call_wipe(uint8_t **data, size_t len);
+/* Lets go of the call for the service or the transport; the second one frees it. */
+void call_unref(struct service_call *call);
+/* Frees the resources of an answered call, and wipes its secrets. */
+void call_release(struct service_call *call);
 
 #endif

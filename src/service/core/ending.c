@@ -12,6 +12,7 @@
 #include "feature.h"
 #include "packs.h"
 #include "store/changes/requests.h"
+#include "subcalls.h"
 #include "telemetry.h"
 #include "translation.h"
 
@@ -22,19 +23,6 @@
 
 /* The outcome of a call that has stopped a traveller without a decision. */
 static const char ending_failed[] = "FAILED";
-
-void call_unref(struct service_call *call)
-{
-	if (atomic_fetch_sub(&call->owners, 1) == 1) {
-		free(call->client.uri);
-		free(call->client.person);
-		free(call->client.title);
-		free(call->client.serial);
-		free(call->client.staff_id);
-		free(call->client.traceparent);
-		free(call);
-	}
-}
 
 void call_list(struct service_call *call)
 {
@@ -55,28 +43,6 @@ void call_unlist(struct service_call *call)
 	if (call->next)
 		call->next->at = call->at;
 	call->at = NULL;
-}
-
-static void ending_wipe(uint8_t **data, size_t len)
-{
-	bytes_discard(*data, len);
-	*data = NULL;
-}
-
-void call_release(struct service_call *call)
-{
-	struct service *service = call->service;
-
-	ending_wipe(&call->request.body, call->request.body_len);
-	ending_wipe(&call->reply, call->reply_len);
-	arena_deinit(&call->arena);
-	policy_unref(call->policy);
-	call->policy = NULL;
-	call_unref(call);
-	pthread_mutex_lock(&service->lock);
-	if (--service->open == 0)
-		pthread_cond_broadcast(&service->idle);
-	pthread_mutex_unlock(&service->lock);
 }
 
 static void ending_answer(struct service_call *call, enum grpc_status status, const char *message,
@@ -135,7 +101,7 @@ static void ending_answer_error(struct service_call *call, int code)
 			 call->client.traceparent);
 	telemetry_end(call, bm_error_grpc(code), code);
 	if (call->stream)
-		call->note_failure(call->stream, code);
+		subcalls_note_failure(call->stream, code);
 	ending_answer(call, bm_error_grpc(code), message,
 		      (struct bytes){details, details ? len : 0});
 	free(details);
@@ -172,7 +138,7 @@ static bool ending_forgo(struct service_call *call, int error)
 	call->outcome.change = NULL;
 	call->outcome.case_id = NULL;
 	call->job = (struct writer_job){0};
-	ending_wipe(&call->reply, call->reply_len);
+	call_wipe(&call->reply, call->reply_len);
 	call_conclude(call);
 	return true;
 }
@@ -297,7 +263,7 @@ static int ending_begin_again(struct service_call *call)
 	const struct call_request *request = &call->request;
 
 	FEATURES_CALL(call->service, call_undone, call);
-	ending_wipe(&call->reply, call->reply_len);
+	call_wipe(&call->reply, call->reply_len);
 	call->pack = service_pack(call->service);
 	call->decider = NULL;
 	call->request = (struct call_request){
@@ -363,11 +329,11 @@ static bool ending_catch_up(struct service_call *call)
 	return true;
 }
 
-static void ending_send_reply(struct service_call *call)
+void call_send_reply(struct service_call *call)
 {
 	const int error = translation_write_reply(call);
 
-	call->send_reply = NULL;
+	call->has_only_reply_left = false;
 	if (error) {
 		ending_answer_error(call, error);
 		return;
@@ -382,7 +348,7 @@ static void ending_send_reply(struct service_call *call)
 static int ending_pack(struct service_call *call)
 {
 	/* A job whose round the shared log has lost runs again, and has a reply already. */
-	ending_wipe(&call->reply, call->reply_len);
+	call_wipe(&call->reply, call->reply_len);
 	return FEATURES_ASK(call->service, call_responds, call)
 		       ?: wire_pack(call->outcome.response, &call->reply, &call->reply_len);
 }
@@ -419,9 +385,9 @@ void call_end(struct service_call *call, int error)
 	}
 	if (call->outcome.response)
 		telemetry_response(call, call->outcome.response);
-	call->send_reply = ending_send_reply;
+	call->has_only_reply_left = true;
 	if (!translation_is_slow(call) || call_submit(call, call->service->prepare))
-		ending_send_reply(call);
+		call_send_reply(call);
 }
 
 /* The change, its entry and the answer, which is packed here to be remembered with them. */
@@ -458,7 +424,7 @@ static int ending_repeat(struct service_call *call)
 	const struct bytes *first = &call->job.reply;
 
 	/* Of an attempt whose outcome was not known at first. */
-	ending_wipe(&call->reply, call->reply_len);
+	call_wipe(&call->reply, call->reply_len);
 	call->reply = malloc(first->len + 1);
 	if (!call->reply)
 		return BM_ENOMEM; /* stored; the client can ask once more with the same id */

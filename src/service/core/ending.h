@@ -14,6 +14,8 @@ void call_conclude(struct service_call *call);
  * something to the caller is recorded in the audit log first. The call is gone.
  */
 void call_end(struct service_call *call, int error);
+/* The last part of call_end, for a call with has_only_reply_left. */
+void call_send_reply(struct service_call *call);
 
 /* Hands the call's job to the writer, whose call it is then; ends it where that fails. */
 void call_write(struct service_call *call);
@@ -23,9 +25,5 @@ int call_send(struct service_call *call, const ProtobufCMessage *message);
 /* Under the service's lock: its list of streams, which each leaves before its end. */
 void call_list(struct service_call *call);
 void call_unlist(struct service_call *call);
-/* Lets go of the call for the service or the transport; the second one frees it. */
-void call_unref(struct service_call *call);
-/* Frees the resources of an answered call, and wipes its secrets. */
-void call_release(struct service_call *call);
 
 #endif

@@ -73,48 +73,17 @@ struct feature {
 				 bool has_matched);
 
 	/*
-	 * Hooks of a verification, in order: policy has allowed it, it is decided, its entry is on
+	 * Hooks of a verification, in order: its entry is on
 	 * disk, its answer is sent. Under overload the last hook gets no snapshot.
 	 */
-	int (*claim_allowed)(struct service_call *call, const Biomatch__V1__VerifyRequest *request);
-	void (*claim_decided)(struct service_call *call, const struct claim *claim);
 	void (*claim_settled)(struct service_call *call, const struct claim *claim);
 	void (*claim_answered)(struct service_call *call, struct gallery_snapshot *snapshot,
 			       const struct claim *claim);
 
-	/* Thresholds, for a purpose that does not go by the pack's calibration alone. */
-	void (*comparison_calibrate)(const struct terms *terms, struct strictness *how);
-	int (*search_calibrate)(struct service_call *call, const struct gallery_info *galleries,
-				size_t n, struct strictness *how);
-	/* Adds the samples that correct the scores in a gallery; NULL for a reference that was
-	 * brought. */
-	void (*neighbourhoods_find)(const struct terms *terms, const char *gallery,
-				    struct neighbourhoods *out);
-	/* Replaces the threshold of liveness, if the endpoint has its own. */
-	int (*liveness_calibrate)(struct service_call *call, const char *cameras, float *threshold);
-	/* A reference that was brought has been compared. */
-	void (*reference_compared)(struct service_call *call, const struct probe *reference);
-	/*
-	 * The subjects on the call's expected_list in a gallery, each a gallery_owner, in the
-	 * call's memory. BM_ENOLIST.
-	 */
-	int (*search_list)(struct service_call *call, struct db_txn *txn, const char *gallery,
-			   uint8_t (**subjects)[REQUESTS_OWNER_LEN], size_t *n);
-	/* Returns true if it has searched in place of gallery_identify. */
-	bool (*search)(struct service *service, struct gallery_snapshot *snapshot,
-		       const struct gallery_info *gallery, struct gallery_search *const *searches,
-		       size_t n, const struct gallery_crew *crew);
-
-	/* A reference: it is stored in this transaction; that is on disk. */
+	/* A reference: it is stored in this transaction. */
 	int (*reference_stored)(struct service_call *call, struct db_txn *txn,
 				const struct gallery_change *made, const char *encounter,
 				const struct probe *probe);
-	void (*reference_settled)(struct service_call *call, const struct probe *probe);
-	/* Encounters are moved, copied or merged in a transaction that may still fail. */
-	void (*references_move)(struct service_call *call, const struct gallery_change *change);
-	/* Adds to a SubjectExport what the feature's items of the kind EXPORT_OTHER say. */
-	int (*subject_export)(struct service_call *call, struct db_txn *txn, const char *gallery,
-			      const char *subject, ProtobufCMessage *export);
 	/* Adds what the feature has found in a month to a GetErrorRatesResponse. */
 	int (*month_report)(struct service_call *call, struct db_txn *txn, const char *month,
 			    ProtobufCMessage *report);

@@ -26,7 +26,7 @@ struct outcome_change {
 	/*
 	 * A decision such as Verify is answered even if its change cannot be stored. This function
 	 * then removes the change from the response. It is NULL if the response does not mention
-	 * the change.
+	 * the change. Only cases/opening.c has one.
 	 */
 	void (*forgo)(const struct outcome_change *change);
 };

@@ -199,8 +199,8 @@ void route_prepare(void *service, void *state, struct batch_item *item)
 	struct service_call *call = route_take(item);
 
 	(void)state;
-	if (call->send_reply)
-		call->send_reply(call);
+	if (call->has_only_reply_left)
+		call_send_reply(call);
 	else if (route_has_questions(call))
 		questions_answer(call);
 	else
@@ -287,8 +287,8 @@ void route_drop(void *service, struct batch_item *item, int error)
 	struct service_call *call = route_call(item);
 
 	(void)service;
-	if (call->send_reply)
-		call->send_reply(call);
+	if (call->has_only_reply_left)
+		call_send_reply(call);
 	else if (route_has_questions(call))
 		questions_drop(call, error);
 	else

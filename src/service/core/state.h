@@ -49,7 +49,7 @@ struct service {
 	struct service_call *streams; /* that take messages */
 	bool draining;
 
-	/* For calls that make others. */
+	/* For calls that make others: service_open_call of service.c, which is above core. */
 	int (*open_call)(struct service *service, const struct rpc *rpc,
 			 const struct service_peer *peer, const struct service_sink *sink,
 			 struct service_call **out);

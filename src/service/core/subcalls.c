@@ -22,25 +22,6 @@ void subcalls_hold_again(struct service_call *stream)
 	pthread_mutex_unlock(&stream->service->lock);
 }
 
-void subcalls_stop(struct service_call *stream, int error)
-{
-	pthread_mutex_lock(&stream->service->lock);
-	stream->subcalls.stopped = true;
-	if (!stream->subcalls.error)
-		stream->subcalls.error = error;
-	pthread_mutex_unlock(&stream->service->lock);
-}
-
-bool subcalls_are_stopped(struct service_call *stream)
-{
-	bool stopped;
-
-	pthread_mutex_lock(&stream->service->lock);
-	stopped = stream->subcalls.stopped;
-	pthread_mutex_unlock(&stream->service->lock);
-	return stopped;
-}
-
 void subcalls_release(struct service_call *stream)
 {
 	bool over;
@@ -52,21 +33,6 @@ void subcalls_release(struct service_call *stream)
 	pthread_mutex_unlock(&stream->service->lock);
 	if (over)
 		call_end(stream, stream->subcalls.error);
-}
-
-/*
- * A request of the stream has failed. If the daemon answers nothing from its galleries, the stream
- * ends, too, so that its client asks another daemon.
- */
-static void subcalls_note_failure(struct service_call *stream, int error)
-{
-	/* The stream was opened to a leader, which has become a standby since. */
-	if ((error == BM_EFOLLOWER || error == BM_ESTALE) &&
-	    stream->client.opened_ns < atomic_load(&stream->service->yielded_ns))
-		error = BM_ESUPERSEDED;
-	if (error == BM_ESUPERSEDED || error == BM_EWENTBACK || error == BM_ESTALE ||
-	    error == BM_ELOGSTALE || error == BM_ELOGDIVERGED)
-		subcalls_stop(stream, error);
 }
 
 int subcalls_open(struct service_call *stream, const struct rpc *rpc,
@@ -85,7 +51,6 @@ int subcalls_open(struct service_call *stream, const struct rpc *rpc,
 	if (error)
 		return error;
 	(*out)->stream = stream;
-	(*out)->note_failure = subcalls_note_failure;
 	return 0;
 }
 

@@ -23,5 +23,7 @@ int subcalls_open(struct service_call *stream, const struct rpc *rpc,
 		  const struct service_sink *sink, struct service_call **out) BM_MUST_CHECK;
 /* Gives it its request, which is malloc'ed. The sink may be finished before this returns. */
 void subcalls_start(struct service_call *call, uint8_t *data, size_t len);
+/* For call_end: one of the stream's calls has failed. */
+void subcalls_note_failure(struct service_call *stream, int error);
 
 #endif

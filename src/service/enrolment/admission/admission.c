@@ -6,6 +6,7 @@
 #include "service/core/feature.h"
 #include "service/core/ids.h"
 #include "service/core/names.h"
+#include "service/enrolment/models/staging.h"
 #include "service/matching/decide/copies.h"
 #include "service/matching/decide/kept.h"
 #include "service/matching/decide/report.h"
@@ -515,5 +516,5 @@ void admission_settle(struct service_call *call)
 
 	if (write && write->probe && write->result.encounter && !write->result.is_repeated &&
 	    !call->job.repeated)
-		FEATURES_CALL(call->service, reference_settled, call, write->probe);
+		staging_offer_reference(call, write->probe);
 }

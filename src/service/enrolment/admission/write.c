@@ -6,6 +6,7 @@
 #include "policy/galleries.h"
 #include "service/core/allow.h"
 #include "service/core/feature.h"
+#include "service/enrolment/models/staging.h"
 #include "service/matching/standing/bars.h"
 #include "service/matching/standing/erasure.h"
 
@@ -39,7 +40,7 @@ static int write_apply(struct service_call *call, struct db_txn *txn,
 	if (error || !change->to.gallery)
 		return error;
 	call->admission->result.encounters = made.encounters;
-	FEATURES_CALL(call->service, references_move, call, change);
+	staging_follow(call, change);
 	return 0;
 }
 

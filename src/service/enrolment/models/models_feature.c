@@ -39,6 +39,4 @@ const struct feature models_feature = {
 	.close = models_close,
 	.claim_answered = staging_offer_claim,
 	.reference_stored = staging_put,
-	.reference_settled = staging_offer_reference,
-	.references_move = staging_follow,
 };

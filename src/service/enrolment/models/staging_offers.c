@@ -1,4 +1,4 @@
-/* The hooks by which calls give their pictures and templates to the second model. */
+/* How calls give their pictures and templates to the second model. */
 #include <stdlib.h>
 
 #include "service/enrolment/admission/admission.h"

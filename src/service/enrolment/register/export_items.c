@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "service/core/feature.h"
 #include "service/core/items.h"
+#include "service/matching/expected/lists.h"
 #include "service/matching/standing/referrals.h"
 #include "store/db/db.h"
 #include "store/gallery/kinds.h"
@@ -124,7 +124,6 @@ int export_items(struct service_call *call, struct db_txn *txn, const char *gall
 	if (!error && out->n_cases)
 		qsort(out->cases, out->n_cases, sizeof(*out->cases), export_by_case_id);
 	if (!error && has_others)
-		error = FEATURES_ASK(call->service, subject_export, call, txn, gallery, subject,
-				     &out->base);
+		error = lists_of(call, txn, gallery, subject, &out->expected, &out->n_expected);
 	return error ? error : txn->error;
 }

@@ -66,5 +66,4 @@ const struct feature commissioning_feature = {
 	.close = scores_close,
 	.call_ends = honest_note_call,
 	.case_decided = honest_note_case,
-	.liveness_calibrate = thresholds_find,
 };

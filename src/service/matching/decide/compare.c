@@ -12,6 +12,7 @@
 #include "service/core/feature.h"
 #include "service/core/times.h"
 #include "service/matching/standing/attempts.h"
+#include "service/matching/strictness/populations.h"
 
 int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
 			const Google__Protobuf__Timestamp *captured_at, struct compare *compare)
@@ -178,7 +179,7 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	if (error)
 		return error;
 	if (judged.band && !compare->reference.shortfall)
-		FEATURES_CALL(call->service, reference_compared, call, &compare->reference);
+		populations_see(call, &compare->reference);
 	call->times.match_ns += clock_monotonic_ns() - began;
 	out->decision = judged.decision;
 	out->band = judged.band;

@@ -7,7 +7,7 @@
 #include "camera_faults.h"
 #include "face/pack/pack.h"
 #include "policy/step/attack.h"
-#include "service/core/feature.h"
+#include "service/matching/commissioning/thresholds.h"
 #include "service/matching/standing/attempts.h"
 #include "watch/metrics/metrics.h"
 
@@ -61,8 +61,7 @@ int liveness_prepare(struct service_call *call, Biomatch__V1__CameraVerdict verd
 	probe->liveness.threshold = (float)cameras.threshold ?: call->pack->liveness_lenient;
 	if (cameras.threshold)
 		return 0;
-	return FEATURES_ASK(call->service, liveness_calibrate, call, cameras.name,
-			    &probe->liveness.threshold);
+	return thresholds_find(call, cameras.name, &probe->liveness.threshold);
 }
 
 static enum liveness_result liveness_compare(const struct liveness *liveness)

@@ -8,8 +8,9 @@
 #include "duplicate_search.h"
 #include "liveness.h"
 #include "probe.h"
-#include "service/core/feature.h"
 #include "service/matching/standing/attempts.h"
+#include "service/matching/strictness/calibration.h"
+#include "service/matching/strictness/populations.h"
 
 /* The searches that target_fmr limits. A check for duplicates would only miss more by it. */
 #define MATCH_FLOORED (1u << POLICY_IDENTIFY | 1u << POLICY_IDENTIFY_STORED | 1u << POLICY_WALK)
@@ -66,7 +67,7 @@ int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
 		error = match_threshold(pack, out->refer_rate, out->attempts,
 					&out->refer_threshold);
 	if (!error && policy_goes_by_gallery(purpose))
-		FEATURES_CALL(terms->service, comparison_calibrate, terms, out);
+		populations_calibrate(terms, out);
 	return error;
 }
 
@@ -154,7 +155,7 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 	by_pack = out->pack->calibration[out->pack->calibration_len - 1].score;
 	error = match_threshold(out->pack, out->rate, references * out->attempts, &by_pack);
 	if (policy_goes_by_gallery(purpose))
-		error = FEATURES_ASK(call->service, search_calibrate, call, galleries, n, out);
+		error = calibration_of_search(call, galleries, n, out);
 	else if (error)
 		error = strictness_refuse(call, out, references * out->attempts);
 	else
@@ -186,7 +187,7 @@ int strictness_of_named(struct service_call *call, const struct gallery_info *ga
 			       : strictness_refuse(call, out, out->attempts);
 	terms.gallery = n == 1 ? galleries[0].name : NULL;
 	if (policy_goes_by_gallery(purpose))
-		FEATURES_CALL(call->service, comparison_calibrate, &terms, out);
+		populations_calibrate(&terms, out);
 	out->attempts = terms.frames;
 	out->refer_threshold = out->threshold;
 	strictness_apply_floor(call, galleries, n, size, out);
@@ -384,14 +385,4 @@ int find_gallery(struct service_call *call, struct gallery_snapshot *snapshot, c
 			  "the gallery holds templates of model %.64s%s, the service runs %s",
 			  out->model, strcmp(out->model, pack->model) ? "" : " from other files",
 			  pack->model);
-}
-
-int match_templates_of(const struct pack *pack, struct gallery_snapshot *snapshot,
-		       const struct gallery_info *gallery, struct gallery_info *out)
-{
-	*out = *gallery;
-	return models_fit(pack, out) ||
-			       (gallery_staged(snapshot, gallery, out) && models_fit(pack, out))
-		       ? 0
-		       : BM_EMODEL;
 }

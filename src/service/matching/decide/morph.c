@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "neighbourhood.h"
 #include "service/core/feature.h"
+#include "service/matching/nodes/shared_search.h"
 #include "watch/metrics/metrics.h"
 
 /* Hits that are looked at; some may be the applicant under other ids. */
@@ -87,8 +88,8 @@ static void morph_scan(const struct morph_pass *pass, struct gallery_search *sea
 	search->stop_ctx = call;
 	search->arena = &call->arena;
 	/* Other nodes search by the pack's score alone. */
-	if (search->by_cosine || !FEATURES_ASK(call->service, search, call->service, pass->snapshot,
-					       &pass->gallery, &search, 1, &crew))
+	if (search->by_cosine || !shared_search_identify(call->service, pass->snapshot,
+							 &pass->gallery, &search, 1, &crew))
 		gallery_identify(pass->snapshot, &pass->gallery, &search, 1, &crew);
 }
 

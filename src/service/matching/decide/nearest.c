@@ -3,8 +3,8 @@
 #include "base/clock.h"
 #include "filter.h"
 #include "policy/galleries.h"
-#include "service/core/feature.h"
 #include "service/core/packs.h"
+#include "service/matching/nodes/shared_search.h"
 
 /* Returns whether the second model decides, and has every reference of the gallery in `staged`. */
 static bool nearest_second_covers(const struct service_call *call,
@@ -118,8 +118,8 @@ static int nearest_search_gallery(struct service_call *call, struct gallery_snap
 
 	if (error)
 		return error;
-	if (asked->is_named || !FEATURES_ASK(call->service, search, call->service, snapshot,
-					     gallery, searches, 1, NULL))
+	if (asked->is_named ||
+	    !shared_search_identify(call->service, snapshot, gallery, searches, 1, NULL))
 		gallery_identify(snapshot, gallery, searches, 1, NULL);
 	return search.error ?: nearest_merge(call, list, gallery->name, &search.result);
 }

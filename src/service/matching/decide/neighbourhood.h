@@ -39,7 +39,7 @@ void neighbourhoods_open(struct neighbourhoods *out, const struct terms *terms, 
 /* Those of a call's first gallery, or of its purpose, for comparisons among its own pictures. */
 void neighbourhoods_open_call(struct neighbourhoods *out, const struct service_call *call);
 void neighbourhoods_close(struct neighbourhoods *all);
-/* For the feature that keeps them: takes a reference. If all is full, the largest ones stay. */
+/* For strictness/populations.c: takes a reference. If all is full, the largest ones stay. */
 void neighbourhoods_add(struct neighbourhoods *all, struct neighbourhood *one);
 
 /* What comes off the pack's score of two faces; 0 or more. */

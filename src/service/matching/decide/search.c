@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "search_plan.h"
-#include "service/core/feature.h"
+#include "service/matching/nodes/shared_search.h"
 #include "service/matching/standing/links.h"
 #include "sieve.h"
 
@@ -177,8 +177,7 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	}
 	if (!m)
 		return;
-	if (list[0]->named ||
-	    !FEATURES_ASK(service, search, service, snapshot, gallery, list, m, &crew))
+	if (list[0]->named || !shared_search_identify(service, snapshot, gallery, list, m, &crew))
 		gallery_identify(snapshot, gallery, list, m, &crew);
 	for (size_t i = 0; i < n; i++) {
 		if (search_takes_part(calls[i]->search, errors[i], round, at))

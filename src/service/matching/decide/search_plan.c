@@ -2,7 +2,7 @@
 
 #include "base/clock.h"
 #include "filter.h"
-#include "service/core/feature.h"
+#include "service/matching/expected/lists.h"
 
 int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
 			 uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n)
@@ -11,7 +11,7 @@ int search_name_subjects(struct service_call *call, struct db_txn *txn, const ch
 	int error = 0;
 
 	if (request->expected_list)
-		return FEATURES_ASK(call->service, search_list, call, txn, gallery, out, n);
+		return list_read_for_search(call, txn, gallery, out, n);
 	*n = request->n_subjects;
 	*out = call_alloc(call, *n * sizeof(**out));
 	if (!*out)

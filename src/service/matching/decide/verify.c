@@ -10,6 +10,8 @@
 #include "service/core/allow.h"
 #include "service/core/feature.h"
 #include "service/core/names.h"
+#include "service/matching/rates/groups.h"
+#include "service/matching/rates/rate_sample.h"
 #include "service/matching/standing/attempts.h"
 
 struct verify {
@@ -34,7 +36,7 @@ static int verify_prepare(struct service_call *call)
 	if (!error && request->return_template)
 		error = allow_operation(call, POLICY_EXTRACT, NULL);
 	if (!error)
-		error = FEATURES_ASK(call->service, claim_allowed, call, request);
+		error = groups_begin_sample(call, request->groups);
 	if (!error)
 		error = age_apply(call, request->age, &verify->age);
 	if (!error)
@@ -147,7 +149,7 @@ static int verify_judge(struct service_call *call, struct gallery_snapshot *snap
 		return error;
 	call->decider = claim->how.pack;
 	call->times.match_ns += clock_monotonic_ns() - began_ns;
-	FEATURES_CALL(call->service, claim_decided, call, claim);
+	rate_sample_take(claim, call->sample);
 	return 0;
 }
 

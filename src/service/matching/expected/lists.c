@@ -8,6 +8,7 @@
 #include "service/core/audit_entry.h"
 #include "store/db/db.h"
 #include "store/gallery/kinds.h"
+#include "watch/metrics/metrics.h"
 
 #define LIST_PREFIX    KIND_LIST_PREFIX
 #define SUBJECT_PREFIX "expected-on/"
@@ -301,3 +302,23 @@ const struct job old_lists_job = {
 	.is_due = lists_are_due,
 	.step = lists_erase_due,
 };
+
+int list_read_for_search(struct service_call *call, struct db_txn *txn, const char *gallery,
+			 uint8_t (**owners)[REQUESTS_OWNER_LEN], size_t *n)
+{
+	struct list_subjects subjects = {0};
+	Biomatch__V1__ExpectedList *list;
+	struct list_place place;
+	int error = list_find(call->service, txn, gallery, call->request.expected_list, &place);
+
+	if (!error)
+		error = list_read(call, txn, &place, &list);
+	if (error)
+		return error;
+	metrics_add(call->service->options.metrics, METRICS_EXPECTED_SEARCHES,
+		    (const char *[]){list ? "known" : "unknown"}, 1);
+	error = list ? list_read_subjects(call, txn, &place, &subjects) : BM_ENOLIST;
+	*owners = subjects.owners;
+	*n = subjects.n;
+	return error;
+}

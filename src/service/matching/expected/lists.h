@@ -42,6 +42,9 @@ int list_read_revision(struct service_call *call, const char *gallery, const cha
 /* All its subjects, in the order of their owners, in the call's memory. */
 int list_read_subjects(struct service_call *call, struct db_txn *txn,
 		       const struct list_place *place, struct list_subjects *out) BM_MUST_CHECK;
+/* The same for the call's expected_list in a gallery, which counts as a search. BM_ENOLIST. */
+int list_read_for_search(struct service_call *call, struct db_txn *txn, const char *gallery,
+			 uint8_t (**owners)[REQUESTS_OWNER_LEN], size_t *n) BM_MUST_CHECK;
 /* The lists of a gallery, or those of them that a subject is on; subject may be NULL. */
 int lists_of(struct service_call *call, struct db_txn *txn, const char *gallery,
 	     const char *subject, Biomatch__V1__ExpectedList ***out, size_t *n) BM_MUST_CHECK;

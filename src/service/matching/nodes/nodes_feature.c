@@ -6,7 +6,6 @@
  */
 #include "nodes.h"
 #include "service/core/feature.h"
-#include "shared_search.h"
 
 extern const struct rpc greet_rpc, search_rows_rpc;
 
@@ -30,5 +29,4 @@ const struct feature nodes_feature = {
 	.rpcs = rpcs,
 	.open = nodes_start,
 	.close = nodes_stop,
-	.search = shared_search_identify,
 };

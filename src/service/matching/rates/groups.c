@@ -92,6 +92,12 @@ int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *fro
 	return 0;
 }
 
+int groups_begin_sample(struct service_call *call, const Biomatch__V1__PersonGroups *from)
+{
+	call->sample = call_alloc(call, sizeof(*call->sample));
+	return call->sample ? groups_take(call, from, call->sample) : BM_ENOMEM;
+}
+
 /* Under the lock: the people of a group; NULL where there are too many groups. */
 static struct groups_pool *groups_find(struct groups *groups, const struct rate_sample_group *group)
 {

@@ -19,6 +19,9 @@ void groups_close(struct groups *groups);
 /* Checks what the caller states, and notes it where the purpose counts it. from may be NULL. */
 int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
 		struct rate_sample *trial);
+/* The same for a verification, into a new call->sample. */
+int groups_begin_sample(struct service_call *call,
+			const Biomatch__V1__PersonGroups *from) BM_MUST_CHECK;
 /* Compares the probe with people of the same groups. What fails is not counted. */
 void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
 		    const struct claim *claim, struct rate_sample *trial);

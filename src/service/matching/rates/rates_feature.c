@@ -38,18 +38,6 @@ static void rates_close(struct service *service)
 	ledger_close(service);
 }
 
-static int rates_claim_allowed(struct service_call *call,
-			       const Biomatch__V1__VerifyRequest *request)
-{
-	call->sample = call_alloc(call, sizeof(*call->sample));
-	return call->sample ? groups_take(call, request->groups, call->sample) : BM_ENOMEM;
-}
-
-static void rates_claim_decided(struct service_call *call, const struct claim *claim)
-{
-	rate_sample_take(claim, call->sample);
-}
-
 static void rates_meet_strangers(struct service_call *call, struct gallery_snapshot *snapshot,
 				 const struct claim *claim)
 {
@@ -79,7 +67,5 @@ const struct feature rates_feature = {
 	.jobs = FEATURE_JOBS(&rate_counts_job),
 	.open = rates_open,
 	.close = rates_close,
-	.claim_allowed = rates_claim_allowed,
-	.claim_decided = rates_claim_decided,
 	.claim_answered = rates_claim_answered,
 };

@@ -19,6 +19,7 @@ extern const struct job populations_job;
 void populations_note(struct service_call *call, const struct claim *claim);
 /* A reference that was brought joins the faces that the purpose has seen, if it keeps them. */
 void populations_see(struct service_call *call, const struct probe *reference);
+/* Adds the samples that correct the scores in a gallery; NULL for a reference that was brought. */
 void populations_find_neighbourhoods(const struct terms *terms, const char *gallery,
 				     struct neighbourhoods *out);
 /* Raises the thresholds of a comparison to what the strictest of its populations needs. */

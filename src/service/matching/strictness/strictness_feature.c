@@ -5,7 +5,6 @@
  * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test e2e/neighbours_test
  *        e2e/remeasure_test
  */
-#include "calibration.h"
 #include "populations.h"
 #include "remeasure.h"
 #include "saved_survey.h"
@@ -37,9 +36,5 @@ const struct feature strictness_feature = {
 	.open = strictness_open,
 	.close = strictness_close,
 	.claim_settled = populations_note,
-	.comparison_calibrate = populations_calibrate,
-	.search_calibrate = calibration_of_search,
-	.neighbourhoods_find = populations_find_neighbourhoods,
-	.reference_compared = populations_see,
 	.list_ends = schedule_list_ends,
 };
