@@ -111,6 +111,7 @@ DEPS_console := base http1
 LIBS_console := -levent_core
 
 DEPS_metrics := base
+HEADERS_metrics := metrics.h scrape.h
 LIBS_metrics := -lm
 
 DEPS_db    := base
@@ -163,7 +164,7 @@ HEADERS_passport := passive.h csca.h
 
 DEPS_service := base conf protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup fsck outbound step sharedlog alerts
-HEADERS_service := service.h certificates.h peer_state.h roll.h feeds.h cluster.h joining.h stored_policy.h
+HEADERS_service := service.h certificates.h peer_state.h roll.h cluster.h joining.h stored_policy.h
 LIBS_service := -ljansson
 ROOM_service/core        :=
 ROOM_service/replication := core
@@ -175,7 +176,7 @@ ROOM_service/cases       := core matching audit enrolment
 ROOM_service/recovery    := core replication access matching audit enrolment
 ROOM_service/endpoints   := core replication access matching cases
 
-DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
+DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy worker \
                service net score metrics alerts console audit backup dump fsck client
 
 DEPS_launch := base client wire

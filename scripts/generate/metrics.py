@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from text import Files, Row, c_block, c_text, c_texts, check, load, roff, series
 
 COUNTED = "src/watch/metrics/metrics.yaml"
-LOOKED_UP = "src/daemon/metrics.yaml"
+LOOKED_UP = "src/watch/metrics/scrape.yaml"
 # What Prometheus sees of a kind: its type, where that differs, and its further series.
 TYPES = {"level": "gauge", "time": "gauge", "proportion": "gauge", "shares": "histogram"}
 SUFFIXES = {"summary": ("_sum", "_count"), "histogram": ("_bucket", "_sum", "_count"), "shares": ("_bucket", "_sum", "_count"),
@@ -30,14 +30,34 @@ def put_counted(files: Files) -> None:
                 ['#include "family.h"', *c_block("const struct metrics_family metrics_families[METRICS_FAMILIES] =", rows)])
 
 
-def put_looked_up(files: Files, source: str) -> None:
+def c_metric(name: str, metric: Row) -> str:
+    return f'{{"{name}", "{metric["kind"]}", {c_text(metric["help"])}, {c_texts(metric.get("labels", ()))}}}'
+
+
+def put_looked_up(files: Files) -> None:
+    metrics = load(LOOKED_UP)
+    check(LOOKED_UP, metrics, "kind help", "labels optional")
+    header, rows = ["", f"#define SCRAPE_FAMILIES {len(metrics)}", ""], []
+    for number, (name, metric) in enumerate(metrics.items()):
+        labels = metric.get("labels", ())
+        parameters = "".join(f"const char *{label}, " for label in labels)
+        values = f"(const char *[]){{{', '.join(labels)}}}" if labels else "NULL"
+        header.append(f"static inline void metric_{name.removeprefix('biomatch_')}(struct scrape *out, {parameters}double value) "
+                      f"{{ scrape_add(out, {number}, {values}, value); }}")
+        rows.append(f"{{{c_metric(name, metric)}, {'true' if labels and not metric.get('optional') else 'false'}}}")
+    files.put_c(LOOKED_UP.replace(".yaml", ".gen.h"), LOOKED_UP, header)
+    files.put_c(LOOKED_UP.replace(".yaml", ".gen.c"), LOOKED_UP,
+                ['#include "scrape.h"', *c_block("const struct scrape_family scrape_families[SCRAPE_FAMILIES] =", rows)])
+
+
+def put_gateway(files: Files, source: str) -> None:
     metrics = load(source)
     check(source, metrics, "kind help", "labels")
     header, code = ["", '#include "watch/metrics/metrics.h"', ""], ['#include "metrics.gen.h"', ""]
     for name, metric in with_suffixes(metrics).items():
         variable = "const struct metric metric_" + name.removeprefix("biomatch_")
         header.append(f"extern {variable};")
-        code.append(f'{variable} = {{"{name}", "{metric["kind"]}", {c_text(metric["help"])}, {c_texts(metric.get("labels", ()))}}};')
+        code.append(f"{variable} = {c_metric(name, metric)};")
     files.put_c(source.replace(".yaml", ".gen.h"), source, header)
     files.put_c(source.replace(".yaml", ".gen.c"), source, code)
 
@@ -60,9 +80,9 @@ def manual(metrics: Row) -> Iterator[str]:
 
 def generate(files: Files) -> None:
     put_counted(files)
-    put_looked_up(files, LOOKED_UP)
+    put_looked_up(files)
     files.put_section("biomatchd.8", "METRICS", f"{COUNTED} and {LOOKED_UP}", manual(of_daemon()))
     for name in ("osia", "mosip"):
         source = f"src/gateway/{name}/metrics.yaml"
-        put_looked_up(files, source)
+        put_gateway(files, source)
         files.put_section(f"biomatch-{name}.8", "METRICS", source, manual(load(source)))

@@ -14,7 +14,7 @@ from text import Files, Row, SourceError, listed, load
 
 GATEWAYS = ("osia", "mosip")
 # For the generated sections of the man pages: the page that has their table.
-PAGE_OF_TABLE = {"commands.yaml": "commands", "options.yaml": "configuration", "metrics.yaml": "metrics"}
+PAGE_OF_TABLE = {"commands.yaml": "commands", "options.yaml": "configuration", "metrics.yaml": "metrics", "scrape.yaml": "metrics"}
 
 
 def prose(text: str) -> str:

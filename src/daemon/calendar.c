@@ -8,10 +8,10 @@
 #include "base/log.h"
 #include "base/utc.h"
 #include "days_left.h"
-#include "metrics.gen.h"
 #include "passport/passive.h"
 #include "watch/alerts/ends.h"
 #include "watch/alerts/forecast.h"
+#include "watch/metrics/scrape.h"
 
 enum calendar_file {
 	CALENDAR_CHAIN,   /* all its certificates are needed, so the first end counts */
@@ -124,10 +124,8 @@ static struct ends *calendar_collect(const struct ops *ops, bool with_room)
 	return list;
 }
 
-void calendar_write_metrics(const struct ops *ops, FILE *out)
+void calendar_write_metrics(const struct ops *ops, struct scrape *out)
 {
-	const struct metric *const metrics[] = {&metric_end_seconds, &metric_ends_due,
-						&metric_ends_urgent};
 	struct ends *list = calendar_collect(ops, false);
 	double values[ENDS_KINDS][3] = {{0}};
 
@@ -140,13 +138,12 @@ void calendar_write_metrics(const struct ops *ops, FILE *out)
 		values[line->what][2] += line->urgent;
 	}
 	free(list);
-	for (size_t m = 0; m < 3; m++) {
-		metrics_write_head(out, metrics[m]);
-		for (size_t k = 0; k < ENDS_KINDS; k++) {
-			if (values[k][0] > 0)
-				metrics_write_sample(out, metrics[m], &ends_kinds[k].what,
-						     values[k][m]);
-		}
+	for (size_t k = 0; k < ENDS_KINDS; k++) {
+		if (values[k][0] <= 0)
+			continue;
+		metric_end_seconds(out, ends_kinds[k].what, values[k][0]);
+		metric_ends_due(out, ends_kinds[k].what, values[k][1]);
+		metric_ends_urgent(out, ends_kinds[k].what, values[k][2]);
 	}
 }
 

@@ -8,7 +8,7 @@
 
 #include "ops.h"
 
-void calendar_write_metrics(const struct ops *ops, FILE *out);
+void calendar_write_metrics(const struct ops *ops, struct scrape *out);
 /* Returns an array of the lines, or NULL if memory is out. */
 json_t *calendar_json(const struct ops *ops);
 

@@ -34,7 +34,8 @@ static int ops_render_live(void *ctx, FILE *out)
 {
 	const int status = ops_render_metrics(ctx, out);
 
-	service_write_other_figures(((const struct ops *)ctx)->service, out);
+	if (status == 200)
+		service_write_other_figures(((const struct ops *)ctx)->service, out);
 	return status;
 }
 

@@ -11,7 +11,5 @@
 /* For --check-config: prints a warning for each limit that is nearly reached. */
 int outgrown_print(const struct policy *policy, const struct pack *pack,
 		   struct gallery_store *store) BM_MUST_CHECK;
-/* Writes the metrics of those limits, and of the ends of calibrations. */
-int outgrown_scrape(const struct ops *ops, FILE *out) BM_MUST_CHECK;
 
 #endif

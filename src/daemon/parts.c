@@ -34,10 +34,10 @@ void ops_look(const struct ops *ops, struct ops_part parts[OPS_PARTS])
 	writer_stat(ops->writer, &writer);
 	ops_net_stat(ops, &net);
 	parts[0] = (struct ops_part){"network", "NETWORK_STALLED", net.late_ms};
-	parts[1] = (struct ops_part){"prepare", "PREPARE_STALLED", service.prepare.late_ms};
-	parts[2] = (struct ops_part){"face", "FACE_STALLED", service.face.late_ms};
-	parts[3] = (struct ops_part){"read", "READ_STALLED", service.read.late_ms};
-	parts[4] = (struct ops_part){"scan", "SCAN_STALLED", service.scan.late_ms};
+	parts[1] = (struct ops_part){"prepare", "PREPARE_STALLED", service.prepare_late_ms};
+	parts[2] = (struct ops_part){"face", "FACE_STALLED", service.face_late_ms};
+	parts[3] = (struct ops_part){"read", "READ_STALLED", service.read_late_ms};
+	parts[4] = (struct ops_part){"scan", "SCAN_STALLED", service.scan_late_ms};
 	parts[5] = (struct ops_part){"writer", "WRITER_STALLED", writer.late_ms};
 	parts[6] = (struct ops_part){"changes", "CHANGES_STALLED", service.changes_late_ms};
 }

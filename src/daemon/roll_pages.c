@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "base/memstream.h"
-#include "metrics.gen.h"
 #include "ops.h"
 #include "service/roll.h"
 
@@ -22,63 +21,17 @@ static bool roll_make(const struct ops *ops, struct arena *arena, struct roll_ta
 	return !error;
 }
 
-/* Each count has one name in JSON and one metric. */
-static const struct {
-	const char *name;
-	const struct metric *metric;
-} roll_columns[] = {{"expected", &metric_estate_expected},
-		    {"certified", &metric_estate_certified},
-		    {"connected", &metric_estate_connected},
-		    {"missing", &metric_estate_missing},
-		    {"waiting", &metric_estate_waiting},
-		    {"overdue", &metric_estate_overdue},
-		    {"longest_wait", &metric_estate_longest_wait_seconds}};
-#define ROLL_COLUMNS (sizeof(roll_columns) / sizeof(roll_columns[0]))
-
-static double roll_cell(const struct roll_counts *c, size_t column)
-{
-	const double wait_s = (double)c->longest_wait_ms / 1000;
-	const double cells[ROLL_COLUMNS] = {c->expected, c->certified, c->connected, c->missing,
-					    c->waiting,  c->overdue,   wait_s};
-
-	return cells[column];
-}
-
-static void roll_write_column(const struct roll_table *table, size_t column, FILE *out)
-{
-	metrics_write_head(out, roll_columns[column].metric);
-	for (const struct roll_site *site = table->sites; site; site = site->next) {
-		for (const struct roll_group *group = site->groups; group; group = group->next)
-			metrics_write_sample(out, roll_columns[column].metric,
-					     (const char *[]){site->name, group->class},
-					     roll_cell(&group->counts, column));
-	}
-}
-
-void roll_write_metrics(const struct ops *ops, FILE *out)
-{
-	struct arena arena = {0};
-	struct roll_table table;
-
-	if (roll_make(ops, &arena, &table)) {
-		for (size_t column = 0; column < ROLL_COLUMNS; column++)
-			roll_write_column(&table, column, out);
-		metrics_write_head(out, &metric_estate_site_away);
-		for (const struct roll_site *site = table.sites; site; site = site->next)
-			metrics_write_sample(out, &metric_estate_site_away, &site->name,
-					     site->is_away);
-		metrics_write_value(out, &metric_estate_partial, table.is_partial);
-	}
-	arena_deinit(&arena);
-}
-
 /* Puts the counts between the members of two objects, and takes both. */
 static json_t *roll_row(json_t *row, const struct roll_counts *counts, json_t *rest)
 {
-	for (size_t i = 0; i < ROLL_COLUMNS; i++)
-		row = json_page_add(row, json_pack("{s:o}", roll_columns[i].name,
-						   json_page_number(roll_cell(counts, i))));
-	return json_page_add(row, rest);
+	json_t *cells = json_pack(
+		"{s:I,s:I,s:I,s:I,s:I,s:I,s:o}", "expected", (json_int_t)counts->expected,
+		"certified", (json_int_t)counts->certified, "connected",
+		(json_int_t)counts->connected, "missing", (json_int_t)counts->missing, "waiting",
+		(json_int_t)counts->waiting, "overdue", (json_int_t)counts->overdue, "longest_wait",
+		json_page_number((double)counts->longest_wait_ms / 1000));
+
+	return json_page_add(json_page_add(row, cells), rest);
 }
 
 static bool roll_is_absent(const struct roll_endpoint *endpoint)

@@ -1,4 +1,4 @@
-/* The table of service/roll.h, as metrics and as JSON. */
+/* The table of service/roll.h, as JSON. */
 #ifndef DAEMON_ROLL_PAGES_H
 #define DAEMON_ROLL_PAGES_H
 
@@ -8,7 +8,6 @@
 
 struct ops;
 
-void roll_write_metrics(const struct ops *ops, FILE *out);
 /* Returns NULL if the table cannot be made. */
 json_t *roll_json(const struct ops *ops, bool with_endpoints);
 /* The page /estate, which has every endpoint. Returns the HTTP status. */

@@ -73,12 +73,13 @@ static int status_read(struct status *status)
 	char *text = NULL;
 	size_t len;
 	FILE *out = memstream_open(&text, &len);
+	bool is_whole;
 	int error;
 
 	if (!out)
 		return BM_ENOMEM;
-	(void)ops_render_metrics((void *)(uintptr_t)status->ops, out);
-	if (fclose(out)) {
+	is_whole = ops_render_metrics((void *)(uintptr_t)status->ops, out) == 200;
+	if (fclose(out) || !is_whole) {
 		free(text);
 		return BM_ENOMEM;
 	}

@@ -1,67 +1,11 @@
 #include "traffic_pages.h"
 
 #include "base/log.h"
-#include "metrics.gen.h"
 #include "ops.h"
 #include "service/roll.h"
 
 /* The minutes of one bar in the chart of the hour. */
 #define TRAFFIC_BAR_MINUTES 3
-
-static bool traffic_is_made(int error)
-{
-	if (error)
-		log_error("travellers_not_counted", "reason=%s", bm_error_reason(error));
-	return !error;
-}
-
-/* All three series of a class begin together, so that shares can be computed from the start. */
-static void traffic_write_totals(const struct traffic_site *sites, FILE *out)
-{
-	static const char *const results[] = {"FIRST_TRY", "LATER_TRY", "STOPPED"};
-
-	metrics_write_head(out, &metric_travellers_total);
-	for (const struct traffic_site *site = sites; site; site = site->next) {
-		for (const struct traffic_class *c = site->classes; c; c = c->next) {
-			const uint64_t counts[] = {c->first_try, c->later_try, c->stopped};
-
-			for (size_t i = 0; i < 3; i++)
-				metrics_write_sample(
-					out, &metric_travellers_total,
-					(const char *[]){site->name, c->name, results[i]},
-					(double)counts[i]);
-		}
-	}
-	metrics_write_head(out, &metric_travellers_stopped_total);
-	for (const struct traffic_site *site = sites; site; site = site->next) {
-		for (const struct traffic_class *c = site->classes; c; c = c->next) {
-			for (const struct traffic_result *r = c->reasons; r; r = r->next)
-				metrics_write_sample(out, &metric_travellers_stopped_total,
-						     (const char *[]){site->name, c->name, r->name},
-						     (double)r->travellers);
-		}
-	}
-}
-
-void traffic_write_metrics(const struct ops *ops, FILE *out)
-{
-	struct arena arena = {0};
-	struct traffic_site *totals;
-	struct traffic_table table;
-
-	if (traffic_is_made(service_traffic_totals(ops->service, &arena, &totals)))
-		traffic_write_totals(totals, out);
-	if (traffic_is_made(service_traffic(ops->service, &arena, &table))) {
-		metrics_write_head(out, &metric_gates_refuse);
-		for (const struct traffic_site *site = table.sites; site; site = site->next) {
-			for (const struct traffic_stop *s = site->stops; s; s = s->next)
-				metrics_write_sample(
-					out, &metric_gates_refuse,
-					(const char *[]){site->name, s->class, s->reason}, 1);
-		}
-	}
-	arena_deinit(&arena);
-}
 
 static json_t *traffic_counts_json(struct traffic_counts counts)
 {
@@ -151,8 +95,11 @@ json_t *traffic_json(const struct ops *ops)
 	struct arena arena = {0};
 	struct traffic_table table;
 	json_t *root = NULL;
+	const int error = service_traffic(ops->service, &arena, &table);
 
-	if (traffic_is_made(service_traffic(ops->service, &arena, &table))) {
+	if (error) {
+		log_error("travellers_not_counted", "reason=%s", bm_error_reason(error));
+	} else {
 		json_t *list = json_array();
 
 		for (const struct traffic_site *site = table.sites; site; site = site->next) {

@@ -1,5 +1,5 @@
 /*
- * The last hour's travellers (service/roll.h), as metrics and as a part of /status.
+ * The last hour's travellers (service/roll.h), as a part of /status.
  *
  * Thread: any.
  */
@@ -10,7 +10,6 @@
 
 struct ops;
 
-void traffic_write_metrics(const struct ops *ops, FILE *out);
 /* Returns NULL if memory is out. */
 json_t *traffic_json(const struct ops *ops);
 

@@ -131,10 +131,6 @@ struct traffic_table {
 /* Lists the travellers of all daemons. */
 int service_traffic(struct service *service, struct arena *arena,
 		    struct traffic_table *out) BM_MUST_CHECK;
-/* Lists this daemon's travellers since its start whose results are final. Sites have only classes.
- */
-int service_traffic_totals(struct service *service, struct arena *arena,
-			   struct traffic_site **out) BM_MUST_CHECK;
 /* The daemon reports a reload. The service finds out itself whether the policy has changed. */
 void service_note_reload(struct service *service, bool has_new_certificates);
 

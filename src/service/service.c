@@ -7,14 +7,18 @@
 #include "features.h"
 #include "net/protojson/protojson.h"
 #include "passport/passive.h"
+#include "service/audit/admin/health.h"
 #include "service/core/afterwork.h"
+#include "service/core/awaited.h"
 #include "service/core/denial_limits.h"
 #include "service/core/ending.h"
 #include "service/core/packs.h"
 #include "service/core/route.h"
 #include "service/core/telemetry.h"
 #include "service/core/timers.h"
+#include "service/replication/standby/feeder.h"
 #include "store/db/db.h"
+#include "watch/metrics/scrape.h"
 
 /* Two pictures of the largest size, unpacked, with room for the answer. */
 #define CALL_MEMORY (2 * (size_t)FACE_MAX_IMAGE_BYTES + (4u << 20))
@@ -249,25 +253,60 @@ void service_list_ends(struct service *service, struct ends *list)
 	FEATURES_CALL(service, list_ends, service, list);
 }
 
+static struct batch_stat service_look_at_pool(struct batch_pool *pool)
+{
+	struct batch_stat stat = {0};
+
+	if (pool)
+		batch_pool_stat(pool, &stat);
+	return stat;
+}
+
 void service_stat(struct service *service, struct service_stat *out)
 {
-	struct batch_stat share;
-
-	batch_pool_stat(service->prepare, &out->prepare);
-	batch_pool_stat(service->read, &out->read);
-	batch_pool_stat(service->face, &out->face);
-	batch_pool_stat(service->scan, &out->scan);
+	const uint32_t scan_ms = service_look_at_pool(service->scan).late_ms;
 	/* Those that search for other nodes are watched with them. */
-	if (service->share) {
-		batch_pool_stat(service->share, &share);
-		if (share.late_ms > out->scan.late_ms)
-			out->scan.late_ms = share.late_ms;
-	}
-	FEATURES_CALL(service, stat, service, out);
+	const uint32_t share_ms = service_look_at_pool(service->share).late_ms;
+
+	*out = (struct service_stat){
+		.faces_work = health_faces_work(service),
+		.writes_work = health_writes_work(service),
+		.prepare_late_ms = service_look_at_pool(service->prepare).late_ms,
+		.read_late_ms = service_look_at_pool(service->read).late_ms,
+		.face_late_ms = service_look_at_pool(service->face).late_ms,
+		.scan_late_ms = share_ms > scan_ms ? share_ms : scan_ms,
+		.changes_late_ms = feeder_late_ms(service->feeder),
+	};
 	pthread_mutex_lock(&service->lock);
-	out->calls_open = service->open;
 	out->draining = service->draining;
 	pthread_mutex_unlock(&service->lock);
+}
+
+static void service_write_pool(const char *name, struct batch_pool *pool, struct scrape *out)
+{
+	const struct batch_stat stat = service_look_at_pool(pool);
+
+	metric_pool_waiting(out, name, (double)stat.waiting);
+	metric_pool_threads(out, name, stat.threads);
+	metric_pool_busy(out, name, stat.busy);
+}
+
+void service_write_metrics(struct service *service, struct scrape *out)
+{
+	service_write_pool("prepare", service->prepare, out);
+	service_write_pool("face", service->face, out);
+	service_write_pool("read", service->read, out);
+	service_write_pool("scan", service->scan, out);
+	metric_face_workers_down(out, service_look_at_pool(service->face).unready);
+	pthread_mutex_lock(&service->lock);
+	metric_calls_open(out, service->open);
+	metric_draining(out, service->draining);
+	pthread_mutex_unlock(&service->lock);
+	awaited_write_metrics(service, out);
+	FEATURES_CALL(service, write_metrics, service, out);
+	/* The counted metrics come next, and have to include every verification that was answered.
+	 */
+	afterwork_await(service);
 }
 
 bool service_admits(struct service *service, const char *uri)

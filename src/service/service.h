@@ -218,125 +218,39 @@ struct passive_trust *service_trust(struct service *service);
  */
 void service_listening(struct service *service);
 
+/* What readiness depends on. */
 struct service_stat {
-	struct batch_stat prepare, read, face, scan;
-	unsigned calls_open;
-	bool draining, faces_work, writes_work; /* what health depends on */
-	bool records_differ;                    /* from those of the leader, or of another node */
-	unsigned standbys;                      /* that are connected */
-	uint32_t changes_late_ms;               /* the thread that feeds them; see pulse.h */
-	bool follows;                           /* the leader's changes arrive */
-	double lag_changes; /* that the leader is ahead; NAN if that is not known */
-	double lag_seconds; /* since the standby was in step; INFINITY if it never was */
+	bool draining, faces_work, writes_work;
+	/* How late each pool's slowest thread is, and the one that feeds standbys; see pulse.h. */
+	uint32_t prepare_late_ms, read_late_ms, face_late_ms, scan_late_ms, changes_late_ms;
 };
 void service_stat(struct service *service, struct service_stat *out);
+/* Adds the metrics of the pools and of all features. It may take some seconds under overload. */
+struct scrape;
+void service_write_metrics(struct service *service, struct scrape *out);
 /* Adds what the features know to the list of all that ends (watch/alerts/ends.h). */
 struct ends;
 void service_list_ends(struct service *service, struct ends *list);
-
-/* Cases that officers have to decide, of the calls of one purpose. */
-struct service_cases {
-	char purpose[64];
-	unsigned open, claimed, expired; /* expired: nobody decided them in time */
-	double time_used;                /* the most of its time that one still has used, 0 to 1 */
-};
-#define SERVICE_CASES_MAX 65 /* purposes; the last one is "other" where there are more */
-/* Looks at all cases that are not decided: milliseconds for a thousand. Returns their purposes. */
-int service_count_cases(struct service *service, struct service_cases out[SERVICE_CASES_MAX],
-			size_t *n) BM_MUST_CHECK;
-
-/* A camera whose pictures differ from those of its siblings. */
-#define SERVICE_CAMERA_LEN 200
-struct service_camera {
-	char name[SERVICE_CAMERA_LEN]; /* "site/class/number", and "/camera" for one of Walk */
-	const char *measure;           /* static */
-	float value, siblings;
-};
-#define SERVICE_CAMERAS_MAX 64
-size_t service_cameras(struct service *service, struct service_camera out[SERVICE_CAMERAS_MAX]);
-
-/* A camera whose captures have lately been stale, not judged for liveness, damaged or padded. */
-struct service_camera_fault {
-	char name[SERVICE_CAMERA_LEN]; /* as that of a camera */
-	const char *cause;             /* static */
-	uint64_t captures;
-};
-#define SERVICE_CAMERA_FAULTS_MAX 128
-size_t service_stale_endpoints(struct service *service,
-			       struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
-size_t service_faulty_cameras(struct service *service,
-			      struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
-size_t service_unjudged_cameras(struct service *service,
-				struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX]);
-
-/* Cameras of one kind and place, under a purpose that learns its thresholds of liveness. */
-struct service_commission {
-	const char *purpose, *cameras;
-	unsigned uncommissioned;        /* endpoints; at most 1 without an estate */
-	bool refers_more, refers_fewer; /* one of them does, since its threshold was accepted */
-};
-struct service_commissions {
-	struct service_commission *groups;
-	const char **dim; /* endpoints whose people look less live than their neighbours' */
-	size_t n_groups, n_dim;
-};
-struct arena;
-/* The lists and their texts are in the arena. */
-int service_commissions(struct service *service, struct arena *arena,
-			struct service_commissions *out) BM_MUST_CHECK;
-
-/* Returns once all verifications that were answered are counted, or after two seconds. */
-void service_await_afterwork(struct service *service);
-
-/* How far a gallery's calibration is used up: searches are refused where one of these exceeds 1. */
-struct service_calibration {
-	bool is_kept; /* else the gallery was never measured, and the rest is 0 */
-	double age, references;
-	double model; /* 1 where other models have made the gallery's templates since */
-};
-int service_calibration(struct service *service, const struct gallery_info *gallery,
-			struct service_calibration *out) BM_MUST_CHECK;
-
-/* The end of a calibration that the daemon renews. */
-struct service_calibration_end {
-	int64_t ms;       /* 0 if the gallery has no calibration, or if no purpose uses it */
-	char overdue[24]; /* why a person has to measure the gallery, or "" */
-};
-int service_calibration_end(struct service *service, const struct gallery_info *gallery,
-			    struct service_calibration_end *out) BM_MUST_CHECK;
 
 /* A gallery's maximum number of references, under the strictest purpose. */
 struct service_limit {
 	char purpose[65]; /* "" if no purpose searches the gallery */
 	uint64_t references;
+	double used;      /* the gallery's share of them; 0 without a purpose */
 	bool can_measure; /* the purpose goes by a measurement of the gallery, if there is one */
 };
+/* Above this share, the alert BiomatchGalleryOutgrows fires. */
+#define SERVICE_LIMIT_NEAR 0.8
 struct service_limits {
 	struct service_limit designed;   /* gallery_size */
 	struct service_limit calibrated; /* searches of a larger gallery are refused */
 	struct service_limit by_pack;    /* the same, of the purposes that no measurement helps */
 };
-int service_limits(struct service *service, struct gallery_snapshot *snapshot,
-		   const struct gallery_info *gallery, struct service_limits *out) BM_MUST_CHECK;
-/* Finds a gallery's limits without a running service. */
+/* Finds a gallery's limits. This needs no running service. */
 int service_limits_under(const struct policy *policy, const struct pack *pack,
 			 const struct gallery_store *store, struct gallery_snapshot *snapshot,
 			 const struct gallery_info *gallery,
 			 struct service_limits *out) BM_MUST_CHECK;
-
-/* Whether a purpose's target holds among the people of one sample. */
-struct service_promise {
-	char purpose[64];
-	char gallery[65]; /* "" for the faces that the purpose has seen */
-	size_t people;
-	bool too_small; /* to correct scores, which the purpose asks for */
-	/* The purpose's, or the next larger one that so many people support; 0 for none. */
-	double target;
-	double rate, low, high; /* measured at that target, with the 95 % interval */
-};
-#define SERVICE_PROMISES_MAX 128
-/* Returns how many. Of more than fit, those that exceed their target are preferred. */
-size_t service_promises(struct service *service, struct service_promise out[SERVICE_PROMISES_MAX]);
 
 /* BM_EUNIMPL when the path is no RPC, BM_ENOMEM. */
 int service_call_open(struct service *service, const char *path, const struct service_peer *peer,
@@ -358,14 +272,5 @@ void service_call_sent(struct service_call *call);
 void service_call_cancel(struct service_call *call);
 /* The transport's last touch; may come before or after the sink's finish. */
 void service_call_release(struct service_call *call);
-
-/* For how long this daemon's audit log has had entries that belong in the archive. Any thread. */
-struct service_overdue {
-	bool is_suspended;
-	int64_t timer_ms;  /* the timer could have pruned them */
-	const char *cause; /* static: what else keeps entries beyond their age; or NULL */
-	int64_t cause_ms;
-};
-int service_audit_overdue(struct service *service, struct service_overdue *out) BM_MUST_CHECK;
 
 #endif

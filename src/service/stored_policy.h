@@ -47,8 +47,5 @@ int service_use_policy_file(struct service *service, const struct policy *file, 
  * file cannot stand in for the one that it has got from its peers.
  */
 bool service_lacks_policy(struct service *service, char message[POLICY_MESSAGE_LEN]);
-/* Returns whether the file stands in, and no peer keeps two persons from approving it. Any thread.
- */
-bool service_awaits_approval(struct service *service);
 
 #endif

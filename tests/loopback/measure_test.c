@@ -11,6 +11,7 @@
 #include "biomatch/node/v1/measurement.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "service/matching/strictness/calibration.h"
 #include "service/matching/strictness/successor.h"
 
 #define MEASURE "/biomatch.v1.MatchingService/MeasureGallery"
@@ -444,16 +445,16 @@ static void make_small(Biomatch__Node__V1__Measurement *measurement)
 }
 
 /* What the metrics say of it. */
-static struct service_calibration calibration_of(struct loopback *l, const char *gallery)
+static struct calibration_use calibration_of(struct loopback *l, const char *gallery)
 {
-	struct service_calibration used;
+	struct calibration_use used;
 	struct gallery_snapshot *snapshot;
 	struct gallery_info info;
 
 	assert_int_equal(gallery_snapshot_open(l->store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, gallery, &info), 0);
 	gallery_snapshot_close(snapshot);
-	assert_int_equal(service_calibration(l->service, &info, &used), 0);
+	assert_int_equal(calibration_read_use(l->service, &info, &used), 0);
 	return used;
 }
 

@@ -1,42 +1,58 @@
 /* How many cases wait for officers, for the metrics. */
-#include <stdio.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "cases.h"
 #include "store/db/db.h"
+#include "watch/metrics/scrape.h"
 
 #define CASE_MEMORY ((size_t)1 << 20)
 
-/* The purpose's row; beyond the last place all are "other". */
-static struct service_cases *count_find(struct service_cases rows[SERVICE_CASES_MAX], size_t *n,
-					const char *purpose)
+/* The undecided cases that one purpose has opened. */
+struct count_row {
+	struct count_row *next;
+	const char *purpose;
+	unsigned open, claimed, expired; /* expired: nobody decided them in time */
+	double time_used;                /* the most of its time that one still has used, 0 to 1 */
+};
+
+struct count_table {
+	struct arena arena;
+	struct count_row *first;
+};
+
+/* Adds the purpose's row if it is new. Returns NULL if memory is out. */
+static struct count_row *count_find(struct count_table *table, const char *purpose)
 {
-	for (size_t i = 0; i < *n; i++) {
-		if (!strncmp(rows[i].purpose, purpose, sizeof(rows[i].purpose) - 1))
-			return &rows[i];
+	struct count_row *row;
+
+	for (row = table->first; row; row = row->next) {
+		if (!strcmp(row->purpose, purpose))
+			return row;
 	}
-	if (*n == SERVICE_CASES_MAX)
-		return &rows[SERVICE_CASES_MAX - 1];
-	if (*n == SERVICE_CASES_MAX - 1)
-		purpose = "other";
-	snprintf(rows[*n].purpose, sizeof(rows[*n].purpose), "%s", purpose);
-	return &rows[(*n)++];
+	purpose = arena_strndup(&table->arena, purpose, strlen(purpose));
+	row = purpose ? arena_alloc(&table->arena, sizeof(*row)) : NULL;
+	if (row) {
+		*row = (struct count_row){.next = table->first, .purpose = purpose};
+		table->first = row;
+	}
+	return row;
 }
 
 /* So that there is a 0 before there is a case. */
-static void count_add_purposes(struct service *service,
-			       struct service_cases rows[SERVICE_CASES_MAX], size_t *n)
+static int count_add_purposes(struct service *service, struct count_table *table)
 {
-	const struct policy_purpose *purposes;
-	size_t all;
+	struct policy_ref *ref = service_ref_policy(service);
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(ref->policy, &n);
+	int error = 0;
 
-	pthread_mutex_lock(&service->lock);
-	purposes = policy_purposes(service->policy->policy, &all);
-	for (size_t i = 0; i < all; i++) {
-		if (purposes[i].cases.open)
-			count_find(rows, n, purposes[i].name);
+	for (size_t i = 0; i < n; i++) {
+		if (purposes[i].cases.open && !count_find(table, purposes[i].name))
+			error = BM_ENOMEM;
 	}
-	pthread_mutex_unlock(&service->lock);
+	policy_unref(ref);
+	return error;
 }
 
 /* Nobody waits for the case of a pair, and the next search opens it again if it has expired. */
@@ -51,35 +67,35 @@ static double count_time_used(const Biomatch__V1__Case *message, int64_t now_ms)
 	return (double)(now_ms - from_ms) / (double)(by_ms - from_ms);
 }
 
-static void count_add(struct service_cases *row, const Biomatch__V1__Case *message, int64_t now_ms)
+static int count_add(struct count_table *table, const Biomatch__V1__Case *message, int64_t now_ms)
 {
 	Biomatch__V1__CaseState state = case_state(message, now_ms);
+	struct count_row *row = count_find(table, message->opened_for);
 	double used;
 
+	if (!row)
+		return BM_ENOMEM;
 	if (state == BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED) {
 		row->expired++;
-		return;
+		return 0;
 	}
 	row->open += state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN;
 	row->claimed += state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED;
 	used = count_time_used(message, now_ms);
 	if (used > row->time_used)
 		row->time_used = used;
+	return 0;
 }
 
-int service_count_cases(struct service *service, struct service_cases out[SERVICE_CASES_MAX],
-			size_t *n)
+/* Reads all undecided cases, which takes milliseconds for a thousand. */
+static int count_add_cases(struct service *service, struct count_table *table)
 {
 	char id[CASE_ID_LEN + 1] = "";
 	int64_t now_ms = clock_wall_ms();
 	struct db_txn txn;
 	bool is_held;
-	int error;
+	int error = db_begin_read(service->options.db, &txn);
 
-	*n = 0;
-	memset(out, 0, SERVICE_CASES_MAX * sizeof(*out));
-	count_add_purposes(service, out, n);
-	error = db_begin_read(service->options.db, &txn);
 	if (error)
 		return error;
 	while (!error && case_next(&txn, CASES_WAITING, id, &is_held)) {
@@ -89,7 +105,7 @@ int service_count_cases(struct service *service, struct service_cases out[SERVIC
 		arena_init(&arena, CASE_MEMORY);
 		error = case_read(service, &txn, &arena, id, &message);
 		if (!error && !message->retrying)
-			count_add(count_find(out, n, message->opened_for), message, now_ms);
+			error = count_add(table, message, now_ms);
 		/* The store has counted a damaged case, and the others still wait. */
 		if (error == BM_ECORRUPT)
 			error = 0;
@@ -99,4 +115,20 @@ int service_count_cases(struct service *service, struct service_cases out[SERVIC
 		error = txn.error;
 	db_abort(&txn);
 	return error;
+}
+
+void cases_write_metrics(struct service *service, struct scrape *out)
+{
+	struct count_table table = {0};
+	const int error = count_add_purposes(service, &table) ?: count_add_cases(service, &table);
+
+	if (error)
+		log_error("cases_not_counted", "reason=%s", bm_error_reason(error));
+	for (const struct count_row *row = table.first; !error && row; row = row->next) {
+		metric_cases(out, row->purpose, "open", row->open);
+		metric_cases(out, row->purpose, "claimed", row->claimed);
+		metric_cases(out, row->purpose, "expired", row->expired);
+		metric_cases_time_used_ratio(out, row->purpose, row->time_used);
+	}
+	arena_deinit(&table.arena);
 }

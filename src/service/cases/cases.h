@@ -120,5 +120,7 @@ static inline bool case_is_of_gate(const Biomatch__V1__Case *message)
 {
 	return case_matter(message) == CASE_OF_GATE;
 }
+/* casecount.c */
+void cases_write_metrics(struct service *service, struct scrape *out);
 
 #endif

@@ -83,4 +83,5 @@ const struct feature cases_feature = {
 	.subject_cases = cases_of_subject,
 	.call_enters = prospect_note,
 	.call_ends = sequel_note,
+	.write_metrics = cases_write_metrics,
 };

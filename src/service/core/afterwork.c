@@ -95,7 +95,7 @@ void afterwork_submit(struct service_call *call)
 		afterwork_do(afterwork, &call->item, false);
 }
 
-void service_await_afterwork(struct service *service)
+void afterwork_await(struct service *service)
 {
 	const int64_t end_ns = clock_monotonic_ns() + AFTERWORK_WAIT_NS;
 	const struct timespec until = {end_ns / CLOCK_NS_PER_SEC, end_ns % CLOCK_NS_PER_SEC};

@@ -14,9 +14,11 @@ int afterwork_open(struct afterwork **out) BM_MUST_CHECK;
 /* All calls must have ended. afterwork may be NULL. */
 void afterwork_close(struct afterwork *afterwork);
 
-/* Call this before the answer is sent. service_await_afterwork then waits for the call. */
+/* Call this before the answer is sent. afterwork_await then waits for the call. */
 void afterwork_announce(struct service_call *call);
 /* Call this after the answer is sent. It queues the work, after which the call is released. */
 void afterwork_submit(struct service_call *call);
+/* Returns once the work of all answered calls is done, or after two seconds. */
+void afterwork_await(struct service *service);
 
 #endif

@@ -1,6 +1,6 @@
 #include "awaited.h"
 
-#include "service/cluster.h"
+#include "watch/metrics/scrape.h"
 
 /* A standby that is promoted before it has caught up can no longer get what it lacks. */
 bool awaited_replay(const struct service *service, struct db_txn *txn)
@@ -53,14 +53,14 @@ int awaited_check(const struct service_call *call)
 	return error;
 }
 
-bool service_awaits_replay(const struct service *service)
+void awaited_write_metrics(const struct service *service, struct scrape *out)
 {
 	struct db_txn txn;
-	bool is_awaited;
+	bool is_awaited = false;
 
-	if (db_begin_read(service->options.db, &txn))
-		return false;
-	is_awaited = awaited_warning(service, &txn);
-	db_abort(&txn);
-	return is_awaited;
+	if (!db_begin_read(service->options.db, &txn)) {
+		is_awaited = awaited_warning(service, &txn);
+		db_abort(&txn);
+	}
+	metric_replay_awaited(out, is_awaited);
 }

@@ -20,5 +20,6 @@ bool awaited_warning(const struct service *service, struct db_txn *txn);
  * this for every call after its prepare stage, and again after its read stage.
  */
 int awaited_check(const struct service_call *call) BM_MUST_CHECK;
+void awaited_write_metrics(const struct service *service, struct scrape *out);
 
 #endif

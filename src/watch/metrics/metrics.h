@@ -57,7 +57,7 @@ void metrics_add_trials(struct metrics *metrics, enum metrics_id id, const char 
 void metrics_write(struct metrics *metrics, FILE *out);
 void metrics_write_one(struct metrics *metrics, enum metrics_id id, FILE *out);
 
-/* A family that is looked up at each scrape instead of counted; from its program's metrics.yaml. */
+/* A family that is looked up at each scrape instead of counted; from a YAML table. */
 struct metric {
 	const char *name, *type, *help;
 	const char *labels[METRICS_MAX_LABELS];

@@ -1,5 +1,5 @@
 # What the daemon counts while it works. `make generated` writes enum metrics_id, the table and biomatchd(8) from this
-# file. What is looked up at each scrape is in src/daemon/metrics.yaml.
+# file. What is looked up at each scrape is in scrape.yaml.
 #
 #   id      its name in C, after METRICS_          kind    an enum metrics_kind (family.h), in lower case
 #   labels  in the order of their values in C      series  how many at most; further ones are counted as "other"

@@ -12,7 +12,8 @@ import grpc
 
 import support  # noqa: F401
 from harness import BUILD, MODEL, ROOT, needs, run, wait_for
-from served import Client, Served, picture
+from messages import admin
+from served import ADMIN, POLICY, Client, Served, picture
 
 WORK = '{method="%s",status="%s",class="lane"}'
 
@@ -144,6 +145,28 @@ class OpsTest(Served):
         done = subprocess.run(["promtool", "check", "metrics"], input=self.daemon.page("/metrics")[1], text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertEqual((done.returncode, done.stdout), (0, ""))
+
+
+class ManyTest(Served):
+    policy = POLICY + "".join("  - {name: p%d, legal_basis: test, classes: [lane], operations: [verify], pictures: files, galleries: [people], "
+                              "target_fmr: 0.001, cases: {open: [dead_end], keep: 30d}}\n" % n for n in range(70))
+
+    def test_many_purposes_and_galleries(self):
+        for n in range(260):
+            self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(purpose="office", request_id="g%d" % n, name="g%d" % n),
+                             admin.CreateGalleryResponse)
+        self.lane.enrol("ada", picture(self.ada[0]))
+        found = self.daemon.metrics()
+        self.assertEqual([found['biomatch_cases{purpose="p%d",state="open"}' % n] for n in range(70)], [0] * 70)
+        self.assertEqual((found["biomatch_galleries"], found['biomatch_gallery_subjects{gallery="other"}']), (261, 1))
+        self.assertEqual(sum(name.startswith("biomatch_gallery_subjects{") for name in found), 257)
+        families = []
+        for line in self.daemon.page("/metrics")[1].splitlines():
+            if line.startswith("# TYPE "):
+                families.append(line.split()[2])
+            elif not line.startswith("# HELP "):
+                self.assertTrue(line.startswith(families[-1]), line)
+        self.assertEqual(len(families), len(set(families)))
 
 
 if __name__ == "__main__":

@@ -45,7 +45,7 @@ class SiteTest(unittest.TestCase):
         options = {f"{name}.{key}" for name, section in table("base/conf/options.yaml").items() for key in section["options"]}
         for page, names in (("commands", table("cli/commands.yaml")["commands"]), ("configuration", options),
                             ("policy", table("policy/purpose.yaml")), ("alerts", table("watch/alerts/rules.yaml")),
-                            ("metrics", table("watch/metrics/metrics.yaml") | table("daemon/metrics.yaml"))):
+                            ("metrics", table("watch/metrics/metrics.yaml") | table("watch/metrics/scrape.yaml"))):
             self.assertEqual(set(names) - self.find(r"<h\d id=[^>]*>([^<]*)", f"reference/{page}.html"), set())
 
     def test_code_stays_in_its_step(self) -> None:

@@ -36,7 +36,7 @@ class GeneratedTest(unittest.TestCase):
             ("src/policy/purpose", "36525d", "36524d", ["config/policy.yaml"]),
             ("src/policy/operations", "read_policy", "view_policy", ["config/policy.yaml"]),
             ("src/policy/guards", "expected_only", "max_frames", ["docs/guards-reference.md"]),
-            ("src/daemon/metrics", "Calls in progress", "Calls under way", ["docs/man/biomatchd.8"]),
+            ("src/watch/metrics/scrape", "Calls in progress", "Calls under way", ["docs/man/biomatchd.8"]),
             ("src/watch/alerts/rules", "0.85", "0.8125", ["config/prometheus/biomatchd.rules.yml"]),
         )
         for source, old, new, _ in changes:
@@ -55,7 +55,7 @@ class GeneratedTest(unittest.TestCase):
             ("src/policy/purpose.yaml", "for: compares", "for: comprares", "no operation or trait comprares"),
             ("src/policy/guards.yaml", "lapses: [Walk]", "lapses: [Run]", "Run, which is no column"),
             ("src/policy/guards.yaml", "operation: extract", "operation: analyse", "no column has the operation extract"),
-            ("src/daemon/metrics.yaml", "biomatch_store_grows", "biomatch_grows", "no metric biomatch_store_grows"),
+            ("src/watch/metrics/scrape.yaml", "biomatch_store_grows", "biomatch_grows", "no metric biomatch_store_grows"),
             ("src/store/gallery/records/kinds.c", "BEGINS,", ",", "mark of expiry needs one of the values LOSS_*"),
             ("src/store/db/db.h", "\tDB_TABLES\n", "\tDB_VISITS,\n\tDB_TABLES\n", "no row is about DB_VISITS"),
         ):

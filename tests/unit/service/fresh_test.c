@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 #include <stdio.h>
@@ -92,24 +93,47 @@ static void test_faces_are_counted(void **state)
 	face_counts_close(counts);
 }
 
+static struct listed {
+	size_t n;
+	char name[CAMERA_NAME_LEN];
+	double captures;
+} listed;
+
+static void note_listed(struct scrape *out, const char *name, const char *cause, double captures)
+{
+	(void)out;
+	assert_string_equal(cause, "frozen");
+	listed.n++;
+	strcpy(listed.name, name);
+	listed.captures = captures;
+}
+
+static size_t count_listed(struct camera_faults *all, int64_t now_ns)
+{
+	listed.n = 0;
+	camera_faults_write(all, now_ns, note_listed, NULL);
+	return listed.n;
+}
+
 static void test_endpoints_are_listed_for_a_time(void **state)
 {
-	struct service_camera_fault list[SERVICE_CAMERA_FAULTS_MAX];
 	struct camera_faults *all;
 	char name[32];
 
 	(void)state;
 	assert_int_equal(camera_faults_open(&all), 0);
-	for (int i = 0; i < 1395; i++) {
-		snprintf(name, sizeof(name), "hall/lane/%d", i);
+	for (int i = 1; i <= CAMERA_FAULTS_MAX + 10; i++) {
+		snprintf(name, sizeof(name), "%d/lane/1", i);
 		assert_true(camera_faults_add(all, name, "frozen", i));
+		if (i == 1395)
+			assert_int_equal(count_listed(all, MINUTE), 1395);
 	}
-	assert_int_equal(camera_faults_list(all, MINUTE, list), SERVICE_CAMERA_FAULTS_MAX);
+	assert_int_equal(count_listed(all, MINUTE), CAMERA_FAULTS_MAX);
 	assert_false(camera_faults_add(all, name, "frozen", 10 * MINUTE));
-	assert_int_equal(camera_faults_list(all, 16 * MINUTE, list), 1);
-	assert_string_equal(list[0].name, name);
-	assert_int_equal(list[0].captures, 2);
-	assert_int_equal(camera_faults_list(all, 25 * MINUTE, list), 0);
+	assert_int_equal(count_listed(all, 16 * MINUTE), 1);
+	assert_string_equal(listed.name, name);
+	assert_int_equal((int)listed.captures, 2);
+	assert_int_equal(count_listed(all, 25 * MINUTE), 0);
 	camera_faults_close(all);
 }
 

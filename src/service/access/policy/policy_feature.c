@@ -4,8 +4,12 @@
  * Page: docs/operate.md
  * Tests: e2e/policy_test e2e/reload_test e2e/slips_test e2e/stored_policy_test
  */
+#include <stdlib.h>
+
+#include "policy/review.h"
 #include "service/core/feature.h"
 #include "versions.h"
+#include "watch/metrics/scrape.h"
 
 extern const struct rpc propose_policy_rpc, approve_policy_rpc, get_policy_rpc, list_policies_rpc,
 	reload_rpc, preview_reload_rpc;
@@ -20,6 +24,23 @@ static const struct rpc *const rpcs[] = {
 	NULL,
 };
 
+/* The review is made anew, because galleries are created and deleted while the policy stays. */
+static void policy_write_metrics(struct service *service, struct scrape *out)
+{
+	struct policy_ref *ref = service_ref_policy(service);
+	struct policy_review review = {0};
+	char peer[OLDER_PEER_LEN];
+
+	if (atomic_load(&ref->is_confirmed) ||
+	    !service_review_under(service->options.store, ref->policy, NULL, &review))
+		metric_policy_doubts(out, (double)review.doubts);
+	free(review.text);
+	/* The file stands in for its version, and no peer keeps two persons from approving it. */
+	metric_policy_unapproved(out, versions_is_file(service, ref) &&
+					      !older_peers_find(service, peer));
+	policy_unref(ref);
+}
+
 const struct feature policy_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&first_policy_job, &policy_entry_job),
@@ -27,4 +48,5 @@ const struct feature policy_feature = {
 	.listening = versions_listening,
 	.tick = versions_tick,
 	.close = versions_close,
+	.write_metrics = policy_write_metrics,
 };

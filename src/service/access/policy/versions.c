@@ -637,16 +637,6 @@ int service_use_policy_file(struct service *service, const struct policy *file, 
 	return error;
 }
 
-bool service_awaits_approval(struct service *service)
-{
-	struct policy_ref *ref = service_ref_policy(service);
-	const bool is_file = versions_is_file(service, ref);
-	char peer[OLDER_PEER_LEN];
-
-	policy_unref(ref);
-	return is_file && !older_peers_find(service, peer);
-}
-
 void service_set_policy(struct service *service, struct policy *policy)
 {
 	struct policy_ref *old, *ref = calloc(1, sizeof(*ref));

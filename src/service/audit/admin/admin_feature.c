@@ -42,12 +42,6 @@ static void admin_tick(struct service *service)
 	checkpoints_tick(service);
 }
 
-static void admin_stat(struct service *service, struct service_stat *out)
-{
-	out->faces_work = health_faces_work(service);
-	out->writes_work = health_writes_work(service);
-}
-
 static void admin_drain(struct service *service)
 {
 	health_notify(service, true);
@@ -64,7 +58,7 @@ const struct feature admin_feature = {
 	.rpcs = rpcs,
 	.open = admin_open,
 	.tick = admin_tick,
-	.stat = admin_stat,
 	.drain = admin_drain,
 	.close = admin_close,
+	.write_metrics = backup_write_metrics,
 };

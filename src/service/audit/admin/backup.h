@@ -13,5 +13,7 @@ int backup_open(struct service *service, struct backup **out) BM_MUST_CHECK;
 void backup_drain(struct backup *backup);
 /* Once no call is open. */
 void backup_close(struct backup *backup);
+/* backup_age.c: how old the last backup and the copies in the vault are. */
+void backup_write_metrics(struct service *service, struct scrape *out);
 
 #endif

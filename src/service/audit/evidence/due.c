@@ -6,6 +6,7 @@
 #include "evidence.h"
 #include "pruning.h"
 #include "service/replication/notices/notices.h"
+#include "watch/metrics/scrape.h"
 
 /* With its index, a log of any size needs far fewer reads. */
 #define DUE_LOOKS 50000
@@ -190,42 +191,43 @@ static int due_find_oldest(struct db_txn *txn, int64_t *ms)
 	return error;
 }
 
-static int due_measure(struct service *service, struct db_txn *txn, struct due_limit limit,
-		       struct service_overdue *out)
+/* For how long the log has had entries that the timer could have pruned, or that a cause keeps. */
+static void due_write_overdue(struct service *service, struct db_txn *txn, struct due_limit limit,
+			      struct scrape *out)
 {
 	const int64_t by_age_ms = limit.ms;
 	int64_t oldest_ms = by_age_ms;
-	const int error = due_find_oldest(txn, &oldest_ms);
 
+	if (due_find_oldest(txn, &oldest_ms))
+		return;
 	due_lower_by_daemon(&limit, service, txn);
 	if (service->notices) {
 		due_lower_by_nodes(&limit, notices_lock(service));
 		notices_unlock(service);
 	}
-	out->timer_ms = MAX(limit.ms, oldest_ms) - oldest_ms;
+	metric_audit_overdue_seconds(out, "timer",
+				     (double)(MAX(limit.ms, oldest_ms) - oldest_ms) / 1000);
 	if (limit.ms < by_age_ms) {
 		const int64_t held_ms = MIN(by_age_ms, clock_earliest_ms() - DUE_HELD_MS) -
 					MAX(limit.ms, oldest_ms);
 
-		out->cause = limit.cause;
-		out->cause_ms = MAX(held_ms, 0);
+		metric_audit_overdue_seconds(out, limit.cause, (double)MAX(held_ms, 0) / 1000);
 	}
-	return error;
 }
 
-int service_audit_overdue(struct service *service, struct service_overdue *out)
+void due_write_metrics(struct service *service, struct scrape *out)
 {
 	struct policy_ref *ref;
 	struct db_txn txn;
-	int error = db_begin_read(service->options.db, &txn);
 
-	if (error)
-		return error;
-	*out = (struct service_overdue){.is_suspended = pruning_is_suspended(&txn)};
+	if (db_begin_read(service->options.db, &txn))
+		return;
+	metric_audit_pruning_suspended(out, pruning_is_suspended(&txn));
 	ref = service_ref_policy(service);
 	if (policy_archives(ref->policy))
-		error = due_measure(service, &txn, due_by_age(ref->policy), out);
+		due_write_overdue(service, &txn, due_by_age(ref->policy), out);
+	else
+		metric_audit_overdue_seconds(out, "timer", 0);
 	policy_unref(ref);
 	db_abort(&txn);
-	return error;
 }

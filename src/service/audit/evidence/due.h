@@ -29,5 +29,7 @@ struct due {
 int due_find(struct service_call *call, const char *node, struct due *out) BM_MUST_CHECK;
 /* Denies the call unless that log may be pruned up to this entry. */
 int due_check_pruning(struct service_call *call, const char *node, uint64_t sequence) BM_MUST_CHECK;
+/* Any thread: how long entries have been due. */
+void due_write_metrics(struct service *service, struct scrape *out);
 
 #endif

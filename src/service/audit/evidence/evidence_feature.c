@@ -7,6 +7,7 @@
  * e2e/audit_nightly_nodes_test
  */
 #include "copies.h"
+#include "due.h"
 #include "pruning.h"
 #include "service/core/feature.h"
 
@@ -36,4 +37,5 @@ const struct feature evidence_feature = {
 	.rpcs = rpcs,
 	.open = evidence_start,
 	.close = evidence_stop,
+	.write_metrics = due_write_metrics,
 };

@@ -11,14 +11,15 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/certname.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "feed_health.h"
 #include "service/core/feature.h"
-#include "service/feeds.h"
 #include "store/db/db.h"
+#include "watch/metrics/scrape.h"
 
 #define FEEDS_FILE "audit.followers"
 /* A line has the interval in milliseconds, and the endpoint. */
@@ -35,7 +36,7 @@ struct feeds {
 	pthread_mutex_t lock;          /* of what follows */
 	bool has_changed;
 	size_t n;
-	struct feeds_entry list[SERVICE_FEEDS_MAX];
+	struct feeds_entry *list; /* the policy decides who may follow, and so limits it */
 };
 
 static const struct rpc *const rpcs[] = {NULL};
@@ -45,17 +46,20 @@ static int64_t feeds_now_ms(void)
 	return clock_monotonic_ns() / CLOCK_NS_PER_MS;
 }
 
-/* Under the lock. Returns NULL for a new follower that may not be added, or has no room. */
+/* Under the lock. Returns NULL for a new follower that may not be added, or finds no memory. */
 static struct feeds_entry *feeds_get(struct feeds *feeds, const char *endpoint, bool may_add)
 {
-	struct feeds_entry *entry = feeds->list;
+	struct feeds_entry *entry;
 
-	for (; entry < feeds->list + feeds->n; entry++) {
-		if (!strcmp(entry->endpoint, endpoint))
-			return entry;
+	for (size_t i = 0; i < feeds->n; i++) {
+		if (!strcmp(feeds->list[i].endpoint, endpoint))
+			return &feeds->list[i];
 	}
-	if (!may_add || feeds->n == SERVICE_FEEDS_MAX)
+	entry = may_add ? reallocarray(feeds->list, feeds->n + 1, sizeof(*entry)) : NULL;
+	if (!entry)
 		return NULL;
+	feeds->list = entry;
+	entry += feeds->n;
 	*entry = (struct feeds_entry){.health.good_ms = feeds_now_ms()};
 	snprintf(entry->endpoint, sizeof(entry->endpoint), "%s", endpoint);
 	feeds->n++;
@@ -97,21 +101,23 @@ static void feeds_note_call(struct service_call *call, int error)
 		   !error || (!call->denied && request->after));
 }
 
-size_t service_feeds(struct service *service, struct service_feed out[SERVICE_FEEDS_MAX])
+static void feeds_write_metrics(struct service *service, struct scrape *out)
 {
 	struct feeds *feeds = service->feeds;
 	int64_t now_ms;
-	size_t n;
 
 	pthread_mutex_lock(&feeds->lock);
 	now_ms = feeds_now_ms();
-	for (n = 0; n < feeds->n; n++) {
-		memcpy(out[n].endpoint, feeds->list[n].endpoint, sizeof(out[n].endpoint));
-		out[n].age_ms = now_ms - feeds->list[n].health.good_ms;
-		out[n].cause = feed_health_cause(&feeds->list[n].health, now_ms);
+	for (size_t i = 0; i < feeds->n; i++) {
+		const struct feeds_entry *one = &feeds->list[i];
+		const char *cause = feed_health_cause(&one->health, now_ms);
+
+		metric_audit_feed_age_seconds(out, one->endpoint,
+					      (double)(now_ms - one->health.good_ms) / 1000);
+		if (cause)
+			metric_audit_feed_stopped(out, one->endpoint, cause, 1);
 	}
 	pthread_mutex_unlock(&feeds->lock);
-	return n;
 }
 
 static void feeds_load(struct feeds *feeds)
@@ -138,34 +144,37 @@ static void feeds_load(struct feeds *feeds)
 	feeds->has_changed = false;
 }
 
-/* Returns the length of the file's new content, or 0 if nothing has to be written. */
-static size_t feeds_take_changes(struct feeds *feeds, char *text)
+/* Returns the file's new content, for free; or NULL if nothing has to be written. */
+static char *feeds_take_changes(struct feeds *feeds, size_t *len)
 {
 	const bool is_deleted = feeds->has_file && access(feeds->path, F_OK) && errno == ENOENT;
-	size_t len = 0;
+	char *text = NULL;
 
 	pthread_mutex_lock(&feeds->lock);
 	if (is_deleted) {
 		feeds->n = 0;
 		feeds->has_file = false;
 	}
-	for (size_t i = 0; (feeds->has_changed || feeds->has_complained) && i < feeds->n; i++)
-		len += (size_t)snprintf(text + len, FEEDS_LINE, "%u %.*s\n",
-					feeds->list[i].health.last.interval_ms, CERTNAME_MAX,
-					feeds->list[i].endpoint);
-	feeds->has_changed = false;
+	if (feeds->n && (feeds->has_changed || feeds->has_complained))
+		text = calloc(feeds->n, FEEDS_LINE);
+	for (size_t i = 0; text && i < feeds->n; i++)
+		*len += (size_t)snprintf(text + *len, FEEDS_LINE, "%u %.*s\n",
+					 feeds->list[i].health.last.interval_ms, CERTNAME_MAX,
+					 feeds->list[i].endpoint);
+	if (text)
+		feeds->has_changed = false;
 	pthread_mutex_unlock(&feeds->lock);
-	return len;
+	return text;
 }
 
 static void feeds_save(struct service *service)
 {
-	char text[SERVICE_FEEDS_MAX * FEEDS_LINE];
 	struct feeds *feeds = service->feeds;
-	const size_t len = feeds_take_changes(feeds, text);
+	size_t len = 0;
+	char *text = feeds_take_changes(feeds, &len);
 	int error;
 
-	if (!len)
+	if (!text)
 		return;
 	error = file_replace(feeds->path, text, len, 0600);
 	if (error && !feeds->has_complained)
@@ -173,6 +182,7 @@ static void feeds_save(struct service *service)
 	feeds->has_complained = error != 0;
 	if (!error)
 		feeds->has_file = true;
+	free(text);
 }
 
 static int feeds_open(struct service *service)
@@ -193,6 +203,7 @@ static void feeds_close(struct service *service)
 		return;
 	feeds_save(service);
 	pthread_mutex_destroy(&service->feeds->lock);
+	free(service->feeds->list);
 	free(service->feeds);
 }
 
@@ -202,4 +213,5 @@ const struct feature feeds_feature = {
 	.tick = feeds_save,
 	.close = feeds_close,
 	.call_ends = feeds_note_call,
+	.write_metrics = feeds_write_metrics,
 };

@@ -10,6 +10,7 @@
 #include <openssl/rand.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "service/core/feature.h"
 #include "service/matching/standing/same_request.h"
 #include "service/replication/notices/notices.h"
@@ -17,6 +18,7 @@
 #include "travellers.h"
 #include "tries.h"
 #include "watch/alerts/reading.h"
+#include "watch/metrics/scrape.h"
 
 struct travellers {
 	struct tally *tally;
@@ -149,11 +151,6 @@ int service_traffic(struct service *service, struct arena *arena, struct traffic
 	return traffic_list(travellers->traffic, now_ms, arena, &out->sites);
 }
 
-int service_traffic_totals(struct service *service, struct arena *arena, struct traffic_site **out)
-{
-	return traffic_list_totals(service->travellers->traffic, arena, out);
-}
-
 static void travellers_expire(struct travellers *travellers, int64_t now_ns)
 {
 	pthread_mutex_lock(&travellers->lock);
@@ -243,6 +240,46 @@ static int travellers_report(struct service_call *call, struct db_txn *txn, cons
 	return tally_report(call->service->travellers->tally, call, txn, month, (void *)report);
 }
 
+/* All three series of a class begin together, so that shares can be computed from the start. */
+static int travellers_write_totals(struct traffic *traffic, struct arena *arena, struct scrape *out)
+{
+	struct traffic_site *site;
+	const int error = traffic_list_totals(traffic, arena, &site);
+
+	for (; !error && site; site = site->next) {
+		for (const struct traffic_class *c = site->classes; c; c = c->next) {
+			metric_travellers_total(out, site->name, c->name, "FIRST_TRY",
+						(double)c->first_try);
+			metric_travellers_total(out, site->name, c->name, "LATER_TRY",
+						(double)c->later_try);
+			metric_travellers_total(out, site->name, c->name, "STOPPED",
+						(double)c->stopped);
+			for (const struct traffic_result *r = c->reasons; r; r = r->next)
+				metric_travellers_stopped_total(out, site->name, c->name, r->name,
+								(double)r->travellers);
+		}
+	}
+	return error;
+}
+
+static void travellers_write_metrics(struct service *service, struct scrape *out)
+{
+	struct arena arena = {0};
+	struct traffic_table table;
+	const int uncounted = travellers_write_totals(service->travellers->traffic, &arena, out);
+	const int error = service_traffic(service, &arena, &table);
+
+	for (const struct traffic_site *site = error ? NULL : table.sites; site;
+	     site = site->next) {
+		for (const struct traffic_stop *stop = site->stops; stop; stop = stop->next)
+			metric_gates_refuse(out, site->name, stop->class, stop->reason, 1);
+	}
+	if (uncounted || error)
+		log_error("travellers_not_counted", "reason=%s",
+			  bm_error_reason(uncounted ?: error));
+	arena_deinit(&arena);
+}
+
 const struct feature travellers_feature = {
 	.rpcs = rpcs,
 	.open = travellers_open,
@@ -250,4 +287,5 @@ const struct feature travellers_feature = {
 	.close = travellers_close,
 	.call_ends = travellers_note_call,
 	.month_report = travellers_report,
+	.write_metrics = travellers_write_metrics,
 };

@@ -7,16 +7,16 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "service/core/backlog.h"
-#include "service/matching/decide/camera_faults.h"
 #include "service/matching/rates/rate_sample.h"
 #include "siblings.h"
+#include "watch/metrics/scrape.h"
 
 #define CAMERAS_MAX 8192
 /* A camera without a new block for so long is no sibling, and no longer said to differ. */
 #define CAMERAS_STALE_NS (7 * 24 * 3600 * CLOCK_NS_PER_SEC)
 
 struct camera {
-	char name[SERVICE_CAMERA_LEN];
+	char name[CAMERA_NAME_LEN];
 	uint64_t kind, place; /* checksums: of class and camera, and of the site */
 	struct camera_record record;
 	int64_t block_ns; /* when its last block was complete; 0 before the first */
@@ -34,7 +34,7 @@ struct cameras {
 
 int cameras_open(struct service *service)
 {
-	service->camera_findings = backlog_new(sizeof(struct service_camera));
+	service->camera_findings = backlog_new(sizeof(struct camera_finding));
 	service->cameras = calloc(1, sizeof(*service->cameras));
 	if (service->cameras)
 		pthread_mutex_init(&service->cameras->lock, NULL);
@@ -63,7 +63,7 @@ static uint64_t cameras_sum(const char *text)
 static struct camera *cameras_find(struct cameras *cameras, const struct policy_endpoint *endpoint,
 				   const char *which)
 {
-	char name[SERVICE_CAMERA_LEN];
+	char name[CAMERA_NAME_LEN];
 	struct camera *camera;
 	uint64_t key;
 
@@ -140,10 +140,10 @@ static size_t cameras_find_siblings(const struct cameras *cameras, const struct 
 	return n;
 }
 
-static struct service_camera camera_finding(const struct camera *camera,
+static struct camera_finding camera_finding(const struct camera *camera,
 					    enum camera_measure measure)
 {
-	struct service_camera out = {.measure = camera_measure_name(measure),
+	struct camera_finding out = {.measure = camera_measure_name(measure),
 				     .value = camera->verdicts[measure].value,
 				     .siblings = camera->verdicts[measure].siblings};
 
@@ -154,7 +154,7 @@ static struct service_camera camera_finding(const struct camera *camera,
 /* Once a month for each measure in which it differs. */
 static void camera_note(struct service *service, struct camera *camera, enum camera_measure measure)
 {
-	const struct service_camera finding = camera_finding(camera, measure);
+	const struct camera_finding finding = camera_finding(camera, measure);
 	char month[RATE_SAMPLE_MONTH_LEN + 1];
 
 	rate_sample_month(clock_wall_ms(), month);
@@ -197,22 +197,19 @@ void cameras_tick(struct service *service)
 	}
 }
 
-size_t service_cameras(struct service *service, struct service_camera out[SERVICE_CAMERAS_MAX])
+void cameras_write_metrics(struct service *service, struct scrape *out)
 {
 	const int64_t now_ns = clock_monotonic_ns();
 	struct cameras *cameras = service->cameras;
-	size_t n = 0;
 
 	pthread_mutex_lock(&cameras->lock);
 	for (size_t i = 0; i < cameras->n; i++) {
 		const struct camera *camera = cameras->all[i];
 
-		for (enum camera_measure m = 0; m < CAMERA_MEASURES && n < SERVICE_CAMERAS_MAX;
-		     m++) {
+		for (enum camera_measure m = 0; m < CAMERA_MEASURES; m++) {
 			if (camera->verdicts[m].differs && camera_is_current(camera, now_ns))
-				out[n++] = camera_finding(camera, m);
+				metric_camera_differs(out, camera->name, camera_measure_name(m), 1);
 		}
 	}
 	pthread_mutex_unlock(&cameras->lock);
-	return n;
 }

@@ -63,7 +63,7 @@ static int finding_leave_entry(struct service *service, struct db_txn *txn,
 
 static int finding_write(struct service *service, struct db_txn *txn, const void *note)
 {
-	const struct service_camera *camera = note;
+	const struct camera_finding *camera = note;
 	const int64_t now_ms = clock_wall_ms();
 	Biomatch__V1__CameraFinding finding = BIOMATCH__V1__CAMERA_FINDING__INIT;
 	Google__Protobuf__Timestamp now = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
@@ -141,4 +141,5 @@ const struct feature cameras_feature = {
 	.close = cameras_close,
 	.call_settled = cameras_note_call,
 	.month_report = findings_report,
+	.write_metrics = cameras_write_metrics,
 };

@@ -5,57 +5,62 @@
  * Page: docs/commissioning.md
  * Tests: unit/service/commissioning_test e2e/commissioning_test
  */
+#include "base/log.h"
 #include "honest.h"
 #include "summary.h"
+#include "watch/metrics/scrape.h"
 
 extern const struct rpc measure_liveness_rpc, accept_liveness_rpc, withdraw_liveness_rpc;
 
 static const struct rpc *const rpcs[] = {&measure_liveness_rpc, &accept_liveness_rpc,
 					 &withdraw_liveness_rpc, NULL};
 
-static int commissioning_report(const struct overview *overview, struct service_commissions *out)
+#define COMMISSIONING_MEMORY ((size_t)128 << 20)
+
+static int commissioning_write_overview(const struct overview *overview, struct scrape *out)
 {
 	struct summary *line;
-	const int error = summary_make(overview, &line, &out->n_groups);
+	size_t n;
+	const int error = summary_make(overview, &line, &n);
 
 	if (error)
 		return error;
-	out->groups = arena_alloc(overview->from.arena, (out->n_groups + 1) * sizeof(*out->groups));
-	out->dim = arena_alloc(overview->from.arena, (overview->n + 1) * sizeof(*out->dim));
-	if (!out->groups || !out->dim)
-		return BM_ENOMEM;
-	for (size_t i = 0; line; line = line->next)
-		out->groups[i++] = (struct service_commission){
-			.purpose = line->row.purpose,
-			.cameras = line->row.cameras,
-			.uncommissioned = line->row.endpoints ? line->row.uncommissioned
-							      : line->row.uncommissioned > 0,
-			.refers_more = line->referring_more,
-			.refers_fewer = line->referring_fewer,
-		};
-	out->n_dim = 0;
+	for (; line; line = line->next) {
+		const char *purpose = line->row.purpose, *cameras = line->row.cameras;
+
+		/* Without an estate, the number of endpoints is not known. */
+		metric_liveness_uncommissioned(out, purpose, cameras,
+					       line->row.endpoints ? line->row.uncommissioned
+								   : line->row.uncommissioned > 0);
+		if (line->referring_more)
+			metric_liveness_drift(out, purpose, cameras, "more", 1);
+		if (line->referring_fewer)
+			metric_liveness_drift(out, purpose, cameras, "fewer", 1);
+	}
 	for (size_t i = 0; i < overview->n; i++) {
 		if (overview->endpoints[i].row.is_dim)
-			out->dim[out->n_dim++] = overview->endpoints[i].row.endpoint;
+			metric_liveness_dim(out, overview->endpoints[i].row.endpoint, 1);
 	}
 	return 0;
 }
 
-int service_commissions(struct service *service, struct arena *arena,
-			struct service_commissions *out)
+static void commissioning_write_metrics(struct service *service, struct scrape *out)
 {
 	struct policy_ref *policy = service_ref_policy(service);
+	struct arena arena;
 	struct overview overview = {.from = {.service = service,
 					     .policy = policy->policy,
 					     .pack = service_pack(service),
-					     .arena = arena},
+					     .arena = &arena},
 				    .only = ""};
-	int error = overview_load(&overview);
+	int error;
 
-	if (!error)
-		error = commissioning_report(&overview, out);
+	arena_init(&arena, COMMISSIONING_MEMORY);
+	error = overview_load(&overview) ?: commissioning_write_overview(&overview, out);
+	if (error)
+		log_error("thresholds_not_listed", "reason=%s", bm_error_reason(error));
+	arena_deinit(&arena);
 	policy_unref(policy);
-	return error;
 }
 
 const struct feature commissioning_feature = {
@@ -66,4 +71,5 @@ const struct feature commissioning_feature = {
 	.close = scores_close,
 	.call_ends = honest_note_call,
 	.case_decided = honest_note_case,
+	.write_metrics = commissioning_write_metrics,
 };

@@ -11,16 +11,19 @@
 
 struct camera_faults {
 	pthread_mutex_t lock;
+	size_t n;
 	struct fault_place {
-		struct service_camera_fault endpoint;
-		int64_t ends_ns; /* free from then on */
-	} places[SERVICE_CAMERA_FAULTS_MAX];
+		char name[CAMERA_NAME_LEN];
+		const char *cause;
+		uint64_t captures;
+		int64_t ends_ns;     /* free from then on */
+	} places[CAMERA_FAULTS_MAX]; /* the pages beyond the first n are never touched */
 };
 
 void camera_name(const struct policy_endpoint *endpoint, const char *camera,
-		 char out[SERVICE_CAMERA_LEN])
+		 char out[CAMERA_NAME_LEN])
 {
-	snprintf(out, SERVICE_CAMERA_LEN, "%s/%s/%s%s%s", endpoint->site, endpoint->class,
+	snprintf(out, CAMERA_NAME_LEN, "%s/%s/%s%s%s", endpoint->site, endpoint->class,
 		 endpoint->number, *camera ? "/" : "", camera);
 }
 
@@ -47,17 +50,19 @@ static struct fault_place *camera_faults_place(struct camera_faults *all, const 
 {
 	struct fault_place *oldest = all->places;
 
-	for (size_t i = 0; i < SERVICE_CAMERA_FAULTS_MAX; i++) {
+	for (size_t i = 0; i < all->n; i++) {
 		struct fault_place *place = &all->places[i];
 
-		if (place->ends_ns > now_ns && !strcmp(place->endpoint.cause, cause) &&
-		    !strcmp(place->endpoint.name, name))
+		if (place->ends_ns > now_ns && !strcmp(place->cause, cause) &&
+		    !strcmp(place->name, name))
 			return place;
 		if (place->ends_ns < oldest->ends_ns)
 			oldest = place;
 	}
-	oldest->endpoint = (struct service_camera_fault){.cause = cause};
-	snprintf(oldest->endpoint.name, sizeof(oldest->endpoint.name), "%s", name);
+	if (!all->n || (oldest->ends_ns > now_ns && all->n < CAMERA_FAULTS_MAX))
+		oldest = &all->places[all->n++];
+	*oldest = (struct fault_place){.cause = cause};
+	snprintf(oldest->name, sizeof(oldest->name), "%s", name);
 	return oldest;
 }
 
@@ -70,23 +75,22 @@ bool camera_faults_add(struct camera_faults *all, const char *name, const char *
 	pthread_mutex_lock(&all->lock);
 	place = camera_faults_place(all, name, cause, now_ns);
 	place->ends_ns = now_ns + FAULT_LISTED_NS;
-	is_new = !place->endpoint.captures++;
+	is_new = !place->captures++;
 	pthread_mutex_unlock(&all->lock);
 	return is_new;
 }
 
-size_t camera_faults_list(struct camera_faults *all, int64_t now_ns,
-			  struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX])
+void camera_faults_write(struct camera_faults *all, int64_t now_ns,
+			 void (*metric)(struct scrape *out, const char *name, const char *cause,
+					double captures),
+			 struct scrape *out)
 {
-	size_t n = 0;
-
 	pthread_mutex_lock(&all->lock);
-	for (size_t i = 0; i < SERVICE_CAMERA_FAULTS_MAX; i++) {
-		if (all->places[i].ends_ns > now_ns)
-			out[n++] = all->places[i].endpoint;
+	for (const struct fault_place *one = all->places; one < all->places + all->n; one++) {
+		if (one->ends_ns > now_ns)
+			metric(out, one->name, one->cause, (double)one->captures);
 	}
 	pthread_mutex_unlock(&all->lock);
-	return n;
 }
 
 static const char *camera_faults_cause(const struct probe *frame)
@@ -100,7 +104,7 @@ static void camera_faults_count_frame(const struct service_call *call, const str
 {
 	const char *cause = camera_faults_cause(frame);
 	struct policy_endpoint endpoint;
-	char name[SERVICE_CAMERA_LEN];
+	char name[CAMERA_NAME_LEN];
 
 	if (!cause || policy_endpoint_parse(call->client.uri, &endpoint))
 		return;
@@ -124,22 +128,4 @@ void camera_faults_count(struct service_call *call, int error)
 		for (size_t i = 0; probe->role == PROBE_CAPTURE && i < n; i++)
 			camera_faults_count_frame(call, &frames[i]);
 	}
-}
-
-size_t service_faulty_cameras(struct service *service,
-			      struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX])
-{
-	return camera_faults_list(service->faulty_cameras, clock_monotonic_ns(), out);
-}
-
-size_t service_stale_endpoints(struct service *service,
-			       struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX])
-{
-	return camera_faults_list(service->stale_endpoints, clock_monotonic_ns(), out);
-}
-
-size_t service_unjudged_cameras(struct service *service,
-				struct service_camera_fault out[SERVICE_CAMERA_FAULTS_MAX])
-{
-	return camera_faults_list(service->unjudged_cameras, clock_monotonic_ns(), out);
 }

@@ -5,13 +5,16 @@
  * Tests: loopback/service_test e2e/service_test e2e/naming_test e2e/fresh_test e2e/retries_test
  * e2e/cutting_test
  */
+#include "base/clock.h"
 #include "camera_faults.h"
 #include "dead_ends.h"
+#include "document.h"
 #include "fresh.h"
 #include "recent.h"
 #include "service/core/feature.h"
 #include "service/matching/standing/attempts.h"
 #include "upright.h"
+#include "watch/metrics/scrape.h"
 
 extern const struct rpc analyse_rpc, extract_rpc, compare_rpc, verify_document_rpc,
 	find_duplicates_rpc, identify_rpc, verify_rpc;
@@ -69,6 +72,18 @@ static void decide_close(struct service *service)
 	camera_faults_close(service->faulty_cameras);
 }
 
+static void decide_write_metrics(struct service *service, struct scrape *out)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+
+	metric_liveness_networks(out, (double)service_pack(service)->n_liveness);
+	camera_faults_write(service->faulty_cameras, now_ns, metric_camera_faulty_frames, out);
+	camera_faults_write(service->stale_endpoints, now_ns, metric_endpoint_stale_captures, out);
+	camera_faults_write(service->unjudged_cameras, now_ns, metric_liveness_unjudged_captures,
+			    out);
+	trust_write_metrics(service, out);
+}
+
 const struct feature decide_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&heads_job),
@@ -77,4 +92,5 @@ const struct feature decide_feature = {
 	.call_settled = fresh_settle,
 	.case_decided = dead_ends_settle,
 	.call_ends = camera_faults_count,
+	.write_metrics = decide_write_metrics,
 };

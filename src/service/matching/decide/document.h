@@ -23,5 +23,7 @@ int document_run(struct service_call *call, struct faceworker *worker,
 /* Reports what was found of a chip, in the response, the outcome and the metrics. */
 int document_report(struct service_call *call, struct document *document,
 		    Biomatch__V1__DocumentVerdict **out) BM_MUST_CHECK;
+/* trust.c */
+void trust_write_metrics(struct service *service, struct scrape *out);
 
 #endif

@@ -204,7 +204,7 @@ void fresh_report(const struct service_call *call, const char *camera, enum fres
 					     [FRESH_SEEN_BEFORE] = "seen_before",
 					     [FRESH_FROZEN] = "frozen"};
 	struct policy_endpoint endpoint;
-	char name[SERVICE_CAMERA_LEN];
+	char name[CAMERA_NAME_LEN];
 
 	if (policy_endpoint_parse(call->client.uri, &endpoint))
 		return;

@@ -207,7 +207,7 @@ static void liveness_name_camera(const struct service_call *call,
 				 const struct policy_endpoint *endpoint, const char *camera,
 				 const char *cause)
 {
-	char name[SERVICE_CAMERA_LEN];
+	char name[CAMERA_NAME_LEN];
 
 	camera_name(endpoint, camera, name);
 	if (camera_faults_add(call->service->unjudged_cameras, name, cause, clock_monotonic_ns()))

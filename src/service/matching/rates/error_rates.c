@@ -3,6 +3,7 @@
 
 #include "all_nodes.h"
 #include "rate_counts.h"
+#include "service/core/afterwork.h"
 #include "service/core/feature.h"
 #include "service/replication/notices/notices.h"
 
@@ -110,7 +111,7 @@ static int error_rates_cover(struct service_call *call, struct db_txn *txn,
 static int error_rates_await(struct service_call *call, struct outcome *outcome)
 {
 	(void)outcome;
-	service_await_afterwork(call->service);
+	afterwork_await(call->service);
 	return error_rates_wants_all(call) ? all_nodes_read(call, call->state) : 0;
 }
 

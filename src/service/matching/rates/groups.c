@@ -63,8 +63,8 @@ static bool groups_is_state(const char *text)
 	return len >= 1 && len <= 3 && strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == len;
 }
 
-int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
-		struct rate_sample *trial)
+static int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
+		       struct rate_sample *trial)
 {
 	static const char *const ages[] = {"",         "under 12", "12 to 17",   "18 to 29",
 					   "30 to 44", "45 to 59", "60 and over"};

@@ -16,10 +16,10 @@
 int groups_open(struct groups **out) BM_MUST_CHECK;
 void groups_close(struct groups *groups);
 
-/* Checks what the caller states, and notes it where the purpose counts it. from may be NULL. */
-int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
-		struct rate_sample *trial);
-/* The same for a verification, into a new call->sample. */
+/*
+ * Makes call->sample for a verification. Checks the groups that the caller states, and notes them
+ * if the purpose counts them. from may be NULL.
+ */
 int groups_begin_sample(struct service_call *call,
 			const Biomatch__V1__PersonGroups *from) BM_MUST_CHECK;
 /* Compares the probe with people of the same groups. What fails is not counted. */

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "rate_store.h"
+#include "service/core/afterwork.h"
 #include "service/replication/notices/notices.h"
 
 /* A turn ends after this time, so that the node's other notices stay fresh. */
@@ -347,7 +348,7 @@ static int ledger_flush(struct ledger *ledger, int64_t until_ns)
 	uint64_t begun[LEDGER_KINDS];
 	bool waits;
 
-	service_await_afterwork(ledger->service);
+	afterwork_await(ledger->service);
 	for (size_t i = 0; i < LEDGER_KINDS; i++)
 		begun[i] = ledger->begun[i];
 	do {

@@ -57,11 +57,10 @@ static int calibration_fail(struct service_call *call, const struct gallery_info
 			  gallery->name, why, gallery->name);
 }
 
-static struct service_calibration
-calibration_used(const Biomatch__Node__V1__Measurement *measurement,
-		 const struct gallery_info *gallery)
+static struct calibration_use calibration_used(const Biomatch__Node__V1__Measurement *measurement,
+					       const struct gallery_info *gallery)
 {
-	return (struct service_calibration){
+	return (struct calibration_use){
 		.is_kept = true,
 		.age = (double)(clock_wall_ms() - measurement->measured_ms) / CALIBRATION_AGE_MS,
 		.references = (double)gallery->encounters /
@@ -69,14 +68,14 @@ calibration_used(const Biomatch__Node__V1__Measurement *measurement,
 		.model = !measurement_is_of(measurement, gallery)};
 }
 
-int service_calibration(struct service *service, const struct gallery_info *gallery,
-			struct service_calibration *out)
+int calibration_read_use(struct service *service, const struct gallery_info *gallery,
+			 struct calibration_use *out)
 {
 	Biomatch__Node__V1__Measurement *measurement;
 	struct arena arena;
 	int error;
 
-	*out = (struct service_calibration){0};
+	*out = (struct calibration_use){0};
 	arena_init(&arena, CALIBRATION_MEMORY);
 	error = measurement_read(service, gallery, &arena, &measurement);
 	if (!error && measurement)
@@ -86,7 +85,7 @@ int service_calibration(struct service *service, const struct gallery_info *gall
 }
 
 /* Within its bounds a measurement says how strict the gallery has to be searched. */
-static int calibration_check(struct service_call *call, const struct service_calibration *used,
+static int calibration_check(struct service_call *call, const struct calibration_use *used,
 			     const struct gallery_info *gallery)
 {
 	if (used->model > 0)
@@ -100,7 +99,7 @@ static int calibration_check(struct service_call *call, const struct service_cal
 }
 
 /* Searches will be refused before long: whoever reads the log can measure in time. */
-static void calibration_warn(struct service *service, const struct service_calibration *used,
+static void calibration_warn(struct service *service, const struct calibration_use *used,
 			     const struct gallery_info *gallery)
 {
 	int64_t now_ns = clock_monotonic_ns(), due_ns = atomic_load(&service->calibration_due_ns);
@@ -176,7 +175,7 @@ static int calibration_of_gallery(struct service_call *call, const struct galler
 				  double fpir, struct calibration *out)
 {
 	Biomatch__Node__V1__Measurement *measurement;
-	struct service_calibration used;
+	struct calibration_use used;
 	int error = measurement_read(call->service, gallery, &call->arena, &measurement);
 
 	*out = (struct calibration){0};

@@ -42,13 +42,14 @@ static uint64_t growth_calibrated(const struct policy_purpose *purpose, const st
 	return growth_measured(purpose, purpose->max_frames, measurement);
 }
 
-static void growth_tighten(struct service_limit *limit, const struct policy_purpose *purpose,
-			   uint64_t references)
+static void growth_tighten(struct service_limit *limit, const struct gallery_info *gallery,
+			   const struct policy_purpose *purpose, uint64_t references)
 {
 	if (*limit->purpose && limit->references <= references)
 		return;
 	snprintf(limit->purpose, sizeof(limit->purpose), "%s", purpose->name);
 	limit->references = references;
+	limit->used = (double)gallery->encounters / fmax((double)references, 1);
 	limit->can_measure = policy_goes_by_gallery(purpose);
 }
 
@@ -197,24 +198,14 @@ int service_limits_under(const struct policy *policy, const struct pack *pack,
 		if (!growth_searches(&purposes[i], gallery->name))
 			continue;
 		if (purposes[i].gallery_size)
-			growth_tighten(&out->designed, &purposes[i], purposes[i].gallery_size);
-		growth_tighten(&out->calibrated, &purposes[i],
+			growth_tighten(&out->designed, gallery, &purposes[i],
+				       purposes[i].gallery_size);
+		growth_tighten(&out->calibrated, gallery, &purposes[i],
 			       growth_calibrated(&purposes[i], pack, measurement));
 		if (!policy_goes_by_gallery(&purposes[i]))
-			growth_tighten(&out->by_pack, &purposes[i],
+			growth_tighten(&out->by_pack, gallery, &purposes[i],
 				       growth_calibrated(&purposes[i], pack, NULL));
 	}
 	arena_deinit(&arena);
-	return error;
-}
-
-int service_limits(struct service *service, struct gallery_snapshot *snapshot,
-		   const struct gallery_info *gallery, struct service_limits *out)
-{
-	struct policy_ref *policy = service_ref_policy(service);
-	int error = service_limits_under(policy->policy, service_pack(service),
-					 service->options.store, snapshot, gallery, out);
-
-	policy_unref(policy);
 	return error;
 }

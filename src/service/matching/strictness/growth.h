@@ -31,4 +31,7 @@ int growth_find_handover(const struct service_call *call, struct gallery_snapsho
 			 const struct gallery_info *gallery, const struct gallery_info *staged,
 			 struct growth_handover *out) BM_MUST_CHECK;
 
+/* growth_metrics.c: how far the galleries have used up their sizes and their calibrations. */
+void growth_write_metrics(struct service *service, struct scrape *out);
+
 #endif

@@ -1,10 +1,10 @@
 /* What operators see of the populations: GetGallery, and the metrics. */
-#include <stdio.h>
 
 #include "population.h"
 #include "populations.h"
 #include "service/core/times.h"
 #include "service/matching/decide/report.h"
+#include "watch/metrics/scrape.h"
 
 static int population_report(struct service_call *call, const struct population *one,
 			     Biomatch__V1__StrangerSurvey **out)
@@ -69,55 +69,37 @@ static double population_target(const struct population *one, const struct polic
 		       : policy_search_fmr(purpose->target_fpir, one->gallery.encounters);
 }
 
-static struct service_promise population_promise(const struct population *one,
-						 const struct policy_purpose *purpose)
+/* Whether a purpose's target holds among the people of one sample. */
+static void population_write_promise(const struct population *one,
+				     const struct policy_purpose *purpose, struct scrape *out)
 {
 	const bool corrects = !purpose->without_neighbours;
+	const char *gallery = one->gallery.name;
 	const struct survey *survey = &one->survey;
-	struct service_promise out = {.people = survey->people,
-				      .too_small = corrects && !one->neighbourhood};
 	const struct survey_point *point = survey->points;
 	const struct accuracy_rate *measured;
 
-	snprintf(out.purpose, sizeof(out.purpose), "%s", purpose->name);
-	snprintf(out.gallery, sizeof(out.gallery), "%s", one->gallery.name);
+	metric_sample_people(out, purpose->name, gallery, (double)survey->people);
+	metric_sample_too_small(out, purpose->name, gallery, corrects && !one->neighbourhood);
 	/* The rate at a threshold that is raised for everybody is not measured. */
 	if (!survey->n_points || (!corrects && policy_goes_by_gallery(purpose)))
-		return out;
+		return;
 	while (point + 1 < survey->points + survey->n_points &&
 	       point[1].target >= population_target(one, purpose) * (1 - 1e-9))
 		point++;
 	measured = corrects && one->neighbourhood ? &point->corrected : &point->by_pack;
-	out.target = point->target;
-	out.rate = measured->rate;
-	out.low = measured->low;
-	out.high = measured->high;
-	return out;
+	metric_sample_target_fmr(out, purpose->name, gallery, point->target);
+	metric_sample_fmr(out, purpose->name, gallery, "lower", measured->low);
+	metric_sample_fmr(out, purpose->name, gallery, "estimate", measured->rate);
+	metric_sample_fmr(out, purpose->name, gallery, "upper", measured->high);
 }
 
-/* In a full list, one that exceeds its target replaces one that does not. Returns the length. */
-static size_t population_add_promise(struct service_promise *list, size_t n,
-				     const struct service_promise *promise)
-{
-	size_t at = 0;
-
-	if (n < SERVICE_PROMISES_MAX) {
-		list[n] = *promise;
-		return n + 1;
-	}
-	while (at < n && list[at].low > list[at].target)
-		at++;
-	if (at < n && promise->low > promise->target)
-		list[at] = *promise;
-	return n;
-}
-
-size_t service_promises(struct service *service, struct service_promise out[SERVICE_PROMISES_MAX])
+void populations_write_metrics(struct service *service, struct scrape *out)
 {
 	struct policy_ref *policy = service_ref_policy(service);
 	struct populations *all = service->populations;
 	const struct pack *pack = service_pack(service);
-	size_t n = 0, n_purposes;
+	size_t n_purposes;
 	const struct policy_purpose *purposes = policy_purposes(policy->policy, &n_purposes);
 
 	pthread_mutex_lock(&all->lock);
@@ -125,15 +107,10 @@ size_t service_promises(struct service *service, struct service_promise out[SERV
 		if (one->kind == POPULATION_CLASS || one->pack != pack || !one->survey.people)
 			continue;
 		for (size_t i = 0; i < n_purposes; i++) {
-			struct service_promise promise;
-
-			if (!population_concerns(one, &purposes[i]))
-				continue;
-			promise = population_promise(one, &purposes[i]);
-			n = population_add_promise(out, n, &promise);
+			if (population_concerns(one, &purposes[i]))
+				population_write_promise(one, &purposes[i], out);
 		}
 	}
 	pthread_mutex_unlock(&all->lock);
 	policy_unref(policy);
-	return n;
 }

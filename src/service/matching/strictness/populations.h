@@ -27,5 +27,6 @@ void populations_calibrate(const struct terms *terms, struct strictness *how);
 /* Adds a gallery's surveys to the response. */
 int populations_report(struct service_call *call, const struct gallery_info *gallery,
 		       Biomatch__V1__GetGalleryResponse *out) BM_MUST_CHECK;
+void populations_write_metrics(struct service *service, struct scrape *out);
 
 #endif

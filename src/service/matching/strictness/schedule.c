@@ -129,15 +129,15 @@ uint64_t schedule_count_due(struct service *service)
 	return count;
 }
 
-int service_calibration_end(struct service *service, const struct gallery_info *gallery,
-			    struct service_calibration_end *out)
+int schedule_find_end(struct service *service, const struct gallery_info *gallery,
+		      struct schedule_end *out)
 {
 	struct policy_ref *policy = service_ref_policy(service);
 	Biomatch__Node__V1__Measurement *stored;
 	struct arena arena;
 	int error;
 
-	*out = (struct service_calibration_end){0};
+	*out = (struct schedule_end){0};
 	arena_init(&arena, SCHEDULE_MEMORY);
 	error = schedule_read_used(service, policy->policy, gallery, &arena, &stored);
 	if (!error && stored) {
@@ -155,7 +155,7 @@ int service_calibration_end(struct service *service, const struct gallery_info *
 void schedule_list_ends(struct service *service, struct ends *list)
 {
 	struct gallery_snapshot *snapshot;
-	struct service_calibration_end end;
+	struct schedule_end end;
 	struct gallery_info gallery = {0};
 	size_t n;
 
@@ -163,7 +163,7 @@ void schedule_list_ends(struct service *service, struct ends *list)
 	    gallery_snapshot_open(service->options.store, &snapshot))
 		return;
 	while (!gallery_list(snapshot, gallery.name, &gallery, 1, &n) && n) {
-		if (!service_calibration_end(service, &gallery, &end))
+		if (!schedule_find_end(service, &gallery, &end))
 			ends_add(list, &(struct ends_thing){.what = ENDS_MEASUREMENT,
 							    .group = gallery.name,
 							    .name = gallery.name,

@@ -24,6 +24,14 @@ int schedule_read_due(const struct service *service, const struct policy *policy
 		      Biomatch__Node__V1__Measurement **out) BM_MUST_CHECK;
 /* Returns how many sets are due. */
 uint64_t schedule_count_due(struct service *service);
+
+/* The end of a calibration that the daemon renews. */
+struct schedule_end {
+	int64_t ms;       /* 0 if the gallery has no calibration, or if no purpose uses it */
+	char overdue[24]; /* why a person has to measure the gallery, or "" */
+};
+int schedule_find_end(struct service *service, const struct gallery_info *gallery,
+		      struct schedule_end *out) BM_MUST_CHECK;
 /* Adds the measurements that a purpose uses. */
 void schedule_list_ends(struct service *service, struct ends *list);
 

@@ -5,6 +5,7 @@
  * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test e2e/neighbours_test
  *        e2e/remeasure_test
  */
+#include "growth.h"
 #include "populations.h"
 #include "remeasure.h"
 #include "saved_survey.h"
@@ -30,6 +31,12 @@ static void strictness_close(struct service *service)
 	remeasure_close(service);
 }
 
+static void strictness_write_metrics(struct service *service, struct scrape *out)
+{
+	growth_write_metrics(service, out);
+	populations_write_metrics(service, out);
+}
+
 const struct feature strictness_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&populations_job, &saved_survey_job, &remeasure_job),
@@ -37,4 +44,5 @@ const struct feature strictness_feature = {
 	.close = strictness_close,
 	.claim_settled = populations_note,
 	.list_ends = schedule_list_ends,
+	.write_metrics = strictness_write_metrics,
 };

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "service/core/feature.h"
 #include "store/db/db.h"
+#include "watch/metrics/scrape.h"
 
 /* A node that has not had the whole log for longer does not know where that ends. */
 #define AGREEMENT_FRESH_MS 5000
@@ -143,14 +144,14 @@ static int agreement_open(struct service *service)
 	return service->agreement ? 0 : BM_ENOMEM;
 }
 
-static void agreement_stat(struct service *service, struct service_stat *out)
-{
-	out->records_differ = atomic_load(&service->agreement->differs);
-}
-
 static void agreement_close(struct service *service)
 {
 	free(service->agreement);
+}
+
+static void agreement_write_metrics(struct service *service, struct scrape *out)
+{
+	metric_records_differ(out, atomic_load(&service->agreement->differs));
 }
 
 const struct feature agreement_feature = {
@@ -158,6 +159,6 @@ const struct feature agreement_feature = {
 	.jobs = FEATURE_JOBS(&agreement_job),
 	.open = agreement_open,
 	.tick = agreement_tick,
-	.stat = agreement_stat,
 	.close = agreement_close,
+	.write_metrics = agreement_write_metrics,
 };

@@ -3,29 +3,39 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "service/cluster.h"
 #include "service/replication/notices/roster.h"
 #include "store/sharedlog/cut.h"
+#include "watch/metrics/scrape.h"
 
 #define CUTTING_WAIT_NS (2 * CLOCK_NS_PER_SEC)
 /* An older backup or copy shows that its job has stopped. The dated key there still has time. */
 #define CUTTING_STALE_MS (3 * CLOCK_DAY_MS)
 
+/* Each node has at most one cause, and the schema is a further one. docs/runbook.md lists them. */
+#define CUTTING_HOLDS (SHAREDLOG_MAX_NODES + 1)
+struct cutting_holds {
+	size_t n;
+	struct {
+		char node[68];
+		const char *cause;
+	} list[CUTTING_HOLDS];
+};
+
 struct cutting {
 	pthread_mutex_t lock;
-	struct service_holds holds;
+	struct cutting_holds holds;
 };
 
 struct cutting_plan {
 	uint64_t kept, copied; /* the oldest kept backup, and the newest confirmed one */
 	uint64_t keep_ms;
 	bool can_cut;
-	struct service_holds holds;
+	struct cutting_holds holds;
 };
 
-static void cutting_hold(struct service_holds *holds, const char *node, const char *cause)
+static void cutting_hold(struct cutting_holds *holds, const char *node, const char *cause)
 {
-	if (!cause || holds->n == SERVICE_MAX_HOLDS)
+	if (!cause || holds->n == CUTTING_HOLDS)
 		return;
 	snprintf(holds->list[holds->n].node, sizeof(holds->list[0].node), "%s", node);
 	holds->list[holds->n++].cause = cause;
@@ -110,14 +120,17 @@ static int cutting_run_job(struct job_step *step)
 			clock_monotonic_ns() + CUTTING_WAIT_NS);
 }
 
-void service_cut_holds(struct service *service, struct service_holds *out)
+void cutting_write_metrics(struct service *service, struct scrape *out)
 {
-	out->n = 0;
-	if (!service->cutting)
+	struct cutting *cutting = service->cutting;
+
+	if (!cutting)
 		return;
-	pthread_mutex_lock(&service->cutting->lock);
-	*out = service->cutting->holds;
-	pthread_mutex_unlock(&service->cutting->lock);
+	pthread_mutex_lock(&cutting->lock);
+	for (size_t i = 0; i < cutting->holds.n; i++)
+		metric_log_cut_held(out, cutting->holds.list[i].node, cutting->holds.list[i].cause,
+				    1);
+	pthread_mutex_unlock(&cutting->lock);
 }
 
 int cutting_open(struct service *service)

@@ -7,5 +7,6 @@
 /* Adds the job, if this node lets its log be cut. */
 int cutting_open(struct service *service) BM_MUST_CHECK;
 void cutting_close(struct service *service);
+void cutting_write_metrics(struct service *service, struct scrape *out);
 
 #endif

@@ -81,4 +81,5 @@ const struct feature log_upkeep_feature = {
 	.open = log_upkeep_open,
 	.close = cutting_close,
 	.list_ends = log_upkeep_list_ends,
+	.write_metrics = cutting_write_metrics,
 };

@@ -5,7 +5,10 @@
  * Tests: e2e/notices_test
  */
 #include "notices.h"
+#include "service/cluster.h"
 #include "service/core/feature.h"
+#include "store/sharedlog/sharedlog.h"
+#include "watch/metrics/scrape.h"
 
 static int notices_open_with_figures(struct service *service)
 {
@@ -18,6 +21,20 @@ static int notices_open_with_figures(struct service *service)
 
 static const struct rpc *const rpcs[] = {NULL};
 
+/* The first node is this one. */
+static void notices_write_metrics(struct service *service, struct scrape *out)
+{
+	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES];
+	const size_t n = writer_nodes(service->options.writer, nodes);
+
+	for (size_t i = 1; i < n; i++) {
+		const struct service_node node = service_node(service, nodes[i].name);
+
+		metric_node_differs(out, nodes[i].name, "policy", node.policy_differs);
+		metric_node_differs(out, nodes[i].name, "pack", node.pack_differs);
+	}
+}
+
 const struct feature notices_feature = {
 	.rpcs = rpcs,
 	.open = notices_open_with_figures,
@@ -25,4 +42,5 @@ const struct feature notices_feature = {
 	.tick = notices_start,
 	.drain = notices_stop,
 	.close = notices_close,
+	.write_metrics = notices_write_metrics,
 };

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/ticker.h"
 #include "notices.h"
-#include "service/cluster.h"
 #include "service/core/route.h"
 
 #define NOTICES_REST_MS  50
@@ -82,36 +81,6 @@ bool notices_are_partial(struct service *service)
 	}
 	notices_unlock(service);
 	return is_partial;
-}
-
-int64_t service_others_backup_ms(struct service *service)
-{
-	const struct roster *roster;
-	int64_t newest_ms = 0;
-
-	if (!service->notices || roster_own_backups(service).newest_ms)
-		return 0;
-	roster = notices_lock(service);
-	for (size_t i = 0; i < roster->n; i++) {
-		if (!roster->nodes[i].is_own && !roster->nodes[i].is_retired)
-			newest_ms = MAX(newest_ms, roster->nodes[i].state.backups.newest_ms);
-	}
-	notices_unlock(service);
-	return newest_ms;
-}
-
-void service_join_others_vault(struct service *service, struct backup_vault *all)
-{
-	const struct roster *roster;
-
-	if (!service->notices)
-		return;
-	roster = notices_lock(service);
-	for (size_t i = 0; i < roster->n; i++) {
-		if (!roster->nodes[i].is_own && !roster->nodes[i].is_retired)
-			backup_vault_join(all, &roster->nodes[i].state.vault);
-	}
-	notices_unlock(service);
 }
 
 struct batch_pool *notices_pool(const struct service *service)

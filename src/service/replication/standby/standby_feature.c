@@ -11,6 +11,7 @@
 #include "feeder.h"
 #include "pair.h"
 #include "service/core/feature.h"
+#include "watch/metrics/scrape.h"
 
 extern const struct rpc stream_changes_rpc, promote_standby_rpc;
 
@@ -48,15 +49,22 @@ static double standby_lag_seconds(const struct writer *writer, int64_t in_step_m
 	return in_step_ms && ms > 0 ? (double)ms / 1000 : INFINITY;
 }
 
-static void standby_stat(struct service *service, struct service_stat *out)
+static void standby_write_metrics(struct service *service, struct scrape *out)
 {
+	static const char *const roles[] = {WRITER_ROLES};
+	const enum writer_role role = writer_role(service->options.writer);
 	const struct follow_state state = pair_look(service->pair);
 
-	out->standbys = feeder_streams(service->feeder);
-	out->changes_late_ms = feeder_late_ms(service->feeder);
-	out->follows = state.is_connected;
-	out->lag_changes = state.knows_lag ? (double)state.lag : NAN;
-	out->lag_seconds = standby_lag_seconds(service->options.writer, state.in_step_ms);
+	for (unsigned i = 0; i < sizeof(roles) / sizeof(roles[0]); i++)
+		metric_role(out, roles[i], role == i);
+	metric_followers(out, feeder_streams(service->feeder));
+	if (role != WRITER_FOLLOWS)
+		return;
+	metric_standby_connected(out, state.is_connected);
+	metric_standby_leaderless(out, state.is_leaderless);
+	metric_standby_lag_changes(out, state.knows_lag ? (double)state.lag : NAN);
+	metric_standby_lag_seconds(out,
+				   standby_lag_seconds(service->options.writer, state.in_step_ms));
 }
 
 static void standby_drain(struct service *service)
@@ -83,7 +91,7 @@ const struct feature standby_feature = {
 	.open = standby_open,
 	.listening = standby_listening,
 	.tick = standby_tick,
-	.stat = standby_stat,
 	.drain = standby_drain,
 	.close = standby_close,
+	.write_metrics = standby_write_metrics,
 };

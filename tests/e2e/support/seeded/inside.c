@@ -8,10 +8,13 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "service/core/feature.h"
+#include "service/replication/standby/pair.h"
 #include "store/changes/changes.h"
 #include "store/dump/dump.h"
 #include "store/fsck/fsck.h"
 #include "store/writer/budget.h"
+#include "watch/metrics/scrape.h"
 
 static void inside_free(struct inside *site)
 {
@@ -64,19 +67,40 @@ void inside_reload(struct inside *site, const char *config)
 	daemon_set_source(site->daemon, NULL, NULL); /* the name is only borrowed */
 }
 
+/* The whole page of metrics would take too long for every step. */
+static bool inside_differs(struct service *service)
+{
+	extern const struct feature agreement_feature;
+	struct scrape *scrape;
+	char *text;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+	bool differs;
+
+	if (!out || scrape_open(&scrape))
+		abort();
+	agreement_feature.write_metrics(service, scrape);
+	if (scrape_close(scrape, out) || fclose(out))
+		abort();
+	differs = !strstr(text, "\nbiomatch_records_differ 0\n");
+	free(text);
+	return differs;
+}
+
 void inside_look(struct inside *site, struct inside_state *out)
 {
+	struct service *service = site->daemon->service;
+	const struct follow_state follow = pair_look(service->pair);
 	struct writer_log_stat log;
-	struct service_stat service;
 	struct changes_place head;
 	struct db_txn txn;
 
-	service_stat(site->daemon->service, &service);
 	writer_log_stat(site->daemon->writer, &log);
 	if (db_begin_read(site->daemon->db, &txn))
 		abort();
 	*out = (struct inside_state){changes_head(&txn, &head) ? NAN : (double)head.sequence,
-				     service.lag_changes, service.follows, service.records_differ,
+				     follow.knows_lag ? (double)follow.lag : NAN,
+				     follow.is_connected, inside_differs(service),
 				     (double)budget_largest_commit(site->daemon->writer)};
 	db_abort(&txn);
 	if (!log.is_shared)

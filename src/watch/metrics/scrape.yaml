@@ -1,5 +1,7 @@
-# What scrape.c looks up at each scrape. `make generated` writes a struct metric for each, metric_NAME without
-# "biomatch_", and biomatchd(8) from this file. What is counted is in src/watch/metrics/metrics.yaml.
+# What the daemon looks up at each scrape. What it counts while it works is in metrics.yaml. `make generated` writes
+# biomatchd(8) from this file, and for each family a function metric_NAME(out, LABELS..., value), without "biomatch_".
+#
+#   optional  the family has labels, but is left out while it has no samples
 
 biomatch_build_info:
   kind: gauge
@@ -418,10 +420,12 @@ biomatch_galleries_to_erase:
   help: Deleted galleries whose subjects are still being erased.
 biomatch_cases:
   kind: gauge
+  optional: true
   labels: [purpose, state]
   help: Cases that no officer has decided, by the purpose that opened them.
 biomatch_cases_time_used_ratio:
   kind: gauge
+  optional: true
   labels: [purpose]
   help: "Age of a case by the time in which it can be decided: the highest of those that wait."
 biomatch_camera_faulty_frames:
