@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "area.h"
+#include "cubic.h"
 
 namespace
 {
@@ -175,6 +176,16 @@ cv::Mat crop_part_on(const canvas &picture, cv::Matx23d by, const cv::Size &size
 {
 	cv::Mat from = shrink(picture, size, by), part;
 
-	cv::warpAffine(from, part, by, size, filter, border, ground);
+	if (filter != cv::INTER_CUBIC || from.empty()) {
+		cv::warpAffine(from, part, by, size, filter, border, ground);
+		return part;
+	}
+	part.create(size, CV_8UC3);
+	const area_picture source = crop_describe(from), into = crop_describe(part);
+	const cv::Vec4b colour = ground;
+	cv::Matx23d back;
+
+	cv::invertAffineTransform(by, back);
+	cubic_warp(&source, back.val, border == cv::BORDER_CONSTANT ? colour.val : nullptr, &into);
 	return part;
 }
