@@ -22,13 +22,15 @@
 #include "face/quality/verdict.h"
 
 #define FACE_MAX_FACES       32
-#define FACE_MAX_IMAGE_BYTES (20u << 20)
+#define FACE_MAX_IMAGE_BYTES (50u << 20)
 /* The fuzzers have a smaller one. */
 #ifndef FACE_MAX_PIXELS
 #define FACE_MAX_PIXELS 40000000u
 #endif
-/* JPEG, HEIF and AVIF may have this many, and are then looked at in half their size. */
+/* JPEG, HEIF and AVIF may have this many. Their decoders may hold all of them at once. */
 #define FACE_MAX_PHOTO_PIXELS (3 * (uint64_t)FACE_MAX_PIXELS)
+/* A JPEG with a single scan is reduced row by row, so it may have this many. */
+#define FACE_MAX_JPEG_PIXELS (25 * (uint64_t)FACE_MAX_PIXELS / 4)
 /* The shortest side of a picture that is looked at, pixels. */
 #define FACE_MIN_SIDE 32u
 /* Below this distance between the eye centres a face is BM_EFACESMALL, pixels. */
@@ -80,6 +82,14 @@
  * the report either has no face, or is the same as without this flag.
  */
 #define FACE_BRIEF (1u << 23)
+
+/* Returns how often a picture's sides are halved before anything looks at it. */
+static inline unsigned face_count_halvings(uint32_t width, uint32_t height)
+{
+	const uint64_t pixels = (uint64_t)width * height;
+
+	return pixels > FACE_MAX_PHOTO_PIXELS ? 2 : pixels > FACE_MAX_PIXELS ? 1 : 0;
+}
 
 struct face_point {
 	float x, y;

@@ -59,9 +59,10 @@ std::vector<view> view_sizes(const struct picture &picture, std::vector<canvas_p
 	const cv::Rect_<uint32_t> whole(0, 0, picture.full_width >> picture.halvings,
 					picture.full_height >> picture.halvings);
 	std::vector<view> sizes = view_sizes(pixels(cv::Rect(whole)), picture_scale(&picture));
+	const unsigned finest = face_count_halvings(picture.full_width, picture.full_height);
 
 	parts.resize(picture.halvings);
-	for (unsigned i = picture.halvings; i--;)
+	for (unsigned i = picture.halvings; i-- > finest;)
 		sizes.insert(sizes.begin(), {canvas(picture, i, parts[i]), 1 << i, 0});
 	return sizes;
 }

@@ -19,8 +19,8 @@ struct view {
 
 /*
  * The original, then each half as large as the one before, until the longer side is at
- * most 1,000 pixels. Every pixel is a mean of those it stands for. scale is 2 where the
- * decoder has halved the original already, else 1. Throws.
+ * most 1,000 pixels. Every pixel is a mean of those it stands for. scale is 2 or 4 if the
+ * decoder has reduced the original already, else 1. Throws.
  */
 std::vector<view> view_sizes(const cv::Mat &original, int scale);
 /* The same for a decoded picture. Views larger than an overview are decoded into parts. */

@@ -16,7 +16,7 @@ static bool begins_large_frame(const uint8_t *at)
 	    at[1] == 0xcc)
 		return false;
 	pixels = (uint32_t)(at[5] << 8 | at[6]) * (uint32_t)(at[7] << 8 | at[8]);
-	return pixels > SMALL && pixels <= FACE_MAX_PHOTO_PIXELS;
+	return pixels > SMALL && pixels <= FACE_MAX_JPEG_PIXELS;
 }
 
 /* An overview fails as libjpeg alone does, and its lower right quarter has the same pixels. */
@@ -24,7 +24,8 @@ static void compare_with_libjpeg(struct bytes file)
 {
 	struct picture_view view = {.orientation = 1, .wish.longest = 1};
 	struct picture plain = {0}, ours = {0};
-	const int error = jpeg_decode_plainly(file, &plain, &view);
+	const int error =
+		jpeg_decode_plainly(file, &plain, &view) ?: exif_turn(&plain, view.orientation);
 	const struct picture_part part = {0, plain.width / 2, plain.height / 2, plain.width / 2,
 					  plain.height / 2};
 	const size_t pitch = (size_t)3 * part.width;

@@ -12,7 +12,7 @@ static void require_usable(const struct face_report *report)
 	double norm = 0;
 
 	REQUIRE(report->n_faces <= FACE_MAX_FACES);
-	REQUIRE((uint64_t)report->width * report->height <= FACE_MAX_PHOTO_PIXELS);
+	REQUIRE((uint64_t)report->width * report->height <= FACE_MAX_JPEG_PIXELS);
 	for (unsigned i = 0; i < QUALITY_COMPONENTS; i++)
 		REQUIRE(report->quality.value[i] <= QUALITY_MAX ||
 			report->quality.value[i] == QUALITY_UNKNOWN);

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "biomatch/error.h"
+#include "face/area.h"
 #include "picture.h"
 
 #ifdef __cplusplus
@@ -38,8 +39,9 @@ static inline double picture_view_aspect(const struct picture_view *view)
 
 /* An empty picture of this size, within the limits. */
 int picture_init(struct picture *picture, uint64_t width, uint64_t height) BM_MUST_CHECK;
-/* The same for what telephones write. Above FACE_MAX_PIXELS its sides are halved, rounding up. */
-int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height) BM_MUST_CHECK;
+/* The same for a photograph of up to `most` pixels. face_count_halvings reduces it, rounding up. */
+int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height,
+		       uint64_t most) BM_MUST_CHECK;
 /* Whether pixels of this aspect have to be stretched. */
 bool picture_is_stretched(double aspect);
 /* Stretches a picture whose pixels have this aspect, so that they are square. */
@@ -79,6 +81,20 @@ static inline uint8_t picture_blend_white(uint8_t colour, uint8_t alpha)
 void exif_read_view(struct bytes tiff, struct picture_view *view);
 /* Turns a picture of this orientation upright. */
 int exif_turn(struct picture *picture, unsigned orientation) BM_MUST_CHECK;
+
+/* The pixels of a file as they are stored, and their orientation, which is 1 to 8. */
+struct exif_layout {
+	uint32_t width, height;
+	unsigned orientation;
+};
+
+/* Whether the upright picture's pixels have to be interpolated after so many halvings. */
+bool exif_is_shifted(struct exif_layout file, unsigned halvings);
+/* Returns the stored pixels that are needed for a part of the upright picture. */
+struct picture_part exif_find_part(struct exif_layout file, struct picture_part upright);
+/* Makes the upright part from those pixels. A shifted part has two halvings at most. BM_ENOMEM. */
+int exif_turn_part(struct exif_layout file, struct picture_part upright, struct area_picture from,
+		   uint8_t *pixels, size_t pitch) BM_MUST_CHECK;
 
 #ifdef __cplusplus
 }

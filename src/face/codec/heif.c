@@ -56,7 +56,7 @@ static int heif_copy(const struct heif_image *from, struct picture *out)
 
 	if (!pixels || width <= 0 || height <= 0)
 		return BM_EIMGCORRUPT;
-	error = picture_init_photo(out, (uint32_t)width, (uint32_t)height);
+	error = picture_init_photo(out, (uint32_t)width, (uint32_t)height, FACE_MAX_PHOTO_PIXELS);
 	if (!error && out->full_width) {
 		heif_copy_halved(pixels, (size_t)stride, out);
 		return 0;

@@ -44,6 +44,7 @@
 struct picture_source {
 	struct bytes file;
 	struct jpeg_scan *scan;
+	struct exif_layout layout;
 };
 
 /* On the heap: what longjmp leaves in registers must not matter. */
@@ -291,24 +292,28 @@ static unsigned jpeg_count_halvings(const struct jpeg_decompress_struct *jpeg,
 {
 	const uint32_t width = jpeg->image_width, height = jpeg->image_height;
 	const uint64_t pixels = (uint64_t)width * height;
-	unsigned n = 0;
+	const unsigned least = face_count_halvings(width, height);
+	const struct exif_layout layout = {width, height, view->orientation};
+	unsigned n = least;
 
-	if (view->orientation != 1 || picture_is_stretched(picture_view_aspect(view)) ||
-	    pixels > FACE_MAX_PIXELS || pixels < view->wish.pixels || !view->wish.longest ||
-	    !jpeg_has_common_sampling(jpeg))
+	if (picture_is_stretched(picture_view_aspect(view)) || pixels > FACE_MAX_JPEG_PIXELS ||
+	    pixels < view->wish.pixels || !view->wish.longest || !jpeg_has_common_sampling(jpeg))
 		return 0;
 	while (n < MAX_HALVINGS && MAX(width, height) >> n > view->wish.longest &&
 	       MIN(width, height) >> n >= 2 * FACE_MIN_SIDE)
 		n++;
-	return n;
+	/* Interpolation moves scores less at twice the size, and often is not needed there. */
+	return n > least && exif_is_shifted(layout, n) ? n - 1 : n;
 }
 
-static int jpeg_init_picture(const struct reader *r, unsigned halvings, struct picture *out)
+static int jpeg_init_picture(struct reader *r, unsigned halvings, struct picture *out)
 {
 	const uint32_t width = r->jpeg.image_width, height = r->jpeg.image_height;
 
 	if (!halvings)
-		return picture_init_photo(out, width, height);
+		return picture_init_photo(out, width, height,
+					  jpeg_has_usual_scan(&r->jpeg) ? FACE_MAX_JPEG_PIXELS
+									: FACE_MAX_PHOTO_PIXELS);
 	*out = (struct picture){.full_width = width,
 				.full_height = height,
 				.halvings = halvings,
@@ -522,7 +527,8 @@ static int jpeg_try(struct bytes file, bool *is_plain, struct picture *out,
 		read_all(r, out, view);
 	*is_plain = r->is_plain;
 	if (out->source)
-		*out->source = (struct picture_source){r->file, r->scan};
+		*out->source = (struct picture_source){
+			r->file, r->scan, {out->full_width, out->full_height, view->orientation}};
 	else
 		jpeg_scan_free(r->scan);
 	return jpeg_free_reader(r);
@@ -544,8 +550,8 @@ int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *vie
 	return jpeg_decode_plainly(file, out, view);
 }
 
-int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels,
-			size_t pitch)
+static int jpeg_decode_part(struct picture_source *source, struct picture_part part,
+			    uint8_t *pixels, size_t pitch)
 {
 	struct reader *volatile r = jpeg_new_reader(source->file);
 
@@ -555,6 +561,23 @@ int picture_decode_part(struct picture_source *source, struct picture_part part,
 	if (!setjmp(r->failed))
 		jpeg_read_part(r, &part, pixels, pitch);
 	return jpeg_free_reader(r);
+}
+
+int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels,
+			size_t pitch)
+{
+	const struct picture_part stored = exif_find_part(source->layout, part);
+	struct area_picture from = {NULL, (size_t)3 * stored.width, stored.width, stored.height};
+	int error;
+
+	if (source->layout.orientation == 1)
+		return jpeg_decode_part(source, part, pixels, pitch);
+	from.pixels = malloc(from.pitch * from.height);
+	error = from.pixels ? jpeg_decode_part(source, stored, from.pixels, from.pitch) : BM_ENOMEM;
+	if (!error)
+		error = exif_turn_part(source->layout, part, from, pixels, pitch);
+	free(from.pixels);
+	return error;
 }
 
 void picture_source_free(struct picture_source *source)

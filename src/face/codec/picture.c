@@ -24,18 +24,18 @@ int picture_init(struct picture *picture, uint64_t width, uint64_t height)
 	return 0;
 }
 
-int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height)
+int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height, uint64_t most)
 {
-	const uint64_t pixels = (uint64_t)width * height;
+	const unsigned halvings = face_count_halvings(width, height);
 
-	if (pixels <= FACE_MAX_PIXELS)
-		return picture_init(picture, width, height);
-	if (pixels > FACE_MAX_PHOTO_PIXELS)
+	if ((uint64_t)width * height > most)
 		return BM_EIMGSIZE;
+	if (!halvings)
+		return picture_init(picture, width, height);
 	picture->full_width = width;
 	picture->full_height = height;
-	picture->halvings = 1;
-	return picture_init(picture, (width + 1) / 2, (height + 1) / 2);
+	picture->halvings = halvings;
+	return picture_init(picture, ((width - 1) >> halvings) + 1, ((height - 1) >> halvings) + 1);
 }
 
 void picture_deinit(struct picture *picture)

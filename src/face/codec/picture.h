@@ -58,12 +58,13 @@ struct picture_wish {
 /*
  * As picture_decode, but a JPEG may yield only such an overview. Then out->source is set, and the
  * file must outlive the picture. The whole file is checked either way. At half the size, an
- * overview is exactly that of area_halve. Smaller ones differ from the means by rounding.
+ * overview is exactly that of area_halve. Smaller ones differ from the means by rounding, and those
+ * of a turned file with an odd side by interpolation.
  */
 int picture_decode_overview(struct bytes file, struct picture_wish wish,
 			    struct picture *out) BM_MUST_CHECK;
 
-/* A rectangle inside a picture that was halved this many times. */
+/* A rectangle inside the upright picture, after that was halved this many times. */
 struct picture_part {
 	unsigned halvings;
 	uint32_t x, y, width, height;

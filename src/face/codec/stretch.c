@@ -39,8 +39,8 @@ static int stretch_side(struct picture *picture, bool vertical, double factor)
 				       to.pixels + 3 * (y * to.width + x));
 	}
 	if (picture->full_width) {
-		to.full_width = vertical ? picture->full_width : 2 * to.width;
-		to.full_height = vertical ? 2 * to.height : picture->full_height;
+		to.full_width = vertical ? picture->full_width : to.width << picture->halvings;
+		to.full_height = vertical ? to.height << picture->halvings : picture->full_height;
 	}
 	to.halvings = picture->halvings;
 	to.jpeg_step = picture->jpeg_step;
@@ -64,11 +64,13 @@ int picture_make_square(struct picture *picture, double aspect)
 {
 	const bool vertical = aspect > 1;
 	const double ratio = stretch_ratio(aspect);
+	const double pixels = (picture->width + 1.0) * (picture->height + 1.0) * ratio;
+	const uint64_t most = FACE_MAX_JPEG_PIXELS >> 2 * picture->halvings;
 
 	if (!picture_is_stretched(aspect))
 		return 0;
 	/* A picture that would become too large is shrunk in the other direction. */
-	if ((picture->width + 1.0) * (picture->height + 1.0) * ratio > FACE_MAX_PIXELS)
+	if (pixels > FACE_MAX_PIXELS || pixels > (double)most)
 		return stretch_side(picture, !vertical, 1 / ratio);
 	return stretch_side(picture, vertical, ratio);
 }

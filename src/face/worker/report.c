@@ -88,7 +88,7 @@ static bool measures_valid(const struct face_report *report)
 bool report_valid(const struct face_report *report, uint32_t dim, unsigned wanted)
 {
 	if (report->n_faces > FACE_MAX_FACES ||
-	    (uint64_t)report->width * report->height > FACE_MAX_PHOTO_PIXELS ||
+	    (uint64_t)report->width * report->height > FACE_MAX_JPEG_PIXELS ||
 	    !measures_valid(report) || !times_valid(report) || report->turned % 90 ||
 	    report->turned >= 360)
 		return false;

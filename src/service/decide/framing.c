@@ -96,8 +96,8 @@ enum framing_lack framing_find(const struct face_report *frame, struct face_cut 
 	const double across = (double)(eyes[1].x - eyes[0].x),
 		     down = (double)(eyes[1].y - eyes[0].y);
 	const double tilt = atan2(down, across) / FRAMING_RADIANS, square = 90 * round(tilt / 90);
-	/* A larger frame is decoded at half its size, and these pixels must not be enlarged. */
-	const int scale = (uint64_t)frame->width * frame->height > FACE_MAX_PIXELS ? 2 : 1;
+	/* A larger frame is decoded at a reduced size, and these pixels must not be enlarged. */
+	const int scale = 1 << face_count_halvings(frame->width, frame->height);
 	enum framing_lack lack;
 
 	if (fabs(tilt - square) > FRAMING_TILT_MOST)

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "face/codec/picture.h"
+#include "face/lane.h"
 #include "opened.h"
 #include "pixels.h"
 
@@ -120,6 +122,113 @@ static void test_large_frame_is_decoded_in_parts(void **state)
 		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 400, 1921, 1081), true);
 		expect_as_if_decoded_whole(scene, false);
 	}
+}
+
+/* Returns the mean difference of two JPEG files of one size, and frees the second. */
+static double differ_drawn(const struct picture *first, struct picture second)
+{
+	const size_t n = (size_t)3 * first->width * first->height;
+	double sum = 0;
+
+	assert_int_equal(second.width, first->width);
+	assert_int_equal(second.height, first->height);
+	for (size_t i = 0; i < n; i++)
+		sum += abs(first->pixels[i] - second.pixels[i]);
+	picture_deinit(&second);
+	return sum / (double)n;
+}
+
+static struct picture draw_file(struct encoded file, const struct face_drawing *drawing)
+{
+	static uint8_t jpeg[FACE_DISPLAY_BYTES];
+	struct picture drawn;
+	size_t len;
+
+	assert_int_equal(face_engine_draw(engine, file.data, file.len, drawing, jpeg, &len), 0);
+	assert_int_equal(picture_decode((struct bytes){jpeg, len}, &drawn), 0);
+	return drawn;
+}
+
+/* All that the engine makes of a file. */
+struct results {
+	struct face_report report, each[FACE_MAX_EACH + 1];
+	struct picture portrait, card;
+};
+
+static void read_stored(const struct pixels *scene, int orientation, struct results *out)
+{
+	struct pixels stored = store_pixels(scene, orientation);
+	struct encoded file =
+		encode_jpeg(stored.p, stored.width, stored.height, TJPF_BGR, TJSAMP_420, 0);
+	struct face_drawing drawing = {
+		.kind = FACE_DRAW_PORTRAIT, .n_faces = 1, .cut = {{800, 1100}, 900, 3, 60}};
+
+	add_exif_to_jpeg(&file, orientation, false);
+	assert_int_equal(face_engine_run_each(engine, file.data, file.len, 0,
+					      (struct face_region){0}, &(struct face_lane){0},
+					      out->each),
+			 0);
+	assert_int_equal(face_engine_run(engine, file.data, file.len,
+					 FACE_QUALITY | FACE_LIVENESS | FACE_HOLD, &out->report),
+			 0);
+	assert_int_equal(out->report.finding, 0);
+	drawing.faces[0] = out->report.faces[0];
+	out->portrait = draw_file(file, &drawing);
+	drawing.kind = FACE_DRAW_CUT;
+	out->card = draw_file(file, &drawing);
+	free(file.data);
+	free(stored.p);
+}
+
+static void expect_same_face(const struct face_report *turned, const struct face_report *upright)
+{
+	const struct face_found *face = turned->faces, *wanted = upright->faces;
+
+	assert_int_equal(turned->width, upright->width);
+	assert_int_equal(turned->height, upright->height);
+	assert_int_equal(turned->turned, 0);
+	assert_float_equal(face->x, wanted->x, 4);
+	assert_float_equal(face->y, wanted->y, 4);
+	for (int i = 0; i < 5; i++) {
+		assert_float_equal(face->landmarks[i].x, wanted->landmarks[i].x, 2);
+		assert_float_equal(face->landmarks[i].y, wanted->landmarks[i].y, 2);
+	}
+	assert_true(score_dot(turned->embedding, upright->embedding, upright->dim) > 0.99f);
+}
+
+/* The sides are odd, and black bars begin at neither of the two grids. */
+static void test_every_orientation_is_as_upright(void **state)
+{
+	static struct results upright, turned;
+	struct pixels wall = make_wall(1403, 2111), scene;
+
+	(void)state;
+	/* An even wall would be taken for a second layer of bars. */
+	for (int y = 0; y < wall.height; y++) {
+		for (int x = 0; x < wall.width; x++)
+			memset(pixel_at(&wall, x, y), 100 + x / 30 + y / 40, 3);
+	}
+	put_pixels(&wall, &ada, 700, 1100, 170 / (double)reference.faces[0].eye_distance);
+	scene = cut_pixels(&wall, -101, 0, 1607, 2111);
+	read_stored(&scene, 1, &upright);
+	assert_int_equal(upright.report.is_padded, !!pack->n_liveness);
+	for (int orientation = 2; orientation <= 8; orientation++) {
+		read_stored(&scene, orientation, &turned);
+		expect_same_face(&turned.report, &upright.report);
+		expect_same_face(turned.each, upright.each);
+		assert_float_equal(turned.report.liveness, upright.report.liveness, 0.1);
+		assert_int_equal(turned.report.is_padded, upright.report.is_padded);
+		assert_float_equal(turned.report.room, upright.report.room, 0.05);
+		for (int i = 0; i < QUALITY_COMPONENTS; i++)
+			assert_true(abs(turned.report.quality.value[i] -
+					upright.report.quality.value[i]) <= 5);
+		assert_true(differ_drawn(&upright.portrait, turned.portrait) < 2.5);
+		assert_true(differ_drawn(&upright.card, turned.card) < 2.5);
+	}
+	picture_deinit(&upright.portrait);
+	picture_deinit(&upright.card);
+	free(scene.p);
+	free(wall.p);
 }
 
 /* Chin, forehead and each side outside. */
@@ -267,16 +376,15 @@ static void test_copies_in_a_crowd(void **state)
 }
 
 /* The face is reported in pixels of the file, which is stored lying as telephones do. */
-static void test_108_megapixels(void **state)
+static void expect_large_photograph(int width, int height)
 {
-	const int width = 12001, height = 9000, by = 4, left = 4000, top = 3000;
+	const int by = 4, left = 4000, top = 3000;
 	struct pixels lying = store_pixels(&ada, 6);
 	uint8_t *grey = calloc((size_t)width, (size_t)height);
 	const struct face_found *small = &reference.faces[0];
 	struct face_report report;
 	struct encoded file;
 
-	(void)state;
 	assert_non_null(grey);
 	for (int y = 0; y < by * lying.height; y++) {
 		for (int x = 0; x < by * lying.width; x++)
@@ -296,6 +404,33 @@ static void test_108_megapixels(void **state)
 	free(lying.p);
 }
 
+static void test_108_megapixels(void **state)
+{
+	(void)state;
+	expect_large_photograph(12001, 9000);
+}
+
+static void test_200_megapixels(void **state)
+{
+	(void)state;
+	expect_large_photograph(16320, 12240);
+}
+
+/* Only the header says so, and nothing else may be read. */
+static void test_200_megapixels_in_several_scans(void **state)
+{
+	struct encoded file =
+		encode_jpeg(ada.p, ada.width, ada.height, TJPF_BGR, TJSAMP_420, TJFLAG_PROGRESSIVE);
+	uint8_t *frame = memmem(file.data, file.len, "\xff\xc2\0\x11", 4);
+	struct face_report report;
+
+	(void)state;
+	assert_non_null(frame);
+	bytes_put_be32(frame + 5, 12240u << 16 | 16320u);
+	assert_int_equal(face_engine_run(engine, file.data, file.len, 0, &report), BM_EIMGSIZE);
+	free(file.data);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -307,6 +442,9 @@ int main(void)
 		cmocka_unit_test(test_copies),
 		cmocka_unit_test(test_copies_in_a_crowd),
 		cmocka_unit_test(test_108_megapixels),
+		cmocka_unit_test(test_200_megapixels),
+		cmocka_unit_test(test_200_megapixels_in_several_scans),
+		cmocka_unit_test(test_every_orientation_is_as_upright),
 		cmocka_unit_test(test_filling_the_picture),
 		cmocka_unit_test(test_company_at_the_edge),
 	};
