@@ -47,8 +47,9 @@ datashare:
   #secret: datashare.secret
   # The longest that one document may take. From 100ms to 10m.
   timeout: 30s
-  # The largest document: ten fingers, two irises and a face in Base64, encrypted. From 64KiB to 256MiB.
-  max_size: 32MiB
+  # The largest document: ten fingers, two irises and a face in Base64, encrypted. An uncompressed A4 scan at 300 dpi
+  # fits into the default. From 64KiB to 256MiB.
+  max_size: 64MiB
 
 service:
   # HOST:PORT of biomatchd.

@@ -525,8 +525,9 @@ export type RecoveryTaskKind =
  */
 export interface ImageInput {
   /**
-   * The encoded picture, at most 20 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels. The
-   * orientation in the file is applied. The bytes are stored only by an enrolment whose purpose has keep_image.
+   * The encoded picture, at most 50 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels, and baseline
+   * JPEG up to 250. The orientation in the file is applied. The bytes are stored only by an enrolment whose
+   * purpose has keep_image.
    */
   data?: BytesInput | null | undefined;
   /**
@@ -593,7 +594,7 @@ export interface FrameInput {
  * skipped, too. The call fails if no frame can be read.
  */
 export interface FramesInput {
-  /** One to five, and no more than the purpose allows; together at most 20 MiB. */
+  /** One to five, and no more than the purpose allows; together at most 50 MiB. */
   frames?: readonly FrameInput[] | null | undefined;
 }
 
@@ -2722,8 +2723,9 @@ export interface RepeatErasuresRequest {
  */
 export interface Image {
   /**
-   * The encoded picture, at most 20 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels. The
-   * orientation in the file is applied. The bytes are stored only by an enrolment whose purpose has keep_image.
+   * The encoded picture, at most 50 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels, and baseline
+   * JPEG up to 250. The orientation in the file is applied. The bytes are stored only by an enrolment whose
+   * purpose has keep_image.
    */
   data: Bytes;
   /**

@@ -114,8 +114,9 @@ enum grpc_status {
 	  "the picture ends too early; send the whole file")                                       \
 	X(EIMGCORRUPT, "IMAGE_CORRUPT", INVALID_ARGUMENT, "the picture cannot be decoded")         \
 	X(EIMGSIZE, "IMAGE_TOO_LARGE", INVALID_ARGUMENT,                                           \
-	  "the picture has more bytes or pixels than the service accepts: 20 MiB, and 120 "        \
-	  "megapixels for JPEG, HEIF and AVIF or 40 for others; scale it down")                    \
+	  "the picture exceeds 50 MiB, or 250 megapixels as baseline JPEG, 120 as other JPEG, "    \
+	  "HEIF or AVIF, or 40 in other formats; scale it down to at most 6000 pixels a side, "    \
+	  "and save it as JPEG")                                                                   \
 	X(EIMGSMALL, "IMAGE_TOO_SMALL", INVALID_ARGUMENT,                                          \
 	  "the picture has fewer pixels than a face needs")                                        \
 	X(EFRAMECOUNT, "TOO_MANY_FRAMES", INVALID_ARGUMENT,                                        \

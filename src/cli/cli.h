@@ -37,7 +37,7 @@ enum exit_code {
 #define CLI_MAX_EXPECTED 5000
 #define CLI_MAX_LIST     64
 /* The largest picture that the service accepts. */
-#define CLI_MAX_PICTURE ((size_t)20 << 20)
+#define CLI_MAX_PICTURE ((size_t)50 << 20)
 #define REQUEST_ID_LEN  32
 
 /* An option that may be given several times. */

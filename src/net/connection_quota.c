@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
 #include "base/certs.h"
@@ -218,16 +219,18 @@ void place_leave(struct net_core *core, struct place *place)
 	pthread_mutex_unlock(&core->lock);
 }
 
-bool place_hold(struct net_core *core, struct place *place, size_t bytes, bool surely)
+bool place_hold(struct net_core *core, struct place *place, size_t bytes, enum place_need need)
 {
 	const struct net_options *options = &core->options;
 	const size_t quarter = options->max_total_bytes / 4;
 	const size_t share =
 		quarter > options->max_connection_bytes ? quarter : options->max_connection_bytes;
+	const size_t kept = need == PLACE_LARGE ? quarter : 0;
+	const size_t total = MAX(options->max_total_bytes - kept, options->max_connection_bytes);
 	const size_t ours = atomic_fetch_add(&place->bytes_held, bytes) + bytes;
 	const size_t all = atomic_fetch_add(&core->bytes_held, bytes) + bytes;
 
-	if (surely || (ours <= share && all <= options->max_total_bytes))
+	if (need == PLACE_SURE || (ours <= share && all <= total))
 		return true;
 	place_release(core, place, bytes);
 	return false;

@@ -89,11 +89,18 @@ void place_give(struct net_core *core, struct place *place, const struct net_pee
 /* A call that holds bytes outlives its connection, and ends. */
 void place_keep(struct net_core *core, struct place *place);
 void place_leave(struct net_core *core, struct place *place);
+
+enum place_need {
+	PLACE_SURE, /* is never refused */
+	PLACE_USUAL,
+	PLACE_LARGE, /* leaves the last quarter of all bytes to the others */
+};
+
 /*
- * Counts bytes that are held for an endpoint; false where it has its share of them, or where
- * there are too many in all, unless they are to be held surely.
+ * Counts bytes that are held for an endpoint. Returns false if it has its share of them, or if
+ * there are too many in all.
  */
-bool place_hold(struct net_core *core, struct place *place, size_t bytes, bool surely);
+bool place_hold(struct net_core *core, struct place *place, size_t bytes, enum place_need need);
 void place_release(struct net_core *core, struct place *place, size_t bytes);
 
 #endif

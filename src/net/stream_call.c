@@ -10,12 +10,14 @@ bool stream_hold(struct net_call *call, size_t bytes)
 {
 	struct streams *streams = call->streams;
 	const bool sure = call->bytes + bytes <= CALL_SURE_BYTES;
+	const enum place_need need =
+		call->bytes + bytes > CALL_USUAL_BYTES ? PLACE_LARGE : PLACE_USUAL;
 	/* Requests that wait hold back further ones, but no answer. */
 	const uint64_t moving = streams->bytes_held - streams->given;
 
 	if (!sure && moving + bytes > call->core->options.max_connection_bytes)
 		return false;
-	if (!place_hold(call->core, streams->place, bytes, sure))
+	if (!place_hold(call->core, streams->place, bytes, sure ? PLACE_SURE : need))
 		return false;
 	streams->bytes_held += bytes;
 	call->bytes += bytes;

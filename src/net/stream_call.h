@@ -21,6 +21,8 @@
  * and what was decided gets known, however much others of the same endpoint upload.
  */
 #define CALL_SURE_BYTES ((size_t)16 << 10)
+/* A camera's frames and a phone's usual photograph have less; an uncompressed scan has more. */
+#define CALL_USUAL_BYTES ((size_t)8 << 20)
 
 /* Text of a number of 64 bits. */
 #define STREAM_NUMBER_MAX 21

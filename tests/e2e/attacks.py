@@ -55,7 +55,7 @@ NEVER_READS = {"settings": setting(4, (1 << 31) - 1), "receive_buffer": 4096}
 
 
 def half_messages(peer, times=50):
-    """Messages of the largest size, and a byte of each."""
+    """Large messages, and a byte of each."""
     for stream in range(1, 2 * times, 2):
         if not peer.send(frame(HEADERS, END_HEADERS, stream, request(VERIFY))
                          + frame(DATA, 0, stream, message(b"x", length=20 << 20))):

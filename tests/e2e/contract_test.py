@@ -270,7 +270,7 @@ class Answers(Contract):
 
     def test_message_beyond_the_limit(self):
         with self.assertRaises(grpc.RpcError) as caught:
-            self.lane.verify("subject-a", picture(bytes(22 << 20)))
+            self.lane.verify("subject-a", picture(bytes(55 << 20)))
         self.assertEqual(caught.exception.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
         self.assertEqual(self.lane.verify("subject-a", picture(self.ada[0])).reason, common.REASON_NO_REFERENCE)
 

@@ -173,7 +173,7 @@ class FramesTest(Served):
         self.refused(INVALID, "FIELD_MISSING", "probe.frames.frames[0]", verify, "ada", common.Probe(frames={"frames": [{}, {"image": {}}]}))
         self.refused(INVALID, "TEMPLATE_INVALID", "probe.frames.frames[0]", verify, "ada", frames(common.Template(
             model=self.one.model, data=self.one.data[:-1] + bytes([self.one.data[-1] ^ 1]))))
-        large = self.ada[0] + bytes((10 << 20) + 1 - len(self.ada[0]))
+        large = self.ada[0] + bytes((25 << 20) + 1 - len(self.ada[0]))
         self.refused(INVALID, "IMAGE_TOO_LARGE", "probe.frames.frames[1]", verify, "ada", frames(large, large))
 
     def test_strictness(self):

@@ -116,7 +116,7 @@ class Framing(Hostile):
                 yield message(probe[:n], flag=flag), {INTERNAL}
         for n in (0, 1, 5, len(probe)):
             yield message(probe[:n], flag=1), {INTERNAL}
-        for length in (22 << 20, 1 << 30, (1 << 31) - 1, 1 << 31, (1 << 32) - 1):
+        for length in (55 << 20, 1 << 30, (1 << 31) - 1, 1 << 31, (1 << 32) - 1):
             for n in (0, 100):
                 yield message(probe[:n], length=length), {EXHAUSTED}
         for cut in range(1, 5 + len(probe), 7):

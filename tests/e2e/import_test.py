@@ -23,6 +23,7 @@ from guarded import send
 from harness import BUILD, ROOT, WAIT, needs, run, wait_for
 from messages import common, enrolment
 from releases import PREVIOUS
+from scans import scan
 from served import ENROLMENT, PEOPLE, POLICY, Served, read
 
 ADA = PEOPLE + "/ada/01.jpg"
@@ -69,6 +70,16 @@ class ImportTest(Served):
             os.makedirs(os.path.dirname(self.path("photos/" + name)), exist_ok=True)
             with open(self.path("photos/" + name), "wb") as file:
                 file.write(b"biomatch template 1\n" + self.template.SerializeToString())
+
+    def test_uncompressed_scans(self) -> None:
+        """Together they have more bytes than a connection may hold."""
+        os.mkdir(self.path("photos"))
+        for name, photograph, kind in zip("abcd", (*self.ada[:2], *self.strangers[:2]), ("TIFF", "BMP") * 2):
+            with open(self.path(f"photos/{name}.{kind.lower()}"), "wb") as file:
+                file.write(scan(photograph, kind))
+        self.assertRegex(self.cli("compare", "photos/a.tiff", "photos/b.bmp"), r"\bMATCH")
+        os.remove(self.path("photos/b.bmp"))
+        self.assertEqual(self.counts("--flat"), (3, 0, 0))
 
     def stored(self, subject: str) -> Any:
         """The only encounter of a subject."""

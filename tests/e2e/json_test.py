@@ -20,6 +20,7 @@ import http2
 from harness import ROOT, WAIT, in_memory, needs, run, stopped, wait_for
 from json_calls import MESSAGES, TYPE, UNARY, Json, JsonServed, image
 from messages import audit, matching
+from scans import scan
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, picture, read, told
 from shipped import pages
 
@@ -129,6 +130,10 @@ class ClientsTest(Calls):
                 except grpc.RpcError as error:
                     self.assertEqual((answer["code"], answer["message"], answer["details"][0]["debug"]["reason"]),
                                      (error.code().name.lower(), error.details(), told(error)[0]))
+
+    def test_two_uncompressed_scans(self) -> None:
+        scans = {"probe": image(scan(self.ada[0], "TIFF")), "reference": image(scan(self.ada[1], "BMP"))}
+        self.assertEqual(self.post(MATCHING + "Compare", {"purpose": "gate", **scans}).json().get("decision"), "DECISION_MATCH")
 
     def test_policy_audit_and_a_large_answer(self) -> None:
         self.assertEqual(self.post(ENROLMENT + "GetSubject", ADA, "admin").status_code, 403)

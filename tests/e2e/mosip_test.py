@@ -14,6 +14,7 @@ from casework import DESK, DIFFERENT, FAY, GWEN, SAME, Officer
 from harness import WAIT, needs, own_port, wait_for
 from messages import admin, enrolment
 from mosip import FROM, TO, Artemis, Mosip, Processor, bir, cbeff, face, person, seal
+from scans import scan
 from served import ADMIN, ENROLMENT, png
 from softhsm import Token
 
@@ -32,7 +33,7 @@ class MosipTest(Mosip):
         self.assertEqual(self.insert("ada", self.ada[0]), GOOD)
         # The same face under another reference: finding it is left to identify.
         self.assertEqual(self.insert("again", self.ada[1]), GOOD)
-        self.assertEqual(self.insert("other", self.strangers[0]), GOOD)
+        self.assertEqual(self.insert("other", scan(self.strangers[0], "BMP")), GOOD)
         self.assertEqual(self.insert("ada", self.ada[0]), failed(10))
         self.assertEqual(self.ask("referenceCount"), {**GOOD, "count": "3"})
         self.assertEqual(self.ask("pendingJobs"), {**GOOD, "jobscount": "0"})
@@ -103,7 +104,7 @@ class MosipTest(Mosip):
                 (11, b""), (11, cbeff()), (11, cbeff(bir("Finger", b"FIR\x00020\x00" + bytes(64)))), (16, b"no XML"),
                 (16, person(self.ada[0])[:-99]), (16, entity), (16, cbeff(bir("Face", face(b"no picture")))),
                 (16, cbeff(bir("Face", b"FAC\x00"))), (17, json.dumps(gone).encode()), (7, json.dumps(unknown).encode()), (7, None),
-                (7, b"<" * (33 << 20)), (18, person(png(640, 480)))):
+                (7, b"<" * (65 << 20)), (18, person(png(640, 480)))):
             self.refused(reason, "insert", referenceId="ada", referenceURL=self.share.put(document))
         asked = len(self.share.asked)
         for url in ("https://localhost:1/", "http" + self.share.url[5:] + "a", self.share.url + "../../secret", "file:///etc/passwd"):

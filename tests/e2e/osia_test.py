@@ -18,6 +18,7 @@ import unittest
 from harness import BUILD, WAIT, in_memory, needs, preloaded, run, wait_for
 from messages import common, enrolment
 from osia import Issuer, Osia, Receiver
+from scans import scan
 from served import GROUP, read
 
 
@@ -56,6 +57,11 @@ class OsiaTest(Osia):
                            ("identify/ALL", {"filter": {}, "biometricData": self.face(self.ada[1])})):
             answer = self.ask("POST", path, body)
             self.assertEqual((answer.status, answer.reason), (500, "REPLAY_DUE"), path)
+
+    def test_an_uncompressed_scan(self):
+        self.assertEqual(self.ask("POST", "persons/ada/encounters", self.encounter(self.ada[0])).status, 200)
+        verified = self.ask("POST", "verify/people/ada", {"biometricData": self.face(scan(self.ada[1], "TIFF"))})
+        self.assertEqual((verified.status, verified.json.get("decision")), (200, True))
 
     def test_encodings_of_a_body(self):
         face = [{"biometricType": "FACE", "image": base64.encodebytes(self.ada[0]).decode().replace("\n", "\r\n")}]

@@ -137,7 +137,7 @@ class Client:
 
     def __init__(self, place, port, name, ca="ca", patient=False, host="localhost"):
         keys = grpc.ssl_channel_credentials(*(read(place.path("pki/" + file)) for file in ("ca.pem", name + ".key", name + ".pem")))
-        self.channel = Channel("%s:%d" % (host, port), keys, [("grpc.max_send_message_length", 32 << 20), ("grpc.max_reconnect_backoff_ms", 1000)], patient)
+        self.channel = Channel("%s:%d" % (host, port), keys, [("grpc.max_send_message_length", 64 << 20), ("grpc.max_reconnect_backoff_ms", 1000)], patient)
         place.addCleanup(self.channel.close)
 
     def method(self, path, reply):

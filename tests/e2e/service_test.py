@@ -100,7 +100,7 @@ class ServiceTest(Served):
         for reason, data in (("IMAGE_TRUNCATED", self.ada[0][:len(self.ada[0]) // 2]),
                              ("IMAGE_TOO_LARGE", png(20000, 20000)), ("IMAGE_FORMAT", b"This is no picture.\n" * 50),
                              ("IMAGE_TOO_SMALL", png(8, 8)), ("IMAGE_TRUNCATED", png(400, 300)[:120]),
-                             ("IMAGE_TOO_LARGE", self.ada[0] + bytes(20 << 20)), ("FIELD_MISSING", b"")):
+                             ("IMAGE_TOO_LARGE", self.ada[0] + bytes(50 << 20)), ("FIELD_MISSING", b"")):
             self.refused(invalid, reason, "probe", self.lane.verify, "ada", picture(data))
         answer = self.lane.verify("ada", picture(png(400, 300)))
         self.assertEqual((answer.decision, answer.reason), (common.DECISION_REFER, common.REASON_NO_FACE))

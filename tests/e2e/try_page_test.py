@@ -26,7 +26,7 @@ class TryPageTest(Tried):
         exif[0x112] = 6  # the orientation of a phone that is held upright
         ada.rotate(90, expand=True).save(self.dir / "turned.jpg", exif=exif, quality=95)
         save_heic(ada.crop((0, 0, 416, 592)), self.dir / "phone.heic")
-        (self.dir / "large.jpg").write_bytes((self.dir / "turned.jpg").read_bytes() + bytes(21 << 20))
+        (self.dir / "large.jpg").write_bytes((self.dir / "turned.jpg").read_bytes() + bytes(51 << 20))
         for name in ("ada", "bea"):
             shutil.copy(SAMPLES / f"people/{name}/01.jpg", self.dir / f"{name}.jpg")
         for name, copy in (("iris", "a.jpg"), ("fay", "b.jpg")):

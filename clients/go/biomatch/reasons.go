@@ -91,8 +91,9 @@ const (
 	ReasonImageTruncated Reason = "IMAGE_TRUNCATED"
 	// ReasonImageCorrupt (INVALID_ARGUMENT): the picture cannot be decoded.
 	ReasonImageCorrupt Reason = "IMAGE_CORRUPT"
-	// ReasonImageTooLarge (INVALID_ARGUMENT): the picture has more bytes or pixels than the service accepts: 20 MiB,
-	// and 120 megapixels for JPEG, HEIF and AVIF or 40 for others; scale it down.
+	// ReasonImageTooLarge (INVALID_ARGUMENT): the picture exceeds 50 MiB, or 250 megapixels as baseline JPEG, 120 as
+	// other JPEG, HEIF or AVIF, or 40 in other formats; scale it down to at most 6000 pixels a side, and save it as
+	// JPEG.
 	ReasonImageTooLarge Reason = "IMAGE_TOO_LARGE"
 	// ReasonImageTooSmall (INVALID_ARGUMENT): the picture has fewer pixels than a face needs.
 	ReasonImageTooSmall Reason = "IMAGE_TOO_SMALL"

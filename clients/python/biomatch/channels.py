@@ -16,7 +16,7 @@ from .errors import Error
 
 OPTIONS = [
     ("grpc.enable_retries", 0),  # gRPC's own know nothing of reasons
-    ("grpc.max_send_message_length", 21 << 20),
+    ("grpc.max_send_message_length", 64 << 20),
     ("grpc.max_receive_message_length", 32 << 20),
     ("grpc.keepalive_time_ms", 20000),  # finds a dead connection before the next traveller does
     ("grpc.keepalive_timeout_ms", 5000),

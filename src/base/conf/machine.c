@@ -1,6 +1,7 @@
 #include "machine.h"
 
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 
@@ -12,6 +13,9 @@
 #define LEAST_MAP         (64 * GIB)
 #define MOST_MAP          (1024 * GIB)
 #define LEAST_CONNECTIONS 4096
+/* The largest picture with its request, and the same in Base64. */
+#define MESSAGE_BYTES    (54 * MIB)
+#define CONNECTION_BYTES (MESSAGE_BYTES / 3 * 4)
 
 static uint64_t machine_within(uint64_t value, uint64_t least, uint64_t most)
 {
@@ -65,6 +69,10 @@ void conf_machine_fit(const struct conf_machine *m, struct conf *c)
 	machine_fit_count(&c->face.workers, m->processors, 1, 256);
 	if (!c->server.max_total_bytes)
 		c->server.max_total_bytes = machine_within(m->memory / 16, GIB, 64 * GIB);
+	if (!c->server.max_connection_bytes)
+		c->server.max_connection_bytes = MIN(CONNECTION_BYTES, c->server.max_total_bytes);
+	if (!c->server.max_message)
+		c->server.max_message = MIN(MESSAGE_BYTES, c->server.max_connection_bytes);
 	if (!c->store.map_size)
 		c->store.map_size = machine_within(m->disk / GIB * GIB, LEAST_MAP, MOST_MAP);
 }

@@ -92,18 +92,20 @@ server:
       text: Calls in flight on one connection.
     max_message:
       kind: size
-      default: 21MiB
+      default: auto
       range: [64KiB, 64MiB]
       tuning: true
-      text: One request message. One picture of the largest size (20 MiB) fits into the default.
+      text: >-
+        One request message. `auto` is 54MiB, or `max_connection_bytes` if that is less. It holds one picture of the
+        largest size (50 MiB), or two uncompressed A4 scans at 300 dpi.
     max_connection_bytes:
       kind: size
-      default: 64MiB
+      default: auto
       range: [64KiB, 1GiB]
       tuning: true
       text: >-
         Bytes of requests without an answer yet, and of answers not yet read, on one connection; no less than
-        `max_message`.
+        `max_message`. `auto` is 72MiB, which holds the largest message in JSON, or `max_total_bytes` if that is less.
     max_total_bytes:
       kind: size
       default: auto
@@ -111,7 +113,8 @@ server:
       tuning: true
       text: >-
         The same over all connections; no less than `max_connection_bytes`. One endpoint may hold at most a quarter of
-        them (never less than max_connection_bytes). `auto` is a sixteenth of the memory, and 1GiB at least.
+        them (never less than max_connection_bytes). The last quarter is kept for calls of up to 8 MiB, so that scans
+        cannot take the room of a gate's frames. `auto` is a sixteenth of the memory, and 1GiB at least.
     connection_share:
       kind: count
       default: 5

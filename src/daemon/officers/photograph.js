@@ -3,7 +3,7 @@ import { t } from './language.js';
 import { button, element } from './view.js';
 
 // A purpose that keeps whole pictures accepts the first size, and the service the second.
-const HANDY_BYTES = 2 << 20, MAX_BYTES = 20 << 20;
+const HANDY_BYTES = 2 << 20, MAX_BYTES = 50 << 20;
 const SIDES = [3000, 2000, 1400], PREVIEW_SIDE = 640;
 
 /** @type {Record<string, English | undefined>} */

@@ -20,7 +20,7 @@ const struct conf_option mosip_options_rows[] = {
 	{"datashare", "client", CONF_TEXT, offsetof(struct mosip_options, datashare.client), "mosip-abis-client", NULL, NULL, NULL},
 	{"datashare", "secret", CONF_FILE_MAYBE, offsetof(struct mosip_options, datashare.secret), NULL, NULL, NULL, NULL},
 	{"datashare", "timeout", CONF_DURATION, offsetof(struct mosip_options, datashare.timeout), "30s", "100ms", "10m", NULL},
-	{"datashare", "max_size", CONF_SIZE, offsetof(struct mosip_options, datashare.max_size), "32MiB", "64KiB", "256MiB", NULL},
+	{"datashare", "max_size", CONF_SIZE, offsetof(struct mosip_options, datashare.max_size), "64MiB", "64KiB", "256MiB", NULL},
 	{"service", "target", CONF_LISTEN, offsetof(struct mosip_options, service.target), "localhost:8443", NULL, NULL, NULL},
 	{"service", "certificate", CONF_FILE_PATH, offsetof(struct mosip_options, service.certificate), "client.pem", NULL, NULL, NULL},
 	{"service", "private_key", CONF_KEY, offsetof(struct mosip_options, service.private_key), "client.key", NULL, NULL, NULL},

@@ -92,9 +92,9 @@ datashare:
       text: The longest that one document may take.
     max_size:
       kind: size
-      default: 32MiB
+      default: 64MiB
       range: [64KiB, 256MiB]
-      text: "The largest document: ten fingers, two irises and a face in Base64, encrypted."
+      text: "The largest document: ten fingers, two irises and a face in Base64, encrypted. An uncompressed A4 scan at 300 dpi fits into the default."
 
 # Adds to the section in src/gateway/options.yaml.
 service:

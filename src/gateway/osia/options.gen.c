@@ -11,7 +11,7 @@ const struct conf_option osia_options_rows[] = {
 	{"server", "crl", CONF_FILE_MAYBE, offsetof(struct osia_options, server.crl), NULL, NULL, NULL, NULL},
 	{"server", "origins", CONF_TEXT_MAYBE, offsetof(struct osia_options, server.origins), NULL, NULL, NULL, NULL},
 	{"server", "max_connections", CONF_COUNT, offsetof(struct osia_options, server.max_connections), "64", "1", "4096", NULL},
-	{"server", "max_body", CONF_SIZE, offsetof(struct osia_options, server.max_body), "28MiB", "64KiB", "64MiB", NULL},
+	{"server", "max_body", CONF_SIZE, offsetof(struct osia_options, server.max_body), "40MiB", "64KiB", "72MiB", NULL},
 	{"server", "request", CONF_DURATION, offsetof(struct osia_options, server.request), "30s", "100ms", "10m", NULL},
 	{"token", "jwks", CONF_FILE_PATH, offsetof(struct osia_options, token.jwks), "jwks.json", NULL, NULL, NULL},
 	{"token", "issuer", CONF_TEXT, offsetof(struct osia_options, token.issuer), NULL, NULL, NULL, NULL},

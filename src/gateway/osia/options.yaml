@@ -48,9 +48,9 @@ server:
       text: Connections at one time; further ones wait. Each may hold a request of the largest size.
     max_body:
       kind: size
-      default: 28MiB
-      range: [64KiB, 64MiB]
-      text: The largest body of a request. Two pictures of 10 MiB in Base64 fit into the default.
+      default: 40MiB
+      range: [64KiB, 72MiB]
+      text: The largest body of a request. An uncompressed A4 scan at 300 dpi in Base64 fits into the default.
     request:
       kind: duration
       default: 30s

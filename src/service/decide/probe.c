@@ -54,7 +54,8 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 	if (kept_with_encounter(call, probe) == POLICY_KEEP_FILE &&
 	    from->data.len > GALLERY_IMAGE_MAX)
 		return call_failf(call, BM_EIMGSIZE, field,
-				  "the purpose keeps the picture, of %zu bytes at most",
+				  "the purpose keeps the picture, of %zu bytes at most; save it as "
+				  "a smaller JPEG",
 				  GALLERY_IMAGE_MAX);
 	probe->picture = (struct bytes){from->data.data, from->data.len};
 	probe->wanted |= requirements_wanted(call, probe) | requirements_rules(call, probe);

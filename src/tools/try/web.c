@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #define WEB_PORT         8440
-#define WEB_MAX_BODY     (41 << 20) /* two pictures */
+#define WEB_MAX_BODY     (101 << 20) /* two pictures */
 #define WEB_MAX_HEADERS  (64 << 10)
 #define WEB_UNAUTHORISED 401
 #define WEB_FORBIDDEN    403

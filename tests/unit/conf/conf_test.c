@@ -100,6 +100,16 @@ static void assert_in_dir(const struct place *place, const char *path, const cha
 	assert_string_equal(path, expected);
 }
 
+/* A default never contradicts a limit that was set. */
+static void test_limits_follow_a_lower_total(void **state)
+{
+	struct conf *c = open_good(*state, PATHS "server:\n  max_total_bytes: 32MiB\n");
+
+	assert_int_equal(c->server.max_connection_bytes, 32u << 20);
+	assert_int_equal(c->server.max_message, 32u << 20);
+	conf_close(c);
+}
+
 static void test_defaults(void **state)
 {
 	const struct place *place = *state;
@@ -110,7 +120,8 @@ static void test_defaults(void **state)
 	assert_in_dir(place, c->server.private_key, "pki/server.key");
 	assert_in_dir(place, c->server.client_ca, "pki/ca.pem");
 	assert_in_range(c->server.threads, 2, 64);
-	assert_int_equal(c->server.max_message, 21u << 20);
+	assert_int_equal(c->server.max_message, 54u << 20);
+	assert_int_equal(c->server.max_connection_bytes, 72u << 20);
 	assert_int_equal(c->server.handshake, 5000);
 	assert_int_equal(c->server.idle, 600000);
 	assert_true(c->server.reflection);
@@ -269,7 +280,7 @@ static const struct {
 	{6, "server.threads: needs a single value", PATHS "server:\n  threads: [1]\n"},
 	{6, "match.scanners: \"many\" is not \"auto\" or a whole number from 1 to 256",
 	 PATHS "match:\n  scanners: many\n"},
-	{6, "max_message: \"21MB\" is not a size, as in 512MiB, from 64KiB to 64MiB",
+	{6, "max_message: \"21MB\" is not \"auto\" or a size, as in 512MiB, from 64KiB to 64MiB",
 	 PATHS "server:\n  max_message: 21MB\n"},
 	{6, "max_message: \"1GiB\"", PATHS "server:\n  max_message: 1GiB\n"},
 	{6, "max_total_bytes: \"99999999999999999999\"",
@@ -289,8 +300,10 @@ static const struct {
 	{2, "face.pack: ",
 	 "face:\n  pack: policy.yaml\n  program: biomatch-face\nstore: {path: store}\n"},
 	{3, "face.program: ", "face:\n  pack: pack\n  program: nothing\nstore: {path: store}\n"},
-	{6, "max_connection_bytes must hold", PATHS "server:\n  max_connection_bytes: 1MiB\n"},
-	{6, "max_total_bytes is less", PATHS "server:\n  max_total_bytes: 32MiB\n"},
+	{6, "max_connection_bytes must hold",
+	 PATHS "server:\n  max_connection_bytes: 1MiB\n  max_message: 2MiB\n"},
+	{6, "max_total_bytes is less",
+	 PATHS "server:\n  max_total_bytes: 32MiB\n  max_connection_bytes: 64MiB\n"},
 	{6, "follow.leader needs follow.certificate", PATHS "follow:\n  leader: a:1\n"},
 	{6, "follow.purpose needs follow.leader", PATHS "follow:\n  purpose: standby\n"},
 	{6, "follow.leader: \"a\" is not HOST:PORT",
@@ -439,6 +452,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_defaults, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_limits_follow_a_lower_total, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_values, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_log, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_documents, setup, teardown),

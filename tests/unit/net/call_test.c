@@ -773,6 +773,41 @@ static void test_no_endpoint_takes_all_bytes(void **state)
 	end(&b, other);
 }
 
+/* Scans from several endpoints leave the last quarter of the bytes to a gate's frames. */
+static void test_large_calls_leave_room(void **state)
+{
+	static uint8_t framed[5 + (9 << 20)];
+	struct client *first, *second;
+	struct bench b;
+
+	(void)state;
+	bench_init(&b);
+	b.options.max_message = b.options.max_connection_bytes = 10 << 20;
+	b.options.max_total_bytes = 20 << 20;
+	bench_open(&b);
+	bytes_put_be32(framed + 1, sizeof(framed) - 5);
+	first = connect_kiosk(&b);
+	second = connect_as(&b, "two-names");
+	client_request(first, 1, "/test/Keep", NULL);
+	client_data(first, 1, framed, sizeof(framed), true);
+	EVENTUALLY(b.record.half_closes == 1);
+	client_request(second, 1, "/test/Size", NULL);
+	client_data(second, 1, framed, sizeof(framed), true);
+	client_end(second, 1);
+	assert_true(client_has(second, 1, "grpc-status: 8\n"));
+	client_free(second);
+	EVENTUALLY(stat_of(&b).bytes_held < 10 << 20);
+
+	second = connect_as(&b, "two-names");
+	bytes_put_be32(framed + 1, 7 << 20);
+	client_request(second, 1, "/test/Size", NULL);
+	client_data(second, 1, framed, 5 + (7 << 20), true);
+	check_message(client_end(second, 1), 0, "7340032");
+	finish_with(b.record.kept, GRPC_OK, NULL);
+	client_free(first);
+	end(&b, second);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -802,6 +837,7 @@ int main(void)
 		cmocka_unit_test(test_small_calls_have_their_place),
 		cmocka_unit_test(test_requests_are_counted_until_answered),
 		cmocka_unit_test(test_no_endpoint_takes_all_bytes),
+		cmocka_unit_test(test_large_calls_leave_room),
 	};
 
 	return cmocka_run_group_tests(tests, make_certificates, remove_certificates);

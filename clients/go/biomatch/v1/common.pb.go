@@ -705,8 +705,8 @@ func (Step) EnumDescriptor() ([]byte, []int) {
 // 19794-5:2005 or ISO/IEC 39794-5:2019).
 type Image struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The encoded picture, at most 20 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels.
-	// The orientation in the file is applied.
+	// The encoded picture, at most 50 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels,
+	// and baseline JPEG up to 250. The orientation in the file is applied.
 	// The bytes are stored only by an enrolment whose purpose has keep_image.
 	Data []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
 	// Where the traveller is, such as the driver's seat. Only a face whose middle is in it can be the
@@ -1098,7 +1098,7 @@ func (*Frame_Template) isFrame_Kind() {}
 // A damaged or empty frame is skipped, too. The call fails if no frame can be read.
 type Frames struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One to five, and no more than the purpose allows; together at most 20 MiB.
+	// One to five, and no more than the purpose allows; together at most 50 MiB.
 	Frames        []*Frame `protobuf:"bytes,1,rep,name=frames,proto3" json:"frames,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

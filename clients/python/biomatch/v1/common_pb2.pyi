@@ -338,9 +338,9 @@ class Image(_protobuf.Message):
     REGION_FIELD_NUMBER: _t.ClassVar[int]
     CAMERA_VERDICT_FIELD_NUMBER: _t.ClassVar[int]
     data: bytes
-    """The encoded picture, at most 20 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels. The
-    orientation in the file is applied. The bytes are stored only by an enrolment whose purpose has
-    keep_image."""
+    """The encoded picture, at most 50 MiB and 40 megapixels; JPEG, HEIF and AVIF up to 120 megapixels, and
+    baseline JPEG up to 250. The orientation in the file is applied. The bytes are stored only by an enrolment
+    whose purpose has keep_image."""
     @property
     def region(self) -> Region:
         """Where the traveller is, such as the driver's seat. Only a face whose middle is in it can be the main face.
@@ -455,7 +455,7 @@ class Frames(_protobuf.Message):
     FRAMES_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def frames(self) -> _protobuf.Messages[Frame]:
-        """One to five, and no more than the purpose allows; together at most 20 MiB."""
+        """One to five, and no more than the purpose allows; together at most 50 MiB."""
     def __init__(
         self,
         *,

@@ -2,7 +2,7 @@
 import { preview } from './service.js';
 import { make } from './view.js';
 
-export const MAX_BYTES = 20 << 20;
+export const MAX_BYTES = 50 << 20;
 const MAX_BYTES_TO_REDUCE = 200 << 20, MAX_SIDE = 4096, MAX_CUT = 1024;
 
 /** @type {(canvas: HTMLCanvasElement) => CanvasRenderingContext2D} */
@@ -34,7 +34,7 @@ export async function load(entry) {
     return file;
   const pixels = file.size <= MAX_BYTES_TO_REDUCE && await createImageBitmap(file).catch(() => undefined);
   if (!pixels)
-    throw new CallError('The file is larger than 20 MiB. If it is a picture, save it as JPEG.', 'IMAGE_TOO_LARGE');
+    throw new CallError('The file is larger than 50 MiB. If it is a picture, save it as JPEG.', 'IMAGE_TOO_LARGE');
   const smaller = jpeg(reduce(pixels, pixels, MAX_SIDE));
   pixels.close();
   return smaller;

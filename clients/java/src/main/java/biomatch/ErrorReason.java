@@ -123,8 +123,9 @@ public enum ErrorReason {
   /** INVALID_ARGUMENT: the picture cannot be decoded. */
   IMAGE_CORRUPT,
   /**
-   * INVALID_ARGUMENT: the picture has more bytes or pixels than the service accepts: 20 MiB,
-   * and 120 megapixels for JPEG, HEIF and AVIF or 40 for others; scale it down.
+   * INVALID_ARGUMENT: the picture exceeds 50 MiB, or 250 megapixels as baseline JPEG, 120 as
+   * other JPEG, HEIF or AVIF, or 40 in other formats; scale it down to at most 6000 pixels a
+   * side, and save it as JPEG.
    */
   IMAGE_TOO_LARGE,
   /** INVALID_ARGUMENT: the picture has fewer pixels than a face needs. */
