@@ -8,7 +8,7 @@ const { grpc } = require('./api');
 
 const OPTIONS = {
   'grpc.enable_retries': 0, // gRPC's own know nothing of reasons
-  'grpc.max_receive_message_length': 32 << 20,
+  'grpc.max_receive_message_length': 256 << 20,
   'grpc.keepalive_time_ms': 20000, // finds a dead connection before the next traveller does
   'grpc.keepalive_timeout_ms': 5000,
   'grpc.keepalive_permit_without_calls': 1,

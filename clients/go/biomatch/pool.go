@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-const largestResponse = 32 << 20
+const largestResponse = 256 << 20
 
 // replacedAt is the age at which a connection without an answer is replaced. A slow handshake gets time to finish.
 var replacedAt = map[codes.Code]time.Duration{

@@ -17,7 +17,7 @@ from .errors import Error
 OPTIONS = [
     ("grpc.enable_retries", 0),  # gRPC's own know nothing of reasons
     ("grpc.max_send_message_length", 64 << 20),
-    ("grpc.max_receive_message_length", 32 << 20),
+    ("grpc.max_receive_message_length", 256 << 20),
     ("grpc.keepalive_time_ms", 20000),  # finds a dead connection before the next traveller does
     ("grpc.keepalive_timeout_ms", 5000),
     ("grpc.http2.ping_timeout_ms", 5000),  # newer versions of grpcio wait this long for the ping's answer, by default a minute

@@ -7,7 +7,7 @@
 #include "net/outbound/outbound.h"
 
 /* More than any daemon sends: its families are bounded. */
-#define MAX_PAGE ((size_t)16 << 20)
+#define MAX_PAGE ((size_t)256 << 20)
 
 /* libcurl averages the speed, so it notices a stall within a page about six seconds late. */
 static int fetch_ask(const char *url, long timeout_ms, struct outbound_body *body, bool *ok)

@@ -162,7 +162,7 @@ static void begin_reply(struct call *call)
 	call->reply_len = bytes_get_be32(call->reply_prefix + 1);
 	if (call->reply_prefix[0])
 		call->error = BM_EPROTO;
-	else if (call->reply_len > (call->large ? CALL_MAX_LARGE_REPLY : CALL_MAX_REPLY))
+	else if (call->reply_len > CALL_MAX_REPLY)
 		call->error = BM_ETOOBIG;
 	else if (!(call->reply = malloc(call->reply_len + 1)))
 		call->error = BM_ENOMEM;

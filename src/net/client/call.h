@@ -18,9 +18,8 @@
 #define CALL_HEALTH_PATH "/grpc.health.v1.Health/Check"
 
 #define GRPC_PREFIX 5
-/* Bytes of one reply message. */
-#define CALL_MAX_REPLY       (4 << 20)
-#define CALL_MAX_LARGE_REPLY (32 << 20)
+/* Bytes of one reply message; more than the daemon has for all the data of a call. */
+#define CALL_MAX_REPLY (256 << 20)
 /* Bytes of grpc-message and of grpc-status-details-bin as they are sent. */
 #define CALL_MAX_MESSAGE 2048
 #define CALL_MAX_DETAILS 8192
@@ -39,7 +38,6 @@ struct call {
 	uint8_t reply_prefix[GRPC_PREFIX];
 	uint8_t *reply; /* NULL until its prefix is whole */
 	size_t prefix_got, reply_len, reply_got;
-	bool large; /* CALL_MAX_LARGE_REPLY applies */
 
 	/* Of a stream: takes each message when it is whole; 0 or BM_E*. */
 	int (*take)(void *ctx, struct bytes message);

@@ -290,7 +290,6 @@ int biomatch_client_call(struct biomatch_client *client, const char *path,
 			goto out;
 		}
 		call.position = client->position;
-		call.large = client->in_service;
 		error = attempt(client, &call, path, deadline_ns);
 		client_note_end(client, &call, error);
 		client->position = call.position;
@@ -366,7 +365,6 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 	call.ctx = &unpacking;
 	call.ready_fd = client->ready_fd;
 	if (client->in_service) {
-		call.large = true;
 		call.position = client->position;
 		if (message_type == &biomatch__v1__bulk_enrol_response__descriptor)
 			call.window = CLIENT_FIRST_WINDOW;

@@ -9,6 +9,9 @@
 
 #define PAGE_DEFAULT 100
 #define PAGE_MAX     1000
+/* A page of large cases ends early, so that it fits a stock client and the memory of its call. */
+#define PAGE_BYTES  ((size_t)3 << 20)
+#define PAGE_MEMORY ((size_t)32 << 20)
 /* Cases that one call looks at. */
 #define LOOKED_AT_MAX 10000
 /* A token is the last case's id. If the list is ordered by a time, that time comes first. */
@@ -132,6 +135,7 @@ static int list_cases_fill(struct service_call *call, struct db_txn *txn,
 {
 	struct case_list *list = call->state;
 	const size_t max = list->request->page_size ?: PAGE_DEFAULT;
+	size_t bytes = 0;
 	int error = 0;
 
 	out->cases = call_alloc(call, max * sizeof(*out->cases));
@@ -142,8 +146,13 @@ static int list_cases_fill(struct service_call *call, struct db_txn *txn,
 			return txn->error;
 		error = case_read_if(call, txn, list->place.id, list_cases_wants, list,
 				     &out->cases[out->n_cases]);
-		if (!error && out->cases[out->n_cases])
-			error = case_present(call, txn, out->cases[out->n_cases++]);
+		if (!error && out->cases[out->n_cases]) {
+			error = case_present(call, txn, out->cases[out->n_cases]);
+			bytes += protobuf_c_message_get_packed_size(
+				&out->cases[out->n_cases++]->base);
+		}
+		if (bytes >= PAGE_BYTES || call->arena.used >= PAGE_MEMORY)
+			break;
 	}
 	out->next_page_token = list_cases_token(list);
 	return error;

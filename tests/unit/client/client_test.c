@@ -204,11 +204,11 @@ static void uploads_ten_megabytes(void **state)
 	for (size_t i = 0; i < len; i++)
 		picture[i] = (uint8_t)(i * 2654435761u >> 24);
 	open_client(&f, grpc.port);
-	assert_int_equal(call_with(&f, "/test/Echo", picture, len, 20000), BM_ETOOBIG);
-	assert_answered(&f, call_with(&f, "/test/Echo", picture, len / 4, 20000));
+	f.arena.limit = 0;
+	assert_answered(&f, call_with(&f, "/test/Echo", picture, len, 20000));
 	reply = (const Biomatch__V1__VerifyRequest *)f.reply;
-	assert_int_equal(reply->probe->image->data.len, len / 4);
-	assert_memory_equal(reply->probe->image->data.data, picture, len / 4);
+	assert_int_equal(reply->probe->image->data.len, len);
+	assert_memory_equal(reply->probe->image->data.data, picture, len);
 	assert_answered(&f, call_with(&f, "/test/Facts", picture, len, 20000));
 	close_client(&f);
 	free(picture);
@@ -220,13 +220,14 @@ static void limits_the_reply(void **state)
 
 	(void)state;
 	open_client(&f, grpc.port);
-	assert_answered(&f, call(&f, "/test/Large", 10000));
-	assert_int_equal(call(&f, "/test/TooLarge", 10000), BM_ETOOBIG);
+	f.arena.limit = 0;
+	assert_answered(&f, call(&f, "/test/Large", 60000));
+	assert_int_equal(call(&f, "/test/TooLarge", 60000), BM_ETOOBIG);
 	assert_null(f.reply);
 	assert_answered(&f, call(&f, "/test/Echo", 10000));
 	arena_reset(&f.arena);
 	f.arena.limit = (size_t)1 << 20;
-	assert_int_equal(call(&f, "/test/Large", 10000), BM_ETOOBIG);
+	assert_int_equal(call(&f, "/test/Large", 60000), BM_ETOOBIG);
 	close_client(&f);
 }
 

@@ -93,7 +93,7 @@ def serve_grpc(d):
 
     methods = {
         "/test/Echo": echo, "/test/Fail": fail, "/test/Slow": slow, "/test/Facts": facts, "/test/Position": position,
-        "/test/Large": large(3 << 20), "/test/TooLarge": large(5 << 20),
+        "/test/Large": large(33 << 20), "/test/TooLarge": large(256 << 20),
         "/test/Junk": lambda request, context: b"\xff\xff\xff",
     }
 
@@ -105,7 +105,7 @@ def serve_grpc(d):
             return grpc.unary_unary_rpc_method_handler(behaviour) if behaviour else None
 
     server = grpc.server(futures.ThreadPoolExecutor(4), handlers=(Handler(),), options=(
-        ("grpc.max_receive_message_length", 16 << 20), ("grpc.max_send_message_length", 16 << 20)))
+        ("grpc.max_receive_message_length", 16 << 20), ("grpc.max_send_message_length", -1)))
     credentials = grpc.ssl_server_credentials(
         ((read_file(f"{d}/server.key"), read_file(f"{d}/server.pem")),),
         read_file(f"{d}/ca.pem"), require_client_auth=True)

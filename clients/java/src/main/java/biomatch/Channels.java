@@ -182,7 +182,7 @@ final class Channels {
         .sslContext(tls)
         .proxyDetector(proxy)
         .disableRetry() // gRPC's own retries know nothing of reasons.
-        .maxInboundMessageSize(32 << 20)
+        .maxInboundMessageSize(256 << 20)
         .keepAliveTime(20, TimeUnit.SECONDS) // It finds a dead connection before a traveller does.
         .keepAliveTimeout(5, TimeUnit.SECONDS)
         .keepAliveWithoutCalls(true)
