@@ -1,5 +1,6 @@
 #include "certform.h"
 
+#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/pkcs12.h>
 #include <stdbool.h>
@@ -7,6 +8,7 @@
 
 #include "bytes.h"
 #include "file.h"
+#include "input.h"
 
 #define CERTFORM_MAX_FILE ((size_t)4 << 20)
 
@@ -62,10 +64,15 @@ static const char *certform_of(struct bytes file)
 const char *certform_advice(const char *path)
 {
 	const char *advice;
+	struct stat st;
 	uint8_t *data;
 	size_t len;
 
-	if (file_read(path, CERTFORM_MAX_FILE, &data, &len))
+	if (input_is_refused(path))
+		return input_strerror(ESPIPE);
+	/* A FIFO that OpenSSL has read would wait for another writer. */
+	if (stat(path, &st) || !S_ISREG(st.st_mode) ||
+	    file_read(path, CERTFORM_MAX_FILE, &data, &len))
 		return NULL;
 	ERR_set_mark();
 	advice = certform_of((struct bytes){data, len});

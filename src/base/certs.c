@@ -4,7 +4,11 @@
 #include <openssl/pem.h>
 #include <string.h>
 
+#include "bytes.h"
+#include "file.h"
 #include "pem.h"
+
+#define CERTS_FILE_MAX ((size_t)64 << 20)
 
 X509 *certs_parse_first(const char *text)
 {
@@ -41,7 +45,15 @@ STACK_OF(X509) * certs_parse(const char *text)
 
 STACK_OF(X509) * certs_read(const char *path)
 {
-	return certs_consume(BIO_new_file(path, "re"));
+	uint8_t *data;
+	size_t len;
+	STACK_OF(X509) * certs;
+
+	if (file_read(path, CERTS_FILE_MAX, &data, &len))
+		return NULL;
+	certs = certs_consume(BIO_new_mem_buf(data, (int)len));
+	bytes_discard(data, len);
+	return certs;
 }
 
 void certs_free(STACK_OF(X509) * certs)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "certs.h"
 #include "crls.h"
 #include "file.h"
 #include "log.h"
@@ -59,17 +60,17 @@ uint64_t crls_stamp(const struct crls_files *files)
 /* TLS reads the same file, and reports what is wrong with it. */
 static int crls_read_cas(struct crls_reading *r, const char *path)
 {
-	BIO *in = path ? BIO_new_file(path, "re") : NULL;
+	STACK_OF(X509) *all = path ? certs_read(path) : NULL;
 	int error = 0;
-	X509 *ca;
 
-	while (in && !error && (ca = PEM_read_bio_X509_AUX(in, NULL, pem_no_pass_phrase, NULL))) {
+	for (int i = 0; !error && i < sk_X509_num(all); i++) {
+		X509 *ca = sk_X509_value(all, i);
+
 		error = X509_add_cert(r->cas, ca, X509_ADD_FLAG_UP_REF) == 1
 				? crls_add_ca(r->crls, ca)
 				: BM_ENOMEM;
-		X509_free(ca);
 	}
-	BIO_free(in);
+	certs_free(all);
 	ERR_clear_error();
 	return error;
 }

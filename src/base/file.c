@@ -12,6 +12,7 @@
 
 #include "bytes.h"
 #include "disk.h"
+#include "input.h"
 
 #define FILE_BEHIND_BYTES (256 << 10)
 
@@ -80,14 +81,14 @@ int file_read(const char *path, size_t max, uint8_t **data, size_t *len)
 {
 	uint8_t *buffer = NULL;
 	struct stat st;
-	int error = BM_EIO, fd = open(path, O_RDONLY | O_CLOEXEC);
+	int error = BM_EIO, fd = input_open_whole(path, max);
 
 	if (fd < 0)
-		return BM_EIO;
+		return errno == EFBIG || errno == EISDIR ? BM_EINVAL : BM_EIO;
 	if (fstat(fd, &st))
 		goto out;
-	if (!S_ISREG(st.st_mode) || (uint64_t)st.st_size > max) {
-		errno = S_ISREG(st.st_mode) ? EFBIG : EISDIR;
+	if ((uint64_t)st.st_size > max) {
+		errno = EFBIG;
 		error = BM_EINVAL;
 		goto out;
 	}
@@ -133,10 +134,10 @@ int file_check_secret(const char *path)
 int file_read_secret(const char *path, uint8_t *out, size_t len)
 {
 	struct stat st;
-	int error = BM_EIO, fd = open(path, O_RDONLY | O_CLOEXEC);
+	int error = BM_EIO, fd = input_open(path);
 
 	if (fd < 0)
-		return BM_EIO;
+		return errno == EISDIR ? BM_EINVAL : BM_EIO;
 	if (fstat(fd, &st))
 		goto out;
 	if (!S_ISREG(st.st_mode) || st.st_size != (off_t)len || file_is_exposed(&st)) {

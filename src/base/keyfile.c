@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "input.h"
 
 struct keyfile_place {
 	char path[PATH_MAX];
@@ -230,9 +231,9 @@ int keyfile_read(const char *name, struct keyfile *out)
 		return error;
 	if (place.is_encrypted)
 		return keyfile_decrypt(&place, out);
-	fd = open(place.path, O_RDONLY | O_CLOEXEC);
+	fd = input_open(place.path);
 	if (fd < 0)
-		return keyfile_fail("%s", strerror(errno));
+		return keyfile_fail("%s", input_strerror(errno));
 	out->is_exposed = fstat(fd, &st) || file_is_exposed(&st);
 	error = keyfile_read_all(fd, out);
 	close(fd);

@@ -13,6 +13,7 @@
 #include "base/crypto.h"
 #include "base/disk.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/parse.h"
@@ -572,6 +573,9 @@ int main(int argc, char **argv)
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
 	if (!a.copied && !a.to_copy)
 		process_drop_input();
+	/* The key of a restore may come from a pipe, so that it is never on this disk. */
+	if (!a.key)
+		input_refuse_pipes();
 	if (a.check_upgrade)
 		return offline_check_upgrade(a.config);
 	error = a.restore || a.log_init ? conf_open_for_restore(a.config, &conf, message)

@@ -16,9 +16,10 @@ int offline_confirm_copy(const struct conf *conf, const char *dir, char message[
 	int error;
 
 	/* The other machine may take long, so the directory is locked only afterwards. */
-	if (isatty(STDIN_FILENO) || getdelim(&sums, &room, '\0', stdin) <= 0) {
+	if (isatty(STDIN_FILENO) || getdelim(&sums, &room, '\0', stdin) <= 0 || ferror(stdin)) {
 		snprintf(message, DAEMON_MESSAGE_LEN,
-			 "standard input has no sums; pass the output of sha256sum for all files "
+			 "standard input has no sums that can be read; pass the output of "
+			 "sha256sum for all files "
 			 "of the copy");
 		error = BM_EBACKUP;
 	} else {

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/crypto.h"
+#include "base/input.h"
 #include "base/log.h"
 #include "base/pkcs11.h"
 #include "base/repeats.h"
@@ -166,6 +167,7 @@ int endpoint_main(const struct endpoint_program *program, int argc, char **argv)
 
 	program_parse(program, argc, argv, &a);
 	program_harden(&signals);
+	input_refuse_pipes();
 	crypto_init();
 	pkcs11_serve();
 	error = program->configure(a.config, &options, message);

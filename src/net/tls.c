@@ -8,6 +8,7 @@
 #include "base/certform.h"
 #include "base/certname.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/pem.h"
@@ -111,12 +112,14 @@ static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_option
 
 	tls_check_private(options->private_key);
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
-	if (SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
+	if (input_is_refused(options->certificate) ||
+	    SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
 		return tls_fail(message, options->certificate, "not a usable certificate");
 	error = tls_load_key(tls, options->private_key, message);
 	if (error)
 		return error;
-	if (SSL_CTX_load_verify_locations(tls, options->client_ca, NULL) != 1)
+	if (input_is_refused(options->client_ca) ||
+	    SSL_CTX_load_verify_locations(tls, options->client_ca, NULL) != 1)
 		return tls_fail(message, options->client_ca, "not usable as client CA");
 	tls_limit_chains(SSL_CTX_get_cert_store(tls));
 	error = tls_read_client_cas(tls, options->client_ca, message);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/certs.h"
+#include "base/input.h"
 #include "core.h"
 #include "tls.h"
 
@@ -134,7 +135,8 @@ int tls_review(struct net_core *core, const struct net_options *options,
 	const struct review review = {SSL_CTX_get_cert_store(tls), next, uri, serial, out};
 	int error = next ? places_copy(core, &list) : BM_ENOMEM;
 
-	if (!error && X509_STORE_load_file(next, options->client_ca) == 1) {
+	if (!error && !input_is_refused(options->client_ca) &&
+	    X509_STORE_load_file(next, options->client_ca) == 1) {
 		tls_limit_chains(next);
 		error = review_add_remembered(remembered, &list) ?: review_endpoints(&review, list);
 		out->has_unknown_root |= review_has_unknown_root(tls, options);

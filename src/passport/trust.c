@@ -11,6 +11,7 @@
 
 #include "base/crypto.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "message.h"
 #include "signature.h"
 
@@ -115,7 +116,7 @@ static int trust_load_file(struct trust_loader *loader, const char *path)
 	if (error == BM_EIO && errno == ENOMEM)
 		error = BM_ENOMEM;
 	if (error && error != BM_ENOMEM) {
-		trust_skip(loader, strerror(errno));
+		trust_skip(loader, input_strerror(errno));
 		return 0;
 	}
 	if (!error)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/input.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/parse.h"
@@ -126,7 +127,7 @@ static int check_path(const char *path, enum conf_kind kind)
 	if (dir && !S_ISDIR(st.st_mode))
 		return ENOTDIR;
 	if (!dir && !S_ISREG(st.st_mode))
-		return S_ISDIR(st.st_mode) ? EISDIR : EINVAL;
+		return S_ISDIR(st.st_mode) ? EISDIR : ESPIPE;
 	return access(path, wanted[kind]) ? errno : 0;
 }
 
@@ -145,7 +146,7 @@ static int read_path(const struct conf_table *l, const struct value *v)
 		error = 0;
 	if (error) {
 		error = fail_value(l, v, "%.160s: %s", keysource_shown(path, shown),
-				   strerror(error));
+				   input_strerror(error));
 		free(path);
 		return error;
 	}

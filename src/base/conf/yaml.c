@@ -10,9 +10,9 @@
 #include <yaml.h>
 
 #include "base/file.h"
+#include "base/input.h"
 #include "biomatch/arena.h"
 
-#define MAX_BYTES  ((size_t)1 << 20)
 #define MAX_MEMORY ((size_t)64 << 20)
 #define MAX_DEPTH  8
 
@@ -372,11 +372,11 @@ int yaml_tree_open(const char *path, struct yaml_tree **out, char message[YAML_M
 {
 	uint8_t *data = NULL;
 	size_t len = 0;
-	int error = file_read(path, MAX_BYTES, &data, &len);
+	int error = file_read(path, YAML_MAX_BYTES, &data, &len);
 
 	if (error) {
 		snprintf(message, YAML_MESSAGE_LEN, "%s: cannot be read: %s", path,
-			 error == BM_ENOMEM ? bm_error_text(error) : strerror(errno));
+			 error == BM_ENOMEM ? bm_error_text(error) : input_strerror(errno));
 		return error == BM_ENOMEM ? error : BM_ECONF;
 	}
 	error = yaml_tree_parse(path, (struct bytes){data, len}, out, message);

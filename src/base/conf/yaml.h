@@ -20,6 +20,8 @@
 #include "biomatch/error.h"
 
 #define YAML_MESSAGE_LEN 512
+/* The largest file. */
+#define YAML_MAX_BYTES ((size_t)1 << 20)
 
 enum yaml_kind { YAML_SCALAR, YAML_LIST, YAML_MAP };
 

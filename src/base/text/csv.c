@@ -319,8 +319,12 @@ static int csv_copy(struct csv *csv)
 	in = fopen(csv->path, "re");
 	if (!in)
 		return csv_fail(csv, BM_EIO, "cannot be read: %m");
-	error = encoding_copy(in, csv->format->encoding, csv->file, cause);
+	/* A line is longer than its row, because quotation marks are doubled in it. */
+	error = encoding_copy(in, csv->format->encoding, 4 * CSV_ROW_BYTES, csv->file, cause);
 	fclose(in);
+	if (error == BM_ETOOBIG)
+		return csv_fail(csv, BM_EINVAL, "%s; a row has at most %d KiB", cause,
+				CSV_ROW_BYTES >> 10);
 	return error ? csv_fail(csv, error, "%s", cause) : 0;
 }
 

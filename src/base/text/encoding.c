@@ -10,6 +10,7 @@ struct encoding_input {
 	uint8_t data[ENCODING_CHUNK];
 	struct bytes left;
 	size_t line;
+	size_t line_len, line_max; /* in bytes of UTF-8 */
 	bool has_begun;
 };
 
@@ -55,6 +56,10 @@ static int encoding_convert(iconv_t converter, struct encoding_input *in, FILE *
 		if (!made.data[i])
 			return BM_EINVAL;
 		in->line += made.data[i] == '\n';
+		if (made.data[i] == '\n' || made.data[i] == '\r')
+			in->line_len = 0;
+		else if (++in->line_len > in->line_max)
+			return BM_ETOOBIG;
 	}
 	return error ?: fwrite(made.data, 1, made.len, out) == made.len ? 0 : BM_EIO;
 }
@@ -86,9 +91,10 @@ static bool encoding_fits_mark(const char *name, const char *mark)
 	       !strncmp(name + 3 + (name[3] == '-'), bits, strlen(bits));
 }
 
-int encoding_copy(FILE *in, const char *encoding, FILE *out, char message[ENCODING_MESSAGE_LEN])
+int encoding_copy(FILE *in, const char *encoding, size_t line_max, FILE *out,
+		  char message[ENCODING_MESSAGE_LEN])
 {
-	struct encoding_input input = {.left.data = input.data, .line = 1};
+	struct encoding_input input = {.left.data = input.data, .line = 1, .line_max = line_max};
 	const char *obstacle, *mark;
 	iconv_t converter;
 	int error;
@@ -121,6 +127,8 @@ int encoding_copy(FILE *in, const char *encoding, FILE *out, char message[ENCODI
 		snprintf(message, ENCODING_MESSAGE_LEN,
 			 "line %zu is not in the encoding %.32s; save the file as \"CSV UTF-8\"",
 			 input.line, encoding);
+	else if (error == BM_ETOOBIG)
+		snprintf(message, ENCODING_MESSAGE_LEN, "line %zu is too long", input.line);
 	else if (error)
 		snprintf(message, ENCODING_MESSAGE_LEN, "cannot be %s: %m",
 			 ferror(in) ? "read" : "copied to a temporary file");

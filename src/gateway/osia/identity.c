@@ -8,6 +8,7 @@
 #include "base/anchor.h"
 #include "base/certform.h"
 #include "base/clock.h"
+#include "base/input.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/pem.h"
@@ -35,7 +36,8 @@ static int identity_load(SSL_CTX *tls, const char *certificate, const char *priv
 	int error;
 
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
-	if (SSL_CTX_use_certificate_chain_file(tls, certificate) != 1)
+	if (input_is_refused(certificate) ||
+	    SSL_CTX_use_certificate_chain_file(tls, certificate) != 1)
 		return identity_fail("cannot read the certificate", certificate, message);
 	error = tlsconf_use_key(tls, private_key);
 	if (error) {
@@ -45,7 +47,7 @@ static int identity_load(SSL_CTX *tls, const char *certificate, const char *priv
 	}
 	if (!client_ca)
 		return 0;
-	names = SSL_load_client_CA_file(client_ca);
+	names = input_is_refused(client_ca) ? NULL : SSL_load_client_CA_file(client_ca);
 	if (!names || SSL_CTX_load_verify_file(tls, client_ca) != 1) {
 		sk_X509_NAME_pop_free(names, X509_NAME_free);
 		return identity_fail("cannot read the CA", client_ca, message);

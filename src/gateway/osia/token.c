@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "base/log.h"
 #include "gateway/endpoint.h"
 
@@ -96,7 +97,7 @@ static int token_read_keys(struct token_keys *keys, const char *path, char messa
 
 	if (error)
 		return token_fail(path,
-				  error == BM_EINVAL ? "is larger than 1 MiB" : strerror(errno),
+				  errno == EFBIG ? "is larger than 1 MiB" : input_strerror(errno),
 				  message);
 
 	json_t *set = endpoint_read_json((struct bytes){data, len}, NULL, &where);

@@ -5,6 +5,7 @@
 
 #include "base/anchor.h"
 #include "base/certform.h"
+#include "base/input.h"
 #include "base/keysource.h"
 #include "base/pem.h"
 #include "base/tlsconf.h"
@@ -40,10 +41,11 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
 	ERR_clear_error();
 	snprintf(what, sizeof(what), "cannot read the CA certificate %s", options->ca);
-	if (SSL_CTX_load_verify_file(tls, options->ca) != 1)
+	if (input_is_refused(options->ca) || SSL_CTX_load_verify_file(tls, options->ca) != 1)
 		return tls_fail_file(fault, what, options->ca);
 	snprintf(what, sizeof(what), "cannot read the certificate %s", options->certificate);
-	if (SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
+	if (input_is_refused(options->certificate) ||
+	    SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
 		return tls_fail_file(fault, what, options->certificate);
 	error = tlsconf_use_key(tls, options->private_key);
 	if (!error)

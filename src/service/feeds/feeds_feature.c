@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "feed_health.h"
@@ -116,7 +117,7 @@ size_t service_feeds(struct service *service, struct service_feed out[SERVICE_FE
 
 static void feeds_load(struct feeds *feeds)
 {
-	FILE *file = fopen(feeds->path, "re");
+	FILE *file = input_open_stream(feeds->path);
 	char line[FEEDS_LINE], *rest;
 
 	if (!file) {
@@ -133,6 +134,8 @@ static void feeds_load(struct feeds *feeds)
 		if (*rest == ' ' && !policy_endpoint_parse(rest + 1, &endpoint))
 			feeds_note(feeds, rest + 1, &start, true);
 	}
+	if (ferror(file))
+		log_warning("followers_not_read", "error=%s", strerror(errno));
 	fclose(file);
 	feeds->has_file = true;
 	feeds->has_changed = false;

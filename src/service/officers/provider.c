@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/input.h"
 #include "base/log.h"
 #include "net/outbound/outbound.h"
 
@@ -47,7 +48,7 @@ static int provider_read_secret(const char *file, char out[PROVIDER_SECRET_MAX +
 static bool provider_has_certificates(const char *file)
 {
 	X509_STORE *store = X509_STORE_new();
-	const bool has = store && X509_STORE_load_file(store, file) == 1;
+	const bool has = store && !input_is_refused(file) && X509_STORE_load_file(store, file) == 1;
 
 	X509_STORE_free(store);
 	ERR_clear_error();

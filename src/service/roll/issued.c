@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/input.h"
 #include "base/log.h"
 #include "base/stamp.h"
 #include "roll_state.h"
@@ -35,7 +36,7 @@ static int issued_add_ca(struct issued_record *record, const X509 *ca)
 
 static int issued_read_cas(struct issued_record *record, const char *path)
 {
-	FILE *file = fopen(path, "re");
+	FILE *file = input_open_stream(path);
 	int error = 0;
 	X509 *ca;
 
@@ -45,6 +46,8 @@ static int issued_read_cas(struct issued_record *record, const char *path)
 		error = issued_add_ca(record, ca);
 		X509_free(ca);
 	}
+	if (!error && ferror(file))
+		error = BM_EIO;
 	ERR_clear_error();
 	fclose(file);
 	return error;
@@ -74,7 +77,7 @@ static int issued_add_line(struct issued_record *record, json_t *line)
 
 static int issued_read_lines(struct issued_record *record, const char *path)
 {
-	FILE *file = fopen(path, "re");
+	FILE *file = input_open_stream(path);
 	char *text = NULL;
 	size_t room = 0;
 	int error = 0;
@@ -89,7 +92,7 @@ static int issued_read_lines(struct issued_record *record, const char *path)
 		error = issued_add_line(record, line);
 		json_decref(line);
 	}
-	if (!error && ferror(file))
+	if (!error && !feof(file))
 		error = BM_EIO;
 	free(text);
 	fclose(file);

@@ -60,7 +60,7 @@ int vault_read(FILE *in, struct vault *out)
 			out->now_s = vault_parse_time(time);
 		}
 	}
-	return error;
+	return !error && ferror(in) ? BM_EIO : error;
 }
 
 void vault_deinit(struct vault *vault)

@@ -1,9 +1,11 @@
+#include <errno.h>
 #include <fts.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/visited.h"
 #include "calibrate.h"
 
 static bool is_picture(const char *name)
@@ -92,13 +94,14 @@ int pictures_list(const char *root, struct pictures *out)
 {
 	char *const roots[] = {(char *)(uintptr_t)root, NULL};
 	FTS *fts = fts_open(roots, FTS_LOGICAL | FTS_NOCHDIR, pictures_by_name);
+	struct visited folders = {0};
 	const FTSENT *entry;
 	int error = 0;
 
 	*out = (struct pictures){0};
 	if (!fts)
 		return complain(BM_ENOMEM, "%s cannot be walked", root);
-	while (!error && (entry = fts_read(fts))) {
+	while (!error && (entry = visited_read(&folders, fts))) {
 		if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR ||
 		    entry->fts_info == FTS_NS)
 			error = complain(BM_EIO, "%s cannot be read: %s", entry->fts_path,
@@ -106,7 +109,10 @@ int pictures_list(const char *root, struct pictures *out)
 		else
 			error = add(out, entry);
 	}
+	if (!error && errno)
+		error = complain(BM_EIO, "%s cannot be read: %m", root);
 	fts_close(fts);
+	visited_deinit(&folders);
 	if (!error && !out->n)
 		error = complain(BM_EINVAL, "no picture (.jpg, .png, .jp2) lies below %s", root);
 	if (error)

@@ -155,7 +155,7 @@ int templates_read(const char *path, const struct pack *pack, struct pictures *p
 		return complain(BM_EIO, "%s cannot be read: %m", path);
 	while (!error && getline(&text, &size, file) > 0)
 		error = templates_read_line(text, ++n, path, pack, pictures, looks);
-	if (!error && (ferror(file) || n < 2))
+	if (!error && (!feof(file) || n < 2))
 		error = complain(BM_EIO, "%s is empty or cannot be read", path);
 	fclose(file);
 	free(text);

@@ -13,6 +13,7 @@
 
 #include "base/file.h"
 #include "base/memstream.h"
+#include "base/visited.h"
 #include "packs.h"
 
 /* Levels of a folder that are searched; enough for the cache of the hub's own tools. */
@@ -137,10 +138,11 @@ void models_collect(struct models *models, const char *path)
 {
 	char *const roots[] = {(char *)(uintptr_t)path, NULL};
 	FTS *walk = *path ? fts_open(roots, FTS_LOGICAL | FTS_NOCHDIR, NULL) : NULL;
+	struct visited folders = {0};
 	FTSENT *entry;
 
 	/* The read comes first, because glibc leaks a walk that is closed unread. */
-	while (walk && (entry = fts_read(walk)) && models_missing(models)) {
+	while (walk && (entry = visited_read(&folders, walk)) && models_missing(models)) {
 		uint8_t *data;
 		size_t len;
 
@@ -157,6 +159,7 @@ void models_collect(struct models *models, const char *path)
 	}
 	if (walk)
 		fts_close(walk);
+	visited_deinit(&folders);
 }
 
 static int models_make_directories(char *path)
