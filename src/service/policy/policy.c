@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/conf/yaml.h"
 #include "base/memstream.h"
 #include "reviews.h"
 #include "service/core/officer.h"
@@ -11,7 +12,6 @@
 #include "store/db/db.h"
 #include "versions.h"
 
-#define POLICY_TEXT_MAX ((size_t)256 << 10)
 /* How far ahead a version may be planned. */
 #define POLICY_AHEAD_MS (INT64_C(366) * 24 * 3600 * 1000)
 #define POLICY_VERSIONS 256
@@ -71,7 +71,7 @@ static int policy_prepare_proposal(struct service_call *call)
 	if (!error && !*request->policy == !request->earlier)
 		error = call_fail(call, BM_EINVAL, "policy", "give either policy or earlier");
 	if (!error)
-		error = call_check_text(call, "policy", request->policy, 0, POLICY_TEXT_MAX);
+		error = call_check_text(call, "policy", request->policy, 0, YAML_MAX_BYTES);
 	if (!error)
 		error = time_from_wire(call, "active_from", request->active_from, 0,
 				       &decision->active_ms);

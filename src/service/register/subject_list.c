@@ -1,4 +1,6 @@
 /* What a register reads of a gallery: who is in it, and the template of an encounter. */
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "base/text/spelling.h"
 #include "service/decide/match.h"
@@ -9,6 +11,8 @@
 #define LIST_PAGE_MAX     1000
 /* A page of more bytes ends early: with all around it, it fits what clients take at once. */
 #define LIST_BYTES_MAX ((size_t)1 << 20)
+/* Subjects that are read in one walk. To begin a walk costs as much as to read two subjects. */
+#define LIST_AT_ONCE 32
 /* A search holds a read thread and a snapshot, so its page ends after so many ids or so long. */
 #define LIST_IDS_PER_PLACE 100
 #define LIST_SLICE_NS      CLOCK_NS_PER_SEC
@@ -112,7 +116,7 @@ static int list_fill(struct service_call *call, struct gallery_snapshot *snapsho
 	const Biomatch__V1__ListSubjectsRequest *request = (const void *)call->request.message;
 	struct list_search *search = call->state;
 	char *after = search->after = call_alloc(call, GALLERY_SUBJECT_MAX + 1);
-	struct gallery_listed next;
+	struct gallery_listed next[LIST_AT_ONCE];
 	size_t n = 1, bytes = 0;
 	int error = after ? list_begin_search(call, gallery, max) : BM_ENOMEM;
 
@@ -120,6 +124,9 @@ static int list_fill(struct service_call *call, struct gallery_snapshot *snapsho
 		return error;
 	strcpy(after, request->page_token);
 	while (!error && n && out->n_subjects < max && bytes < LIST_BYTES_MAX && search->ids_left) {
+		const size_t wanted =
+			*request->id_contains ? 1 : MIN(LIST_AT_ONCE, max - out->n_subjects);
+
 		if (call_should_stop(call))
 			return BM_ECANCELLED;
 		if (*request->id_contains) {
@@ -130,10 +137,11 @@ static int list_fill(struct service_call *call, struct gallery_snapshot *snapsho
 			if (!n || !search->is_found)
 				break;
 		}
-		error = gallery_list_subjects(snapshot, gallery, after, &call->arena, &next, 1, &n);
-		if (!error && n) {
-			error = list_add(call, &next, out, &bytes);
-			strcpy(after, next.id);
+		error = gallery_list_subjects(snapshot, gallery, after, &call->arena, next, wanted,
+					      &n);
+		for (size_t i = 0; !error && i < n; i++) {
+			error = list_add(call, &next[i], out, &bytes);
+			strcpy(after, next[i].id);
 		}
 	}
 	if (n)
