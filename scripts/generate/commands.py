@@ -45,7 +45,7 @@ def argp_rows(options: Row) -> list[str]:
 def command_row(name: str, command: Row) -> str:
     usage, examples = "\n".join(forms(command)), "\n".join(listed(command["examples"]))
     least = min(len(re.sub(r"\[.*?\]", "", form).split()) for form in forms(command))
-    most = "CLI_MAX_ARGS" if "..." in usage else max(len(form.split()) for form in forms(command))
+    most = "SIZE_MAX" if "..." in usage else max(len(form.split()) for form in forms(command))
     counts = ", ".join(command.get("arguments", (str(least), str(most))))
     options = ",\n\t\t".join(argp_rows(command["options"]))
     run = f"run_call, &{command['call']}" if "call" in command else command["run"] + ", NULL"

@@ -32,17 +32,15 @@ enum exit_code {
 	EXIT_INTERRUPTED = 130, /* Ctrl-C; as a shell reports it */
 };
 
-#define CLI_MAX_ARGS 32
-/* On a list of expected travellers: the one command with more arguments. */
-#define CLI_MAX_EXPECTED 5000
-#define CLI_MAX_LIST     64
+/* The most frames of a capture that the service accepts. */
+#define CLI_MAX_FRAMES 5
 /* The largest picture that the service accepts. */
 #define CLI_MAX_PICTURE ((size_t)50 << 20)
 #define REQUEST_ID_LEN  32
 
 /* An option that may be given several times. */
 struct list {
-	char *items[CLI_MAX_LIST];
+	char **items; /* NULL if the option was not given */
 	size_t n;
 };
 
@@ -53,7 +51,7 @@ struct options {
 	const char *session; /* of an officer who has signed in */
 	uint32_t timeout_ms;
 	bool json;
-	char *args[1 + CLI_MAX_EXPECTED];
+	char **args; /* shared with every copy of these options */
 	size_t n_args;
 
 	char *request_id, *encounter, *report, *output, *annotate, *portrait, *dg1, *age, *capture;
@@ -182,8 +180,8 @@ void probe_free(struct probe *probe);
 struct capture {
 	Biomatch__V1__Probe message;
 	Biomatch__V1__Frames frames;
-	Biomatch__V1__Frame frame[1 + CLI_MAX_LIST], *list[1 + CLI_MAX_LIST];
-	struct probe probes[1 + CLI_MAX_LIST];
+	Biomatch__V1__Frame frame[CLI_MAX_FRAMES], *list[CLI_MAX_FRAMES];
+	struct probe probes[CLI_MAX_FRAMES];
 	size_t n;
 };
 /* Errors as probe_read; nothing is left to free after one. */

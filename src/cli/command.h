@@ -49,11 +49,14 @@ extern const int option_end_key;
 #define NEEDS_PURPOSE    2u
 #define NEEDS_BOTH       (NEEDS_CONNECTION | NEEDS_PURPOSE)
 
+#define CALL_ARGUMENTS 5
+
 /* A command that is one call of the service. */
 struct call {
 	struct method method;
 	const ProtobufCMessageDescriptor *request;
-	const char *arguments[5]; /* the fields that they fill, in order; NULL after the last */
+	/* The fields that they fill, in order; NULL after the last. */
+	const char *arguments[CALL_ARGUMENTS];
 	void (*print)(const ProtobufCMessage *reply);
 };
 int run_call(struct cli *cli);
@@ -90,8 +93,12 @@ extern const char *const command_words[]; /* the first words, and then those of 
 extern const struct command commands[];
 extern const struct argp_option common_options[], connect_options[], purpose_options[];
 
-/* options.c: fills in what the command line says; does not return where it is wrong. */
-void options_parse(const struct command *command, int argc, char **argv, struct options *out);
+/*
+ * options.c: fills in what the command line says; does not return where it is wrong. The arena gets
+ * the lists of arguments and of repeated options.
+ */
+void options_parse(const struct command *command, int argc, char **argv, struct arena *arena,
+		   struct options *out);
 
 /* profile.c: fills in what o does not say yet. BM_ECONF, BM_ENOMEM, with a message. */
 int profile_read(struct options *o, char message[YAML_MESSAGE_LEN]) BM_MUST_CHECK;

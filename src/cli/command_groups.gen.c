@@ -294,7 +294,7 @@ const struct command_hint command_hints[] = {
 	{"add", "biomatch key add", "Add a generation to the file of a store key"},
 	{"wrap", "biomatch key wrap", "Encrypt a key with an AES key that stays in a PKCS#11 token"},
 	{"rotate", "biomatch key rotate", "Move a gallery to the newest generation of the store key"},
-	{"import", "biomatch csca import", "Write the CSCA certificates and revocation lists in these files to a directory"},
+	{"import", "biomatch csca import", "Write the CSCA certificates and revocation lists in these files or folders to a directory"},
 	{"health", "biomatch health", "Ask whether the service is ready for calls"},
 	{"top", "biomatch top", "Watch a running daemon [127.0.0.1:8444]"},
 	{"estate", "biomatch estate", "List expected, certified and connected endpoints [127.0.0.1:8444]"},

@@ -180,7 +180,7 @@ const struct argp_option connect_options[] = {
 
 const struct command commands[] = {
 	{"try", "[FOLDER]\n--policy=NAME [-- COMMAND...]", "Start a private service, for your own photographs and camera or for your tests",
-	 0, CLI_MAX_EXPECTED, 0, (const struct argp_option[]){
+	 0, SIZE_MAX, 0, (const struct argp_option[]){
 		{"policy", KEY_POLICY, "FILE", 0, "Start a throw-away service under this file, or under cards, doors, example or hongkong", 0},
 		{"port", KEY_PORT, "N", 0, "The port of the page [8440, or a free one]", 0},
 		{"service-port", KEY_SERVICE_PORT, "N", 0, "The port of the service, if it is free [any]", 0},
@@ -211,7 +211,7 @@ const struct command commands[] = {
 		{0}},
 	 run_evaluate, NULL, "evaluate pairs.csv --policy=hongkong --purpose=departure\nevaluate pairs.csv --policy=now.yaml --second-policy=next.yaml --purpose=departure --by=site", "", "Start here"},
 	{"init", "[NAME...]", "Make keys and certificates for a new service with these host names",
-	 0, CLI_MAX_ARGS - 4, 0, (const struct argp_option[]){
+	 0, SIZE_MAX, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"request", KEY_REQUEST, NULL, 0, "Make a certificate request for your own CA instead of a new CA", 0},
 		{"pack", KEY_PACK, "NAME", 0, "Use this known pack, or the pack in this folder, even if it is weaker than the default", 0},
@@ -267,7 +267,7 @@ const struct command commands[] = {
 		{0}},
 	 run_verify, NULL, "verify residents A123 live.jpg", "", "Start here"},
 	{"identify", "GALLERY... FILE\nGALLERY... FOLDER", "Who is this?",
-	 2, 17, NEEDS_BOTH, (const struct argp_option[]){
+	 2, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"image", KEY_IMAGE, "FILE", 0, "A further frame of the same capture; repeatable", 0},
 		{"max", KEY_MAX, "N", 0, "The most candidates to return [the purpose's limit]", 0},
 		{"nearest", KEY_NEAREST, "N", 0, "List the N nearest people without a threshold, and decide nothing", 0},
@@ -305,7 +305,7 @@ const struct command commands[] = {
 		{0}},
 	 run_verify_document, NULL, "verify-document EF.DG2 EF.SOD live.jpg", "", "Pictures, passports and lanes"},
 	{"walk", "CAMERA=SOURCE...", "Who walks past these cameras?",
-	 1, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
+	 1, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"gallery", KEY_GALLERY, "NAME", 0, "The gallery to search [the purpose's only one]", 0},
 		{"expected", KEY_EXPECTED, "LIST", 0, "Only the subjects on this list of expected travellers", 0},
 		{"zone", KEY_ZONE, "CAMERA=AREA", 0, "Follow only faces whose middle is in X,Y,WIDTH,HEIGHT, in pixels; a fifth number is their least width", 0},
@@ -315,7 +315,7 @@ const struct command commands[] = {
 		{0}},
 	 run_walk, NULL, "walk front=http://camera.example/video.mjpg --gallery=residents\nwalk front=lane.mjpeg --gallery=residents --fps=10\nwalk front=- --gallery=residents --zone=front=320,0,640,720", "", "Pictures, passports and lanes"},
 	{"door", "[CAMERA [COMMAND]]", "Open a door for the people whom its camera recognises",
-	 0, 32, NEEDS_BOTH, (const struct argp_option[]){
+	 0, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"gallery", KEY_GALLERY, "NAME", 0, "The gallery to search [the purpose's only one]", 0},
 		{"expected", KEY_EXPECTED, "LIST", 0, "Only the subjects on this list of expected travellers", 0},
 		{"area", KEY_AREA, "AREA", 0, "Look only at X,Y,WIDTH,HEIGHT, in pixels; a fifth number is the least width of a face", 0},
@@ -331,7 +331,7 @@ const struct command commands[] = {
 		{0}},
 	 run_door, NULL, "door rtsp://camera.example/main 'curl -f http://relay.example/open'\ndoor /dev/video0 ./unlock --area=0,0,640,480,90\ndoor rtsp://camera.example/main --annotate=door.png", "", "Pictures, passports and lanes"},
 	{"expect", "LIST [SUBJECT...]", "Put subjects on a list of expected travellers",
-	 1, CLI_MAX_EXPECTED + 1, NEEDS_BOTH, (const struct argp_option[]){
+	 1, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"until", KEY_UNTIL, "TIME", 0, "When the list is erased, as in 6h or 2026-12-31T18:00+08:00; a new list needs it", 0},
 		{"gallery", KEY_GALLERY, "NAME", 0, "The gallery of the subjects [the purpose's only one]", 0},
 		{"list", KEY_LIST, "FILE", 0, "A table with further subjects in a column, such as a carrier's manifest; repeatable", 0},
@@ -361,7 +361,7 @@ const struct command commands[] = {
 		{0}},
 	 run_subject_list, NULL, "subject list residents", "", "People and their records"},
 	{"subject identify", "GALLERY SUBJECT [GALLERY...]", "Who else looks like this subject?",
-	 2, 17, NEEDS_BOTH, (const struct argp_option[]){
+	 2, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"encounter", KEY_ENCOUNTER, "ID", 0, "Search with this encounter alone", 0},
 		{"max", KEY_MAX, "N", 0, "The most candidates to return [the purpose's limit]", 0},
 		{"nearest", KEY_NEAREST, "N", 0, "List the N nearest people without a threshold, and decide nothing", 0},
@@ -432,7 +432,7 @@ const struct command commands[] = {
 		{0}},
 	 run_encounter_status, NULL, "encounter status residents A123 ENCOUNTER inactive", "", "People and their records"},
 	{"encounter place", "GALLERY SUBJECT ENCOUNTER TO...", "Place an encounter in the galleries TO and in no others",
-	 4, 18, NEEDS_BOTH, (const struct argp_option[]){
+	 4, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_encounter_place, NULL, "encounter place visitors A123 ENCOUNTER visitors residents", "", "People and their records"},
@@ -538,7 +538,7 @@ const struct command commands[] = {
 		{0}},
 	 run_cases_release, NULL, "cases release CASE", "", "Officers"},
 	{"cases decide", "CASE FINDING\nCASE CANDIDATE=FINDING...", "Decide a case that was claimed: same, different or undecided",
-	 2, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
+	 2, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
 		{"note", KEY_NOTE, "TEXT", 0, "Why, 500 characters at most", 0},
@@ -547,7 +547,7 @@ const struct command commands[] = {
 		{0}},
 	 run_cases_decide, NULL, "cases decide CASE different\ncases decide CASE A123=different A124=same", "", "Officers"},
 	{"cases review", "CASE FINDING\nCASE CANDIDATE=FINDING...", "Confirm or reverse a decision, as a senior or as its officer",
-	 2, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
+	 2, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"officer", KEY_OFFICER, "NAME", 0, "Who decides, by name or staff number", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
 		{"note", KEY_NOTE, "TEXT", 0, "Why, 500 characters at most", 0},
@@ -603,7 +603,7 @@ const struct command commands[] = {
 		{0}},
 	 run_call, &end_sign_in, "end-sign-in u1234@example.org", "", "Officers"},
 	{"report", "[HOST:PORT...]", "Write the error rates and the travellers of a month",
-	 0, CLI_MAX_ARGS, NEEDS_BOTH, (const struct argp_option[]){
+	 0, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"month", KEY_MONTH, "MONTH", 0, "The month, as in 2026-11 [the last one that is over]", 0},
 		{"out", KEY_OUT, "DIR", 0, "Write the report to this directory [.]", 0},
 		{0}},
@@ -686,7 +686,7 @@ const struct command commands[] = {
 		{0}},
 	 run_policy_check, NULL, "policy check policy.yaml\npolicy check doors", "", "Policy"},
 	{"policy close", "PURPOSE...", "Take purposes out of the policy's file, as after an import",
-	 1, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 1, SIZE_MAX, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"policy", KEY_POLICY, "FILE", 0, "A policy's file, or cards, doors, example or hongkong [policy.file of the configuration]", 0},
 		{"force", KEY_FORCE, NULL, 0, "Close a purpose although its cases wait; their faces will not be stored", 0},
@@ -748,7 +748,7 @@ const struct command commands[] = {
 		{0}},
 	 run_audit_archive, NULL, "audit archive /mnt/archive --public-key=audit.pem --before=-90d\naudit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration", "", "Audit log"},
 	{"audit find", "ARCHIVE PSEUDONYM [PSEUDONYM]\nARCHIVE GALLERY SUBJECT", "List the entries of a subject in an archive",
-	 2, 33, 0, (const struct argp_option[]){
+	 2, SIZE_MAX, 0, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"store-key", KEY_STORE_KEY, "FILE", 0, "The store key, by which GALLERY and SUBJECT become a pseudonym", 0},
 		{0}},
@@ -761,7 +761,7 @@ const struct command commands[] = {
 		{0}},
 	 run_audit_verify, NULL, "audit verify audit.log --public-key=audit.pem", "", "Audit log"},
 	{"audit replay", "FILE...\n--close", "Repeat the erasures and protections that a restore has undone",
-	 0, CLI_MAX_EXPECTED, NEEDS_BOTH, (const struct argp_option[]){
+	 0, SIZE_MAX, NEEDS_BOTH, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "Print the result and keep nothing", 0},
 		{"from", KEY_FROM, "TIME", 0, "The time that the store went back to, if not by a restore", 0},
@@ -803,14 +803,14 @@ const struct command commands[] = {
 		{0}},
 	 run_cert_ca, NULL, "cert ca test-ca", "", "Certificates and keys"},
 	{"cert server", "CA OUT NAME...", "Make a server's certificate for these DNS names and IP addresses",
-	 3, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 3, SIZE_MAX, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
 		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
 		{0}},
 	 run_cert_server, NULL, "cert server test-ca server localhost 127.0.0.1", "", "Certificates and keys"},
 	{"cert request", "OUT NAME...", "Make a key and a request for its certificate: OUT.key and OUT.csr",
-	 2, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 2, SIZE_MAX, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
 		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
@@ -827,7 +827,7 @@ const struct command commands[] = {
 		{0}},
 	 run_cert_endpoint, NULL, "cert endpoint test-ca lane biomatch://example/hall/lane/1", "", "Certificates and keys"},
 	{"cert sign", "CA REQUEST OUT NAME...", "Sign a device's own request for these names, and write OUT.pem",
-	 4, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 4, SIZE_MAX, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},
 		{"officer", KEY_OFFICER, "NAME", 0, "Make it the personal certificate of this officer", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
@@ -872,13 +872,13 @@ const struct command commands[] = {
 		{0}},
 	 run_cert_renew, NULL, "cert renew --dry-run\ncert renew --signer=/media/offline/ca", "", "Certificates and keys"},
 	{"cert fetch", "[FILE...]", "Replace this endpoint's certificate by its renewal, if there is one",
-	 0, CLI_MAX_ARGS, NEEDS_CONNECTION, (const struct argp_option[]){
+	 0, SIZE_MAX, NEEDS_CONNECTION, (const struct argp_option[]){
 		{"all", KEY_ALL, NULL, 0, "All certificates of this machine's daemon, gateways, doors and profiles", 0},
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{0}},
 	 run_cert_fetch, NULL, "cert fetch --cert=gate.pem --key=gate.key\ncert fetch --all", "", "Certificates and keys"},
 	{"cert revoke", "CA ENDPOINT...", "Revoke an endpoint with all its certificates, and write the list CA.crl",
-	 2, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 2, SIZE_MAX, 0, (const struct argp_option[]){
 		{0}},
 	 run_cert_revoke, NULL, "cert revoke test-ca biomatch://example/hall/lane/1", "", "Certificates and keys"},
 	{"cert list", "CA", "List what a CA has signed, by the time at which it ends",
@@ -896,7 +896,7 @@ const struct command commands[] = {
 		{0}},
 	 run_cert_audit, NULL, "cert audit audit", "", "Certificates and keys"},
 	{"renew", "[FILE...]", "Renew the certificate of the service on this machine, or these of endpoints",
-	 0, CLI_MAX_EXPECTED, 0, (const struct argp_option[]){
+	 0, SIZE_MAX, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
 		{"days", KEY_DAYS, "N", 0, "Days of validity [365, and never less than it has]", 0},
@@ -915,8 +915,8 @@ const struct command commands[] = {
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_call, &key_rotate, "key rotate residents", "", "Certificates and keys"},
-	{"csca import", "FILE...", "Write the CSCA certificates and revocation lists in these files to a directory",
-	 1, CLI_MAX_ARGS - 2, 0, (const struct argp_option[]){
+	{"csca import", "FILE...\nFOLDER...", "Write the CSCA certificates and revocation lists in these files or folders to a directory",
+	 1, SIZE_MAX, 0, (const struct argp_option[]){
 		{"signer", KEY_SIGNER, "FILE", 0, "CSCA certificates whose signers may sign the lists, PEM or DER; repeatable", 0},
 		{"out", KEY_OUT, "DIR", 0, "The directory to replace", 0},
 		{0}},
@@ -959,7 +959,7 @@ const struct command commands[] = {
 		{0}},
 	 run_standby_promote, NULL, "standby promote --target=standby.example:8443", "", "Running the service"},
 	{"node prepare", "FOLDER NAME HOST...", "Make the keys and the configuration of a further node for this machine's cluster",
-	 3, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 3, SIZE_MAX, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
 		{"days", KEY_DAYS, "N", 0, "Days of validity, or a time such as 5y [365]", 0},

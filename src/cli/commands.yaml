@@ -622,7 +622,6 @@ commands:
 
   identify:
     usage: [GALLERY... FILE, GALLERY... FOLDER]
-    arguments: [2, 17]
     summary: Who is this?
     run: run_identify
     options:
@@ -649,7 +648,6 @@ commands:
 
   expect:
     usage: LIST [SUBJECT...]
-    arguments: [1, CLI_MAX_EXPECTED + 1]
     summary: Put subjects on a list of expected travellers
     run: run_expect
     options:
@@ -720,7 +718,7 @@ commands:
     usage: "[CAMERA [COMMAND]]"
     summary: Open a door for the people whom its camera recognises
     run: run_door
-    arguments: [0, 32] # run_door refuses more than two, after it has looked for a comment in the settings
+    arguments: [0, SIZE_MAX] # run_door refuses more than two, after it has looked for a comment in the settings
     options:
       - gallery: The gallery to search [the purpose's only one]
       - expected
@@ -924,7 +922,6 @@ commands:
 
   subject identify:
     usage: GALLERY SUBJECT [GALLERY...]
-    arguments: [2, 17]
     summary: Who else looks like this subject?
     run: run_subject_identify
     options:
@@ -1055,7 +1052,6 @@ commands:
 
   encounter place:
     usage: GALLERY SUBJECT ENCOUNTER TO...
-    arguments: [4, 18]
     summary: Place an encounter in the galleries TO and in no others
     run: run_encounter_place
     options: [request-id]
@@ -1590,7 +1586,7 @@ commands:
     usage:
       - ARCHIVE PSEUDONYM [PSEUDONYM]
       - ARCHIVE GALLERY SUBJECT
-    arguments: [2, 33]
+    arguments: [2, SIZE_MAX]
     summary: List the entries of a subject in an archive
     run: run_audit_find
     needs: nothing
@@ -1620,7 +1616,7 @@ commands:
 
   audit replay:
     usage: [FILE..., --close]
-    arguments: [0, CLI_MAX_EXPECTED]
+    arguments: [0, SIZE_MAX]
     summary: Repeat the erasures and protections that a restore has undone
     run: run_audit_replay
     options:
@@ -1831,7 +1827,6 @@ commands:
 
   try:
     usage: ["[FOLDER]", "--policy=NAME [-- COMMAND...]"]
-    arguments: [0, CLI_MAX_EXPECTED]
     summary: Start a private service, for your own photographs and camera or for your tests
     run: run_try
     needs: nothing
@@ -1898,7 +1893,6 @@ commands:
 
   init:
     usage: "[NAME...]"
-    arguments: [0, CLI_MAX_ARGS - 4]
     summary: Make keys and certificates for a new service with these host names
     run: run_init
     needs: nothing
@@ -1991,7 +1985,6 @@ commands:
     summary: Renew the certificate of the service on this machine, or these of endpoints
     run: run_renew
     needs: nothing
-    arguments: [0, CLI_MAX_EXPECTED]
     options:
       - config
       - signer
@@ -2259,9 +2252,8 @@ commands:
     examples: cert audit audit
 
   csca import:
-    usage: FILE...
-    arguments: [1, CLI_MAX_ARGS - 2]
-    summary: Write the CSCA certificates and revocation lists in these files to a directory
+    usage: [FILE..., FOLDER...]
+    summary: Write the CSCA certificates and revocation lists in these files or folders to a directory
     run: run_csca_import
     needs: nothing
     options:
@@ -2272,7 +2264,8 @@ commands:
       Writes the CSCA certificates and revocation lists in these files to the directory `--out`, for `documents.csca`.
       It replaces the former directory in one step. Files are master lists, defect lists, LDIF of the ICAO PKD, or
       certificates and revocation lists in PEM or DER. A signed list counts only if a CSCA in `--signer` certified its
-      signer. Prints what is new, gone and expired by country, and names what cannot be read.
+      signer. A folder stands for all files below it. Prints what is new, gone and expired by country, and names what
+      cannot be read.
 
   version:
     summary: Print the version

@@ -67,6 +67,7 @@ int main(int argc, char **argv)
 	static char help[] = "--help", version[] = "version";
 	struct cli cli = {.options = default_options()};
 	const struct command *command;
+	struct arena lists = {0};
 	int result, words = 0;
 
 	/* A pack needs the models and no service. */
@@ -86,7 +87,7 @@ int main(int argc, char **argv)
 	command = command_find(argc, argv, &words);
 	if (!command)
 		return help_answer(argc, argv);
-	options_parse(command, argc - words, argv + words, &cli.options);
+	options_parse(command, argc - words, argv + words, &lists, &cli.options);
 	cli.call = command->call;
 	result = main_stay_in_trial(command, &cli) ?: outputs_check(command, &cli);
 	if (!result && command->needs & NEEDS_CONNECTION && command->run != run_cert_fetch)
@@ -94,6 +95,7 @@ int main(int argc, char **argv)
 	if (result == EXIT_DONE)
 		result = command->run(&cli);
 	cli_close(&cli);
+	arena_deinit(&lists);
 	if (fflush(stdout) || ferror(stdout)) {
 		fputs("biomatch: the output could not be written whole\n", stderr);
 		return EXIT_LOCAL;

@@ -14,7 +14,20 @@
 struct options_parser {
 	struct options *options;
 	struct repeats repeats;
+	struct arena *arena;
 };
+
+/* Returns room for all words of the command line. An argument that was left out is NULL in it. */
+static char **options_make_room(struct arena *arena, int argc)
+{
+	char **room = arena_alloc(arena, ((size_t)argc + CALL_ARGUMENTS) * sizeof(*room));
+
+	if (!room) {
+		fprintf(stderr, "biomatch: %s\n", bm_error_text(BM_ENOMEM));
+		exit(EXIT_LOCAL);
+	}
+	return room;
+}
 
 static void options_parse_time(struct argp_state *state, const struct option_field *option,
 			       const char *arg, int64_t *out)
@@ -68,14 +81,15 @@ static void options_parse_place(struct argp_state *state, char *arg, struct opti
 static void options_parse_list(struct argp_state *state, char *arg, const struct options *o,
 			       struct list *list)
 {
+	const struct options_parser *parser = state->input;
+
 	for (size_t i = 0; list != &o->images && i < list->n; i++) {
 		if (!strcmp(list->items[i], arg))
 			return;
 	}
-	if (list->n == CLI_MAX_LIST)
-		argp_error(state, "an option is repeated more than %d times", CLI_MAX_LIST);
-	else
-		list->items[list->n++] = arg;
+	if (!list->items)
+		list->items = options_make_room(parser->arena, state->argc);
+	list->items[list->n++] = arg;
 }
 
 static void options_parse_timeout(struct argp_state *state, const char *option, const char *arg,
@@ -194,10 +208,7 @@ static error_t options_parse_command(int key, char *arg, struct argp_state *stat
 	struct options *o = ((struct options_parser *)state->input)->options;
 
 	if (key == ARGP_KEY_ARG) {
-		if (o->n_args == sizeof(o->args) / sizeof(o->args[0]))
-			argp_error(state, "too many arguments");
-		else
-			o->args[o->n_args++] = arg;
+		o->args[o->n_args++] = arg;
 		return 0;
 	}
 	if (key == ARGP_KEY_INIT) {
@@ -217,6 +228,9 @@ static const char *options_option_missing(const struct command *command, const s
 		return "--list is given twice; run the command for each list";
 	if (o->signers.n > 1 && command->run != run_csca_import)
 		return "--signer is given twice; give the one CA that signs";
+	_Static_assert(CLI_MAX_FRAMES == 5, "as the message says");
+	if (o->images.n >= CLI_MAX_FRAMES)
+		return "a capture has at most 5 frames; give --image at most 4 times";
 	if (o->first && o->resume)
 		return "give --first or --resume, not both";
 	if (o->first && o->open_cases)
@@ -340,7 +354,8 @@ static char *options_make_doc(const struct command *command)
 	return fclose(out) ? NULL : doc;
 }
 
-void options_parse(const struct command *command, int argc, char **argv, struct options *o)
+void options_parse(const struct command *command, int argc, char **argv, struct arena *arena,
+		   struct options *o)
 {
 	const bool purpose = command->needs & NEEDS_PURPOSE;
 	const bool connection = command->needs & NEEDS_CONNECTION;
@@ -360,7 +375,7 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 				  .args_doc = command->args,
 				  .doc = doc,
 				  .children = children};
-	struct options_parser parser = {.options = o};
+	struct options_parser parser = {.options = o, .arena = arena};
 	const char *names[MAX_NAMES], *missing;
 	char name[64], message[YAML_MESSAGE_LEN];
 
@@ -368,10 +383,11 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 	options_list_names(tables, names);
 	options_check_names(name, argc, argv, names);
 	argv[0] = name;
+	o->args = options_make_room(arena, argc);
 	argp_parse(&argp, argc, argv, 0, NULL, &parser);
 	free(doc);
-	o->list = o->lists.items[0];
-	o->signer = o->signers.items[0];
+	o->list = o->lists.n ? o->lists.items[0] : NULL;
+	o->signer = o->signers.n ? o->signers.items[0] : NULL;
 	o->fails_over = command->run == run_walk || command->run == run_door;
 	if (o->n_args < command->min_args)
 		options_fail_arguments(command, name, "an argument is missing");

@@ -426,8 +426,7 @@ int cert_run(const struct cli *cli, int (*run)(struct cli *), const char *const 
 	struct cli one = {.options = cli->options};
 
 	one.options.n_args = n;
-	for (size_t i = 0; i < n; i++)
-		one.options.args[i] = (char *)args[i];
+	one.options.args = (char **)args;
 	return run(&one);
 }
 

@@ -12,13 +12,18 @@
 #include "cert.h"
 #include "cert_crl.h"
 
+/* The certificate that an argument names. */
+struct revoke_named {
+	struct cert_entry entry;
+	bool by_serial; /* other keys of the same name stay valid */
+};
+
 struct revoking {
 	const struct cli *cli;
 	struct issuer ca;
 	STACK_OF(X509) * cas; /* CA.pem, which has two while the CA is being replaced */
 	struct cert_record record;
-	struct cert_entry named[CLI_MAX_ARGS]; /* a certificate for each argument */
-	bool by_serial[CLI_MAX_ARGS];          /* other keys of the same name stay valid */
+	struct revoke_named *named;
 	size_t n_named;
 	bool *chosen; /* for each entry of the record */
 };
@@ -39,7 +44,7 @@ static bool revoke_shares_name(X509 *cert, const struct cert_entry *entry)
 /* A certificate that is older than the record is added to the record. */
 static int revoke_name_file(struct revoking *r, const char *path, size_t at)
 {
-	struct cert_entry *out = &r->named[at];
+	struct cert_entry *out = &r->named[at].entry;
 	FILE *file = fopen(path, "re");
 	X509 *cert, *signer;
 	int result;
@@ -60,7 +65,7 @@ static int revoke_name_file(struct revoking *r, const char *path, size_t at)
 				   "revoke it with that CA");
 	else
 		result = cert_record_add(r->cli, &r->record, cert, signer);
-	r->by_serial[at] = !result && revoke_shares_name(cert, out);
+	r->named[at].by_serial = !result && revoke_shares_name(cert, out);
 	X509_free(cert);
 	return result;
 }
@@ -72,10 +77,10 @@ static int revoke_name(struct revoking *r, const char *argument)
 	for (size_t i = 0; i < r->record.n; i++) {
 		const struct cert_entry *entry = &r->record.entries[i];
 
-		r->by_serial[at] = !strcasecmp(entry->serial, argument);
-		if ((r->by_serial[at] || !strcmp(entry->name, argument)) &&
+		r->named[at].by_serial = !strcasecmp(entry->serial, argument);
+		if ((r->named[at].by_serial || !strcmp(entry->name, argument)) &&
 		    revoke_reaches(r, cert_find_ca(r->cas, entry->ca))) {
-			r->named[at] = *entry;
+			r->named[at].entry = *entry;
 			return EXIT_DONE;
 		}
 	}
@@ -95,9 +100,9 @@ static void revoke_choose(struct revoking *r)
 	for (size_t i = 0; i < r->record.n; i++) {
 		bool is_named = false;
 
-		for (size_t k = 0; k < r->n_named; k++)
-			is_named |= r->by_serial[k] ? !strcmp(entries[i].serial, r->named[k].serial)
-						    : !strcmp(entries[i].name, r->named[k].name);
+		for (const struct revoke_named *k = r->named; k < r->named + r->n_named; k++)
+			is_named |= k->by_serial ? !strcmp(entries[i].serial, k->entry.serial)
+						 : !strcmp(entries[i].name, k->entry.name);
 		for (size_t j = 0; is_named && j < r->record.n; j++)
 			r->chosen[j] |= !strcmp(entries[j].key, entries[i].key);
 	}
@@ -171,8 +176,12 @@ static int revoke_tell(const struct revoking *r)
 static int revoke_all(struct revoking *r)
 {
 	const struct options *o = &r->cli->options;
-	int result = cert_record_open(r->cli, o->args[0], true, &r->record);
+	int result;
 
+	r->named = calloc(o->n_args, sizeof(*r->named));
+	if (!r->named)
+		return cli_fail_file(r->cli, "read the arguments", BM_ENOMEM);
+	result = cert_record_open(r->cli, o->args[0], true, &r->record);
 	for (size_t i = 1; !result && i < o->n_args; i++)
 		result = revoke_name(r, o->args[i]);
 	if (result)
@@ -197,6 +206,7 @@ int run_cert_revoke(struct cli *cli)
 	r.cas = result ? NULL : cert_read_cas(r.ca.base);
 	if (!result)
 		result = r.cas ? revoke_all(&r) : cert_fail_openssl(cli, "use the CA");
+	free(r.named);
 	free(r.chosen);
 	certs_free(r.cas);
 	cert_record_close(&r.record);

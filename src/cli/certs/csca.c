@@ -79,9 +79,11 @@ struct csca_files {
 static int csca_add_file(void *ctx, const char *file, int fault)
 {
 	struct csca_files *files = ctx;
-	char **more = reallocarray(files->paths, files->n + 1, sizeof(*more));
+	char **more;
 
-	(void)fault;
+	if (fault == WALK_AGAIN)
+		return 0;
+	more = reallocarray(files->paths, files->n + 1, sizeof(*more));
 	if (!more)
 		return BM_ENOMEM;
 	files->paths = more;

@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/input.h"
 #include "cli/cli.h"
 #include "net/wire/wire.h"
 
-#define CONNECT_MS  10000
-#define REPLY_LIMIT ((size_t)32 << 20)
+#define CONNECT_MS 10000
 
 struct biomatch_options cli_client_options(const struct options *o)
 {
@@ -27,7 +27,8 @@ int cli_open(struct cli *cli)
 	char message[BIOMATCH_MESSAGE_MAX];
 	int error;
 
-	arena_init(&cli->arena, REPLY_LIMIT);
+	/* The client limits the bytes of a reply. Unpacked, a listing has many times as many. */
+	arena_init(&cli->arena, 0);
 	if (cli->options.fails_over)
 		error = biomatch_service_open(&options, NULL, &cli->service, message);
 	else
@@ -127,7 +128,7 @@ int cli_fail_file(const struct cli *cli, const char *what, int error)
 {
 	char message[256];
 	bool system = error == BM_EIO || error == BM_EINVAL;
-	const char *why = system ? strerror(errno) : bm_error_text(error);
+	const char *why = system ? input_strerror(errno) : bm_error_text(error);
 
 	snprintf(message, sizeof(message), "cannot %s: %s", what, why);
 	return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});

@@ -47,7 +47,8 @@ static int folder_add(void *ctx, const char *file, int fault)
 {
 	struct folder *folder = ctx;
 
-	(void)fault;
+	if (fault == WALK_AGAIN)
+		return 0;
 	if (folder->n == folder->room) {
 		size_t room = folder->room ? 2 * folder->room : 256;
 		void *larger = realloc(folder->files, room * sizeof(*folder->files));
@@ -84,6 +85,8 @@ const char *folder_fault_text(int fault)
 {
 	if (fault == ENOENT)
 		return "it is a link to nothing, or was removed meanwhile";
+	if (fault == WALK_AGAIN)
+		return "it leads to a folder that is read under another name; remove the link";
 	return fault == EACCES ? "this user has no permission to read it" : strerror(fault);
 }
 

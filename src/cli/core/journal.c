@@ -37,7 +37,8 @@ static int journal_read(FILE *file, const json_t *heading,
 		json_decref(step);
 	}
 	free(line);
-	return !error && ferror(file) ? BM_EIO : error;
+	/* If getline lacks memory, it does not always set the error of the stream. */
+	return !error && (ferror(file) || !feof(file)) ? BM_EIO : error;
 }
 
 static int journal_lock(const char *path, FILE **out)
@@ -50,6 +51,9 @@ static int journal_lock(const char *path, FILE **out)
 			close(fd);
 		return BM_EIO;
 	}
+	/* A pipe cannot keep anything, and reading it would wait for ever. */
+	if (lseek(fd, 0, SEEK_SET))
+		return BM_EIO;
 	if (flock(fd, LOCK_EX | LOCK_NB))
 		return errno == EWOULDBLOCK ? BM_EBUSY : BM_EIO;
 	return 0;

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "base/ascending.h"
+#include "base/visited.h"
 
 #define WALK_MAX_DEPTH 16
 #define WALK_SORTED    65536
@@ -21,6 +22,7 @@ struct walk {
 	const char *file;                  /* in path */
 	struct stat above[WALK_MAX_DEPTH]; /* the folders that are open */
 	char **names[WALK_MAX_DEPTH];      /* room for the entries of each */
+	struct visited starts; /* the walk's own folder, and those that links have led to */
 };
 
 static bool walk_skips(const char *name)
@@ -95,11 +97,29 @@ static int walk_entries(struct walk *w, int depth)
 	return error || !fault ? error : walk_fault(w, depth, fault);
 }
 
+/* Returns whether the folder behind this link is read anyway, on the way down from another. */
+static bool walk_reaches(const struct walk *w)
+{
+	char real[PATH_MAX], *slash;
+	struct stat st;
+
+	if (!realpath(w->path, real))
+		return false;
+	while ((slash = strrchr(real, '/')) && !walk_skips(slash + 1)) {
+		*slash = '\0';
+		if (!stat(*real ? real : "/", &st) && visited_has(&w->starts, &st))
+			return true;
+	}
+	return false;
+}
+
 static int walk_entry(struct walk *w, int depth)
 {
 	struct stat st;
+	const int failed = lstat(w->path, &st);
+	const bool is_link = !failed && S_ISLNK(st.st_mode);
 
-	if (stat(w->path, &st))
+	if (failed || (is_link && stat(w->path, &st)))
 		return walk_fault(w, depth, errno);
 	if (depth && !S_ISDIR(st.st_mode))
 		return S_ISREG(st.st_mode) ? w->visit(w->ctx, w->file, 0) : 0;
@@ -109,6 +129,11 @@ static int walk_entry(struct walk *w, int depth)
 		if (w->above[i].st_dev == st.st_dev && w->above[i].st_ino == st.st_ino)
 			return walk_fault(w, depth, ELOOP);
 	}
+	/* A folder's own name is preferred to a link's, because it may be a subject's id. */
+	if (visited_has(&w->starts, &st) || (is_link && walk_reaches(w)))
+		return walk_fault(w, depth, WALK_AGAIN);
+	if ((is_link || !depth) && visited_add(&w->starts, &st))
+		return BM_ENOMEM;
 	w->above[depth] = st;
 	if (!w->names[depth])
 		w->names[depth] = malloc(WALK_SORTED * sizeof(char *));
@@ -124,6 +149,7 @@ int walk_folder(const char *path, int (*visit)(void *ctx, const char *file, int 
 		return walk_fault(&w, 0, ENAMETOOLONG);
 	w.file = w.path + strlen(path) + 1;
 	error = walk_entry(&w, 0);
+	visited_deinit(&w.starts);
 	for (int i = 0; i < WALK_MAX_DEPTH; i++)
 		free(w.names[i]);
 	return error;

@@ -245,6 +245,8 @@ static void questions_note(struct lot *lot, struct turn *turn, enum rules_use us
 	questions_keep(lot, reply->reference_template, &turn->on.reference);
 }
 
+_Static_assert(CLI_MAX_FRAMES >= POLICY_MAX_FRAMES, "a capture holds what any purpose allows");
+
 /* Reads as many frames as the purpose allows. The caller frees the capture after a failure, too. */
 static bool questions_read_capture(const struct lot *lot, struct pair *pair,
 				   Biomatch__V1__Region *region, struct capture *out)

@@ -20,6 +20,7 @@ static int inventory_add(void *ctx, const char *file, int fault)
 	struct inventory *inventory = ctx;
 
 	inventory->n++;
+	inventory->has_links |= fault == WALK_AGAIN;
 	if (!fwrite(&head, sizeof(head), 1, inventory->entries))
 		return BM_EIO;
 	return fwrite(file, head.len, 1, inventory->entries) ? 0 : BM_EIO;

@@ -18,6 +18,7 @@ struct inventory {
 	FILE *entries; /* a head and a name for each file */
 	FILE *index;   /* a hash table of their places, by folded name */
 	size_t n, slots;
+	bool has_links; /* to folders that it has under other names */
 };
 
 struct inventory_entry {

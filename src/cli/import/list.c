@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "cli/core/roster.h"
+#include "cli/core/walk.h"
 #include "source.h"
 
 int list_open(struct source *source)
@@ -17,6 +18,24 @@ int list_open(struct source *source)
 	if (!result)
 		source->n = roster_rows(source->list);
 	return result;
+}
+
+/* The inventory has each folder under one name, and a row may use that of a link to it. */
+static int list_find_linked(struct source *source, const char *file, struct inventory_entry *entry,
+			    size_t *n)
+{
+	const char *const folder = source->cli->options.args[1], *const name = strrchr(file, '/');
+	char top[PATH_MAX], path[2 * PATH_MAX], real[PATH_MAX];
+	size_t len;
+
+	snprintf(path, sizeof(path), "%s%.*s", folder, (int)(name - file), file);
+	if (name == file || !realpath(folder, top) || !realpath(path, real))
+		return 0;
+	len = strlen(top);
+	if (strncmp(real, top, len) != 0 || real[len] != '/')
+		return 0;
+	snprintf(path, sizeof(path), "%s%s", real + len + 1, name);
+	return inventory_find(&source->inventory, path, entry, n);
 }
 
 /* A row may have the path of another machine: C:\Scans\photos\a.jpg is a.jpg of the folder photos.
@@ -37,7 +56,9 @@ static int list_find_file(struct source *source, const char *written, struct inv
 	     folder++)
 		error = inventory_find(&source->inventory, folder + strlen(source->folder), entry,
 				       n);
-	return error;
+	return error || *n || !source->inventory.has_links
+		       ? error
+		       : list_find_linked(source, path, entry, n);
 }
 
 /* Notes that the item's row names this file. */
@@ -114,7 +135,7 @@ static int list_visit_file(void *ctx, const struct inventory_entry *entry)
 	const struct source *source = ctx;
 	struct item item;
 
-	if (entry->head.row || inventory_is_table(entry->file))
+	if (entry->head.row || entry->head.fault == WALK_AGAIN || inventory_is_table(entry->file))
 		return 0;
 	item_init(&item, &source->cli->options, entry->file);
 	if (entry->head.fault)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/visited.h"
 #include "cli/certs/cert_requests.h"
 #include "issuing.h"
 
@@ -178,11 +179,12 @@ static int petitions_read(struct issuing *run, struct petitions *all)
 	char *const folders[] = {(char *)run->cli->options.requests, NULL};
 	FTS *walk = fts_open(folders, FTS_LOGICAL, petition_by_file);
 	int result = EXIT_DONE;
+	struct visited folders_read = {0};
 	const FTSENT *file;
 
 	if (!walk)
 		return cert_fail_path(run->cli, "read", *folders, BM_EIO);
-	while (!result && (file = fts_read(walk))) {
+	while (!result && (file = visited_read(&folders_read, walk))) {
 		if (file->fts_info == FTS_F)
 			result = petition_read(run, all, file);
 		else if (file->fts_info == FTS_DEFAULT)
@@ -194,6 +196,7 @@ static int petitions_read(struct issuing *run, struct petitions *all)
 	if (!result && errno)
 		result = cert_fail_path(run->cli, "read", *folders, BM_EIO);
 	fts_close(walk);
+	visited_deinit(&folders_read);
 	if (!result && !all->seen)
 		return cert_fail(run->cli, *folders, "has no certificate request",
 				 "correct --requests");

@@ -331,7 +331,7 @@ static int staff_choose_class(struct staff *staff)
 	const struct policy *policy = staff->run.policy;
 	const struct policy_purpose *purpose = policy_casework(policy, LOCAL_CASEWORK);
 
-	staff->class = cli->options.classes.items[0];
+	staff->class = cli->options.classes.n ? cli->options.classes.items[0] : NULL;
 	if (!staff->class && !purpose)
 		return cert_fail(cli, staff->run.policy_path, "no purpose has the operation cases",
 				 "add one, or name the people's class with --class");

@@ -7,6 +7,9 @@
 
 /* Rows, and subjects who are not enrolled, that are named outside a dry run. */
 #define EXPECT_NAMED 20
+/* The most subjects that the service accepts in a list. */
+#define EXPECT_MAX      5000
+#define EXPECT_TOO_LONG "a list holds at most 5000 subjects; divide it"
 
 static const struct method expect_method = {"/biomatch.v1.LaneService/Expect",
 					    &biomatch__v1__expect_response__descriptor, true};
@@ -29,10 +32,10 @@ struct expect_table {
 struct expect_subjects {
 	const struct options *options;
 	struct arena arena;
-	struct expect_table tables[CLI_MAX_LIST];
+	struct expect_table *tables;
 	size_t n_tables; /* the last one is being read */
-	char *ids[CLI_MAX_EXPECTED];
-	size_t numbers[CLI_MAX_EXPECTED]; /* the row of each id; 0 for an argument */
+	char *ids[EXPECT_MAX];
+	size_t numbers[EXPECT_MAX]; /* the row of each id; 0 for an argument */
 	size_t n;
 	char message[768]; /* why a table cannot be used */
 };
@@ -115,10 +118,8 @@ static int expect_add_row(void *ctx, const struct roster_row *row)
 	expect_count_cut(&all->tables[all->n_tables - 1], row->cells);
 	if (row->fault)
 		return expect_skip_row(&all->tables[all->n_tables - 1], row);
-	_Static_assert(CLI_MAX_EXPECTED == 5000, "as the message says");
-	if (all->n == CLI_MAX_EXPECTED)
-		return expect_refuse_table(all, row,
-					   "a list holds at most 5000 subjects; divide it");
+	if (all->n == EXPECT_MAX)
+		return expect_refuse_table(all, row, EXPECT_TOO_LONG);
 	all->numbers[all->n] = row->number;
 	all->ids[all->n] = arena_strndup(&all->arena, id, strlen(id));
 	return all->ids[all->n++] ? 0 : BM_ENOMEM;
@@ -389,6 +390,11 @@ int run_expect(struct cli *cli)
 	struct expect_subjects all = {.options = o, .n = o->n_args - 1};
 	int result = EXIT_DONE;
 
+	if (all.n > EXPECT_MAX)
+		return cli_fail(cli, EXIT_USAGE, &(struct failure){.message = EXPECT_TOO_LONG});
+	all.tables = arena_alloc(&all.arena, o->lists.n * sizeof(*all.tables));
+	if (!all.tables)
+		return cli_fail_file(cli, "read the arguments", BM_ENOMEM);
 	memcpy(all.ids, o->args + 1, all.n * sizeof(all.ids[0]));
 	for (size_t i = 0; !result && i < o->lists.n; i++)
 		result = expect_read_table(cli, o->lists.items[i], &all);

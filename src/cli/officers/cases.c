@@ -495,7 +495,7 @@ static Biomatch__V1__CaseFinding cases_finding(const char *text)
 /* The arguments after the case: one finding, or one for each candidate. */
 struct cases_findings {
 	Biomatch__V1__CaseFinding finding;
-	Biomatch__V1__CandidateFinding candidates[CLI_MAX_ARGS], *list[CLI_MAX_ARGS];
+	Biomatch__V1__CandidateFinding *candidates, **list; /* in the arena of the replies */
 	size_t n;
 };
 
@@ -505,7 +505,11 @@ static int cases_read_findings(struct cli *cli, struct cases_findings *out)
 	const struct options *o = &cli->options;
 
 	*out = (struct cases_findings){.finding = cases_finding(o->n_args == 2 ? o->args[1] : "")};
-	for (; !out->finding && out->n + 1 < o->n_args && out->n < CLI_MAX_ARGS; out->n++) {
+	out->candidates = arena_alloc(&cli->arena, o->n_args * sizeof(*out->candidates));
+	out->list = arena_alloc(&cli->arena, o->n_args * sizeof(*out->list));
+	if (!out->candidates || !out->list)
+		return cli_fail_file(cli, "read the arguments", BM_ENOMEM);
+	for (; !out->finding && out->n + 1 < o->n_args; out->n++) {
 		Biomatch__V1__CandidateFinding *one = &out->candidates[out->n];
 		char *text = o->args[out->n + 1], *sign = strrchr(text, '=');
 

@@ -75,16 +75,21 @@ static int init_server(const struct cli *cli, int (*run)(struct cli *), const ch
 {
 	const struct options *o = &cli->options;
 	char host[HOST_NAME_MAX + 1] = "";
-	const char *args[CLI_MAX_ARGS];
+	const char **args = calloc(n_before + o->n_args + 2, sizeof(*args));
 	size_t n = n_before;
+	int result;
 
+	if (!args)
+		return cli_fail_file(cli, "read the arguments", BM_ENOMEM);
 	memcpy(args, before, n_before * sizeof(*before));
-	for (size_t i = 0; i < o->n_args && n < CLI_MAX_ARGS - 2; i++)
+	for (size_t i = 0; i < o->n_args; i++)
 		args[n++] = o->args[i];
 	if (!o->n_args && !gethostname(host, sizeof(host) - 1) && strcmp(host, "localhost"))
 		args[n++] = host;
 	args[n++] = "localhost";
-	return cert_run(cli, run, args, n);
+	result = cert_run(cli, run, args, n);
+	free(args);
+	return result;
 }
 
 /* --days is about the certificates. The CA gets its own default, and outlives them. */
@@ -239,11 +244,11 @@ static int init_name_administrator(const struct cli *cli)
 {
 	struct cli one = {.options = cli->options};
 	X509 *cert = cert_read_file("pki/admin.pem");
-	char uri[CERTNAME_MAX];
+	char uri[CERTNAME_MAX], *names[] = {uri};
 	int result;
 
 	one.options.is_step = true;
-	one.options.args[0] = uri;
+	one.options.args = names;
 	one.options.n_args = 1;
 	if (!cert || certname_endpoint(cert, NULL, uri) || !*uri) {
 		result = init_fail(cli, "pki/admin.pem", "is no certificate of an endpoint", NULL);

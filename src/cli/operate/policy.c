@@ -1,15 +1,15 @@
 /* policy propose, rollback, approve, show, list: the policy, and how two persons change it. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/conf/yaml.h"
 #include "base/file.h"
 #include "base/parse.h"
 #include "biomatch/v1/policy_service.pb-c.h"
 #include "cli/command.h"
 #include "cli/core/policy_file.h"
-
-#define POLICY_FILE_MAX ((size_t)256 << 10)
 
 static const struct method propose_method = {"/biomatch.v1.PolicyService/ProposePolicy",
 					     &biomatch__v1__propose_policy_response__descriptor,
@@ -124,12 +124,18 @@ int run_policy_propose(struct cli *cli)
 
 	if (result)
 		return result;
-	error = file_read(path, POLICY_FILE_MAX, &data, &len);
+	error = file_read(path, YAML_MAX_BYTES, &data, &len);
 	if (!error) {
 		text = strndup((const char *)data, len);
 		free(data);
 		error = text ? 0 : BM_ENOMEM;
 	}
+	if (error == BM_EINVAL && errno == EFBIG)
+		return cli_fail(
+			cli, EXIT_LOCAL,
+			&(struct failure){
+				.message = "the policy has more than 1 MiB, so no daemon loads it",
+				.hint = "remove comments, or join groups of the estate"});
 	if (error)
 		return cli_fail_file(cli, "read the policy", error);
 	request.policy = text;

@@ -1,5 +1,6 @@
 /* try. The program biomatch-try starts the service and serves the page. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/core/local.h"
@@ -15,15 +16,19 @@ static int try_refuse(const struct cli *cli, const char *message)
 int run_try(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	const char *argv[TRY_OWN_WORDS + CLI_MAX_EXPECTED] = {TRY_PROGRAM};
+	const char **argv;
 	char port[32], service_port[32];
-	size_t n = 1;
+	size_t n = 0;
 
 	if (!o->policy && o->n_args > 1)
 		return try_refuse(cli, "there are too many arguments; name one FOLDER, or give "
 				       "--policy to run a command");
 	if (o->policy && o->n_args && o->json)
 		return try_refuse(cli, "the output is the command's alone; leave out --json");
+	argv = calloc(TRY_OWN_WORDS + o->n_args, sizeof(*argv));
+	if (!argv)
+		return cli_fail_file(cli, "read the arguments", BM_ENOMEM);
+	argv[n++] = TRY_PROGRAM;
 	if (o->json)
 		argv[n++] = "--json";
 	if (o->no_browser)
@@ -49,6 +54,7 @@ int run_try(struct cli *cli)
 	argv[n++] = "--";
 	memcpy(argv + n, o->args, o->n_args * sizeof(*argv));
 	local_exec(TRY_PROGRAM, argv);
+	free(argv);
 	fputs("Install the package biomatchd, or run 'make demo' in a clone.\n", stderr);
 	return EXIT_LOCAL;
 }

@@ -133,13 +133,20 @@ int twin_copy_key(const struct twin *t, const char *name, const char *to)
 static int twin_certify_server(const struct twin *t, size_t first_host)
 {
 	const struct options *o = &t->cli->options;
-	const char *args[CLI_MAX_ARGS + 3] = {t->ca, PATH_IN(t->to, "pki/server")};
-	size_t n = 2;
+	const char **args = calloc(o->n_args + 3, sizeof(*args));
+	size_t n = 0;
+	int result;
 
+	if (!args)
+		return cli_fail_file(t->cli, "read the arguments", BM_ENOMEM);
+	args[n++] = t->ca;
+	args[n++] = PATH_IN(t->to, "pki/server");
 	for (size_t i = first_host; i < o->n_args; i++)
 		args[n++] = o->args[i];
 	args[n++] = "localhost";
-	return cert_run(t->cli, run_cert_server, args, n);
+	result = cert_run(t->cli, run_cert_server, args, n);
+	free(args);
+	return result;
 }
 
 int twin_make(const struct twin *t, size_t first_host, int (*fill)(void *ctx), void *ctx)

@@ -251,6 +251,7 @@ static void fetching_door(struct fetching *run, const char *folder, const char *
 	struct local_endpoint one = {0};
 	FILE *file = fopen(config, "re");
 	char line[FETCHING_LINE];
+	int cause;
 
 	if (!file) {
 		fetching_fail(run, EXIT_LOCAL, config, "cannot be used", strerror(errno));
@@ -260,7 +261,12 @@ static void fetching_door(struct fetching *run, const char *folder, const char *
 		fetching_door_value(line, "BIOMATCH_TARGET", "--target", one.target);
 		fetching_door_value(line, "BIOMATCH_SERVER_NAME", "--server-name", one.server_name);
 	}
+	cause = ferror(file) ? errno : 0;
 	fclose(file);
+	if (cause) {
+		fetching_fail(run, EXIT_LOCAL, config, "cannot be used", strerror(cause));
+		return;
+	}
 	snprintf(one.certificate, PATH_MAX, "%.3000s/%.*s.pem", folder, len, name);
 	snprintf(one.key, PATH_MAX, "%.3000s/%.*s.key", folder, len, name);
 	file_join(one.ca, folder, "ca.pem");

@@ -11,16 +11,23 @@
 /* Returns the funnel of a site and class, which it adds if need be; NULL when memory is out. */
 static struct funnel *funnels_find(struct monthly *monthly, const char *site, const char *class)
 {
-	struct funnel *funnel = monthly->funnels;
+	char key[sizeof(monthly->funnels->site) + sizeof(monthly->funnels->class)];
+	struct funnel *funnel;
+	const json_t *place;
 
-	for (size_t i = 0; i < monthly->n_funnels; i++) {
-		if (!strcmp(funnel[i].site, site) && !strcmp(funnel[i].class, class))
-			return &funnel[i];
-	}
-	funnel = reallocarray(funnel, monthly->n_funnels + 1, sizeof(*funnel));
+	snprintf(key, sizeof(key), "%s/%s", site, class);
+	place = json_object_get(monthly->funnel_places, key);
+	if (place)
+		return &monthly->funnels[json_integer_value(place)];
+	funnel = reallocarray(monthly->funnels, monthly->n_funnels + 1, sizeof(*funnel));
 	if (!funnel)
 		return NULL;
 	monthly->funnels = funnel;
+	if (!monthly->funnel_places)
+		monthly->funnel_places = json_object();
+	if (json_object_set_new_nocheck(monthly->funnel_places, key,
+					json_integer((json_int_t)monthly->n_funnels)))
+		return NULL;
 	funnel += monthly->n_funnels++;
 	*funnel = (struct funnel){.by = *site ? (*class ? VIEW_PLACE : VIEW_SITE)
 					      : (*class ? VIEW_CLASS : VIEW_ALL)};
@@ -128,6 +135,7 @@ void funnels_free(struct monthly *monthly)
 	for (size_t i = 0; i < monthly->n_funnels; i++)
 		free(monthly->funnels[i].stops);
 	free(monthly->funnels);
+	json_decref(monthly->funnel_places);
 }
 
 void funnel_explain(const char *reason, char out[FUNNEL_EXPLANATION])

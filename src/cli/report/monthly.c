@@ -315,19 +315,33 @@ static int monthly_ask_named(struct cli *cli, struct monthly *monthly,
 	return result ?: monthly_connect(cli, target);
 }
 
+/* Makes room for the answers of the target and of each daemon that an argument names. */
+static int monthly_make_room(struct monthly *monthly, size_t n_nodes,
+			     Biomatch__V1__GetErrorRatesRequest *all)
+{
+	monthly->nodes = calloc(n_nodes, sizeof(*monthly->nodes));
+	all->without_nodes = arena_alloc(&monthly->arena, n_nodes * sizeof(*all->without_nodes));
+	for (size_t before = 0; before < MONTHLY_TREND; before++) {
+		monthly->answers[before] =
+			arena_alloc(&monthly->arena, n_nodes * sizeof(*monthly->answers[before]));
+		if (!monthly->answers[before])
+			return BM_ENOMEM;
+	}
+	return monthly->nodes && all->without_nodes ? 0 : BM_ENOMEM;
+}
+
 static int monthly_ask_all(struct cli *cli, struct monthly *monthly)
 {
 	Biomatch__V1__GetErrorRatesRequest all = BIOMATCH__V1__GET_ERROR_RATES_REQUEST__INIT;
-	char *without[MONTHLY_NODES];
-	int result;
+	int result = monthly_result(cli, monthly_make_room(monthly, 1 + cli->options.n_args, &all));
 
 	all.purpose = (char *)(uintptr_t)cli->options.purpose;
 	all.month = monthly->month;
 	all.all_nodes = true;
 	all.by_series = cli->options.n_args > 0;
-	all.without_nodes = without;
 	monthly->n_nodes = 1;
-	result = cli->options.n_args ? monthly_ask_named(cli, monthly, &all) : EXIT_DONE;
+	if (!result && cli->options.n_args)
+		result = monthly_ask_named(cli, monthly, &all);
 	if (!result)
 		result = monthly_ask(cli, monthly, all, &monthly->nodes[0]);
 	if (!result)
@@ -516,6 +530,7 @@ int run_report(struct cli *cli)
 	funnels_free(&monthly);
 	json_decref(monthly.counted);
 	json_decref(monthly.coverage);
+	free(monthly.nodes);
 	free(monthly.cameras);
 	free(monthly.views);
 	return result;

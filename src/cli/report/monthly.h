@@ -14,7 +14,6 @@
 #define MONTH_LEN 7
 /* Months in the trend, that of the report included. */
 #define MONTHLY_TREND 13
-#define MONTHLY_NODES (1 + CLI_MAX_ARGS)
 
 enum view_by {
 	VIEW_ALL,
@@ -58,10 +57,10 @@ struct monthly {
 	bool is_over;
 	struct view *views;
 	size_t n, room;
-	struct monthly_node nodes[MONTHLY_NODES];
+	struct monthly_node *nodes; /* the target, then the arguments */
 	size_t n_nodes;
 	/* The answers for the month and for those before it, until all daemons have been asked. */
-	Biomatch__V1__GetErrorRatesResponse *answers[MONTHLY_TREND][MONTHLY_NODES];
+	Biomatch__V1__GetErrorRatesResponse **answers[MONTHLY_TREND];
 	size_t n_answers[MONTHLY_TREND];
 	struct arena arena;
 	json_t *counted;  /* in a cluster: the names of the nodes whose counts are up to date */
@@ -70,6 +69,7 @@ struct monthly {
 	size_t n_cameras;
 	struct funnel *funnels; /* funnel.h */
 	size_t n_funnels;
+	json_t *funnel_places; /* the index of each funnel by "SITE/CLASS", until they are sorted */
 };
 
 /*

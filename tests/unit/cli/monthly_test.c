@@ -95,13 +95,12 @@ static struct monthly make(void)
 		{VIEW_SEX, "female", 37000, 1.1},
 		{VIEW_SEX, "male", 40000, 0.9},
 	};
-	struct monthly m = {.month = "2026-11", .is_over = true, .n_nodes = 1};
+	static struct monthly_node node = {"hall-1", "417:4b1f"};
+	struct monthly m = {.month = "2026-11", .is_over = true, .nodes = &node, .n_nodes = 1};
 	char month[MONTH_LEN + 1];
 
 	m.views = calloc(32, sizeof(*m.views));
 	assert_non_null(m.views);
-	strcpy(m.nodes[0].name, "hall-1");
-	strcpy(m.nodes[0].receipt, "417:4b1f");
 	for (int before = 10; before; before--) {
 		month_before(m.month, before, month);
 		add(&m, month, VIEW_ALL, "");
