@@ -65,6 +65,7 @@ class HelpTest(unittest.TestCase):
                               (("health", "--crt=x"), "no option --crt; did you mean --cert?"),
                               (("enrol", "people"), "it takes GALLERY SUBJECT FILE, or GALLERY FOLDER"),
                               (("enrol", "a", "b", "--captured=soon"), '--captured: "soon" is not a time'),
+                              (("verify", "a", "b", "c.jpg", *["--image=d.jpg"] * 5), "at most 5 frames"),
                               (("compare", "a.jpg", "b.jpg"), "'biomatch try' starts one"),
                               (("health",), "Give --target=HOST:PORT, BIOMATCH_TARGET or a profile")):
             done = biomatch(*command)
@@ -148,6 +149,30 @@ class AnnotateTest(Served):
         self.assertEqual(self.colours("match.png")[0], self.colours("both.png")[0])
         self.assertNotEqual(self.colours("match.png")[0], self.colours("no.png")[0])
         self.assertGreater(self.colours("both.png")[2][0], 1.5 * self.colours("match.png")[2][0])
+
+    def test_pipes(self):
+        """The picture is read for the call, and again for the drawing."""
+        os.mkfifo(self.path("fifo"))
+        line = 'cat "$0" > "$1" & exec "$2" compare "$1" <(cat "$0") "${@:3}"'
+        done = run("bash", "-c", line, PEOPLE + "/ada/01.jpg", self.path("fifo"), BUILD + "/biomatch", "--annotate=" + self.path("both.png"),
+                   "--purpose=gate", *self.client_options(self.daemon.port, "lane"))
+        self.assertIn("MATCH", done.stdout, done.stderr)
+        self.assertTrue(os.path.getsize(self.path("both.png")))
+        self.assertIn("Is a directory", self.asks("analyse", self.dir).stderr)
+        self.assertIn("more bytes", self.asks("analyse", "/dev/zero").stderr)
+
+    def test_the_daemon_waits_for_no_pipe(self):
+        for name in ("pki/server.pem", "policy.yaml"):
+            os.mkfifo(self.path("fifo"))
+            os.replace(self.path("fifo"), self.path(name))
+            done = self.ask_for(self.daemon, "reload")
+            self.assertIn("it is a pipe", done.stdout + done.stderr)
+        for config in ("biomatchd.yaml", "policy.yaml"):
+            self.assertIn("it is a pipe", run(BUILD + "/biomatchd", "--config", self.path(config), "--check-config").stderr)
+
+    def test_the_limits_of_the_service_are_named(self):
+        self.assertIn("at most 16 galleries", self.asks("identify", *("g%d" % n for n in range(100)), PEOPLE + "/ada/01.jpg").stderr)
+        self.assertIn("at most 5000 subjects", self.asks("expect", "flight", *map(str, range(5001))).stderr)
 
     def test_scores_beyond_the_calibration(self):
         ada = PEOPLE + "/ada/02.jpg"

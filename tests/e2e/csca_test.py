@@ -85,6 +85,15 @@ class CscaTest(Served):
         # The directory now has a file that no import wrote.
         self.assertIn("notes.txt", self.take("country/csca.pem", status=6))
 
+    def test_a_thousand_files(self):
+        os.mkdir(self.path("many"))
+        for n in range(1000):
+            os.link(self.path("country/csca.pem"), self.path("many/%d.pem" % n))
+        one = self.take("country/csca.pem")
+        self.assertEqual(self.take(*("many/%d.pem" % n for n in range(1000))), one)
+        self.assertEqual(self.take("many"), one)
+        self.assertIn("FOLDER", run(BUILD + "/biomatch", "csca", "import", "--help").stdout)
+
     def test_zone(self):
         """The first data group is checked where it is sent, and leaves no trace."""
         chip, zone = dg2(self.ada[1]), b"\x61\x5b\x5f\x1f\x58" + ZONE

@@ -2,6 +2,7 @@
 import hashlib
 import os
 import struct
+import time
 
 import numpy as np
 import yaml
@@ -9,9 +10,10 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
-from harness import PACK, dimension
-from messages import common
-from served import read
+from dumps import framed, seal
+from harness import BUILD, PACK, dimension, run
+from messages import common, dump
+from served import Client, read
 
 DIM = dimension()
 
@@ -58,3 +60,24 @@ class Crowd:
         """A face with this cosine to the given one. The rest of it is drawn, or points towards another face."""
         other = self.chance.normal(size=DIM) if towards is None else towards
         return cosine * face + (1 - cosine ** 2) ** 0.5 * unit(other - other @ face * face)
+
+
+def load_people(place, subjects, encounters=("1",)):
+    """In place of Served.open_service: starts with a store whose gallery `people` has these subjects. That is faster than enrolments."""
+    keys, now = Seal(place.path("store.key")), {"seconds": int(time.time()) - 60}
+    facts = {"captured_at": now, "enrolled_at": now, "recognisability": 1, "status": 1}
+    parts = [{"header": {"format": "biomatch-dump-1", "made_at": now, "software": "test"}},
+             {"gallery": {"name": "people", "model": keys.model, "model_digest": keys.digest, "dimension": DIM, "created_at": now}}]
+    parts += [{"subject": {"subject_id": subject,
+                           "encounters": [{"facts": {"encounter_id": name, **facts}, "template": face.tobytes()} for name in encounters]}}
+              for subject, face in zip(subjects, Crowd(0).people(len(subjects)).astype("<f4"))]
+    stream = b"".join(framed(dump.DumpRecord(**part)) for part in parts)
+    end = {"galleries": 1, "subjects": len(subjects), "encounters": len(subjects) * len(encounters), "sha256": hashlib.sha256(stream).digest()}
+    run("openssl", "genpkey", "-algorithm", "X25519", "-out", place.path("dump.key"))
+    run("openssl", "pkey", "-in", place.path("dump.key"), "-pubout", "-out", place.path("dump.pub"))
+    seal(place.path("dump"), stream + framed(dump.DumpRecord(end=end)), read(place.path("dump.pub")))
+    done = run(BUILD + "/biomatchd", "--config", place.path("biomatchd.yaml"), "--load=" + place.path("dump"), "--key=" + place.path("dump.key"))
+    place.assertEqual(done.returncode, 0, done.stderr)
+    place.daemon = place.start()
+    place.lane, place.office = (Client(place, place.daemon.port, name) for name in ("lane", "admin"))
+    place.close_replay(place.daemon)

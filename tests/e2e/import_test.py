@@ -324,6 +324,27 @@ class ImportTest(Served):
         self.assertIn(b"K5/2026/1", read(self.path("photos.enrol.jsonl")))
         self.assertRegex(self.cli("identify", "people", "photos", "--jobs=1", status=4), r"MATCH +K1/1 .*\nFAILED +K1/dead +FILE_UNREAD")
 
+    def test_each_folder_is_read_once(self) -> None:
+        """A link comes before its folder in the alphabet, and must not give the person its name."""
+        self.put("K1/1")
+        os.symlink("K1", self.path("photos/A"))
+        for level in range(15):
+            os.makedirs(self.path("maze/%d" % level))
+            for link in "abcd":
+                os.symlink("../%d" % (level + 1), self.path("maze/%d/%s" % (level, link)))
+        os.mkdir(self.path("maze/15"))
+        os.symlink("../maze/1", self.path("photos/maze"))
+        self.assertIn("A: it leads to a folder that is read under another name", self.enrol(status=4))
+        self.stored("K1")
+        self.write("people.csv", "file,subject\nA/1,K1\n")
+        self.assertEqual(self.counts("--list=people.csv"), (0, 1, 0))
+
+    def test_a_list_with_an_endless_line(self) -> None:
+        self.put("K1/1")
+        done = run("bash", "-c", 'ulimit -f 20000; tr "\\0" a < /dev/zero | "$@"', "-", *self.command("enrol", "people", "photos", "--list=/dev/stdin"),
+                   cwd=self.dir)
+        self.assertIn("line 1 is too long; a row has at most 256 KiB", done.stderr)
+
     def test_interruptions(self) -> None:
         """The report is a pipe that nobody empties, so the run cannot end before its signal."""
         names = ["%0100d" % n for n in range(1100)]

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from casework import DESK, DIFFERENT, FAY, GWEN, SAME, Officer
+from drawn import load_people
 from harness import WAIT, needs, own_port, wait_for
 from messages import admin, enrolment
 from mosip import FROM, TO, Artemis, Mosip, Processor, bir, cbeff, face, person, seal
@@ -192,6 +193,16 @@ class AdmissionTest(Mosip):
         self.assertEqual([self.insert("ada", GWEN, requestId=name) for name in ("FACES_DIFFER", "newer")], [failed(2)] * 2)
         self.refer("ada", self.ada[1], "EARLIER_FINDING", SAME)
         self.assertEqual(self.ask("referenceCount"), {**GOOD, "count": "3"})
+
+
+class CountTest(Mosip):
+    idle_workers = True
+
+    def open_service(self):
+        load_people(self, ["s%d" % n for n in range(1001)], ["e%d" % n for n in range(16)])
+
+    def test_full_pages(self):
+        self.assertEqual(self.ask("referenceCount"), {**GOOD, "count": "1001"})
 
 
 class FaultTest(Mosip):

@@ -174,6 +174,18 @@ class PolicyTest(Served):
     def cli(self, who, *command):
         return run(BUILD + "/biomatch", "policy", *command, "--purpose=policy", *self.client_options(self.daemon.port, who))
 
+    def test_the_largest_policy_from_a_pipe(self):
+        text = self.text("large")
+        text += "#" * ((1 << 20) - len(text) - 1) + "\n"
+        command = (BUILD + "/biomatch", "policy", "propose", "/dev/stdin", "--officer=Chan Tai Man", *self.client_options(self.daemon.port))
+        self.assertIn("more than 1 MiB", run(*command, input=text + "\n").stderr)
+        done = run(*command, input=text)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.approve(2)
+        self.restart()
+        self.in_force("large")
+        self.assertEqual(self.get().policy, text)
+
     def test_command_line(self):
         self.write("new.yaml", self.text("by-hand", target_fmr="0.01"))
         done = self.cli("admin", "propose", self.path("new.yaml"), "--confirm", "--officer=Chan Tai Man")
