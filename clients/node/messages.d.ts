@@ -725,7 +725,7 @@ export interface ListCasesRequest {
   purpose?: string | null | undefined;
   /** Only cases in this state; unset for all. */
   state?: CaseState | null | undefined;
-  /** The most cases to return, 1 to 1000; 0 for 100. */
+  /** The most cases to return, 1 to 1000; 0 for 100. A page of large cases has fewer. */
   page_size?: number | null | undefined;
   pageSize?: number | null | undefined;
   /** From the previous response, for the next page. */
@@ -2591,7 +2591,7 @@ export interface ProposePolicyRequest {
    * has to approve it.
    */
   officer?: string | null | undefined;
-  /** The whole policy as in its file, YAML, at most 256 KiB. Its `version` must be new. */
+  /** The whole policy as in its file, YAML, at most 1 MiB. Its `version` must be new. */
   policy?: string | null | undefined;
   /** In place of `policy`: the number of an earlier version to return to. */
   earlier?: Int64Input | null | undefined;

@@ -146,7 +146,7 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
  * the first address whose health says that it serves. A request whose request_id is empty is sent
  * with a random one, unless it is a dry run; the caller's message stays unchanged. Renewed
  * certificates are used from the next call on; while the service refuses one, the last that worked
- * stays in use. Replies may have 32 MiB.
+ * stays in use. Replies may have 256 MiB.
  *
  * Every failure is reported in the status. A connection that fails is GRPC_UNAVAILABLE, and a
  * timeout is GRPC_DEADLINE_EXCEEDED, both without a reason.

@@ -23,7 +23,8 @@ char *file_join(char out[PATH_MAX], const char *dir, const char *name);
 
 /*
  * Reads a file of at most max bytes into *data, which the caller frees; a NUL
- * stands behind the last byte. BM_EINVAL when it is longer.
+ * stands behind the last byte. BM_EINVAL when it is longer, or a folder. input.h
+ * says who may read a pipe.
  */
 int file_read(const char *path, size_t max, uint8_t **data, size_t *len) BM_MUST_CHECK;
 /*

@@ -1898,7 +1898,7 @@ type ListCasesRequest struct {
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// Only cases in this state; unset for all.
 	State CaseState `protobuf:"varint,2,opt,name=state,proto3,enum=biomatch.v1.CaseState" json:"state,omitempty"`
-	// The most cases to return, 1 to 1000; 0 for 100.
+	// The most cases to return, 1 to 1000; 0 for 100. A page of large cases has fewer.
 	PageSize uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// From the previous response, for the next page.
 	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`

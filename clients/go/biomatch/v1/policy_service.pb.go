@@ -323,7 +323,7 @@ type ProposePolicyRequest struct {
 	// Who proposes it, by name or staff number, 1 to 64 bytes; empty for an authenticated officer.
 	// Another person has to approve it.
 	Officer string `protobuf:"bytes,3,opt,name=officer,proto3" json:"officer,omitempty"`
-	// The whole policy as in its file, YAML, at most 256 KiB. Its `version` must be new.
+	// The whole policy as in its file, YAML, at most 1 MiB. Its `version` must be new.
 	Policy string `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
 	// In place of `policy`: the number of an earlier version to return to.
 	Earlier uint64 `protobuf:"varint,5,opt,name=earlier,proto3" json:"earlier,omitempty"`

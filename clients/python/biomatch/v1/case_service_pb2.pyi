@@ -800,7 +800,7 @@ class ListCasesRequest(_protobuf.Message):
     state: CaseState
     """Only cases in this state; unset for all."""
     page_size: int
-    """The most cases to return, 1 to 1000; 0 for 100."""
+    """The most cases to return, 1 to 1000; 0 for 100. A page of large cases has fewer."""
     page_token: str
     """From the previous response, for the next page."""
     queue: bool

@@ -135,7 +135,7 @@ class ProposePolicyRequest(_protobuf.Message):
     """Who proposes it, by name or staff number, 1 to 64 bytes; empty for an authenticated officer. Another
     person has to approve it."""
     policy: str
-    """The whole policy as in its file, YAML, at most 256 KiB. Its `version` must be new."""
+    """The whole policy as in its file, YAML, at most 1 MiB. Its `version` must be new."""
     earlier: int
     """In place of `policy`: the number of an earlier version to return to."""
     @property
