@@ -159,7 +159,7 @@ class AnnotateTest(Served):
         self.assertIn("MATCH", done.stdout, done.stderr)
         self.assertTrue(os.path.getsize(self.path("both.png")))
         self.assertIn("Is a directory", self.asks("analyse", self.dir).stderr)
-        self.assertIn("more bytes", self.asks("analyse", "/dev/zero").stderr)
+        self.assertIn("scale it down", self.asks("analyse", "/dev/zero").stderr)
 
     def test_the_daemon_waits_for_no_pipe(self):
         for name in ("pki/server.pem", "policy.yaml"):
