@@ -28,24 +28,49 @@ bool policy_new_documents(const struct policy *policy, const char *gallery)
 	return policy_gallery_rules(policy, gallery)->new_documents;
 }
 
+static int gallery_rules_order_at(const struct policy *policy, size_t at, const char *standing)
+{
+	const struct gallery_rules *rules = policy->by_standing[at];
+
+	return strcmp(rules->standing ?: rules->name, standing);
+}
+
+/* Returns the place in by_standing at which the galleries of a standing begin. */
+static size_t gallery_rules_first_of(const struct policy *policy, const char *standing)
+{
+	size_t low = 0, high = policy->n_galleries;
+
+	while (low < high) {
+		const size_t middle = (low + high) / 2;
+
+		if (gallery_rules_order_at(policy, middle, standing) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at)
 {
 	const char *standing = policy_standing(policy, gallery);
 
 	if (!*at) {
-		*at = 1;
+		*at = 1 + gallery_rules_first_of(policy, standing);
 		return gallery;
 	}
-	while (*at <= policy->n_galleries) {
-		const char *other = policy->galleries[(*at)++ - 1].name;
+	if (*at == SIZE_MAX)
+		return NULL;
+	while (*at <= policy->n_galleries && !gallery_rules_order_at(policy, *at - 1, standing)) {
+		const char *other = policy->by_standing[(*at)++ - 1]->name;
 
-		if (strcmp(other, gallery) != 0 &&
-		    !strcmp(policy_standing(policy, other), standing))
+		if (strcmp(other, gallery) != 0)
 			return other;
 	}
+	*at = SIZE_MAX;
 	/* The gallery after which the standing is named needs no entry to share it. */
-	if ((*at)++ == policy->n_galleries + 1 && strcmp(standing, gallery) != 0 &&
-	    name_is_of_gallery(standing) && !policy_gallery_rules(policy, standing)->name)
+	if (strcmp(standing, gallery) != 0 && name_is_of_gallery(standing) &&
+	    !policy_gallery_rules(policy, standing)->name)
 		return standing;
 	return NULL;
 }

@@ -123,14 +123,16 @@ const struct policy_purpose *policy_next_learner(const struct policy *policy, co
 unsigned policy_count_cameras(const struct policy *policy, const char *cameras)
 {
 	const int64_t now_ms = clock_wall_ms();
+	struct policy_endpoint post = {0};
 	struct policy_cameras found;
+	struct estate_search search;
 	unsigned n = 0;
 
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *group = &policy->groups[i];
-
-		if (now_ms < group->from_ms || now_ms >= group->until_ms ||
-		    strncmp(cameras, group->site, strlen(group->site)) != 0)
+	if (sscanf(cameras, "%63[^/]/%63[^/:]", post.site, post.class) != 2)
+		return 0;
+	search = estate_search(policy, post.site, post.class, 0, UINT64_MAX);
+	for (const struct estate_group *group; (group = estate_next(&search));) {
+		if (now_ms < group->from_ms || now_ms >= group->until_ms)
 			continue;
 		cameras_of_group(group, &found);
 		if (!strcmp(found.name, cameras))

@@ -171,13 +171,13 @@ static int compare_gallery(struct comparing *c, const char *name)
 {
 	const struct policy *policy = c->scope.policy, *former = c->scope.former;
 	const struct doubts doubts = doubts_of_rules(&c->scope, name);
-	const struct compared of = {
-		.name = name,
-		.is_gallery = true,
-		.now = &policy_gallery_rules(policy, name)->rules,
-		.before = &policy_gallery_rules(former ?: policy, name)->rules,
-		.map = compare_find(compare_section(policy, "galleries"), name),
-		.former_map = compare_find(compare_section(former, "galleries"), name)};
+	const struct compared of = {.name = name,
+				    .is_gallery = true,
+				    .now = &policy_gallery_rules(policy, name)->rules,
+				    .before = &policy_gallery_rules(former ?: policy, name)->rules,
+				    .map = policy_gallery_rules(policy, name)->map,
+				    .former_map = former ? policy_gallery_rules(former, name)->map
+							 : NULL};
 
 	if (*doubts.why)
 		fprintf(compare_begin(c, &doubts, true), "gallery %s: %s%s\n", name,
@@ -199,17 +199,28 @@ static int compare_galleries(struct comparing *c)
 	return error;
 }
 
-static void compare_renamed_groups(struct comparing *c)
+static int compare_renamed_groups(struct comparing *c)
 {
+	const struct policy *policy = c->scope.policy;
+	const struct estate_group **added = calloc(policy->n_groups + 1, sizeof(*added));
+
+	if (!added)
+		return BM_ENOMEM;
+	for (size_t i = 0, n = 0; i < policy->n_groups; i++) {
+		if (!doubts_has_post(c->scope.former, &policy->groups[i]))
+			added[n++] = &policy->groups[i];
+	}
 	for (size_t i = 0; i < c->scope.former->n_groups; i++) {
 		const struct estate_group *g = &c->scope.former->groups[i];
-		const struct doubts doubts = doubts_of_lost_group(&c->scope, g);
+		const struct doubts doubts = doubts_of_lost_group(&c->scope, g, added);
 
 		if (*doubts.why)
 			fprintf(compare_begin(c, &doubts, true),
 				"estate: %s %s is no longer listed%s\n", g->site, g->class,
 				doubts.why);
 	}
+	free(added);
+	return 0;
 }
 
 static void compare_audit_ages(struct comparing *c)
@@ -290,7 +301,7 @@ static int compare_all(struct comparing *c)
 	compare_impossible(c);
 	compare_findings(c);
 	if (former) {
-		compare_renamed_groups(c);
+		error = error ?: compare_renamed_groups(c);
 		compare_estates(former, policy, c->lines[COMPARE_GRAVE]);
 		ranks_compare(former, policy, c->lines[COMPARE_GRAVE]);
 		hours_compare(&former->opening, &policy->opening, c->lines[COMPARE_PLAIN]);

@@ -58,16 +58,15 @@ static bool estates_has_alone(const struct estates_query *q, const struct estate
 {
 	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): this question has a purpose. */
 	const struct policy_purpose *other = policy_find(q->other, q->purpose->name);
+	struct estate_search search =
+		estate_search(q->other, group->site, group->class, number, number);
 
 	if (!estates_is_in_service(group, q->now_ms))
 		return false;
 	if (other && !q->other->n_groups)
 		return !policy_is_for(other, group->class, "");
-	for (size_t i = 0; other && i < q->other->n_groups; i++) {
-		const struct estate_group *g = &q->other->groups[i];
-
-		if (estate_lists(g, number) && estates_is_same_post(g, group) &&
-		    estates_is_in_service(g, q->now_ms))
+	for (const struct estate_group *g; other && (g = estate_next(&search));) {
+		if (estate_lists(g, number) && estates_is_in_service(g, q->now_ms))
 			return !policy_is_for(other, g->class, g->supplier);
 	}
 	return true;
@@ -80,12 +79,12 @@ static bool estates_has_alone(const struct estates_query *q, const struct estate
 static bool estates_has_own_settings(const struct estates_query *q,
 				     const struct estate_group *group, uint64_t number)
 {
+	struct estate_search search =
+		estate_search(q->other, group->site, group->class, number, number);
 	bool is_listed = false;
 
-	for (size_t i = 0; i < q->other->n_groups; i++) {
-		const struct estate_group *g = &q->other->groups[i];
-
-		if (!estate_lists(g, number) || !estates_is_same_post(g, group))
+	for (const struct estate_group *g; (g = estate_next(&search));) {
+		if (!estate_lists(g, number))
 			continue;
 		if (estates_has_same_settings(g, group))
 			return false;
@@ -112,14 +111,14 @@ static void estates_add(struct estates_selection *s, const struct estate_group *
 
 static struct estates_selection estates_select(const struct estates_query *q)
 {
+	const struct estate_group *groups = q->group ?: q->own->groups;
 	struct estates_selection s = {.are_gates = true};
 
-	for (size_t i = 0; i < q->own->n_groups; i++) {
-		const struct estate_group *g = &q->own->groups[i];
+	for (size_t i = 0; i < (q->group ? 1 : q->own->n_groups); i++) {
+		const struct estate_group *g = &groups[i];
 		const uint64_t before = s.n;
 
-		if (q->group ? g != q->group
-			     : q->purpose && !policy_is_for(q->purpose, g->class, g->supplier))
+		if (q->purpose && !policy_is_for(q->purpose, g->class, g->supplier))
 			continue;
 		for (uint64_t number = g->first; number < g->first + g->count; number++) {
 			if (estate_lists(g, number) && q->selects(q, g, number))

@@ -187,11 +187,14 @@ void doubts_of_value(const struct doubts_scope *scope, const struct policy_doubt
 /* Returns whether a gallery that exists has no rules, although a purpose names it. */
 static bool doubts_lacks_rules(const struct doubts_scope *scope)
 {
-	struct policy_gallery gallery = {0};
+	const struct policy *policy = scope->policy;
 
-	while (policy_next_gallery(scope->policy, &gallery)) {
-		if (!policy_gallery_rules(scope->policy, gallery.name)->name &&
-		    doubts_exists(scope, gallery.name))
+	for (size_t i = 0; policy->n_mentions > policy->n_galleries && i < policy->n_mentions;
+	     i++) {
+		const char *name = policy->mentions[i].name;
+
+		if (!policy->mentions[i].rules && !policy_gallery_rules(policy, name)->name &&
+		    doubts_exists(scope, name))
 			return true;
 	}
 	return false;
@@ -242,27 +245,23 @@ struct doubts doubts_of_lost_purpose(const struct doubts_scope *scope,
 	return doubts;
 }
 
-static bool doubts_has_post(const struct policy *policy, const struct estate_group *group)
+bool doubts_has_post(const struct policy *policy, const struct estate_group *group)
 {
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		if (!strcmp(policy->groups[i].site, group->site) &&
-		    !strcmp(policy->groups[i].class, group->class))
-			return true;
-	}
-	return false;
+	return estate_count_post(policy, group->site, group->class);
 }
 
 struct doubts doubts_of_lost_group(const struct doubts_scope *scope,
-				   const struct estate_group *lost)
+				   const struct estate_group *lost,
+				   const struct estate_group *const *added)
 {
 	struct doubts doubts = {0};
 
 	if (doubts_has_post(scope->policy, lost) || !estate_serves(scope->former, lost))
 		return doubts;
-	for (size_t i = 0; !doubts.is_new && i < scope->policy->n_groups; i++) {
-		const struct estate_group *g = &scope->policy->groups[i];
+	for (; !doubts.is_new && *added; added++) {
+		const struct estate_group *g = *added;
 
-		if (g->count == lost->count && !doubts_has_post(scope->former, g) &&
+		if (g->count == lost->count &&
 		    (!strcmp(g->site, lost->site) || !strcmp(g->class, lost->class)))
 			doubts_add(&doubts, true,
 				   "another name replaces it, so these certificates are refused");

@@ -31,7 +31,11 @@ struct doubts doubts_of_rules(const struct doubts_scope *scope, const char *gall
 /* These judge a purpose or a group that only the former policy has. */
 struct doubts doubts_of_lost_purpose(const struct doubts_scope *scope,
 				     const struct policy_purpose *lost);
+/* `added` has the groups whose site and class are new, and ends with NULL. */
 struct doubts doubts_of_lost_group(const struct doubts_scope *scope,
-				   const struct estate_group *lost);
+				   const struct estate_group *lost,
+				   const struct estate_group *const *added);
+/* Returns whether a policy has a group of the same site and class. */
+bool doubts_has_post(const struct policy *policy, const struct estate_group *group);
 
 #endif

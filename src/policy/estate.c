@@ -45,24 +45,6 @@ bool policy_is_office(const struct policy *policy, const char *class)
 	       (bulk & ESTATE_DECISIONS && !(urgent & ESTATE_DECISIONS));
 }
 
-static bool estate_has_class(const struct policy *policy, const char *class)
-{
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		if (!strcmp(policy->groups[i].class, class))
-			return true;
-	}
-	return false;
-}
-
-/* Groups of one site and class may share numbers only at different times. */
-static bool estate_overlaps(const struct estate_group *a, const struct estate_group *b)
-{
-	return (!strcmp(a->site, b->site) || a->any_site || b->any_site) &&
-	       !strcmp(a->class, b->class) && a->first < b->first + b->count &&
-	       b->first < a->first + a->count && a->from_ms < b->until_ms &&
-	       b->from_ms < a->until_ms;
-}
-
 static int estate_read_name(const struct yaml_value *v, const char **out)
 {
 	if (v->kind != YAML_SCALAR)
@@ -229,7 +211,8 @@ static int estate_load_group(struct policy *policy, const struct yaml_value *map
 	struct estate_group *group = &policy->groups[policy->n_groups];
 	int error = 0;
 
-	*group = (struct estate_group){.first = 1,
+	*group = (struct estate_group){.at = map,
+				       .first = 1,
 				       .supplier = supplier,
 				       .camera = "",
 				       .from_ms = INT64_MIN,
@@ -257,23 +240,44 @@ static int estate_load_group(struct policy *policy, const struct yaml_value *map
 		return policy_fail(policy, map, message,
 				   "a group of the estate ends before it begins; until must be a "
 				   "later day than from");
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *other = &policy->groups[i];
-
-		if (estate_overlaps(other, group))
-			return policy_fail(
-				policy, map, message,
-				"the estate lists %s at %s twice%s: an earlier group has the "
-				"numbers "
-				"%" PRIu64 " to %" PRIu64
-				"; further endpoints need `first: %" PRIu64 "`",
-				group->class, group->site,
-				strcmp(other->site, group->site) ? ", because of any_site" : "",
-				other->first, other->first + other->count - 1,
-				other->first + other->count);
-	}
 	policy->n_groups++;
 	return 0;
+}
+
+/* Returns the first group before `before` that is listed at this site, and shares a number and a
+ * day. */
+static const struct estate_group *estate_find_overlap(const struct policy *policy, const char *site,
+						      const struct estate_group *group,
+						      const struct estate_group *before)
+{
+	struct estate_search search = estate_search(policy, site, group->class, group->first,
+						    group->first + group->count - 1);
+
+	for (const struct estate_group *other; (other = estate_next(&search));) {
+		if (other < before && other->from_ms < group->until_ms &&
+		    group->from_ms < other->until_ms)
+			before = other;
+	}
+	return before;
+}
+
+/* Groups of one site and class may share numbers only at different times. */
+static int estate_check_overlaps(const struct policy *policy, const struct estate_group *group,
+				 char *message)
+{
+	const struct estate_group *other = estate_find_overlap(
+		policy, group->any_site ? ESTATE_ALL_SITES : group->site, group, group);
+
+	other = estate_find_overlap(policy, ESTATE_ANY_SITE, group, other);
+	if (other == group)
+		return 0;
+	return policy_fail(
+		policy, group->at, message,
+		"the estate lists %s at %s twice%s: an earlier group has the numbers "
+		"%" PRIu64 " to %" PRIu64 "; further endpoints need `first: %" PRIu64 "`",
+		group->class, group->site,
+		strcmp(other->site, group->site) ? ", because of any_site" : "", other->first,
+		other->first + other->count - 1, other->first + other->count);
 }
 
 /* The groups of {supplier: NAME, groups: [...]}; NULL where this is a group itself. */
@@ -329,6 +333,10 @@ int estate_load(struct policy *policy, const struct yaml_value *list, char *mess
 				     groups ? estate_load_groups(policy, groups, supplier, message)
 					    : estate_load_group(policy, v, "", message));
 	}
+	error = policy_worse(error, estate_index(policy));
+	for (size_t i = 0; error != BM_ENOMEM && i < policy->n_groups; i++)
+		error = policy_worse(error,
+				     estate_check_overlaps(policy, &policy->groups[i], message));
 	return error;
 }
 
@@ -402,7 +410,8 @@ static int estate_check_purpose(const struct policy *policy, const struct policy
 	int error = estate_check_nearest(policy, p, at, message);
 
 	for (size_t j = 0; policy->n_groups && j < p->n_classes; j++) {
-		if (strcmp(p->classes[j], "*") && !estate_has_class(policy, p->classes[j]))
+		if (strcmp(p->classes[j], "*") &&
+		    !estate_count_post(policy, ESTATE_ALL_SITES, p->classes[j]))
 			error = policy_fail(policy, at, message,
 					    "purpose \"%s\" is for class %s, of which the "
 					    "estate has none",
@@ -463,42 +472,40 @@ static bool estate_covers(const struct estate_group *group, const char *class, u
 	       now_ms < group->until_ms;
 }
 
+/* Groups do not overlap, so at most one is in service with the endpoint's number. */
+static const struct estate_group *estate_find_at(const struct policy *policy, const char *site,
+						 const char *class, uint64_t number)
+{
+	struct estate_search search = estate_search(policy, site, class, number, number);
+	const int64_t now_ms = clock_wall_ms();
+	const struct estate_group *group;
+
+	while ((group = estate_next(&search)) && !estate_covers(group, class, number, now_ms))
+		;
+	return group;
+}
+
 const char *estate_home(const struct policy *policy, const struct policy_endpoint *peer)
 {
-	const int64_t now_ms = clock_wall_ms();
-	const char *home = peer->site;
-	bool has_site = false;
+	const struct estate_group *group;
 	uint64_t number;
 
 	if (parse_uint(peer->number, 1, MAX_NUMBER, &number))
-		return home;
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *group = &policy->groups[i];
-
-		if (group->any_site && estate_covers(group, peer->class, number, now_ms))
-			home = group->site;
-	}
-	for (size_t i = 0; home != peer->site && !has_site && i < policy->n_groups; i++)
-		has_site = !strcmp(policy->groups[i].site, peer->site);
-	return has_site ? home : peer->site;
+		return peer->site;
+	group = estate_find_at(policy, ESTATE_ANY_SITE, peer->class, number);
+	return group && estate_own_site(policy, peer->site) ? group->site : peer->site;
 }
 
 const struct estate_group *estate_find(const struct policy *policy,
 				       const struct policy_endpoint *peer)
 {
-	const char *site = estate_home(policy, peer);
-	int64_t now_ms = clock_wall_ms();
+	const struct estate_group *group;
 	uint64_t number;
 
 	if (parse_uint(peer->number, 1, MAX_NUMBER, &number))
 		return NULL;
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *group = &policy->groups[i];
-
-		if (!strcmp(group->site, site) && estate_covers(group, peer->class, number, now_ms))
-			return estate_is_retired(group, number) ? NULL : group;
-	}
-	return NULL;
+	group = estate_find_at(policy, estate_home(policy, peer), peer->class, number);
+	return group && !estate_is_retired(group, number) ? group : NULL;
 }
 
 static bool estate_administers(const struct policy *policy, const struct estate_group *group)

@@ -1,5 +1,6 @@
 #include "galleries.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/names.h"
@@ -9,15 +10,29 @@ _Static_assert(offsetof(struct gallery_rules, rules) == 0, "the kinds get the ad
 _Static_assert(ID_RULE_AS_WRITTEN == 0 && ID_RULE_UPPER == 1 && ID_RULE_LOWER == 2,
 	       "gallery.yaml lists the choices of case in this order");
 
+/* Returns the place of the first mention whose name sorts after this one. */
+static size_t rules_mention_after(const struct policy *policy, const char *name)
+{
+	size_t low = 0, high = policy->n_mentions;
+
+	while (low < high) {
+		const size_t middle = (low + high) / 2;
+
+		if (strcmp(policy->mentions[middle].name, name) <= 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 const struct gallery_rules *policy_gallery_rules(const struct policy *policy, const char *name)
 {
 	static const struct gallery_rules none;
+	const size_t after = name ? rules_mention_after(policy, name) : 0;
+	const struct gallery_rules *rules = after ? policy->mentions[after - 1].rules : NULL;
 
-	for (size_t i = 0; name && i < policy->n_galleries; i++) {
-		if (!strcmp(policy->galleries[i].name, name))
-			return &policy->galleries[i];
-	}
-	return &none;
+	return rules && !strcmp(rules->name, name) ? rules : &none;
 }
 
 static int rules_list_options(struct policy_loader *l, const struct yaml_value *at,
@@ -79,6 +94,7 @@ static int rules_load_gallery(struct policy_loader *l, const struct yaml_value *
 	int error = 0;
 
 	out->name = map->key;
+	out->map = map;
 	if (!name_is_of_gallery(out->name))
 		return POLICY_FAIL(l, map, "gallery \"%.64s\": " NAME_OF_GALLERY_RULE, out->name);
 	if (map->kind != YAML_MAP)
@@ -88,7 +104,7 @@ static int rules_load_gallery(struct policy_loader *l, const struct yaml_value *
 	return error ?: rules_make_id_rule(l, map, out) ?: rules_check_rate(l, map, out);
 }
 
-int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map)
+static int rules_load_galleries(struct policy_loader *l, const struct yaml_value *map)
 {
 	struct policy *policy = l->policy;
 	size_t n = 0;
@@ -111,28 +127,79 @@ int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map)
 	return error;
 }
 
-/* Keeps the first name that sorts behind `after`. */
-static void rules_consider(const char *name, const char *after, const char **first)
+/* A gallery's rules come after its other mentions. */
+static int rules_order_mentions(const void *one, const void *other)
 {
-	if (name && name_is_of_gallery(name) && strcmp(name, after) > 0 &&
-	    (!*first || strcmp(name, *first) < 0))
-		*first = name;
+	const struct gallery_mention *a = one, *b = other;
+
+	return strcmp(a->name, b->name) ?: !b->rules - !a->rules;
 }
 
-bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gallery)
+static void rules_mention(struct policy *policy, const char *name,
+			  const struct gallery_rules *rules)
 {
-	const char *after = gallery->name ?: "", *next = NULL;
+	if (name && name_is_of_gallery(name))
+		policy->mentions[policy->n_mentions++] = (struct gallery_mention){name, rules};
+}
 
+static int rules_sort_mentions(struct policy *policy)
+{
+	size_t room = policy->n_galleries + 1;
+
+	for (size_t i = 0; i < policy->n_purposes; i++)
+		room += policy->purposes[i].n_galleries + 1;
+	policy->mentions = arena_alloc(&policy->arena, room * sizeof(*policy->mentions));
+	if (!policy->mentions)
+		return BM_ENOMEM;
 	for (size_t i = 0; i < policy->n_galleries; i++)
-		rules_consider(policy->galleries[i].name, after, &next);
+		rules_mention(policy, policy->galleries[i].name, &policy->galleries[i]);
 	for (size_t i = 0; i < policy->n_purposes; i++) {
 		const struct policy_purpose *purpose = &policy->purposes[i];
 
 		/* A rehearsal reads no gallery. */
 		for (size_t j = 0; !purpose->rehearsal && j < purpose->n_galleries; j++)
-			rules_consider(purpose->galleries[j], after, &next);
-		rules_consider(purpose->morphs.gallery, after, &next);
+			rules_mention(policy, purpose->galleries[j], NULL);
+		rules_mention(policy, purpose->morphs.gallery, NULL);
 	}
+	qsort(policy->mentions, policy->n_mentions, sizeof(*policy->mentions),
+	      rules_order_mentions);
+	return 0;
+}
+
+static int rules_order_standings(const void *one, const void *other)
+{
+	const struct gallery_rules *a = *(const struct gallery_rules *const *)one;
+	const struct gallery_rules *b = *(const struct gallery_rules *const *)other;
+
+	return strcmp(a->standing ?: a->name, b->standing ?: b->name) ?: (a > b) - (a < b);
+}
+
+static int rules_sort_standings(struct policy *policy)
+{
+	const size_t n = policy->n_galleries;
+
+	policy->by_standing = arena_alloc(&policy->arena, (n + 1) * sizeof(*policy->by_standing));
+	if (!policy->by_standing)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		policy->by_standing[i] = &policy->galleries[i];
+	qsort(policy->by_standing, n, sizeof(*policy->by_standing), rules_order_standings);
+	return 0;
+}
+
+int policy_load_galleries(struct policy_loader *l, const struct yaml_value *map)
+{
+	const int error = rules_load_galleries(l, map);
+
+	return policy_worse(error,
+			    rules_sort_mentions(l->policy) ?: rules_sort_standings(l->policy));
+}
+
+bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gallery)
+{
+	const size_t at = rules_mention_after(policy, gallery->name ?: "");
+	const char *next = at < policy->n_mentions ? policy->mentions[at].name : NULL;
+
 	if (next)
 		*gallery =
 			(struct policy_gallery){next, policy_gallery_rules(policy, next)->id_rule};

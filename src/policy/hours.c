@@ -1,5 +1,6 @@
 #include "hours.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
@@ -107,22 +108,49 @@ static bool hours_are_valid(const struct yaml_value *hours)
 	return hours_next(hours, NULL) != NULL;
 }
 
-/* Returns whether a key is "SITE" or "SITE/CLASS" of these endpoints. */
-static bool hours_name(const char *key, const char *site, const char *class)
-{
-	const size_t len = strlen(site);
-
-	return !strncmp(key, site, len) &&
-	       (!key[len] || (key[len] == '/' && !strcmp(key + len + 1, class)));
-}
-
+/* Returns whether a key is "SITE" or "SITE/CLASS" of some endpoints. */
 static bool hours_name_group(const struct policy *policy, const char *key)
 {
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		if (hours_name(key, policy->groups[i].site, policy->groups[i].class))
-			return true;
-	}
-	return false;
+	const size_t len = strcspn(key, "/");
+	struct policy_endpoint post;
+
+	snprintf(post.site, sizeof(post.site), "%.*s", (int)len, key);
+	return len < sizeof(post.site) && estate_own_site(policy, post.site) &&
+	       (!key[len] || estate_count_post(policy, post.site, key + len + 1));
+}
+
+static int hours_order_keys(const void *one, const void *other)
+{
+	const struct yaml_value *const *a = one, *const *b = other;
+
+	return strcmp((*a)->key, (*b)->key);
+}
+
+static int hours_sort(struct policy *policy)
+{
+	struct opening *opening = &policy->opening;
+	size_t n = 0;
+
+	for (const struct yaml_value *v = opening->hours; v; v = v->next)
+		n++;
+	opening->sorted = arena_alloc(&policy->arena, (n + 1) * sizeof(*opening->sorted));
+	if (!opening->sorted)
+		return BM_ENOMEM;
+	for (const struct yaml_value *v = opening->hours; v; v = v->next)
+		opening->sorted[opening->n_sorted++] = v;
+	qsort(opening->sorted, n, sizeof(*opening->sorted), hours_order_keys);
+	return 0;
+}
+
+static const struct yaml_value *hours_find(const struct opening *opening, const char *key)
+{
+	const struct yaml_value wanted = {.key = key}, *pointer = &wanted;
+	const struct yaml_value *const *found =
+		opening->sorted ? bsearch(&pointer, opening->sorted, opening->n_sorted,
+					  sizeof(*opening->sorted), hours_order_keys)
+				: NULL;
+
+	return found ? *found : NULL;
 }
 
 static int hours_load_sites(struct policy *policy, const struct yaml_value *map, char *message)
@@ -142,7 +170,7 @@ static int hours_load_sites(struct policy *policy, const struct yaml_value *map,
 					    v->key);
 	}
 	policy->opening.hours = map->first;
-	return error;
+	return policy_worse(error, hours_sort(policy));
 }
 
 static int hours_load_holidays(struct policy *policy, const struct yaml_value *list, char *message)
@@ -268,12 +296,11 @@ enum policy_duty hours_duty(const struct opening *opening, const char *site, con
 {
 	const time_t local = hours_local(opening, now_ms);
 	const int minute = (int)(local % CLOCK_DAY_S / 60);
-	const struct yaml_value *hours = NULL;
+	const struct yaml_value *hours;
+	char key[sizeof(struct policy_endpoint)];
 
-	for (const struct yaml_value *v = opening->hours; v; v = v->next) {
-		if (hours_name(v->key, site, class) && (!hours || strchr(v->key, '/')))
-			hours = v;
-	}
+	snprintf(key, sizeof(key), "%s/%s", site, class);
+	hours = hours_find(opening, key) ?: hours_find(opening, site);
 	if (hours && hours_are_irregular(hours))
 		return POLICY_IRREGULAR;
 	if (!hours || hours_cover(hours, hours_weekday(opening, local), minute) ||
@@ -283,27 +310,36 @@ enum policy_duty hours_duty(const struct opening *opening, const char *site, con
 	return POLICY_CLOSED;
 }
 
-static bool hours_have(const struct yaml_value *first, const struct yaml_value *setting)
+static const struct yaml_value *hours_find_setting(const struct opening *opening, const char *key)
+{
+	const struct yaml_value *v = opening->all;
+
+	while (v && strcmp(v->key, key) != 0)
+		v = v->next;
+	return v;
+}
+
+static bool hours_are_same(const struct yaml_value *other, const struct yaml_value *setting)
 {
 	const struct yaml_value *a = NULL, *b = NULL;
 
-	while (first && strcmp(first->key, setting->key) != 0)
-		first = first->next;
-	if (!first)
+	if (!other)
 		return false;
 	do {
-		a = hours_next(first, a);
+		a = hours_next(other, a);
 		b = hours_next(setting, b);
 	} while (a && b && !strcmp(a->text, b->text));
 	return !a && !b;
 }
 
 /* Writes the settings that the others lack. */
-static void hours_put_own(const struct yaml_value *first, const struct yaml_value *others,
+static void hours_put_own(const struct yaml_value *first, const struct opening *others,
+			  const struct yaml_value *(*find)(const struct opening *, const char *),
 			  const char *what, FILE *out)
 {
 	for (const struct yaml_value *setting = first; setting; setting = setting->next) {
-		if (setting->kind == YAML_MAP || hours_have(others, setting))
+		if (setting->kind == YAML_MAP ||
+		    hours_are_same(find(others, setting->key), setting))
 			continue;
 		fprintf(out, "opening: %s %s", what, setting->key);
 		for (const struct yaml_value *v = NULL; (v = hours_next(setting, v));)
@@ -314,8 +350,8 @@ static void hours_put_own(const struct yaml_value *first, const struct yaml_valu
 
 void hours_compare(const struct opening *from, const struct opening *to, FILE *out)
 {
-	hours_put_own(from->all, to->all, "removed", out);
-	hours_put_own(to->all, from->all, "added", out);
-	hours_put_own(from->hours, to->hours, "removed", out);
-	hours_put_own(to->hours, from->hours, "added", out);
+	hours_put_own(from->all, to, hours_find_setting, "removed", out);
+	hours_put_own(to->all, from, hours_find_setting, "added", out);
+	hours_put_own(from->hours, to, hours_find, "removed", out);
+	hours_put_own(to->hours, from, hours_find, "added", out);
 }

@@ -11,7 +11,9 @@
 /* All zeros means that every site is always open. */
 struct opening {
 	const struct yaml_value *all, *hours, *holidays; /* the first entry of each, or NULL */
-	bool has_offset;                                 /* else the machine's time zone applies */
+	const struct yaml_value **sorted;                /* the hours, by their keys */
+	size_t n_sorted;
+	bool has_offset; /* else the machine's time zone applies */
 	int offset_minutes;
 	uint64_t max_wait_ms;
 };

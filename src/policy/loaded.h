@@ -19,7 +19,7 @@ struct estate_group {
 	int64_t from_ms, until_ms;           /* when they are in service */
 	uint64_t *retired;                   /* numbers that are no longer */
 	size_t n_retired;
-	const struct yaml_value *retired_at;
+	const struct yaml_value *at, *retired_at;
 	struct face_region region; /* of the traveller in their pictures */
 	const char *camera;        /* the kind of their cameras; "" if none is named */
 	bool judges_liveness;
@@ -36,6 +36,12 @@ struct gallery_rules {
 	struct id_rule id_rule; /* made of these three */
 	uint64_t erase_rank, reserve_ms;
 	bool new_documents;
+	const struct yaml_value *map;
+};
+
+struct gallery_mention {
+	const char *name;
+	const struct gallery_rules *rules; /* NULL if a purpose names the gallery here */
 };
 
 struct policy {
@@ -46,8 +52,14 @@ struct policy {
 	size_t n_purposes;
 	struct gallery_rules *galleries;
 	size_t n_galleries;
-	struct estate_group *groups; /* none: every site, class and number */
+	/* The galleries that have rules or that purposes read, by name. A name may be repeated. */
+	struct gallery_mention *mentions;
+	size_t n_mentions;
+	const struct gallery_rules **by_standing; /* all rules; of one standing, as in the file */
+	struct estate_group *groups;              /* none: every site, class and number */
 	size_t n_groups;
+	struct estate_entry *entries; /* estate_index.c */
+	size_t n_entries;
 	struct opening opening;
 	uint64_t keep_audit_ms;
 	double smallest_fmr;            /* of the pack that it was loaded with; 0 without one */
@@ -90,6 +102,26 @@ static inline bool policy_stops_attacks(const struct policy_purpose *p)
 
 /* Reads the list of groups, whose arrays come from the policy's arena. */
 int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
+/* Prepares the searches below, once the groups are loaded. */
+int estate_index(struct policy *policy) BM_MUST_CHECK;
+/* In place of a site, these search the groups of all sites, and the groups with any_site. */
+#define ESTATE_ALL_SITES "/all"
+#define ESTATE_ANY_SITE  "/any"
+struct estate_search {
+	const struct policy *policy;
+	const char *site, *class;
+	uint64_t first;
+	size_t at;
+};
+/* Searches the groups of a site and class with a number from first to last, retired or not. */
+struct estate_search estate_search(const struct policy *policy, const char *site, const char *class,
+				   uint64_t first, uint64_t last);
+/* Returns them in no particular order, and then NULL. */
+const struct estate_group *estate_next(struct estate_search *search);
+/* Counts the endpoints of a site and class, on whichever days. Each group has at least one. */
+uint64_t estate_count_post(const struct policy *policy, const char *site, const char *class);
+/* Returns the policy's copy of a site's name, or NULL if the estate has no such site. */
+const char *estate_own_site(const struct policy *policy, const char *site);
 /* The estate must have endpoints of every class and supplier that a purpose names. */
 int estate_check(const struct policy *policy, char *message) BM_MUST_CHECK;
 /* Returns the site that lists an endpoint: its own, or that of its group with any_site. */

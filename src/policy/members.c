@@ -22,14 +22,14 @@ static bool members_has(const struct estate_group *group, uint64_t number)
 static size_t members_first_group(const struct policy *policy, const char *site, const char *class,
 				  uint64_t number)
 {
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *group = &policy->groups[i];
+	struct estate_search search = estate_search(policy, site, class, number, number);
+	size_t first = policy->n_groups;
 
-		if (!strcmp(group->site, site) && !strcmp(group->class, class) &&
-		    members_has(group, number))
-			return i;
+	for (const struct estate_group *group; (group = estate_next(&search));) {
+		if (members_has(group, number))
+			first = MIN(first, (size_t)(group - policy->groups));
 	}
-	return policy->n_groups;
+	return first;
 }
 
 /* Completes a member from its group and number. */
@@ -63,16 +63,6 @@ bool policy_next_member(const struct policy *policy, struct policy_member *membe
 	return false;
 }
 
-/* Returns the policy's copy of a site's name, or "" if the estate has no such site. */
-static const char *members_own_site(const struct policy *policy, const char *site)
-{
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		if (!strcmp(policy->groups[i].site, site))
-			return policy->groups[i].site;
-	}
-	return "";
-}
-
 bool policy_find_member(const struct policy *policy, const char *uri, struct policy_member *out)
 {
 	struct policy_endpoint peer;
@@ -84,23 +74,23 @@ bool policy_find_member(const struct policy *policy, const char *uri, struct pol
 		members_first_group(policy, estate_home(policy, &peer), peer.class, out->number);
 	if (out->group == policy->n_groups)
 		return false;
-	members_describe(policy, members_own_site(policy, peer.site), out);
+	members_describe(policy, estate_own_site(policy, peer.site) ?: "", out);
 	return !strcmp(out->uri, uri);
 }
 
-/* Counts how many of site, class and number agree with a group, in this order. */
-static unsigned members_agreement(const struct estate_group *group,
+/* Counts how many of class and number agree with the groups of a site, in this order. */
+static unsigned members_agreement(const struct policy *policy, const char *site,
 				  const struct policy_endpoint *peer)
 {
+	struct estate_search search;
 	uint64_t number;
 
-	if (!group->any_site && strcmp(group->site, peer->site) != 0)
+	if (!estate_count_post(policy, site, peer->class))
 		return 0;
-	if (strcmp(group->class, peer->class) != 0)
+	if (parse_uint(peer->number, 1, UINT64_MAX, &number))
 		return 1;
-	return !parse_uint(peer->number, 1, UINT64_MAX, &number) && members_in_range(group, number)
-		       ? 3
-		       : 2;
+	search = estate_search(policy, site, peer->class, number, number);
+	return estate_next(&search) ? 2 : 1;
 }
 
 const char *policy_why_unlisted(const struct policy *policy, const char *uri)
@@ -112,7 +102,7 @@ const char *policy_why_unlisted(const struct policy *policy, const char *uri)
 		"the estate lists it as retired, or for other days",
 	};
 	struct policy_endpoint peer;
-	unsigned best = 0;
+	unsigned here, anywhere;
 
 	if (policy_endpoint_parse(uri, &peer))
 		return "the name is not biomatch://DEPLOYMENT/SITE/CLASS/NUMBER";
@@ -120,14 +110,11 @@ const char *policy_why_unlisted(const struct policy *policy, const char *uri)
 		return "the policy is for another deployment";
 	if (!policy->n_groups || estate_find(policy, &peer))
 		return NULL;
-	if (!*members_own_site(policy, peer.site))
+	if (!estate_own_site(policy, peer.site))
 		return reasons[0];
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const unsigned agreement = members_agreement(&policy->groups[i], &peer);
-
-		best = MAX(best, agreement);
-	}
-	return reasons[best];
+	here = members_agreement(policy, peer.site, &peer);
+	anywhere = members_agreement(policy, ESTATE_ANY_SITE, &peer);
+	return reasons[1 + MAX(here, anywhere)];
 }
 
 static bool members_try_office(const struct policy *policy, const char *class,

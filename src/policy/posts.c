@@ -29,6 +29,19 @@ bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 	return false;
 }
 
+bool policy_continues_post(const struct policy *policy, const struct policy_post *post)
+{
+	struct estate_search search =
+		estate_search(policy, post->site, post->class, post->first, post->first);
+
+	for (const struct estate_group *next; (next = estate_next(&search));) {
+		if (next->from_ms <= post->until_ms && post->until_ms < next->until_ms &&
+		    next->first + next->count >= post->first + post->count)
+			return true;
+	}
+	return false;
+}
+
 bool policy_serves_travellers(const struct policy *policy, const char *peer_uri)
 {
 	const struct estate_group *group;
@@ -54,15 +67,9 @@ static bool posts_is_proxied(const struct policy *policy, const char *class)
 
 uint32_t policy_count_peers(const struct policy *policy, const char *site, const char *class)
 {
-	uint64_t n = 0;
+	const uint64_t n = estate_count_post(policy, site, class);
 
 	if (posts_is_proxied(policy, class))
 		return 1;
-	for (size_t i = 0; i < policy->n_groups; i++) {
-		const struct estate_group *group = &policy->groups[i];
-
-		if (!strcmp(group->site, site) && !strcmp(group->class, class))
-			n += group->count - MIN(group->n_retired, group->count - 1);
-	}
 	return n ? (uint32_t)MIN(n, POLICY_PEERS_UNKNOWN - 1) : POLICY_PEERS_UNKNOWN;
 }

@@ -30,6 +30,8 @@ struct policy_post {
 /* Walks the posts at a time. *at begins at 0. A site and class may have several. */
 bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
 		      struct policy_post *out);
+/* Returns whether another group takes over all numbers of a post on the day of its end. */
+bool policy_continues_post(const struct policy *policy, const struct policy_post *post);
 /* Returns whether the estate lists the endpoint, and it serves travellers. */
 bool policy_serves_travellers(const struct policy *policy, const char *peer_uri);
 /*

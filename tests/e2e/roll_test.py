@@ -128,6 +128,22 @@ class RollTest(Estate, Served):
         terminal.wait_for(r"1 problem critical BiomatchSiteAway \(2 places\)")
 
 
+class AnySiteTest(Estate):
+    policy = POLICY.replace("opening:", "  - {site: test, class: guard, count: 4, any_site: true}\nopening:")
+
+    def test_an_officer_counts_in_the_group_that_lists_them(self):
+        daemon = self.start()
+        for endpoint in ("pier/guard/1", "test/guard/2", "hall/guard/2", "unlisted/guard/3", "hall/lane/4"):
+            self.connect(daemon, endpoint)
+        self.certify("hall/guard/4")
+
+        def counts():
+            sites = {one["site"]: one for one in json.loads(daemon.page("/estate")[1])["sites"]}
+            return [(site, group["expected"], group["certified"], group["connected"])
+                    for site in sites for group in sites[site]["classes"] if group["class"] == "guard"]
+        wait_for(lambda: counts() == [("test", 4, 3, 2)], "the guards in their own group")
+
+
 @needs("browser", "node", "release")
 class DutyManagerTest(Estate):
     """The shipped estate in the evening. The offices are closed, the ferry terminal is dark, and travellers wait at two sites."""

@@ -130,27 +130,13 @@ static void roll_add_holders(struct service *service, struct roll_ending *ending
 				&(struct sightings_holder){.uri = json_object_iter_key(at)});
 }
 
-/* Returns whether another group takes over all numbers of a post on the day of its end. */
-static bool roll_is_continued(const struct policy *policy, const struct policy_post *post)
-{
-	struct policy_post next;
-
-	for (size_t at = 0; policy_next_post(policy, post->until_ms, &at, &next);) {
-		if (!strcmp(next.site, post->site) && !strcmp(next.class, post->class) &&
-		    next.first <= post->first &&
-		    next.first + next.count >= post->first + post->count)
-			return true;
-	}
-	return false;
-}
-
 static void roll_add_posts(const struct policy *policy, struct ends *list)
 {
 	char name[ENDS_NAME_MAX];
 	struct policy_post post;
 
 	for (size_t at = 0; policy_next_post(policy, list->now_ms, &at, &post);) {
-		if (post.until_ms == INT64_MAX || roll_is_continued(policy, &post))
+		if (post.until_ms == INT64_MAX || policy_continues_post(policy, &post))
 			continue;
 		snprintf(name, sizeof(name), "%s/%s %" PRIu64 "-%" PRIu64, post.site, post.class,
 			 post.first, post.first + post.count - 1);

@@ -1,10 +1,12 @@
 /* Joins the estate, the sightings and the queue of cases into the table. */
+#include <limits.h>
 #include <search.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/certname.h"
 #include "base/clock.h"
+#include "base/parse.h"
 #include "roll_state.h"
 #include "service/cases/queue.h"
 #include "service/cases/urgency.h"
@@ -16,7 +18,14 @@ struct roll_making {
 	struct arena *arena;
 	struct roll_table *table;
 	int64_t now_ms;
-	void **sites; /* a tree of them, for tsearch */
+	void **sites;   /* a tree of them, for tsearch */
+	void **roamers; /* the same */
+};
+
+/* An endpoint of a post with any_site. */
+struct roll_roamer {
+	const char *class;
+	struct roll_endpoint *endpoint;
 };
 
 static int roll_by_name(const void *one, const void *other)
@@ -24,6 +33,14 @@ static int roll_by_name(const void *one, const void *other)
 	const struct roll_site *a = one, *b = other;
 
 	return strcmp(a->name, b->name);
+}
+
+static int roll_by_class(const void *one, const void *other)
+{
+	const struct roll_roamer *a = one, *b = other;
+	const unsigned first = a->endpoint->number, second = b->endpoint->number;
+
+	return strcmp(a->class, b->class) ?: (first > second) - (first < second);
 }
 
 static void roll_append_site(const void *node, VISIT when, void *ctx)
@@ -37,7 +54,7 @@ static void roll_append_site(const void *node, VISIT when, void *ctx)
 	*end = &site->next;
 }
 
-/* Makes the table's list of the sites that were added so far. */
+/* Makes the table's list of the sites. */
 static void roll_list_sites(const struct roll_making *m)
 {
 	struct roll_site **end = &m->table->sites;
@@ -45,10 +62,10 @@ static void roll_list_sites(const struct roll_making *m)
 	twalk_r(*m->sites, roll_append_site, &end);
 }
 
-/* The arena owns the site. */
-static void roll_leave_site(void *site)
+/* The arena owns what the trees hold. */
+static void roll_leave_node(void *node)
 {
-	(void)site;
+	(void)node;
 }
 
 /* Adds the site if it is new. Returns NULL if memory is out. */
@@ -111,31 +128,44 @@ static struct roll_endpoint roll_look_up(const struct roll_making *m, const char
 }
 
 /* An endpoint that sits at another site counts in the group that lists it. */
-static void roll_look_elsewhere(const struct roll_making *m, const char *class,
-				struct roll_endpoint *endpoint)
+static void roll_look_elsewhere(void *ctx, const struct sightings_holder *holder)
 {
-	for (const struct roll_site *site = m->table->sites; site && !endpoint->is_connected;
-	     site = site->next) {
-		const struct roll_endpoint there =
-			roll_look_up(m, site->name, class, endpoint->number);
+	const struct roll_making *m = ctx;
+	struct roll_endpoint there, *endpoint;
+	struct policy_endpoint seen;
+	struct roll_roamer **found;
+	uint64_t number;
 
-		if (there.is_connected || endpoint->certificate == ROLL_UNKNOWN ||
-		    there.certified_until_ms > endpoint->certified_until_ms)
-			*endpoint = there;
-	}
+	if (policy_endpoint_parse(holder->uri, &seen) ||
+	    parse_uint(seen.number, 1, UINT_MAX, &number))
+		return;
+	there.number = (unsigned)number;
+	found = tfind(&(struct roll_roamer){seen.class, &there}, m->roamers, roll_by_class);
+	if (!found || !tfind(&(struct roll_site){.name = seen.site}, m->sites, roll_by_name))
+		return;
+	endpoint = (*found)->endpoint;
+	there = roll_look_up(m, seen.site, seen.class, endpoint->number);
+	if (!endpoint->is_connected &&
+	    (there.is_connected || endpoint->certificate == ROLL_UNKNOWN ||
+	     there.certified_until_ms > endpoint->certified_until_ms))
+		*endpoint = there;
 }
 
-static void roll_add_endpoint(const struct roll_making *m, const struct policy_post *post,
-			      unsigned number, struct roll_group *group)
+static int roll_add_endpoint(const struct roll_making *m, const struct policy_post *post,
+			     unsigned number, struct roll_group *group)
 {
 	struct roll_endpoint *endpoint = &group->endpoints[group->counts.expected++];
+	struct roll_roamer *roamer;
 
 	*endpoint = roll_look_up(m, post->site, post->class, number);
-	if (post->any_site)
-		roll_look_elsewhere(m, post->class, endpoint);
-	group->counts.certified += endpoint->certificate == ROLL_VALID;
-	group->counts.connected += endpoint->is_connected;
 	group->duty = MIN(group->duty, post->duty);
+	if (!post->any_site)
+		return 0;
+	roamer = arena_alloc(m->arena, sizeof(*roamer));
+	if (!roamer)
+		return BM_ENOMEM;
+	*roamer = (struct roll_roamer){post->class, endpoint};
+	return tsearch(roamer, m->roamers, roll_by_class) ? 0 : BM_ENOMEM;
 }
 
 /* Until a group has its list, counts.expected is the room that the list needs. */
@@ -150,13 +180,14 @@ static int roll_add_post(const struct roll_making *m, const struct policy_post *
 	if (!group->endpoints)
 		return BM_ENOMEM;
 	for (uint64_t number = post->first; number < post->first + post->count; number++) {
-		if (!roll_is_retired(post, number))
-			roll_add_endpoint(m, post, (unsigned)number, group);
+		if (!roll_is_retired(post, number) &&
+		    roll_add_endpoint(m, post, (unsigned)number, group))
+			return BM_ENOMEM;
 	}
 	return 0;
 }
 
-static int roll_add_estate(const struct roll_making *m)
+static int roll_add_estate(struct roll_making *m)
 {
 	struct roll_group *group;
 	struct policy_post post;
@@ -168,11 +199,12 @@ static int roll_add_estate(const struct roll_making *m)
 			return BM_ENOMEM;
 		group->counts.expected += (unsigned)post.count;
 	}
-	roll_list_sites(m);
 	for (size_t at = 0; !error && policy_next_post(m->policy, m->now_ms, &at, &post);) {
 		group = roll_get_group(m, post.site, post.class);
 		error = group ? roll_add_post(m, &post, group) : BM_ENOMEM;
 	}
+	if (!error && *m->roamers)
+		sightings_each(m->service->roll->sightings, roll_look_elsewhere, m);
 	return error;
 }
 
@@ -280,6 +312,10 @@ static void roll_finish_site(struct roll_site *site)
 		if (group->endpoints)
 			qsort(group->endpoints, counts->expected, sizeof(*group->endpoints),
 			      roll_by_number);
+		for (unsigned i = 0; group->endpoints && i < counts->expected; i++) {
+			counts->certified += group->endpoints[i].certificate == ROLL_VALID;
+			counts->connected += group->endpoints[i].is_connected;
+		}
 		if (group->duty == POLICY_OPEN) {
 			counts->missing = counts->expected - counts->connected;
 			present += counts->connected;
@@ -293,8 +329,9 @@ static void roll_finish_site(struct roll_site *site)
 int service_roll(struct service *service, struct arena *arena, struct roll_table *out)
 {
 	struct policy_ref *ref = service_ref_policy(service);
-	void *sites = NULL;
-	const struct roll_making m = {service, ref->policy, arena, out, clock_wall_ms(), &sites};
+	void *sites = NULL, *roamers = NULL;
+	struct roll_making m = {service,         ref->policy, arena,   out,
+				clock_wall_ms(), &sites,      &roamers};
 	int error;
 
 	*out = (struct roll_table){.max_wait_ms = policy_max_wait_ms(m.policy)};
@@ -308,7 +345,8 @@ int service_roll(struct service *service, struct arena *arena, struct roll_table
 		error = roll_add_cases(&m);
 	policy_unref(ref);
 	roll_list_sites(&m);
-	tdestroy(sites, roll_leave_site);
+	tdestroy(sites, roll_leave_node);
+	tdestroy(roamers, roll_leave_node);
 	for (struct roll_site *site = out->sites; !error && site; site = site->next) {
 		roll_finish_site(site);
 		roll_add_counts(&out->counts, &site->counts, false);
