@@ -113,7 +113,7 @@ DEPS_metrics := base
 LIBS_metrics := -lm
 
 DEPS_db    := base
-HEADERS_db := db.h damage.h dirty.h job.h pages.h reorder.h stow.h usage.h watch.h
+HEADERS_db := db.h damage.h dirty.h job.h journal.h pages.h reorder.h stow.h usage.h watch.h
 LIBS_db    := -llmdb
 
 DEPS_keys    := base
@@ -126,10 +126,10 @@ DEPS_backup    := base db keys
 HEADERS_backup := backup.h kept.h nightly.h series.h vault.h
 
 DEPS_changes    := base db keys
-HEADERS_changes := changes.h mend.h requests.h
+HEADERS_changes := changes.h mend.h requests.h tags.h
 
 DEPS_gallery    := base db changes product score keys pack wire
-HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
+HEADERS_gallery := alike.h carry.h changed.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
                    gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h misdated.h stowed.h suspicions.h unowned.h
 ROOM_store/gallery/records   :=
 ROOM_store/gallery/segments  := records

@@ -22,6 +22,7 @@ LIBS_lmdb_test := -Wl,--wrap=mdb_version
 LIBS_pages_test := -Wl,--wrap=pread
 LIBS_retention_test := -Wl,--wrap=db_begin_nested,--wrap=gallery_faces
 LIBS_access_test := -Wl,--wrap=audit_search
+LIBS_changed_test := -Wl,--wrap=catalog_find,--wrap=db_cursor_seek
 ACCEPT_FAULT := -Wl,--wrap=accept4,--wrap=event_add
 LIBS_server_test := $(ACCEPT_FAULT)
 LIBS_console_test := $(ACCEPT_FAULT)

@@ -297,29 +297,27 @@ static int population_draft_members(struct populations *all, const struct popula
 	return draft->sample ? population_copy_members(all, snapshot, draft, now_ms) : BM_ENOMEM;
 }
 
-static bool population_gallery_is_due(const struct population *one, const struct gallery_info *now,
-				      uint64_t sequence)
+static bool population_gallery_is_due(const struct population *one, const struct gallery_info *now)
 {
 	return population_has_changed_much(one, now) ||
 	       clock_wall_ms() - one->listed_ms >= POPULATION_AGE_MS ||
-	       (sequence != one->sequence && population_has_rested(one, one->listed_ms));
+	       (one->has_changed && population_has_rested(one, one->listed_ms));
 }
 
 static int population_draft_gallery(struct populations *all, struct population *one,
 				    struct gallery_snapshot *snapshot,
 				    struct population_draft *draft)
 {
-	struct changes_place place;
-	int error = gallery_place(snapshot, &place);
+	int error = 0;
 
-	if (!error && draft->gallery.rows_sum != one->rows_sum)
+	if (draft->gallery.rows_sum != one->rows_sum)
 		error = population_drop_gone(all, one, snapshot, &draft->gallery);
 	if (error)
 		return error;
 	one->rows_sum = draft->gallery.rows_sum;
-	if (!population_gallery_is_due(one, &draft->gallery, place.sequence))
+	if (!population_gallery_is_due(one, &draft->gallery))
 		return 0;
-	one->sequence = place.sequence;
+	one->has_changed = false;
 	one->listed_ms = clock_wall_ms();
 	error = population_draft_members(all, one, snapshot, draft);
 	if (error || draft->sample)

@@ -6,12 +6,14 @@
 #define SERVICE_STRICTNESS_POPULATION_H
 
 #include "seen.h"
+#include "store/gallery/changed.h"
 
 enum population_kind { POPULATION_GALLERY, POPULATION_CLASS, POPULATION_SEEN };
 
 /* What the calls read is written under the lock of all populations, by the thread that surveys. */
 struct population {
-	struct population *next;
+	struct population *next, **link; /* the latter points to this one */
+	struct population *next_in_bucket;
 	enum population_kind kind;
 	char name[64]; /* of the class or the purpose; "" for a gallery */
 	const struct pack *pack;
@@ -23,8 +25,9 @@ struct population {
 	 */
 	struct gallery_member *members; /* as in the neighbourhood; zeroed for one who has left */
 	size_t n_members;
-	uint64_t members_sum, rows_sum, sequence;
+	uint64_t members_sum, rows_sum;
 	int64_t listed_ms;
+	bool has_changed; /* since then */
 
 	struct saved_survey
 		*unsaved; /* NULL, or the survey that the store is to get; under the lock */
@@ -42,6 +45,13 @@ struct populations {
 	/* Any thread adds at the front. Only the one that surveys removes. */
 	pthread_mutex_t lock;
 	struct population *first;
+	struct population *buckets[CHANGED_BUCKETS]; /* by the gallery's name */
+	bool has_unsaved;                            /* false if no survey is unsaved */
+
+	atomic_bool is_due[CHANGED_BUCKETS]; /* the buckets that the next step looks at */
+	/* These two belong to the thread that surveys. */
+	struct changed_walk walk;
+	struct policy_ref *policy; /* under which the galleries were added */
 };
 
 /* gallery is NULL for seen faces. NULL when memory is out. */

@@ -45,15 +45,17 @@ int populations_report(struct service_call *call, const struct gallery_info *gal
 		       Biomatch__V1__GetGalleryResponse *out)
 {
 	struct populations *all = call->service->populations;
+	const struct population *first;
 	size_t room = 1;
 	int error;
 
 	pthread_mutex_lock(&all->lock);
-	for (const struct population *one = all->first; one; one = one->next)
+	first = all->buckets[changed_bucket(gallery->name)];
+	for (const struct population *one = first; one; one = one->next_in_bucket)
 		room++;
 	out->surveys = call_alloc(call, room * sizeof(*out->surveys));
 	error = out->surveys ? 0 : BM_ENOMEM;
-	for (const struct population *one = all->first; !error && one; one = one->next) {
+	for (const struct population *one = first; !error && one; one = one->next_in_bucket) {
 		if (one->survey.measured_ms && population_is_of(one, gallery))
 			error = population_report(call, one, &out->surveys[out->n_surveys++]);
 	}

@@ -56,34 +56,44 @@ static enum need populations_need(struct service *service, const struct populati
 	return most;
 }
 
-/* Under the lock. Adds it if it is new; NULL when memory is out. */
+/* Under the lock. Adds it if it is new, and has the next step look at it; NULL when memory is out.
+ */
 static struct population *populations_find(struct populations *all, enum population_kind kind,
 					   const char *name, const struct pack *pack,
 					   const struct gallery_info *gallery)
 {
-	struct population *one = all->first;
+	const size_t bucket = changed_bucket(gallery ? gallery->name : "");
+	struct population *one = all->buckets[bucket];
 
+	all->is_due[bucket] = true;
 	while (one && (one->kind != kind || one->pack != pack || strcmp(one->name, name) != 0 ||
 		       (gallery && !population_is_of(one, gallery))))
-		one = one->next;
+		one = one->next_in_bucket;
 	if (one)
 		return one;
 	one = population_new(kind, name, pack, gallery);
 	if (one) {
 		one->next = all->first;
-		all->first = one;
+		if (one->next)
+			one->next->link = &one->next;
+		one->link = &all->first;
+		one->next_in_bucket = all->buckets[bucket];
+		all->first = all->buckets[bucket] = one;
 	}
 	return one;
 }
 
 static void populations_remove(struct populations *all, struct population *one)
 {
-	struct population **at = &all->first;
+	struct population **at = &all->buckets[changed_bucket(one->gallery.name)];
 
 	pthread_mutex_lock(&all->lock);
 	while (*at != one)
-		at = &(*at)->next;
-	*at = one->next;
+		at = &(*at)->next_in_bucket;
+	*at = one->next_in_bucket;
+	*one->link = one->next;
+	if (one->next)
+		one->next->link = one->link;
 	pthread_mutex_unlock(&all->lock);
 	population_free(one);
 }
@@ -144,35 +154,70 @@ static int populations_add_gallery(struct populations *all, struct gallery_snaps
 	return error;
 }
 
-static int populations_add_galleries(struct populations *all)
-{
-	const struct service_options *options = &all->service->options;
-	struct gallery_snapshot *snapshot;
-	struct gallery_info gallery = {0};
-	size_t n = 1;
-	int error = gallery_snapshot_open(options->store, &snapshot);
-
-	if (error)
-		return error;
-	while (!error && n) {
-		error = gallery_list(snapshot, gallery.name, &gallery, 1, &n);
-		if (!error && n)
-			error = populations_add_gallery(all, snapshot, &gallery, options->pack);
-		if (!error && n)
-			error = populations_add_gallery(all, snapshot, &gallery, options->staged);
-	}
-	gallery_snapshot_close(snapshot);
-	return error;
-}
-
-static struct population *populations_first(struct populations *all)
+static struct population *populations_first(struct populations *all, size_t bucket)
 {
 	struct population *one;
 
 	pthread_mutex_lock(&all->lock);
-	one = all->first;
+	one = all->buckets[bucket];
 	pthread_mutex_unlock(&all->lock);
 	return one;
+}
+
+/* Marks the samples of a gallery as outdated. NULL stands for all galleries of the bucket. */
+static void populations_outdate(struct populations *all, size_t bucket, const char *gallery)
+{
+	for (struct population *one = populations_first(all, bucket); one;
+	     one = one->next_in_bucket) {
+		if (one->kind == POPULATION_GALLERY &&
+		    (!gallery || !strcmp(gallery, one->gallery.name)))
+			one->has_changed = true;
+	}
+}
+
+struct populations_visit {
+	struct populations *all;
+	struct gallery_snapshot *snapshot;
+};
+
+static int populations_visit_gallery(void *ctx, const char *name, bool has_changed)
+{
+	const struct populations_visit *visit = ctx;
+	struct populations *all = visit->all;
+	const struct service_options *options = &all->service->options;
+	struct gallery_info gallery;
+
+	all->is_due[changed_bucket(name)] = true;
+	if (has_changed)
+		populations_outdate(all, changed_bucket(name), name);
+	if (gallery_find(visit->snapshot, name, &gallery))
+		return gallery_snapshot_txn(visit->snapshot)->error;
+	return populations_add_gallery(all, visit->snapshot, &gallery, options->pack)
+		       ?: populations_add_gallery(all, visit->snapshot, &gallery, options->staged);
+}
+
+/* Adds the new galleries, and marks the buckets in which a survey may be due or needless. */
+static int populations_add_galleries(struct populations *all)
+{
+	struct policy_ref *policy = service_ref_policy(all->service);
+	const bool has_new_policy = policy != all->policy;
+	struct populations_visit visit = {all, NULL};
+	int error = gallery_snapshot_open(all->service->options.store, &visit.snapshot);
+
+	policy_unref(all->policy);
+	all->policy = policy;
+	if (has_new_policy)
+		changed_revisit(&all->walk);
+	if (!error)
+		error = changed_visit(&all->walk, gallery_snapshot_txn(visit.snapshot),
+				      CHANGED_IN_TURN, populations_visit_gallery, &visit);
+	gallery_snapshot_close(visit.snapshot);
+	for (size_t i = 0; (error || all->walk.has_gap) && i < CHANGED_BUCKETS; i++) {
+		all->is_due[i] = true;
+		populations_outdate(all, i, NULL);
+	}
+	all->walk.has_gap = false;
+	return error;
 }
 
 /* Surveys a population, or removes it. A survey that fails leaves the last one in force. */
@@ -187,8 +232,26 @@ static int populations_refresh(struct populations *all, struct population *one, 
 		populations_remove(all, one);
 		return 0;
 	}
+	/* A changed sample may have to rest first, and seen faces age with time alone. */
+	if (error || one->has_changed || one->kind == POPULATION_SEEN)
+		all->is_due[changed_bucket(one->gallery.name)] = true;
 	if (error)
 		log_warning("strangers_not_measured", "reason=%s", bm_error_reason(error));
+	return error;
+}
+
+static int populations_refresh_bucket(struct populations *all, struct job_step *step, size_t bucket)
+{
+	struct population *next;
+	int error = 0;
+
+	for (struct population *one = populations_first(all, bucket); one && !error; one = next) {
+		next = one->next_in_bucket;
+		if (!atomic_load(step->stop) && job_enter(step, one->gallery.name))
+			error = populations_refresh(all, one, CLOCK_FOREVER);
+		else
+			all->is_due[bucket] = true;
+	}
 	return error;
 }
 
@@ -196,15 +259,12 @@ static int populations_step(struct job_step *step)
 {
 	struct populations *all = ((struct service *)step->ctx)->populations;
 	const int unlisted = populations_add_galleries(all);
-	struct population *next;
 
-	for (struct population *one = populations_first(all); one && !atomic_load(step->stop);
-	     one = next) {
-		int error = 0;
+	for (size_t i = 0; i < CHANGED_BUCKETS; i++) {
+		const int error = atomic_exchange(&all->is_due[i], false)
+					  ? populations_refresh_bucket(all, step, i)
+					  : 0;
 
-		next = one->next;
-		if (job_enter(step, one->gallery.name))
-			error = populations_refresh(all, one, CLOCK_FOREVER);
 		if (error)
 			return error;
 	}
@@ -251,8 +311,18 @@ void populations_close(struct service *service)
 	jobs_flush(service->jobs, &saved_survey_job);
 	while (all->first)
 		populations_remove(all, all->first);
+	policy_unref(all->policy);
 	pthread_mutex_destroy(&all->lock);
 	free(all);
+}
+
+/* Under the lock. Walks all populations, or a few that include those of a gallery. */
+static const struct population *populations_next(const struct populations *all, const char *gallery,
+						 const struct population *one)
+{
+	if (gallery)
+		return one ? one->next_in_bucket : all->buckets[changed_bucket(gallery)];
+	return one ? one->next : all->first;
 }
 
 void populations_find_neighbourhoods(const struct terms *terms, const char *gallery,
@@ -261,7 +331,7 @@ void populations_find_neighbourhoods(const struct terms *terms, const char *gall
 	struct populations *all = terms->service->populations;
 
 	pthread_mutex_lock(&all->lock);
-	for (const struct population *one = all->first; one; one = one->next) {
+	for (const struct population *one = NULL; (one = populations_next(all, gallery, one));) {
 		if (one->neighbourhood && one->pack == out->pack &&
 		    (gallery ? !strcmp(gallery, one->gallery.name)
 			     : population_concerns(one, terms->purpose)))
@@ -292,7 +362,8 @@ void populations_calibrate(const struct terms *terms, struct strictness *how)
 	if (!terms->uri || policy_endpoint_parse(terms->uri, &endpoint))
 		return;
 	pthread_mutex_lock(&all->lock);
-	for (const struct population *one = all->first; one; one = one->next) {
+	for (const struct population *one = NULL;
+	     (one = populations_next(all, terms->gallery, one));) {
 		if (population_applies(one, terms, endpoint.class, how->pack) &&
 		    (!strictest ||
 		     survey_raise(&one->survey, fmr) >= survey_raise(&strictest->survey, fmr)))

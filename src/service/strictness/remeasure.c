@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "growth.h"
 #include "schedule.h"
+#include "store/gallery/changed.h"
 #include "store/gallery/models.h"
 #include "successor.h"
 
@@ -35,6 +36,7 @@ struct remeasure_fault {
 struct remeasure {
 	struct remeasure_run *run;                     /* NULL for none */
 	struct remeasure_fault faults[JOB_MAX_FAULTS]; /* by the set's number */
+	struct gallery_info place;                     /* the set that was looked at last */
 };
 
 /* The state of one step. */
@@ -178,15 +180,23 @@ static int remeasure_visit(struct remeasure_turn *turn, const struct gallery_inf
 	return error;
 }
 
-/* No snapshot stays open while the job waits for the writer. */
-static int remeasure_visit_all(struct remeasure_turn *turn)
+/*
+ * Time makes a measurement due, and weeks before its end. So a step looks at a few galleries in
+ * turn. It looks at all of them if it has to find a run's gallery, or one in which it has failed.
+ * No snapshot stays open while the job waits for the writer.
+ */
+static int remeasure_visit_some(struct remeasure_turn *turn)
 {
+	struct remeasure *all = turn->service->remeasure;
+	size_t left = all->run || turn->step->is_retry ? SIZE_MAX : 2 * CHANGED_IN_TURN;
 	struct gallery_info gallery = {0};
 	struct gallery_snapshot *snapshot;
 	size_t n = 1;
 	int error = 0;
 
-	while (!error && n && job_enter(turn->step, "")) {
+	if (left != SIZE_MAX)
+		gallery = all->place;
+	for (; !error && n && left && job_enter(turn->step, ""); left--) {
 		error = gallery_snapshot_open(turn->service->options.store, &snapshot);
 		if (error)
 			break;
@@ -195,6 +205,9 @@ static int remeasure_visit_all(struct remeasure_turn *turn)
 		if (!error && n)
 			error = remeasure_visit(turn, &gallery);
 	}
+	all->place = (struct gallery_info){0};
+	if (n)
+		all->place = gallery;
 	return error;
 }
 
@@ -213,7 +226,7 @@ static int remeasure_step(struct job_step *step)
 				      .policy = policy->policy,
 				      .until_ns = clock_monotonic_ns() + REMEASURE_SLICE_NS};
 	const int64_t began_ns = clock_thread_ns();
-	const int error = remeasure_may_run(service) ? remeasure_visit_all(&turn) : 0;
+	const int error = remeasure_may_run(service) ? remeasure_visit_some(&turn) : 0;
 
 	if (!error && !turn.has_continued)
 		remeasure_forget(service->remeasure);

@@ -52,7 +52,7 @@ static uint64_t saved_backlog(void *ctx, struct db_txn *txn)
 
 	(void)txn;
 	pthread_mutex_lock(&all->lock);
-	for (const struct population *one = all->first; one; one = one->next)
+	for (const struct population *one = all->first; one && all->has_unsaved; one = one->next)
 		n += one->unsaved != NULL;
 	pthread_mutex_unlock(&all->lock);
 	return n;
@@ -70,6 +70,7 @@ static struct saved_survey *saved_take(struct populations *all, struct gallery_i
 		one->unsaved = NULL;
 		*gallery = one->gallery;
 	}
+	all->has_unsaved = saved;
 	pthread_mutex_unlock(&all->lock);
 	return saved;
 }
@@ -118,6 +119,7 @@ void saved_survey_write(struct populations *all, struct population *one)
 	pthread_mutex_lock(&all->lock);
 	free(one->unsaved);
 	one->unsaved = saved;
+	all->has_unsaved = true;
 	pthread_mutex_unlock(&all->lock);
 }
 

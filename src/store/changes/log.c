@@ -338,21 +338,24 @@ int changes_set_owner(struct db_txn *txn, uint64_t sequence, const uint8_t owner
 	return txn->error;
 }
 
-int changes_erase(struct db_txn *txn, const struct keys *keys,
-		  const uint8_t owner[CHANGES_OWNER_LEN], struct bytes tag)
+int changes_erase_between(struct db_txn *txn, const struct keys *keys,
+			  const uint8_t owner[CHANGES_OWNER_LEN], struct bytes tag, uint64_t first,
+			  uint64_t last)
 {
 	struct bytes found, value;
 	struct db_cursor cursor;
 	struct owner_key key;
-	uint64_t sequence = 0;
+	uint64_t sequence = first;
 	int error = 0;
 
 	db_cursor_open(txn, DB_CHANGE_OWNERS, &cursor);
-	while (!error &&
+	while (!error && sequence <= last &&
 	       db_cursor_seek(&cursor, owner_key(owner, sequence, &key), &found, &value)) {
 		if (found.len != sizeof(key.data) || memcmp(found.data, owner, CHANGES_OWNER_LEN))
 			break;
 		sequence = bytes_get_be64(found.data + CHANGES_OWNER_LEN);
+		if (sequence > last)
+			break;
 		if (!tag.len || (tag.len == value.len && !memcmp(tag.data, value.data, tag.len))) {
 			/* A damaged entry must not erase the change of somebody else. */
 			const bool is_stray = change_entry_is_stray(txn, found);
@@ -365,6 +368,12 @@ int changes_erase(struct db_txn *txn, const struct keys *keys,
 	}
 	db_cursor_close(&cursor);
 	return error ? error : txn->error;
+}
+
+int changes_erase(struct db_txn *txn, const struct keys *keys,
+		  const uint8_t owner[CHANGES_OWNER_LEN], struct bytes tag)
+{
+	return changes_erase_between(txn, keys, owner, tag, 0, UINT64_MAX);
 }
 
 static bool beyond(const struct changes_limits *limits, const struct changes_entry *entry,

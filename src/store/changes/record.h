@@ -72,6 +72,10 @@ int change_parse_place(struct db_txn *txn, uint64_t sequence, struct bytes value
 void change_note_damage(struct db_txn *txn, uint64_t sequence);
 /* Returns whether a key of change_owners names no change of its owner. */
 bool change_entry_is_stray(struct db_txn *txn, struct bytes key);
+/* Works like changes_erase, on the changes from first to last. */
+int changes_erase_between(struct db_txn *txn, const struct keys *keys,
+			  const uint8_t owner[CHANGES_OWNER_LEN], struct bytes tag, uint64_t first,
+			  uint64_t last) BM_MUST_CHECK;
 /* Whether it has that proof. */
 bool change_is_proven(const struct keys *keys, const struct changes_entry *entry);
 /* The hash of the place that a body leads to. */

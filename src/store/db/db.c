@@ -305,6 +305,8 @@ static int txn_begin_guarded(struct db *db, struct db_txn *txn)
 	const int error = txn_begin(db, NULL, 0, txn);
 	const int rc = error ? 0 : guard_begin(txn);
 
+	if (!error)
+		db->attempts++;
 	if (rc) {
 		txn_fail(txn, rc, "begin");
 		db_abort(txn);
@@ -463,6 +465,8 @@ void db_abort(struct db_txn *txn)
 	pieces_end(txn);
 	if (!txn->handle)
 		return;
+	if (txn->parent)
+		txn->db->attempts++;
 	mdb_txn_abort(txn->handle);
 	txn->handle = NULL;
 	if (!txn->parent)

@@ -19,3 +19,8 @@ bool db_has_freed_enough(struct db_txn *txn)
 	return txn->writes && internals_count_freed(txn->handle) >= DIRTY_FREED_ENOUGH &&
 	       env_lacks_runs(txn);
 }
+
+uint64_t db_attempt(const struct db_txn *txn)
+{
+	return txn->db->attempts;
+}

@@ -12,6 +12,7 @@
 #include "db.h"
 #include "fault.h"
 #include "front.h"
+#include "journal.h"
 #include "pieces.h"
 #include "rest.h"
 #include "scrub.h"
@@ -35,6 +36,7 @@ struct db {
 	size_t free_checked;   /* the writer's: pages at the head of the free list (guard.c) */
 	size_t holes_checked;  /* the writer's: holes that were looked for in the free list */
 	uint64_t edits;        /* the writer's: grows before each write, which moves entries */
+	uint64_t attempts;     /* the writer's: see db_attempt */
 	/* The last states in which a set's segments were written, and its tail lost a row. */
 	atomic_uint_fast64_t segments_changed[ENV_SETS], tail_changed[ENV_SETS];
 	struct faults faults;
@@ -55,6 +57,11 @@ struct db {
 	atomic_bool awaiting; /* the writer waits for readers to end */
 	size_t outlasted;     /* the writer's: the last reader that it has waited for in vain */
 	struct db_room room;  /* as last measured */
+	struct {
+		uint64_t end;
+		uint64_t latest[DB_JOURNAL_ENTRIES]; /* entries, by the checksum of their gallery */
+		struct db_journal_entry entries[DB_JOURNAL_ENTRIES];
+	} journal; /* under the same lock */
 
 	/* Snapshots only. A wreck has neither a live store nor a keeper. */
 	bool is_snapshot;

@@ -102,6 +102,8 @@ static void *table_put(struct db_txn *txn, enum db_table table, struct bytes key
 	struct front_slot slot;
 
 	pieces_flush(txn);
+	if (table == DB_GALLERIES)
+		db_journal_add(txn, key);
 	if (table == DB_SEGMENTS)
 		table_note_change(txn, table, key);
 	if (env_stat_table(txn, txn->db->pieces).ms_entries)
@@ -141,6 +143,8 @@ bool db_delete(struct db_txn *txn, enum db_table table, struct bytes key)
 	pieces_flush(txn);
 	if (!table_vacate(txn, table, key, &slot))
 		return false;
+	if (table == DB_GALLERIES)
+		db_journal_add(txn, key);
 	if (table == DB_SEGMENTS || table == DB_TAIL)
 		table_note_change(txn, table, key);
 	rc = env_delete(txn, slot.dbi, &slot.key);

@@ -59,8 +59,13 @@ static int doubt_settle(struct round *round, struct db_txn *txn)
 static int round_on_erased(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], struct bytes tag)
 {
 	struct round *round = ctx;
-	struct erasure *erasure;
+	struct erasure *erasure =
+		round->n_erasures ? &round->erasures[round->n_erasures - 1] : NULL;
 
+	/* The log is erased before it gets this round's changes, so the last erasure covers this
+	 * one. */
+	if (erasure && !erasure->tag_len && !memcmp(erasure->owner, owner, CHANGES_OWNER_LEN))
+		return 0;
 	if (round->n_erasures == round->room) {
 		size_t room = round->room ? round->room * 2 : 16;
 		struct erasure *more = realloc(round->erasures, room * sizeof(*more));

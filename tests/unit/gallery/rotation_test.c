@@ -96,12 +96,12 @@ static void wait_for_work(pthread_t thread, const struct making *m)
 	}
 }
 
-static const struct rotation *newest_rotation(struct test_store *s)
+static const struct rotation *newest_rotation(struct test_store *s, uint32_t gallery)
 {
 	const struct rotation *newest;
 
 	pthread_mutex_lock(&s->store->lock);
-	newest = s->store->rotations;
+	newest = s->store->rotations[gallery % CHANGED_BUCKETS];
 	pthread_mutex_unlock(&s->store->lock);
 	return newest;
 }
@@ -119,13 +119,13 @@ static void test_nobody_waits_for_another(void **state)
 	/* The thread may be through before this one gets the processor. */
 	for (uint32_t i = 0; !overtook && i < 20; i++) {
 		struct making m = {.s = s, .gallery = 2 + i};
-		const struct rotation *newest = newest_rotation(s);
+		const struct rotation *newest = newest_rotation(s, m.gallery);
 		pthread_t thread;
 
 		assert_int_equal(pthread_create(&thread, NULL, make, &m), 0);
 		wait_for_work(thread, &m);
 		rotate(s, 1, v, STORE_DIM, turned);
-		overtook = newest_rotation(s) == newest;
+		overtook = newest_rotation(s, m.gallery) == newest;
 		assert_int_equal(pthread_join(thread, NULL), 0);
 	}
 	assert_true(overtook);

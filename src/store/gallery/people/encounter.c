@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "expiry.h"
+#include "store/changes/tags.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/change.h"
 #include "store/gallery/records/image.h"
@@ -269,7 +270,7 @@ int encounter_revise(struct gallery_store *store, struct db_txn *txn, struct gal
 int encounter_erase_told(const struct gallery_store *store, struct db_txn *txn,
 			 const struct record_key *key, struct bytes encounter)
 {
-	int error = changes_erase(txn, store->keys, key->data, encounter);
+	int error = changes_tags_erase(store->tags, txn, store->keys, key->data, encounter);
 
 	if (!error)
 		error = requests_erase(txn, key->data, encounter);

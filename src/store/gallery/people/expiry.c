@@ -16,6 +16,7 @@
 #include "store/gallery/mend.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
+#include "store/gallery/records/names.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/records/subjects.h"
 #include "store/gallery/segments/salvage.h"
@@ -352,7 +353,7 @@ static int expiry_name(const struct gallery_store *store, struct db_txn *txn, st
 	if (txn->error == BM_ECORRUPT)
 		txn->error = 0;
 	if (!error)
-		error = catalog_name(txn, due->gallery, out->gallery);
+		error = gallery_names_find(store, txn, due->gallery, out->gallery);
 	if (error && error != BM_ENOREFERENCE)
 		return error;
 	if (!error)

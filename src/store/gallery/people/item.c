@@ -14,11 +14,15 @@
 
 #include "encounter.h"
 #include "store/db/damage.h"
+#include "store/db/journal.h"
 #include "store/gallery/kinds.h"
+#include "store/gallery/lookalikes.h"
 #include "store/gallery/records/change.h"
+#include "store/gallery/records/names.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/records/sealing.h"
 #include "store/gallery/records/tally.h"
+#include "store/gallery/templates/drop_note.h"
 
 #define OWNER_LEN REQUESTS_OWNER_LEN
 
@@ -154,6 +158,24 @@ bool item_people(struct db_txn *txn, struct bytes name, struct item_people *out)
 	return !txn->error;
 }
 
+static bool item_has_prefix(struct bytes name, const char *prefix)
+{
+	return name.len >= strlen(prefix) && !memcmp(name.data, prefix, strlen(prefix));
+}
+
+/* Look-alikes and linked ids change the sample of their gallery, and not its record. */
+static void item_note_likeness(const struct gallery_store *store, struct db_txn *txn,
+			       struct bytes name, const uint8_t *owner)
+{
+	const uint32_t id = bytes_get_be32(owner);
+	char gallery[GALLERY_NAME_MAX + 1];
+
+	if ((item_has_prefix(name, LOOKALIKES_PREFIX) ||
+	     item_has_prefix(name, LINKED_IDS_PREFIX)) &&
+	    !drop_is_pending(txn, id) && !gallery_names_find(store, txn, id, gallery))
+		db_journal_add(txn, bytes_of_text(gallery));
+}
+
 /* Removes what there is under a name, and erases the changes that stored it. */
 static int item_remove(const struct gallery_store *store, struct db_txn *txn, struct bytes name)
 {
@@ -169,6 +191,7 @@ static int item_remove(const struct gallery_store *store, struct db_txn *txn, st
 		struct record_key key = item_owner_key(people.owners[i], name);
 
 		db_delete(txn, DB_ITEM_OWNERS, key_bytes(&key));
+		item_note_likeness(store, txn, name, key.data);
 		key.len = OWNER_LEN;
 		if (!i || people.is_damaged)
 			error = encounter_erase_told(store, txn, &key, name);
@@ -205,6 +228,7 @@ static int item_write(const struct gallery_store *store, struct db_txn *txn, str
 		struct record_key key = item_owner_key(item->owners + i * (size_t)OWNER_LEN, name);
 
 		db_put(txn, DB_ITEM_OWNERS, key_bytes(&key), (struct bytes){0});
+		item_note_likeness(store, txn, name, key.data);
 	}
 	return error ? error : txn->error;
 }

@@ -27,18 +27,18 @@ struct labels {
 
 static struct labels *labels_of(struct gallery_store *store, const struct gallery_record *gallery)
 {
-	struct labels *labels;
+	struct labels **first = &store->labels[gallery->id % CHANGED_BUCKETS], *labels;
 
 	pthread_mutex_lock(&store->lock);
-	labels = store->labels;
+	labels = *first;
 	while (labels && (labels->gallery != gallery->id || labels->set != gallery->set))
 		labels = labels->next;
 	if (!labels && (labels = calloc(1, sizeof(*labels)))) {
 		labels->gallery = gallery->id;
 		labels->set = gallery->set;
 		pthread_mutex_init(&labels->lock, NULL);
-		labels->next = store->labels;
-		store->labels = labels;
+		labels->next = *first;
+		*first = labels;
 	}
 	pthread_mutex_unlock(&store->lock);
 	return labels;
@@ -159,11 +159,13 @@ int gallery_labels(struct gallery_snapshot *snapshot, const struct gallery_info 
 
 void gallery_labels_free(struct gallery_store *store)
 {
-	while (store->labels) {
-		struct labels *labels = store->labels;
+	for (size_t i = 0; i < CHANGED_BUCKETS; i++) {
+		while (store->labels[i]) {
+			struct labels *labels = store->labels[i];
 
-		store->labels = labels->next;
-		pthread_mutex_destroy(&labels->lock);
-		free(labels);
+			store->labels[i] = labels->next;
+			pthread_mutex_destroy(&labels->lock);
+			free(labels);
+		}
 	}
 }

@@ -141,13 +141,15 @@ int gallery_rows_to_reencode(struct gallery_snapshot *snapshot, const struct gal
 			     uint64_t *rows)
 {
 	const struct gallery_record record = catalog_record(gallery);
-	const uint64_t first = rows_first(&snapshot->txn, &record);
 	const uint64_t end = generation_first_row(gallery->key_generation);
-	uint64_t from = first;
+	uint64_t first, from;
 	struct segment segment;
 	struct db_each tail;
 
 	*rows = 0;
+	if (!gallery->key_generation)
+		return 0;
+	from = first = rows_first(&snapshot->txn, &record);
 	while (from < end && segment_at_or_after(&snapshot->txn, &record, from, &segment) &&
 	       segment.head.last_row < end) {
 		*rows += segment.head.live;

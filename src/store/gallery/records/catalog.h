@@ -42,7 +42,7 @@ void catalog_note_ordered(struct db_txn *txn, const struct gallery_record *galle
 
 /* A number for a new gallery; never given twice. */
 int catalog_take_id(struct db_txn *txn, uint32_t *id) BM_MUST_CHECK;
-/* The name of the gallery of this number; galleries are few. */
+/* Searches all galleries for the name that has this number. Frequent callers use names.h. */
 int catalog_name(struct db_txn *txn, uint32_t id, char out[GALLERY_NAME_MAX + 1]) BM_MUST_CHECK;
 
 /* Finds the gallery of a set, with as much as is needed to read that set's rows. */

@@ -414,6 +414,22 @@ static void heads_save_plane(const struct heads *heads, struct db_txn *txn,
 		heads_store_write(txn, heads, gallery, &segment, plane->data);
 }
 
+bool heads_next_unsaved(struct gallery_store *store, uint32_t *set,
+			char gallery[GALLERY_NAME_MAX + 1])
+{
+	const struct heads *heads;
+
+	pthread_mutex_lock(&store->lock);
+	for (heads = store->heads; heads && (heads->set <= *set || !heads->has_unsaved);)
+		heads = heads->next;
+	if (heads) {
+		*set = heads->set;
+		strcpy(gallery, heads->name);
+	}
+	pthread_mutex_unlock(&store->lock);
+	return heads;
+}
+
 int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 	       bool *did)
 {
@@ -421,9 +437,13 @@ int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_r
 	struct heads_plane *plane;
 	int error = 0;
 
-	*did = heads && heads->set == gallery->set && heads->has_unsaved &&
-	       heads_are_stored(heads) && heads_suit(heads, gallery) &&
-	       gallery->segments >= HEADS_MIN_SEGMENTS;
+	*did = heads && heads->set == gallery->set && heads->has_unsaved;
+	/* If the gallery grows enough, the plane of its new segment asks again. */
+	if (*did && !(heads_are_stored(heads) && heads_suit(heads, gallery) &&
+		      gallery->segments >= HEADS_MIN_SEGMENTS)) {
+		heads->has_unsaved = false;
+		*did = false;
+	}
 	if (*did)
 		error = heads_store_write_axes(txn, heads);
 	for (int i = 0; *did && !error && i < (store->is_gentle ? 1 : HEADS_SAVED_AT_ONCE) &&

@@ -27,6 +27,9 @@ struct heads_plane *heads_find(struct heads *heads, const struct segment *segmen
 struct heads_plane *heads_provide(struct gallery_store *store, struct heads *heads,
 				  struct db_txn *txn, const struct gallery_record *gallery,
 				  const struct segment *segment, bool compute);
+/* Finds the gallery of the next set after *set that may have planes to store. *set begins at 0. */
+bool heads_next_unsaved(struct gallery_store *store, uint32_t *set,
+			char gallery[GALLERY_NAME_MAX + 1]);
 /* A step of the writer's upkeep: stores some planes of a set that were computed. */
 int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 	       bool *did) BM_MUST_CHECK;

@@ -52,10 +52,10 @@ void outline_close(struct outline *outline)
 	free(outline);
 }
 
-/* Returns the place of the first outline from a set on. The caller has the store's lock. */
-static struct outline **outline_place(struct gallery_store *store, uint64_t set)
+/* Returns the place of a list's first outline from a set on. The caller has the store's lock. */
+static struct outline **outline_place(struct gallery_store *store, size_t bucket, uint64_t set)
 {
-	struct outline **at = &store->outlines;
+	struct outline **at = &store->outlines[bucket];
 
 	while (*at && (*at)->set < set)
 		at = &(*at)->next;
@@ -64,10 +64,16 @@ static struct outline **outline_place(struct gallery_store *store, uint64_t set)
 
 struct outline *outline_open(struct gallery_store *store, const struct gallery_record *gallery)
 {
+	char name[GALLERY_NAME_MAX + 1];
 	struct outline **at, *outline;
+	size_t bucket;
 
+	text_load(name, gallery->name, GALLERY_NAME_MAX);
+	bucket = changed_bucket(name);
 	pthread_mutex_lock(&store->lock);
-	at = outline_place(store, gallery->set);
+	/* Also if the gallery is unchanged: db_is_unchanged may have begun to doubt that. */
+	store->outlines_due[bucket] = true;
+	at = outline_place(store, bucket, gallery->set);
 	outline = *at && (*at)->set == gallery->set ? *at : outline_new(gallery);
 	if (outline && outline != *at) {
 		outline->next = *at;
@@ -303,13 +309,14 @@ static void outline_replace(struct gallery_store *store, struct outline *former,
 		outline->next = former->next;
 		outline->opened_ns = former->opened_ns;
 	}
-	*outline_place(store, former->set) = outline ? outline : former->next;
+	*outline_place(store, changed_bucket(former->name), former->set) =
+		outline ? outline : former->next;
 	pthread_mutex_unlock(&store->lock);
 	outline_close(former);
 }
 
 /* An outline that cannot be renewed is dropped, so it never keeps the codes of an erased row. */
-void outlines_keep(struct gallery_store *store, const atomic_bool *stop)
+static void outlines_keep_list(struct gallery_store *store, size_t bucket, const atomic_bool *stop)
 {
 	for (uint64_t set = 0; !*stop; set++) {
 		struct outline *former, *outline = NULL;
@@ -318,7 +325,7 @@ void outlines_keep(struct gallery_store *store, const atomic_bool *stop)
 
 		/* Only this thread removes outlines, so it needs no reference. */
 		pthread_mutex_lock(&store->lock);
-		former = *outline_place(store, set);
+		former = *outline_place(store, bucket, set);
 		is_used = former && clock_monotonic_ns() - former->opened_ns < OUTLINE_IDLE_NS;
 		pthread_mutex_unlock(&store->lock);
 		if (!former)
@@ -328,13 +335,41 @@ void outlines_keep(struct gallery_store *store, const atomic_bool *stop)
 			outline = outline_renew(former, &txn);
 			db_abort(&txn);
 		}
+		if (outline && outline->is_unfinished)
+			store->outlines_due[bucket] = true;
 		if (outline != former)
 			outline_replace(store, former, outline);
 	}
+	store->outlines_due[bucket] = true;
+}
+
+static int outlines_mark_due(void *ctx, const char *gallery, bool has_changed)
+{
+	(void)has_changed;
+	((struct gallery_store *)ctx)->outlines_due[changed_bucket(gallery)] = true;
+	return 0;
+}
+
+void outlines_keep(struct gallery_store *store, const atomic_bool *stop)
+{
+	struct changed_walk *walk = &store->outlines_walk;
+	struct db_txn txn;
+	int error = db_begin_read(store->db, &txn);
+
+	if (!error)
+		error = changed_visit(walk, &txn, CHANGED_IN_TURN, outlines_mark_due, store);
+	db_abort(&txn);
+	for (size_t i = 0; i < CHANGED_BUCKETS; i++) {
+		if (atomic_exchange(&store->outlines_due[i], false) || error || walk->has_gap)
+			outlines_keep_list(store, i, stop);
+	}
+	walk->has_gap = false;
 }
 
 void outlines_forget_all(struct gallery_store *store)
 {
-	while (store->outlines)
-		outline_replace(store, store->outlines, NULL);
+	for (size_t i = 0; i < CHANGED_BUCKETS; i++) {
+		while (store->outlines[i])
+			outline_replace(store, store->outlines[i], NULL);
+	}
 }

@@ -76,7 +76,7 @@ out:
 static struct rotation *rotation_made(const struct gallery_store *store, uint32_t gallery,
 				      unsigned generation, enum rotation_kind kind)
 {
-	struct rotation *rotation = store->rotations;
+	struct rotation *rotation = store->rotations[gallery % CHANGED_BUCKETS];
 
 	while (rotation && (rotation->gallery != gallery || rotation->generation != generation ||
 			    rotation->kind != kind))
@@ -96,13 +96,13 @@ static void rotation_free(struct rotation *rotation)
  */
 static const struct rotation *rotation_keep(struct gallery_store *store, struct rotation *made)
 {
-	struct rotation *other;
+	struct rotation **first = &store->rotations[made->gallery % CHANGED_BUCKETS], *other;
 
 	pthread_mutex_lock(&store->lock);
 	other = rotation_made(store, made->gallery, made->generation, made->kind);
 	if (!other) {
-		made->next = store->rotations;
-		store->rotations = made;
+		made->next = *first;
+		*first = made;
 	}
 	pthread_mutex_unlock(&store->lock);
 	if (other)
@@ -294,10 +294,12 @@ int rotation_apply(struct gallery_store *store, uint32_t gallery, unsigned gener
 
 void rotations_free(struct gallery_store *store)
 {
-	while (store->rotations) {
-		struct rotation *rotation = store->rotations;
+	for (size_t i = 0; i < CHANGED_BUCKETS; i++) {
+		while (store->rotations[i]) {
+			struct rotation *rotation = store->rotations[i];
 
-		store->rotations = rotation->next;
-		rotation_free(rotation);
+			store->rotations[i] = rotation->next;
+			rotation_free(rotation);
+		}
 	}
 }

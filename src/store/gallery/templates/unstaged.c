@@ -6,6 +6,7 @@
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
 #include "store/gallery/records/image.h"
+#include "store/gallery/records/names.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/records/subjects.h"
 
@@ -41,7 +42,8 @@ static int image_unstaged(struct gallery_snapshot *snapshot,
 	struct subject subject;
 	int error = drop_is_pending(&snapshot->txn, gallery)
 			    ? BM_EEXISTS
-			    : catalog_name(&snapshot->txn, gallery, out->gallery);
+			    : gallery_names_find(snapshot->store, &snapshot->txn, gallery,
+						 out->gallery);
 
 	if (!error)
 		error = catalog_find(&snapshot->txn, out->gallery, &record);
@@ -66,14 +68,15 @@ static int image_unstaged(struct gallery_snapshot *snapshot,
 
 uint64_t gallery_count_unstaged(struct db_txn *txn)
 {
-	char name[GALLERY_NAME_MAX + 1] = "";
 	struct gallery_record gallery;
+	struct db_each each;
 	uint64_t n = 0;
 
-	while (!catalog_next(txn, name, &gallery)) {
-		n += gallery.staged.set ? gallery.encounters - gallery.staged.encounters : 0;
-		text_load(name, gallery.name, GALLERY_NAME_MAX);
+	for (db_each_open_all(txn, DB_GALLERIES, &each); db_each_next(&each);) {
+		if (!catalog_load(txn, each.key, each.value, &gallery) && gallery.staged.set)
+			n += gallery.encounters - gallery.staged.encounters;
 	}
+	db_each_close(&each);
 	return n;
 }
 
@@ -85,7 +88,7 @@ int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_plac
 	int error = BM_EEXISTS;
 
 	/* Else each walk would look up the subject of every picture for nothing. */
-	if (!gallery_count_unstaged(&snapshot->txn))
+	if (!place->len && !gallery_count_unstaged(&snapshot->txn))
 		return BM_ENOIMAGE;
 	if (place->len)
 		db_each_open(&snapshot->txn, DB_IMAGES, (struct bytes){place->key, place->len}, 0,
@@ -109,7 +112,9 @@ int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_plac
 	}
 	db_each_close(&images);
 	if (error == BM_EEXISTS)
-		error = looked < IMAGE_LOOK_AT ? BM_ENOIMAGE : BM_EBUSY;
+		error = looked == IMAGE_LOOK_AT && gallery_count_unstaged(&snapshot->txn)
+				? BM_EBUSY
+				: BM_ENOIMAGE;
 	return snapshot->txn.error ? snapshot->txn.error : error;
 }
 

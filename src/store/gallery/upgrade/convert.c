@@ -68,12 +68,28 @@ static uint64_t convert_count(struct db_txn *txn, const struct gallery_record *g
 	return rows;
 }
 
+bool convert_is_wanted(struct db_txn *txn)
+{
+	const struct record_key key = convert_key(0);
+	struct db_each notes;
+	bool is_wanted;
+
+	db_each_open(txn, DB_META, key_bytes(&key), key.len - sizeof(uint32_t), &notes);
+	is_wanted = db_each_next_key(&notes);
+	db_each_close(&notes);
+	return is_wanted;
+}
+
 int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			    uint64_t *rows)
 {
 	struct gallery_record record;
-	const int error = catalog_find(&snapshot->txn, gallery->name, &record);
+	int error;
 
+	*rows = 0;
+	if (!convert_is_wanted(&snapshot->txn))
+		return snapshot->txn.error;
+	error = catalog_find(&snapshot->txn, gallery->name, &record);
 	if (error)
 		return error;
 	*rows = convert_count(&snapshot->txn, &record);

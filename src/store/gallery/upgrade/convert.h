@@ -12,6 +12,8 @@
 
 /* Notes that the segments of a set have to be converted. Errors stick to the transaction. */
 void convert_begin(struct db_txn *txn, const struct gallery_record *gallery);
+/* Returns whether any set has such a note. */
+bool convert_is_wanted(struct db_txn *txn);
 /* Converts the set's next segment, or a part of it while decisions wait. *did is false if there is
  * none. */
 int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,

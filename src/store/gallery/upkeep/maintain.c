@@ -122,29 +122,47 @@ static int maintain_sets(struct gallery_store *store, struct db_txn *txn, mainta
 	return error ? error : txn->error;
 }
 
-/* Works in the first gallery that needs it. */
-static int maintain_first(struct job_step *step, maintain_step *work)
-{
-	char name[GALLERY_NAME_MAX + 1] = "";
-	struct gallery_record gallery;
-	int error = 0;
+struct maintain_search {
+	struct job_step *step;
+	maintain_step *work;
+};
 
-	while (!error && !step->more && !catalog_next(step->txn, name, &gallery)) {
-		text_load(name, gallery.name, GALLERY_NAME_MAX);
-		if (job_enter(step, name))
-			error = maintain_sets(step->ctx, step->txn, work, &gallery, &step->more);
-	}
-	return error ? error : step->txn->error;
+/* Returns 1 if it has worked. A gallery that cannot be read has no upkeep until it is mended. */
+static int maintain_visit(void *ctx, const char *name, bool has_changed)
+{
+	const struct maintain_search *search = ctx;
+	struct job_step *step = search->step;
+	struct gallery_record gallery;
+
+	(void)has_changed;
+	if (catalog_find(step->txn, name, &gallery) || !job_enter(step, name))
+		return step->txn->error;
+	return maintain_sets(step->ctx, step->txn, search->work, &gallery, &step->more)
+		       ?: step->more;
+}
+
+/* Works in the first gallery that needs it. A step writes its gallery, so the walk comes back. */
+static int maintain_first(struct job_step *step, enum maintain_walk job, maintain_step *work)
+{
+	struct changed_walk *walk = &((struct gallery_store *)step->ctx)->upkeep_walks[job];
+	int result;
+
+	/* The walk has passed the galleries in which the job was resting. */
+	if (step->is_retry)
+		changed_revisit(walk);
+	result = changed_visit(walk, step->txn, 1, maintain_visit,
+			       &(struct maintain_search){step, work});
+	return result > 0 ? 0 : result;
 }
 
 static int maintain_sealing(struct job_step *step)
 {
-	return maintain_first(step, maintain_seal);
+	return maintain_first(step, MAINTAIN_SEAL, maintain_seal);
 }
 
 static int maintain_spellings(struct job_step *step)
 {
-	return maintain_first(step, maintain_spell);
+	return maintain_first(step, MAINTAIN_SPELL, maintain_spell);
 }
 
 static int maintain_erasure(struct job_step *step)
@@ -159,7 +177,7 @@ static int maintain_erasure(struct job_step *step)
 
 static int maintain_rotation(struct job_step *step)
 {
-	return maintain_first(step, maintain_rotate);
+	return maintain_first(step, MAINTAIN_ROTATE, maintain_rotate);
 }
 
 static bool maintain_has_sparse(void *ctx, struct db_txn *txn)
@@ -174,7 +192,8 @@ static bool maintain_has_sparse(void *ctx, struct db_txn *txn)
 static int maintain_compaction(struct job_step *step)
 {
 	const bool is_noted = maintain_has_sparse(NULL, step->txn);
-	const int error = is_noted || step->is_retry ? maintain_first(step, maintain_join) : 0;
+	const int error =
+		is_noted || step->is_retry ? maintain_first(step, MAINTAIN_JOIN, maintain_join) : 0;
 
 	if (error)
 		return error;
@@ -194,14 +213,35 @@ static bool maintain_has_room(struct db_txn *txn)
 	return db_room_grows(&room) && db_reader_lag(txn) < MAINTAIN_MAX_LAG;
 }
 
-static int maintain_conversion(struct job_step *step)
+/* A step that waits for room ends the job's faults, so the next one has to retry their galleries.
+ */
+static void maintain_put_off(struct job_step *step, enum maintain_walk job)
 {
-	return maintain_has_room(step->txn) ? maintain_first(step, convert_step) : 0;
+	if (step->is_retry)
+		changed_revisit(&((struct gallery_store *)step->ctx)->upkeep_walks[job]);
 }
 
+static int maintain_conversion(struct job_step *step)
+{
+	if (!convert_is_wanted(step->txn))
+		return step->txn->error;
+	if (maintain_has_room(step->txn))
+		return maintain_first(step, MAINTAIN_CONVERT, convert_step);
+	maintain_put_off(step, MAINTAIN_CONVERT);
+	return 0;
+}
+
+/* Searches bring this work, and change no gallery. */
 static int maintain_heads(struct job_step *step)
 {
-	return maintain_has_room(step->txn) ? maintain_first(step, heads_save) : 0;
+	struct maintain_search search = {step, heads_save};
+	char name[GALLERY_NAME_MAX + 1];
+	int result = 0;
+
+	for (uint32_t set = 0;
+	     !result && heads_next_unsaved(step->ctx, &set, name) && maintain_has_room(step->txn);)
+		result = maintain_visit(&search, name, false);
+	return result > 0 ? 0 : result;
 }
 
 static int maintain_resealing(struct job_step *step)
@@ -209,7 +249,8 @@ static int maintain_resealing(struct job_step *step)
 	if (!reseal_is_wanted(step->txn))
 		return step->txn->error;
 	if (maintain_has_room(step->txn))
-		return maintain_first(step, reseal_step);
+		return maintain_first(step, MAINTAIN_RESEAL, reseal_step);
+	maintain_put_off(step, MAINTAIN_RESEAL);
 	step->rest_ms = MAINTAIN_WAIT_MS;
 	return 0;
 }
@@ -219,17 +260,21 @@ static uint64_t maintain_count(struct gallery_store *store, struct db_txn *txn,
 			       int (*count)(struct gallery_snapshot *snapshot,
 					    const struct gallery_info *gallery, uint64_t *n))
 {
-	struct gallery_info gallery = {0};
+	struct gallery_info gallery;
 	struct gallery_record record;
+	struct db_each each;
 	uint64_t sum = 0, n;
 
-	while (!catalog_next(txn, gallery.name, &record)) {
+	for (db_each_open_all(txn, DB_GALLERIES, &each); db_each_next(&each);) {
 		struct gallery_snapshot view = {store, *txn};
 
+		if (catalog_load(txn, each.key, each.value, &record))
+			continue;
 		catalog_to_info(&record, &gallery);
 		if (!count(&view, &gallery, &n))
 			sum += n;
 	}
+	db_each_close(&each);
 	return sum;
 }
 
@@ -244,7 +289,9 @@ static int maintain_ids_to_read(struct gallery_snapshot *snapshot,
 				const struct gallery_info *gallery, uint64_t *n)
 {
 	struct gallery_record record;
-	const int error = catalog_find(&snapshot->txn, gallery->name, &record);
+	const int error = id_rule_is_set(&gallery->id_rule)
+				  ? catalog_find(&snapshot->txn, gallery->name, &record)
+				  : BM_ENOREFERENCE;
 
 	*n = !error && spellings_wanted(&snapshot->txn, &record) ? gallery->subjects : 0;
 	return error;
@@ -272,12 +319,12 @@ static uint64_t maintain_count_unrotated(void *ctx, struct db_txn *txn)
 
 static uint64_t maintain_count_unconverted(void *ctx, struct db_txn *txn)
 {
-	return maintain_count(ctx, txn, gallery_rows_to_convert);
+	return convert_is_wanted(txn) ? maintain_count(ctx, txn, gallery_rows_to_convert) : 0;
 }
 
 static uint64_t maintain_count_old_seals(void *ctx, struct db_txn *txn)
 {
-	return maintain_count(ctx, txn, reseal_count);
+	return reseal_is_wanted(txn) ? maintain_count(ctx, txn, reseal_count) : 0;
 }
 
 const struct job gallery_jobs[] = {

@@ -2,11 +2,13 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "store/changes/tags.h"
 #include "store/db/damage.h"
 #include "store/db/pages.h"
 #include "store/gallery/labels.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
+#include "store/gallery/records/names.h"
 #include "store/gallery/records/record.h"
 #include "store/gallery/search/heads.h"
 #include "store/gallery/search/outline.h"
@@ -128,7 +130,10 @@ int gallery_store_open(struct db *db, const struct keys *keys, const struct pack
 	store->pack = pack;
 	store->segment_rows = SEGMENT_ROWS;
 	pthread_mutex_init(&store->lock, NULL);
-	error = store_open(store);
+	pthread_mutex_init(&store->models_lock, NULL);
+	store->names = gallery_names_new();
+	store->tags = changes_tags_new();
+	error = store->names && store->tags ? store_open(store) : BM_ENOMEM;
 	if (!error)
 		error = prepare_rotations(store);
 	if (!error && !db_is_read_only(db))
@@ -148,13 +153,17 @@ bool gallery_store_was_upgraded(const struct gallery_store *store)
 
 void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack)
 {
+	pthread_mutex_lock(&store->models_lock);
 	store->staged = pack;
+	changed_revisit(&store->models_walk);
+	pthread_mutex_unlock(&store->models_lock);
 }
 
 void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows)
 {
 	assert(rows > 1 && rows <= SEGMENT_ROWS);
 	store->segment_rows = rows;
+	changed_revisit(&store->upkeep_walks[MAINTAIN_SEAL]);
 }
 
 void gallery_store_keep_changes(struct gallery_store *store, bool keep)
@@ -190,6 +199,9 @@ void gallery_store_close(struct gallery_store *store)
 	outlines_forget_all(store);
 	rotations_free(store);
 	gallery_labels_free(store);
+	gallery_names_free(store->names);
+	changes_tags_free(store->tags);
+	pthread_mutex_destroy(&store->models_lock);
 	pthread_mutex_destroy(&store->lock);
 	free(store);
 }

@@ -209,6 +209,7 @@ static int remove_decide(const struct gallery_store *store, struct db_txn *txn,
 			 const struct gallery_change *change, bool *is_last)
 {
 	const bool is_all = change->kind == GALLERY_DELETE_SUBJECT;
+	int error = 0;
 
 	*is_last = remove_takes_last(subject, change);
 	if (!subject->n && !subject->is_ruined && !(is_all && person_has_items(txn, person)))
@@ -217,7 +218,10 @@ static int remove_decide(const struct gallery_store *store, struct db_txn *txn,
 		return BM_EHELD;
 	if (!is_all && !encounter_find(subject, change->encounter.id))
 		return BM_ENOENCOUNTER;
-	return person_lose(store, txn, person, change, *is_last);
+	/* All of the person's changes end anyway. A shared log would search them for each item. */
+	if (*is_last && person_has_items(txn, person))
+		error = encounter_erase_told(store, txn, person, (struct bytes){0});
+	return error ? error : person_lose(store, txn, person, change, *is_last);
 }
 
 /*
