@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/certs.h"
+#include "base/input.h"
 #include "core.h"
 #include "tls.h"
 
