@@ -12,6 +12,7 @@
 
 #include "face/area.h"
 #include "face/codec/decoders.h"
+#include "face/face.h"
 #include "pixels.h"
 
 struct kind {
@@ -264,6 +265,27 @@ static void test_parts_of_turned_files(void **state)
 	}
 }
 
+/* Sides below FACE_MIN_SIDE are refused. The larger ones lead through every rest of an MCU. */
+static void expect_tiny_file(unsigned width, unsigned height, int orientation)
+{
+	struct encoded file = make_file(&kinds[draw(KINDS)], width, height);
+
+	add_exif_to_jpeg(&file, orientation, false);
+	assert_int_equal(expect_as_libjpeg((struct bytes){file.data, file.len}) == REFUSED,
+			 width < FACE_MIN_SIDE);
+	expect_as_libjpeg((struct bytes){file.data, file.len - 1 - draw(32)});
+	free(file.data);
+}
+
+static void test_tiny_turned_files(void **state)
+{
+	(void)state;
+	for (unsigned more = 0; more <= 2 * FACE_MIN_SIDE; more += FACE_MIN_SIDE) {
+		for (unsigned n = 0; n < 17 * 17; n++)
+			expect_tiny_file(more + 1 + n % 17, more + 1 + n / 17, 1 + (int)draw(8));
+	}
+}
+
 /* Returns the mean difference from the upright picture, away from its edges. */
 static double differ_from_upright(const struct picture *size, const struct pixels *upright)
 {
@@ -318,6 +340,7 @@ int main(void)
 		cmocka_unit_test(test_damage_means_what_it_means_to_libjpeg),
 		cmocka_unit_test(test_parts_of_turned_files),
 		cmocka_unit_test(test_turned_sizes_are_on_the_upright_grid),
+		cmocka_unit_test(test_tiny_turned_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

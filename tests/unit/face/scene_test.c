@@ -86,13 +86,15 @@ static void test_turned(void **state)
 }
 
 /* Without its end marker, the same file is decoded whole. */
-static void expect_as_if_decoded_whole(struct pixels scene, bool is_exact)
+static void expect_as_if_decoded_whole(struct pixels scene, int orientation, bool is_exact)
 {
 	const unsigned wanted = FACE_QUALITY | FACE_BACKGROUND | FACE_LIVENESS | FACE_OFIQ;
+	struct pixels stored = store_pixels(&scene, orientation);
 	struct encoded file =
-		encode_jpeg(scene.p, scene.width, scene.height, TJPF_BGR, TJSAMP_420, 0);
+		encode_jpeg(stored.p, stored.width, stored.height, TJPF_BGR, TJSAMP_420, 0);
 	struct face_report parts, whole;
 
+	add_exif_to_jpeg(&file, orientation, false);
 	assert_int_equal(face_engine_run(engine, file.data, file.len, wanted, &parts), 0);
 	assert_int_equal(face_engine_run(engine, file.data, file.len - 2, wanted, &whole), 0);
 	assert_int_equal(parts.finding, 0);
@@ -106,6 +108,7 @@ static void expect_as_if_decoded_whole(struct pixels scene, bool is_exact)
 	for (int i = 0; i < QUALITY_COMPONENTS; i++)
 		assert_true(abs(parts.quality.value[i] - whole.quality.value[i]) <= 5);
 	free(file.data);
+	free(stored.p);
 	free(scene.p);
 }
 
@@ -118,10 +121,31 @@ static void test_large_frame_is_decoded_in_parts(void **state)
 
 		put_pixels(&scene, &ada, eyes == 90 ? 250 : 1200, 900, by);
 		if (eyes == 90)
-			expect_as_if_decoded_whole(store_pixels(&scene, 6), false);
-		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 400, 1921, 1081), true);
-		expect_as_if_decoded_whole(scene, false);
+			expect_as_if_decoded_whole(store_pixels(&scene, 6), 1, false);
+		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 400, 1921, 1081), 1, true);
+		expect_as_if_decoded_whole(scene, 1, false);
 	}
+}
+
+static struct pixels make_scene(int width, int height, double eyes)
+{
+	struct pixels scene = make_wall(width, height);
+
+	put_pixels(&scene, &ada, width / 2, height / 2,
+		   eyes / (double)reference.faces[0].eye_distance);
+	return scene;
+}
+
+/*
+ * Templates differ most if the face has just enough pixels in a view, where a crop's rounding
+ * counts most. If the overview has half the size and needs no interpolation, they are the same.
+ */
+static void test_turned_file_is_decoded_in_parts(void **state)
+{
+	(void)state;
+	expect_as_if_decoded_whole(make_scene(3024, 4032, 143), 2, false);
+	expect_as_if_decoded_whole(make_scene(1543, 2049, 64), 5, false);
+	expect_as_if_decoded_whole(make_scene(1202, 1802, 143), 7, true);
 }
 
 /* Returns the mean difference of two JPEG files of one size, and frees the second. */
@@ -436,6 +460,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_turned),
 		cmocka_unit_test(test_large_frame_is_decoded_in_parts),
+		cmocka_unit_test(test_turned_file_is_decoded_in_parts),
 		cmocka_unit_test(test_incomplete),
 		cmocka_unit_test(test_shapes),
 		cmocka_unit_test(test_company),
