@@ -136,10 +136,7 @@ static struct pixels make_scene(int width, int height, double eyes)
 	return scene;
 }
 
-/*
- * Templates differ most if the face has just enough pixels in a view, where a crop's rounding
- * counts most. If the overview has half the size and needs no interpolation, they are the same.
- */
+/* The first two scenes have eyes near the distance at which a crop begins to shrink. */
 static void test_turned_file_is_decoded_in_parts(void **state)
 {
 	(void)state;
