@@ -64,6 +64,6 @@ def generate(files: Files) -> None:
     files.put_between("docs/guards-reference.md", "### The tables", "## ",
                       ["", *grid("**Questions.**", guards, others), *grid("**Writes.**", guards, writes), *legend(guards)])
     files.put_c("src/policy/guards.gen.c", GUARDS,
-                ['#include "guards.h"', "", "#define BIT(operation) (UINT64_C(1) << POLICY_##operation)", "",
+                ['#include "guards.h"', "", '#include "loaded.h"', "",
                  f"const uint64_t policy_desk_operations = {mask('desk', operations)};",
                  *c_block("const struct policy_lapse policy_lapses[] =", lapses(guards, columns, operations))])

@@ -86,7 +86,7 @@ def table_row(key: str, option: Row, operations: Row) -> str:
 
 def table(options: Row, operations: Row) -> Iterator[str]:
     yield from ('#include "option.h"', "", "#define AT(field) offsetof(struct policy_purpose, field)",
-                "#define SIZE(field) sizeof(policy_purpose_default.field)", "#define BIT(operation) (UINT64_C(1) << POLICY_##operation)")
+                "#define SIZE(field) sizeof(policy_purpose_default.field)")
     yield from c_block("const struct policy_purpose policy_purpose_default =",
                        (f".{option.get('field', key)} = {value(option, option['default'])}" for key, option in options.items() if "default" in option))
     yield from c_block("const struct policy_option policy_options[] =",

@@ -3,8 +3,6 @@
 #include "needs.h"
 #include "review.h"
 
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
-
 static bool chores_always(const struct policy_purpose *p)
 {
 	(void)p;

@@ -4,8 +4,6 @@
 #include "findings.h"
 #include "words.h"
 
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
-
 /* The operations that judge a capture, and those whose calls may leave out the gallery. */
 #define WARNINGS_CAPTURES                                                                          \
 	(BIT(VERIFY) | BIT(COMPARE) | BIT(VERIFY_DOCUMENT) | BIT(IDENTIFY) | BIT(WALK) |           \

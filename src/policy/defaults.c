@@ -2,8 +2,6 @@
 #include "base/clock.h"
 #include "option.h"
 
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
-
 #define DEFAULTS_CANDIDATES 10
 #define DEFAULTS_PAD_BPCER  0.01
 #define DEFAULTS_ATTEMPTS   5

@@ -12,7 +12,6 @@
 #include "option.h"
 #include "review.h"
 
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
 #define GAPS_WRITES    (BIT(ENROL) | BIT(UPDATE))
 #define GAPS_JUDGES                                                                                \
 	(GAPS_WRITES | BIT(VERIFY) | BIT(COMPARE) | BIT(VERIFY_DOCUMENT) | BIT(IDENTIFY) |         \

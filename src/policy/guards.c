@@ -7,8 +7,6 @@
 #include "members.h"
 #include "option.h"
 
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
-
 bool policy_is_personal(const struct policy_purpose *purpose)
 {
 	return purpose->authenticates_officers && !(purpose->operations & policy_desk_operations);

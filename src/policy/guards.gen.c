@@ -2,7 +2,7 @@
 /* clang-format off */
 #include "guards.h"
 
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
+#include "loaded.h"
 
 const uint64_t policy_desk_operations = BIT(DELETE) | BIT(ADMIN) | BIT(HOLD) | BIT(IMAGE) | BIT(UPDATE) | BIT(PROPOSE_POLICY) | BIT(APPROVE_POLICY) | BIT(CASES) | BIT(CALIBRATE) | BIT(EXPORT) | BIT(HISTORY);
 

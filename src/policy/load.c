@@ -9,8 +9,6 @@
 #define MAX_MEMORY       ((size_t)16 << 20)
 #define MAX_AUDIT_AGE_MS (UINT64_C(36525) * 24 * 3600 * 1000)
 
-#define BIT(operation) (UINT64_C(1) << (operation))
-
 /* A misspelt key has its own fault, which names the missing option. */
 static bool load_is_misspelt(const struct yaml_value *map, const char *key)
 {
@@ -127,13 +125,13 @@ static uint64_t operations_of(const char *key)
 static int check_better_fit(struct policy_loader *l, const struct yaml_value *map,
 			    const struct policy_purpose *p)
 {
-	const uint64_t others = operations_of("target_fpir") & ~BIT(POLICY_VERIFY);
+	const uint64_t others = operations_of("target_fpir") & ~BIT(VERIFY);
 
 	if (p->target_fpir && !p->better_fit && !(p->operations & others))
 		return POLICY_FAIL(l, yaml_find(map, "target_fpir"),
 				   "target_fpir has no use with these operations");
-	if (!p->better_fit || !(p->operations & BIT(POLICY_VERIFY)) ||
-	    p->cases.open & BIT(POLICY_CASE_REFER))
+	if (!p->better_fit || !(p->operations & BIT(VERIFY)) ||
+	    p->cases.open & BIT(CASE_REFER))
 		return 0;
 	return POLICY_FAIL(l, yaml_find(map, "better_fit"),
 			   "better_fit needs cases with open: [refer]");
@@ -148,7 +146,7 @@ static int check_faces_differ(struct policy_loader *l, const struct yaml_value *
 		return POLICY_FAIL(l, yaml_find(map, "faces_differ"),
 				   "faces_differ: store would give a stranger at a camera another "
 				   "person's id; it is only for imports, with pictures: files");
-	if (p->cases.open & BIT(POLICY_CASE_FACES_DIFFER))
+	if (p->cases.open & BIT(CASE_FACES_DIFFER))
 		return POLICY_FAIL(l, yaml_find(map, "cases"),
 				   "cases that open for faces_differ need faces_differ: refer");
 	return 0;
@@ -179,8 +177,8 @@ static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map
 static int load_check_nearest(struct policy_loader *l, const struct yaml_value *map,
 			      const struct policy_purpose *p)
 {
-	const uint64_t others = p->operations & ~(BIT(POLICY_NEAREST) | BIT(POLICY_IMAGE) |
-						  BIT(POLICY_READ) | BIT(POLICY_LIST));
+	const uint64_t others = p->operations & ~(BIT(NEAREST) | BIT(IMAGE) |
+						  BIT(READ) | BIT(LIST));
 
 	if (!policy_has_operation(p, POLICY_NEAREST))
 		return 0;

@@ -12,6 +12,9 @@
 #include "hours.h"
 #include "policy.h"
 
+/* One member of a set of operations, or of kinds of cases: BIT(VERIFY), BIT(CASE_REFER). */
+#define BIT(name) (UINT64_C(1) << POLICY_##name)
+
 /* Endpoints of one class and supplier at one site. */
 struct estate_group {
 	const char *site, *class, *supplier; /* the last is "" where none is named */

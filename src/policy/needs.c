@@ -4,7 +4,6 @@
 
 #include "loaded.h"
 
-#define BIT(operation)  (UINT64_C(1) << POLICY_##operation)
 #define NEEDS_IMPORTING (BIT(ENROL) | BIT(READ) | BIT(LIST) | BIT(ANALYSE))
 
 struct policy_staff policy_needed_staff(const struct policy *policy)

@@ -116,15 +116,6 @@ bool policy_has_operation(const struct policy_purpose *purpose, enum policy_oper
 	       (is_part_of_admin && purpose->operations & 1u << POLICY_ADMIN);
 }
 
-const char *policy_find_purpose(const struct policy *policy, enum policy_operation operation)
-{
-	for (size_t i = 0; i < policy->n_purposes; i++) {
-		if (policy_has_operation(&policy->purposes[i], operation))
-			return policy->purposes[i].name;
-	}
-	return NULL;
-}
-
 bool policy_admits(const struct policy *policy, const char *peer_uri)
 {
 	struct policy_endpoint peer;

@@ -277,8 +277,6 @@ const char *policy_deployment(const struct policy *policy);
  */
 double policy_search_fmr(double fpir, uint64_t n);
 
-/* The name of the first purpose with an operation; NULL for none. Belongs to the policy. */
-const char *policy_find_purpose(const struct policy *policy, enum policy_operation operation);
 /* Whether attempts by this operation are limited: those that the purpose names, or else all. */
 bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_operation operation);
 /* Whether a purpose allows an operation. admin includes export and promote. */

@@ -4,7 +4,6 @@
 
 #define AT(field) offsetof(struct policy_purpose, field)
 #define SIZE(field) sizeof(policy_purpose_default.field)
-#define BIT(operation) (UINT64_C(1) << POLICY_##operation)
 
 const struct policy_purpose policy_purpose_default = {
 	.max_frames = 1,

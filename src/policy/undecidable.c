@@ -3,8 +3,6 @@
 
 #include "findings.h"
 
-#define BIT(n) (UINT64_C(1) << (n))
-
 /* What the officers' purposes for a gallery offer together. */
 struct desks {
 	bool exist, in_service;
@@ -40,7 +38,7 @@ static struct desks undecidable_find_desks(const struct policy *policy, const ch
 	for (size_t i = 0; i < policy->n_purposes; i++) {
 		const struct policy_purpose *desk = &policy->purposes[i];
 
-		if (!(desk->operations & BIT(POLICY_CASES)) || !policy_has_gallery(desk, gallery))
+		if (!(desk->operations & BIT(CASES)) || !policy_has_gallery(desk, gallery))
 			continue;
 		desks.exist = true;
 		if (!undecidable_in_service(policy, desk))
@@ -105,8 +103,8 @@ static void undecidable_check_cases(const struct policy *policy, const struct po
 static bool undecidable_needs_file(const struct policy_purpose *p)
 {
 	return p->cases.open &&
-	       (p->operations & BIT(POLICY_VERIFY) ||
-		p->cases.open & ~(BIT(POLICY_CASE_UNCERTAIN) | BIT(POLICY_CASE_DEAD_END)));
+	       (p->operations & BIT(VERIFY) ||
+		p->cases.open & ~(BIT(CASE_UNCERTAIN) | BIT(CASE_DEAD_END)));
 }
 
 /* Returns whether some case needs a picture that is on file in one of this purpose's galleries. */
@@ -133,15 +131,15 @@ void undecidable_review(const struct policy *policy, struct findings *to)
 			continue;
 		if (p->cases.open)
 			undecidable_check_cases(policy, p, to);
-		if (p->operations & (BIT(POLICY_ENROL) | BIT(POLICY_UPDATE)) && !p->keep_image &&
+		if (p->operations & (BIT(ENROL) | BIT(UPDATE)) && !p->keep_image &&
 		    undecidable_has_demand(policy, p))
 			findings_add(to,
 				     "purpose %s stores no pictures, so officers have none on file "
 				     "to compare with" FINDINGS_REMEDY
 				     "give it `keep_image: portrait` before it stores anybody",
 				     p->name);
-		if (p->operations & BIT(POLICY_CASES) && !p->pictures_on_file &&
-		    !(p->operations & BIT(POLICY_IMAGE)) && undecidable_has_demand(policy, p))
+		if (p->operations & BIT(CASES) && !p->pictures_on_file &&
+		    !(p->operations & BIT(IMAGE)) && undecidable_has_demand(policy, p))
 			findings_add(to,
 				     "officers of purpose %s may not see the pictures on "
 				     "file" FINDINGS_REMEDY "give it `pictures_on_file: true`",

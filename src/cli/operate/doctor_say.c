@@ -106,7 +106,7 @@ const char *doctor_purpose(const struct doctor *d, enum policy_operation operati
 	char administrator[POLICY_URI_LEN];
 	size_t n;
 	const struct policy_purpose *all = policy_purposes(d->policy, &n), *found;
-	const char *any = policy_find_purpose(d->policy, operation);
+	const struct policy_purpose *any = policy_first_user(d->policy, operation);
 
 	if (!policy_find_administrator(d->policy, administrator))
 		n = 0;
@@ -115,7 +115,7 @@ const char *doctor_purpose(const struct doctor *d, enum policy_operation operati
 				   &found))
 			return found->name;
 	}
-	return any ? any : "PURPOSE";
+	return any ? any->name : "PURPOSE";
 }
 
 bool doctor_has_units(const struct doctor *d)

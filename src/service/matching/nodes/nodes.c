@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/priority.h"
 #include "net/client/lasting.h"
+#include "policy/needs.h"
 
 #define NODES_GREET_MS  1000
 #define NODES_SEARCH_MS 30000
@@ -223,13 +224,13 @@ static void *node_run(void *arg)
 
 char *nodes_purpose(struct service *service, struct arena *arena)
 {
-	const char *found;
+	const struct policy_purpose *found;
 	char *purpose = NULL;
 
 	pthread_mutex_lock(&service->lock);
-	found = policy_find_purpose(service->policy->policy, POLICY_SHARE);
+	found = policy_first_user(service->policy->policy, POLICY_SHARE);
 	if (found)
-		purpose = arena_strndup(arena, found, strlen(found));
+		purpose = arena_strndup(arena, found->name, strlen(found->name));
 	pthread_mutex_unlock(&service->lock);
 	return purpose;
 }

@@ -10,6 +10,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "policy/needs.h"
 #include "service/core/ending.h"
 
 /* Between two attempts of a standby. Each failure doubles the pause, up to the limit of its kind.
@@ -489,7 +490,7 @@ static int64_t pair_first_claim(const struct pair *pair, struct db_txn *txn, uin
 static bool pair_is_alone(const struct pair *pair, struct db_txn *txn)
 {
 	struct policy_ref *policy = service_ref_policy(pair->service);
-	const bool may_be_followed = policy_find_purpose(policy->policy, POLICY_FOLLOW) != NULL;
+	const bool may_be_followed = policy_first_user(policy->policy, POLICY_FOLLOW) != NULL;
 	struct writer_log_stat log;
 
 	policy_unref(policy);
