@@ -8,7 +8,7 @@
 #include "findings.h"
 #include "option.h"
 
-#define REVIEW_DOUBT_REMEDY "correct it, unless you mean it (docs/policy.md#the-review-of-a-change)"
+#define REVIEW_DOUBT_REMEDY "correct it, unless you mean it (docs/policy.md#change-a-policy)"
 
 /* The first entry of a map's list; NULL for none. */
 static const struct yaml_value *review_list(const struct yaml_value *map, const char *key)

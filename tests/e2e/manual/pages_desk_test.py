@@ -34,7 +34,7 @@ class Desk(unittest.TestCase):
         """The page's last section makes the traveller whom its first one frees."""
         service = Shipped(self.addCleanup)
         pathlib.Path(service.home, "stranger.jpg").write_bytes(read(PEOPLE + "/bea/01.jpg"))
-        for section in "practise-on-a-test-installation", "why-was-this-person-refused", "check-a-policy":
+        for section in "practise-on-a-test-installation", "why-was-this-person-refused":
             self.assertEqual(service.follow("docs/guards.md#" + section), "")
 
     def test_lanes(self) -> None:
