@@ -37,7 +37,7 @@
 #
 # Liveness. GOOD PRINTS, GOOD SCREENS AND MASKS CAN PASS A COLOUR CAMERA, ALSO AFTER COMMISSIONING. So every gate and kiosk needs an
 # officer in sight, or a certified camera (judges_liveness in the estate). The pack's default threshold stops most casual attacks
-# (docs/liveness.md). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/commissioning.md):
+# (docs/policy.md#stop-prints-and-screens). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/commissioning.md):
 #
 #   biomatch liveness show lo-wu --purpose=calibration
 #   biomatch liveness accept lo-wu --purpose=calibration
@@ -75,7 +75,7 @@ deployment: hongkong
 # Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
 # `keep_audit: for ever`. A timer moves older ones into an archive (docs/audit.md#every-night).
 
-# These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
+# These rules hold for every purpose that writes to the gallery (docs/decisions.md); only the import searches for no duplicates.
 # Galleries with the same standing share their ids. Only a senior erases a subject under an adverse finding (erase_rank).
 # After a merge, another face gets the former id only by a verdict, while a document or a stay can last (reserve_ids).
 # Officers may find that a visitor or a driver has a new document; a resident keeps one number for life (new_documents).

@@ -141,11 +141,11 @@
 #                    are unattended, and otherwise no limit. For verify, compare, identify and verify_document.
 #   searches         {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a
 #                    match within the window, in all its calls and streams. Further searches are referred
-#                    (ATTEMPTS_EXCEEDED). See docs/guards.md#searches-for-one-face. Default: 10 in 10 minutes if the
+#                    (ATTEMPTS_EXCEEDED). See docs/decisions.md#searches-for-one-face. Default: 10 in 10 minutes if the
 #                    pictures are unattended, and otherwise no limit. For identify and walk.
 #   record_refused   true: a face that is referred before its search, as for liveness, is searched all the same. The
 #                    refusal is then in that subject's history. The endpoint is not told who it was. See
-#                    docs/guards.md#who-was-refused. Default: false. For identify and walk.
+#                    docs/decisions.md#who-was-refused. Default: false. For identify and walk.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
 #                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
 #                    ever. For enrol and update.
@@ -179,7 +179,7 @@
 #                    cameras are commissioned. A capture that its camera calls an attack passes in no mode. A pack
 #                    without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a
 #                    colour camera, also after commissioning, so a gate needs an officer in sight or a certified camera
-#                    (judges_liveness). See docs/liveness.md. One of off, refer, reject, record. Default: refer if the
+#                    (judges_liveness). See docs/policy.md#stop-prints-and-screens. One of off, refer, reject, record. Default: refer if the
 #                    pictures are unattended, and otherwise off. For verify, compare, identify, enrol, analyse, extract,
 #                    verify_document, update and walk.
 #   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
@@ -328,7 +328,7 @@
 #     first      the lowest number; default 1. Groups of one site and class may not share numbers at the same time
 #     region     where their cameras see the traveller, in shares of the picture, as in {left: 0, right: 0.5} for a driver's
 #                seat; also top and bottom. Faces elsewhere are never the main face. Walk has zones instead
-#     camera     a name for their kind of camera, which then gets its own threshold of liveness (docs/liveness.md)
+#     camera     a name for their kind of camera, which then gets its own threshold of liveness (docs/policy.md#stop-prints-and-screens)
 #     judges_liveness  true: their cameras' verdict "live" counts in place of the networks, and a capture needs a verdict
 #     any_site   true: their certificates may name any site of the estate, as those of officers do. Not for gates and counters
 #     from       the first day in service, as in 2026-12-31, UTC
@@ -605,7 +605,7 @@ purposes:
     poor_pictures: compare
     priority: bulk
 
-  # Thresholds are measured on the service's own people (docs/search.md) and cameras (docs/liveness.md).
+  # Thresholds are measured on the service's own people (docs/search.md) and cameras (docs/policy.md#stop-prints-and-screens).
   - name: calibration
     legal_basis: Personal Data (Privacy) Ordinance, accuracy
     classes: [admin]

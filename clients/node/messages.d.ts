@@ -2854,7 +2854,7 @@ export interface RawLiveness {
   threshold: number;
 }
 
-/** Whether a face looks live; docs/liveness.md lists the limits of this check. */
+/** Whether a face looks live; docs/accuracy.md lists the limits of this check. */
 export interface Liveness {
   /** False if a presentation attack is suspected, or if the face could not be judged. */
   live: boolean;

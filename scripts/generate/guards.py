@@ -61,7 +61,7 @@ def generate(files: Files) -> None:
         raise SourceError(f"{GUARDS}: no column has the operation {', '.join(sorted(missing))}")
     writes = {name: column for name, column in columns.items() if column["operation"] in select("stores", operations)}
     others = {name: column for name, column in columns.items() if name not in writes}
-    files.put_between("docs/guards-reference.md", "### The tables", "## ",
+    files.put_between("docs/decisions.md", "### The tables", "## ",
                       ["", *grid("**Questions.**", guards, others), *grid("**Writes.**", guards, writes), *legend(guards)])
     files.put_c("src/policy/guards.gen.c", GUARDS,
                 ['#include "guards.h"', "", "#define BIT(operation) (UINT64_C(1) << POLICY_##operation)", "",

@@ -78,7 +78,7 @@ static void guards_report(struct findings *to, const struct policy_purpose *p, c
 		findings_add(to,
 			     "purpose %s: `%s` does not apply to %s" FINDINGS_REMEDY
 			     "give such operations a purpose and a class of their own "
-			     "(docs/guards.md)",
+			     "(docs/decisions.md)",
 			     p->name, key, names);
 }
 

@@ -1,4 +1,4 @@
-# Which guard holds in which call. `make generated` writes the tables of docs/guards-reference.md from this file, and the
+# Which guard holds in which call. `make generated` writes the tables of docs/decisions.md from this file, and the
 # table by which a policy is warned of a guard that one of its operations ignores. tests/e2e/access/guards_test.py tries every cell.
 
 # A column has its operation, the RPCs that it stands for, and a `text` if their names do not say all.
@@ -32,7 +32,7 @@ guards:
     option: pad
     holds: &captures [Verify, Compare, Chip, Identify, Walk, Analyse, Extract, Enrol, Document, Replace]
     answers: [PRESENTATION_ATTACK]
-    note: Analyse may [withhold it](guards.md#attempts).
+    note: Analyse may [withhold it](#attempts).
   camera_verdict:
     words: camera's verdict
     holds: *captures

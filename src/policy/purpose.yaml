@@ -261,7 +261,7 @@ searches:
   text: >-
     {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a match within the
     window, in all its calls and streams. Further searches are referred (ATTEMPTS_EXCEEDED). See
-    docs/guards.md#searches-for-one-face.
+    docs/decisions.md#searches-for-one-face.
 record_refused:
   words: records who was refused
   quiet: true
@@ -270,7 +270,7 @@ record_refused:
   for: [identify, walk]
   text: >-
     true: a face that is referred before its search, as for liveness, is searched all the same. The refusal is then in
-    that subject's history. The endpoint is not told who it was. See docs/guards.md#who-was-refused.
+    that subject's history. The endpoint is not told who it was. See docs/decisions.md#who-was-refused.
 retention:
   words: retention
   kind: time
@@ -353,7 +353,7 @@ pad:
     is only in the answer, the audit log and the metrics, as while cameras are commissioned. A capture that its camera calls an attack passes in no mode. A
     pack without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a colour camera,
     also after commissioning, so a gate needs an officer in sight or a certified camera (judges_liveness). See
-    docs/liveness.md.
+    docs/policy.md#stop-prints-and-screens.
 pad_bpcer:
   words: honest captures referred as attacks
   quiet: true

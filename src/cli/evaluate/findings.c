@@ -215,7 +215,7 @@ static void findings_note_cameras(const struct evaluation *e, json_t **notes)
 		     "Captures count as live at sites whose cameras judge liveness themselves.");
 	findings_add(notes, findings_has_one_network(e),
 		     "Liveness was judged by only one network. A pack with three stops far more "
-		     "attacks, and gives other figures; see docs/liveness.md#the-networks.");
+		     "attacks, and gives other figures; see docs/policy.md#three-networks.");
 	findings_add(notes, judges && by_default,
 		     "Liveness has the pack's default threshold. Commissioning will give each "
 		     "camera its own.");

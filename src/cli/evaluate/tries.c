@@ -42,7 +42,7 @@ void tries_note(const struct side *side, const Biomatch__V1__CompareResponse *re
 		out->hint = TRIES_HINT(SEE_OFFICER);
 }
 
-/* Returns a bit for each kind of case that fits a result (docs/guards.md). */
+/* Returns a bit for each kind of case that fits a result (docs/decisions.md). */
 static uint32_t tries_fit_cases(const struct side *side, const struct result *result,
 				unsigned tries, unsigned failed, unsigned limit)
 {

@@ -113,14 +113,14 @@ void doctor_networks(struct doctor *d)
 			   doctor_fix(d,
 				      "biomatch packs --liveness=%s%s  # behind a firewall, copy "
 				      "Minivision's two .pth files into a folder, and add "
-				      "--source=FOLDER (docs/liveness.md#the-networks)",
+				      "--source=FOLDER (docs/policy.md#three-networks)",
 				      QUOTED(dir), doctor_then_restart(d)),
 			   PACKS_WEAK_LIVENESS, purpose);
 	else if (liveness != PACKS_OWN_NETWORK &&
 		 reading_sum(&d->metrics, "biomatch_liveness_networks", NULL) == 1)
 		doctor_say(d, DOCTOR_LACKS, "liveness",
 			   "systemctl restart biomatchd  # once its pack has three "
-			   "(docs/liveness.md#the-networks)",
+			   "(docs/policy.md#three-networks)",
 			   "the running service has loaded only one liveness network");
 }
 

@@ -225,7 +225,7 @@ static int packs_choose_unnamed(const struct cli *cli, const struct yaml_tree *c
 		return packs_refuse(cli,
 				    "two of the three liveness networks could not be fetched; "
 				    "nothing was changed",
-				    "docs/liveness.md#the-networks says how to get them", dir);
+				    "docs/policy.md#three-networks says how to get them", dir);
 	}
 	/* The daemon's check reports a pack that is missing. */
 	if (!purpose || !realpath(*dir ? dir : pack->text, used) ||

@@ -100,7 +100,7 @@ static void losses_compare_liveness(const struct pack *in_use, const struct pack
 	if (missing)
 		losses_add(out,
 			   "liveness networks: it lacks %zu of the %zu in use, so more attacks may "
-			   "pass. Give both packs the same ones (docs/liveness.md#the-networks)",
+			   "pass. Give both packs the same ones (docs/policy.md#three-networks)",
 			   missing, in_use->n_liveness);
 	if (next->liveness_lenient < in_use->liveness_lenient)
 		losses_add(

@@ -11,10 +11,31 @@ import support  # noqa: F401
 from country import Country
 from harness import BUILD, run
 from served import GROUP, PEOPLE, dg2, read, retaken
-from shipped import Shipped
+from shipped import Shipped, pages
 
 ZONE = (b"\x61\x5b\x5f\x1f\x58P<D<<ERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<"
         b"L898902C36D<<7408122F1204159ZE184226B<<<<<10")
+REFUSED = r"""```sh
+pki=/etc/biomatchd/pki
+sudo biomatch cert endpoint $pki/ca counter biomatch://example/airport/arrival-counter/1
+sudo biomatch cert endpoint $pki/ca gate biomatch://example/airport/echannel-departure/1
+sudo biomatch cert endpoint $pki/ca desk biomatch://example/airport/registrar/1 --officer="Ho Mei Ling" --rank=3
+sudo cat $pki/ca.pem >ca.pem
+sudo biomatch gallery create arrivals --purpose=administration --target=localhost:8443 --ca=ca.pem \
+    --cert=$pki/admin.pem --key=$pki/admin.key >created.txt
+as() { biomatch "${@:2}" --target localhost:8443 --ca ca.pem --cert "$1.pem" --key "$1.key"; }
+as counter enrol arrivals K1234567 document.jpg | grep outcome
+as gate verify arrivals K1234567 stranger.jpg --json >answer.json || true
+case=$(jq -r .attempt_case_id answer.json)
+as desk cases claim $case >case.txt
+as desk cases decide $case different | grep '^finding '
+as gate verify arrivals K1234567 live.jpg | grep -E '^(decision|reason)' || true
+```
+"""
+AT_THE_GATE = """```sh
+biomatch verify arrivals K1234567 live.jpg --target localhost:8443 --ca ca.pem --cert gate.pem --key gate.key
+```
+"""
 
 
 class Desk(unittest.TestCase):
@@ -31,11 +52,12 @@ class Desk(unittest.TestCase):
         self.assertEqual(service.follow("docs/cases.md"), "")
 
     def test_guards(self) -> None:
-        """The page's last section makes the traveller whom its first one frees."""
+        """A stranger has used a traveller's passport at a gate, and an officer has found DIFFERENT."""
         service = Shipped(self.addCleanup)
         pathlib.Path(service.home, "stranger.jpg").write_bytes(read(PEOPLE + "/bea/01.jpg"))
-        for section in "practise-on-a-test-installation", "why-was-this-person-refused":
-            self.assertEqual(service.follow("docs/guards.md#" + section), "")
+        self.assertIn("EARLIER_FINDING", service.run(pages.blocks(REFUSED))[0])
+        self.assertEqual(service.follow("docs/guards.md#unblock-a-person"), "")
+        self.assertRegex(service.run(pages.blocks(AT_THE_GATE))[0], r"decision +MATCH")
 
     def test_lanes(self) -> None:
         service = self.service()

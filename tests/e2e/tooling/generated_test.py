@@ -35,7 +35,7 @@ class GeneratedTest(unittest.TestCase):
             ("src/gateway/osia/options", "0.0.0.0:8446", "0.0.0.0:9446", ["docs/man/biomatch-osia.8", "config/osia.yaml"]),
             ("src/policy/purpose", "36525d", "36524d", ["config/policy.yaml"]),
             ("src/policy/operations", "read_policy", "view_policy", ["config/policy.yaml"]),
-            ("src/policy/guards", "expected_only", "max_frames", ["docs/guards-reference.md"]),
+            ("src/policy/guards", "expected_only", "max_frames", ["docs/decisions.md"]),
             ("src/daemon/metrics", "Calls in progress", "Calls under way", ["docs/man/biomatchd.8"]),
             ("src/watch/alerts/rules", "0.85", "0.8125", ["config/prometheus/biomatchd.rules.yml"]),
         )

@@ -1656,7 +1656,7 @@ func (x *RawLiveness) GetThreshold() float32 {
 	return 0
 }
 
-// Whether a face looks live; docs/liveness.md lists the limits of this check.
+// Whether a face looks live; docs/accuracy.md lists the limits of this check.
 type Liveness struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False if a presentation attack is suspected, or if the face could not be judged.

@@ -645,7 +645,7 @@ class RawLiveness(_protobuf.Message):
     def ClearField(self, field_name: _t.Literal["score", "threshold"]) -> None: ...
 
 class Liveness(_protobuf.Message):
-    """Whether a face looks live; docs/liveness.md lists the limits of this check."""
+    """Whether a face looks live; docs/accuracy.md lists the limits of this check."""
     LIVE_FIELD_NUMBER: _t.ClassVar[int]
     RAW_FIELD_NUMBER: _t.ClassVar[int]
     TOO_CLOSE_FIELD_NUMBER: _t.ClassVar[int]

@@ -1,6 +1,6 @@
 /*
  * Admission: the one way by which a face reaches a subject. An RPC describes its write, and only
- * this folder makes it. docs/guards.md.
+ * this folder makes it. docs/decisions.md#admission.
  *
  * The checks are in the writer's transaction, so the second of two simultaneous writes meets the
  * first: the search for duplicates, the subject's own face, and its standing. A write that fails

@@ -1,6 +1,6 @@
 /*
  * Dead ends: refusals of an applicant that another capture cannot help. They open a case if the
- * purpose's cases list `dead_end`. docs/guards.md#dead-ends.
+ * purpose's cases list `dead_end`. docs/decisions.md#dead-ends.
  */
 #ifndef SERVICE_DECIDE_DEAD_ENDS_H
 #define SERVICE_DECIDE_DEAD_ENDS_H

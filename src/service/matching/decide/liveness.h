@@ -1,5 +1,5 @@
 /*
- * Whether a capture looks live, by the purpose's `pad`: docs/liveness.md.
+ * Whether a capture looks live, by the purpose's `pad`: docs/decisions.md#liveness.
  */
 #ifndef SERVICE_DECIDE_LIVENESS_H
 #define SERVICE_DECIDE_LIVENESS_H

@@ -1,6 +1,6 @@
 /*
  * An erasure ends all that is held against a subject, and a merge takes it to another id. These
- * functions keep either from being a way round a refusal. docs/guards.md#erasures-and-merges.
+ * functions keep either from being a way round a refusal. docs/decisions.md#erasures-and-merges.
  *
  * Thread: the writer.  Errors: BM_ECASERANK if the gallery's erase_rank demands a senior.
  */

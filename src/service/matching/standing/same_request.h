@@ -1,6 +1,6 @@
 /*
  * A request that its endpoint sends again, as after a lost answer. It is judged again, but uses no
- * further attempt and raises no further suspicion. docs/guards.md#repeated-requests.
+ * further attempt and raises no further suspicion. docs/decisions.md#repeated-requests.
  *
  * Two requests are the same if endpoint, method and every field but request_id are. So a repeat
  * can tell its sender nothing new.
