@@ -55,7 +55,7 @@
 # If a purpose looks for morphs, its cases keep the photograph unchanged.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
-# second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
+# second person in the photograph (docs/decisions.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
 # 1 % of honest applicants referred among 5,000 references, or 4 % among 20,000; beyond that the threshold is
 # extrapolated. Among millions the check finds little: let the passport kiosk take the photograph itself.
 #
@@ -131,7 +131,7 @@ purposes:
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
     renewals: true
 
-  # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/pictures.md#passports),
+  # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/decisions.md#passports),
   # then stored for the departure.
   - name: arrival
     legal_basis: >-

@@ -113,12 +113,12 @@
 #                    identify, enrol, update, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
-#                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
+#                    docs/decisions.md#frames. For walk: the searches that one passage may have, however many frames show
 #                    it. With 1, a passage gets a second search if the calibration supports both. From 1 to 5. Default:
 #                    1. For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, walk
 #                    and nearest.
 #   frames           all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and
-#                    clearly matches. With one_face, it still reads all. See docs/pictures.md#frames. One of all,
+#                    clearly matches. With one_face, it still reads all. See docs/decisions.md#frames. One of all,
 #                    until_clear. Default: all. For verify.
 #   max_references   References of the subject that are compared with, the newest by capture. Each is a further chance
 #                    for a stranger, so the target rate holds for all of them together, as for frames. The calibration
@@ -164,7 +164,7 @@
 #                    update.
 #   keep_image       true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB.
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
-#                    returns it. See docs/pictures.md#stored-portraits. Default: false. For enrol and update.
+#                    returns it. See docs/decisions.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
 #                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
@@ -200,25 +200,25 @@
 #                    extract, verify_document, update and walk.
 #   capture_lifetime  How long an endpoint may use one capture, as for Analyse and then Compare. After that, it is
 #                    answered REFER (CAPTURE_NOT_FRESH), like a copy of the reference and a picture that another
-#                    endpoint has sent. Not for files. See docs/pictures.md#fresh-captures. From 1s to 1h. Default: 5m
+#                    endpoint has sent. Not for files. See docs/decisions.md#fresh-captures. From 1s to 1h. Default: 5m
 #                    if the pictures are unattended, and 30m if they are attended. For verify, compare, identify, enrol,
 #                    analyse, extract, verify_document, update and walk.
 #   retry_within     How long after a match the endpoint may repeat the call, three times at most. A repeated call also
 #                    gets its case for this long after the verdict. Not for files. From 1s to 10m. Default: 15s. For
 #                    verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
-#                    {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below
+#                    {sharpness: 30, pose_yaw: 60}; docs/decisions.md#quality says what the numbers mean. A picture below
 #                    a minimum is poor (LOW_QUALITY), and the reply has the components, worst first. Templates are
 #                    refused, since they carry no quality. Without minima, Verify does none of that work. Default: none.
 #                    For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   poor_pictures    What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is
 #                    answered REFER. compare: it has to reach a higher score, and is referred only if it does not. Enrol
-#                    stores it, and advises to renew it. See docs/pictures.md#poor-pictures. One of refer, compare.
+#                    stores it, and advises to renew it. See docs/decisions.md#poor-pictures. One of refer, compare.
 #                    Default: refer. For verify, compare, identify, enrol, analyse, verify_document, update and nearest.
 #   one_face         true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for
 #                    lanes that nobody watches. Otherwise the main face is used, and only another one of comparable
 #                    weight refuses. Passport portraits are always this strict. Walk follows every face. See
-#                    docs/pictures.md#which-face-is-used. Default: false. For verify, compare, identify, enrol, analyse,
+#                    docs/decisions.md#which-face-is-used. Default: false. For verify, compare, identify, enrol, analyse,
 #                    extract, verify_document, update and walk.
 #   cases            {open: [refer, uncertain, duplicate, faces_differ, dead_end], keep: 30d, within: 10m, min_rank: 1
 #                    to 99, keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for
@@ -236,11 +236,11 @@
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
 #                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are
 #                    referred; it is checked for gallery_size references, if that is stated. Needs refer_fmr, and cases
-#                    that open for uncertain. See docs/pictures.md#morphs. Default: none. For compare and
+#                    that open for uncertain. See docs/decisions.md#morphs. Default: none. For compare and
 #                    verify_document.
 #   portrait         true: a photograph that an applicant brings must meet the rules for passport portraits
 #                    (NOT_A_PORTRAIT). So must every picture that is enrolled, and a picture for Analyse, which can also
-#                    cut the portrait out of a camera's frame. See docs/pictures.md#portraits. Default: false. For
+#                    cut the portrait out of a camera's frame. See docs/decisions.md#portraits. Default: false. For
 #                    compare, enrol, analyse and update.
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
 #                    for the error rates of each month. Nothing of it is stored with a person. See

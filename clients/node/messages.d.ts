@@ -2920,7 +2920,7 @@ export interface ProbeReport {
   frames: FrameReport[];
   /**
    * The components that the purpose requires of the first face, the one furthest below its minimum first.
-   * Components that cannot be judged are left out, see docs/pictures.md#quality.
+   * Components that cannot be judged are left out, see docs/decisions.md#quality.
    */
   checks: QualityCheck[];
   /**

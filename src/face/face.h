@@ -41,7 +41,7 @@
 #define FACE_FEATURES (1u << 2) /* what recognisability is weighed from, to make a gate */
 /*
  * The picture has to be of one person: any further face that could be used is BM_EMANYFACES.
- * Otherwise only one is that counts for half as much as the main face, see docs/pictures.md.
+ * Otherwise only one is that counts for half as much as the main face, see docs/decisions.md.
  */
 #define FACE_ALONE (1u << 3)
 /* With FACE_QUALITY: the uniformity of the background, which is otherwise unknown. */

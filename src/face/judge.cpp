@@ -14,7 +14,7 @@
 /*
  * Each measure is a number with a physical meaning, mapped to 0..100 by a straight
  * line between the value that is of no use and the value with which nothing is
- * wrong. docs/pictures.md says where these come from and what they cannot tell.
+ * wrong. docs/decisions.md says where these come from and what they cannot tell.
  */
 namespace
 {

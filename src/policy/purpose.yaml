@@ -177,7 +177,7 @@ max_frames:
   for: [compares, searches, stores, nearest]
   text: >-
     Frames that one probe may have. The target rates hold for all frames of a probe together. Compare counts the frames
-    of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames. For
+    of one side times those of the other. The calibration must support that, too; see docs/decisions.md#frames. For
     walk: the searches that one passage may have, however many frames show it. With 1, a passage gets a second search if
     the calibration supports both.
 frames:
@@ -189,7 +189,7 @@ frames:
   for: verify
   text: >-
     all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and clearly matches.
-    With one_face, it still reads all. See docs/pictures.md#frames.
+    With one_face, it still reads all. See docs/decisions.md#frames.
 max_references:
   words: most references
   kind: count
@@ -322,7 +322,7 @@ keep_image:
   text: >-
     true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB. Either is encrypted,
     and erased with its encounter; templates are refused. The operation image returns it. See
-    docs/pictures.md#stored-portraits.
+    docs/decisions.md#stored-portraits.
 search:
   words: search
   kind: choice
@@ -407,7 +407,7 @@ capture_lifetime:
   text: >-
     How long an endpoint may use one capture, as for Analyse and then Compare. After that, it is answered REFER
     (CAPTURE_NOT_FRESH), like a copy of the reference and a picture that another endpoint has sent. Not for files. See
-    docs/pictures.md#fresh-captures.
+    docs/decisions.md#fresh-captures.
 retry_within:
   words: matches repeated within
   quiet: true
@@ -425,7 +425,7 @@ min_quality:
   for: captures
   text: >-
     Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in {sharpness: 30,
-    pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below a minimum is poor
+    pose_yaw: 60}; docs/decisions.md#quality says what the numbers mean. A picture below a minimum is poor
     (LOW_QUALITY), and the reply has the components, worst first. Templates are refused, since they carry no quality.
     Without minima, Verify does none of that work.
 poor_pictures:
@@ -438,7 +438,7 @@ poor_pictures:
   text: >-
     What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is answered REFER.
     compare: it has to reach a higher score, and is referred only if it does not. Enrol stores it, and advises to renew
-    it. See docs/pictures.md#poor-pictures.
+    it. See docs/decisions.md#poor-pictures.
 one_face:
   words: one face alone
   kind: flag
@@ -446,7 +446,7 @@ one_face:
   text: >-
     true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes that nobody
     watches. Otherwise the main face is used, and only another one of comparable weight refuses. Passport portraits
-    are always this strict. Walk follows every face. See docs/pictures.md#which-face-is-used.
+    are always this strict. Walk follows every face. See docs/decisions.md#which-face-is-used.
 cases:
   words: cases
   kind: cases
@@ -479,7 +479,7 @@ morphs:
     {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person in a photograph
     that an applicant brings, also one for Enrol with a capture. A hit is REFER (UNCERTAIN) and opens a case
     (MORPH_SUSPECTED). bpcer is the share of honest applicants who are referred; it is checked for gallery_size
-    references, if that is stated. Needs refer_fmr, and cases that open for uncertain. See docs/pictures.md#morphs.
+    references, if that is stated. Needs refer_fmr, and cases that open for uncertain. See docs/decisions.md#morphs.
 portrait:
   words: passport portraits alone
   kind: flag
@@ -487,7 +487,7 @@ portrait:
   text: >-
     true: a photograph that an applicant brings must meet the rules for passport portraits (NOT_A_PORTRAIT). So must
     every picture that is enrolled, and a picture for Analyse, which can also cut the portrait out of a camera's frame.
-    See docs/pictures.md#portraits.
+    See docs/decisions.md#portraits.
 count_groups:
   words: counts groups of people
   kind: flag

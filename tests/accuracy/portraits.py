@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""What stored portraits cost a later model, against whole pictures: the figures of docs/pictures.md#stored-portraits.
+"""What stored portraits cost a later model, against whole pictures: the figures of tests/accuracy/README.md.
 
 Usage: portraits.py BUILD_DIR FACES [MUCT]
 

@@ -39,7 +39,7 @@ embedding:
   mean: 127
   scale: 128
 
-# Looks at the face with what is around it; its first output is a live one. docs/pictures.md#liveness says what it cannot tell.
+# Looks at the face with what is around it; its first output is a live one. docs/accuracy.md#liveness says what it cannot tell.
 # Keep `colour: bgr`, although the package's own script feeds RGB: with rgb, most live faces look presented.
 liveness:
   file: model/fr_liveness.onnx

@@ -108,7 +108,7 @@ struct pack_operating_point {
  * How likely a template still shows who it is of. A network maps every face that it cannot read
  * to one region, where strangers look alike; the calibration says nothing about that region.
  * The measure predicts the similarity between a template and that of a faultless picture of the
- * same face: a weighed sum over the last map of the embedding network (docs/pictures.md#quality).
+ * same face: a weighed sum over the last map of the embedding network (docs/decisions.md#quality).
  */
 struct pack_recognisability {
 	const char *layer;    /* the map's name in the ONNX file; NULL where nobody has named one */

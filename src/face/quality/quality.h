@@ -1,6 +1,6 @@
 /*
  * The quality of a face picture: which components are judged, and what is asked
- * of them. Names and meanings follow ISO/IEC 29794-5; the measures are our own (docs/pictures.md).
+ * of them. Names and meanings follow ISO/IEC 29794-5; the measures are our own (docs/decisions.md).
  *
  * A component is 0 to 100, more is better, or QUALITY_UNKNOWN where it could not
  * be judged.
@@ -85,7 +85,7 @@ bool quality_falls_short(const struct quality *has, const struct quality *asked)
 /* True if the mouth is covered and the eyes are not. A beard can look like that, too. */
 bool quality_shows_mask(const struct quality *has);
 
-/* What a passport photograph needs: ICAO 9303-3, ISO/IEC 39794-5 annex D; docs/pictures.md. */
+/* What a passport photograph needs: ICAO 9303-3, ISO/IEC 39794-5 annex D; docs/decisions.md. */
 extern const struct quality quality_portrait;
 
 #ifdef __cplusplus

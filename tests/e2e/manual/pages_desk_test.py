@@ -66,7 +66,7 @@ class Desk(unittest.TestCase):
 
     def test_documents(self) -> None:
         service = self.service(more="documents: {csca: csca}\n", prepare=self.issue)
-        self.assertEqual(service.follow("docs/pictures.md#passports"), "")
+        self.assertEqual(service.follow("docs/decisions.md#passports"), "")
 
     def issue(self, service: Shipped) -> None:
         """A passport of a country that the service trusts, and what the countries publish."""

@@ -105,7 +105,7 @@ class Installation:
         self.vault.admit(Path(self.first.path("copy/key.pub")))
 
     def import_lists(self, *servers: Server) -> None:
-        """The office's own daily job of docs/pictures.md. A state's revocation list lasts 90 days."""
+        """The office's own daily job of docs/decisions.md#trusted-issuers. A state's revocation list lasts 90 days."""
         self.state.list_revoked(days=90)
         for server in servers:
             server.sh("biomatch csca import ../state/csca.pem ../state/crl.pem --out=/etc/biomatchd/pki/csca")

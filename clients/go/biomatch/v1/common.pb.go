@@ -1957,7 +1957,7 @@ type ProbeReport struct {
 	// most weight.
 	Frames []*FrameReport `protobuf:"bytes,5,rep,name=frames,proto3" json:"frames,omitempty"`
 	// The components that the purpose requires of the first face, the one furthest below its minimum
-	// first. Components that cannot be judged are left out, see docs/pictures.md#quality.
+	// first. Components that cannot be judged are left out, see docs/decisions.md#quality.
 	Checks []*QualityCheck `protobuf:"bytes,6,rep,name=checks,proto3" json:"checks,omitempty"`
 	// Degrees clockwise by which the picture was turned to have the face upright: 0, 90, 180 or 270.
 	// Boxes and landmarks are in coordinates of the picture before that turn.

@@ -769,7 +769,7 @@ class ProbeReport(_protobuf.Message):
     @property
     def checks(self) -> _protobuf.Messages[QualityCheck]:
         """The components that the purpose requires of the first face, the one furthest below its minimum first.
-        Components that cannot be judged are left out, see docs/pictures.md#quality."""
+        Components that cannot be judged are left out, see docs/decisions.md#quality."""
     turned: int
     """Degrees clockwise by which the picture was turned to have the face upright: 0, 90, 180 or 270. Boxes and
     landmarks are in coordinates of the picture before that turn."""

@@ -1,5 +1,5 @@
 /*
- * The photograph for a card, cut out of a camera's frame: docs/pictures.md#cutting-a-portrait.
+ * The photograph for a card, cut out of a camera's frame: docs/decisions.md#cutting-a-portrait.
  *
  * The frame passes the guards of any capture, since only it shows the edges of a print. The
  * worker's JPEG is then read as a picture of its own, so a later call finds the same in it.

@@ -1,6 +1,6 @@
 /*
  * Verify stops at the first clear frame, if the purpose has `frames: until_clear`:
- * docs/pictures.md#frames. Only a match ends early; every other answer rests on all frames.
+ * docs/decisions.md#frames. Only a match ends early; every other answer rests on all frames.
  */
 #ifndef SERVICE_DECIDE_EARLY_H
 #define SERVICE_DECIDE_EARLY_H

@@ -1,5 +1,5 @@
 /*
- * What the frames of one probe have in common: the probe's template. docs/pictures.md#frames has
+ * What the frames of one probe have in common: the probe's template. docs/decisions.md#frames has
  * the statistics.
  */
 #ifndef SERVICE_DECIDE_FRAMES_H

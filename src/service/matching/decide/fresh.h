@@ -1,6 +1,6 @@
 /*
  * Stored pictures are no captures, unless the purpose has `pictures: files`:
- * docs/pictures.md#fresh-captures. Under such a purpose these functions find nothing.
+ * docs/decisions.md#fresh-captures. Under such a purpose these functions find nothing.
  */
 #ifndef SERVICE_DECIDE_FRESH_H
 #define SERVICE_DECIDE_FRESH_H

@@ -1,6 +1,6 @@
 /*
  * The morph check: does a photograph that an applicant brings show somebody else, too? Its
- * remainder (pack_remainder) is searched in the purpose's gallery. docs/pictures.md#morphs.
+ * remainder (pack_remainder) is searched in the purpose's gallery. docs/decisions.md#morphs.
  *
  * The endpoint must not learn of a hit, or it could try morphs until one passes. So a hit and an
  * uncertain score take the same way here, and differ only in the case and the audit log.

@@ -1,6 +1,6 @@
 /*
  * Which gates have shown that their faces are upright and large. Most of their empty frames get
- * only a brief search (FACE_BRIEF). docs/pictures.md#empty-frames.
+ * only a brief search (FACE_BRIEF). src/face/README.md#empty-frames.
  *
  * Kept in memory of a fixed size. A gate that is forgotten gets the full search again.
  *
