@@ -68,7 +68,7 @@ class Hall:
                 "document": {"picture": probe([face[2]])}, "can_resend": True, "encounter": {"captured_at": {"seconds": int(time.time() - age)}}}
 
     def enrol(self, face: tuple[bytes, bytes, bytes], into: Any) -> str:
-        """The counter keeps its request, as docs/enrol.md#when-nothing-can-be-stored says."""
+        """The counter keeps its request, as docs/integrate.md#keep-enrolments-in-an-outage says."""
         request, counter = self.make_request(face), self.draw.choice(self.counters)
         subject = request["subject_id"]
         if (answer := counter.Enrol(**request)).not_stored:

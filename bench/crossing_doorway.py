@@ -1,6 +1,6 @@
 """The scene `doorway` of bench/crossing: real video of 23 people who crowd through a door, at ten frames a second.
 
-The lane judges liveness as docs/lanes.md sets it up. The peer reads every face that is large enough, and follows nobody.
+The lane judges liveness as docs/integrate.md#walk-through sets it up. The peer reads every face that is large enough, and follows nobody.
 """
 import io
 import statistics

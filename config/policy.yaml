@@ -52,7 +52,7 @@
 #                    calibrate        measure how strictly a gallery has to be searched (docs/search.md) or liveness
 #                                     judged, and keep that
 #                    report           the error rates of each month (docs/accuracy.md#report)
-#                    expect           write and show lists of expected travellers (docs/lanes.md)
+#                    expect           write and show lists of expected travellers (docs/integrate.md#walk-through)
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #                    export           approve the export of one subject's data, or make one that another person has
 #                                     approved (docs/data.md#privacy)
@@ -76,7 +76,7 @@
 #   identify_for     admission: a person who is found goes on, so the search has a floor (search_fmr), and names nobody
 #                    whom the gates refer. duplicates: a hit calls an officer, and an applicant who is not found goes
 #                    on. That also suits watch lists and investigations, but never a gate. See
-#                    docs/lanes.md#the-next-step. One of admission, duplicates. Required by identify.
+#                    docs/decisions.md#the-next-step. One of admission, duplicates. Required by identify.
 #   target_fmr       The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each
 #                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
 #                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
@@ -127,10 +127,10 @@
 #                    One of best, fused. Default: best. For verify.
 #   reference_types  Encounter types that are compared with, as in [arrival]. Default: all. For verify.
 #   min_age          In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See
-#                    docs/lanes.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
+#                    docs/decisions.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
 #   max_reference_age  {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If
 #                    the endpoint states no age, the longest limit applies. Older references are not compared; with none
-#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/lanes.md#age. Default: none. For
+#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/decisions.md#age. Default: none. For
 #                    verify, compare and verify_document.
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
 #                    one subject or reference without a match within the window. Further calls are referred
@@ -160,7 +160,7 @@
 #   faces_differ     What happens to a further face of a subject that Verify would not match. refer: it is stored only
 #                    by an officer's verdict (FACES_DIFFER). store: it is stored, and the answer says if it is clearly
 #                    another. Only the import of an old register needs store, so it needs pictures: files. See
-#                    docs/integrate.md#one-subject-one-person. One of refer, store. Default: refer. For enrol and
+#                    docs/decisions.md#one-subject-one-person. One of refer, store. Default: refer. For enrol and
 #                    update.
 #   keep_image       true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB.
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
@@ -246,14 +246,14 @@
 #                    for the error rates of each month. Nothing of it is stored with a person. See
 #                    docs/accuracy.md#report. Default: false. For verify.
 #   expected_only    true: a search has to name subjects or a list of expected travellers, and never covers a whole
-#                    gallery. gallery_size is then the size of such a list. See docs/lanes.md#expected-travellers.
+#                    gallery. gallery_size is then the size of such a list. See docs/integrate.md#expected-travellers.
 #                    Default: false. For identify and walk.
 #   list_retention   How far ahead the end of a list may be. A list belongs to its writer's supplier, or else to its
 #                    writer. Only a purpose with the operation read learns who on it is not enrolled. From 1s to 366d.
 #                    Default: 7d. For expect.
 #   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. If it
 #                    begins with unusable faces, the time starts again at the first usable one. See
-#                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
+#                    docs/integrate.md#walk-through. From 1s to 10m. Default: 3s. For walk.
 #   officers         authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a
 #                    hold and changes of the policy need a personal certificate or a sign-in, and typed names are
 #                    refused. If the purpose has no operation for such desk work, as in an investigation, every call
@@ -276,18 +276,18 @@
 #                    those of everybody. Default: false. For cases.
 #   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits
 #                    clearly better makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that
-#                    open for refer. See docs/lanes.md#a-better-fit. Default: false. For verify, identify and walk.
+#                    open for refer. See docs/decisions.md#a-better-fit. Default: false. For verify, identify and walk.
 #   renewals         true: subjects whose answer has renew are put on the list of `biomatch renewals`. So are those
 #                    whose face did not match, but whom an officer found to be the same person. See
-#                    docs/lanes.md#worn-references. Default: false. For verify.
+#                    docs/decisions.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
 #                    class. See docs/cameras.md. Default: false. For verify, compare, identify, enrol, verify_document
 #                    and walk.
 #   languages        The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko,
-#                    pt, es, fr and de. See docs/lanes.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
+#                    pt, es, fr and de. See docs/decisions.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
 #                    identify, enrol, analyse, extract, verify_document, update and walk.
 #   rehearsal        true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of
-#                    its own: a gate would open for anyone. See docs/lanes.md#rehearsal. Default: false. For verify,
+#                    its own: a gate would open for anyone. See docs/decisions.md#rehearsal. Default: false. For verify,
 #                    compare, identify, enrol, analyse, verify_document and walk.
 #   priority         Who is served first. bulk never gets the last thread of a pool, and its writes pause for the
 #                    decisions of lanes and kiosks. The operations list, audit, report, duplicates, calibrate and backup
@@ -486,7 +486,7 @@ purposes:
     poor_pictures: compare
     priority: kiosk
 
-  # A registered traveller walks through a lane without showing a document (docs/lanes.md).
+  # A registered traveller walks through a lane without showing a document (docs/integrate.md#walk-through).
   - name: walk-through
     legal_basis: Immigration Ordinance, self-service clearance by consent
     classes: [walk-through-lane]

@@ -3707,7 +3707,7 @@ export interface IdentifyResponse {
   receipt: Receipt | null;
   /**
    * What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for duplicates
-   * (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
+   * (docs/decisions.md), only NO_MATCH is. It does not apply to a search for wanted people.
    */
   next: NextStep | null;
   /**

@@ -198,7 +198,7 @@ report:
     nothing: [GetErrorRates]
 expect:
   traits: [gallery]
-  text: write and show lists of expected travellers (docs/lanes.md)
+  text: write and show lists of expected travellers (docs/decisions.md#lanes)
   replay:
     nothing: [ListExpected]
     listed:

@@ -79,7 +79,7 @@ identify_for:
   text: >-
     admission: a person who is found goes on, so the search has a floor (search_fmr), and names nobody whom the gates
     refer. duplicates: a hit calls an officer, and an applicant who is not found goes on. That also suits watch lists
-    and investigations, but never a gate. See docs/lanes.md#the-next-step.
+    and investigations, but never a gate. See docs/decisions.md#the-next-step.
 target_fmr:
   words: FMR
   kind: rate
@@ -223,7 +223,7 @@ min_age:
   for: compares
   grave: true
   text: >-
-    In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/lanes.md#age.
+    In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/decisions.md#age.
 max_reference_age:
   words: oldest reference
   quiet: true
@@ -234,7 +234,7 @@ max_reference_age:
   text: >-
     {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states no
     age, the longest limit applies. Older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
-    docs/lanes.md#age.
+    docs/decisions.md#age.
 attempts:
   words: attempts
   kind: attempts
@@ -314,7 +314,7 @@ faces_differ:
   text: >-
     What happens to a further face of a subject that Verify would not match. refer: it is stored only by an officer's
     verdict (FACES_DIFFER). store: it is stored, and the answer says if it is clearly another. Only the import of an old
-    register needs store, so it needs pictures: files. See docs/integrate.md#one-subject-one-person.
+    register needs store, so it needs pictures: files. See docs/decisions.md#one-subject-one-person.
 keep_image:
   words: stores pictures
   kind: keep
@@ -503,7 +503,7 @@ expected_only:
   grave: true
   text: >-
     true: a search has to name subjects or a list of expected travellers, and never covers a whole gallery. gallery_size
-    is then the size of such a list. See docs/lanes.md#expected-travellers.
+    is then the size of such a list. See docs/integrate.md#expected-travellers.
 list_retention:
   words: lists kept at most
   quiet: true
@@ -527,7 +527,7 @@ decide_within:
   doubt: never
   text: >-
     A passage that is not certain this long after its first frame is decided by what was seen. If it begins with
-    unusable faces, the time starts again at the first usable one. See docs/lanes.md#walk-through.
+    unusable faces, the time starts again at the first usable one. See docs/integrate.md#walk-through.
 officers:
   words: officers are
   quiet: true
@@ -584,7 +584,7 @@ better_fit:
   text: >-
     true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits clearly better
     makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that open for refer. See
-    docs/lanes.md#a-better-fit.
+    docs/decisions.md#a-better-fit.
 renewals:
   words: lists references to renew
   quiet: true
@@ -593,7 +593,7 @@ renewals:
   text: >-
     true: subjects whose answer has renew are put on the list of `biomatch renewals`. So are those whose face did
     not match, but whom an officer found to be the same person. See
-    docs/lanes.md#worn-references.
+    docs/decisions.md#worn-references.
 compare_cameras:
   words: compares cameras
   quiet: true
@@ -610,7 +610,7 @@ languages:
   for: captures
   text: >-
     The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko, pt, es, fr and de.
-    See docs/lanes.md#hints.
+    See docs/decisions.md#hints.
 rehearsal:
   words: rehearsal
   quiet: true
@@ -619,7 +619,7 @@ rehearsal:
   grave: true
   text: >-
     true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of its own: a gate
-    would open for anyone. See docs/lanes.md#rehearsal.
+    would open for anyone. See docs/decisions.md#rehearsal.
 priority:
   words: priority
   kind: choice

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""The figures of docs/lanes.md.
+"""The figures of tests/accuracy/README.md.
 
 Usage: facelanes.py BUILD_DIR PICTURES [PART...]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Real video in the lane that the manual sets up: the figures of docs/lanes.md#real-people.
+"""Real video in the lane that the manual sets up: the figures of tests/accuracy/README.md.
 
 Usage: real_lanes.py BUILD_DIR PROGRAMS CLONES [PART...]
 

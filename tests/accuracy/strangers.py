@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Strangers who keep trying at a door, and colleagues whom the limit stops: the figures of docs/guards.md#a-stranger-who-keeps-trying.
+"""Strangers who keep trying at a door, and colleagues whom the limit stops: the figures of tests/accuracy/README.md.
 
 Usage: strangers.py BUILD_DIR FACES CLONES
 

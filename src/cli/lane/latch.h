@@ -1,5 +1,6 @@
 /*
- * Whom a door opens for, by the answers of one stream. It is the rule for a gate in docs/lanes.md.
+ * Whom a door opens for, by the answers of one stream. It is the rule for a gate in
+ * docs/integrate.md#walk-through.
  *
  * Thread: one at a time. Zero the struct for each stream.
  */

@@ -114,7 +114,7 @@ class ClientsTest(Calls):
     def test_the_page(self) -> None:
         for name, source in (("document", "01"), ("live", "02")):
             shutil.copy(f"{PEOPLE}/ada/{source}.jpg", self.path(f"pki/{name}.jpg"))
-        page = pages.read("docs/json.md#compare-two-pictures").replace("https://localhost:8443", self.url())
+        page = pages.read("docs/integrate.md#call-in-json").replace("https://localhost:8443", self.url())
         script, printed = ("".join(re.findall(f"```{kind}\n(.*?)```", page, re.S)) for kind in ("sh", "text"))
         self.assertIn("DECISION_MATCH", printed)
         self.assertEqual(run("sh", "-ec", script, cwd=self.path("pki")).stdout, printed)

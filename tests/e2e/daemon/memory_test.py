@@ -386,7 +386,7 @@ class CallsTest(Calls):
 
 
 class LaneCallsTest(CallsTest):
-    """The same for the calls of docs/lanes.md."""
+    """The same for the calls of lanes."""
 
     policy = POLICY + """  - {name: lanes, legal_basis: test, classes: [lane], operations: [expect, walk, cases, list],
      pictures: files, officers: stated, galleries: [people], priority: lane,

@@ -62,7 +62,7 @@ class Desk(unittest.TestCase):
     def test_lanes(self) -> None:
         service = self.service()
         service.enrol("K1234567")
-        self.assertEqual(service.follow("docs/lanes.md"), "")
+        self.assertEqual(service.follow("docs/integrate.md#walk-through"), "")
 
     def test_documents(self) -> None:
         service = self.service(more="documents: {csca: csca}\n", prepare=self.issue)

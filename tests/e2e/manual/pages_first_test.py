@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # Build: release
 # Tier: quick
-"""Who is this? The README's three commands and the door of docs/json.md, followed as they are printed."""
+"""Who is this? The README's three commands and the door of docs/integrate.md, followed as they are printed."""
 import os
 import re
 import shutil
@@ -92,8 +92,9 @@ class Unopened(Shipped):
 class Door(unittest.TestCase):
     def test_page(self) -> None:
         service = Unopened(self.addCleanup, port=own_port(self))
-        self.assertEqual(service.follow("docs/json.md#who-is-at-the-door"), "")
-        self.assertRegex(pages.read("docs/json.md"), r'(?s)"DECISION_MATCH",\s*"who": "E1001",\s*"step": "STEP_GO_ON".*may make this call: door\n')
+        self.assertEqual(service.follow("docs/integrate.md#who-is-at-the-door"), "")
+        self.assertRegex(pages.read("docs/integrate.md#who-is-at-the-door"),
+                         r'(?s)"DECISION_MATCH",\s*"who": "E1001",\s*"step": "STEP_GO_ON".*may make this call: door\n')
 
 
 if __name__ == "__main__":

@@ -12,8 +12,12 @@ from harness import BUILD, PACK, ROOT, WAIT, own_port, run
 from served import read
 from shipped import Shipped, pages
 
+# pages_desk_test.py and pages_first_test.py follow these sections, with services of their own.
+ELSEWHERE = "Walk-through", "Who is at the door?"
+SECTIONS = ["docs/integrate.md#" + pages.anchor(heading) for heading in re.findall(r"(?m)^## (.*)", pages.read("docs/integrate.md"))
+            if heading not in ELSEWHERE]
 # In an order in which somebody could read them: each goes on in the directory that the ones before have left.
-PAGES = ("docs/integrate.md", "docs/answers.md", "clients/python/README.md", "clients/node/README.md",
+PAGES = (*SECTIONS, "clients/python/README.md", "clients/node/README.md",
          "docs/examples/python/README.md", "docs/examples/javascript/README.md")
 
 
@@ -39,8 +43,7 @@ class Trial(Shipped):
 
     def differing(self) -> tuple[tuple[str, str], ...]:
         """The page shows what its tests print, without the progress of `try`."""
-        return (*super().differing(), *((f"-- sh -e {test}", f"--pack={PACK} -- sh -e {test} 2>try.log || {{ cat try.log; false; }}")
-                                        for test in ("departure.sh", "twice.sh", '"$test"')))
+        return (*super().differing(), ('-- sh -e "$test"', f'--pack={PACK} -- sh -e "$test" 2>try.log || {{ cat try.log; false; }}'))
 
 
 class Pages(unittest.TestCase):

@@ -17,7 +17,7 @@ MATCH, NO_MATCH, REFER = common.DECISION_MATCH, common.DECISION_NO_MATCH, common
 
 
 def manual_lane(name, decide_within):
-    """The shipped purpose walk-through as docs/lanes.md sets it up, for the tests' endpoint and their whole gallery."""
+    """The shipped purpose walk-through as docs/integrate.md#walk-through sets it up, for the tests' endpoint and their whole gallery."""
     (shipped,) = (one for one in yaml.safe_load(read(ROOT + "/config/policy.yaml"))["purposes"] if one["name"] == "walk-through")
     return {**shipped, "pictures": "unattended", "name": name, "decide_within": decide_within, "classes": ["lane"], "galleries": ["people"],
             "expected_only": False, "search_fmr": 0.0001}

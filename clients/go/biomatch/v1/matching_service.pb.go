@@ -1859,7 +1859,7 @@ type IdentifyResponse struct {
 	// The entry that this call left in the audit log.
 	Receipt *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for
-	// duplicates (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
+	// duplicates (docs/decisions.md), only NO_MATCH is. It does not apply to a search for wanted people.
 	Next *NextStep `protobuf:"bytes,20,opt,name=next,proto3" json:"next,omitempty"`
 	// The list that the request's `nearest` has asked for, best first. No threshold applies, so these
 	// people are mostly strangers, and have no band. An answer with a list has no decision.

@@ -768,7 +768,7 @@ class IdentifyResponse(_protobuf.Message):
     @property
     def next(self) -> _common.NextStep:
         """What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for
-        duplicates (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people."""
+        duplicates (docs/decisions.md), only NO_MATCH is. It does not apply to a search for wanted people."""
     @property
     def nearest(self) -> _protobuf.Messages[Candidate]:
         """The list that the request's `nearest` has asked for, best first. No threshold applies, so these people are

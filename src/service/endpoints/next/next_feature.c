@@ -2,7 +2,7 @@
  * The next step: every answer to a gate, kiosk or counter says what to do now. It is added just
  * before the response is packed, since only then is it known whether a case has been stored.
  *
- * Page: docs/lanes.md
+ * Page: docs/decisions.md#the-next-step
  * Tests: unit/service/step_test e2e/next_step_test
  */
 #include <sys/param.h>

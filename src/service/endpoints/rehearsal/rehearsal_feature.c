@@ -2,7 +2,7 @@
  * Rehearsal: a purpose whose callers choose the answer. Their requests are checked like real ones.
  * Then the call leaves its route: it gets its entry in the audit log, waits, and is answered.
  *
- * Page: docs/lanes.md
+ * Page: docs/decisions.md#rehearsal
  * Tests: e2e/rehearsal_test
  */
 #include "base/clock.h"

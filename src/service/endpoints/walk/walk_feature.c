@@ -2,7 +2,7 @@
  * Walk-through lanes: the stream. It makes a call of each frame, and one of each passage that is
  * due, and sends what comes of them.
  *
- * Page: docs/lanes.md
+ * Page: docs/integrate.md#walk-through
  * Tests: unit/service/passages_test unit/service/scenes_test e2e/walk_test e2e/gate_test
  *        e2e/questions_test
  */

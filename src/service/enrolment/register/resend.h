@@ -1,6 +1,6 @@
 /*
  * Enrol with can_resend, at a daemon that is cut off: it compares, and stores nothing.
- * docs/enrol.md#when-nothing-can-be-stored.
+ * docs/integrate.md#keep-enrolments-in-an-outage.
  */
 #ifndef SERVICE_REGISTER_RESEND_H
 #define SERVICE_REGISTER_RESEND_H

@@ -2,7 +2,7 @@
  * Worn references: who should get a new one. The item "renewal/GALLERY/SUBJECT" is a Renewal, and
  * belongs to its subject. No reference is changed here.
  *
- * Page: docs/lanes.md
+ * Page: docs/decisions.md#worn-references
  * Tests: e2e/renewals_test
  */
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* The sentences of hints. A language model wrote them; docs/lanes.md#hints says so. */
+/* The sentences of hints. A language model wrote them; docs/decisions.md#hints says so. */
 #include "hint.h"
 
 /* In the order of policy_languages. */

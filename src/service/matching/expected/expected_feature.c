@@ -1,7 +1,7 @@
 /*
  * Expected travellers: lists that a search covers instead of the whole gallery.
  *
- * Page: docs/lanes.md
+ * Page: docs/decisions.md#lists-of-travellers
  * Tests: e2e/expected_test
  */
 #include "biomatch/v1/admin_service.pb-c.h"
