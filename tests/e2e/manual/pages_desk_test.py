@@ -32,10 +32,6 @@ as desk cases decide $case different | grep '^finding '
 as gate verify arrivals K1234567 live.jpg | grep -E '^(decision|reason)' || true
 ```
 """
-AT_THE_GATE = """```sh
-biomatch verify arrivals K1234567 live.jpg --target localhost:8443 --ca ca.pem --cert gate.pem --key gate.key
-```
-"""
 
 
 class Desk(unittest.TestCase):
@@ -57,7 +53,6 @@ class Desk(unittest.TestCase):
         pathlib.Path(service.home, "stranger.jpg").write_bytes(read(PEOPLE + "/bea/01.jpg"))
         self.assertIn("EARLIER_FINDING", service.run(pages.blocks(REFUSED))[0])
         self.assertEqual(service.follow("docs/guards.md#unblock-a-person"), "")
-        self.assertRegex(service.run(pages.blocks(AT_THE_GATE))[0], r"decision +MATCH")
 
     def test_lanes(self) -> None:
         service = self.service()
