@@ -5,10 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/installed.h"
+#include "base/spawning.h"
+
+#define LOCAL_MISSING "%s is not installed beside %s/"
 
 const char *local_config(const struct options *options)
 {
@@ -56,35 +59,31 @@ int local_rewrite(const char *path, const char *text)
 	return !geteuid() && chown(target, st.st_uid, st.st_gid) ? BM_EIO : 0;
 }
 
+bool local_find(const char *name, char path[PATH_MAX])
+{
+	if (installed_find_program(name, path))
+		return true;
+	fprintf(stderr, LOCAL_MISSING "\n", name, path);
+	return false;
+}
+
 void local_exec(const char *name, const char *const argv[])
 {
-	static const char *const places[] = {"", "../libexec/", "../sbin/", "../lib/biomatch/"};
-	char self[PATH_MAX] = "", path[PATH_MAX + 64];
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *slash = n > 0 ? strrchr(self, '/') : NULL;
+	char path[PATH_MAX];
 
-	if (slash)
-		slash[1] = '\0';
-	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(path, sizeof(path), "%s%s%s", self, places[i], name);
-		execv(path, (char *const *)(uintptr_t)argv);
-	}
-	fprintf(stderr, "%s is not installed beside %s\n", name, self);
+	if (!local_find(name, path))
+		return;
+	execv(path, (char *const *)(uintptr_t)argv);
+	fprintf(stderr, "%s cannot be run: %m\n", path);
 }
 
 bool local_run(const char *const argv[])
 {
-	int status = -1;
-	pid_t pid;
+	const struct spawn how = {
+		.argv = argv, .fds = {SPAWN_SAME, SPAWN_NULL, SPAWN_NULL}, .n_fds = 3};
 
 	fflush(stdout);
-	pid = fork();
-	if (!pid) {
-		if (freopen("/dev/null", "w", stdout) && freopen("/dev/null", "w", stderr))
-			execvp(argv[0], (char *const *)(uintptr_t)argv);
-		_exit(127);
-	}
-	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+	return !spawn_wait(spawn_start(&how, NULL));
 }
 
 /* Whether a process is a daemon, and not a command that has the store open. */
@@ -149,33 +148,33 @@ static void local_read_last_line(FILE *from, local_on_line *on_line, void *ctx,
 static bool local_run_daemon(const char *option, const char *config, local_on_line *on_line,
 			     void *ctx, char message[LOCAL_MESSAGE])
 {
-	int ends[2], status = -1;
+	const char *const argv[] = {"biomatchd", option, "--config", config, NULL};
+	char path[PATH_MAX];
+	const struct spawn how = {.argv = argv,
+				  .path = path,
+				  .fds = {SPAWN_SAME, SPAWN_PIPE, SPAWN_PIPE},
+				  .n_fds = 3};
+	int output;
 	FILE *from;
 	pid_t pid;
 
-	snprintf(message, LOCAL_MESSAGE, "biomatchd %s: cannot be run", option);
-	if (pipe(ends))
+	if (!installed_find_program(argv[0], path)) {
+		snprintf(message, LOCAL_MESSAGE, LOCAL_MISSING, argv[0], path);
 		return false;
-	fflush(stdout);
-	pid = fork();
-	if (!pid) {
-		dup2(ends[1], STDOUT_FILENO);
-		dup2(ends[1], STDERR_FILENO);
-		close(ends[0]);
-		close(ends[1]);
-		local_exec("biomatchd",
-			   (const char *[]){"biomatchd", option, "--config", config, NULL});
-		_exit(127);
 	}
-	close(ends[1]);
-	from = fdopen(ends[0], "r");
+	snprintf(message, LOCAL_MESSAGE, "biomatchd %s: cannot be run", option);
+	fflush(stdout);
+	pid = spawn_start(&how, &output);
+	if (pid < 0)
+		return false;
+	from = fdopen(output, "r");
 	if (from) {
 		local_read_last_line(from, on_line, ctx, message);
 		fclose(from);
 	} else {
-		close(ends[0]);
+		close(output);
 	}
-	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+	return !spawn_wait(pid);
 }
 
 bool local_ask_daemon(const char *option, const char *config, char message[LOCAL_MESSAGE])
