@@ -417,7 +417,7 @@ purposes:
     operations: [list]
     galleries: ["*"]
 
-  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
+  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#require-two-persons).
   - name: policy
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principles 4 and 5
     classes: [admin]
@@ -463,7 +463,7 @@ purposes:
     officers: authenticated
     priority: bulk
 
-# When the endpoints have to be connected (docs/operate.md#estate). These hours are examples: put your own here. Other sites are
+# When the endpoints have to be connected (docs/operate.md#find-offline-gates). These hours are examples: put your own here. Other sites are
 # always open.
 opening:
   max_wait: 2m

@@ -11,7 +11,7 @@
 # gates. For real gates, begin with hongkong.yaml or doors.yaml.
 #
 # The file is read again on SIGHUP. If it is not valid, all of it is refused and the former one stays in force.
-# With policy.activation: two_persons it is only the first version; see docs/operate.md#policy.
+# With policy.activation: two_persons it is only the first version; see docs/operate.md#require-two-persons.
 #
 # The options of a purpose:
 #
@@ -258,7 +258,7 @@
 #                    hold and changes of the policy need a personal certificate or a sign-in, and typed names are
 #                    refused. If the purpose has no operation for such desk work, as in an investigation, every call
 #                    needs a personal certificate. stated: the caller names the officer, as a gateway does, or a
-#                    casework system with a sign-in of its own. See docs/operate.md#officers. One of stated,
+#                    casework system with a sign-in of its own. See docs/operate.md#add-officers. One of stated,
 #                    authenticated. Default: authenticated with the operation cases, and otherwise stated. For verify,
 #                    compare, identify, enrol, read, delete, analyse, extract, admin, verify_document, hold, image,
 #                    update, list, identify_stored, template, duplicates, propose_policy, approve_policy, cases,
@@ -556,7 +556,7 @@ purposes:
     operations: [list]
     galleries: ["*"]
 
-  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
+  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#require-two-persons).
   - name: policy
     legal_basis: Personal Data (Privacy) Ordinance, accountability
     classes: [admin]

@@ -77,7 +77,7 @@ static void gaps_review_choices(const struct policy_purpose *p, struct findings 
 		findings_add(to,
 			     "purpose %s lets a caller decide cases under any name and "
 			     "rank" FINDINGS_REMEDY
-			     "remove `officers: stated` (docs/operate.md#officers)",
+			     "remove `officers: stated` (docs/operate.md#add-officers)",
 			     p->name);
 }
 

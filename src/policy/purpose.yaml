@@ -542,7 +542,7 @@ officers:
     of the policy need a personal certificate or a sign-in,
     and typed names are refused. If the purpose has no operation for such desk work, as in an investigation, every
     call needs a personal certificate. stated: the caller names the officer, as a gateway does, or a casework system
-    with a sign-in of its own. See docs/operate.md#officers.
+    with a sign-in of its own. See docs/operate.md#add-officers.
 senior_rank:
   words: seniors from rank
   quiet: true

@@ -80,7 +80,7 @@ struct service_leader {
 	const char *purpose; /* under which it is asked */
 };
 
-/* The OpenID provider with which officers sign in (docs/operate.md#officers). */
+/* The OpenID provider with which officers sign in (docs/operate.md#add-officers). */
 struct service_provider {
 	const char *issuer; /* NULL for none */
 	const char *client_id, *scope, *name_claim, *rank_claim;

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""When one unknown id raises the alert about stopped gates: the figures of docs/operate-reference.md.
+"""When one unknown id raises the alert about stopped gates: the figures of README.md.
 
 Usage: unknown_ids.py BUILD_DIR FACES
 

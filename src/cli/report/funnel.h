@@ -1,6 +1,6 @@
 /*
  * The travellers of a month, added up over nodes: how many got through, and what stopped the
- * others (docs/operate.md#travellers).
+ * others (docs/operate.md#see-who-gets-through).
  */
 #ifndef CLI_FUNNEL_H
 #define CLI_FUNNEL_H

@@ -58,7 +58,7 @@ class Recovery(unittest.TestCase):
         Machine.second_port = own_port(self)
         one = Machine(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = one.home
-        one.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:2])
+        one.run(pages.blocks(pages.read("docs/operate.md#add-administrators"))[:2])
         one.shell(FIRST_DAY + LOSS)
 
         printed = one.run(found[:1])

@@ -58,7 +58,7 @@ class Stolen(unittest.TestCase):
     def test_page(self) -> None:
         service = self.service = Robbed(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = service.home
-        service.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:2])
+        service.run(pages.blocks(pages.read("docs/operate.md#add-administrators"))[:2])
         service.shell(FIRST_DAY)
         self.revoke("an-endpoint", "counter")
         wait_for(lambda: "certificates_taken" in service.daemon.log(), "the event that the page names")

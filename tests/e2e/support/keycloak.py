@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""keycloak.py BUILD: the example of docs/operate.md#officers with a real Keycloak on loopback. Needs Java and Maven."""
+"""keycloak.py BUILD: the example of docs/operate.md#add-officers with a real Keycloak on loopback. Needs Java and Maven."""
 import html
 import json
 import os

@@ -350,7 +350,7 @@ static unsigned play_day(struct hall *h)
 	return alarms;
 }
 
-/* DAYS=1000 measures the figure in docs/operate-reference.md. */
+/* DAYS=1000 measures the figure in tests/accuracy/README.md. */
 static void test_a_played_day_has_no_alarm(void **state)
 {
 	const unsigned long days = strtoul(getenv("DAYS") ?: "6", NULL, 10);

@@ -1,6 +1,6 @@
 /*
  * The only rule for whether the endpoints of a site and class stop most travellers
- * (docs/operate.md#when-gates-count-as-stopped). It knows no calls, no clock and no lock.
+ * (docs/decisions.md#when-gates-count-as-stopped). It knows no calls, no clock and no lock.
  *
  * The rule counts travellers, not minutes. So a busy hour before a stoppage does not hide it, and
  * a quiet site is judged as soon as enough people have tried.

@@ -1,5 +1,5 @@
 /*
- * The only rule for who is one traveller, and what came of them (docs/operate.md#travellers). It
+ * The only rule for who is one traveller, and what came of them (docs/decisions.md#counting-travellers). It
  * joins the tries at an endpoint into transactions, which also number the captures for the next
  * step. It knows no calls, no clock and no lock.
  *
