@@ -281,7 +281,7 @@
 #                    whose face did not match, but whom an officer found to be the same person. See
 #                    docs/decisions.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
-#                    class. See docs/cameras.md. Default: false. For verify, compare, identify, enrol, verify_document
+#                    class. See docs/operate.md#find-a-bad-camera. Default: false. For verify, compare, identify, enrol, verify_document
 #                    and walk.
 #   languages        The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko,
 #                    pt, es, fr and de. See docs/decisions.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,

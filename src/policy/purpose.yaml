@@ -601,7 +601,7 @@ compare_cameras:
   for: [compares, identify, enrol, walk]
   text: >-
     true: the quality of each capture is judged, and each endpoint is compared with the others of its class. See
-    docs/cameras.md.
+    docs/operate.md#find-a-bad-camera.
 languages:
   words: languages of hints
   quiet: true

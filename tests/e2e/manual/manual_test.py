@@ -49,7 +49,7 @@ class SiteTest(unittest.TestCase):
             self.assertEqual(set(names) - self.find(r"<h\d id=[^>]*>([^<]*)", f"reference/{page}.html"), set())
 
     def test_code_stays_in_its_step(self) -> None:
-        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "cameras.html"))
+        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "operate.html"))
 
     @needs("node")
     def test_questions_in_the_readers_words(self) -> None:
