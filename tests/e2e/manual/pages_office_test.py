@@ -13,7 +13,7 @@ from shipped import Shipped
 from turned import make_pack, turned_gate
 
 # Each goes on with what the ones before have left.
-PAGES = ("operate.md#add-administrators", "certificates.md", "operate.md#rotate-the-store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
+PAGES = ("operate.md#add-administrators", "operate.md#issue-and-revoke-certificates", "operate.md#rotate-the-store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
          "operate.md#require-two-persons", "models.md", "operate.md#add-officers")
 
 

@@ -2,7 +2,7 @@
  * The machines' certificates in the store: the CA learns which are in use, and every node hands out
  * their renewals.
  *
- * Page: docs/certificates.md
+ * Page: docs/operate.md
  * Tests: e2e/cert_renew_test
  */
 #include <stdlib.h>

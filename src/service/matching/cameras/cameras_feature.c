@@ -2,7 +2,7 @@
  * The one bad camera: each endpoint's pictures are compared with those of its siblings. What is
  * found is the item "camera/MONTH/CHECKSUM", a CameraFinding, for the month's report.
  *
- * Page: docs/operate.md#find-a-bad-camera
+ * Page: docs/operate.md
  * Tests: unit/service/siblings_test e2e/cameras_test
  */
 #include <inttypes.h>
