@@ -105,7 +105,7 @@ def differences(found: Sequence[re.Match[str]], printed: Sequence[str]) -> list[
 
 def written(text: str, found: Sequence[re.Match[str]], printed: Sequence[str]) -> str:
     """The page as it would be if it said what its commands print."""
-    for block, new in reversed(list(zip(found, printed))):
+    for block, new in sorted(zip(found, printed), key=lambda pair: -pair[0].start()):
         under = "\n```text\n%s```\n" % new if new else ""
         text = text[:block.start()] + "```sh\n" + block.group(1) + "```\n" + under + text[block.end():]
     return text

@@ -30,7 +30,7 @@
 /* The most attempts that a window may allow, and the longest window. */
 #define POLICY_MAX_ATTEMPTS  1000
 #define POLICY_MAX_WINDOW_MS (UINT64_C(7) * 24 * 3600 * 1000)
-/* The default search_fmr. docs/doors-reference.md has the figures by which it was chosen. */
+/* The default search_fmr. tests/accuracy/README.md has the figures by which it was chosen. */
 #define POLICY_FLOOR_FMR 0.000002
 /* The longest time that a case may be kept. */
 #define POLICY_MAX_CASE_MS (UINT64_C(36525) * 24 * 3600 * 1000)
