@@ -38,6 +38,11 @@ def blocks(text: str) -> list[re.Match[str]]:
     return list(re.finditer(r"```sh\n(.*?)```\n(?:\n```text\n(.*?)```\n)?", text, re.S))
 
 
+def blocks_of(*links: str) -> list[re.Match[str]]:
+    """The blocks of a task that leads through several pages or sections."""
+    return [block for link in links for block in blocks(read(link))]
+
+
 def files(text: str) -> dict[str, str]:
     """The files that a page has the reader save, by name: each is printed under a line that ends in its name and a colon."""
     return dict(re.findall(r"`([\w./-]+)`:\n\n```(?!sh|text)\w+\n(.*?)```\n", text, re.S))
@@ -109,3 +114,11 @@ def written(text: str, found: Sequence[re.Match[str]], printed: Sequence[str]) -
         under = "\n```text\n%s```\n" % new if new else ""
         text = text[:block.start()] + "```sh\n" + block.group(1) + "```\n" + under + text[block.end():]
     return text
+
+
+def rewrite(links: Sequence[str], found: Sequence[re.Match[str]], printed: Sequence[str]) -> None:
+    """Writes what some of blocks_of() have printed into their pages."""
+    for link in links:
+        text = read(link)
+        own = [n for n, block in enumerate(found) if block.string == text]
+        write(link, written(text, [found[n] for n in own], [printed[n] for n in own]))

@@ -115,7 +115,8 @@ static const char *doctor_fix_copy(struct doctor *d, const struct reading *metri
 		return doctor_fix(d, "biomatchd --resume-copy%s  # unless this is a rehearsal",
 				  d->config_option);
 	if (access(PATH_IN(d->folder, "copy/destination"), F_OK) && errno == ENOENT)
-		return "set up a vault at another site (docs/vault.md)";
+		return "set up a vault at another site "
+		       "(docs/recovery.md#copy-the-backups-to-a-vault)";
 	return copy;
 }
 

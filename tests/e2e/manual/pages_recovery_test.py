@@ -11,7 +11,7 @@ from harness import own_port, run, wait_for
 from served import read
 from shipped import Shipped, pages
 
-PAGE = "docs/recovery.md"
+SECTIONS = "docs/recovery.md#a-lost-disk", "docs/recovery.md#a-lost-machine", "docs/recovery.md#a-damaged-record"
 FIRST_DAY = """
 openssl genpkey -algorithm X25519 -out backup.key
 openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
@@ -52,9 +52,8 @@ class Machine(Shipped):
 
 class Recovery(unittest.TestCase):
     def test_page(self):
-        text = pages.read(PAGE)
         # golive_test.py follows the blocks that need the offline copy or an estate.
-        found = [block for block in pages.blocks(text) if "tar -C" not in block[1] and "cert estate" not in block[1]]
+        found = [block for block in pages.blocks_of(*SECTIONS) if "tar -C" not in block[1] and "cert estate" not in block[1]]
         Machine.second_port = own_port(self)
         one = Machine(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = one.home
@@ -82,7 +81,7 @@ class Recovery(unittest.TestCase):
         two.damage(bytes.fromhex(json.loads(entries[3])["salt"]))
         printed += two.run(found[10:])
         if os.environ.get("WRITE_PAGES"):
-            pages.write(PAGE, pages.written(text, found, printed))
+            pages.rewrite(SECTIONS, found, printed)
         else:
             self.assertEqual("".join(pages.differences(found, printed)), "")
 

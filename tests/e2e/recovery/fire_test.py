@@ -83,7 +83,7 @@ class FireTest(unittest.TestCase):
         real, spare = self.site.first, Host(self.site.dir / "rehearsal")
         kept = self.site.vault.files()
         shutil.copytree(self.fire.safe.root, spare.root, symlinks=True, dirs_exist_ok=True, ignore=shutil.ignore_patterns("usr", "etc"))
-        restore, load = (block[1] for block in pages.blocks(pages.read("docs/vault.md#rehearse-a-recovery")))
+        restore, load = (block[1] for block in pages.blocks(pages.read("docs/recovery.md#rehearse-a-recovery")))
         _, unpack, rest = restore.split("\n", 2)  # the test has no systemd, and lets the timers run
         spare.sh(unpack + "\nmkdir -p /var/lib/biomatchd")
         config = spare.root / "etc/biomatchd/biomatchd.yaml"

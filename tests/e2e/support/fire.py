@@ -14,7 +14,7 @@ sys.path.insert(0, ROOT + "/tests")
 import pages  # noqa: E402
 
 UNPACK, LOAD, NEW_KEY, RESTORE, SEED, REPLAY, PREPARE, TIDY = (block[1] for block in pages.blocks(pages.read("docs/fire.md")))
-OFFLINE_COPY, = (block[1] for block in pages.blocks(pages.read("docs/deploy.md#9-keep-an-offline-copy")))
+OFFLINE_COPY, = (block[1] for block in pages.blocks(pages.read("docs/recovery.md#keep-an-offline-copy")))
 
 
 class Fire:

@@ -101,7 +101,7 @@ class Installation:
             cat /etc/biomatchd/audit.pem >>/etc/biomatchd/archive.pub""")
         self.import_lists(self.first)
         self.first.sh("biomatch init --update")
-        self.first.sh(pages.blocks(pages.read("docs/vault.md"))[0][1].replace("vault@vault.example:/srv/biomatch", shlex.quote(self.vault.destination)))
+        self.first.sh(pages.blocks(pages.read("docs/recovery.md#copy-the-backups-to-a-vault"))[0][1].replace("vault@vault.example:/srv/biomatch", shlex.quote(self.vault.destination)))
         self.vault.admit(Path(self.first.path("copy/key.pub")))
 
     def import_lists(self, *servers: Server) -> None:

@@ -1,4 +1,4 @@
-"""The vault of docs/vault.md: a folder behind a real sshd on loopback."""
+"""The vault of docs/recovery.md#copy-the-backups-to-a-vault: a folder behind a real sshd on loopback."""
 from __future__ import annotations
 
 import os
