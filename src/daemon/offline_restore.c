@@ -104,7 +104,7 @@ static int offline_restore_dated(struct restoring *r, const char *file,
 	snprintf(r->offline.message, DAEMON_MESSAGE_LEN,
 		 "%.160s is missing, and %.160s cannot be opened with this key; copy the first "
 		 "from another node, or the second from the backups; if neither exists, see "
-		 "docs/fire.md",
+		 "docs/recovery.md#all-nodes-are-lost",
 		 own, sealed);
 	return BM_ECONF;
 }

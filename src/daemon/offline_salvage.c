@@ -62,7 +62,7 @@ int offline_end_salvage(struct offline_store *offline, int error, const struct d
 	if (error == BM_ECORRUPT)
 		snprintf(offline->message, DAEMON_MESSAGE_LEN,
 			 "no gallery can be saved from this store; promote the peer or restore a "
-			 "backup (docs/damage.md)");
+			 "backup (docs/runbook.md#a-damaged-page)");
 	return error;
 }
 

@@ -44,7 +44,7 @@ static char *fault_advise(const char *table, char out[PAGES_ADVICE_LEN])
 	char *at = mempcpy(stpcpy(out, "table "), table, strnlen(table, TOUR_NAME_LEN));
 
 	at = stpcpy(stpcpy(at, " has a damaged page; "), STEP_REPLACE);
-	return stpcpy(at, " (docs/damage.md)");
+	return stpcpy(at, " (docs/runbook.md#a-damaged-page)");
 }
 
 static struct faults *fault_list(struct db *db)
@@ -269,7 +269,8 @@ uint64_t pages_report_unreadable(struct db *db, void (*report)(void *ctx, const 
 	n = fault_list_holes(db, pages);
 	if (n && !*fault_advice)
 		snprintf(fault_advice, sizeof(fault_advice),
-			 "the disk cannot read page %zu; " STEP_REPLACE " (docs/damage.md)",
+			 "the disk cannot read page %zu; " STEP_REPLACE
+			 " (docs/runbook.md#a-damaged-page)",
 			 pages[0]);
 	pthread_mutex_unlock(&fault_lock);
 	for (size_t i = 0; report && i < n; i++) {

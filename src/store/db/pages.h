@@ -1,6 +1,6 @@
 /*
  * Damaged pages: how they are found and reported, and how the intact ones are read without them.
- * Trees are never repaired. docs/damage.md has the operator's view.
+ * Trees are never repaired. docs/runbook.md#a-damaged-page has the operator's view.
  *
  * Thread: that of the transaction or snapshot.
  * Errors: BM_ENOMEM, and those of db. Damage that a function looks for is no error.

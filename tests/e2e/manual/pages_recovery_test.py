@@ -11,7 +11,7 @@ from harness import own_port, run, wait_for
 from served import read
 from shipped import Shipped, pages
 
-SECTIONS = "docs/recovery.md#a-lost-disk", "docs/recovery.md#a-lost-machine", "docs/recovery.md#a-damaged-record"
+SECTIONS = "docs/recovery.md#a-lost-disk", "docs/recovery.md#a-lost-machine", "docs/runbook.md#a-damaged-record"
 FIRST_DAY = """
 openssl genpkey -algorithm X25519 -out backup.key
 openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
@@ -21,6 +21,7 @@ biomatch gallery create residents --purpose=administration
 for id in K1 K2 K3; do biomatch enrol residents $id document.jpg --purpose=migration; done
 mkdir backups siem
 biomatchd --backup=backups/night.backup --key=/etc/biomatchd/backup.pub
+ln -s night.backup backups/newest
 biomatch subject delete residents K1 --purpose=administration
 biomatch subject hold residents K2 "HCAL 2/2026" --purpose=legal-hold
 biomatch audit follow --once --purpose=audit --profile=lee | sed 's/^/Dec 28 12:00:00 one biomatch-audit /' | gzip >siem/syslog.gz

@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: postgres, sshd
 # Build: release
-"""A fire takes three nodes and their PostgreSQL. docs/fire.md brings the register back, without the erased people."""
+"""A fire takes three nodes and their PostgreSQL. docs/recovery.md#all-nodes-are-lost brings the register back, without the erased people."""
 from __future__ import annotations
 
 import json

@@ -1,4 +1,4 @@
-"""Follows docs/fire.md on an installation of outages_installations.py, with nothing but what was kept elsewhere."""
+"""Follows docs/recovery.md#all-nodes-are-lost on an installation of outages_installations.py, with nothing but what was kept elsewhere."""
 from __future__ import annotations
 
 import re
@@ -13,7 +13,7 @@ from outages_installations import Cluster, Installation
 sys.path.insert(0, ROOT + "/tests")
 import pages  # noqa: E402
 
-UNPACK, LOAD, NEW_KEY, RESTORE, SEED, REPLAY, PREPARE, TIDY = (block[1] for block in pages.blocks(pages.read("docs/fire.md")))
+UNPACK, LOAD, NEW_KEY, RESTORE, SEED, REPLAY, PREPARE, TIDY = (block[1] for block in pages.blocks(pages.read("docs/recovery.md#all-nodes-are-lost")))
 OFFLINE_COPY, = (block[1] for block in pages.blocks(pages.read("docs/recovery.md#keep-an-offline-copy")))
 
 
