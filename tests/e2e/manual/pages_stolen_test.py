@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Build: release
-"""docs/stolen.md, followed as it is printed. After each section, the test checks what a copy of the old key can still do."""
+"""The steps after a theft, followed as they are printed. After each section, the test checks what a copy of the old key can still do."""
 import os
 import re
 import shutil
@@ -53,24 +53,24 @@ class Robbed(Shipped):
 
 class Stolen(unittest.TestCase):
     def follow(self, section: str) -> None:
-        self.assertEqual(self.service.follow("docs/stolen.md#" + section), "")
+        self.assertEqual(self.service.follow(section), "")
 
     def test_page(self) -> None:
         service = self.service = Robbed(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = service.home
         service.run(pages.blocks(pages.read("docs/operate.md#add-administrators"))[:2])
         service.shell(FIRST_DAY)
-        self.revoke("an-endpoint", "counter")
+        self.revoke("docs/recovery.md#a-stolen-endpoint", "counter")
         wait_for(lambda: "certificates_taken" in service.daemon.log(), "the event that the page names")
-        self.follow("an-officers-card-or-password")
-        self.revoke("an-administrators-key", "chan")
-        self.follow("the-servers-key")
+        self.follow("docs/recovery.md#a-stolen-card-or-password")
+        self.revoke("docs/runbook.md#a-stolen-administrators-key", "chan")
+        self.follow("docs/runbook.md#a-stolen-server-key")
         self.assertNotEqual(service.shell("cat stolen-server/server.key"), service.shell("cat /etc/biomatchd/pki/server.key"))
         self.replace_audit_key()
-        self.follow("the-backup-key")
+        self.follow("docs/runbook.md#a-stolen-backup-key")
         self.assertEqual([service.restores("store.key", key) for key in ("backup.key", "stolen-backup.key")], [True, False])
         self.replace_store_key()
-        self.revoke("the-cas-key", "wong")
+        self.revoke("docs/runbook.md#a-stolen-ca-key", "wong")
 
     def revoke(self, section: str, name: str) -> None:
         self.assertTrue(self.service.admits(name))
@@ -80,7 +80,7 @@ class Stolen(unittest.TestCase):
 
     def replace_audit_key(self) -> None:
         """An export from the new head on needs only the new public key."""
-        self.follow("the-audit-key")
+        self.follow("docs/runbook.md#a-stolen-audit-key")
         both = self.service.shell("biomatch audit verify after.audit --public-key=stolen-audit/audit.pem --public-key=/etc/biomatchd/audit.pem")
         head, = re.findall(r"(?m)^head +(\d+):", both)
         self.service.shell("biomatch audit export later.audit --first=%s --purpose=audit --profile=lee" % head)
@@ -91,7 +91,7 @@ class Stolen(unittest.TestCase):
     def replace_store_key(self) -> None:
         """The new store keeps the revocations, even without their file."""
         shutil.move(self.service.path("pki/ca.crl"), self.service.home)
-        self.follow("the-store-key")
+        self.follow("docs/runbook.md#a-stolen-store-key")
         keys = ("store.key", "/var/lib/biomatchd-stolen/store.key")
         self.assertEqual([self.service.restores(key, "backup.key") for key in keys], [True, False])
         self.assertFalse(self.service.admits("counter"))
