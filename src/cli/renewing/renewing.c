@@ -68,7 +68,7 @@ static int renewing_check_clock(const struct renewing *r)
 {
 	static const struct failure doubted = {
 		.message = "nothing is renewed while the daemon doubts its clock",
-		.hint = "correct or confirm the clock, as clocks.md of the manual says"};
+		.hint = "correct or confirm the clock, as recovery.md of the manual says"};
 	static const struct failure differs = {
 		.message = "nothing is renewed, because this clock differs from the daemon's",
 		.hint = "correct the clock; the file of --seen must be at most 7 days old"};

@@ -1,6 +1,6 @@
 /*
  * Counts the encounters that a wrong clock has dated too late. Nothing here changes them, because
- * the present clock may be the wrong one (docs/clocks.md).
+ * the present clock may be the wrong one (docs/decisions.md#wrong-clocks).
  *
  * Thread: any.  Errors: those of db.  Owns: nothing.
  */

@@ -28,7 +28,7 @@ try {
   const runbook = await open(page, `${url}runbook`), pages = { [`${url}runbook`]: runbook };
   for (const address of new Set([...runbook.links, ...steps].map((link) => link.split('#')[0]).filter((link) => link.includes('?page=')))) {
     pages[address] = await open(page, address);
-    if (process.env.LOOKS && address.endsWith('clocks.md'))
+    if (process.env.LOOKS && address.endsWith('recovery.md'))
       await page.screenshot({ path: path.join(directory, 'manual.png'), fullPage: true });
   }
   const foreign = await open(page, `${url}runbook?page=metrics`);
