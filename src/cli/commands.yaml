@@ -1809,7 +1809,9 @@ commands:
     manual: >-
       Writes the whole store of the service, sealed to the public KEY, to a new FILE or to standard output. `biomatchd
       --restore` accepts it. It is whole only if the command succeeds. The service checks the store, and refuses a
-      damaged one. With `--salvage` it is copied all the same, and the faults are listed.
+      damaged one. With `--salvage` it is copied all the same, and the faults are listed. Such backups are full, and run
+      one at a time. The service cancels one if the client reads less than 1 MiB in ten seconds, or if disk space runs
+      short.
 
   reload:
     summary: Make the service read its policy, certificates and lists again
