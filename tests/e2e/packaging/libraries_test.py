@@ -91,7 +91,7 @@ class LibrariesTest(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_the_manual_states_the_least_versions(self):
-        table = Path(ROOT, "docs/build.md").read_text(encoding="utf-8").split("## Least versions")[1].split("\n## ")[0]
+        table = Path(ROOT, "docs/compatibility.md").read_text(encoding="utf-8").split("## Least versions")[1].split("| older library")[0]
         libraries = " ".join(re.findall(r"^\| (.*?) \|", table, re.M))
         self.assertEqual(dict(re.findall(r"(\S+) (\d[\d.]*)", libraries)), LEAST)
 
