@@ -95,7 +95,7 @@ class LinksTest(unittest.TestCase):
         self.assertEqual(missing, ["README.md"])
 
     def test_every_address_is_in_the_table_of_ports(self):
-        rows = text_of(ROOT + "/docs/ports.md").splitlines()
+        rows = text_of(ROOT + "/SECURITY.md").splitlines()
         addresses = [("`%s.%s`" % (section, name), option.get("default", "closed"))
                      for path in glob.glob(ROOT + "/src/**/options.yaml", recursive=True)
                      for section, content in yaml.safe_load(text_of(path)).items()
