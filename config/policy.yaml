@@ -227,7 +227,7 @@
 #                    VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the
 #                    subject is referred at every gate for refer_for. A clear attack or used-up attempts do the same
 #                    until an officer decides. If the pictures are unattended, refer_for is 7 days, unless attempts are
-#                    counted at each_endpoint. See docs/cases.md. Default: none. For verify, compare, enrol,
+#                    counted at each_endpoint. See docs/officers.md#set-up-cases. Default: none. For verify, compare, enrol,
 #                    verify_document and update.
 #   proxied          true: several gates call under one certificate, as behind a proxy that terminates TLS. A call of
 #                    this purpose then cancels no other traveller's verdict, so each gate itself must check that its
@@ -265,12 +265,12 @@
 #                    calibrate, walk, export, history and nearest.
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
-#                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.
+#                    docs/decisions.md#seniors. From 1 to 99. Default: none. For cases.
 #   own_reviews      Lets an officer withdraw or change a finding that they gave alone. The finding `attack` and a
-#                    verdict of several officers still need a senior. See docs/cases.md#correct-a-finding. Default:
+#                    verdict of several officers still need a senior. See docs/officers.md#correct-a-finding. Default:
 #                    false. For cases.
 #   office_of_one    Declares that one person does all casework. Under this purpose no case needs a second officer, and
-#                    every officer counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
+#                    every officer counts as a senior, also for their own findings. See docs/decisions.md#seniors.
 #                    Default: false. For cases.
 #   pictures_on_file  true: officers see the stored pictures of the people whom a case names. The operation image gives
 #                    those of everybody. Default: false. For cases.
@@ -307,7 +307,7 @@
 #   erase_rank       Erasing a subject under an adverse finding needs this rank. From 1 to 99. Default: any.
 #   reserve_ids      For this time, another face gets a merged id only by a verdict. From 1s to 36525d. Default: no
 #                    time.
-#   new_documents    true: officers may find that a duplicate is the same person with a new document. See docs/cases.md.
+#   new_documents    true: officers may find that a duplicate is the same person with a new document. See docs/officers.md#set-up-cases.
 #                    Default: false.
 #   target_fmr       The rate at which a further face has to match its subject, unless the writing purpose is stricter.
 #                    From 1e-12 to 0.1. Default: none.
@@ -521,7 +521,7 @@ purposes:
     galleries: ["*"]
     officers: authenticated
 
-  # Officers decide what the service refers to them (docs/cases.md).
+  # Officers decide what the service refers to them (docs/officers.md#set-up-cases).
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
     classes: [officer]

@@ -42,7 +42,7 @@ reserve_ids:
 new_documents:
   words: officers accept new documents
   kind: flag
-  text: "true: officers may find that a duplicate is the same person with a new document. See docs/cases.md."
+  text: "true: officers may find that a duplicate is the same person with a new document. See docs/decisions.md#a-new-document."
 target_fmr:
   of_purpose: true
   text: The rate at which a further face has to match its subject, unless the writing purpose is stricter.

@@ -459,7 +459,7 @@ cases:
     enrolment or a comparison that another capture cannot help, as with a child's old passport. Compare and
     VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
     every gate for refer_for. A clear attack or used-up attempts do the same until an officer decides. If the pictures
-    are unattended, refer_for is 7 days, unless attempts are counted at each_endpoint. See docs/cases.md.
+    are unattended, refer_for is 7 days, unless attempts are counted at each_endpoint. See docs/officers.md#set-up-cases.
 proxied:
   words: verdicts outlast other travellers
   quiet: true
@@ -551,7 +551,7 @@ senior_rank:
   for: cases
   text: >-
     The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a referral. Without it,
-    that takes a higher rank than that of the officers concerned. See docs/cases.md#seniors.
+    that takes a higher rank than that of the officers concerned. See docs/decisions.md#seniors.
 own_reviews:
   words: officers correct their own findings
   quiet: true
@@ -559,7 +559,7 @@ own_reviews:
   for: cases
   text: >-
     Lets an officer withdraw or change a finding that they gave alone. The finding `attack` and a verdict of several
-    officers still need a senior. See docs/cases.md#correct-a-finding.
+    officers still need a senior. See docs/officers.md#correct-a-finding.
 office_of_one:
   words: one officer decides everything
   quiet: true
@@ -568,7 +568,7 @@ office_of_one:
   grave: true
   text: >-
     Declares that one person does all casework. Under this purpose no case needs a second officer, and every officer
-    counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
+    counts as a senior, also for their own findings. See docs/decisions.md#seniors.
 pictures_on_file:
   words: shows pictures on file with cases
   quiet: true

@@ -45,7 +45,7 @@ class Desk(unittest.TestCase):
         for n in 1, 2, 3:
             pathlib.Path(service.home, "crowd%d.jpg" % n).write_bytes(retaken(read(GROUP)))
         service.enrol("K1234567")
-        self.assertEqual(service.follow("docs/cases.md"), "")
+        self.assertEqual(service.follow("docs/officers.md#set-up-cases"), "")
 
     def test_guards(self) -> None:
         """A stranger has used a traveller's passport at a gate, and an officer has found DIFFERENT."""
