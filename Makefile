@@ -378,7 +378,7 @@ test-reload: ## rotate policy, certificates, revocation list and log level 1,000
 test-sface: ## run the main end-to-end tests with the pack sface; needs `scripts/setup sface`
 test-faceplugin: ## run the same tests with the pack faceplugin
 test-deb: ## install them in a bare Debian 12 and run the demo there (root)
-test-operate: ## follow docs/install.md, upgrade.md and gateways.md in a bare Debian 12 under systemd and compare what is printed (root)
+test-operate: ## follow docs/install.md and gateways.md in a bare Debian 12 under systemd and compare what is printed (root)
 test-offline: ## install such an archive in a bare Debian 12 without a network, as docs/install.md#offline says (root)
 test-readme: ## run "Run it" of the README as a user with sudo in bare Debians 12 and 13 (root)
 test-fips: ## build in a bare Debian 13, and run the service under its FIPS provider and with ML-KEM (root)

@@ -384,7 +384,7 @@ DECLARE
 	joined int;
 BEGIN
 	IF of_version ~ '^(0|1[.][0-5])[.]' AND newer IS NOT NULL THEN
-		RAISE EXCEPTION 'node % runs %, but % needs 1.6.0 or later beside it; stop that daemon and upgrade it (docs/upgrade.md)',
+		RAISE EXCEPTION 'node % runs %, but % needs 1.6.0 or later beside it; stop that daemon and upgrade it (docs/install.md#upgrade)',
 			of_name, of_version, newer;
 	END IF;
 	INSERT INTO biomatch.node (name, version, feature) VALUES (of_name, of_version, of_feature)

@@ -14,8 +14,8 @@ BOOSTS = {
     ("files/", "project/CHANGELOG"): 0,
     ("project/CONTRIBUTING", "project/ARCHITECTURE", "project/src/", "project/bench/", "proofs."): 0.4,
     ("reference/", "man/", "api.", "index."): 0.5,
-    ("upgrade.html#from-a-release", "compatibility.", "project/config/", "project/clients/conformance/"): 0.6,
-    ("upgrade.", "gateways.", "examples/", "project/", "runbook.html#biomatch"): 0.8,
+    ("compatibility.", "project/config/", "project/clients/conformance/"): 0.6,
+    ("gateways.", "examples/", "project/", "runbook.html#biomatch"): 0.8,
     ("",): 1,
 }
 HEADINGS = ("h1", "h2", "h3", "h4")

@@ -14,7 +14,7 @@
 #define VERSION_OLDEST_PEER "1.6.0"
 
 /* Ends each refusal of an older peer. */
-#define VERSION_PEER_STEP "stop that daemon and upgrade it (docs/upgrade.md)"
+#define VERSION_PEER_STEP "stop that daemon and upgrade it (docs/install.md#upgrade)"
 
 /* Room for a version, with its NUL. */
 #define VERSION_SIZE 48

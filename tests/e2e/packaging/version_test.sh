@@ -63,11 +63,11 @@ IFS=. read -r major minor patch <<<"$number"
 number=$((100 * major + minor)).$patch carries "$(find "$repository/go" -name list)" '\Av1\.'
 
 store=$(sed -n 's/^#define STORE_VERSION  *\([0-9]*\)u$/\1/p' src/store/gallery/records/record.h)
-grep -q "| $number |.* | $store |$" docs/upgrade.md || fail "docs/upgrade.md lacks $number with store version $store"
+grep -q "| $number |.* | $store |$" docs/compatibility.md || fail "docs/compatibility.md lacks $number with store version $store"
 previous=$(tests/former commit)
 for folder in tests/released/*+*; do
 	hash=${folder##*+}
-	row=$(grep -F "| $hash |" docs/upgrade.md) || fail "docs/upgrade.md lacks the release $hash"
+	row=$(grep -F "| $hash |" docs/compatibility.md) || fail "docs/compatibility.md lacks the release $hash"
 	IFS='|' read -r _ _ release _ day _ <<<"${row// /}"
 	[ "$hash" != "$previous" ] || [[ $(grep -A 2 -xF "## [$release] - $day" CHANGELOG.md) = *"Commit $hash"* ]] ||
 		fail "CHANGELOG.md lacks $release of $day with the commit $hash"

@@ -29,7 +29,7 @@ END_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE app
 def refusal(name: str, version: str) -> str:
     own = Path(ROOT, "VERSION").read_text(encoding="utf-8").strip()
     return re.escape("node %s runs %s, but %s" % (name, version, own)) + r"\S*" + re.escape(
-        " needs %s or later beside it; stop that daemon and upgrade it (docs/upgrade.md)" % OLDEST_PEER)
+        " needs %s or later beside it; stop that daemon and upgrade it (docs/install.md#upgrade)" % OLDEST_PEER)
 
 
 class OldNodesTest(Upkept):

@@ -38,7 +38,7 @@ class OldPeerTest(Pair):
         return old
 
     def refuses(self, site: Site, version: str) -> str:
-        message = "a daemon of %s needs a peer of 1.6.0 or later, but its peer runs %s; stop that daemon and upgrade it (docs/upgrade.md)" % (
+        message = "a daemon of %s needs a peer of 1.6.0 or later, but its peer runs %s; stop that daemon and upgrade it (docs/install.md#upgrade)" % (
             version_of(BUILD), version)
         wait_for(lambda: self.history(site) == message, "the status to show the refusal")
         self.logs(site, "peer_too_old", message)

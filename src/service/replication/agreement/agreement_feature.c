@@ -4,7 +4,7 @@
  * change of an item has the tally of the node that made it. A node also logs its own once it has
  * caught up, and when its finding changes, so that the others compare while nothing is written.
  *
- * Page: docs/upgrade.md
+ * Page: docs/runbook.md
  * Tests: e2e/records_test e2e/records_former_test
  */
 #include "agreement.h"

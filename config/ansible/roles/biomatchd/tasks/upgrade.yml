@@ -1,4 +1,4 @@
-# The steps of docs/upgrade.md. The package then puts the checked files in place, so the later tasks find nothing to change.
+# The steps of docs/install.md#upgrade. The package then puts the checked files in place, so the later tasks find nothing to change.
 - name: Compare the package with the installed one
   ansible.builtin.shell: |
     new=$(dpkg-deb --field {{ biomatchd_package | quote }} Version) || exit 2
