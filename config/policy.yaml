@@ -303,7 +303,7 @@
 #                    as_written.
 #   ignore           Characters that are removed from an id, as in '() '. Default: none.
 #   standing         A name for galleries that share their ids. A refusal in one of them holds in all. See
-#                    docs/guards.md. Default: the gallery's name.
+#                    docs/decisions.md#standing. Default: the gallery's name.
 #   erase_rank       Erasing a subject under an adverse finding needs this rank. From 1 to 99. Default: any.
 #   reserve_ids      For this time, another face gets a merged id only by a verdict. From 1s to 36525d. Default: no
 #                    time.

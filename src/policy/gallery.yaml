@@ -23,7 +23,7 @@ standing:
   kind: name
   doubt: replaced
   unset: the gallery's name
-  text: A name for galleries that share their ids. A refusal in one of them holds in all. See docs/guards.md.
+  text: A name for galleries that share their ids. A refusal in one of them holds in all. See docs/decisions.md#standing.
 erase_rank:
   words: erasure under a finding from rank
   kind: count

@@ -52,7 +52,7 @@ class Desk(unittest.TestCase):
         service = Shipped(self.addCleanup)
         pathlib.Path(service.home, "stranger.jpg").write_bytes(read(PEOPLE + "/bea/01.jpg"))
         self.assertIn("EARLIER_FINDING", service.run(pages.blocks(REFUSED))[0])
-        self.assertEqual(service.follow("docs/guards.md#unblock-a-person"), "")
+        self.assertEqual(service.follow("docs/officers.md#unblock-a-person"), "")
 
     def test_lanes(self) -> None:
         service = self.service()

@@ -1,7 +1,7 @@
 /*
  * Standing: what is held against a subject. Every MATCH (decide/naming.h) and every write of a face
  * (admission/admission.h) asks here. The answer is the same at every endpoint, and in all galleries
- * that share their ids. docs/guards.md.
+ * that share their ids. docs/decisions.md#standing.
  *
  * A suspicion is a clear attack or used-up attempts. It is a referral that has no finding yet.
  */

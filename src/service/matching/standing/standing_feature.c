@@ -1,7 +1,7 @@
 /*
  * Standing: the referrals and attempts of a subject.
  *
- * Page: docs/guards.md
+ * Page: docs/decisions.md#standing
  * Tests: loopback/climb_test e2e/standing_test e2e/vacated_test e2e/referrals_test
  *        e2e/searches_test e2e/gallery_rights_test
  */
