@@ -197,7 +197,7 @@ void gaps_review(const struct policy *policy, struct findings *to)
 				"purpose %s searches at %g, where the pack's calibration ends, "
 				"and not at its search_fmr %g, so it admits more "
 				"strangers" FINDINGS_REMEDY
-				"calibrate the pack on more people (docs/models.md)",
+				"calibrate the pack on more people (config/packs/README.md)",
 				p->name, policy->smallest_fmr, p->search_fmr);
 	}
 	while (policy_next_gallery(policy, &gallery))

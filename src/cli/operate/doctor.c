@@ -591,7 +591,7 @@ static void doctor_repeat_staged(void *ctx, const char *line)
 
 	if (!strncmp(line, prefix, strlen(prefix)))
 		doctor_say(ctx, DOCTOR_WARN, "staged pack",
-			   "settle this before the cut-over (docs/models.md)", "%s",
+			   "settle this before the cut-over (docs/operate.md)", "%s",
 			   line + strlen(prefix));
 }
 

@@ -1,6 +1,7 @@
 /*
  * Downloads from a model hub that has Hugging Face's interface, into a cache. The environment
- * names the hub, the token and the caches, as it does for the hub's own tools (docs/models.md).
+ * names the hub, the token and the caches, as it does for the hub's own tools
+ * (config/packs/README.md).
  *
  * Thread: one at a time.  Errors: BM_ENET, BM_EINVAL and BM_EIO with a message that names the
  * cause and the next step; BM_ENOMEM.  Owns: the downloaded file belongs to the cache.

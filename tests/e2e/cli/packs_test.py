@@ -259,7 +259,7 @@ class PacksTest(Folder, unittest.TestCase):
                         status=status)["basis"]["model"]
 
     def test_a_service_moves_to_sface(self):
-        """The steps of docs/models.md."""
+        """The steps of docs/operate.md#change-the-face-model."""
         self.init("--pack=faceplugin")
         for name, place in (("counter", "airport/arrival-counter/1"), ("gate", "airport/echannel-departure/1")):
             self.biomatch("cert", "endpoint", "pki/ca", "pki/" + name, "biomatch://example/" + place)

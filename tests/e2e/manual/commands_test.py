@@ -14,7 +14,8 @@ import support  # noqa: F401
 from harness import ROOT, help_of
 from served import read
 
-PAGES = sorted(path for pattern in ("*.md", "src/*/*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md")
+PAGES = sorted(path for pattern in ("*.md", "src/*/*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md",
+                                    "config/packs/*.md")
                for path in glob.glob(pattern, root_dir=ROOT))
 PROGRAMS = ("biomatch", "biomatchd", "biomatch-osia", "biomatch-mosip")
 # What may stand before a program: a user, a variable, a container, a word of the shell.

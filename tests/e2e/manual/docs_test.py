@@ -16,7 +16,7 @@ from harness import ROOT, run
 from served import read
 
 PAGES = sorted(path for pattern in ("*.md", "src/*/*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md",
-                                    "config/packs/*/*.md")
+                                    "config/packs/*.md", "config/packs/*/*.md")
                for path in glob.glob(os.path.join(ROOT, pattern)))
 STAGES = ("prepare", "read", "face", "scan", "decide", "apply", "audit", "settle")  # in their order
 

@@ -14,7 +14,7 @@ from turned import make_pack, turned_gate
 
 # Each goes on with what the ones before have left.
 PAGES = ("operate.md#add-administrators", "operate.md#issue-and-revoke-certificates", "operate.md#rotate-the-store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
-         "operate.md#require-two-persons", "models.md", "operate.md#add-officers")
+         "operate.md#require-two-persons", "operate.md#change-the-face-model", "operate.md#add-officers")
 
 
 class Office(unittest.TestCase):

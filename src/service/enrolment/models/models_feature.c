@@ -1,7 +1,7 @@
 /*
  * A second model: staged, compared with the first, and put in its place without a stop.
  *
- * Page: docs/models.md
+ * Page: docs/operate.md
  * Tests: loopback/models_test e2e/models_test
  */
 #include "service/core/feature.h"
