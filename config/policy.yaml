@@ -55,7 +55,7 @@
 #                    expect           write and show lists of expected travellers (docs/integrate.md#walk-through)
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #                    export           approve the export of one subject's data, or make one that another person has
-#                                     approved (docs/data.md#privacy)
+#                                     approved (docs/data.md)
 #                    history          why was this person refused? One subject's decisions, failed calls and verdicts
 #                                     (docs/audit.md#history)
 #                    promote          make a standby the leader (docs/standby.md)
@@ -147,11 +147,11 @@
 #                    refusal is then in that subject's history. The endpoint is not told who it was. See
 #                    docs/decisions.md#who-was-refused. Default: false. For identify and walk.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
-#                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
+#                    erases it. A caller may ask for less. See docs/data.md#set-a-retention-period. From 1s to 36525d. Default: for
 #                    ever. For enrol and update.
 #   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
 #                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
-#                    that count. See docs/data.md#retention. Default: false. For enrol and update.
+#                    that count. See docs/data.md#set-a-retention-period. Default: false. For enrol and update.
 #   duplicate_check  When a write searches the gallery, and stores nothing if it finds another subject. on_request: if
 #                    the caller sets refuse_duplicates. new_subjects: also if the subject has no reference in use.
 #                    always: for every encounter. Needs target_fpir. The gallery's rule applies if it is stricter. One

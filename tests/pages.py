@@ -15,7 +15,7 @@ def anchor(heading: str) -> str:
 
 
 def read(link: str) -> str:
-    """A page, as in docs/data.md, or one of its main sections, as in docs/data.md#dump."""
+    """A page, as in docs/data.md, or one of its main sections, as in docs/formats.md#dumps."""
     path, _, wanted = link.partition("#")
     with open(os.path.join(TOP, path), encoding="utf-8") as file:
         text = file.read()

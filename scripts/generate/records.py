@@ -1,4 +1,4 @@
-"""The table of the kinds of stored records, for docs/data.md."""
+"""The table of the kinds of stored records, for docs/formats.md."""
 import re
 
 from text import Files, SourceError, notice
@@ -32,5 +32,5 @@ def generate(files: Files) -> None:
         raise SourceError(f"{SOURCE}: no row is about {', '.join(sorted(missing))}")
     # Kinds of one name and the same cells are one row to a reader.
     lines = dict.fromkeys("| " + " | ".join([kind, *cells(kind, row, texts)]) + " |" for kind, _, row in rows)
-    files.put_between("docs/data.md", "<!-- kinds: begin -->", "<!-- kinds: end -->", [
+    files.put_between("docs/formats.md", "<!-- kinds: begin -->", "<!-- kinds: end -->", [
         f"<!-- {notice(SOURCE)} -->", "", "| record | " + " | ".join(COLUMNS) + " |", "|---" * (len(COLUMNS) + 1) + "|", *lines, ""])

@@ -211,7 +211,7 @@ walk:
     nothing: [biomatch.v1.LaneService/WalkFrame]
 export:
   traits: [gallery, desk]
-  text: approve the export of one subject's data, or make one that another person has approved (docs/data.md#privacy)
+  text: approve the export of one subject's data, or make one that another person has approved (docs/data.md)
   replay:
     nothing: [ExportSubject]
     listed:

@@ -281,7 +281,7 @@ retention:
   doubt: below 1d
   text: >-
     An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon erases it. A caller may ask for less. See
-    docs/data.md#retention.
+    docs/data.md#set-a-retention-period.
 supersede:
   words: replaces former encounters
   kind: flag
@@ -290,7 +290,7 @@ supersede:
   text: >-
     true: a subject keeps only the newest capture of each encounter_type, and one that comes late is not stored
     (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those that count. See
-    docs/data.md#retention.
+    docs/data.md#set-a-retention-period.
 duplicate_check:
   words: duplicate check
   quiet: true

@@ -1,6 +1,6 @@
 /*
  * A store as a stream that any later version, a store under another key, and
- * other software can read: docs/data.md#dump has the format. What comes out of here is
+ * other software can read: docs/formats.md#dumps has the format. What comes out of here is
  * neither sealed nor turned; whoever calls keeps it off the disk.
  *
  * Thread: any; a load is the store's only writer.

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Tier: quick
-"""A store that is dumped and loaded under another key answers as before; the format is read here as docs/data.md#dump says it."""
+"""A store that is dumped and loaded under another key answers as before; the format is read here as docs/formats.md#dumps says it."""
 import hashlib
 import os
 import re

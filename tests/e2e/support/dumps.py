@@ -1,4 +1,4 @@
-"""Reads and writes dumps and their envelope as docs/data.md#dump describes them, without the code of the daemon."""
+"""Reads and writes dumps and their envelope as docs/formats.md#dumps describes them, without the code of the daemon."""
 import struct
 
 from messages import dump

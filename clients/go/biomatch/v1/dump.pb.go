@@ -22,7 +22,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// One record of a dump. docs/data.md#dump says how they follow one another.
+// One record of a dump. docs/formats.md#dumps says how they follow one another.
 type DumpRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most one is set. A record without any has items.

@@ -9,7 +9,7 @@ from biomatch.v1 import enrolment_service_pb2 as _enrolment_service
 DESCRIPTOR: _t.Any
 
 class DumpRecord(_protobuf.Message):
-    """One record of a dump. docs/data.md#dump says how they follow one another."""
+    """One record of a dump. docs/formats.md#dumps says how they follow one another."""
     HEADER_FIELD_NUMBER: _t.ClassVar[int]
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_FIELD_NUMBER: _t.ClassVar[int]
