@@ -73,7 +73,7 @@
 version: hongkong-1
 deployment: hongkong
 # Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
-# `keep_audit: for ever`. A timer moves older ones into an archive (docs/audit.md#every-night).
+# `keep_audit: for ever`. A timer moves older ones into an archive (docs/data.md#archive-the-audit-log).
 
 # These rules hold for every purpose that writes to the gallery (docs/decisions.md); only the import searches for no duplicates.
 # Galleries with the same standing share their ids. Only a senior erases a subject under an adverse finding (erase_rank).

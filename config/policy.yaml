@@ -57,10 +57,10 @@
 #                    export           approve the export of one subject's data, or make one that another person has
 #                                     approved (docs/data.md)
 #                    history          why was this person refused? One subject's decisions, failed calls and verdicts
-#                                     (docs/audit.md#history)
+#                                     (docs/data.md#see-who-accessed-a-record)
 #                    promote          make a standby the leader (docs/standby.md)
 #                    archive          read and prune only those audit entries that are older than keep_audit
-#                                     (docs/audit.md#every-night)
+#                                     (docs/data.md#archive-the-audit-log)
 #                    nearest          list the nearest people without a threshold, for another matcher
 #                                     (docs/search.md#a-second-look)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
@@ -357,7 +357,7 @@
 # staff/ID gives the rank to one person, as for a smart card without a title, which otherwise has rank 0.
 #
 # Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
-# `keep_audit: for ever`. A timer moves older ones into an archive. See docs/audit.md#every-night.
+# `keep_audit: for ever`. A timer moves older ones into an archive. See docs/data.md#archive-the-audit-log.
 #
 # The calibration of the model pack limits the targets. A target that its sample cannot support is refused, with the smallest
 # one that it can. The calibration of faceplugin, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one

@@ -610,7 +610,7 @@ export interface BoxInput {
 }
 
 /**
- * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/audit.md says
+ * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/data.md says
  * how to check a receipt.
  */
 export interface ReceiptInput {
@@ -2820,7 +2820,7 @@ export interface StageTimes {
 }
 
 /**
- * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/audit.md says
+ * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/data.md says
  * how to check a receipt.
  */
 export interface Receipt {

@@ -218,7 +218,7 @@ export:
       ApproveSubjectExport: approve the export again if it is still to be made
 history:
   traits: [gallery, desk]
-  text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/audit.md#history)"
+  text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/data.md#see-who-accessed-a-record)"
   replay:
     nothing: [ListHistory]
 promote:
@@ -228,7 +228,7 @@ promote:
   replay:
     nothing: [PromoteStandby]
 archive:
-  text: read and prune only those audit entries that are older than keep_audit (docs/audit.md#every-night)
+  text: read and prune only those audit entries that are older than keep_audit (docs/data.md#archive-the-audit-log)
   replay:
     nothing: []
 nearest:

@@ -13,7 +13,7 @@
 #include "store/audit/audit.h"
 
 #define DOCTOR_ARCHIVE      "/var/lib/biomatchd-archive"
-#define DOCTOR_ARCHIVE_PAGE "docs/audit.md#every-night"
+#define DOCTOR_ARCHIVE_PAGE "docs/data.md#archive-the-audit-log"
 #define DOCTOR_ARCHIVE_KEYS 256
 
 static const char *doctor_fix_archiver(struct doctor *d, const struct policy_purpose *purpose)

@@ -19,7 +19,7 @@ static void doctor_feed_unit(struct doctor *d, bool has_follower)
 			   "biomatchd-audit is enabled, but has not fetched the audit log");
 	else if (!access(DOCTOR_RSYSLOG, F_OK) && access(DOCTOR_SENT, F_OK))
 		doctor_say(d, DOCTOR_WARN, "audit feed",
-			   "journalctl -u rsyslog; install the current rsyslog.conf (audit.md)",
+			   "journalctl -u rsyslog; install the current rsyslog.conf (data.md)",
 			   "rsyslog has not confirmed any line in " DOCTOR_SENT);
 }
 

@@ -2,7 +2,7 @@
  * The audit log: one chain of entries in the store, each holding the SHA-256 of
  * the one before, and now and then one that is signed. What was replied can be
  * checked against an export of it by anybody who has the public key; the format
- * is in docs/audit.md.
+ * is in docs/formats.md.
  *
  * A new field of the entry is a field of AuditEntry in audit.proto, with the next free
  * number, that the service sets on the call's entry (src/service/core/audit_entry.h). Nothing else

@@ -37,7 +37,7 @@ class Audited(Served):
         return self.biomatch(command, *arguments, "--public-key=" + self.path("audit.pem"))
 
     def entries(self, path):
-        """The entries of an export; the chain is checked here as docs/audit.md tells, without our code."""
+        """The entries of an export; the chain is checked here as docs/formats.md tells, without our code."""
         found = audit.AuditExport.FromString(read(path))
         self.assertEqual(found.format, "biomatch-audit-1")
         self.assertEqual(found.head, found.entries[-1])

@@ -86,8 +86,8 @@ class RefusalTest(unittest.TestCase):
         self.assertIn("docs/try.md links to nowhere.md", self.refusal("\n[a](nowhere.md)\n"))
 
     def test_missing_anchors_and_outside_files(self) -> None:
-        errors = self.refusal("\n[a](audit.md#nowhere) [b](#neither) ![c](https://example.invalid/c.png)\n")
-        for fault in ("links to audit.html#nowhere", "links to #neither", "loads https://example.invalid/c.png"):
+        errors = self.refusal("\n[a](data.md#nowhere) [b](#neither) ![c](https://example.invalid/c.png)\n")
+        for fault in ("links to data.html#nowhere", "links to #neither", "loads https://example.invalid/c.png"):
             self.assertIn("try.html " + fault, errors)
 
     def test_other_files_are_not_replaced(self) -> None:

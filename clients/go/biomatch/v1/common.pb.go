@@ -1455,7 +1455,7 @@ func (x *StageTimes) GetLivenessUs() uint32 {
 }
 
 // The place of a call in the audit log. The reply is sent only after this entry is on disk;
-// docs/audit.md says how to check a receipt.
+// docs/data.md says how to check a receipt.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The entry's number in the log.

@@ -576,7 +576,7 @@ class StageTimes(_protobuf.Message):
     def ClearField(self, field_name: _t.Literal["queue_us", "decode_us", "detect_us", "align_us", "embed_us", "match_us", "quality_us", "liveness_us"]) -> None: ...
 
 class Receipt(_protobuf.Message):
-    """The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/audit.md
+    """The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/data.md
     says how to check a receipt."""
     SEQUENCE_FIELD_NUMBER: _t.ClassVar[int]
     HASH_FIELD_NUMBER: _t.ClassVar[int]

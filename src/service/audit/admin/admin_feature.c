@@ -1,7 +1,7 @@
 /*
  * What operators and auditors ask: health, reflection, backups and the audit log.
  *
- * Page: docs/audit.md
+ * Page: docs/data.md
  * Tests: loopback/health_test e2e/audit_test e2e/audit_follow_test e2e/backup_stream_test
  */
 #include "backup.h"

@@ -3,7 +3,7 @@
  * followers in a file beside the store, and misses them after a restart, too. An operator deletes
  * that file to forget a follower. Those that still run come back with their next call.
  *
- * Page: docs/audit.md
+ * Page: docs/data.md
  * Tests: unit/service/feed_health_test e2e/audit_follow_test
  */
 #include <errno.h>

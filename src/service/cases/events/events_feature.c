@@ -2,7 +2,7 @@
  * ListHistory: the decisions, failed calls and verdicts about one person. They are read from the
  * audit log through its index, so this feature stores nothing. FindErasures reads it for imports.
  *
- * Page: docs/audit.md
+ * Page: docs/data.md
  * Tests: e2e/events_test e2e/import_test
  */
 #include "base/clock.h"
