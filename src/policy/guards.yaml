@@ -171,7 +171,7 @@ guards:
     holds: [Replace, Reuse, Move, Merge, Copy]
     lapses: [Verify, Compare, Chip, Identify, Walk, Stored, Analyse, Extract, Enrol, Document]
     answers: [OFFICER_UNKNOWN]
-    note: See [officers](operate.md#officers).
+    note: See [officers](operate.md#add-officers).
   permission:
     words: gallery permission
     option: galleries

@@ -4,7 +4,7 @@
 """The years of a contract, with default lifetimes, the shipped timers, and an operator who is two weeks late.
 
 It plays the first 13 months, or YEARS. WITHOUT names units that do not run, to show that the test then fails.
-docs/runbook.md has the resulting calendar, and says what this test does not show."""
+docs/runbook.md has the resulting calendar, and ../README.md says what this test does not show."""
 from __future__ import annotations
 
 import contextlib
