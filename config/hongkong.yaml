@@ -22,7 +22,7 @@
 #
 #   biomatch calibrate --gallery=residents --purpose=calibration
 #
-# Among eight million, the shipped packs may miss a second identity half of the time (extrapolated; docs/search.md). So the search
+# Among eight million, the shipped packs may miss a second identity half of the time (extrapolated; docs/accuracy.md). So the search
 # cannot be the only check, and the register may need a licensed recogniser.
 # Every gallery keeps portraits of about 25 KB: officers compare with them, and a later model makes its templates from them.
 #
@@ -328,7 +328,7 @@ purposes:
     cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
     priority: bulk
 
-  # How strictly each gallery has to be searched is measured on its own people (docs/search.md). Cameras are commissioned, too.
+  # How strictly each gallery has to be searched is measured on its own people (docs/operate.md). Cameras are commissioned, too.
   - name: calibration
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principle 2, accuracy
     classes: [admin]

@@ -49,7 +49,7 @@
 #                    cases            what officers decide in place of the service: list, claim, decide
 #                    share            search for another daemon (docs/cluster.md). For daemons alone: it answers with
 #                                     every score
-#                    calibrate        measure how strictly a gallery has to be searched (docs/search.md) or liveness
+#                    calibrate        measure how strictly a gallery has to be searched (docs/operate.md) or liveness
 #                                     judged, and keep that
 #                    report           the error rates of each month (docs/accuracy.md#report)
 #                    expect           write and show lists of expected travellers (docs/integrate.md#walk-through)
@@ -62,7 +62,7 @@
 #                    archive          read and prune only those audit entries that are older than keep_audit
 #                                     (docs/data.md#archive-the-audit-log)
 #                    nearest          list the nearest people without a threshold, for another matcher
-#                                     (docs/search.md#a-second-look)
+#                                     (config/packs/README.md)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
 #                    walk, export, history and nearest.
@@ -102,7 +102,7 @@
 #                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
-#                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
+#                    See docs/operate.md#search-a-large-gallery. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
 #                    identify, enrol, verify_document, update, identify_stored, duplicates and walk.
 #   neighbours       on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the
 #                    targets hold on your own people. A purpose without galleries keeps a sample of the references that
@@ -166,7 +166,7 @@
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
 #                    returns it. See docs/decisions.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
-#                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
+#                    miss one, and is faster only while a gallery has no short codes. See docs/operate.md#search-a-large-gallery. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
 #                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
@@ -605,7 +605,7 @@ purposes:
     poor_pictures: compare
     priority: bulk
 
-  # Thresholds are measured on the service's own people (docs/search.md) and cameras (docs/policy.md#stop-prints-and-screens).
+  # Thresholds are measured on the service's own people (docs/operate.md) and cameras (docs/policy.md#stop-prints-and-screens).
   - name: calibration
     legal_basis: Personal Data (Privacy) Ordinance, accuracy
     classes: [admin]

@@ -185,7 +185,7 @@ share:
     nothing: [Greet, SearchRows, ExchangeAsNode]
 calibrate:
   traits: [gallery, desk]
-  text: measure how strictly a gallery has to be searched (docs/search.md) or liveness judged, and keep that
+  text: measure how strictly a gallery has to be searched (docs/operate.md) or liveness judged, and keep that
   replay:
     nothing: [MeasureGallery, MeasureLiveness, liveness]
     protections: [AcceptLiveness, WithdrawLiveness]
@@ -233,6 +233,6 @@ archive:
     nothing: []
 nearest:
   traits: [gallery]
-  text: list the nearest people without a threshold, for another matcher (docs/search.md#a-second-look)
+  text: list the nearest people without a threshold, for another matcher (config/packs/README.md)
   replay:
     nothing: []

@@ -146,7 +146,7 @@ calibration:
     references. gallery: the service's own people. Comparisons become as much stricter as the strangers of the
     gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate --gallery` has measured, for any size;
     a gallery that was never measured is searched by the pack's. extrapolated: the same, and a target_fpir down to a
-    hundredth of what was measured is extrapolated. See docs/search.md.
+    hundredth of what was measured is extrapolated. See docs/operate.md#search-a-large-gallery.
 neighbours:
   words: correction by neighbours
   quiet: true
@@ -331,7 +331,7 @@ search:
   for: [searches, verify]
   text: >-
     certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to miss one, and is
-    faster only while a gallery has no short codes. See docs/search.md.
+    faster only while a gallery has no short codes. See docs/proofs.md.
 raw_scores:
   words: exact scores
   kind: flag

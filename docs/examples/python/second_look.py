@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lets another matcher rescore the nearest people of each applicant. docs/search.md, "A second look", explains the output.
+"""Lets another matcher rescore the nearest people of each applicant. config/packs/README.md, "A second look", explains the output.
 
 The applicants' ids come on standard input, one a line. The exit status is 4 if an applicant could not be checked.
 """

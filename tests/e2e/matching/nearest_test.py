@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
-"""Lists of the nearest people, for a second look by another matcher (docs/search.md)."""
+"""Lists of the nearest people, for a second look by another matcher (config/packs/README.md)."""
 import csv
 import json
 import os
@@ -23,7 +23,7 @@ from replicas import NODES, peers, repeat
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, Served, pack_with, picture, png, read
 from turned import make_pack
 
-MANUAL = re.findall(r"```yaml\n(  - name: second-look\n.*?)```", read(ROOT + "/docs/search.md").decode(), re.S)[0]
+MANUAL = re.findall(r"```yaml\n(  - name: second-look\n.*?)```", read(ROOT + "/config/packs/README.md").decode(), re.S)[0]
 PURPOSES = POLICY + NODES + """  - {name: load, legal_basis: test, classes: [lane], operations: [enrol], pictures: files, galleries: ["*"],
      faces_differ: store}
   - {name: keep, legal_basis: test, classes: [lane], operations: [enrol], pictures: files, galleries: [people], keep_image: true}
