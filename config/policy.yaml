@@ -52,7 +52,7 @@
 #                    calibrate        measure how strictly a gallery has to be searched (docs/operate.md) or liveness
 #                                     judged, and keep that
 #                    report           the error rates of each month (docs/accuracy.md#report)
-#                    expect           write and show lists of expected travellers (docs/integrate.md#walk-through)
+#                    expect           write and show lists of expected travellers (docs/decisions.md#lanes)
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #                    export           approve the export of one subject's data, or make one that another person has
 #                                     approved (docs/data.md)
@@ -102,8 +102,8 @@
 #                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
-#                    See docs/operate.md#search-a-large-gallery. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
-#                    identify, enrol, verify_document, update, identify_stored, duplicates and walk.
+#                    See docs/operate.md#search-a-large-gallery. One of pack, gallery, extrapolated. Default: pack. For
+#                    verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates and walk.
 #   neighbours       on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the
 #                    targets hold on your own people. A purpose without galleries keeps a sample of the references that
 #                    it has compared, in memory. Only a measurement of the pack itself needs off. See
@@ -113,10 +113,10 @@
 #                    identify, enrol, update, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
-#                    docs/decisions.md#frames. For walk: the searches that one passage may have, however many frames show
-#                    it. With 1, a passage gets a second search if the calibration supports both. From 1 to 5. Default:
-#                    1. For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, walk
-#                    and nearest.
+#                    docs/decisions.md#frames. For walk: the searches that one passage may have, however many frames
+#                    show it. With 1, a passage gets a second search if the calibration supports both. From 1 to 5.
+#                    Default: 1. For verify, compare, identify, enrol, verify_document, update, identify_stored,
+#                    duplicates, walk and nearest.
 #   frames           all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and
 #                    clearly matches. With one_face, it still reads all. See docs/decisions.md#frames. One of all,
 #                    until_clear. Default: all. For verify.
@@ -130,8 +130,8 @@
 #                    docs/decisions.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
 #   max_reference_age  {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If
 #                    the endpoint states no age, the longest limit applies. Older references are not compared; with none
-#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/decisions.md#age. Default: none. For
-#                    verify, compare and verify_document.
+#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/decisions.md#age. Default: none.
+#                    For verify, compare and verify_document.
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
 #                    one subject or reference without a match within the window. Further calls are referred
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it, all are. All endpoints count
@@ -147,8 +147,8 @@
 #                    refusal is then in that subject's history. The endpoint is not told who it was. See
 #                    docs/decisions.md#who-was-refused. Default: false. For identify and walk.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
-#                    erases it. A caller may ask for less. See docs/data.md#set-a-retention-period. From 1s to 36525d. Default: for
-#                    ever. For enrol and update.
+#                    erases it. A caller may ask for less. See docs/data.md#set-a-retention-period. From 1s to 36525d.
+#                    Default: for ever. For enrol and update.
 #   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
 #                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
 #                    that count. See docs/data.md#set-a-retention-period. Default: false. For enrol and update.
@@ -166,7 +166,7 @@
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
 #                    returns it. See docs/decisions.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
-#                    miss one, and is faster only while a gallery has no short codes. See docs/operate.md#search-a-large-gallery. One of
+#                    miss one, and is faster only while a gallery has no short codes. See docs/proofs.md. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
 #                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
@@ -179,9 +179,9 @@
 #                    cameras are commissioned. A capture that its camera calls an attack passes in no mode. A pack
 #                    without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a
 #                    colour camera, also after commissioning, so a gate needs an officer in sight or a certified camera
-#                    (judges_liveness). See docs/policy.md#stop-prints-and-screens. One of off, refer, reject, record. Default: refer if the
-#                    pictures are unattended, and otherwise off. For verify, compare, identify, enrol, analyse, extract,
-#                    verify_document, update and walk.
+#                    (judges_liveness). See docs/policy.md#stop-prints-and-screens. One of off, refer, reject, record.
+#                    Default: refer if the pictures are unattended, and otherwise off. For verify, compare, identify,
+#                    enrol, analyse, extract, verify_document, update and walk.
 #   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
 #                    liveness` proposes for each endpoint (docs/commissioning.md). Until that is accepted, the pack's
 #                    default applies. Good prints, good screens and masks can pass either. A purpose cannot have both
@@ -207,8 +207,8 @@
 #                    gets its case for this long after the verdict. Not for files. From 1s to 10m. Default: 15s. For
 #                    verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
-#                    {sharpness: 30, pose_yaw: 60}; docs/decisions.md#quality says what the numbers mean. A picture below
-#                    a minimum is poor (LOW_QUALITY), and the reply has the components, worst first. Templates are
+#                    {sharpness: 30, pose_yaw: 60}; docs/decisions.md#quality says what the numbers mean. A picture
+#                    below a minimum is poor (LOW_QUALITY), and the reply has the components, worst first. Templates are
 #                    refused, since they carry no quality. Without minima, Verify does none of that work. Default: none.
 #                    For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   poor_pictures    What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is
@@ -218,8 +218,8 @@
 #   one_face         true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for
 #                    lanes that nobody watches. Otherwise the main face is used, and only another one of comparable
 #                    weight refuses. Passport portraits are always this strict. Walk follows every face. See
-#                    docs/decisions.md#which-face-is-used. Default: false. For verify, compare, identify, enrol, analyse,
-#                    extract, verify_document, update and walk.
+#                    docs/decisions.md#which-face-is-used. Default: false. For verify, compare, identify, enrol,
+#                    analyse, extract, verify_document, update and walk.
 #   cases            {open: [refer, uncertain, duplicate, faces_differ, dead_end], keep: 30d, within: 10m, min_rank: 1
 #                    to 99, keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for
 #                    which a case is opened, so that an officer makes them later or elsewhere. dead_end is an enrolment
@@ -227,8 +227,8 @@
 #                    VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the
 #                    subject is referred at every gate for refer_for. A clear attack or used-up attempts do the same
 #                    until an officer decides. If the pictures are unattended, refer_for is 7 days, unless attempts are
-#                    counted at each_endpoint. See docs/officers.md#set-up-cases. Default: none. For verify, compare, enrol,
-#                    verify_document and update.
+#                    counted at each_endpoint. See docs/officers.md#set-up-cases. Default: none. For verify, compare,
+#                    enrol, verify_document and update.
 #   proxied          true: several gates call under one certificate, as behind a proxy that terminates TLS. A call of
 #                    this purpose then cancels no other traveller's verdict, so each gate itself must check that its
 #                    traveller is still inside. Default: false. For verify, identify and walk.
@@ -281,8 +281,8 @@
 #                    whose face did not match, but whom an officer found to be the same person. See
 #                    docs/decisions.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
-#                    class. See docs/operate.md#find-a-bad-camera. Default: false. For verify, compare, identify, enrol, verify_document
-#                    and walk.
+#                    class. See docs/operate.md#find-a-bad-camera. Default: false. For verify, compare, identify, enrol,
+#                    verify_document and walk.
 #   languages        The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko,
 #                    pt, es, fr and de. See docs/decisions.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
 #                    identify, enrol, analyse, extract, verify_document, update and walk.
@@ -307,8 +307,8 @@
 #   erase_rank       Erasing a subject under an adverse finding needs this rank. From 1 to 99. Default: any.
 #   reserve_ids      For this time, another face gets a merged id only by a verdict. From 1s to 36525d. Default: no
 #                    time.
-#   new_documents    true: officers may find that a duplicate is the same person with a new document. See docs/officers.md#set-up-cases.
-#                    Default: false.
+#   new_documents    true: officers may find that a duplicate is the same person with a new document. See
+#                    docs/decisions.md#a-new-document. Default: false.
 #   target_fmr       The rate at which a further face has to match its subject, unless the writing purpose is stricter.
 #                    From 1e-12 to 0.1. Default: none.
 #   duplicate_check  It holds for every purpose that writes to the gallery and has target_fpir, unless that purpose is
