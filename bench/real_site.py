@@ -72,7 +72,7 @@ class RealSite(Site):
         output(self.build + "/bench/" + program, gallery, str(people), str(expires_ms), "portraits")
 
     def start_standby(self) -> None:
-        """Sets it up as docs/standby.md says."""
+        """Sets it up as docs/machines.md says."""
         self._certify("standby")
         output(self.build + "/biomatch", "cert", "audit", "standby-audit")
         os.mkdir("standby", 0o700)

@@ -355,7 +355,7 @@ purposes:
     classes: [backup]
     operations: [backup]
 
-  # The second daemon (docs/standby.md); it follows whichever of the two is the leader.
+  # The second daemon (docs/machines.md); it follows whichever of the two is the leader.
   - name: standby
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), security of what is held
     classes: [standby]

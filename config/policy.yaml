@@ -31,7 +31,7 @@
 #                    admin            create, list, show and delete galleries; prune the audit log; includes export and
 #                                     promote
 #                    audit            sign and export the audit log; suspend its pruning
-#                    follow           the change log, for a standby (docs/standby.md)
+#                    follow           the change log, for a standby (docs/machines.md)
 #                    verify_document  is this the person of this passport chip, and is its signature valid?
 #                    hold             legal holds, which keep a subject from being erased
 #                    image            the stored picture of an encounter
@@ -58,7 +58,7 @@
 #                                     approved (docs/data.md)
 #                    history          why was this person refused? One subject's decisions, failed calls and verdicts
 #                                     (docs/data.md#see-who-accessed-a-record)
-#                    promote          make a standby the leader (docs/standby.md)
+#                    promote          make a standby the leader (docs/machines.md)
 #                    archive          read and prune only those audit entries that are older than keep_audit
 #                                     (docs/data.md#archive-the-audit-log)
 #                    nearest          list the nearest people without a threshold, for another matcher
@@ -637,7 +637,7 @@ purposes:
     classes: [backup]
     operations: [backup]
 
-  # The second daemon (docs/standby.md). Only daemons get this class: it can supersede the leader.
+  # The second daemon (docs/machines.md). Only daemons get this class: it can supersede the leader.
   - name: standby
     legal_basis: Personal Data (Privacy) Ordinance, security of what is held
     classes: [standby]

@@ -94,7 +94,7 @@ audit:
               withdrawn, damaged, retirement]
     protections: [SuspendPruning, ResumePruning]
 follow:
-  text: the change log, for a standby (docs/standby.md)
+  text: the change log, for a standby (docs/machines.md)
   one_node:
     StreamChanges ExchangeAsStandby: a standby follows one daemon
   replay:
@@ -222,7 +222,7 @@ history:
   replay:
     nothing: [ListHistory]
 promote:
-  text: make a standby the leader (docs/standby.md)
+  text: make a standby the leader (docs/machines.md)
   one_node:
     PromoteStandby: it changes the role of that daemon
   replay:

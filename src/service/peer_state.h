@@ -1,5 +1,5 @@
 /*
- * What operators have to know about the other daemon of a pair (docs/standby.md).
+ * What operators have to know about the other daemon of a pair (docs/machines.md).
  *
  * Thread: any.
  * Errors: none.

@@ -71,7 +71,7 @@ struct service_cluster {
 	uint32_t keep_ms;    /* older changes may be cut off the log; 0 for none */
 };
 
-/* The daemon whose changes this one follows (docs/standby.md). */
+/* The daemon whose changes this one follows (docs/machines.md). */
 struct service_leader {
 	const char *target;      /* "host:port"; NULL for none, and then the rest, too */
 	const char *server_name; /* in its certificate; NULL for target's host */
@@ -214,7 +214,7 @@ void service_set_trust(struct service *service, struct passive_trust *trust);
 /* What is in use now; the caller closes it. NULL for none. */
 struct passive_trust *service_trust(struct service *service);
 
-/* The daemon accepts calls now. Returns once it knows its role, within seconds (docs/standby.md).
+/* The daemon accepts calls now. Returns once it knows its role, within seconds (docs/machines.md).
  */
 void service_listening(struct service *service);
 

@@ -291,7 +291,7 @@ static void doctor_standby(struct doctor *d)
 static void doctor_promoter(struct doctor *d)
 {
 	static const char fix[] =
-		"certify a promoter for this machine (docs/standby.md#the-key-that-promotes)";
+		"certify a promoter for this machine (docs/runbook.md#the-key-that-promotes)";
 	struct cert_entry entry;
 	X509 *cert;
 
@@ -317,7 +317,7 @@ static void doctor_promotion(struct doctor *d)
 		 !policy_sole_user(d->policy, POLICY_PROMOTE))
 		doctor_say(d, DOCTOR_LACKS, "promotion",
 			   "add the purpose promotion, and certify a promoter for the standby "
-			   "(docs/standby.md#the-key-that-promotes)",
+			   "(docs/runbook.md#the-key-that-promotes)",
 			   "only an administrator can promote the standby, and that key may be "
 			   "lost with this machine");
 	if (doctor_is_standby(d) && keyfile_exists(PATH_IN(d->folder, "pki/ca.key")))

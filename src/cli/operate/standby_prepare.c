@@ -14,7 +14,7 @@
 #include "policy/needs.h"
 #include "twin.h"
 
-#define STANDBY_BY_HAND "standby.md of the manual has the single steps"
+#define STANDBY_BY_HAND "see docs/runbook.md#a-machines-files-by-hand"
 
 struct standby {
 	struct twin twin;
@@ -41,7 +41,7 @@ static void standby_find_promoters(struct standby *s, const struct policy *polic
 		s->promoters.n = 0;
 	if (!s->promoters.n)
 		fputs("warning: the policy has no endpoint that may only promote, so the standby "
-		      "gets no key for its promotion; add the purpose promotion of standby.md, and "
+		      "gets no key for its promotion; add the purpose promotion of runbook.md, and "
 		      "run this again\n",
 		      stderr);
 }
@@ -77,7 +77,7 @@ static int standby_read_policy(struct standby *s)
 	if (s->followers.n)
 		return EXIT_DONE;
 	return cert_fail(t->cli, t->conf->policy.file, "no endpoint has the operation follow",
-			 "add the purpose of standby.md, and its class to the estate");
+			 "add the purpose standby of runbook.md, and its class to the estate");
 }
 
 /* The first copy of the store is sealed to a key of its own, so the backups' key stays away. */

@@ -1,6 +1,6 @@
 /*
  * The role of a daemon in a pair, as a state machine: who changes the galleries, and who may read
- * them (docs/standby.md#roles).
+ * them (docs/runbook.md#roles).
  */
 #include "base/log.h"
 #include "group.h"

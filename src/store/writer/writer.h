@@ -78,7 +78,7 @@ struct writer_options {
 	unsigned capacity;             /* jobs waiting */
 	unsigned max_group;            /* jobs in one commit */
 	struct changes_limits changes; /* what the change log keeps */
-	bool follows; /* another daemon's changes, unless it was promoted (docs/standby.md) */
+	bool follows; /* another daemon's changes, unless it was promoted (docs/machines.md) */
 	uint32_t max_age_ms; /* then: reads trust the galleries so long */
 };
 

@@ -169,7 +169,7 @@ class Page(unittest.TestCase):
         one.pretend_packages()
         one.bring_issuers()
         pages.bring_people(PEOPLE, str(one.home))
-        found = pages.blocks_of("docs/deploy.md", "docs/recovery.md#keep-an-offline-copy")
+        found = pages.blocks_of("docs/deploy.md", "docs/machines.md#set-up-a-standby", "docs/recovery.md#keep-an-offline-copy")
         self.assertNotIn("--force", "".join(block[1] for block in found))
         printed = one.paste(*(WAITING * ("policy close" in block[1]) + block[1].replace("/etc/biomatchd", one.dir).replace("gates.example.org", "127.0.0.1")
                               .replace("/media/safe/", ".") for block in found))

@@ -502,9 +502,21 @@ class SlowTest(StreamTest):
 
 
 class PageTest(Served):
-    """docs/standby.md, command by command, with two directories in place of two machines."""
+    """The manual's standby for those who have a CA of their own, with two directories in place of two machines."""
 
     workers = 1
+    # The table of docs/runbook.md#a-machines-files-by-hand.
+    FILES = """
+mkdir -m 700 two two/pki
+cp -p /etc/biomatchd/store.key /etc/biomatchd/policy.yaml two
+cp /etc/biomatchd/pki/ca.pem two/pki
+biomatch cert audit two/audit
+biomatch cert server /etc/biomatchd/pki/ca two/pki/server two.example
+biomatch cert endpoint /etc/biomatchd/pki/ca two/pki/standby biomatch://example/airport/standby/2
+openssl genpkey -algorithm EC -pkeyopt group:P-256 -out backup.key
+openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
+systemctl reload biomatchd
+"""
 
     def setUp(self):
         super().setUp()
@@ -515,9 +527,9 @@ class PageTest(Served):
         self.more, self.copied = "", self.path("copied")
         os.mkdir(self.copied)
 
-    def machine(self, heading):
+    def machine(self, page, heading):
         """The commands and files of a section."""
-        text = re.search(r"(?ms)^## %s\n(.*?)^## " % heading, read(ROOT + "/docs/standby.md").decode()).group(1)
+        text = re.search(r"(?ms)^## %s\n(.*?)^## " % heading, read(ROOT + page).decode()).group(1)
         return [(kind, re.sub("(?m)^   ", "", body) if body.startswith("   ") else body)
                 for kind, body in re.findall(r"(?ms)^ *```(\w+)\n(.*?)^ *```", text)]
 
@@ -536,13 +548,12 @@ class PageTest(Served):
         return done.stdout
 
     def test_page(self):
-        steps = self.machine("Setting it up")
-        self.assertEqual([kind for kind, _ in steps], ["sh", "yaml", "sh", "sh", "yaml", "sh", "sh", "sh", "text"])
-        make, purpose, allow, place, following, backup, restore, look, seen = (body for _, body in steps)
-        self.runs(self, make)
-        self.write("policy.yaml", self.policy + purpose)
-        self.runs(self, allow)
-        self.runs(self.two, place)
+        steps = self.machine("/docs/runbook.md", "A machine's files by hand") + self.machine("/docs/runbook.md", "Copy the leader's store")
+        self.assertEqual([kind for kind, _ in steps], ["yaml", "yaml", "yaml", "sh", "sh", "sh", "text"])
+        purpose, following, promotion, backup, restore, look, seen = (body for _, body in steps)
+        self.write("policy.yaml", self.policy + purpose + promotion)
+        self.runs(self, self.FILES)
+        self.runs(self.two, "cp -rp two/. /etc/biomatchd")
         self.two.configure(following.replace("one.example:8443", "localhost:%d" % self.daemon.port))
         self.runs(self, backup)
         self.runs(self.two, restore)
@@ -552,7 +563,7 @@ class PageTest(Served):
         self.assertEqual(re.findall(r"(?m)^(\w+) ", self.runs(self.two, look)), names)
         wait_for(lambda: not self.two.daemon.metrics()["biomatch_standby_lag_changes"], "the standby to be in step")
         self.assertEqual(self.daemon.stop(), 0)
-        (_, promote), = self.machine("When the leader is lost")
+        (_, promote), = self.machine("/docs/machines.md", "When the leader is lost")
         self.assertIn("in epoch", self.runs(self.two, promote))
         self.assertEqual(self.two.lane.verify("first", picture(self.ada[1])).decision,
                          common.DECISION_MATCH)

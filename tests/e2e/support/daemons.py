@@ -79,7 +79,7 @@ class Site(Folder):
         return self
 
     def copy_from(self, source):
-        """Restores a backup of the source, as docs/standby.md says. The backup stays in the place as copy-NAME."""
+        """Restores a backup of the source, as docs/machines.md says. The backup stays in the place as copy-NAME."""
         if not os.path.exists(self.place.path("backup.pub")):
             self.place.key_pair("backup")
         file = self.place.path("copy-" + self.name)

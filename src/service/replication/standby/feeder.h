@@ -1,5 +1,5 @@
 /*
- * The change log as a stream, for standbys (docs/standby.md).
+ * The change log as a stream, for standbys (docs/machines.md).
  */
 #ifndef SERVICE_STANDBY_FEEDER_H
 #define SERVICE_STANDBY_FEEDER_H

@@ -1,7 +1,7 @@
 /*
  * The warm standby: a daemon that follows another one's change log.
  *
- * Page: docs/standby.md
+ * Page: docs/machines.md
  * Tests: unit/writer/role_test e2e/standby_test e2e/role_test e2e/went_back_test
  * e2e/old_peer_test e2e/rolling_upgrade_test
  */
