@@ -14,7 +14,7 @@
 #
 # Rates. Gates accept one stranger in 2,000 (0.05 %, what the European Entry/Exit System asks for), the issue of a document one
 # in 10,000. The searches for duplicates and for morphs may each refer one honest applicant in a hundred; for drivers, whom an
-# officer enrols, one in twenty or twenty-five. docs/accuracy.md#journeys says who gets through, and what these budgets miss.
+# officer enrols, one in twenty or twenty-five. docs/accuracy.md#who-gets-through says who gets through, and what these budgets miss.
 #
 # Size. The register has eight million people, and a pack's calibration supports searches of some thousands. So measure each
 # gallery after its import; `biomatch doctor` and the alert BiomatchGalleryOutgrows say when. The daemon repeats that in time.

@@ -51,7 +51,7 @@
 #                                     every score
 #                    calibrate        measure how strictly a gallery has to be searched (docs/operate.md) or liveness
 #                                     judged, and keep that
-#                    report           the error rates of each month (docs/accuracy.md#report)
+#                    report           the error rates of each month (docs/accuracy.md#monthly-report)
 #                    expect           write and show lists of expected travellers (docs/decisions.md#lanes)
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #                    export           approve the export of one subject's data, or make one that another person has
@@ -123,7 +123,7 @@
 #   max_references   References of the subject that are compared with, the newest by capture. Each is a further chance
 #                    for a stranger, so the target rate holds for all of them together, as for frames. The calibration
 #                    must support that. From 1 to 16. Default: 4. For verify.
-#   references       best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references.
+#   references       best: the most similar of them decides. fused: their mean does. See docs/decisions.md#references.
 #                    One of best, fused. Default: best. For verify.
 #   reference_types  Encounter types that are compared with, as in [arrival]. Default: all. For verify.
 #   min_age          In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See
@@ -137,7 +137,7 @@
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it, all are. All endpoints count
 #                    together, and the last attempt raises a suspicion for refer_for. With at: each_endpoint, each
 #                    counts for itself, and the last attempt raises none. An office's doors need that, or anybody could
-#                    get a colleague stopped. See docs/accuracy.md#attempts. Default: 5 in 10 minutes if the pictures
+#                    get a colleague stopped. See docs/decisions.md#attempts. Default: 5 in 10 minutes if the pictures
 #                    are unattended, and otherwise no limit. For verify, compare, identify and verify_document.
 #   searches         {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a
 #                    match within the window, in all its calls and streams. Further searches are referred
@@ -244,7 +244,7 @@
 #                    compare, enrol, analyse and update.
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
 #                    for the error rates of each month. Nothing of it is stored with a person. See
-#                    docs/accuracy.md#report. Default: false. For verify.
+#                    docs/accuracy.md#monthly-report. Default: false. For verify.
 #   expected_only    true: a search has to name subjects or a list of expected travellers, and never covers a whole
 #                    gallery. gallery_size is then the size of such a list. See docs/integrate.md#expected-travellers.
 #                    Default: false. For identify and walk.

@@ -98,7 +98,7 @@ CREATE TABLE biomatch.audit (
 	PRIMARY KEY (node, sequence)
 );
 
--- Failed attempts on a subject by an endpoint (docs/accuracy.md#attempts), under a pseudonym. 0 once it was matched.
+-- Failed attempts on a subject by an endpoint (docs/decisions.md#attempts), under a pseudonym. 0 once it was matched.
 CREATE TABLE biomatch.attempt (
 	name bytea PRIMARY KEY,
 	n bigint NOT NULL,

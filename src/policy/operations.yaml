@@ -193,7 +193,7 @@ calibrate:
       KeepCalibration: calibrate the gallery again
       calibration: the daemon measures the gallery again
 report:
-  text: the error rates of each month (docs/accuracy.md#report)
+  text: the error rates of each month (docs/accuracy.md#monthly-report)
   replay:
     nothing: [GetErrorRates]
 expect:

@@ -206,7 +206,7 @@ references:
   choices: [best, fused]
   field: fuse_references
   for: verify
-  text: "best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references."
+  text: "best: the most similar of them decides. fused: their mean does. See docs/decisions.md#references."
 reference_types:
   words: reference types
   kind: types
@@ -248,7 +248,7 @@ attempts:
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
     is limited; without it, all are. All endpoints count together, and the last attempt raises a suspicion for
     refer_for. With at: each_endpoint, each counts for itself, and the last attempt raises none. An office's doors need
-    that, or anybody could get a colleague stopped. See docs/accuracy.md#attempts.
+    that, or anybody could get a colleague stopped. See docs/decisions.md#attempts.
 searches:
   words: searches for one face
   quiet: true
@@ -494,7 +494,7 @@ count_groups:
   for: verify
   text: >-
     true: verifications are also counted by the age group, sex and issuing state that callers state, for the error rates
-    of each month. Nothing of it is stored with a person. See docs/accuracy.md#report.
+    of each month. Nothing of it is stored with a person. See docs/accuracy.md#monthly-report.
 expected_only:
   words: only expected travellers
   quiet: true

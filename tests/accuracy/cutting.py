@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""How many frames give the photograph for a card: the figures of docs/accuracy.md#portraits-for-cards.
+"""How many frames give the photograph for a card: the figures of README.md#make-accuracy-cutting.
 
 Usage: cutting.py BUILD_DIR FACES [SET=DIR...] [NUMBERS=even] [SHEET=FILE]
 

@@ -1,6 +1,6 @@
 /*
  * The report of a month: the counts of all nodes, added up in the ways in which people look at
- * them, and what is written of them (docs/accuracy.md#report).
+ * them, and what is written of them (docs/accuracy.md#monthly-report).
  */
 #ifndef CLI_MONTHLY_H
 #define CLI_MONTHLY_H

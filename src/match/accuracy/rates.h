@@ -1,6 +1,6 @@
 /*
  * Error rates in operation: counts that add up over time and over daemons, and the rates and
- * intervals that follow from them (docs/accuracy.md#report).
+ * intervals that follow from them (docs/accuracy.md#monthly-report).
  *
  * Two counts are kept of every verification: where the score with the claimed subject lies, and
  * where those with strangers lie, on a scale of target rates. No list of people is needed to know

@@ -64,7 +64,7 @@ void sharedlog_disconnect(struct sharedlog *log);
 #define SHAREDLOG_ERROR_MAX 1024
 const char *sharedlog_error(const struct sharedlog *log);
 
-/* Failed attempts under a name, which the daemons count together (docs/accuracy.md#attempts). */
+/* Failed attempts under a name, which the daemons count together (docs/decisions.md#attempts). */
 struct sharedlog_attempts {
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	uint64_t n;

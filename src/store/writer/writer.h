@@ -224,9 +224,9 @@ void writer_listen(struct writer *writer, void (*committed)(void *ctx, uint64_t 
 		   void *ctx);
 
 /*
- * Failed attempts under a name are counted by all daemons together (docs/accuracy.md#attempts). One
- * more has failed here, in a window that ends then by the wall clock, or the subject was matched
- * and the count begins anew. Any thread; nothing is waited for.
+ * Failed attempts under a name are counted by all daemons together (docs/decisions.md#attempts).
+ * One more has failed here, in a window that ends then by the wall clock, or the subject was
+ * matched and the count begins anew. Any thread; nothing is waited for.
  */
 void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
 			  int64_t ends_ms, bool matched);

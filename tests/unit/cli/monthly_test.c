@@ -141,7 +141,8 @@ static size_t count(const char *text, const char *part)
 	return n;
 }
 
-/* What a month of a whole authority takes in the store; docs/accuracy.md#report has the size. */
+/* What a month of a whole authority takes in the store; docs/accuracy.md#monthly-report has the
+ * size. */
 static void test_size(void **state)
 {
 	static uint8_t packed[RATES_PACKED_MAX];

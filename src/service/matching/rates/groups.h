@@ -1,7 +1,7 @@
 /*
- * Error rates of groups of people, by age, sex and issuing state (docs/accuracy.md#report). Callers
- * state the groups; they are counted only where the purpose says so. Nothing of it is stored with a
- * person.
+ * Error rates of groups of people, by age, sex and issuing state (docs/accuracy.md#monthly-report).
+ * Callers state the groups; they are counted only where the purpose says so. Nothing of it is
+ * stored with a person.
  *
  * People of one group look more alike than any two. So a probe is also compared with references of
  * people of the same group: those who were matched lately. Which rows these are is kept in memory

@@ -1,7 +1,7 @@
 /*
- * The counts of each month, from which its error rates follow (docs/accuracy.md#report). They are
- * gathered in memory and written every ten seconds, so that no decision waits for them; a crash
- * loses those of the last seconds.
+ * The counts of each month, from which its error rates follow (docs/accuracy.md#monthly-report).
+ * They are gathered in memory and written every ten seconds, so that no decision waits for them; a
+ * crash loses those of the last seconds.
  *
  * A record has the counts of one kind of verification: class, site and supplier of the endpoint.
  * It holds nothing about single people.

@@ -1,6 +1,6 @@
 /*
  * Attempts on a subject that did not end in a match, counted under a name
- * over a window. What answers without limit can be climbed: docs/accuracy.md#attempts.
+ * over a window. What answers without limit can be climbed: docs/decisions.md#attempts.
  *
  * Kept in memory of a fixed size, and forgotten when the daemon ends, but for those that other
  * daemons count, too. Where there is

@@ -1,7 +1,7 @@
 /*
  * The attempts of a call, where its purpose limits them: one on each subject that it
  * names, and one on each reference that it brings. Unless the purpose says otherwise, all
- * endpoints count together. docs/accuracy.md#attempts.
+ * endpoints count together. docs/decisions.md#attempts.
  *
  * They are taken before any work, so that calls under way at once cannot take more than
  * there are, and settled once the entry of the decision is on disk: who leaves before
