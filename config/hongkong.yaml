@@ -367,7 +367,7 @@ purposes:
     classes: [promoter]
     operations: [promote]
 
-  # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
+  # Daemons with a shared log split large searches (docs/machines.md). Only they get this class: it sees exact scores.
   - name: nodes
     legal_basis: that of the search which is split
     classes: [node]

@@ -47,7 +47,7 @@
 #                    propose_policy   a new version of it, where two persons decide
 #                    approve_policy   what another person has proposed
 #                    cases            what officers decide in place of the service: list, claim, decide
-#                    share            search for another daemon (docs/cluster.md). For daemons alone: it answers with
+#                    share            search for another daemon (docs/machines.md). For daemons alone: it answers with
 #                                     every score
 #                    calibrate        measure how strictly a gallery has to be searched (docs/operate.md) or liveness
 #                                     judged, and keep that
@@ -649,7 +649,7 @@ purposes:
     classes: [promoter]
     operations: [promote]
 
-  # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
+  # Daemons with a shared log split large searches (docs/machines.md). Only they get this class: it sees exact scores.
   - name: nodes
     legal_basis: that of the search which is split
     classes: [node]

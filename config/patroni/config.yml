@@ -1,4 +1,4 @@
-# Patroni for the PostgreSQL that keeps the shared log (docs/cluster.md). It is /etc/patroni/config.yml, and the same on
+# Patroni for the PostgreSQL that keeps the shared log (docs/machines.md). It is /etc/patroni/config.yml, and the same on
 # every machine: replace hall-1 to hall-3 by your names. What differs between machines is in patroni_env.conf.
 scope: biomatch
 

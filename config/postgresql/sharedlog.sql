@@ -1,4 +1,4 @@
--- The shared log of several biomatchd daemons (docs/cluster.md), for PostgreSQL 15 and later.
+-- The shared log of several biomatchd daemons (docs/machines.md), for PostgreSQL 15 and later.
 -- `biomatchd --log-init` runs this file; its owner may run it with psql instead.
 --
 -- The daemons seal what they write: the database holds no key, no subject id and no template in clear.

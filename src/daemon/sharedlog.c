@@ -28,7 +28,7 @@
 #define SEED_ENTRIES 512
 #define SEED_BYTES   ((size_t)16 << 20)
 
-#define SEED_PAGE "docs/cluster.md#if-postgresql-went-back"
+#define SEED_PAGE "docs/runbook.md#if-postgresql-went-back"
 
 struct seed {
 	struct db *db;

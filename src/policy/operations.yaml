@@ -178,7 +178,7 @@ cases:
       NextCase ClaimCase RenewClaim ReleaseCase closing: these cases may be in the queue again
 share:
   traits: [gallery]
-  text: "search for another daemon (docs/cluster.md). For daemons alone: it answers with every score"
+  text: "search for another daemon (docs/machines.md). For daemons alone: it answers with every score"
   one_node:
     Greet SearchRows ExchangeAsNode: one node asks another
   replay:

@@ -59,7 +59,7 @@ struct service_reload {
 
 struct sharedlog;
 
-/* The other daemons that hold the same galleries, and help with searches (docs/cluster.md). */
+/* The other daemons that hold the same galleries, and help with searches (docs/machines.md). */
 struct service_cluster {
 	struct sharedlog *log; /* borrowed; NULL without a shared log */
 	const char

@@ -14,7 +14,7 @@
 #include "roll.h"
 #include "twin.h"
 
-#define NEWCOMER_BY_HAND "\"Joining\" in cluster-reference.md of the manual lists the single files"
+#define NEWCOMER_BY_HAND "see docs/runbook.md#a-machines-files-by-hand"
 #define NEWCOMER_WAIT_MS 10000
 /* The folder's name on the new machine. */
 #define NEWCOMER_THERE "node"
@@ -248,7 +248,7 @@ int run_node_prepare(struct cli *cli)
 	if (strcmp(t->conf->store.log, "postgresql") != 0)
 		result = cert_fail(cli, t->config,
 				   "is not of a cluster, because store.log is not postgresql",
-				   "set the first node up as in cluster.md; for a pair, use "
+				   "set the first node up as in machines.md; for a pair, use "
 				   "'biomatch standby prepare'");
 	if (!result)
 		result = newcomer_check_name(&n) ?: twin_check_keys(t, NEWCOMER_BY_HAND);

@@ -97,7 +97,7 @@ int keys_reseal(const struct keys *keys, unsigned from, unsigned to, enum keys_u
 		struct bytes context, uint8_t *sealed, size_t len) BM_MUST_CHECK;
 
 /*
- * Dated keys: what a shared log holds is under one of them, too (docs/cluster.md). Each is derived
+ * Dated keys: what a shared log holds is under one of them, too (docs/machines.md). Each is derived
  * from the one before. That cannot be undone, so once a key is forgotten everywhere, nothing opens
  * what was under it alone. A file holds the oldest that is needed and its number.
  *

@@ -1,6 +1,6 @@
 /*
  * The change log that several daemons share: entries of the same chain as in each one's own
- * change log, made durable by PostgreSQL (docs/cluster.md). With them it keeps the answers to
+ * change log, made durable by PostgreSQL (docs/machines.md). With them it keeps the answers to
  * request ids, and every daemon's audit log.
  *
  * A write is one transaction: sharedlog_lock, in which writers queue, sharedlog_add_* for what is

@@ -158,7 +158,7 @@ static int join_refuse_history(uint64_t position, char message[WRITER_MESSAGE_MA
 {
 	return join_fail(message, BM_ELOGDIVERGED,
 			 "this store holds change %llu, which the shared log does not have there; "
-			 "keep this store, and see docs/cluster.md#when-something-fails",
+			 "keep this store, and see docs/runbook.md#failures-of-a-cluster",
 			 (unsigned long long)position);
 }
 

@@ -1,5 +1,5 @@
 /*
- * A shared log that went back, through a restore or a wrong failover (docs/cluster.md).
+ * A shared log that went back, through a restore or a wrong failover (docs/machines.md).
  *
  * A node that is ahead of the log reports its position with an ordinary heartbeat. Every node that
  * sees a position beyond the head is cut off, so none begins a second history. The report is in the
@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "log_thread.h"
 
-#define WENT_BACK_PAGE "; follow docs/cluster.md#if-postgresql-went-back"
+#define WENT_BACK_PAGE "; follow docs/runbook.md#if-postgresql-went-back"
 
 static uint64_t went_back_head(const struct sharedlog_view *view)
 {

@@ -61,7 +61,7 @@ class LinksTest(unittest.TestCase):
 
     def test_patroni_gets_the_installed_postgresql(self):
         """Debian 12 installs version 15, and Debian 13 version 17. Version 18 is only a client here."""
-        step = re.search(r"(?s)sudo tee /etc/default/etcd\n(.*?)\|\s+sudo install", text_of(ROOT + "/docs/cluster.md"))[1]
+        step = re.search(r"(?s)sudo tee /etc/default/etcd\n(.*?)\|\s+sudo install", text_of(ROOT + "/docs/machines.md"))[1]
         with tempfile.TemporaryDirectory() as folder:
             for program in "9.6/bin/initdb", "17/bin/initdb", "18/bin/psql":
                 os.makedirs(os.path.dirname(folder + "/" + program))

@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # Build: release
 # Needs: former
-"""A pair and a cluster are upgraded from the previous release, as docs/machines.md and docs/cluster.md say, while endpoints keep working."""
+"""A pair and a cluster are upgraded from the previous release, as docs/machines.md and docs/machines.md say, while endpoints keep working."""
 import contextlib
 import json
 import os

@@ -705,10 +705,10 @@ class ClusterTest(Replicated):
 
     @needs("haproxy")
     def test_behind_a_balancer(self):
-        """With the configuration of docs/cluster.md#load-balancer, which passes TLS through."""
+        """With the configuration of docs/machines.md#load-balancer, which passes TLS through."""
         a, b = self.bring_up(2)
         port = own_port(self)
-        text = re.search(r"```\n(defaults.*?)```", read(ROOT + "/docs/cluster.md").decode(), re.S).group(1)
+        text = re.search(r"```\n(defaults.*?)```", read(ROOT + "/docs/machines.md").decode(), re.S).group(1)
         text = text.replace("bind :8443", "bind 127.0.0.1:%d" % port)
         for address, node in (("10.0.0.11", a), ("10.0.0.12", b)):
             text = text.replace(address + ":8443 check port 8444",

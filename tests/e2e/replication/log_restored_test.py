@@ -27,8 +27,8 @@ from replicas import repeat
 from served import MATCHING, Client
 from upkept import FIRST_SCHEMA, SCHEMA, Upkept, doctor
 
-PAGE = Path(ROOT, "docs/cluster.md").read_text(encoding="utf-8")
-WAY_BACK = PAGE[PAGE.index("### If PostgreSQL went back"):PAGE.index("### Referrals while")]
+PAGE = Path(ROOT, "docs/runbook.md").read_text(encoding="utf-8")
+WAY_BACK = PAGE[PAGE.index("## If PostgreSQL went back"):PAGE.index("### Two histories")]
 UNAVAILABLE = grpc.StatusCode.UNAVAILABLE
 
 

@@ -20,7 +20,7 @@ from outages_hosts import Server
 sys.path.insert(0, ROOT + "/tests")
 import pages  # noqa: E402
 
-PAGE = pages.read("docs/cluster.md")
+PAGE = pages.read("docs/machines.md#set-up-a-cluster") + pages.read("docs/machines.md#add-or-rebuild-a-node")
 POLICY = """version: one
 deployment: example
 keep_audit: for ever

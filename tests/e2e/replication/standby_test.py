@@ -249,9 +249,9 @@ class StandbyTest(Pair):
 
     @needs("haproxy")
     def test_behind_a_balancer(self):
-        """With the configuration of docs/cluster.md#load-balancer, which passes TLS through."""
+        """With the configuration of docs/machines.md#load-balancer, which passes TLS through."""
         ready, writes = own_port(self), own_port(self)
-        page = read(ROOT + "/docs/cluster.md").decode()
+        page = read(ROOT + "/docs/machines.md").decode()
         text = "\n".join(re.search(r"```\n(%s.*?)```" % begin, page, re.S).group(1)
                          for begin in ("defaults", "frontend biomatch-writes"))
         text = text.replace("bind :8443", "bind 127.0.0.1:%d" % ready).replace("bind :8445", "bind 127.0.0.1:%d" % writes)

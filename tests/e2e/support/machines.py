@@ -1,4 +1,4 @@
-"""Machines with etcd, Patroni, PostgreSQL and biomatchd, set up as docs/cluster.md says, each in namespaces of its own.
+"""Machines with etcd, Patroni, PostgreSQL and biomatchd, set up as docs/machines.md says, each in namespaces of its own.
 
 A program calls enter() before anything else: it runs in namespaces of its own from then on, in which /dev/shm is its
 directory. The kernel ends every process, mount and link when the program ends, however it ends.
@@ -340,7 +340,7 @@ class Cluster:
         return {"NODE": machine.name, "PASSWORD": self.password("postgres"), "BINDIR": bin_dir}
 
     def configure(self, machine):
-        """The files of one machine, as docs/cluster.md describes them."""
+        """The files of one machine, as docs/machines.md describes them."""
         for name in ("ca.pem", "server.pem", "server.key"):
             shutil.copy(self.path("pki/" + name), machine.path("patroni"))
             shutil.chown(machine.path("patroni/" + name), "postgres", "postgres")

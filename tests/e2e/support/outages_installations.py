@@ -1,4 +1,4 @@
-"""The pair of docs/deploy.md and the three nodes of docs/cluster.md, with the shipped policy and one endpoint of each kind."""
+"""The pair of docs/deploy.md and the three nodes of docs/machines.md, with the shipped policy and one endpoint of each kind."""
 from __future__ import annotations
 
 import itertools
@@ -27,7 +27,7 @@ sys.path.insert(0, ROOT + "/tests")
 import pages  # noqa: E402
 
 CA, OFFICE = "/etc/biomatchd/pki/ca", "biomatch://hongkong/immigration-headquarters/"
-PREPARE_NODE, = re.findall("biomatch node prepare .*", pages.read("docs/cluster.md"))
+PREPARE_NODE, = re.findall("biomatch node prepare .*", pages.read("docs/machines.md"))
 DEVICES = {"gate": "echannel-departure", "counter": "arrival-counter", "registry": "id-registration-counter"}
 # A further gate is switched off for months. Its number makes its renewal due while it still counts as in use.
 SPARE = "biomatch://hongkong/lo-wu/echannel-departure/3"

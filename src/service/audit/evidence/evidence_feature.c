@@ -2,7 +2,7 @@
  * The audit logs of all nodes as one. Every node copies the others' logs from the shared log, so it
  * can answer for them, also for one that is lost or retired.
  *
- * Page: docs/cluster.md
+ * Page: docs/machines.md
  * Tests: audit/logs_test e2e/evidence_test e2e/one_answer_test e2e/audit_nightly_test
  * e2e/audit_nightly_nodes_test
  */

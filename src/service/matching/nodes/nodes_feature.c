@@ -1,7 +1,7 @@
 /*
  * Searches that the nodes of a cluster share.
  *
- * Page: docs/cluster.md
+ * Page: docs/machines.md
  * Tests: e2e/cluster_test e2e/old_nodes_test
  */
 #include "nodes.h"

@@ -1,4 +1,4 @@
-/* Decides how far the shared log may be cut, and who holds that up (docs/cluster.md). */
+/* Decides how far the shared log may be cut, and who holds that up (docs/machines.md). */
 #ifndef SERVICE_LOG_UPKEEP_CUTTING_H
 #define SERVICE_LOG_UPKEEP_CUTTING_H
 

@@ -1,7 +1,7 @@
 /*
  * The upkeep of a shared log. Every node takes part, in jobs that no write waits for.
  *
- * Page: docs/cluster.md
+ * Page: docs/machines.md
  * Tests: e2e/log_upkeep_test e2e/log_pages_test e2e/log_cut_test
  */
 #include "base/clock.h"

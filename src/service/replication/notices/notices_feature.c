@@ -1,7 +1,7 @@
 /*
  * Notices: the nodes of a cluster tell each other what they use and what they have counted.
  *
- * Page: docs/cluster.md
+ * Page: docs/machines.md
  * Tests: e2e/notices_test
  */
 #include "notices.h"
