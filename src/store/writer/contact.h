@@ -1,7 +1,7 @@
 /*
  * The last contact: when this daemon last had all changes of its shared log or its leader. It
- * answers reads for a limited time after that (docs/outage.md). The store keeps the time, so a
- * restart neither ends that time nor renews it.
+ * answers reads for a limited time after that (docs/machines.md#an-outage). The store keeps the
+ * time, so a restart neither ends that time nor renews it.
  */
 #ifndef STORE_WRITER_CONTACT_H
 #define STORE_WRITER_CONTACT_H

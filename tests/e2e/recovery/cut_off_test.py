@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: postgres
 # Build: release
-"""A node without its shared log, and a standby without its leader (docs/outage.md)."""
+"""A node without its shared log, and a standby without its leader (docs/machines.md#an-outage)."""
 from __future__ import annotations
 
 import base64

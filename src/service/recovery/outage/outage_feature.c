@@ -2,7 +2,7 @@
  * Outages: a node without its shared log, or a standby without its leader. The writer decides for
  * how long such a daemon answers (store/writer/contact.h). This folder has what follows from that.
  *
- * Page: docs/outage.md
+ * Page: docs/machines.md#an-outage
  * Tests: e2e/cut_off_test
  */
 #include "outage.h"
