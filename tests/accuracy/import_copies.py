@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""What an import says of colleagues, copies and second photographs: the figures of docs/import.md#one-photograph-one-person.
+"""What an import says of colleagues, copies and second photographs: the figures of README.md#make-accuracy-import.
 
 Usage: import_copies.py BUILD_DIR LONDON CLONES
 

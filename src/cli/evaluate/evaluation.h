@@ -1,8 +1,8 @@
 /*
- * `biomatch evaluate` (docs/evaluate.md). The rows of a list are sorted by person (pairs.c) and cut
- * into lots (lot.c). A new private daemon plays each lot (play.c). Each traveller's results
- * are followed as by a gate (tries.c), counted (tally.c), and sorted back into the list's order
- * (rows.c). So memory does not grow with the list.
+ * `biomatch evaluate` (docs/import.md#evaluate-your-own-traffic). The rows of a list are sorted by
+ * person (pairs.c) and cut into lots (lot.c). A new private daemon plays each lot (play.c). Each
+ * traveller's results are followed as by a gate (tries.c), counted (tally.c), and sorted back into
+ * the list's order (rows.c). So memory does not grow with the list.
  *
  * Thread: the main one, unless a function says otherwise.
  * Errors: a function that returns an exit code has printed why. Others return BM_E*.

@@ -82,7 +82,7 @@ class ListTest(Evaluated):
     def test_the_sample_prints_what_the_manual_shows(self):
         shutil.copy(ROOT + "/config/sample/pairs.csv", self.dir)
         printed = self.printed(*re.findall(r"(--policy=\S+) (--purpose=\S+)", read(ROOT + "/README.md").decode().replace("=config", "=" + ROOT + "/config"))[0])
-        for line in re.search("```text\n(.*?)```", read(ROOT + "/docs/evaluate.md").decode(), re.S)[1].splitlines():
+        for line in re.search("## Evaluate your own traffic\n.*?```text\n(.*?)```", read(ROOT + "/docs/import.md").decode(), re.S)[1].splitlines():
             self.assertIn(line, printed)
         self.assertIn("<svg", self.page())
         if PACK != FETCHED and os.path.isdir(DATA):
