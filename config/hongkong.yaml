@@ -10,7 +10,7 @@
 #   drivers      cross-boundary drivers who chose the vehicle e-Channel
 #   residents    the register of persons
 #
-# `biomatch init --policy` creates them; docs/deploy.md has all steps.
+# `biomatch init --policy` creates them; docs/border.md has all steps.
 #
 # Rates. Gates accept one stranger in 2,000 (0.05 %, what the European Entry/Exit System asks for), the issue of a document one
 # in 10,000. The searches for duplicates and for morphs may each refer one honest applicant in a hundred; for drivers, whom an
@@ -37,7 +37,7 @@
 #
 # Liveness. GOOD PRINTS, GOOD SCREENS AND MASKS CAN PASS A COLOUR CAMERA, ALSO AFTER COMMISSIONING. So every gate and kiosk needs an
 # officer in sight, or a certified camera (judges_liveness in the estate). The pack's default threshold stops most casual attacks
-# (docs/policy.md#stop-prints-and-screens). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/commissioning.md):
+# (docs/policy.md#stop-prints-and-screens). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/border.md#commission-the-cameras):
 #
 #   biomatch liveness show lo-wu --purpose=calibration
 #   biomatch liveness accept lo-wu --purpose=calibration

@@ -365,7 +365,7 @@ pad_bpcer:
   doubt: above 0.05
   text: >-
     The share of honest captures that may count as attacks. It guides the threshold that `biomatch liveness` proposes
-    for each endpoint (docs/commissioning.md). Until that is accepted, the pack's default applies. Good prints, good
+    for each endpoint (docs/border.md#commission-the-cameras). Until that is accepted, the pack's default applies. Good prints, good
     screens and masks can pass either. A purpose cannot have both this and pad_threshold.
 pad_threshold:
   words: least liveness

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""What commissioning does at NUAA's camera: the figures of docs/commissioning.md#measured.
+"""What commissioning does at NUAA's camera: the figures of README.md#make-accuracy-commissioning.
 
 Usage: commissioning.py BUILD_DIR NUAA
 

@@ -669,7 +669,7 @@ static void doctor_conclude(struct doctor *d)
 					  "checked once the service runs");
 	else if (*d->unseen || !d->metrics.n)
 		doctor_say(d, DOCTOR_WARN, "go live",
-			   "check that yourself, with the list in deploy.md",
+			   "check that yourself, with the list in border.md",
 			   "this machine cannot check: %s",
 			   *d->unseen ? d->unseen : "the service's metrics");
 	else

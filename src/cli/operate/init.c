@@ -58,7 +58,7 @@ static int init_refuse_existing(const struct cli *cli)
 {
 	const char *hint =
 		cli->options.policy
-			? "deploy.md of the manual says how a running service gets this policy"
+			? "runbook.md of the manual says how a running service gets this policy"
 			: "'biomatch doctor' says what a service lacks";
 
 	for (size_t i = 0; i < ALL_MADE; i++) {

@@ -147,7 +147,7 @@ function drawNextSteps(estate) {
   show('next', element('h2', '', t('What to do next')), element('ol', '',
     nextStep('Check the installation:', 'sudo biomatch doctor', 'runbook.md#a-new-service'),
     !estate?.expected ? nextStep('Give each endpoint its certificate:', 'biomatch cert endpoint', 'operate.md#add-a-gate')
-      : estate.certified < estate.expected && nextStep('Give each endpoint its certificate:', 'biomatch cert estate', 'deploy.md#2-certify-the-endpoints'),
+      : estate.certified < estate.expected && nextStep('Give each endpoint its certificate:', 'biomatch cert estate', 'border.md#2-certify-the-endpoints'),
     nextStep('Nobody is enrolled yet. Import your people from their photographs:', 'biomatch import', 'import.md'),
     !estate?.connected && nextStep('Connect a gate, a counter or a door. Its first traveller then shows here.', '', 'runbook.md#a-new-service')));
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Build: release
-"""Going live: docs/deploy.md as it is printed, the doctor's commands as they are pasted, and lists of officers."""
+"""Going live: docs/border.md as it is printed, the doctor's commands as they are pasted, and lists of officers."""
 import json
 import os
 import re
@@ -169,7 +169,7 @@ class Page(unittest.TestCase):
         one.pretend_packages()
         one.bring_issuers()
         pages.bring_people(PEOPLE, str(one.home))
-        found = pages.blocks_of("docs/deploy.md", "docs/machines.md#set-up-a-standby", "docs/recovery.md#keep-an-offline-copy")
+        found = pages.blocks_of("docs/border.md#from-the-packages-to-production", "docs/machines.md#set-up-a-standby", "docs/recovery.md#keep-an-offline-copy")
         self.assertNotIn("--force", "".join(block[1] for block in found))
         printed = one.paste(*(WAITING * ("policy close" in block[1]) + block[1].replace("/etc/biomatchd", one.dir).replace("gates.example.org", "127.0.0.1")
                               .replace("/media/safe/", ".") for block in found))

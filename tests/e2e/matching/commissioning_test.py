@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: modules
 # Build: release
-"""Endpoints get their own liveness thresholds, as docs/commissioning.md says, and every node uses them."""
+"""Endpoints get their own liveness thresholds, as docs/border.md#commission-the-cameras says, and every node uses them."""
 import json
 import math
 import os
@@ -190,7 +190,7 @@ class DimTest(Commissioning):
         for answer in refused:
             officer.settle(answer.case_id, SAME)
         self.assertEqual((self.row(2)["people"], self.dim()), (30, ["hall/lane/2"]))
-        self.follow("docs/commissioning.md")
+        self.follow("docs/border.md#commission-the-cameras")
         self.assertEqual(self.score_low(gate, 0).decision, common.DECISION_MATCH)
         self.assertEqual(self.score_low(self.a.lane, 0).reason, common.REASON_PRESENTATION_ATTACK)
         self.check_pace(gate, began)

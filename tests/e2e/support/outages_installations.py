@@ -1,4 +1,4 @@
-"""The pair of docs/deploy.md and the three nodes of docs/machines.md, with the shipped policy and one endpoint of each kind."""
+"""The pair of docs/border.md and the three nodes of docs/machines.md, with the shipped policy and one endpoint of each kind."""
 from __future__ import annotations
 
 import itertools

@@ -2,7 +2,7 @@
  * Commissioning: each endpoint gets a liveness threshold from the scores of its own recent people.
  * Only an operator's call changes a threshold.
  *
- * Page: docs/commissioning.md
+ * Page: docs/border.md#commission-the-cameras
  * Tests: unit/service/commissioning_test e2e/commissioning_test
  */
 #include "honest.h"
