@@ -183,11 +183,11 @@
 #                    Default: refer if the pictures are unattended, and otherwise off. For verify, compare, identify,
 #                    enrol, analyse, extract, verify_document, update and walk.
 #   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
-#                    liveness` proposes for each endpoint (docs/border.md#commission-the-cameras). Until that is accepted, the pack's
-#                    default applies. Good prints, good screens and masks can pass either. A purpose cannot have both
-#                    this and pad_threshold. From 0.001 to 0.2. Default: 0.01, unless pad is off or the purpose has
-#                    pad_threshold. For verify, compare, identify, enrol, analyse, extract, verify_document, update and
-#                    walk.
+#                    liveness` proposes for each endpoint (docs/border.md#commission-the-cameras). Until that is
+#                    accepted, the pack's default applies. Good prints, good screens and masks can pass either. A
+#                    purpose cannot have both this and pad_threshold. From 0.001 to 0.2. Default: 0.01, unless pad is
+#                    off or the purpose has pad_threshold. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
 #   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. From 0.001 to 0.999. Default:
 #                    none. For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   pad_thresholds   [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: the threshold of some
