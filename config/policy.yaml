@@ -166,7 +166,7 @@
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
 #                    returns it. See docs/decisions.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
-#                    miss one, and is faster only while a gallery has no short codes. See docs/proofs.md. One of
+#                    miss one, and is faster only while a gallery has no short codes. See src/match/PROOFS.md. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
 #                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for

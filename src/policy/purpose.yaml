@@ -331,7 +331,7 @@ search:
   for: [searches, verify]
   text: >-
     certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to miss one, and is
-    faster only while a gallery has no short codes. See docs/proofs.md.
+    faster only while a gallery has no short codes. See src/match/PROOFS.md.
 raw_scores:
   words: exact scores
   kind: flag

@@ -50,7 +50,7 @@ bool product_begin(enum product_job job, size_t dim);
 const float *product_tile(const float *rows, size_t n, const float *probes, size_t m);
 void product_end(void);
 
-/* The most by which an estimate differs from the exact score (docs/proofs.md). */
+/* The most by which an estimate differs from the exact score (src/match/PROOFS.md). */
 static inline float product_error(size_t dim)
 {
 	return 0x1.1p-24f * (float)(dim + 8);

@@ -1,6 +1,6 @@
 /*
  * Compact codes of templates, and the bounds that let a search leave out rows
- * by their codes without ever leaving out a candidate (docs/proofs.md).
+ * by their codes without ever leaving out a candidate (src/match/PROOFS.md).
  *
  * A sealed segment keeps two planes beside its float32 rows: one sign bit for
  * each element, and four bits for each element. Scanning them tells which rows

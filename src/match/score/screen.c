@@ -1,6 +1,7 @@
 /*
  * A probe q becomes the integers P = s q + e, with one scale s for all probes. A row's code v has
- * the length A along its template x and B beside it. If <q, x> >= t, then by (1) of docs/proofs.md
+ * the length A along its template x and B beside it. If <q, x> >= t, then by (1) of
+ * src/match/PROOFS.md
  *
  *   <P, v> = s <q, v> + <e, v> >= s (A t - B sqrt(1 - t²)) - |e| (A + B)
  *

@@ -1,6 +1,6 @@
 /*
  * Compares many probes with the four-bit codes of many rows, as a matrix product, and reports the
- * pairs that could reach a bar: all that do, and few that do not (docs/proofs.md).
+ * pairs that could reach a bar: all that do, and few that do not (src/match/PROOFS.md).
  *
  * Thread: any, after score_init; threads may share a screen.
  * Shapes: as in code.h, and dim is at most SCREEN_MAX_DIM.

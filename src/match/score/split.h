@@ -1,6 +1,6 @@
 /*
  * Split heads: heads of 128 elements in two planes of two bits. One probe reads the high bits of
- * all rows, and the low bits only of the rows that a certain bound leaves (docs/proofs.md).
+ * all rows, and the low bits only of the rows that a certain bound leaves (src/match/PROOFS.md).
  *
  * In either plane, byte j of a row has the elements j, j + 32, j + 64 and j + 96, from its lowest
  * bits up. So each byte has strong axes and weak ones. A span of 16 blocks has their high parts

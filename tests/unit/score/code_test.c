@@ -407,7 +407,7 @@ static double sign_cosine(const uint8_t *plane, size_t dim, const struct code_pr
 	return (2 * sum - probe->sign_sum) / (probe->sign_norm * sqrt((double)dim));
 }
 
-/* Six deviations mean what docs/proofs.md says only if the deviation is right. */
+/* Six deviations mean what src/match/PROOFS.md says only if the deviation is right. */
 static void signs_deviate_as_derived(void **state)
 {
 	static const double cosines[] = {0, 0.2, 0.4, 0.6, 0.8};

@@ -1,7 +1,8 @@
 /*
  * A search without a threshold learns its bar late, and codes exclude few rows until then. So a
  * scan guesses the final bar from the rows so far. In the end it repeats each segment for which the
- * guess was too high. A wrong guess therefore costs time, and never a subject (docs/proofs.md).
+ * guess was too high. A wrong guess therefore costs time, and never a subject
+ * (src/match/PROOFS.md).
  *
  * Thread: that of the scan.
  */
