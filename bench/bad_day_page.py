@@ -1,4 +1,4 @@
-"""The table and the chart of docs/faults.md. The chart is drawn from the table, so a run can replace single rows."""
+"""The table and the chart of README.md#a-bad-day. The chart is drawn from the table, so a run can replace single rows."""
 import fcntl
 import re
 
@@ -53,7 +53,7 @@ def draw(rows: list[list[str]]) -> str:
 
 
 def replace(new: str) -> None:
-    with open(ROOT / "docs/faults.md", "r+", encoding="utf-8") as page:
+    with open(ROOT / "bench/README.md", "r+", encoding="utf-8") as page:
         fcntl.flock(page, fcntl.LOCK_EX)  # Both set-ups write here.
         before, rest = page.read().split(HEAD)
         table, after = rest.split("\n\n", 1)
