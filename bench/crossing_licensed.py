@@ -20,7 +20,7 @@ from crossing_site import TIMEOUT
 from crossing_sizing import DAY, PEAK, count_cores, mean_of_day
 from nation_report import Row
 
-PORTRAITS = 22_000_000  # residents and visitors, as in docs/sizing.md
+PORTRAITS = 22_000_000  # residents and visitors, as in docs/accuracy.md#recovery-time
 DIMENSION = 512
 POLL = 0.5  # seconds
 SHARED = ("licence", "detector", "landmarks", "calibration")

@@ -1,4 +1,4 @@
-"""The cores of docs/sizing.md, from the costs that bench/crossing has measured."""
+"""The cores of docs/accuracy.md#cores, from the costs that bench/crossing has measured."""
 from crossing_sides import Daemon
 from nation_report import Row
 

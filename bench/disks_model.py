@@ -1,9 +1,9 @@
-"""Computes the table of disks in docs/sizing.md from the bytes that bench/disks has measured."""
+"""Computes the table of disks in docs/accuracy.md#disks from the bytes that bench/disks has measured."""
 from typing import NamedTuple
 
 REGISTER = 8_600_000
 NODES = 3
-# A day of docs/sizing.md. A returning visitor's arrival replaces the former one.
+# A day of docs/accuracy.md#disks. A returning visitor's arrival replaces the former one.
 CALLS, ARRIVALS, NEW_VISITORS, CASES = 1_000_000, 150_000, 75_000, 20_000
 BARS = MERGES = 100
 # How long each is kept, by config/hongkong.yaml, the defaults and the manual.

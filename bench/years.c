@@ -1,7 +1,8 @@
 /*
- * years SHARE MONTHS: plays the days of docs/sizing.md, divided by SHARE, through the writer and
- * its upkeep, with one commit for each write. For each month it prints the median, p99 and maximum
- * of the writer's processor time between two answers in ms, and the file and the memory in MB.
+ * years SHARE MONTHS: plays the days of docs/accuracy.md#disks, divided by SHARE, through the
+ * writer and its upkeep, with one commit for each write. For each month it prints the median, p99
+ * and maximum of the writer's processor time between two answers in ms, and the file and the memory
+ * in MB.
  */
 #include "years.h"
 

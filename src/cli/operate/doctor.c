@@ -71,10 +71,10 @@ static void doctor_processor(struct doctor *d)
 {
 #ifdef __x86_64__
 	if (!CPU_FEATURE_ACTIVE(AVX2) || !CPU_FEATURE_ACTIVE(FMA))
-		doctor_say(
-			d, DOCTOR_WARN, "processor",
-			"in a virtual machine, choose the host's processor type (docs/sizing.md)",
-			"it lacks AVX2 or FMA, so each picture takes several times as long");
+		doctor_say(d, DOCTOR_WARN, "processor",
+			   "in a virtual machine, choose the host's processor type "
+			   "(docs/accuracy.md#cores)",
+			   "it lacks AVX2 or FMA, so each picture takes several times as long");
 #else
 	(void)d;
 #endif

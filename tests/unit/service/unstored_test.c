@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-/* The arrivals among 200 calls a second (docs/sizing.md). */
+/* The arrivals among 200 calls a second (docs/accuracy.md#cores). */
 #define PEAK_HOUR UINT64_C(148000)
 
 static int setup(void **state)
