@@ -5,6 +5,7 @@
 import http.server
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -188,6 +189,12 @@ class PacksTest(Folder, unittest.TestCase):
         before = self.config.read_text()
         self.init("--update")
         self.assertEqual((self.config.read_text(), self.hub.seen), (before, []))
+
+    def test_the_readme_has_the_command_for_no_hub(self):
+        self.refuse()
+        first, second = (shlex.split(words) for words in re.findall("sudo biomatch init (.*)", Path(ROOT, "README.md").read_text()))
+        _, words = self.refused_init(*first)
+        self.assertEqual(words, ["init", second[0], "--config", str(self.config), *second[1:]])
 
     def test_init_chooses_no_weaker_liveness(self):
         for _ in range(2):
