@@ -37,7 +37,7 @@ class SiteTest(unittest.TestCase):
         return set(re.findall(pattern, (self.site / page).read_text(encoding="utf-8")))
 
     def test_every_page_is_on_a_path(self) -> None:
-        self.assertLessEqual({"Evaluator", "Supplier", "Operator", "Officer", "Auditor"}, self.find(r'md-tabs__link">\s*(\w+)', "index.html"))
+        self.assertLessEqual({"Guide", "Reference", "Contributors"}, self.find(r'md-tabs__link">\s*(\w+)', "index.html"))
         pages = {page.stem for page in Path(ROOT).glob("docs/*.md")} | {"man/" + name for name in os.listdir(ROOT + "/docs/man")}
         self.assertEqual(pages - self.find(r'href="(\S+)\.html" class="md-nav__link', "index.html"), {"README"})
 
