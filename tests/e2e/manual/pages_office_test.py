@@ -13,8 +13,8 @@ from shipped import Shipped
 from turned import make_pack, turned_gate
 
 # Each goes on with what the ones before have left.
-PAGES = ("operate.md#add-administrators", "operate.md#issue-and-revoke-certificates", "operate.md#rotate-the-store-key", "accuracy.md#monthly-report", "data.md", "formats.md#audit-exports",
-         "operate.md#require-two-persons", "operate.md#change-the-face-model", "operate.md#add-officers")
+PAGES = ("operate.md#add-administrators", "operate.md#issue-and-revoke-certificates", "operate.md#rotate-the-store-key", "accuracy.md#monthly-report",
+         "data.md", "formats.md#audit-exports", "operate.md#require-two-persons", "operate.md#change-the-face-model", "operate.md#add-officers")
 
 
 class Office(unittest.TestCase):
