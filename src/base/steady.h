@@ -1,7 +1,7 @@
 /*
- * The steady time: a second opinion on the machine's clock (docs/decisions.md#wrong-clocks). It advances with the
- * monotonic clock, and by the length of an ordinary stop. A process has none until it calls
- * steady_begin, and then believes its machine. Most code uses it through clock.h.
+ * The steady time: a second opinion on the machine's clock (docs/decisions.md#wrong-clocks). It
+ * advances with the monotonic clock, and by the length of an ordinary stop. A process has none
+ * until it calls steady_begin, and then believes its machine. Most code uses it through clock.h.
  *
  * Thread: any. Readers take no lock.
  */

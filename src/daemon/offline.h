@@ -73,8 +73,9 @@ int offline_log_backup(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    bool salvage, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /*
- * The same with a dump, docs/formats.md#dumps, that another key, a later version or other software can
- * read: written from a store, and loaded where there is none yet, under the configuration's key.
+ * The same with a dump, docs/formats.md#dumps, that another key, a later version or other software
+ * can read: written from a store, and loaded where there is none yet, under the configuration's
+ * key.
  */
 int offline_dump(const struct conf *conf, const char *file, const char *public_key, bool salvage,
 		 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;

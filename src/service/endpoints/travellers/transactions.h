@@ -1,7 +1,7 @@
 /*
- * The only rule for who is one traveller, and what came of them (docs/decisions.md#counting-travellers). It
- * joins the tries at an endpoint into transactions, which also number the captures for the next
- * step. It knows no calls, no clock and no lock.
+ * The only rule for who is one traveller, and what came of them
+ * (docs/decisions.md#counting-travellers). It joins the tries at an endpoint into transactions,
+ * which also number the captures for the next step. It knows no calls, no clock and no lock.
  *
  * A traveller is counted at the first try, and each further try corrects the result. The result is
  * final when the transaction ends.

@@ -1,6 +1,7 @@
 /*
- * Lists of the nearest people, for a second look by another matcher (docs/decisions.md). A list has no
- * threshold, so it needs no calibration, and passes none of the steps that name or refer a person.
+ * Lists of the nearest people, for a second look by another matcher (docs/decisions.md). A list has
+ * no threshold, so it needs no calibration, and passes none of the steps that name or refer a
+ * person.
  */
 #ifndef SERVICE_DECIDE_NEAREST_H
 #define SERVICE_DECIDE_NEAREST_H
