@@ -10,11 +10,11 @@
 #   drivers      cross-boundary drivers who chose the vehicle e-Channel
 #   residents    the register of persons
 #
-# `biomatch init --policy` creates them; docs/deploy.md has all steps.
+# `biomatch init --policy` creates them; docs/border.md has all steps.
 #
 # Rates. Gates accept one stranger in 2,000 (0.05 %, what the European Entry/Exit System asks for), the issue of a document one
 # in 10,000. The searches for duplicates and for morphs may each refer one honest applicant in a hundred; for drivers, whom an
-# officer enrols, one in twenty or twenty-five. docs/accuracy.md#journeys says who gets through, and what these budgets miss.
+# officer enrols, one in twenty or twenty-five. docs/accuracy.md#who-gets-through says who gets through, and what these budgets miss.
 #
 # Size. The register has eight million people, and a pack's calibration supports searches of some thousands. So measure each
 # gallery after its import; `biomatch doctor` and the alert BiomatchGalleryOutgrows say when. The daemon repeats that in time.
@@ -22,7 +22,7 @@
 #
 #   biomatch calibrate --gallery=residents --purpose=calibration
 #
-# Among eight million, the shipped packs may miss a second identity half of the time (extrapolated; docs/search.md). So the search
+# Among eight million, the shipped packs may miss a second identity half of the time (extrapolated; docs/accuracy.md). So the search
 # cannot be the only check, and the register may need a licensed recogniser.
 # Every gallery keeps portraits of about 25 KB: officers compare with them, and a later model makes its templates from them.
 #
@@ -37,7 +37,7 @@
 #
 # Liveness. GOOD PRINTS, GOOD SCREENS AND MASKS CAN PASS A COLOUR CAMERA, ALSO AFTER COMMISSIONING. So every gate and kiosk needs an
 # officer in sight, or a certified camera (judges_liveness in the estate). The pack's default threshold stops most casual attacks
-# (docs/liveness.md). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/commissioning.md):
+# (docs/policy.md#stop-prints-and-screens). Once 30 people have used each endpoint of a site, give them their own thresholds (docs/border.md#commission-the-cameras):
 #
 #   biomatch liveness show lo-wu --purpose=calibration
 #   biomatch liveness accept lo-wu --purpose=calibration
@@ -55,7 +55,7 @@
 # If a purpose looks for morphs, its cases keep the photograph unchanged.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
-# second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
+# second person in the photograph (docs/decisions.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
 # 1 % of honest applicants referred among 5,000 references, or 4 % among 20,000; beyond that the threshold is
 # extrapolated. Among millions the check finds little: let the passport kiosk take the photograph itself.
 #
@@ -73,9 +73,9 @@
 version: hongkong-1
 deployment: hongkong
 # Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
-# `keep_audit: for ever`. A timer moves older ones into an archive (docs/audit.md#every-night).
+# `keep_audit: for ever`. A timer moves older ones into an archive (docs/data.md#archive-the-audit-log).
 
-# These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
+# These rules hold for every purpose that writes to the gallery (docs/decisions.md); only the import searches for no duplicates.
 # Galleries with the same standing share their ids. Only a senior erases a subject under an adverse finding (erase_rank).
 # After a merge, another face gets the former id only by a verdict, while a document or a stay can last (reserve_ids).
 # Officers may find that a visitor or a driver has a new document; a resident keeps one number for life (new_documents).
@@ -131,7 +131,7 @@ purposes:
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
     renewals: true
 
-  # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/pictures.md#passports),
+  # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/decisions.md#passports),
   # then stored for the departure.
   - name: arrival
     legal_basis: >-
@@ -328,7 +328,7 @@ purposes:
     cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
     priority: bulk
 
-  # How strictly each gallery has to be searched is measured on its own people (docs/search.md). Cameras are commissioned, too.
+  # How strictly each gallery has to be searched is measured on its own people (docs/operate.md). Cameras are commissioned, too.
   - name: calibration
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principle 2, accuracy
     classes: [admin]
@@ -355,7 +355,7 @@ purposes:
     classes: [backup]
     operations: [backup]
 
-  # The second daemon (docs/standby.md); it follows whichever of the two is the leader.
+  # The second daemon (docs/machines.md); it follows whichever of the two is the leader.
   - name: standby
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), security of what is held
     classes: [standby]
@@ -367,7 +367,7 @@ purposes:
     classes: [promoter]
     operations: [promote]
 
-  # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
+  # Daemons with a shared log split large searches (docs/machines.md). Only they get this class: it sees exact scores.
   - name: nodes
     legal_basis: that of the search which is split
     classes: [node]
@@ -417,7 +417,7 @@ purposes:
     operations: [list]
     galleries: ["*"]
 
-  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
+  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#require-two-persons).
   - name: policy
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principles 4 and 5
     classes: [admin]
@@ -463,7 +463,7 @@ purposes:
     officers: authenticated
     priority: bulk
 
-# When the endpoints have to be connected (docs/operate.md#estate). These hours are examples: put your own here. Other sites are
+# When the endpoints have to be connected (docs/operate.md#find-offline-gates). These hours are examples: put your own here. Other sites are
 # always open.
 opening:
   max_wait: 2m

@@ -11,7 +11,7 @@
 # gates. For real gates, begin with hongkong.yaml or doors.yaml.
 #
 # The file is read again on SIGHUP. If it is not valid, all of it is refused and the former one stays in force.
-# With policy.activation: two_persons it is only the first version; see docs/operate.md#policy.
+# With policy.activation: two_persons it is only the first version; see docs/operate.md#require-two-persons.
 #
 # The options of a purpose:
 #
@@ -31,7 +31,7 @@
 #                    admin            create, list, show and delete galleries; prune the audit log; includes export and
 #                                     promote
 #                    audit            sign and export the audit log; suspend its pruning
-#                    follow           the change log, for a standby (docs/standby.md)
+#                    follow           the change log, for a standby (docs/machines.md)
 #                    verify_document  is this the person of this passport chip, and is its signature valid?
 #                    hold             legal holds, which keep a subject from being erased
 #                    image            the stored picture of an encounter
@@ -47,22 +47,22 @@
 #                    propose_policy   a new version of it, where two persons decide
 #                    approve_policy   what another person has proposed
 #                    cases            what officers decide in place of the service: list, claim, decide
-#                    share            search for another daemon (docs/cluster.md). For daemons alone: it answers with
+#                    share            search for another daemon (docs/machines.md). For daemons alone: it answers with
 #                                     every score
-#                    calibrate        measure how strictly a gallery has to be searched (docs/search.md) or liveness
+#                    calibrate        measure how strictly a gallery has to be searched (docs/operate.md) or liveness
 #                                     judged, and keep that
-#                    report           the error rates of each month (docs/accuracy.md#report)
-#                    expect           write and show lists of expected travellers (docs/lanes.md)
+#                    report           the error rates of each month (docs/accuracy.md#monthly-report)
+#                    expect           write and show lists of expected travellers (docs/decisions.md#lanes)
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #                    export           approve the export of one subject's data, or make one that another person has
-#                                     approved (docs/data.md#privacy)
+#                                     approved (docs/data.md)
 #                    history          why was this person refused? One subject's decisions, failed calls and verdicts
-#                                     (docs/audit.md#history)
-#                    promote          make a standby the leader (docs/standby.md)
+#                                     (docs/data.md#see-who-accessed-a-record)
+#                    promote          make a standby the leader (docs/machines.md)
 #                    archive          read and prune only those audit entries that are older than keep_audit
-#                                     (docs/audit.md#every-night)
+#                                     (docs/data.md#archive-the-audit-log)
 #                    nearest          list the nearest people without a threshold, for another matcher
-#                                     (docs/search.md#a-second-look)
+#                                     (config/packs/README.md)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
 #                    walk, export, history and nearest.
@@ -76,7 +76,7 @@
 #   identify_for     admission: a person who is found goes on, so the search has a floor (search_fmr), and names nobody
 #                    whom the gates refer. duplicates: a hit calls an officer, and an applicant who is not found goes
 #                    on. That also suits watch lists and investigations, but never a gate. See
-#                    docs/lanes.md#the-next-step. One of admission, duplicates. Required by identify.
+#                    docs/decisions.md#the-next-step. One of admission, duplicates. Required by identify.
 #   target_fmr       The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each
 #                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
 #                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
@@ -102,8 +102,8 @@
 #                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
-#                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
-#                    identify, enrol, verify_document, update, identify_stored, duplicates and walk.
+#                    See docs/operate.md#search-a-large-gallery. One of pack, gallery, extrapolated. Default: pack. For
+#                    verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates and walk.
 #   neighbours       on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the
 #                    targets hold on your own people. A purpose without galleries keeps a sample of the references that
 #                    it has compared, in memory. Only a measurement of the pack itself needs off. See
@@ -113,45 +113,45 @@
 #                    identify, enrol, update, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
-#                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
-#                    it. With 1, a passage gets a second search if the calibration supports both. From 1 to 5. Default:
-#                    1. For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates, walk
-#                    and nearest.
+#                    docs/decisions.md#frames. For walk: the searches that one passage may have, however many frames
+#                    show it. With 1, a passage gets a second search if the calibration supports both. From 1 to 5.
+#                    Default: 1. For verify, compare, identify, enrol, verify_document, update, identify_stored,
+#                    duplicates, walk and nearest.
 #   frames           all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and
-#                    clearly matches. With one_face, it still reads all. See docs/pictures.md#frames. One of all,
+#                    clearly matches. With one_face, it still reads all. See docs/decisions.md#frames. One of all,
 #                    until_clear. Default: all. For verify.
 #   max_references   References of the subject that are compared with, the newest by capture. Each is a further chance
 #                    for a stranger, so the target rate holds for all of them together, as for frames. The calibration
 #                    must support that. From 1 to 16. Default: 4. For verify.
-#   references       best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references.
+#   references       best: the most similar of them decides. fused: their mean does. See docs/decisions.md#references.
 #                    One of best, fused. Default: best. For verify.
 #   reference_types  Encounter types that are compared with, as in [arrival]. Default: all. For verify.
 #   min_age          In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See
-#                    docs/lanes.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
+#                    docs/decisions.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
 #   max_reference_age  {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If
 #                    the endpoint states no age, the longest limit applies. Older references are not compared; with none
-#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/lanes.md#age. Default: none. For
-#                    verify, compare and verify_document.
+#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/decisions.md#age. Default: none.
+#                    For verify, compare and verify_document.
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
 #                    one subject or reference without a match within the window. Further calls are referred
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it, all are. All endpoints count
 #                    together, and the last attempt raises a suspicion for refer_for. With at: each_endpoint, each
 #                    counts for itself, and the last attempt raises none. An office's doors need that, or anybody could
-#                    get a colleague stopped. See docs/accuracy.md#attempts. Default: 5 in 10 minutes if the pictures
+#                    get a colleague stopped. See docs/decisions.md#attempts. Default: 5 in 10 minutes if the pictures
 #                    are unattended, and otherwise no limit. For verify, compare, identify and verify_document.
 #   searches         {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a
 #                    match within the window, in all its calls and streams. Further searches are referred
-#                    (ATTEMPTS_EXCEEDED). See docs/guards.md#searches-for-one-face. Default: 10 in 10 minutes if the
+#                    (ATTEMPTS_EXCEEDED). See docs/decisions.md#searches-for-one-face. Default: 10 in 10 minutes if the
 #                    pictures are unattended, and otherwise no limit. For identify and walk.
 #   record_refused   true: a face that is referred before its search, as for liveness, is searched all the same. The
 #                    refusal is then in that subject's history. The endpoint is not told who it was. See
-#                    docs/guards.md#who-was-refused. Default: false. For identify and walk.
+#                    docs/decisions.md#who-was-refused. Default: false. For identify and walk.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
-#                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
-#                    ever. For enrol and update.
+#                    erases it. A caller may ask for less. See docs/data.md#set-a-retention-period. From 1s to 36525d.
+#                    Default: for ever. For enrol and update.
 #   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
 #                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
-#                    that count. See docs/data.md#retention. Default: false. For enrol and update.
+#                    that count. See docs/data.md#set-a-retention-period. Default: false. For enrol and update.
 #   duplicate_check  When a write searches the gallery, and stores nothing if it finds another subject. on_request: if
 #                    the caller sets refuse_duplicates. new_subjects: also if the subject has no reference in use.
 #                    always: for every encounter. Needs target_fpir. The gallery's rule applies if it is stricter. One
@@ -160,13 +160,13 @@
 #   faces_differ     What happens to a further face of a subject that Verify would not match. refer: it is stored only
 #                    by an officer's verdict (FACES_DIFFER). store: it is stored, and the answer says if it is clearly
 #                    another. Only the import of an old register needs store, so it needs pictures: files. See
-#                    docs/integrate.md#one-subject-one-person. One of refer, store. Default: refer. For enrol and
+#                    docs/decisions.md#one-subject-one-person. One of refer, store. Default: refer. For enrol and
 #                    update.
 #   keep_image       true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB.
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
-#                    returns it. See docs/pictures.md#stored-portraits. Default: false. For enrol and update.
+#                    returns it. See docs/decisions.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
-#                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
+#                    miss one, and is faster only while a gallery has no short codes. See src/match/PROOFS.md. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
 #                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
@@ -179,15 +179,15 @@
 #                    cameras are commissioned. A capture that its camera calls an attack passes in no mode. A pack
 #                    without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a
 #                    colour camera, also after commissioning, so a gate needs an officer in sight or a certified camera
-#                    (judges_liveness). See docs/liveness.md. One of off, refer, reject, record. Default: refer if the
-#                    pictures are unattended, and otherwise off. For verify, compare, identify, enrol, analyse, extract,
-#                    verify_document, update and walk.
+#                    (judges_liveness). See docs/policy.md#stop-prints-and-screens. One of off, refer, reject, record.
+#                    Default: refer if the pictures are unattended, and otherwise off. For verify, compare, identify,
+#                    enrol, analyse, extract, verify_document, update and walk.
 #   pad_bpcer        The share of honest captures that may count as attacks. It guides the threshold that `biomatch
-#                    liveness` proposes for each endpoint (docs/commissioning.md). Until that is accepted, the pack's
-#                    default applies. Good prints, good screens and masks can pass either. A purpose cannot have both
-#                    this and pad_threshold. From 0.001 to 0.2. Default: 0.01, unless pad is off or the purpose has
-#                    pad_threshold. For verify, compare, identify, enrol, analyse, extract, verify_document, update and
-#                    walk.
+#                    liveness` proposes for each endpoint (docs/border.md#commission-the-cameras). Until that is
+#                    accepted, the pack's default applies. Good prints, good screens and masks can pass either. A
+#                    purpose cannot have both this and pad_threshold. From 0.001 to 0.2. Default: 0.01, unless pad is
+#                    off or the purpose has pad_threshold. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
 #   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. From 0.001 to 0.999. Default:
 #                    none. For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   pad_thresholds   [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: the threshold of some
@@ -200,26 +200,26 @@
 #                    extract, verify_document, update and walk.
 #   capture_lifetime  How long an endpoint may use one capture, as for Analyse and then Compare. After that, it is
 #                    answered REFER (CAPTURE_NOT_FRESH), like a copy of the reference and a picture that another
-#                    endpoint has sent. Not for files. See docs/pictures.md#fresh-captures. From 1s to 1h. Default: 5m
+#                    endpoint has sent. Not for files. See docs/decisions.md#fresh-captures. From 1s to 1h. Default: 5m
 #                    if the pictures are unattended, and 30m if they are attended. For verify, compare, identify, enrol,
 #                    analyse, extract, verify_document, update and walk.
 #   retry_within     How long after a match the endpoint may repeat the call, three times at most. A repeated call also
 #                    gets its case for this long after the verdict. Not for files. From 1s to 10m. Default: 15s. For
 #                    verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
-#                    {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below
-#                    a minimum is poor (LOW_QUALITY), and the reply has the components, worst first. Templates are
+#                    {sharpness: 30, pose_yaw: 60}; docs/decisions.md#quality says what the numbers mean. A picture
+#                    below a minimum is poor (LOW_QUALITY), and the reply has the components, worst first. Templates are
 #                    refused, since they carry no quality. Without minima, Verify does none of that work. Default: none.
 #                    For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   poor_pictures    What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is
 #                    answered REFER. compare: it has to reach a higher score, and is referred only if it does not. Enrol
-#                    stores it, and advises to renew it. See docs/pictures.md#poor-pictures. One of refer, compare.
+#                    stores it, and advises to renew it. See docs/decisions.md#poor-pictures. One of refer, compare.
 #                    Default: refer. For verify, compare, identify, enrol, analyse, verify_document, update and nearest.
 #   one_face         true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for
 #                    lanes that nobody watches. Otherwise the main face is used, and only another one of comparable
 #                    weight refuses. Passport portraits are always this strict. Walk follows every face. See
-#                    docs/pictures.md#which-face-is-used. Default: false. For verify, compare, identify, enrol, analyse,
-#                    extract, verify_document, update and walk.
+#                    docs/decisions.md#which-face-is-used. Default: false. For verify, compare, identify, enrol,
+#                    analyse, extract, verify_document, update and walk.
 #   cases            {open: [refer, uncertain, duplicate, faces_differ, dead_end], keep: 30d, within: 10m, min_rank: 1
 #                    to 99, keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for
 #                    which a case is opened, so that an officer makes them later or elsewhere. dead_end is an enrolment
@@ -227,8 +227,8 @@
 #                    VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the
 #                    subject is referred at every gate for refer_for. A clear attack or used-up attempts do the same
 #                    until an officer decides. If the pictures are unattended, refer_for is 7 days, unless attempts are
-#                    counted at each_endpoint. See docs/cases.md. Default: none. For verify, compare, enrol,
-#                    verify_document and update.
+#                    counted at each_endpoint. See docs/officers.md#set-up-cases. Default: none. For verify, compare,
+#                    enrol, verify_document and update.
 #   proxied          true: several gates call under one certificate, as behind a proxy that terminates TLS. A call of
 #                    this purpose then cancels no other traveller's verdict, so each gate itself must check that its
 #                    traveller is still inside. Default: false. For verify, identify and walk.
@@ -236,58 +236,58 @@
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
 #                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are
 #                    referred; it is checked for gallery_size references, if that is stated. Needs refer_fmr, and cases
-#                    that open for uncertain. See docs/pictures.md#morphs. Default: none. For compare and
+#                    that open for uncertain. See docs/decisions.md#morphs. Default: none. For compare and
 #                    verify_document.
 #   portrait         true: a photograph that an applicant brings must meet the rules for passport portraits
 #                    (NOT_A_PORTRAIT). So must every picture that is enrolled, and a picture for Analyse, which can also
-#                    cut the portrait out of a camera's frame. See docs/pictures.md#portraits. Default: false. For
+#                    cut the portrait out of a camera's frame. See docs/decisions.md#portraits. Default: false. For
 #                    compare, enrol, analyse and update.
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
 #                    for the error rates of each month. Nothing of it is stored with a person. See
-#                    docs/accuracy.md#report. Default: false. For verify.
+#                    docs/accuracy.md#monthly-report. Default: false. For verify.
 #   expected_only    true: a search has to name subjects or a list of expected travellers, and never covers a whole
-#                    gallery. gallery_size is then the size of such a list. See docs/lanes.md#expected-travellers.
+#                    gallery. gallery_size is then the size of such a list. See docs/integrate.md#expected-travellers.
 #                    Default: false. For identify and walk.
 #   list_retention   How far ahead the end of a list may be. A list belongs to its writer's supplier, or else to its
 #                    writer. Only a purpose with the operation read learns who on it is not enrolled. From 1s to 366d.
 #                    Default: 7d. For expect.
 #   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. If it
 #                    begins with unusable faces, the time starts again at the first usable one. See
-#                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
+#                    docs/integrate.md#walk-through. From 1s to 10m. Default: 3s. For walk.
 #   officers         authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a
 #                    hold and changes of the policy need a personal certificate or a sign-in, and typed names are
 #                    refused. If the purpose has no operation for such desk work, as in an investigation, every call
 #                    needs a personal certificate. stated: the caller names the officer, as a gateway does, or a
-#                    casework system with a sign-in of its own. See docs/operate.md#officers. One of stated,
+#                    casework system with a sign-in of its own. See docs/operate.md#add-officers. One of stated,
 #                    authenticated. Default: authenticated with the operation cases, and otherwise stated. For verify,
 #                    compare, identify, enrol, read, delete, analyse, extract, admin, verify_document, hold, image,
 #                    update, list, identify_stored, template, duplicates, propose_policy, approve_policy, cases,
 #                    calibrate, walk, export, history and nearest.
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
-#                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.
+#                    docs/decisions.md#seniors. From 1 to 99. Default: none. For cases.
 #   own_reviews      Lets an officer withdraw or change a finding that they gave alone. The finding `attack` and a
-#                    verdict of several officers still need a senior. See docs/cases.md#correct-a-finding. Default:
+#                    verdict of several officers still need a senior. See docs/officers.md#correct-a-finding. Default:
 #                    false. For cases.
 #   office_of_one    Declares that one person does all casework. Under this purpose no case needs a second officer, and
-#                    every officer counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
+#                    every officer counts as a senior, also for their own findings. See docs/decisions.md#seniors.
 #                    Default: false. For cases.
 #   pictures_on_file  true: officers see the stored pictures of the people whom a case names. The operation image gives
 #                    those of everybody. Default: false. For cases.
 #   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits
 #                    clearly better makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that
-#                    open for refer. See docs/lanes.md#a-better-fit. Default: false. For verify, identify and walk.
+#                    open for refer. See docs/decisions.md#a-better-fit. Default: false. For verify, identify and walk.
 #   renewals         true: subjects whose answer has renew are put on the list of `biomatch renewals`. So are those
 #                    whose face did not match, but whom an officer found to be the same person. See
-#                    docs/lanes.md#worn-references. Default: false. For verify.
+#                    docs/decisions.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
-#                    class. See docs/cameras.md. Default: false. For verify, compare, identify, enrol, verify_document
-#                    and walk.
+#                    class. See docs/operate.md#find-a-bad-camera. Default: false. For verify, compare, identify, enrol,
+#                    verify_document and walk.
 #   languages        The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko,
-#                    pt, es, fr and de. See docs/lanes.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
+#                    pt, es, fr and de. See docs/decisions.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
 #                    identify, enrol, analyse, extract, verify_document, update and walk.
 #   rehearsal        true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of
-#                    its own: a gate would open for anyone. See docs/lanes.md#rehearsal. Default: false. For verify,
+#                    its own: a gate would open for anyone. See docs/decisions.md#rehearsal. Default: false. For verify,
 #                    compare, identify, enrol, analyse, verify_document and walk.
 #   priority         Who is served first. bulk never gets the last thread of a pool, and its writes pause for the
 #                    decisions of lanes and kiosks. The operations list, audit, report, duplicates, calibrate and backup
@@ -303,12 +303,12 @@
 #                    as_written.
 #   ignore           Characters that are removed from an id, as in '() '. Default: none.
 #   standing         A name for galleries that share their ids. A refusal in one of them holds in all. See
-#                    docs/guards.md. Default: the gallery's name.
+#                    docs/decisions.md#standing. Default: the gallery's name.
 #   erase_rank       Erasing a subject under an adverse finding needs this rank. From 1 to 99. Default: any.
 #   reserve_ids      For this time, another face gets a merged id only by a verdict. From 1s to 36525d. Default: no
 #                    time.
-#   new_documents    true: officers may find that a duplicate is the same person with a new document. See docs/cases.md.
-#                    Default: false.
+#   new_documents    true: officers may find that a duplicate is the same person with a new document. See
+#                    docs/decisions.md#a-new-document. Default: false.
 #   target_fmr       The rate at which a further face has to match its subject, unless the writing purpose is stricter.
 #                    From 1e-12 to 0.1. Default: none.
 #   duplicate_check  It holds for every purpose that writes to the gallery and has target_fpir, unless that purpose is
@@ -328,7 +328,7 @@
 #     first      the lowest number; default 1. Groups of one site and class may not share numbers at the same time
 #     region     where their cameras see the traveller, in shares of the picture, as in {left: 0, right: 0.5} for a driver's
 #                seat; also top and bottom. Faces elsewhere are never the main face. Walk has zones instead
-#     camera     a name for their kind of camera, which then gets its own threshold of liveness (docs/liveness.md)
+#     camera     a name for their kind of camera, which then gets its own threshold of liveness (docs/policy.md#stop-prints-and-screens)
 #     judges_liveness  true: their cameras' verdict "live" counts in place of the networks, and a capture needs a verdict
 #     any_site   true: their certificates may name any site of the estate, as those of officers do. Not for gates and counters
 #     from       the first day in service, as in 2026-12-31, UTC
@@ -357,7 +357,7 @@
 # staff/ID gives the rank to one person, as for a smart card without a title, which otherwise has rank 0.
 #
 # Before you go live, state how long audit entries stay in the service: add `keep_audit: AGE`, in days or years, or
-# `keep_audit: for ever`. A timer moves older ones into an archive. See docs/audit.md#every-night.
+# `keep_audit: for ever`. A timer moves older ones into an archive. See docs/data.md#archive-the-audit-log.
 #
 # The calibration of the model pack limits the targets. A target that its sample cannot support is refused, with the smallest
 # one that it can. The calibration of faceplugin, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one
@@ -486,7 +486,7 @@ purposes:
     poor_pictures: compare
     priority: kiosk
 
-  # A registered traveller walks through a lane without showing a document (docs/lanes.md).
+  # A registered traveller walks through a lane without showing a document (docs/integrate.md#walk-through).
   - name: walk-through
     legal_basis: Immigration Ordinance, self-service clearance by consent
     classes: [walk-through-lane]
@@ -521,7 +521,7 @@ purposes:
     galleries: ["*"]
     officers: authenticated
 
-  # Officers decide what the service refers to them (docs/cases.md).
+  # Officers decide what the service refers to them (docs/officers.md#set-up-cases).
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
     classes: [officer]
@@ -556,7 +556,7 @@ purposes:
     operations: [list]
     galleries: ["*"]
 
-  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
+  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#require-two-persons).
   - name: policy
     legal_basis: Personal Data (Privacy) Ordinance, accountability
     classes: [admin]
@@ -605,7 +605,7 @@ purposes:
     poor_pictures: compare
     priority: bulk
 
-  # Thresholds are measured on the service's own people (docs/search.md) and cameras (docs/liveness.md).
+  # Thresholds are measured on the service's own people (docs/operate.md) and cameras (docs/policy.md#stop-prints-and-screens).
   - name: calibration
     legal_basis: Personal Data (Privacy) Ordinance, accuracy
     classes: [admin]
@@ -637,7 +637,7 @@ purposes:
     classes: [backup]
     operations: [backup]
 
-  # The second daemon (docs/standby.md). Only daemons get this class: it can supersede the leader.
+  # The second daemon (docs/machines.md). Only daemons get this class: it can supersede the leader.
   - name: standby
     legal_basis: Personal Data (Privacy) Ordinance, security of what is held
     classes: [standby]
@@ -649,7 +649,7 @@ purposes:
     classes: [promoter]
     operations: [promote]
 
-  # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
+  # Daemons with a shared log split large searches (docs/machines.md). Only they get this class: it sees exact scores.
   - name: nodes
     legal_basis: that of the search which is split
     classes: [node]

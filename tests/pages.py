@@ -15,7 +15,7 @@ def anchor(heading: str) -> str:
 
 
 def read(link: str) -> str:
-    """A page, as in docs/data.md, or one of its main sections, as in docs/data.md#dump."""
+    """A page, as in docs/data.md, or one of its main sections, as in docs/formats.md#dumps."""
     path, _, wanted = link.partition("#")
     with open(os.path.join(TOP, path), encoding="utf-8") as file:
         text = file.read()
@@ -36,6 +36,11 @@ def write(link: str, text: str) -> None:
 def blocks(text: str) -> list[re.Match[str]]:
     """Each block of commands with what stands under it, and where both are."""
     return list(re.finditer(r"```sh\n(.*?)```\n(?:\n```text\n(.*?)```\n)?", text, re.S))
+
+
+def blocks_of(*links: str) -> list[re.Match[str]]:
+    """The blocks of a task that leads through several pages or sections."""
+    return [block for link in links for block in blocks(read(link))]
 
 
 def files(text: str) -> dict[str, str]:
@@ -105,7 +110,15 @@ def differences(found: Sequence[re.Match[str]], printed: Sequence[str]) -> list[
 
 def written(text: str, found: Sequence[re.Match[str]], printed: Sequence[str]) -> str:
     """The page as it would be if it said what its commands print."""
-    for block, new in reversed(list(zip(found, printed))):
+    for block, new in sorted(zip(found, printed), key=lambda pair: -pair[0].start()):
         under = "\n```text\n%s```\n" % new if new else ""
         text = text[:block.start()] + "```sh\n" + block.group(1) + "```\n" + under + text[block.end():]
     return text
+
+
+def rewrite(links: Sequence[str], found: Sequence[re.Match[str]], printed: Sequence[str]) -> None:
+    """Writes what some of blocks_of() have printed into their pages."""
+    for link in links:
+        text = read(link)
+        own = [n for n, block in enumerate(found) if block.string == text]
+        write(link, written(text, [found[n] for n in own], [printed[n] for n in own]))

@@ -611,7 +611,7 @@ export interface BoxInput {
 }
 
 /**
- * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/audit.md says
+ * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/data.md says
  * how to check a receipt.
  */
 export interface ReceiptInput {
@@ -2822,7 +2822,7 @@ export interface StageTimes {
 }
 
 /**
- * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/audit.md says
+ * The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/data.md says
  * how to check a receipt.
  */
 export interface Receipt {
@@ -2856,7 +2856,7 @@ export interface RawLiveness {
   threshold: number;
 }
 
-/** Whether a face looks live; docs/liveness.md lists the limits of this check. */
+/** Whether a face looks live; docs/accuracy.md lists the limits of this check. */
 export interface Liveness {
   /** False if a presentation attack is suspected, or if the face could not be judged. */
   live: boolean;
@@ -2922,7 +2922,7 @@ export interface ProbeReport {
   frames: FrameReport[];
   /**
    * The components that the purpose requires of the first face, the one furthest below its minimum first.
-   * Components that cannot be judged are left out, see docs/pictures.md#quality.
+   * Components that cannot be judged are left out, see docs/decisions.md#quality.
    */
   checks: QualityCheck[];
   /**
@@ -3709,7 +3709,7 @@ export interface IdentifyResponse {
   receipt: Receipt | null;
   /**
    * What a gate does that admits the people in these galleries: only MATCH is GO_ON. In a search for duplicates
-   * (docs/lanes.md), only NO_MATCH is. It does not apply to a search for wanted people.
+   * (docs/decisions.md), only NO_MATCH is. It does not apply to a search for wanted people.
    */
   next: NextStep | null;
   /**

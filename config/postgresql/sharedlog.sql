@@ -1,4 +1,4 @@
--- The shared log of several biomatchd daemons (docs/cluster.md), for PostgreSQL 15 and later.
+-- The shared log of several biomatchd daemons (docs/machines.md), for PostgreSQL 15 and later.
 -- `biomatchd --log-init` runs this file; its owner may run it with psql instead.
 --
 -- The daemons seal what they write: the database holds no key, no subject id and no template in clear.
@@ -98,7 +98,7 @@ CREATE TABLE biomatch.audit (
 	PRIMARY KEY (node, sequence)
 );
 
--- Failed attempts on a subject by an endpoint (docs/accuracy.md#attempts), under a pseudonym. 0 once it was matched.
+-- Failed attempts on a subject by an endpoint (docs/decisions.md#attempts), under a pseudonym. 0 once it was matched.
 CREATE TABLE biomatch.attempt (
 	name bytea PRIMARY KEY,
 	n bigint NOT NULL,
@@ -384,7 +384,7 @@ DECLARE
 	joined int;
 BEGIN
 	IF of_version ~ '^(0|1[.][0-5])[.]' AND newer IS NOT NULL THEN
-		RAISE EXCEPTION 'node % runs %, but % needs 1.6.0 or later beside it; stop that daemon and upgrade it (docs/upgrade.md)',
+		RAISE EXCEPTION 'node % runs %, but % needs 1.6.0 or later beside it; stop that daemon and upgrade it (docs/install.md#upgrade)',
 			of_name, of_version, newer;
 	END IF;
 	INSERT INTO biomatch.node (name, version, feature) VALUES (of_name, of_version, of_feature)

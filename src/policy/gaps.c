@@ -76,7 +76,7 @@ static void gaps_review_choices(const struct policy_purpose *p, struct findings 
 		findings_add(to,
 			     "purpose %s lets a caller decide cases under any name and "
 			     "rank" FINDINGS_REMEDY
-			     "remove `officers: stated` (docs/operate.md#officers)",
+			     "remove `officers: stated` (docs/operate.md#add-officers)",
 			     p->name);
 }
 
@@ -196,7 +196,7 @@ void gaps_review(const struct policy *policy, struct findings *to)
 				"purpose %s searches at %g, where the pack's calibration ends, "
 				"and not at its search_fmr %g, so it admits more "
 				"strangers" FINDINGS_REMEDY
-				"calibrate the pack on more people (docs/models.md)",
+				"calibrate the pack on more people (config/packs/README.md)",
 				p->name, policy->smallest_fmr, p->search_fmr);
 	}
 	while (policy_next_gallery(policy, &gallery))

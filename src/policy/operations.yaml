@@ -94,7 +94,7 @@ audit:
               withdrawn, damaged, retirement]
     protections: [SuspendPruning, ResumePruning]
 follow:
-  text: the change log, for a standby (docs/standby.md)
+  text: the change log, for a standby (docs/machines.md)
   one_node:
     StreamChanges ExchangeAsStandby: a standby follows one daemon
   replay:
@@ -178,14 +178,14 @@ cases:
       NextCase ClaimCase RenewClaim ReleaseCase closing: these cases may be in the queue again
 share:
   traits: [gallery]
-  text: "search for another daemon (docs/cluster.md). For daemons alone: it answers with every score"
+  text: "search for another daemon (docs/machines.md). For daemons alone: it answers with every score"
   one_node:
     Greet SearchRows ExchangeAsNode: one node asks another
   replay:
     nothing: [Greet, SearchRows, ExchangeAsNode]
 calibrate:
   traits: [gallery, desk]
-  text: measure how strictly a gallery has to be searched (docs/search.md) or liveness judged, and keep that
+  text: measure how strictly a gallery has to be searched (docs/operate.md) or liveness judged, and keep that
   replay:
     nothing: [MeasureGallery, MeasureLiveness, liveness]
     protections: [AcceptLiveness, WithdrawLiveness]
@@ -193,12 +193,12 @@ calibrate:
       KeepCalibration: calibrate the gallery again
       calibration: the daemon measures the gallery again
 report:
-  text: the error rates of each month (docs/accuracy.md#report)
+  text: the error rates of each month (docs/accuracy.md#monthly-report)
   replay:
     nothing: [GetErrorRates]
 expect:
   traits: [gallery]
-  text: write and show lists of expected travellers (docs/lanes.md)
+  text: write and show lists of expected travellers (docs/decisions.md#lanes)
   replay:
     nothing: [ListExpected]
     listed:
@@ -211,28 +211,28 @@ walk:
     nothing: [biomatch.v1.LaneService/WalkFrame]
 export:
   traits: [gallery, desk]
-  text: approve the export of one subject's data, or make one that another person has approved (docs/data.md#privacy)
+  text: approve the export of one subject's data, or make one that another person has approved (docs/data.md)
   replay:
     nothing: [ExportSubject]
     listed:
       ApproveSubjectExport: approve the export again if it is still to be made
 history:
   traits: [gallery, desk]
-  text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/audit.md#history)"
+  text: "why was this person refused? One subject's decisions, failed calls and verdicts (docs/data.md#see-who-accessed-a-record)"
   replay:
     nothing: [ListHistory]
 promote:
-  text: make a standby the leader (docs/standby.md)
+  text: make a standby the leader (docs/machines.md)
   one_node:
     PromoteStandby: it changes the role of that daemon
   replay:
     nothing: [PromoteStandby]
 archive:
-  text: read and prune only those audit entries that are older than keep_audit (docs/audit.md#every-night)
+  text: read and prune only those audit entries that are older than keep_audit (docs/data.md#archive-the-audit-log)
   replay:
     nothing: []
 nearest:
   traits: [gallery]
-  text: list the nearest people without a threshold, for another matcher (docs/search.md#a-second-look)
+  text: list the nearest people without a threshold, for another matcher (config/packs/README.md)
   replay:
     nothing: []

@@ -79,7 +79,7 @@ identify_for:
   text: >-
     admission: a person who is found goes on, so the search has a floor (search_fmr), and names nobody whom the gates
     refer. duplicates: a hit calls an officer, and an applicant who is not found goes on. That also suits watch lists
-    and investigations, but never a gate. See docs/lanes.md#the-next-step.
+    and investigations, but never a gate. See docs/decisions.md#the-next-step.
 target_fmr:
   words: FMR
   kind: rate
@@ -146,7 +146,7 @@ calibration:
     references. gallery: the service's own people. Comparisons become as much stricter as the strangers of the
     gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate --gallery` has measured, for any size;
     a gallery that was never measured is searched by the pack's. extrapolated: the same, and a target_fpir down to a
-    hundredth of what was measured is extrapolated. See docs/search.md.
+    hundredth of what was measured is extrapolated. See docs/operate.md#search-a-large-gallery.
 neighbours:
   words: correction by neighbours
   quiet: true
@@ -177,7 +177,7 @@ max_frames:
   for: [compares, searches, stores, nearest]
   text: >-
     Frames that one probe may have. The target rates hold for all frames of a probe together. Compare counts the frames
-    of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames. For
+    of one side times those of the other. The calibration must support that, too; see docs/decisions.md#frames. For
     walk: the searches that one passage may have, however many frames show it. With 1, a passage gets a second search if
     the calibration supports both.
 frames:
@@ -189,7 +189,7 @@ frames:
   for: verify
   text: >-
     all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and clearly matches.
-    With one_face, it still reads all. See docs/pictures.md#frames.
+    With one_face, it still reads all. See docs/decisions.md#frames.
 max_references:
   words: most references
   kind: count
@@ -206,7 +206,7 @@ references:
   choices: [best, fused]
   field: fuse_references
   for: verify
-  text: "best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references."
+  text: "best: the most similar of them decides. fused: their mean does. See docs/decisions.md#references."
 reference_types:
   words: reference types
   kind: types
@@ -223,7 +223,7 @@ min_age:
   for: compares
   grave: true
   text: >-
-    In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/lanes.md#age.
+    In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/decisions.md#age.
 max_reference_age:
   words: oldest reference
   quiet: true
@@ -234,7 +234,7 @@ max_reference_age:
   text: >-
     {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states no
     age, the longest limit applies. Older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
-    docs/lanes.md#age.
+    docs/decisions.md#age.
 attempts:
   words: attempts
   kind: attempts
@@ -248,7 +248,7 @@ attempts:
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
     is limited; without it, all are. All endpoints count together, and the last attempt raises a suspicion for
     refer_for. With at: each_endpoint, each counts for itself, and the last attempt raises none. An office's doors need
-    that, or anybody could get a colleague stopped. See docs/accuracy.md#attempts.
+    that, or anybody could get a colleague stopped. See docs/decisions.md#attempts.
 searches:
   words: searches for one face
   quiet: true
@@ -261,7 +261,7 @@ searches:
   text: >-
     {limit: 1 to 1000, window: 1s to 7d}: how often one endpoint may search for one face without a match within the
     window, in all its calls and streams. Further searches are referred (ATTEMPTS_EXCEEDED). See
-    docs/guards.md#searches-for-one-face.
+    docs/decisions.md#searches-for-one-face.
 record_refused:
   words: records who was refused
   quiet: true
@@ -270,7 +270,7 @@ record_refused:
   for: [identify, walk]
   text: >-
     true: a face that is referred before its search, as for liveness, is searched all the same. The refusal is then in
-    that subject's history. The endpoint is not told who it was. See docs/guards.md#who-was-refused.
+    that subject's history. The endpoint is not told who it was. See docs/decisions.md#who-was-refused.
 retention:
   words: retention
   kind: time
@@ -281,7 +281,7 @@ retention:
   doubt: below 1d
   text: >-
     An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon erases it. A caller may ask for less. See
-    docs/data.md#retention.
+    docs/data.md#set-a-retention-period.
 supersede:
   words: replaces former encounters
   kind: flag
@@ -290,7 +290,7 @@ supersede:
   text: >-
     true: a subject keeps only the newest capture of each encounter_type, and one that comes late is not stored
     (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those that count. See
-    docs/data.md#retention.
+    docs/data.md#set-a-retention-period.
 duplicate_check:
   words: duplicate check
   quiet: true
@@ -314,7 +314,7 @@ faces_differ:
   text: >-
     What happens to a further face of a subject that Verify would not match. refer: it is stored only by an officer's
     verdict (FACES_DIFFER). store: it is stored, and the answer says if it is clearly another. Only the import of an old
-    register needs store, so it needs pictures: files. See docs/integrate.md#one-subject-one-person.
+    register needs store, so it needs pictures: files. See docs/decisions.md#one-subject-one-person.
 keep_image:
   words: stores pictures
   kind: keep
@@ -322,7 +322,7 @@ keep_image:
   text: >-
     true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB. Either is encrypted,
     and erased with its encounter; templates are refused. The operation image returns it. See
-    docs/pictures.md#stored-portraits.
+    docs/decisions.md#stored-portraits.
 search:
   words: search
   kind: choice
@@ -331,7 +331,7 @@ search:
   for: [searches, verify]
   text: >-
     certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to miss one, and is
-    faster only while a gallery has no short codes. See docs/search.md.
+    faster only while a gallery has no short codes. See src/match/PROOFS.md.
 raw_scores:
   words: exact scores
   kind: flag
@@ -353,7 +353,7 @@ pad:
     is only in the answer, the audit log and the metrics, as while cameras are commissioned. A capture that its camera calls an attack passes in no mode. A
     pack without a liveness model refuses such a purpose. Good prints, good screens and masks can pass a colour camera,
     also after commissioning, so a gate needs an officer in sight or a certified camera (judges_liveness). See
-    docs/liveness.md.
+    docs/policy.md#stop-prints-and-screens.
 pad_bpcer:
   words: honest captures referred as attacks
   quiet: true
@@ -365,7 +365,7 @@ pad_bpcer:
   doubt: above 0.05
   text: >-
     The share of honest captures that may count as attacks. It guides the threshold that `biomatch liveness` proposes
-    for each endpoint (docs/commissioning.md). Until that is accepted, the pack's default applies. Good prints, good
+    for each endpoint (docs/border.md#commission-the-cameras). Until that is accepted, the pack's default applies. Good prints, good
     screens and masks can pass either. A purpose cannot have both this and pad_threshold.
 pad_threshold:
   words: least liveness
@@ -407,7 +407,7 @@ capture_lifetime:
   text: >-
     How long an endpoint may use one capture, as for Analyse and then Compare. After that, it is answered REFER
     (CAPTURE_NOT_FRESH), like a copy of the reference and a picture that another endpoint has sent. Not for files. See
-    docs/pictures.md#fresh-captures.
+    docs/decisions.md#fresh-captures.
 retry_within:
   words: matches repeated within
   quiet: true
@@ -425,7 +425,7 @@ min_quality:
   for: captures
   text: >-
     Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in {sharpness: 30,
-    pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below a minimum is poor
+    pose_yaw: 60}; docs/decisions.md#quality says what the numbers mean. A picture below a minimum is poor
     (LOW_QUALITY), and the reply has the components, worst first. Templates are refused, since they carry no quality.
     Without minima, Verify does none of that work.
 poor_pictures:
@@ -438,7 +438,7 @@ poor_pictures:
   text: >-
     What happens to a picture below min_quality or the pack's limit of recognisability. refer: it is answered REFER.
     compare: it has to reach a higher score, and is referred only if it does not. Enrol stores it, and advises to renew
-    it. See docs/pictures.md#poor-pictures.
+    it. See docs/decisions.md#poor-pictures.
 one_face:
   words: one face alone
   kind: flag
@@ -446,7 +446,7 @@ one_face:
   text: >-
     true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes that nobody
     watches. Otherwise the main face is used, and only another one of comparable weight refuses. Passport portraits
-    are always this strict. Walk follows every face. See docs/pictures.md#which-face-is-used.
+    are always this strict. Walk follows every face. See docs/decisions.md#which-face-is-used.
 cases:
   words: cases
   kind: cases
@@ -459,7 +459,7 @@ cases:
     enrolment or a comparison that another capture cannot help, as with a child's old passport. Compare and
     VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
     every gate for refer_for. A clear attack or used-up attempts do the same until an officer decides. If the pictures
-    are unattended, refer_for is 7 days, unless attempts are counted at each_endpoint. See docs/cases.md.
+    are unattended, refer_for is 7 days, unless attempts are counted at each_endpoint. See docs/officers.md#set-up-cases.
 proxied:
   words: verdicts outlast other travellers
   quiet: true
@@ -479,7 +479,7 @@ morphs:
     {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person in a photograph
     that an applicant brings, also one for Enrol with a capture. A hit is REFER (UNCERTAIN) and opens a case
     (MORPH_SUSPECTED). bpcer is the share of honest applicants who are referred; it is checked for gallery_size
-    references, if that is stated. Needs refer_fmr, and cases that open for uncertain. See docs/pictures.md#morphs.
+    references, if that is stated. Needs refer_fmr, and cases that open for uncertain. See docs/decisions.md#morphs.
 portrait:
   words: passport portraits alone
   kind: flag
@@ -487,14 +487,14 @@ portrait:
   text: >-
     true: a photograph that an applicant brings must meet the rules for passport portraits (NOT_A_PORTRAIT). So must
     every picture that is enrolled, and a picture for Analyse, which can also cut the portrait out of a camera's frame.
-    See docs/pictures.md#portraits.
+    See docs/decisions.md#portraits.
 count_groups:
   words: counts groups of people
   kind: flag
   for: verify
   text: >-
     true: verifications are also counted by the age group, sex and issuing state that callers state, for the error rates
-    of each month. Nothing of it is stored with a person. See docs/accuracy.md#report.
+    of each month. Nothing of it is stored with a person. See docs/accuracy.md#monthly-report.
 expected_only:
   words: only expected travellers
   quiet: true
@@ -503,7 +503,7 @@ expected_only:
   grave: true
   text: >-
     true: a search has to name subjects or a list of expected travellers, and never covers a whole gallery. gallery_size
-    is then the size of such a list. See docs/lanes.md#expected-travellers.
+    is then the size of such a list. See docs/integrate.md#expected-travellers.
 list_retention:
   words: lists kept at most
   quiet: true
@@ -527,7 +527,7 @@ decide_within:
   doubt: never
   text: >-
     A passage that is not certain this long after its first frame is decided by what was seen. If it begins with
-    unusable faces, the time starts again at the first usable one. See docs/lanes.md#walk-through.
+    unusable faces, the time starts again at the first usable one. See docs/integrate.md#walk-through.
 officers:
   words: officers are
   quiet: true
@@ -542,7 +542,7 @@ officers:
     of the policy need a personal certificate or a sign-in,
     and typed names are refused. If the purpose has no operation for such desk work, as in an investigation, every
     call needs a personal certificate. stated: the caller names the officer, as a gateway does, or a casework system
-    with a sign-in of its own. See docs/operate.md#officers.
+    with a sign-in of its own. See docs/operate.md#add-officers.
 senior_rank:
   words: seniors from rank
   quiet: true
@@ -551,7 +551,7 @@ senior_rank:
   for: cases
   text: >-
     The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a referral. Without it,
-    that takes a higher rank than that of the officers concerned. See docs/cases.md#seniors.
+    that takes a higher rank than that of the officers concerned. See docs/decisions.md#seniors.
 own_reviews:
   words: officers correct their own findings
   quiet: true
@@ -559,7 +559,7 @@ own_reviews:
   for: cases
   text: >-
     Lets an officer withdraw or change a finding that they gave alone. The finding `attack` and a verdict of several
-    officers still need a senior. See docs/cases.md#correct-a-finding.
+    officers still need a senior. See docs/officers.md#correct-a-finding.
 office_of_one:
   words: one officer decides everything
   quiet: true
@@ -568,7 +568,7 @@ office_of_one:
   grave: true
   text: >-
     Declares that one person does all casework. Under this purpose no case needs a second officer, and every officer
-    counts as a senior, also for their own findings. See docs/cases.md#an-office-of-one.
+    counts as a senior, also for their own findings. See docs/decisions.md#seniors.
 pictures_on_file:
   words: shows pictures on file with cases
   quiet: true
@@ -584,7 +584,7 @@ better_fit:
   text: >-
     true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits clearly better
     makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that open for refer. See
-    docs/lanes.md#a-better-fit.
+    docs/decisions.md#a-better-fit.
 renewals:
   words: lists references to renew
   quiet: true
@@ -593,7 +593,7 @@ renewals:
   text: >-
     true: subjects whose answer has renew are put on the list of `biomatch renewals`. So are those whose face did
     not match, but whom an officer found to be the same person. See
-    docs/lanes.md#worn-references.
+    docs/decisions.md#worn-references.
 compare_cameras:
   words: compares cameras
   quiet: true
@@ -601,7 +601,7 @@ compare_cameras:
   for: [compares, identify, enrol, walk]
   text: >-
     true: the quality of each capture is judged, and each endpoint is compared with the others of its class. See
-    docs/cameras.md.
+    docs/operate.md#find-a-bad-camera.
 languages:
   words: languages of hints
   quiet: true
@@ -610,7 +610,7 @@ languages:
   for: captures
   text: >-
     The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko, pt, es, fr and de.
-    See docs/lanes.md#hints.
+    See docs/decisions.md#hints.
 rehearsal:
   words: rehearsal
   quiet: true
@@ -619,7 +619,7 @@ rehearsal:
   grave: true
   text: >-
     true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of its own: a gate
-    would open for anyone. See docs/lanes.md#rehearsal.
+    would open for anyone. See docs/decisions.md#rehearsal.
 priority:
   words: priority
   kind: choice

@@ -59,7 +59,7 @@ struct service_reload {
 
 struct sharedlog;
 
-/* The other daemons that hold the same galleries, and help with searches (docs/cluster.md). */
+/* The other daemons that hold the same galleries, and help with searches (docs/machines.md). */
 struct service_cluster {
 	struct sharedlog *log; /* borrowed; NULL without a shared log */
 	const char
@@ -71,7 +71,7 @@ struct service_cluster {
 	uint32_t keep_ms;    /* older changes may be cut off the log; 0 for none */
 };
 
-/* The daemon whose changes this one follows (docs/standby.md). */
+/* The daemon whose changes this one follows (docs/machines.md). */
 struct service_leader {
 	const char *target;      /* "host:port"; NULL for none, and then the rest, too */
 	const char *server_name; /* in its certificate; NULL for target's host */
@@ -80,7 +80,7 @@ struct service_leader {
 	const char *purpose; /* under which it is asked */
 };
 
-/* The OpenID provider with which officers sign in (docs/operate.md#officers). */
+/* The OpenID provider with which officers sign in (docs/operate.md#add-officers). */
 struct service_provider {
 	const char *issuer; /* NULL for none */
 	const char *client_id, *scope, *name_claim, *rank_claim;
@@ -214,7 +214,7 @@ void service_set_trust(struct service *service, struct passive_trust *trust);
 /* What is in use now; the caller closes it. NULL for none. */
 struct passive_trust *service_trust(struct service *service);
 
-/* The daemon accepts calls now. Returns once it knows its role, within seconds (docs/standby.md).
+/* The daemon accepts calls now. Returns once it knows its role, within seconds (docs/machines.md).
  */
 void service_listening(struct service *service);
 

@@ -71,10 +71,10 @@ static void doctor_processor(struct doctor *d)
 {
 #ifdef __x86_64__
 	if (!CPU_FEATURE_ACTIVE(AVX2) || !CPU_FEATURE_ACTIVE(FMA))
-		doctor_say(
-			d, DOCTOR_WARN, "processor",
-			"in a virtual machine, choose the host's processor type (docs/sizing.md)",
-			"it lacks AVX2 or FMA, so each picture takes several times as long");
+		doctor_say(d, DOCTOR_WARN, "processor",
+			   "in a virtual machine, choose the host's processor type "
+			   "(docs/accuracy.md#cores)",
+			   "it lacks AVX2 or FMA, so each picture takes several times as long");
 #else
 	(void)d;
 #endif
@@ -591,7 +591,7 @@ static void doctor_repeat_staged(void *ctx, const char *line)
 
 	if (!strncmp(line, prefix, strlen(prefix)))
 		doctor_say(ctx, DOCTOR_WARN, "staged pack",
-			   "settle this before the cut-over (docs/models.md)", "%s",
+			   "settle this before the cut-over (docs/operate.md)", "%s",
 			   line + strlen(prefix));
 }
 
@@ -669,7 +669,7 @@ static void doctor_conclude(struct doctor *d)
 					  "checked once the service runs");
 	else if (*d->unseen || !d->metrics.n)
 		doctor_say(d, DOCTOR_WARN, "go live",
-			   "check that yourself, with the list in deploy.md",
+			   "check that yourself, with the list in border.md",
 			   "this machine cannot check: %s",
 			   *d->unseen ? d->unseen : "the service's metrics");
 	else

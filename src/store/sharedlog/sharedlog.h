@@ -1,6 +1,6 @@
 /*
  * The change log that several daemons share: entries of the same chain as in each one's own
- * change log, made durable by PostgreSQL (docs/cluster.md). With them it keeps the answers to
+ * change log, made durable by PostgreSQL (docs/machines.md). With them it keeps the answers to
  * request ids, and every daemon's audit log.
  *
  * A write is one transaction: sharedlog_lock, in which writers queue, sharedlog_add_* for what is
@@ -64,7 +64,7 @@ void sharedlog_disconnect(struct sharedlog *log);
 #define SHAREDLOG_ERROR_MAX 1024
 const char *sharedlog_error(const struct sharedlog *log);
 
-/* Failed attempts under a name, which the daemons count together (docs/accuracy.md#attempts). */
+/* Failed attempts under a name, which the daemons count together (docs/decisions.md#attempts). */
 struct sharedlog_attempts {
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	uint64_t n;

@@ -16,7 +16,7 @@ from harness import ROOT, run
 from served import read
 
 PAGES = sorted(path for pattern in ("*.md", "src/*/*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md",
-                                    "config/packs/*/*.md")
+                                    "config/packs/*.md", "config/packs/*/*.md")
                for path in glob.glob(os.path.join(ROOT, pattern)))
 STAGES = ("prepare", "read", "face", "scan", "decide", "apply", "audit", "settle")  # in their order
 
@@ -61,7 +61,7 @@ class LinksTest(unittest.TestCase):
 
     def test_patroni_gets_the_installed_postgresql(self):
         """Debian 12 installs version 15, and Debian 13 version 17. Version 18 is only a client here."""
-        step = re.search(r"(?s)sudo tee /etc/default/etcd\n(.*?)\|\s+sudo install", text_of(ROOT + "/docs/cluster.md"))[1]
+        step = re.search(r"(?s)sudo tee /etc/default/etcd\n(.*?)\|\s+sudo install", text_of(ROOT + "/docs/machines.md"))[1]
         with tempfile.TemporaryDirectory() as folder:
             for program in "9.6/bin/initdb", "17/bin/initdb", "18/bin/psql":
                 os.makedirs(os.path.dirname(folder + "/" + program))
@@ -95,7 +95,7 @@ class LinksTest(unittest.TestCase):
         self.assertEqual(missing, ["README.md"])
 
     def test_every_address_is_in_the_table_of_ports(self):
-        rows = text_of(ROOT + "/docs/ports.md").splitlines()
+        rows = text_of(ROOT + "/SECURITY.md").splitlines()
         addresses = [("`%s.%s`" % (section, name), option.get("default", "closed"))
                      for path in glob.glob(ROOT + "/src/**/options.yaml", recursive=True)
                      for section, content in yaml.safe_load(text_of(path)).items()

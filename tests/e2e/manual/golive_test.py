@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Build: release
-"""Going live: docs/deploy.md as it is printed, the doctor's commands as they are pasted, and lists of officers."""
+"""Going live: docs/border.md as it is printed, the doctor's commands as they are pasted, and lists of officers."""
 import json
 import os
 import re
@@ -169,7 +169,7 @@ class Page(unittest.TestCase):
         one.pretend_packages()
         one.bring_issuers()
         pages.bring_people(PEOPLE, str(one.home))
-        found = pages.blocks(pages.read("docs/deploy.md"))
+        found = pages.blocks_of("docs/border.md#from-the-packages-to-production", "docs/machines.md#set-up-a-standby", "docs/recovery.md#keep-an-offline-copy")
         self.assertNotIn("--force", "".join(block[1] for block in found))
         printed = one.paste(*(WAITING * ("policy close" in block[1]) + block[1].replace("/etc/biomatchd", one.dir).replace("gates.example.org", "127.0.0.1")
                               .replace("/media/safe/", ".") for block in found))
@@ -262,7 +262,7 @@ class Doctor(unittest.TestCase):
         found = one.doctor()
         self.assertEqual(found["go live"]["found"], "not yet; mend: estate, backup, copy, galleries")
         one.paste(*(found[part]["fix"] for part in ("administrator", "galleries", "estate", "backup")))
-        self.assertIn("docs/vault.md", one.doctor()["copy"]["fix"])
+        self.assertIn("docs/recovery.md#copy-the-backups-to-a-vault", one.doctor()["copy"]["fix"])
         one.copy_a_backup()
         found = one.doctor()
         self.assertEqual(found["go live"]["found"], "not yet; mend: backup key")

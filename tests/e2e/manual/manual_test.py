@@ -37,7 +37,7 @@ class SiteTest(unittest.TestCase):
         return set(re.findall(pattern, (self.site / page).read_text(encoding="utf-8")))
 
     def test_every_page_is_on_a_path(self) -> None:
-        self.assertLessEqual({"Evaluator", "Supplier", "Operator", "Officer", "Auditor"}, self.find(r'md-tabs__link">\s*(\w+)', "index.html"))
+        self.assertLessEqual({"Guide", "Reference", "Contributors"}, self.find(r'md-tabs__link">\s*(\w+)', "index.html"))
         pages = {page.stem for page in Path(ROOT).glob("docs/*.md")} | {"man/" + name for name in os.listdir(ROOT + "/docs/man")}
         self.assertEqual(pages - self.find(r'href="(\S+)\.html" class="md-nav__link', "index.html"), {"README"})
 
@@ -49,7 +49,7 @@ class SiteTest(unittest.TestCase):
             self.assertEqual(set(names) - self.find(r"<h\d id=[^>]*>([^<]*)", f"reference/{page}.html"), set())
 
     def test_code_stays_in_its_step(self) -> None:
-        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "cameras.html"))
+        self.assertTrue(self.find(r"<li>\s*<p>Count what would be undone.*</p>\s*<div class=.highlight", "operate.html"))
 
     @needs("node")
     def test_questions_in_the_readers_words(self) -> None:
@@ -86,8 +86,8 @@ class RefusalTest(unittest.TestCase):
         self.assertIn("docs/try.md links to nowhere.md", self.refusal("\n[a](nowhere.md)\n"))
 
     def test_missing_anchors_and_outside_files(self) -> None:
-        errors = self.refusal("\n[a](audit.md#nowhere) [b](#neither) ![c](https://example.invalid/c.png)\n")
-        for fault in ("links to audit.html#nowhere", "links to #neither", "loads https://example.invalid/c.png"):
+        errors = self.refusal("\n[a](data.md#nowhere) [b](#neither) ![c](https://example.invalid/c.png)\n")
+        for fault in ("links to data.html#nowhere", "links to #neither", "loads https://example.invalid/c.png"):
             self.assertIn("try.html " + fault, errors)
 
     def test_other_files_are_not_replaced(self) -> None:

@@ -11,7 +11,7 @@ from harness import own_port, run, wait_for
 from served import read
 from shipped import Shipped, pages
 
-PAGE = "docs/recovery.md"
+SECTIONS = "docs/recovery.md#a-lost-disk", "docs/recovery.md#a-lost-machine", "docs/runbook.md#a-damaged-record"
 FIRST_DAY = """
 openssl genpkey -algorithm X25519 -out backup.key
 openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
@@ -21,6 +21,7 @@ biomatch gallery create residents --purpose=administration
 for id in K1 K2 K3; do biomatch enrol residents $id document.jpg --purpose=migration; done
 mkdir backups siem
 biomatchd --backup=backups/night.backup --key=/etc/biomatchd/backup.pub
+ln -s night.backup backups/newest
 biomatch subject delete residents K1 --purpose=administration
 biomatch subject hold residents K2 "HCAL 2/2026" --purpose=legal-hold
 biomatch audit follow --once --purpose=audit --profile=lee | sed 's/^/Dec 28 12:00:00 one biomatch-audit /' | gzip >siem/syslog.gz
@@ -52,13 +53,12 @@ class Machine(Shipped):
 
 class Recovery(unittest.TestCase):
     def test_page(self):
-        text = pages.read(PAGE)
         # golive_test.py follows the blocks that need the offline copy or an estate.
-        found = [block for block in pages.blocks(text) if "tar -C" not in block[1] and "cert estate" not in block[1]]
+        found = [block for block in pages.blocks_of(*SECTIONS) if "tar -C" not in block[1] and "cert estate" not in block[1]]
         Machine.second_port = own_port(self)
         one = Machine(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = one.home
-        one.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:2])
+        one.run(pages.blocks(pages.read("docs/operate.md#add-administrators"))[:2])
         one.shell(FIRST_DAY + LOSS)
 
         printed = one.run(found[:1])
@@ -82,7 +82,7 @@ class Recovery(unittest.TestCase):
         two.damage(bytes.fromhex(json.loads(entries[3])["salt"]))
         printed += two.run(found[10:])
         if os.environ.get("WRITE_PAGES"):
-            pages.write(PAGE, pages.written(text, found, printed))
+            pages.rewrite(SECTIONS, found, printed)
         else:
             self.assertEqual("".join(pages.differences(found, printed)), "")
 

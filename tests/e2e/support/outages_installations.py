@@ -1,4 +1,4 @@
-"""The pair of docs/deploy.md and the three nodes of docs/cluster.md, with the shipped policy and one endpoint of each kind."""
+"""The pair of docs/border.md and the three nodes of docs/machines.md, with the shipped policy and one endpoint of each kind."""
 from __future__ import annotations
 
 import itertools
@@ -27,7 +27,7 @@ sys.path.insert(0, ROOT + "/tests")
 import pages  # noqa: E402
 
 CA, OFFICE = "/etc/biomatchd/pki/ca", "biomatch://hongkong/immigration-headquarters/"
-PREPARE_NODE, = re.findall("biomatch node prepare .*", pages.read("docs/cluster.md"))
+PREPARE_NODE, = re.findall("biomatch node prepare .*", pages.read("docs/machines.md"))
 DEVICES = {"gate": "echannel-departure", "counter": "arrival-counter", "registry": "id-registration-counter"}
 # A further gate is switched off for months. Its number makes its renewal due while it still counts as in use.
 SPARE = "biomatch://hongkong/lo-wu/echannel-departure/3"
@@ -101,11 +101,11 @@ class Installation:
             cat /etc/biomatchd/audit.pem >>/etc/biomatchd/archive.pub""")
         self.import_lists(self.first)
         self.first.sh("biomatch init --update")
-        self.first.sh(pages.blocks(pages.read("docs/vault.md"))[0][1].replace("vault@vault.example:/srv/biomatch", shlex.quote(self.vault.destination)))
+        self.first.sh(pages.blocks(pages.read("docs/recovery.md#copy-the-backups-to-a-vault"))[0][1].replace("vault@vault.example:/srv/biomatch", shlex.quote(self.vault.destination)))
         self.vault.admit(Path(self.first.path("copy/key.pub")))
 
     def import_lists(self, *servers: Server) -> None:
-        """The office's own daily job of docs/pictures.md. A state's revocation list lasts 90 days."""
+        """The office's own daily job of docs/decisions.md#trusted-issuers. A state's revocation list lasts 90 days."""
         self.state.list_revoked(days=90)
         for server in servers:
             server.sh("biomatch csca import ../state/csca.pem ../state/crl.pem --out=/etc/biomatchd/pki/csca")

@@ -1455,7 +1455,7 @@ func (x *StageTimes) GetLivenessUs() uint32 {
 }
 
 // The place of a call in the audit log. The reply is sent only after this entry is on disk;
-// docs/audit.md says how to check a receipt.
+// docs/data.md says how to check a receipt.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The entry's number in the log.
@@ -1656,7 +1656,7 @@ func (x *RawLiveness) GetThreshold() float32 {
 	return 0
 }
 
-// Whether a face looks live; docs/liveness.md lists the limits of this check.
+// Whether a face looks live; docs/accuracy.md lists the limits of this check.
 type Liveness struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False if a presentation attack is suspected, or if the face could not be judged.
@@ -1957,7 +1957,7 @@ type ProbeReport struct {
 	// most weight.
 	Frames []*FrameReport `protobuf:"bytes,5,rep,name=frames,proto3" json:"frames,omitempty"`
 	// The components that the purpose requires of the first face, the one furthest below its minimum
-	// first. Components that cannot be judged are left out, see docs/pictures.md#quality.
+	// first. Components that cannot be judged are left out, see docs/decisions.md#quality.
 	Checks []*QualityCheck `protobuf:"bytes,6,rep,name=checks,proto3" json:"checks,omitempty"`
 	// Degrees clockwise by which the picture was turned to have the face upright: 0, 90, 180 or 270.
 	// Boxes and landmarks are in coordinates of the picture before that turn.

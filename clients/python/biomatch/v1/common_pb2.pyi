@@ -576,7 +576,7 @@ class StageTimes(_protobuf.Message):
     def ClearField(self, field_name: _t.Literal["queue_us", "decode_us", "detect_us", "align_us", "embed_us", "match_us", "quality_us", "liveness_us"]) -> None: ...
 
 class Receipt(_protobuf.Message):
-    """The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/audit.md
+    """The place of a call in the audit log. The reply is sent only after this entry is on disk; docs/data.md
     says how to check a receipt."""
     SEQUENCE_FIELD_NUMBER: _t.ClassVar[int]
     HASH_FIELD_NUMBER: _t.ClassVar[int]
@@ -645,7 +645,7 @@ class RawLiveness(_protobuf.Message):
     def ClearField(self, field_name: _t.Literal["score", "threshold"]) -> None: ...
 
 class Liveness(_protobuf.Message):
-    """Whether a face looks live; docs/liveness.md lists the limits of this check."""
+    """Whether a face looks live; docs/accuracy.md lists the limits of this check."""
     LIVE_FIELD_NUMBER: _t.ClassVar[int]
     RAW_FIELD_NUMBER: _t.ClassVar[int]
     TOO_CLOSE_FIELD_NUMBER: _t.ClassVar[int]
@@ -769,7 +769,7 @@ class ProbeReport(_protobuf.Message):
     @property
     def checks(self) -> _protobuf.Messages[QualityCheck]:
         """The components that the purpose requires of the first face, the one furthest below its minimum first.
-        Components that cannot be judged are left out, see docs/pictures.md#quality."""
+        Components that cannot be judged are left out, see docs/decisions.md#quality."""
     turned: int
     """Degrees clockwise by which the picture was turned to have the face upright: 0, 90, 180 or 270. Boxes and
     landmarks are in coordinates of the picture before that turn."""
