@@ -12,7 +12,7 @@
 #include "option.h"
 #include "review.h"
 
-#define GAPS_WRITES    (BIT(ENROL) | BIT(UPDATE))
+#define GAPS_WRITES (BIT(ENROL) | BIT(UPDATE))
 #define GAPS_JUDGES                                                                                \
 	(GAPS_WRITES | BIT(VERIFY) | BIT(COMPARE) | BIT(VERIFY_DOCUMENT) | BIT(IDENTIFY) |         \
 	 BIT(WALK))

@@ -130,8 +130,7 @@ static int check_better_fit(struct policy_loader *l, const struct yaml_value *ma
 	if (p->target_fpir && !p->better_fit && !(p->operations & others))
 		return POLICY_FAIL(l, yaml_find(map, "target_fpir"),
 				   "target_fpir has no use with these operations");
-	if (!p->better_fit || !(p->operations & BIT(VERIFY)) ||
-	    p->cases.open & BIT(CASE_REFER))
+	if (!p->better_fit || !(p->operations & BIT(VERIFY)) || p->cases.open & BIT(CASE_REFER))
 		return 0;
 	return POLICY_FAIL(l, yaml_find(map, "better_fit"),
 			   "better_fit needs cases with open: [refer]");
@@ -177,8 +176,8 @@ static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map
 static int load_check_nearest(struct policy_loader *l, const struct yaml_value *map,
 			      const struct policy_purpose *p)
 {
-	const uint64_t others = p->operations & ~(BIT(NEAREST) | BIT(IMAGE) |
-						  BIT(READ) | BIT(LIST));
+	const uint64_t others =
+		p->operations & ~(BIT(NEAREST) | BIT(IMAGE) | BIT(READ) | BIT(LIST));
 
 	if (!policy_has_operation(p, POLICY_NEAREST))
 		return 0;

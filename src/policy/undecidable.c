@@ -102,9 +102,8 @@ static void undecidable_check_cases(const struct policy *policy, const struct po
 /* An application brings both of its pictures. Every other case needs one on file. */
 static bool undecidable_needs_file(const struct policy_purpose *p)
 {
-	return p->cases.open &&
-	       (p->operations & BIT(VERIFY) ||
-		p->cases.open & ~(BIT(CASE_UNCERTAIN) | BIT(CASE_DEAD_END)));
+	return p->cases.open && (p->operations & BIT(VERIFY) ||
+				 p->cases.open & ~(BIT(CASE_UNCERTAIN) | BIT(CASE_DEAD_END)));
 }
 
 /* Returns whether some case needs a picture that is on file in one of this purpose's galleries. */
