@@ -11,7 +11,7 @@ from harness import own_port, run, wait_for
 from served import read
 from shipped import Shipped, pages
 
-SECTIONS = "docs/recovery.md#a-lost-disk", "docs/recovery.md#a-lost-machine", "docs/runbook.md#a-damaged-record"
+SECTIONS = "docs/recovery.md#restore-from-a-backup", "docs/recovery.md#a-lost-machine", "docs/runbook.md#a-damaged-record"
 FIRST_DAY = """
 openssl genpkey -algorithm X25519 -out backup.key
 openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
