@@ -28,6 +28,7 @@ import pages  # noqa: E402
 
 CA, OFFICE = "/etc/biomatchd/pki/ca", "biomatch://hongkong/immigration-headquarters/"
 PREPARE_NODE, = re.findall("biomatch node prepare .*", pages.read("docs/machines.md"))
+NAME_VAULT = pages.blocks(pages.read("docs/recovery.md#copy-the-backups-to-a-vault"))[0][1]
 DEVICES = {"gate": "echannel-departure", "counter": "arrival-counter", "registry": "id-registration-counter"}
 # A further gate is switched off for months. Its number makes its renewal due while it still counts as in use.
 SPARE = "biomatch://hongkong/lo-wu/echannel-departure/3"
@@ -101,7 +102,7 @@ class Installation:
             cat /etc/biomatchd/audit.pem >>/etc/biomatchd/archive.pub""")
         self.import_lists(self.first)
         self.first.sh("biomatch init --update")
-        self.first.sh(pages.blocks(pages.read("docs/recovery.md#copy-the-backups-to-a-vault"))[0][1].replace("vault@vault.example:/srv/biomatch", shlex.quote(self.vault.destination)))
+        self.first.sh(NAME_VAULT.replace("vault@vault.example:/srv/biomatch", shlex.quote(self.vault.destination)))
         self.vault.admit(Path(self.first.path("copy/key.pub")))
 
     def import_lists(self, *servers: Server) -> None:
