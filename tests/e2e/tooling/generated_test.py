@@ -16,7 +16,7 @@ class GeneratedTest(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("src", "config", "proto", "docs/man"):
             shutil.copytree(f"{ROOT}/{folder}", self.root / folder)
-        for page in ("data", "guards-reference"):
+        for page in ("formats", "decisions"):
             shutil.copy(f"{ROOT}/docs/{page}.md", self.root / "docs")
         shutil.copy(f"{ROOT}/VERSION", self.root)
 
