@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # Needs: modules
-"""Programs use renewed files without a restart: the table in docs/runbook.md#when-a-renewed-file-is-used.
+"""Programs use renewed files without a restart: the runbook's table under "When a renewed file is used".
 
 Each case moves to a new CA, so a single file that is not read again fails it.
 """
