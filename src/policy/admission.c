@@ -56,14 +56,16 @@ const char *policy_next_sharing(const struct policy *policy, const char *gallery
 	const char *standing = policy_standing(policy, gallery);
 
 	if (!*at) {
-		*at = 1 + gallery_rules_first_of(policy, standing);
+		*at = 1;
 		return gallery;
 	}
 	if (*at == SIZE_MAX)
 		return NULL;
-	while (*at <= policy->n_galleries && !gallery_rules_order_at(policy, *at - 1, standing)) {
-		const char *other = policy->by_standing[(*at)++ - 1]->name;
+	for (size_t i = gallery_rules_first_of(policy, standing) + *at - 1;
+	     i < policy->n_galleries && !gallery_rules_order_at(policy, i, standing); i++) {
+		const char *other = policy->by_standing[i]->name;
 
+		++*at;
 		if (strcmp(other, gallery) != 0)
 			return other;
 	}

@@ -26,7 +26,10 @@ unsigned policy_erase_rank(const struct policy *policy, const char *gallery);
 uint64_t policy_reserve_ms(const struct policy *policy, const char *gallery);
 /* Returns whether the gallery's cases offer the finding NEW_DOCUMENT. */
 bool policy_new_documents(const struct policy *policy, const char *gallery);
-/* Returns the gallery, then each other with the same standing, and then NULL. *at begins at 0. */
+/*
+ * Returns the gallery, then each other with the same standing, and then NULL. *at begins at 0, or
+ * at 1 for the others alone.
+ */
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at);
 /*
  * Returns the rules for a write to a gallery: the purpose's, or the gallery's if they are stricter.

@@ -99,6 +99,11 @@ static void test_galleries_share_a_standing(void **state)
 	assert_string_equal(policy_next_sharing(policy, "d", &at), "b");
 	assert_string_equal(policy_next_sharing(policy, "d", &at), "x");
 	assert_null(policy_next_sharing(policy, "d", &at));
+	/* The others alone, of a standing that is not the first in any order. */
+	at = 1;
+	assert_string_equal(policy_next_sharing(policy, "b", &at), "d");
+	assert_string_equal(policy_next_sharing(policy, "b", &at), "x");
+	assert_null(policy_next_sharing(policy, "b", &at));
 	at = 0;
 	assert_string_equal(policy_next_sharing(policy, "a", &at), "a");
 	assert_string_equal(policy_next_sharing(policy, "a", &at), "g");
