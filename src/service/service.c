@@ -412,7 +412,8 @@ static void service_set_turn(struct service_call *call)
 
 /*
  * Makes the call one of the service's. BM_EDRAIN for a stream that would not end by itself; one
- * that is listed may be ended at any time.
+ * that is listed may be ended at any time. The same for every call, once a standby has the last
+ * change.
  */
 static int service_add_call(struct service *service, struct service_call *call)
 {
@@ -423,7 +424,7 @@ static int service_add_call(struct service *service, struct service_call *call)
 	call->contact = writer_contact(service->options.writer);
 	pthread_mutex_lock(&service->lock);
 	former = service_turn_policy(service);
-	if (stays && service->draining) {
+	if (service->draining && (stays || feeder_has_sent_all(service->feeder))) {
 		error = BM_EDRAIN;
 	} else {
 		atomic_fetch_add(&call->owners, 1);

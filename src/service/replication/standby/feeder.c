@@ -42,6 +42,8 @@ struct feeder {
 	struct feed_stream streams[FEED_STREAMS];
 	uint64_t head; /* the last change on disk */
 	bool draining, closing;
+
+	bool has_sent_all; /* under the service's lock */
 };
 
 /* A change on its way into a message. */
@@ -139,27 +141,33 @@ static unsigned feeder_count(const struct feeder *feeder)
 	return n;
 }
 
-/* Under the lock: whether no call is left that could still change something. */
-static bool feeder_is_last(const struct feeder *feeder)
+/* Under the lock. If no call is left that could still change something, no further one begins. */
+static bool feeder_try_finish(struct feeder *feeder)
 {
 	struct service *service = feeder->service;
 	bool is_last;
 
 	pthread_mutex_lock(&service->lock);
 	is_last = service->open <= feeder_count(feeder);
+	feeder->has_sent_all |= is_last;
 	pthread_mutex_unlock(&service->lock);
 	return is_last;
 }
 
+bool feeder_has_sent_all(const struct feeder *feeder)
+{
+	return feeder->has_sent_all;
+}
+
 /* Under the lock: 0, or why a stream ends. A standby gets all changes before the daemon ends. */
-static int feeder_ends(const struct feeder *feeder, const struct feed_stream *stream)
+static int feeder_ends(struct feeder *feeder, const struct feed_stream *stream)
 {
 	if (stream->cancelled)
 		return BM_ECANCELLED;
 	if (writer_role(feeder->service->options.writer) == WRITER_SUPERSEDED)
 		return writer_may_change(feeder->service->options.writer);
 	return feeder->draining && stream->received && stream->next > feeder->head &&
-			       feeder_is_last(feeder)
+			       feeder_try_finish(feeder)
 		       ? BM_EDRAIN
 		       : 0;
 }

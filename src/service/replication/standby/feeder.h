@@ -13,6 +13,8 @@ extern const struct rpc stream_changes_rpc;
 int feeder_open(struct service *service, struct feeder **out) BM_MUST_CHECK;
 /* Ends every stream once it has all changes; no new ones begin. */
 void feeder_drain(struct feeder *feeder);
+/* Under the service's lock. Returns whether a stream has ended so; it would miss a later change. */
+bool feeder_has_sent_all(const struct feeder *feeder);
 void feeder_close(struct feeder *feeder);
 /* Streams under way. */
 unsigned feeder_streams(struct feeder *feeder);
