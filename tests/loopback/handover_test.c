@@ -39,7 +39,7 @@ static void read_to_the_end(struct exchange *x)
 
 static bool accepts_a_call(struct loopback *l)
 {
-	struct exchange x;
+	struct exchange x = {0};
 
 	exchange_open(l, &x, ENROL, LOOPBACK_LANE, CLOCK_FOREVER);
 	if (!x.call)
@@ -54,7 +54,7 @@ static void test_no_call_follows_the_last_change(void **state)
 {
 	Biomatch__V1__StreamChangesRequest request = BIOMATCH__V1__STREAM_CHANGES_REQUEST__INIT;
 	struct loopback *l = *state;
-	struct exchange standby;
+	struct exchange standby = {0};
 
 	allow_standbys(l);
 	exchange_open(l, &standby, CHANGES, LOOPBACK_ADMIN, CLOCK_FOREVER);

@@ -511,7 +511,7 @@ static inline void expect_refusal(struct loopback *l, const char *path,
 				  const ProtobufCMessage *request, const char *peer,
 				  const char *reason, const char *field)
 {
-	struct exchange x;
+	struct exchange x = {0};
 
 	exchange_call(l, &x, path, peer, request, NULL);
 	if (strcmp(x.reason, reason) || strcmp(x.field, field))
