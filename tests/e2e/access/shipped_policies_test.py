@@ -302,7 +302,7 @@ class Example(Place):
                     "has `nearest`": not classes("nearest"),
                     "does": not any("count_groups" in purpose for purpose in self.purposes.values()),
                     "has `template`, and only registrars have `list`": (classes("template"), classes("list")) == (set(), {"registrar"})}
-        pages = [ROOT + "/README.md", ROOT + "/SECURITY.md", *glob.glob(ROOT + "/docs/*.md")]
+        pages = [ROOT + "/README.md", ROOT + "/SECURITY.md", ROOT + "/config/packs/README.md", *glob.glob(ROOT + "/docs/*.md")]
         manual = " ".join(word for page in pages for word in read(page).decode().split())
         self.assertCountEqual(re.findall(r"(?i)\b(?:no|neither) shipped (?:policy|purpose) ([^.:]+)", manual), promises)
         self.assertEqual([promise for promise, holds in promises.items() if not holds], [])
