@@ -55,11 +55,12 @@ canvas::canvas(const cv::Mat &all) : cols(all.cols), rows(all.rows), pixels(all)
 }
 
 canvas::canvas(const struct picture &decoded, unsigned halvings, canvas_parts &room)
-    : cols(static_cast<int>(decoded.full_width >> halvings)),
-      rows(static_cast<int>(decoded.full_height >> halvings)),
+    : cols(static_cast<int>(picture_side(&decoded, decoded.full_width, halvings))),
+      rows(static_cast<int>(picture_side(&decoded, decoded.full_height, halvings))),
       overview(static_cast<int>(decoded.height), static_cast<int>(decoded.width), CV_8UC3,
 	       decoded.pixels),
-      overview_scale(1.0 / (1 << (decoded.halvings - halvings))), parts(&room)
+      overview_scale(1.0 / (1 << (decoded.halvings - halvings))), is_exact(decoded.is_exact),
+      parts(&room)
 {
 	room = {decoded.source, halvings, cols * rows, {}, {}};
 }

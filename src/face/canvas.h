@@ -26,6 +26,7 @@ struct canvas {
 	/* If pixels are decoded on demand: the overview, and its size as a share of this one. */
 	cv::Mat overview;
 	double overview_scale = 0;
+	bool is_exact = false; /* no crop may be made from the overview */
 
 	canvas() = default;
 	explicit canvas(const cv::Mat &all);

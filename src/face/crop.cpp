@@ -114,7 +114,7 @@ void crop_shrink_wide(const canvas &picture, const cv::Rect &area, cv::Mat &to,
 		cv::Rect2d(area.x * by, area.y * by, area.width * by, area.height * by) &
 		cv::Rect2d(0, 0, picture.overview.cols, picture.overview.rows);
 
-	if (window.width < OVERVIEW_ENOUGH * size.width ||
+	if (picture.is_exact || window.width < OVERVIEW_ENOUGH * size.width ||
 	    window.height < OVERVIEW_ENOUGH * size.height) {
 		crop_shrink(picture(area), to, size);
 		return;

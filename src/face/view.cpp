@@ -56,10 +56,11 @@ std::vector<view> view_sizes(const struct picture &picture, std::vector<canvas_p
 	if (!picture.source)
 		return view_sizes(pixels, picture_scale(&picture));
 	/* The decoder may round a size up, and views round it down. */
-	const cv::Rect_<uint32_t> whole(0, 0, picture.full_width >> picture.halvings,
-					picture.full_height >> picture.halvings);
+	const cv::Rect_<uint32_t> whole(
+		0, 0, picture_side(&picture, picture.full_width, picture.halvings),
+		picture_side(&picture, picture.full_height, picture.halvings));
 	std::vector<view> sizes = view_sizes(pixels(cv::Rect(whole)), picture_scale(&picture));
-	const unsigned finest = face_count_halvings(picture.full_width, picture.full_height);
+	const unsigned finest = picture_count_finest(&picture);
 
 	parts.resize(picture.halvings);
 	for (unsigned i = picture.halvings; i-- > finest;)

@@ -79,7 +79,7 @@ static inline uint8_t picture_blend_white(uint8_t colour, uint8_t alpha)
  * orientation and exif_aspect, unless view has them already.
  */
 void exif_read_view(struct bytes tiff, struct picture_view *view);
-/* Turns a picture of this orientation upright. */
+/* Turns a picture of this orientation upright. An overview is upright already. */
 int exif_turn(struct picture *picture, unsigned orientation) BM_MUST_CHECK;
 
 /* The pixels of a file as they are stored, and their orientation, which is 1 to 8. */
@@ -88,13 +88,18 @@ struct exif_layout {
 	unsigned orientation;
 };
 
-/* Whether the upright picture's pixels have to be interpolated after so many halvings. */
-bool exif_is_shifted(struct exif_layout file, unsigned halvings);
-/* Returns the stored pixels that are needed for a part of the upright picture. */
+/* Returns the stored pixels of a part of the upright picture. */
 struct picture_part exif_find_part(struct exif_layout file, struct picture_part upright);
-/* Makes the upright part from those pixels. A shifted part has two halvings at most. BM_ENOMEM. */
-int exif_turn_part(struct exif_layout file, struct picture_part upright, struct area_picture from,
-		   uint8_t *pixels, size_t pitch) BM_MUST_CHECK;
+/* Returns the stored pixels that remain if the upright picture loses an odd last row and column. */
+struct picture_part exif_find_pairs(struct exif_layout file);
+/* Gives a picture the sides that it has when it is upright. */
+void exif_turn_size(struct picture *picture, unsigned orientation);
+/* Puts some stored rows, from row `first` on, into their place in the upright picture. */
+void exif_turn_band(struct exif_layout file, uint32_t first, struct area_picture band,
+		    struct picture *upright);
+/* Fills `to` with stored pixels, turned upright. */
+void exif_turn_pixels(const uint8_t *from, size_t pitch, unsigned orientation,
+		      struct area_picture to);
 
 #ifdef __cplusplus
 }

@@ -40,6 +40,8 @@
 #define MAX_HALVINGS 3
 /* Colour is interpolated, so a part is decoded with this many more pixels on either side. */
 #define PART_MARGIN 8u
+/* Rows of an overview that are turned at once. */
+#define BAND_ROWS 32u
 
 struct picture_source {
 	struct bytes file;
@@ -61,7 +63,9 @@ struct reader {
 	struct jpeg_scan *scan;
 	/* The next MCU, and the columns of MCUs that are wanted. */
 	size_t row, column, first_column, end_column;
-	uint16_t *sums; /* of jpeg_halve_row */
+	struct exif_layout layout; /* of the decoded rows */
+	struct picture_part pairs; /* the pixels in them that are halved */
+	uint16_t *sums;            /* of jpeg_halve_row */
 };
 
 static __attribute__((noreturn)) void jpeg_fail(j_common_ptr jpeg, int error)
@@ -286,6 +290,13 @@ static bool jpeg_has_common_sampling(const struct jpeg_decompress_struct *jpeg)
 	return true;
 }
 
+/* Turned files and the largest ones are read exactly. */
+static bool jpeg_is_exact(const struct jpeg_decompress_struct *jpeg,
+			  const struct picture_view *view)
+{
+	return view->orientation != 1 || face_count_halvings(jpeg->image_width, jpeg->image_height);
+}
+
 /* Returns 0 unless an overview can stand for the picture. */
 static unsigned jpeg_count_halvings(const struct jpeg_decompress_struct *jpeg,
 				    const struct picture_view *view)
@@ -293,7 +304,6 @@ static unsigned jpeg_count_halvings(const struct jpeg_decompress_struct *jpeg,
 	const uint32_t width = jpeg->image_width, height = jpeg->image_height;
 	const uint64_t pixels = (uint64_t)width * height;
 	const unsigned least = face_count_halvings(width, height);
-	const struct exif_layout layout = {width, height, view->orientation};
 	unsigned n = least;
 
 	if (picture_is_stretched(picture_view_aspect(view)) || pixels > FACE_MAX_JPEG_PIXELS ||
@@ -302,8 +312,14 @@ static unsigned jpeg_count_halvings(const struct jpeg_decompress_struct *jpeg,
 	while (n < MAX_HALVINGS && MAX(width, height) >> n > view->wish.longest &&
 	       MIN(width, height) >> n >= 2 * FACE_MIN_SIDE)
 		n++;
-	/* Interpolation moves scores less at twice the size, and often is not needed there. */
-	return n > least && exif_is_shifted(layout, n) ? n - 1 : n;
+	if (n == least)
+		return 0;
+	return jpeg_is_exact(jpeg, view) ? least + 1 : n;
+}
+
+static bool jpeg_halves_rows(const struct picture *out)
+{
+	return out->source && out->halvings == picture_count_finest(out) + 1;
 }
 
 static int jpeg_init_picture(struct reader *r, unsigned halvings, struct picture *out)
@@ -320,8 +336,9 @@ static int jpeg_init_picture(struct reader *r, unsigned halvings, struct picture
 				.source = calloc(1, sizeof(*out->source))};
 	if (!out->source)
 		return BM_ENOMEM;
-	if (halvings == 1)
-		return picture_init(out, width / 2, height / 2);
+	if (jpeg_halves_rows(out))
+		return picture_init(out, picture_side(out, width, halvings),
+				    picture_side(out, height, halvings));
 	return picture_init(out, ((width - 1) >> halvings) + 1, ((height - 1) >> halvings) + 1);
 }
 
@@ -347,47 +364,74 @@ static uint8_t *jpeg_new_rows(struct jpeg_decompress_struct *jpeg, unsigned n)
 static void jpeg_on_colours(j_decompress_ptr jpeg, JSAMPIMAGE in, JDIMENSION row, JSAMPARRAY out,
 			    int n)
 {
-	const uint8_t *const planes[] = {in[0][row], in[1][row], in[2][row]};
 	const struct reader *r = jpeg->client_data;
+	const uint8_t *const planes[] = {in[0][row] + r->pairs.x, in[1][row] + r->pairs.x,
+					 in[2][row] + r->pairs.x};
 
 	if (n != 1)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
 	jpeg_halve_row(planes, jpeg->output_width / 2, r->sums,
-		       jpeg->output_scanline % 2 ? *out : NULL);
+		       jpeg->output_scanline % 2 != r->pairs.y ? *out : NULL);
 }
 
-/* As jpeg_read_halved, but faster. Returns false if the file or the processor does not suit. */
-static bool jpeg_read_fused(struct reader *r, struct picture *out)
+/* Lets libjpeg halve the rows, if the file and the processor suit. */
+static void jpeg_fuse(struct reader *r)
 {
 	struct jpeg_decompress_struct *jpeg = &r->jpeg;
+	const size_t n = r->pairs.width / 2;
 
-	if (jpeg->jpeg_color_space != JCS_YCbCr || !jpeg_halve_is_usable(out->width))
-		return false;
+	if (jpeg->jpeg_color_space != JCS_YCbCr || !jpeg_halve_is_usable(n))
+		return;
 	r->sums = jpeg->mem->alloc_large((j_common_ptr)jpeg, JPOOL_IMAGE,
-					 3 * sizeof(*r->sums) * (out->width + JPEG_HALVE_RUN));
+					 3 * sizeof(*r->sums) * (n + JPEG_HALVE_RUN));
 	jpeg->cconvert->color_convert = jpeg_on_colours;
-	for (size_t y = 0; y < jpeg->output_height; y++)
-		jpeg_read_row(jpeg, out->pixels + y / 2 * 3 * out->width);
-	return true;
 }
 #else
-#define jpeg_read_fused(r, out) false
+#define jpeg_fuse(r) ((void)0)
 #endif
 
-/* Halves each pair of rows while it is in the cache. Unlike scaled decoding, that is exact. */
-static void jpeg_read_halved(struct jpeg_decompress_struct *jpeg, struct picture *out)
+/* Makes each row of `to` from a pair of rows. `rows` has room for two. */
+static void jpeg_read_pairs(struct reader *r, uint8_t *rows, struct area_picture to)
 {
-	const struct area_picture pair = {jpeg_new_rows(jpeg, 2), (size_t)4 * jpeg->output_width,
-					  jpeg->output_width, 2};
-	struct area_picture row = {out->pixels, (size_t)3 * out->width, out->width, 1};
+	const struct area_picture pair = {rows + 3 * r->pairs.x, (size_t)4 * r->jpeg.output_width,
+					  r->pairs.width, 2};
 
-	for (size_t y = 0; y < jpeg->output_height; y++) {
-		jpeg_read_row(jpeg, pair.pixels + y % 2 * pair.pitch);
-		if (y % 2) {
+	for (size_t y = 0; y < to.height; y++) {
+		const struct area_picture row = {to.pixels + y * to.pitch, to.pitch, to.width, 1};
+
+		jpeg_read_row(&r->jpeg, r->sums ? row.pixels : rows);
+		jpeg_read_row(&r->jpeg, r->sums ? row.pixels : rows + pair.pitch);
+		if (!r->sums)
 			area_halve(&pair, &row);
-			row.pixels += row.pitch;
+	}
+}
+
+/* Halves and turns the rows while they are in the cache. Unlike scaled decoding, that is exact. */
+static void jpeg_read_halved(struct reader *r, struct picture *out)
+{
+	const struct exif_layout half = {r->layout.width / 2, r->layout.height / 2,
+					 r->layout.orientation};
+	struct area_picture band = {out->pixels, (size_t)3 * half.width, half.width, half.height};
+	uint8_t *rows = jpeg_new_rows(&r->jpeg, 2);
+
+	r->pairs = exif_find_pairs(r->layout);
+	if (r->pairs.y)
+		jpeg_read_row(&r->jpeg, rows);
+	jpeg_fuse(r);
+	if (half.orientation == 1) {
+		jpeg_read_pairs(r, rows, band);
+	} else {
+		band.pixels = jpeg_new_rows(&r->jpeg, BAND_ROWS / 2);
+		exif_turn_size(out, half.orientation);
+		for (uint32_t y = 0; y < half.height; y += BAND_ROWS) {
+			band.height = MIN(BAND_ROWS, half.height - y);
+			jpeg_read_pairs(r, rows, band);
+			exif_turn_band(half, y, band, out);
 		}
 	}
+	/* An odd last row is checked, too. */
+	if (r->jpeg.output_scanline < r->jpeg.output_height)
+		jpeg_read_row(&r->jpeg, rows);
 }
 
 static void read_rows(struct reader *r, struct picture *out)
@@ -437,8 +481,6 @@ static void jpeg_begin_rows(struct reader *r, unsigned halvings)
 
 static void read_all(struct reader *r, struct picture *out, struct picture_view *view)
 {
-	bool halves_rows;
-
 	jpeg_begin(r);
 	if (!r->is_plain && !jpeg_has_usual_scan(&r->jpeg))
 		jpeg_give_up(r);
@@ -446,8 +488,10 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 	r->error = jpeg_init_picture(r, r->is_plain ? 0 : jpeg_count_halvings(&r->jpeg, view), out);
 	if (r->error)
 		return;
-	halves_rows = out->source && out->halvings == 1;
-	jpeg_begin_rows(r, halves_rows ? 0 : out->halvings);
+	out->is_exact = jpeg_is_exact(&r->jpeg, view);
+	jpeg_begin_rows(r, out->halvings - jpeg_halves_rows(out));
+	r->layout = (struct exif_layout){r->jpeg.output_width, r->jpeg.output_height,
+					 view->orientation};
 	if (!r->is_plain) {
 		r->scan = jpeg_scan_new(&r->jpeg);
 #ifdef WITHOUT_JPEGINT
@@ -457,10 +501,10 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 		jpeg_use_scan(r, 0);
 #endif
 	}
-	if (!halves_rows)
+	if (jpeg_halves_rows(out))
+		jpeg_read_halved(r, out);
+	else
 		read_rows(r, out);
-	else if (!jpeg_read_fused(r, out))
-		jpeg_read_halved(&r->jpeg, out);
 	out->jpeg_step = mean_step(&r->jpeg);
 }
 
@@ -527,8 +571,7 @@ static int jpeg_try(struct bytes file, bool *is_plain, struct picture *out,
 		read_all(r, out, view);
 	*is_plain = r->is_plain;
 	if (out->source)
-		*out->source = (struct picture_source){
-			r->file, r->scan, {out->full_width, out->full_height, view->orientation}};
+		*out->source = (struct picture_source){r->file, r->scan, r->layout};
 	else
 		jpeg_scan_free(r->scan);
 	return jpeg_free_reader(r);
@@ -567,16 +610,18 @@ int picture_decode_part(struct picture_source *source, struct picture_part part,
 			size_t pitch)
 {
 	const struct picture_part stored = exif_find_part(source->layout, part);
-	struct area_picture from = {NULL, (size_t)3 * stored.width, stored.width, stored.height};
+	const size_t row = (size_t)3 * stored.width;
+	uint8_t *from;
 	int error;
 
 	if (source->layout.orientation == 1)
 		return jpeg_decode_part(source, part, pixels, pitch);
-	from.pixels = malloc(from.pitch * from.height);
-	error = from.pixels ? jpeg_decode_part(source, stored, from.pixels, from.pitch) : BM_ENOMEM;
+	from = malloc(row * stored.height);
+	error = from ? jpeg_decode_part(source, stored, from, row) : BM_ENOMEM;
 	if (!error)
-		error = exif_turn_part(source->layout, part, from, pixels, pitch);
-	free(from.pixels);
+		exif_turn_pixels(from, row, source->layout.orientation,
+				 (struct area_picture){pixels, pitch, part.width, part.height});
+	free(from);
 	return error;
 }
 

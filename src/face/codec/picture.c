@@ -38,6 +38,19 @@ int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height,
 	return picture_init(picture, ((width - 1) >> halvings) + 1, ((height - 1) >> halvings) + 1);
 }
 
+unsigned picture_count_finest(const struct picture *overview)
+{
+	return face_count_halvings(overview->full_width, overview->full_height);
+}
+
+/* The decoder rounds up, and area_halve rounds down. */
+uint32_t picture_side(const struct picture *overview, uint32_t side, unsigned halvings)
+{
+	const unsigned finest = picture_count_finest(overview);
+
+	return (((side - 1) >> finest) + 1) >> (halvings - finest);
+}
+
 void picture_deinit(struct picture *picture)
 {
 	free(picture->pixels);

@@ -33,6 +33,8 @@ struct picture {
 	/* The pixels were decoded at a size that was halved this many times. */
 	unsigned halvings;
 	struct picture_source *source; /* of an overview, else NULL */
+	/* The overview's file must score as its whole picture does, so nothing is approximated. */
+	bool is_exact;
 };
 
 /* Pixels of the file for each decoded pixel, along a side. */
@@ -40,6 +42,11 @@ static inline int picture_scale(const struct picture *picture)
 {
 	return 1 << picture->halvings;
 }
+
+/* Returns the halvings of an overview's finest size, at which picture_decode reads its file. */
+unsigned picture_count_finest(const struct picture *overview);
+/* Returns one of an overview's full sides after so many halvings. */
+uint32_t picture_side(const struct picture *overview, uint32_t side, unsigned halvings);
 
 /* What decoders do once in a process that a sandbox would not let them do later. */
 void picture_prepare(void);
@@ -57,14 +64,14 @@ struct picture_wish {
 
 /*
  * As picture_decode, but a JPEG may yield only such an overview. Then out->source is set, and the
- * file must outlive the picture. The whole file is checked either way. At half the size, an
- * overview is exactly that of area_halve. Smaller ones differ from the means by rounding, and those
- * of a turned file with an odd side by interpolation.
+ * file must outlive the picture. The whole file is checked either way. An overview at half
+ * the finest size is exactly that of area_halve. Smaller ones differ from the means by rounding, so
+ * a file with `is_exact` never gets them.
  */
 int picture_decode_overview(struct bytes file, struct picture_wish wish,
 			    struct picture *out) BM_MUST_CHECK;
 
-/* A rectangle inside the upright picture, after that was halved this many times. */
+/* A rectangle inside the upright picture, at a size from the finest to twice the overview's. */
 struct picture_part {
 	unsigned halvings;
 	uint32_t x, y, width, height;

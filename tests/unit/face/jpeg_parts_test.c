@@ -1,5 +1,4 @@
 /* Our entropy decoder, overviews and parts of JPEG files, against libjpeg alone. */
-#include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -215,38 +214,24 @@ static void test_damage_means_what_it_means_to_libjpeg(void **state)
 		assert_true(seen[i] > 100);
 }
 
-/* Returns one size of a file whole, as parts yield it. */
-static struct picture read_size(const struct picture *overview, unsigned halvings)
+static void expect_exact(struct bytes file)
 {
-	struct picture size = {.halvings = halvings};
-
-	assert_int_equal(picture_init(&size, overview->full_width >> halvings,
-				      overview->full_height >> halvings),
-			 0);
-	assert_int_equal(
-		picture_decode_part(overview->source,
-				    (struct picture_part){halvings, 0, 0, size.width, size.height},
-				    size.pixels, 3 * size.width),
-		0);
-	return size;
-}
-
-static void expect_turned_parts(struct bytes file)
-{
-	struct picture overview, whole, size;
+	struct picture overview, whole;
 
 	assert_int_equal(picture_decode_overview(file, smallest, &overview), 0);
 	assert_non_null(overview.source);
+	assert_true(overview.is_exact);
 	assert_true(overview.jpeg_step > 0);
-	assert_int_equal(picture_decode(file, &whole), 0);
-	assert_int_equal(overview.full_width, whole.width);
-	assert_int_equal(overview.full_height, whole.height);
-	expect_parts(&overview, &whole);
-	for (unsigned i = 1; i <= overview.halvings; i++) {
-		size = read_size(&overview, i);
-		expect_parts(&overview, &size);
-		picture_deinit(&size);
-	}
+	assert_int_equal(decode_plainly(file, &whole), 0);
+	assert_int_equal(picture_side(&overview, overview.full_width, whole.halvings), whole.width);
+	assert_int_equal(picture_side(&overview, overview.full_height, whole.halvings),
+			 whole.height);
+	expect_half(&overview, &whole);
+	if (whole.halvings)
+		expect_part(&overview, &whole,
+			    (struct picture_part){whole.halvings, whole.width - 99, 1, 99, 70});
+	else
+		expect_parts(&overview, &whole);
 	picture_deinit(&whole);
 	picture_deinit(&overview);
 }
@@ -256,10 +241,10 @@ static void test_parts_of_turned_files(void **state)
 	(void)state;
 	for (unsigned i = 0; i < COMMON_KINDS; i++) {
 		for (int orientation = 2; orientation <= 8; orientation++) {
-			struct encoded file = make_file(&kinds[i], 256 + i, 264 + 3 * i);
+			struct encoded file = make_file(&kinds[i], 256 + i, 264 + i / 2);
 
 			add_exif_to_jpeg(&file, orientation, false);
-			expect_turned_parts((struct bytes){file.data, file.len});
+			expect_exact((struct bytes){file.data, file.len});
 			free(file.data);
 		}
 	}
@@ -286,51 +271,16 @@ static void test_tiny_turned_files(void **state)
 	}
 }
 
-/* Returns the mean difference from the upright picture, away from its edges. */
-static double differ_from_upright(const struct picture *size, const struct pixels *upright)
+/* The decoder halves these sides and rounds them up, so that both are odd. */
+static void test_overview_of_a_large_file_is_exact(void **state)
 {
-	struct pixels means = shrink_pixels(upright, picture_scale(size));
-	double sum = 0;
+	struct encoded file = make_file(kinds, 8001, 5005);
 
-	for (int y = 2; y < means.height - 2; y++) {
-		for (int x = 2; x < means.width - 2; x++)
-			sum += abs(size->pixels[3 * (y * (int)size->width + x) + 1] -
-				   pixel_at(&means, x, y)[1]);
-	}
-	free(means.p);
-	return sum / (means.width - 4) / (means.height - 4);
-}
-
-/* In these waves, an error of one pixel of the file makes a mean difference of 2.5 or more. */
-static void test_turned_sizes_are_on_the_upright_grid(void **state)
-{
 	(void)state;
-	for (int n = 0; n < 8 * 7; n++) {
-		struct pixels upright = make_pixels(272 + n % 8, 256 + 3 * n % 8), stored;
-		struct picture overview, size;
-		struct encoded file;
-
-		for (int y = 0; y < upright.height; y++) {
-			for (int x = 0; x < upright.width; x++)
-				memset(pixel_at(&upright, x, y),
-				       (int)(128 + 60 * sin(x / 13.0) + 60 * sin(y / 15.0)), 3);
-		}
-		stored = store_pixels(&upright, 2 + n / 8);
-		file = encode_jpeg(stored.p, stored.width, stored.height, TJPF_BGR, TJSAMP_420, 0);
-		add_exif_to_jpeg(&file, 2 + n / 8, true);
-		assert_int_equal(picture_decode_overview((struct bytes){file.data, file.len},
-							 smallest, &overview),
-				 0);
-		assert_non_null(overview.source);
-		assert_true(differ_from_upright(&overview, &upright) < 1);
-		size = read_size(&overview, 1);
-		assert_true(differ_from_upright(&size, &upright) < 1);
-		picture_deinit(&size);
-		picture_deinit(&overview);
-		free(file.data);
-		free(stored.p);
-		free(upright.p);
-	}
+	expect_exact((struct bytes){file.data, file.len});
+	add_exif_to_jpeg(&file, 7, false);
+	expect_exact((struct bytes){file.data, file.len});
+	free(file.data);
 }
 
 int main(void)
@@ -339,7 +289,7 @@ int main(void)
 		cmocka_unit_test(test_parts_have_the_pixels_of_the_whole),
 		cmocka_unit_test(test_damage_means_what_it_means_to_libjpeg),
 		cmocka_unit_test(test_parts_of_turned_files),
-		cmocka_unit_test(test_turned_sizes_are_on_the_upright_grid),
+		cmocka_unit_test(test_overview_of_a_large_file_is_exact),
 		cmocka_unit_test(test_tiny_turned_files),
 	};
 

@@ -104,7 +104,7 @@ static void expect_as_if_decoded_whole(struct pixels scene, int orientation, boo
 		    (is_exact ? 0.99999f : 0.99f));
 	assert_true(!is_exact || parts.pixels == whole.pixels);
 	assert_float_equal(parts.faces[0].landmarks[2].x, whole.faces[0].landmarks[2].x, 2);
-	assert_float_equal(parts.liveness, whole.liveness, 0.1);
+	assert_float_equal(parts.liveness, whole.liveness, orientation == 1 ? 0.1 : 1e-6);
 	for (int i = 0; i < QUALITY_COMPONENTS; i++)
 		assert_true(abs(parts.quality.value[i] - whole.quality.value[i]) <= 5);
 	free(file.data);
@@ -123,6 +123,9 @@ static void test_large_frame_is_decoded_in_parts(void **state)
 		if (eyes == 90)
 			expect_as_if_decoded_whole(store_pixels(&scene, 6), 1, false);
 		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 400, 1921, 1081), 1, true);
+		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 0, 2561, 1919), 6, true);
+		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 0, 2558, 1919), 2 + eyes / 30,
+					   true);
 		expect_as_if_decoded_whole(scene, 1, false);
 	}
 }
