@@ -207,8 +207,8 @@ int access_print(struct bytes packed)
 
 int run_subject_read(struct cli *cli)
 {
-	uint8_t *data;
-	size_t len;
+	uint8_t *data = NULL;
+	size_t len = 0;
 	int error = access_open_sealed(cli->options.args[0], cli->options.args[1], &data, &len);
 
 	if (!error) {
