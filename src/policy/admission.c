@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/names.h"
+#include "base/partition.h"
 #include "galleries.h"
 #include "option.h"
 
@@ -38,17 +39,8 @@ static int gallery_rules_order_at(const struct policy *policy, size_t at, const 
 /* Returns the place in by_standing at which the galleries of a standing begin. */
 static size_t gallery_rules_first_of(const struct policy *policy, const char *standing)
 {
-	size_t low = 0, high = policy->n_galleries;
-
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (gallery_rules_order_at(policy, middle, standing) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return PARTITION_POINT(i, 0, policy->n_galleries,
+			       gallery_rules_order_at(policy, i, standing) < 0);
 }
 
 const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at)

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/partition.h"
 #include "loaded.h"
 
 struct estate_entry {
@@ -68,17 +69,10 @@ struct estate_search estate_search(const struct policy *policy, const char *site
 				   uint64_t first, uint64_t last)
 {
 	const struct estate_entry wanted = {.site = site, .class = class, .first = last};
-	size_t low = 0, high = policy->n_entries;
+	const size_t after = PARTITION_POINT(
+		i, 0, policy->n_entries, estate_order_entries(&policy->entries[i], &wanted) <= 0);
 
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (estate_order_entries(&policy->entries[middle], &wanted) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (struct estate_search){policy, site, class, first, low};
+	return (struct estate_search){policy, site, class, first, after};
 }
 
 static const struct estate_entry *estate_previous(struct estate_search *search)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/names.h"
+#include "base/partition.h"
 #include "base/text/id_form.h"
 #include "option.h"
 
@@ -14,17 +15,8 @@ _Static_assert(ID_RULE_AS_WRITTEN == 0 && ID_RULE_UPPER == 1 && ID_RULE_LOWER ==
 /* Returns the place of the first mention whose name sorts after this one. */
 static size_t rules_mention_after(const struct policy *policy, const char *name)
 {
-	size_t low = 0, high = policy->n_mentions;
-
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (strcmp(policy->mentions[middle].name, name) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return PARTITION_POINT(i, 0, policy->n_mentions,
+			       strcmp(policy->mentions[i].name, name) <= 0);
 }
 
 const struct gallery_rules *policy_gallery_rules(const struct policy *policy, const char *name)

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/partition.h"
+
 #define LINE_SPARE 16
 
 int case_line_compare(const struct case_place *a, const struct case_place *b)
@@ -13,17 +15,8 @@ int case_line_compare(const struct case_place *a, const struct case_place *b)
 
 size_t case_line_after(const struct case_line *line, const struct case_place *place)
 {
-	size_t low = line->begin, high = line->end;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (case_line_compare(&line->places[middle], place) <= 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return PARTITION_POINT(i, line->begin, line->end,
+			       case_line_compare(&line->places[i], place) <= 0);
 }
 
 struct case_place *case_line_find(const struct case_line *line, const struct case_place *place)

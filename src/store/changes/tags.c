@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/partition.h"
 #include "record.h"
 #include "store/db/dirty.h"
 
@@ -87,17 +88,9 @@ static int tags_erase_sorted(const struct changes_tags *tags, struct db_txn *txn
 			     const struct keys *keys, struct bytes tag)
 {
 	const uint64_t sum = bytes_checksum(tag.data, tag.len);
-	size_t at = 0, high = tags->n;
+	size_t at = PARTITION_POINT(i, 0, tags->n, tags->entries[i].tag_sum < sum);
 	int error = 0;
 
-	while (at < high) {
-		const size_t middle = (at + high) / 2;
-
-		if (tags->entries[middle].tag_sum < sum)
-			at = middle + 1;
-		else
-			high = middle;
-	}
 	for (; !error && at < tags->n && tags->entries[at].tag_sum == sum; at++)
 		error = changes_erase_between(txn, keys, tags->owner, tag,
 					      tags->entries[at].sequence,

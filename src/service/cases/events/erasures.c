@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/partition.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "service/audit/evidence/evidence.h"
 #include "service/core/allow.h"
@@ -262,19 +263,13 @@ static int erasures_judge_row(struct erasures *e, const Biomatch__V1__AuditEntry
 static int erasures_judge_subject(struct erasures *e, const Biomatch__V1__AuditEntry *entry,
 				  ProtobufCBinaryData subject)
 {
-	size_t at = 0, end = e->n_names;
+	size_t at;
 	int error = 0;
 
 	if (subject.len != KEYS_PSEUDONYM_LEN)
 		return 0;
-	while (at < end) {
-		const size_t middle = at + (end - at) / 2;
-
-		if (memcmp(e->pseudonyms[middle], subject.data, subject.len) < 0)
-			at = middle + 1;
-		else
-			end = middle;
-	}
+	at = PARTITION_POINT(i, 0, e->n_names,
+			     memcmp(e->pseudonyms[i], subject.data, subject.len) < 0);
 	for (; !error && at < e->n_names && !memcmp(e->pseudonyms[at], subject.data, subject.len);
 	     at++) {
 		if (!e->rows[e->names[at]->row].is_settled)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/partition.h"
 #include "traffic_state.h"
 
 #define TRAFFIC_LEAP_MS 500
@@ -16,17 +17,8 @@ static int traffic_order(const struct traffic_group *group, const char *site, co
 static size_t traffic_seek_group(const struct traffic_source *source, const char *site,
 				 const char *class)
 {
-	size_t low = 0, high = source->n_groups;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (traffic_order(source->groups[middle], site, class) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return PARTITION_POINT(i, 0, source->n_groups,
+			       traffic_order(source->groups[i], site, class) < 0);
 }
 
 struct traffic_group *traffic_find_group(const struct traffic_source *source, const char *site,

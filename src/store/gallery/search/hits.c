@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/partition.h"
+
 static bool better(const struct gallery_hit *a, const struct gallery_hit *b)
 {
 	int order;
@@ -28,7 +30,7 @@ bool hits_want(const struct hits *hits, float score)
 
 void hits_offer(struct hits *hits, const struct gallery_hit *hit)
 {
-	size_t from, to = 0;
+	size_t from, to;
 
 	if (!hits_want(hits, hit->score) ||
 	    (hits->n == hits->max && !better(hit, &hits->list[hits->n - 1])))
@@ -43,14 +45,7 @@ void hits_offer(struct hits *hits, const struct gallery_hit *hit)
 		hits->n++;
 	else if (from == hits->n)
 		from--;
-	for (size_t end = from; to < end;) {
-		const size_t middle = (to + end) / 2;
-
-		if (better(&hits->list[middle], hit))
-			to = middle + 1;
-		else
-			end = middle;
-	}
+	to = PARTITION_POINT(i, 0, from, better(&hits->list[i], hit));
 	memmove(&hits->list[to + 1], &hits->list[to], (from - to) * sizeof(*hits->list));
 	hits->list[to] = *hit;
 }

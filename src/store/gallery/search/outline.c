@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/partition.h"
 #include "base/priority.h"
 #include "match/score/code.h"
 #include "store/gallery/templates/staged.h"
@@ -92,38 +93,21 @@ struct outline *outline_open(struct gallery_store *store, const struct gallery_r
 bool outline_find_segment(const struct outline *outline, struct db_txn *txn,
 			  const struct gallery_record *gallery, uint64_t row, struct segment *out)
 {
-	size_t low = 0, high;
+	size_t at;
 
 	if (!outline || !db_is_unchanged(txn, DB_SEGMENTS, outline->set, outline->state))
 		return segment_at_or_after(txn, gallery, row, out);
-	for (high = outline->n_segments; low < high;) {
-		const size_t middle = (low + high) / 2;
-
-		if (outline->segments[middle].head.last_row < row)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == outline->n_segments || txn->error)
+	at = PARTITION_POINT(i, 0, outline->n_segments, outline->segments[i].head.last_row < row);
+	if (at == outline->n_segments || txn->error)
 		return false;
-	*out = outline->segments[low];
+	*out = outline->segments[at];
 	return true;
 }
 
 /* Returns the number of coded rows below a row. */
 static size_t outline_count_below(const struct outline *outline, uint64_t row)
 {
-	size_t low = 0, high = outline->n_coded;
-
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-
-		if (outline->coded[middle] < row)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return PARTITION_POINT(i, 0, outline->n_coded, outline->coded[i] < row);
 }
 
 /*
