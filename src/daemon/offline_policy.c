@@ -44,8 +44,8 @@ int offline_read_policy(const struct conf *conf, struct offline_policy *out,
 	error = offline_fail(&offline, keys_open(conf->store.key, &offline.keys), conf->store.key);
 	if (!error)
 		error = offline_open_store(&offline, conf, dir);
-	if (!error)
-		error = offline_fail(&offline, offline_policy_copy(offline.store, out), dir);
+	if (!error && (error = offline_policy_copy(offline.store, out)))
+		error = offline_fail(&offline, error, dir);
 	offline_close_store(&offline);
 	return error;
 }

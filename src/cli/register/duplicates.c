@@ -270,7 +270,7 @@ int run_duplicates(struct cli *cli)
 		snprintf(all.token, sizeof(all.token), "%llu", row);
 	if (!result)
 		result = twins_conclude(&all, twins_search(&all), &has_more);
-	if (!result && all.journal && !has_more)
+	if (!result && cli->options.resume && !has_more)
 		result = twins_remove_journal(cli);
 	if (all.journal)
 		fclose(all.journal);
