@@ -10,6 +10,7 @@
 #ifndef FACE_CODEC_PICTURE_H
 #define FACE_CODEC_PICTURE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
