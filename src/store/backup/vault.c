@@ -129,6 +129,7 @@ void vault_list_removals(const struct vault *vault, const struct vault_backup *t
 		if (later >= nights && one == vault_find_last(&reg, whole) &&
 		    strcmp(whole, nightly_whole(tonight->name)) != 0)
 			fprintf(out, "remove %s\n", whole);
+		/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): there are n backups. */
 		later += one->is_good && vault_is_own(vault, one);
 	}
 }

@@ -64,7 +64,8 @@ static int round_on_erased(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], s
 
 	/* The log is erased before it gets this round's changes, so the last erasure covers this
 	 * one. */
-	if (erasure && !erasure->tag_len && !memcmp(erasure->owner, owner, CHANGES_OWNER_LEN))
+	if (round->n_erasures && !erasure->tag_len &&
+	    !memcmp(erasure->owner, owner, CHANGES_OWNER_LEN))
 		return 0;
 	if (round->n_erasures == round->room) {
 		size_t room = round->room ? round->room * 2 : 16;
