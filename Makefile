@@ -308,8 +308,8 @@ screenshot: all ## renew the pictures of `biomatch try`, the live page and the o
 	node tests/e2e/support/try_screenshot.mjs $B docs/images/try.png
 	LOOKS=$B/officers tests/e2e/cases/officers_test.py $B GatesTest
 	cp $B/officers/officers-*.png docs/images
-	tests/e2e/daemon/page_test.py $B PageTest.test_page
-	cp $B/page/wide-light.png docs/images/operate-page.png
+	LOOKS=$B/page tests/e2e/endpoints/roll_test.py $B DutyManagerTest.test_page
+	cp $B/page/estate/wide-light-first.png docs/images/operate-page.png
 
 demo-walk: ## set up, build, and show a walk-through lane with three cameras, in build/demo-walk.png
 	./scripts/setup walk
