@@ -7,6 +7,7 @@
 #include <openssl/x509v3.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 
 struct test_ca {
 	EVP_PKEY *key;
