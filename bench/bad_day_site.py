@@ -85,11 +85,9 @@ class Nodes(Site):
     ports = {"biomatchd": 8444, "patroni": 8008}
 
     def connect(self, machine: machines.Machine, settings: dict[str, Any]) -> None:
-        shutil.copy(self.path("dated.key"), machine.dir)
-        settings["store"]["postgresql"].update(max_age=MAX_AGE, dated_key="dated.key")
+        settings["store"]["postgresql"]["max_age"] = MAX_AGE
 
     def bring_up(self) -> None:
-        self.cert("key", self.path("dated.key"))
         self.boot()
         self.start_database()
         self.start_daemons()
