@@ -22,9 +22,10 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 import support  # noqa: F401
 from casework import DESK, opening
 from drawn import Crowd, Seal, load_people
-from harness import BUILD, WAIT, run
+from harness import BUILD, WAIT, run, wait_for
 from messages import methods
 from osia import PURPOSE, Osia
+from restored import Restored
 from served import POLICY, Client, Served, read
 
 METHODS = methods()
@@ -106,6 +107,86 @@ class CasesTest(Listing):
         for options in ((), ("--queue",)):
             self.assertCountEqual([line.split()[0] for line in self.printed("cases", "list", *options, purpose="desk").splitlines()], opened)
         self.assertEqual({json.loads(line)["case_id"] for line in self.printed("cases", "list", "--json", purpose="desk").splitlines()}, opened)
+
+
+class RecordsTest(Listing):
+    policy = POLICY + DESK + LISTING + """  - {name: noting, legal_basis: test, classes: [lane], operations: [verify], pictures: files, galleries: [people],
+     priority: lane, target_fmr: 0.001, renewals: true}
+  - {name: guarded, legal_basis: test, classes: [lane], operations: [verify], pictures: files, galleries: [people],
+     priority: lane, target_fmr: 0.001, attempts: {limit: 1, window: 1h}, cases: {open: [uncertain], keep: 1h, refer_for: 1h}}
+"""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.seal, self.crowd = Seal(self.path("store.key")), Crowd(0)
+        self.face, self.stranger = self.crowd.people(2)
+
+    def enrol_all(self, n: int) -> list[str]:
+        """The subjects have the longest ids, and one face."""
+        subjects, reference = ["%0128d" % i for i in range(n)], self.seal.probe(self.face)
+        together(lambda subject: self.call(self.lane, "Enrol", "gate", gallery="people", subject_id=subject, reference=reference), subjects)
+        return subjects
+
+    def test_renewals(self) -> None:
+        subjects = self.enrol_all(1001)
+        probes = (self.seal.probe(self.crowd.like(self.face, hundredths / 100)) for hundredths in range(10, 100))
+        narrow = next(probe for probe in probes if self.lane.verify(subjects[0], probe, purpose="noting").renew)
+        self.assertTrue(all(together(lambda subject: self.lane.verify(subject, narrow, purpose="noting").renew, subjects)))
+        wait_for(lambda: self.call(self.office, "ListRenewals", "listing", gallery="people").next_page_token, "a second page")
+        self.assertCountEqual([line.split(",")[0] for line in self.printed("renewals", "people").splitlines()[1:]], subjects)
+
+    def test_referrals(self) -> None:
+        subjects, probe = self.enrol_all(101), self.seal.probe(self.stranger)
+        for _ in range(2):
+            together(lambda subject: self.lane.verify(subject, probe, purpose="guarded"), subjects)
+        wait_for(lambda: self.call(self.office, "ListReferrals", "desk").next_page_token, "a second page")
+        self.assertCountEqual(re.findall(r"\d{128}", self.printed("cases", "referrals", purpose="desk")), subjects)
+
+    def test_history_and_holds(self) -> None:
+        (subject,), probe = self.enrol_all(1), self.seal.probe(self.crowd.like(self.face, 0.9))
+        together(lambda _: self.lane.verify(subject, probe), range(201))
+        self.assertEqual(len(self.call(self.office, "ListHistory", "listing", gallery="people", subject_id=subject, page_size=200).events), 200)
+        self.assertEqual(self.printed("subject", "history", "people", subject).count("\tVerify\tMATCH\t"), 201)
+        matters = [letter * 128 for letter in "abcdefgh"]
+        for matter in matters:
+            self.call(self.office, "PlaceLegalHold", "desk", gallery="people", subject_id=subject, matter=matter)
+        self.assertEqual(re.findall("[a-h]{128}", self.printed("subject", "holds", "people", subject, purpose="desk")), matters)
+
+
+class PoliciesTest(Listing):
+    policy = POLICY + "  - {name: policy, legal_basis: test, classes: [admin], operations: [read_policy, propose_policy], priority: bulk}\n"
+
+    def configuration(self, more: str = "") -> str:
+        return str(super().configuration(more + "policy:\n  activation: two_persons\n"))
+
+    def test_versions(self) -> None:
+        for n in range(256):
+            self.call(self.office, "ProposePolicy", "policy", officer="o" * 64, policy=self.policy.replace("version: test", "version: v%d" % n))
+        listed = self.printed("policy", "list", purpose="policy").splitlines()[1:]
+        self.assertEqual((len(listed), listed[0].split()[1]), (256, "v255"))
+
+
+class RestoresTest(Restored):
+    idle_workers = True
+
+    def test_a_replay_after_many_restores(self) -> None:
+        """The erasure was lost by the last restore, which is on the second page."""
+        self.enrol("ada/1 bea/1")
+        self.end()
+        for n in range(100):
+            self.backup(str(n))
+            self.empty_store()
+            self.good(self.unpack(str(n)))
+        self.begin()
+        self.good(self.online("audit", "replay", "--close"))
+        self.backup()
+        self.do("DeleteSubject", "ada")
+        export = self.export("export")
+        self.restore()
+        page = self.do("ListRestores")
+        self.assertEqual((len(page.entries), bool(page.next)), (100, True))
+        self.assertEqual(self.replay(export)["tasks"], [])
+        self.assertEqual(self.stored(), "bea/1")
 
 
 class SitesTest(Listing):

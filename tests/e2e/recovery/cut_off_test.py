@@ -174,6 +174,16 @@ class CutOff(Lasting):
         self.assertEqual(gate(far, "fay"), "MATCH")
         self.assertEqual(*digests(near, far)[1])
 
+    def test_more_doubtful_passes_than_fit_a_page(self) -> None:
+        probe = common.Probe(template=self.near.lane.extract(read(PEOPLE + "/fay/01.jpg")))
+        self.cut()
+        self.assertEqual({once(self.far.lane.verify, "fay", probe) for _ in range(501)}, {"MATCH"})
+        self.near.desk.does("Enrolment.DeleteSubject", subject_id="fay")
+        self.mend()
+        level(self.near, self.far)
+        done = wait_for(lambda: "Ask again later" not in (done := self.far.ask("outage", "passes")).stderr and done, "a whole answer")
+        self.assertEqual([line.split("\t")[2] for line in done.stdout.splitlines()], ["ERASED"] * 501)
+
     def test_a_counter_sends_its_arrival_later(self) -> None:
         self.assertEqual(once(self.near.office.call, "/biomatch.v1.EnrolmentService/Enrol", arrival("ada", encounter=None), enrolment.EnrolResponse),
                          "INVALID_ARGUMENT")
