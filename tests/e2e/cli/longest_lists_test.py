@@ -22,7 +22,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 import support  # noqa: F401
 from casework import DESK, opening
 from drawn import Crowd, Seal, load_people
-from harness import BUILD, WAIT, run, wait_for
+from harness import BUILD, WAIT, run
 from messages import methods
 from osia import PURPOSE, Osia
 from restored import Restored
@@ -141,7 +141,8 @@ class RecordsTest(Listing):
         subjects, probe = self.enrol_all(101), self.seal.probe(self.stranger)
         for _ in range(2):
             together(lambda subject: self.lane.verify(subject, probe, purpose="guarded"), subjects)
-        wait_for(lambda: self.call(self.office, "ListReferrals", "desk").next_page_token, "a second page")
+        self.daemon.wait_until_idle()
+        self.assertTrue(self.call(self.office, "ListReferrals", "desk").next_page_token)
         self.assertCountEqual(re.findall(r"\d{128}", self.printed("cases", "referrals", purpose="desk")), subjects)
 
     def test_history_and_holds(self) -> None:
@@ -172,7 +173,7 @@ class RestoresTest(Restored):
     idle_workers = True
 
     def test_a_replay_after_many_restores(self) -> None:
-        """The erasure was lost by the last restore, which is on the second page."""
+        """The command reads a full page of restores, and still repeats the erasure."""
         self.enrol("ada/1 bea/1")
         self.end()
         for n in range(100):

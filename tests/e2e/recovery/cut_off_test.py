@@ -103,6 +103,10 @@ class CutOff(Lasting):
     def extend(self, hours: int) -> str:
         return self.far.ask("outage", "extend", str(hours)).stderr
 
+    def passes(self) -> Any:
+        """Returns an answer of `outage passes` that names no node as late."""
+        return wait_for(lambda: "Ask again later" not in (done := self.far.ask("outage", "passes")).stderr and done, "a whole answer")
+
     def test_the_hour_and_its_extension(self) -> None:
         wait_for(lambda: "not cut off" in self.near.ask("outage", "extend", "2").stderr, "a refusal")
         self.cut()
@@ -181,8 +185,7 @@ class CutOff(Lasting):
         self.near.desk.does("Enrolment.DeleteSubject", subject_id="fay")
         self.mend()
         level(self.near, self.far)
-        done = wait_for(lambda: "Ask again later" not in (done := self.far.ask("outage", "passes")).stderr and done, "a whole answer")
-        self.assertEqual([line.split("\t")[2] for line in done.stdout.splitlines()], ["ERASED"] * 501)
+        self.assertEqual([line.split("\t")[2] for line in self.passes().stdout.splitlines()], ["ERASED"] * 501)
 
     def test_a_counter_sends_its_arrival_later(self) -> None:
         self.assertEqual(once(self.near.office.call, "/biomatch.v1.EnrolmentService/Enrol", arrival("ada", encounter=None), enrolment.EnrolResponse),
@@ -209,8 +212,8 @@ class CutOff(Lasting):
         self.mend()
 
     def missing(self) -> list[int]:
-        """Returns the receipts of the arrivals that have not come, from an answer that names no node as late."""
-        done = wait_for(lambda: "Ask again later" not in (done := self.far.ask("outage", "passes")).stderr and done, "a whole answer")
+        """Returns the receipts of the arrivals that have not come."""
+        done = self.passes()
         self.assertIn("0 of 0 passes during outages are doubtful\n", done.stderr)
         return [int(line.split("\t")[1]) for line in done.stdout.splitlines() if "\tNOT_STORED\t" in line]
 
