@@ -334,11 +334,14 @@ docs: ## set up, and build the manual as a site with a search: build/docs/index.
 	./scripts/setup docs
 	$(GENERATE)/manual.py build/docs
 
-released: all ## with a release: keep what it offers in tests/released, for all later versions to be held against
-	@git diff --quiet HEAD || { echo "released: the folder is named after HEAD; commit your changes first" >&2; false; }
+released: COMMIT = $(shell sed -n '/^\#\# \[$(file <VERSION)\]/,+2s/^Commit \([0-9a-f]*\).*/\1/p' CHANGELOG.md)
+released: all ## after a release: keep what it offers in tests/released, for all later versions to be held against
+	@[ -n "$(COMMIT)" ] || { echo "released: name the released commit in CHANGELOG.md first" >&2; false; }
+	@git diff --stat --exit-code $(COMMIT) -- src include proto config systemd clients docs/examples || \
+		{ echo "released: these files are not those of the release $(COMMIT)" >&2; false; }
 	@! ls -d tests/released/$$(cat VERSION)+* 2>/dev/null || { echo "released: this number is taken; raise VERSION" >&2; false; }
 	tests/lint/protos
-	tests/e2e/support/freeze.py $B $$(cat VERSION)+$$(git rev-parse HEAD | cut -c-7)
+	tests/e2e/support/freeze.py $B $$(cat VERSION)+$(COMMIT)
 
 clean: ## remove what this MODE built
 	rm -rf $B

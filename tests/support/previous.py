@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-RELEASED = os.path.join(ROOT, "tests/released")
+RELEASED = os.environ.get("TEST_RELEASED") or os.path.join(ROOT, "tests/released")  # freeze_test.py has a folder of its own
 # Each folder is named VERSION+COMMIT. The highest version comes last, and is the previous release.
 RELEASES = sorted((name for name in os.listdir(RELEASED) if os.path.isdir(os.path.join(RELEASED, name))),
                   key=lambda name: ([int(part) for part in name.partition("+")[0].split(".")], name))

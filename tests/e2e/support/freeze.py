@@ -140,7 +140,9 @@ def main() -> int:
     done = unittest.TextTestRunner(verbosity=2, failfast=True).run(unittest.TestSuite([
         Interfaces(), Calls(), Place(), ExitStatuses(RELEASE), SecondModel(RELEASE), SharedLog(RELEASE),
         RotatedGallery(RELEASE), Standby(RELEASE), StoreOfSface(RELEASE), StoreWithFindings(RELEASE), Osia(), Mosip()]))
-    if not done.wasSuccessful():
+    for _, reason in done.skipped:
+        print("the release would lack a part that " + reason, file=sys.stderr)
+    if done.skipped or not done.wasSuccessful():
         shutil.rmtree(released(RELEASE))
         return 1
     shutil.rmtree(released(RELEASES[-1], "examples"))

@@ -147,8 +147,7 @@ class FindingsWriter(Findings, Writer):
         for subject in others:
             self.enrol("people", subject, subject + "/01.jpg", encounter_id="card")
         before = [self.threshold(subject) for subject in (*FINDINGS, *others)]
-        accepted = self.call("Liveness", "AcceptLiveness", "admin", purpose="cameras", request_id="accept", force=True,
-                             **{"from": "2020-01-01T00:00:00Z"})
+        accepted = self.call("Liveness", "AcceptLiveness", "admin", purpose="cameras", request_id="accept", force=True)
         self.assertTrue(accepted["groups"][0].get("changed"), accepted)
         wait_for(lambda: self.threshold() not in before, "the accepted threshold")
         self.known["threshold"] = self.threshold()

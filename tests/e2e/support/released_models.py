@@ -65,7 +65,7 @@ class Models(ReleasedPlace):
     def leave(self, archive: str) -> None:
         self.add_purposes()
         self.load_crowd()
-        self.serve()
+        self.serve_restored()
         self.biomatch("calibrate", "--gallery=residents", purpose="measuring")
         self.biomatch("model", "stage")
         self.call("Enrolment", "Enrol", purpose="gate", request_id="staged", gallery="residents", subject_id="bea",

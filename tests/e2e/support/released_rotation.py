@@ -44,7 +44,7 @@ class Rotation(ReleasedPlace):
 
     def leave(self, archive: str) -> None:
         self.load_residents({subject: [face(subject)] * ENCOUNTERS for subject in SUBJECTS}, with_ada=False)
-        self.serve()
+        self.serve_restored()
         # The change log has each template encrypted, which does not compress. Every call prunes a part of it.
         wait_for(lambda: self.call("Admin", "ListGalleries", "admin", purpose="office") and self.daemon.metrics()["biomatch_changes_kept"] <= 1,
                  "the change log to be pruned")

@@ -122,7 +122,7 @@ class SfaceWriter(Sface, Writer):
         self.receipts = []
         self.write("backup.pub", run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout").stdout)
         self.load_crowd()
-        self.serve()
+        self.serve_restored()
         # The change log has each template encrypted, which does not compress. Every call prunes a part of it.
         wait_for(lambda: self.call("Admin", "ListGalleries", "admin", purpose="office") and self.daemon.metrics()["biomatch_changes_kept"] <= 1,
                  "the change log to be pruned")

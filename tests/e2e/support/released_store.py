@@ -63,6 +63,7 @@ LATER_POLICY = """  - name: clerk
     legal_basis: test
     classes: [lane]
     operations: [update, list, template]
+    faces_differ: store
     galleries: ["*"]
     priority: bulk
   - name: doubt
@@ -139,6 +140,11 @@ class ReleasedPlace(Place):
     def serve(self) -> None:
         self.daemon = self.start(build=self.installed, environment=self.environment)
         self.channels: dict[str, Channel] = {}
+
+    def serve_restored(self) -> None:
+        """Nobody was erased after these backups and dumps, so there is nothing to replay."""
+        self.serve()
+        self.close_replay(self.daemon)
 
     def end(self, how: int = signal.SIGTERM) -> None:
         for channel in self.channels.values():
@@ -265,11 +271,6 @@ class Upgraded(ReleasedPlace):
             tar.extractall(self.dir)
         os.chmod(self.path("store"), 0o700)  # whatever the umask
         self.write("policy.yaml", upgraded(self.release, read(self.path("policy.yaml")).decode()))
-
-    def serve_restored(self) -> None:
-        """Nobody was erased after these backups and dumps, so there is nothing to replay."""
-        self.serve()
-        self.close_replay(self.daemon)
 
 
 class Writer(ReleasedPlace):
