@@ -353,27 +353,22 @@ class Writer(ReleasedPlace):
     def write_all(self, archive: str) -> None:
         self.receipts = []
         self.make_keys()
-        later = self.interface.has("Case", "ListCases")
-        lanes = self.interface.has("Lane", "Expect")
-        self.write("policy.yaml", POLICY + (LATER_POLICY if later else "") + (LANES_POLICY if lanes else ""))
+        self.write("policy.yaml", POLICY + LATER_POLICY + LANES_POLICY)
         self.write("biomatchd.yaml", self.configuration())
         self.serve()
         self.enrol_people()
         # A gallery under a second generation of the key.
         self.add_key()
         self.biomatch("key", "rotate", "visitors")
-        if later:
-            self.change_people()
-        if lanes:
-            self.fill_lanes()
+        self.change_people()
+        self.fill_lanes()
         known: Answer = {"template": self.write_call("Analysis", "Extract", purpose="gate", image=probe("ada/02.jpg")["image"])["template"]}
         self.biomatch("extract", os.path.join(PEOPLE, "ada/02.jpg"), self.path("ada.template"), who="lane", purpose="gate")
         self.biomatch("subject", "approve-export", "residents", "ada", self.path("person.pub"), "--request-id=approve")
         self.biomatch("subject", "export", "residents", "ada", self.path("person.pub"), self.path("person.export"), who="second")
         self.assertEqual(self.enrol_folder()["created"], 1)
         known["seen"] = self.observe()
-        if lanes:
-            known["lanes"] = self.observe_lanes()
+        known["lanes"] = self.observe_lanes()
         self.biomatch("audit", "export", self.path("audit.export"))
         for name in ("backup", "dump"):
             self.offline("--%s=%s" % (name, self.path(name)), "--key=" + self.path("backup.pub"))
