@@ -15,7 +15,7 @@ from harness import BUILD, ROOT, WAIT, run
 from releases import RELEASES, released
 
 RELEASE = "99.0.0+0000000"
-READERS = ("store", "findings", "log", "models", "rotation", "sface", "standby")
+READERS = ("store", "findings", "gateways", "log", "models", "rotation", "sface", "standby")
 
 
 class FreezeTest(unittest.TestCase):
@@ -26,6 +26,14 @@ class FreezeTest(unittest.TestCase):
         done = run(os.path.join(ROOT, "tests/e2e", script), BUILD, *arguments, timeout=8 * WAIT, env={**os.environ, "TEST_RELEASED": self.folder})
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stderr, r"\nRan [1-9].*\n\nOK\n")
+
+    def test_a_failed_freeze_leaves_nothing(self) -> None:
+        """This build folder has no programs, so the freeze fails after it has written its first files."""
+        empty = self.enterContext(tempfile.TemporaryDirectory(prefix="biomatch-build-"))
+        shutil.copytree(released(RELEASES[-1]), os.path.join(self.folder, RELEASES[-1]))
+        done = run(ROOT + "/tests/e2e/support/freeze.py", empty, RELEASE, env={**os.environ, "TEST_RELEASED": self.folder})
+        self.assertIn("in fill_folder", done.stderr)
+        self.assertEqual((done.returncode, os.listdir(self.folder)), (1, [RELEASES[-1]]))
 
     def test_what_is_frozen_opens(self) -> None:
         previous = shutil.copytree(released(RELEASES[-1]), os.path.join(self.folder, RELEASES[-1]))

@@ -1,12 +1,13 @@
 #!/usr/bin/python3 -B
 # Pack: faceplugin
-"""freeze.py BUILD RELEASE [ROOT]: keeps in tests/released what a build offers, for later versions to be held against.
+"""freeze.py BUILD RELEASE: keeps in tests/released what a build offers, for later versions to be held against.
 
-ROOT is the checkout that the build is of, by default this one. An earlier release is never replaced, but it loses the files
-that are only compared with the previous release. All that it has stored stays.
+An earlier release is never replaced, but it loses the files that are only compared with the previous release. All that it has
+stored stays.
 """
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import shutil
@@ -15,8 +16,7 @@ import sys
 import tempfile
 import unittest
 
-from harness import BUILD
-from harness import ROOT as HERE
+from harness import BUILD, ROOT
 from released_answers import Answers
 from released_findings import FindingsWriter
 from released_gateways import MosipAnswers, OsiaAnswers
@@ -33,7 +33,6 @@ from served import read
 from surface import Surface
 
 RELEASE = sys.argv.pop(1)
-ROOT = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else HERE)
 FILES = ("biomatchd.yaml", "policy.yaml", "hongkong.yaml", "osia.yaml", "mosip.yaml")
 PROGRAMS = ("c/gate.c", "python/gate.py", "python/receipt.py", "javascript/gate.mjs", "c/lane.c", "python/lane.py")
 OF_PROGRAMS = ("names.txt", "interface.txt", "calls.txt", "statuses.txt", "gateways.txt", "config/biomatchd.yaml", "config/osia.yaml",
@@ -47,16 +46,15 @@ def keep(name: str, found: list[str]) -> None:
 
 def copy_files() -> None:
     """The interface, the shipped configuration, and the examples, which are programs as users write them."""
-    subprocess.run([os.path.join(HERE, "build/node/node_modules/.bin/buf"), "build", ROOT + "/proto", "--exclude-source-info", "--output",
+    subprocess.run([os.path.join(ROOT, "build/node/node_modules/.bin/buf"), "build", ROOT + "/proto", "--exclude-source-info", "--output",
                     released(RELEASE, "interface.binpb")], check=True)
     os.mkdir(released(RELEASE, "config"))
     shutil.copy(ROOT + "/config/packs/faceplugin/manifest.yaml", released(RELEASE, "config"))
     for folder, names in (("config", FILES), ("docs/examples", PROGRAMS)):
         for name in names:
-            if os.path.exists(os.path.join(ROOT, folder, name)):
-                to = released(RELEASE, os.path.basename(folder), name)
-                os.makedirs(os.path.dirname(to), exist_ok=True)
-                shutil.copy(os.path.join(ROOT, folder, name), to)
+            to = released(RELEASE, os.path.basename(folder), name)
+            os.makedirs(os.path.dirname(to), exist_ok=True)
+            shutil.copy(os.path.join(ROOT, folder, name), to)
 
 
 class Place(Writer):
@@ -129,11 +127,8 @@ class Mosip(MosipAnswers):
         keep("gateways.txt", [*read(released(RELEASE, "gateways.txt")).decode().splitlines(), *self.answers()])
 
 
-def main() -> int:
-    if os.path.exists(released(RELEASE)):
-        print("tests/released has %s already, and no release is replaced; raise VERSION first" % RELEASE, file=sys.stderr)
-        return 1
-    os.mkdir(released(RELEASE))
+def fill_folder() -> bool:
+    """Returns whether the release's folder is whole."""
     copy_files()
     keep("names.txt", sorted(Surface(ROOT, BUILD).names))
     keep("records.txt", records_of(ROOT))
@@ -142,9 +137,19 @@ def main() -> int:
         RotatedGallery(RELEASE), Standby(RELEASE), StoreOfSface(RELEASE), StoreWithFindings(RELEASE), Osia(), Mosip()]))
     for _, reason in done.skipped:
         print("the release would lack a part that " + reason, file=sys.stderr)
-    if done.skipped or not done.wasSuccessful():
-        shutil.rmtree(released(RELEASE))
+    return done.wasSuccessful() and not done.skipped
+
+
+def main() -> int:
+    if os.path.exists(released(RELEASE)):
+        print("tests/released has %s already, and no release is replaced; raise VERSION first" % RELEASE, file=sys.stderr)
         return 1
+    os.mkdir(released(RELEASE))
+    with contextlib.ExitStack() as undo:  # a part of a folder would count as the previous release
+        undo.callback(shutil.rmtree, released(RELEASE))
+        if not fill_folder():
+            return 1
+        undo.pop_all()
     shutil.rmtree(released(RELEASES[-1], "examples"))
     for name in OF_PROGRAMS:
         os.remove(released(RELEASES[-1], name))
