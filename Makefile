@@ -336,6 +336,7 @@ docs: ## set up, and build the manual as a site with a search: build/docs/index.
 
 released: COMMIT = $(shell sed -n '/^\#\# \[$(file <VERSION)\]/,+2s/^Commit \([0-9a-f]*\).*/\1/p' CHANGELOG.md)
 released: all ## after a release: keep what it offers in tests/released, for all later versions to be held against
+	@git diff --quiet HEAD || { echo "released: commit your changes first" >&2; false; }
 	@[ -n "$(COMMIT)" ] || { echo "released: name the released commit in CHANGELOG.md first" >&2; false; }
 	@git diff --stat --exit-code $(COMMIT) -- src include proto config systemd clients docs/examples || \
 		{ echo "released: these files are not those of the release $(COMMIT)" >&2; false; }
