@@ -7,8 +7,9 @@
 broker:
   # HOST:PORT where MOSIP's message broker accepts STOMP.
   address: localhost:61613
-  # true for STOMP over TLS.
-  tls: false
+  # Whether STOMP goes over TLS. auto: yes, unless the address is localhost or a loopback address. With false, the
+  # password and the requests cross the network in the clear; only a broker without TLS needs that.
+  tls: auto
   # The CA of the broker's certificate, PEM. Without it, those of the system. No default.
   #ca: broker-ca.pem
   # The gateway's name at the broker. No default.
@@ -46,8 +47,9 @@ datashare:
   #secret: datashare.secret
   # The longest that one document may take. From 100ms to 10m.
   timeout: 30s
-  # The largest document: ten fingers, two irises and a face in Base64, encrypted. From 64KiB to 256MiB.
-  max_size: 32MiB
+  # The largest document: ten fingers, two irises and a face in Base64, encrypted. An uncompressed A4 scan at 300 dpi
+  # fits into the default. From 64KiB to 256MiB.
+  max_size: 64MiB
 
 service:
   # HOST:PORT of biomatchd.

@@ -15,7 +15,7 @@
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 
-#define PICTURE_MAX (20u << 20)
+#define PICTURE_MAX (50u << 20)
 #define REPLY_MAX   (4u << 20)
 #define WAIT_MS     900000
 

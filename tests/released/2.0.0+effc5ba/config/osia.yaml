@@ -29,8 +29,9 @@ server:
   #origins: https://desk.example.org
   # Connections at one time; further ones wait. Each may hold a request of the largest size. From 1 to 4096.
   max_connections: 64
-  # The largest body of a request. Two pictures of 10 MiB in Base64 fit into the default. From 64KiB to 64MiB.
-  max_body: 28MiB
+  # The largest body of a request. An uncompressed A4 scan at 300 dpi in Base64 fits into the default. From 64KiB to
+  # 72MiB.
+  max_body: 40MiB
   # A client has this long to send a whole request, the TLS handshake included, and as long to read the answer. From
   # 100ms to 10m.
   request: 30s

@@ -10,7 +10,7 @@ import sys
 from biomatch.v1.audit_pb2 import AuditEntry, AuditExport
 
 
-def main(export, receipt):
+def main(export: str, receipt: str) -> int:
     sequence, digest = receipt.split(":")
     with open(export, "rb") as file:
         log = AuditExport.FromString(file.read())
