@@ -26,7 +26,7 @@ LIBDIR  ?= $(PREFIX)/lib
 Q       := $(if $(V),,@)
 DESTDIR ?=
 BUF     := build/node/node_modules/.bin/buf
-GENERATE := /usr/bin/python3 -B scripts/generate
+GENERATE := build/venv/bin/python3 -B scripts/generate
 
 include deps.mk
 
@@ -332,7 +332,7 @@ api: $(GEN)/descriptor_set.pb ## write what is kept of the protos: the API refer
 
 docs: ## set up, and build the manual as a site with a search: build/docs/index.html
 	./scripts/setup docs
-	$(GENERATE)/manual.py build/docs
+	/usr/bin/python3 -B scripts/generate/manual.py build/docs
 
 released: COMMIT = $(shell sed -n '/^\#\# \[$(file <VERSION)\]/,+2s/^Commit \([0-9a-f]*\).*/\1/p' CHANGELOG.md)
 released: all ## after a release: keep what it offers in tests/released, for all later versions to be held against

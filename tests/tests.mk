@@ -212,7 +212,7 @@ test-readme:
 	tests/booted readme trixie
 
 test-fips:
-	tests/fresh-root --suite trixie "scripts/setup quick" "make all" tests/fips
+	tests/fresh-root --suite trixie --python "scripts/setup quick" "make all" tests/fips
 
 test-oldest:
 	+tests/oldest $(JOBS)

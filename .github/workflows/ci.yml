@@ -45,7 +45,7 @@ jobs:
       - name: Install Python
         run: |
           micromamba create --yes --prefix /opt/python --override-channels --channel conda-forge python=3.15 pip
-          ln -s /opt/python/bin/python3 /usr/local/bin/
+          ln -s /opt/python/bin/python3 /opt/python/bin/python3.15 /usr/local/bin/
       # Without its dependencies, conda-forge's gcc has no C library of its own, and builds against Debian's. The specs
       # name Debian's multiarch folders. The programs need this gcc's libstdc++ and sanitizers when they run.
       - name: Install GCC

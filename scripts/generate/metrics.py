@@ -63,7 +63,8 @@ def put_gateway(files: Files, source: str) -> None:
 
 
 def facts(metric: Row) -> str:
-    return TYPES.get(metric["kind"], metric["kind"]) + (" by " + ", ".join(metric["labels"]) if "labels" in metric else "")
+    kind: str = metric["kind"]
+    return TYPES.get(kind, kind) + (" by " + ", ".join(metric["labels"]) if "labels" in metric else "")
 
 
 def texts(name: str, metric: Row) -> Iterator[str]:

@@ -17,10 +17,10 @@ accuracy: all
 	rm -f build/accuracy/templates.jsonl
 	mkdir -p build/accuracy
 	$B/biomatch calibrate $(MEASURED) $(FACES) --templates build/accuracy/templates.jsonl --output build/accuracy
-	/usr/bin/python3 -B tests/accuracy/frames.py $(MEASURED) build/accuracy/templates.jsonl
-	/usr/bin/python3 -B tests/accuracy/references.py $(MEASURED) build/accuracy/templates.jsonl
-	/usr/bin/python3 -B tests/accuracy/quality.py $B $(FACES)
-	/usr/bin/python3 -B tests/accuracy/scenes.py $B $(FACES)
+	tests/accuracy/frames.py $(MEASURED) build/accuracy/templates.jsonl
+	tests/accuracy/references.py $(MEASURED) build/accuracy/templates.jsonl
+	tests/accuracy/quality.py $B $(FACES)
+	tests/accuracy/scenes.py $B $(FACES)
 
 accuracy-faults: all
 	tests/accuracy/overprints.py $B $(MEASURED) $(FACES)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Prints a manifest's `centre`: the axis along which all templates of a network lean. People weigh alike.
 
 Usage: centre.py TEMPLATES SHARE SOURCE

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What commissioning does at NUAA's camera: the figures of README.md#make-accuracy-commissioning.
 
 Usage: commissioning.py BUILD_DIR NUAA

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """How many frames give the photograph for a card: the figures of README.md#make-accuracy-cutting.
 
 Usage: cutting.py BUILD_DIR FACES [SET=DIR...] [NUMBERS=even] [SHEET=FILE]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """The figures of tests/accuracy/README.md.
 
 Usage: facelanes.py BUILD_DIR PICTURES [PART...]

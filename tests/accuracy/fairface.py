@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """FairFace for `biomatch calibrate`: photographs of ordinary people, with age, sex and origin as its publishers labelled them.
 
 Usage: fairface.py frame FAIRFACE OUT

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Error rates within groups over all people, cross-validated: a person's shares come from crowds learnt without their fifth.
 
 Usage: folds.py BUILD PACK TEMPLATES GROUPS

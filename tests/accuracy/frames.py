@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 """What probes of several frames gain: FNMR and FMR by the number of frames.
 
 Usage: frames.py PACK TEMPLATES

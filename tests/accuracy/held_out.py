@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 """The groups of those people who are kept back to measure what is learnt, for `biomatch calibrate --groups`.
 
 Usage: held_out.py PICTURES GROUPS [--learnt | --all]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What an import says of colleagues, copies and second photographs: the figures of README.md#make-accuracy-import.
 
 Usage: import_copies.py BUILD_DIR LONDON CLONES

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Who gets through each whole transaction of config/hongkong.yaml: the figures and the chart of docs/accuracy.md#who-gets-through.
 
 Usage: journeys.py BUILD_DIR FACES SETS OUT [PART...]

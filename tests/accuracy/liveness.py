@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Whom liveness refers on a camera's first day, and which attacks pass: the figures of docs/accuracy.md#liveness.
 
 Usage: liveness.py BUILD_DIR FORMER CLONES [PART...]

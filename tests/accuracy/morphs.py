@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """How many morphs the service misses, and how many honest applicants it refers: the figures of docs/accuracy.md#morphs.
 
 Usage: morphs.py BUILD_DIR FACES [MORE...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """How often strangers match under the same overprint: of kinds that scripts/overprints does not draw, on people who are held out.
 
 Usage: overprints.py BUILD PACK PICTURES [KIND...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """For whom the rates hold: the figures of docs/accuracy.md on portraits, children, ageing, relatives and registers.
 
 Usage: people.py BUILD_DIR FACES CUHK FGNET FIW odd|even|all [PART...]

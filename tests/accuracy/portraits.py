@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What stored portraits cost a later model, against whole pictures: the figures of tests/accuracy/README.md.
 
 Usage: portraits.py BUILD_DIR FACES [MUCT]

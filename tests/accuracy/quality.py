@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """How ordinary photographs are judged: of each component of quality, how many fall below 25 and below 50.
 
 Usage: quality.py BUILD_DIR PICTURES

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Real video at the real `biomatch door`, under config/doors.yaml and over RTSP: the figures of README.md#how-soon-a-door-opens.
 
 Usage: real_door.py BUILD_DIR FACES CLONES [PART...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Real video in the lane that the manual sets up: the figures of tests/accuracy/README.md.
 
 Usage: real_lanes.py BUILD_DIR PROGRAMS CLONES [PART...]

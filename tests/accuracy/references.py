@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 """What several references of a subject gain: FNMR and FMR by their number, the best of them and fused.
 
 Usage: references.py PACK TEMPLATES

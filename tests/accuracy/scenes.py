@@ -1,11 +1,11 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What becomes of faces that are turned, cut off, in company or small in a large frame.
 
 Usage: scenes.py BUILD_DIR PICTURES [COUNT]
 
 Takes COUNT pictures (100) below PICTURES, always the same, changes each in every way listed below,
 and asks a daemon of this build to analyse it. Prints for each way the share that can be used, why the
-others cannot, and the share that was turned. The faces stand as in Labeled Faces in the Wild. Needs python3-pil.
+others cannot, and the share that was turned. The faces stand as in Labeled Faces in the Wild.
 """
 
 import collections

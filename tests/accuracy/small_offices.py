@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Strangers and colleagues at the door of a small office: the figures of README.md#what-the-floor-gains-and-costs.
 
 Usage: small_offices.py BUILD_DIR FACES CLONES [PART...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Strangers who keep trying at a door, and colleagues whom the limit stops: the figures of tests/accuracy/README.md.
 
 Usage: strangers.py BUILD_DIR FACES CLONES

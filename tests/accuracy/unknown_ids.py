@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """When one unknown id raises the alert about stopped gates: the figures of README.md.
 
 Usage: unknown_ids.py BUILD_DIR FACES

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Machines' certificates renew themselves: `cert renew` beside the CA, and `cert fetch` at each machine."""
 import json

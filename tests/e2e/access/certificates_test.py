@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 """The life of certificates: signed, listed, renewed and revoked; an office's own names for endpoints; TLS 1.2."""
 import os
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """No RPC shows or changes anything of a gallery that its purpose lacks.
 
 The RPCs come from src/policy/operations.yaml, and the fields that name a gallery or a case from the protos. Each request is sent under a purpose

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Every cell of src/policy/guards.yaml: a guard stops the calls in which it holds, and no others."""
 import contextlib

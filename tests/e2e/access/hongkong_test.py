@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """Every transaction of config/hongkong.yaml: real faces, each endpoint's own certificate, three suppliers' clients."""
 import collections

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What a call and a policy may leave out, and a policy's faults at every place that loads one."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """The policy changes by two persons at two endpoints, at its time, on paper, and whatever is killed."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Policy, server certificate, revocation list and log level change under running calls, over and over, and no call fails."""
 import os
 import ssl

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 """biomatch renew gives the service and endpoints certificates for another year, and a reload never makes things worse."""
 import json
 import os

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Programs use renewed files without a restart: the runbook's table under "When a renewed file is used".
 
 Each case moves to a new CA, so a single file that is not read again fails it.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The runbook's replacement of the CA, as it is printed, on a leader and its standby while gates call them."""
 from __future__ import annotations

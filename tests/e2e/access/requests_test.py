@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Suppliers' certificate requests: a key is certified exactly if it can connect, and no file or request is lost."""
 import json

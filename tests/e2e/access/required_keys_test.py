@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A policy that has only the keys which the loader demands is safe at gates, doors, kiosks and counters."""
 import os
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """There is one review of a policy, and every command presents the same findings. findings_test.c has each finding."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A revocation reaches standby, nodes and gateway without its file, and no lost or older file undoes it."""
 import os

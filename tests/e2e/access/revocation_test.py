@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A certificate that is taken back is out, while its owner is connected, without a signal to the daemon."""
 import os
 import signal

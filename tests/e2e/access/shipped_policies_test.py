@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """Both shipped policies: each purpose from referral to verdict, the tasks of the office, and what the manual promises of them."""
 import glob

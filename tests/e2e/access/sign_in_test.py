@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Officers are who the office says they are: by a personal certificate, or by its OpenID provider."""
 import json

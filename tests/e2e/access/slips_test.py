@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """A slip in the policy or the server's certificate is named everywhere, and waits until somebody confirms it."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Identifiers, filters, dates and settings that cannot mean what they say."""
 import concurrent.futures

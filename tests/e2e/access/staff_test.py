@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """One person is one officer, by card or by sign-in. Nobody nameless changes records, and a sign-in can be ended."""
 # Needs: node

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Needs: former
 """Under two persons, the file stands in for a stored version whose options this release refuses, and brings no old rights back."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Old entries of the audit log in files of their own, and the index of a released store."""
 import glob

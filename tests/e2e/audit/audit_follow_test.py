@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The audit log as lines of JSON: without a gap across restarts, and through rsyslog into a SIEM."""
 import glob

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 """One node's timer archives the audit logs of a cluster."""
 import unittest

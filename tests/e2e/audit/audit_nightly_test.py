@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """The timer that archives the audit log of one daemon or a pair, and the limits of its certificate."""
 import os
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """The audit log: what calls leave there, and that what was replied can be proven without the service."""
 import hashlib

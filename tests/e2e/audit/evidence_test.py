@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """A cluster keeps the evidence of every node: while one is lost, rebuilt, retired, pruned or upgraded."""

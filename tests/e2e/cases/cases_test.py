@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """Cases: opened by decisions, claimed by one officer, decided in time, and gone with their subjects."""
 import concurrent.futures

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """People at counters are served as those at gates: their place in the queue, a second identity, and steps that lead somewhere."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A person's history: decisions, failed calls and verdicts from the audit log, and the gaps that it reports."""
 import hashlib
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Look-alikes whom an officer has told apart, and the search after a narrow match. Ada's two pictures play twins."""
 import os
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """biomatch duplicates --open-cases: the pairs of an imported register reach the officers, and what their verdicts do."""
 import csv
 import io

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """A gate's case is the whole attempt: what it shows, when officers get it, whom its verdict reaches, and how long it is kept."""
 import os

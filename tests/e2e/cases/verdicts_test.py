@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """From a referral to its verdict: one case for an attempt, the waiting gate, the queue, second officers and seniors."""
 import concurrent.futures

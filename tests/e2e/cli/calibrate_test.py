@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """biomatch calibrate: on the sample photographs, and on drawn templates whose rates are counted here."""
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """The commands and the kiosk's example with writes that wait for a verdict."""
 import os
 import re

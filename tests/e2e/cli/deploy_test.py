@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """From init to a whole deployment: the policy, its administrator and galleries, and the certificates of its estate."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """`biomatch door` while its camera, its service and its command fail. doors_test.py follows the manual."""
 import contextlib
 import glob

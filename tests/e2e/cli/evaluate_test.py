@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """`biomatch evaluate`: its answers are a real service's, it reads offices' lists, and it leaves no face."""
 import csv

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A hub's redirection gets no token for another port and no other protocol, with every version of libcurl."""
 import tempfile

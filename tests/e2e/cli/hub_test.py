@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The hub's client: repeats, names, tokens and caches. The hub's file is no network, so a run ends after its download."""
 import hashlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 """biomatch init makes a service that starts; biomatch doctor says what is wrong with one."""
 import grp
 import http.server

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Whatever the service lists, the command line and the gateways read, also on the largest page."""
 import base64

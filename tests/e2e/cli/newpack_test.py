@@ -1,4 +1,5 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
+# Needs: debian-python
 # Build: release
 # Pack: faceplugin
 """biomatch calibrate --new: from a file, a folder and a hub on loopback to a pack that a daemon decides with."""
@@ -13,6 +14,7 @@ import signal
 import ssl
 import struct
 import subprocess
+import sys
 import threading
 import unittest
 from pathlib import Path
@@ -292,7 +294,7 @@ class NewPackTest(Place):
         self.refused("does not tell these people apart", RECOGNISER, people="mixed")
 
     def test_interrupted(self) -> None:
-        self.write("worker", "#!/usr/bin/python3\nimport os\nopen(__file__ + '.runs', 'w')\nos.read(3, 1)\n")
+        self.write("worker", "#!%s\nimport os\nopen(__file__ + '.runs', 'w')\nos.read(3, 1)\n" % sys.executable)
         os.chmod(self.path("worker"), 0o700)
         with subprocess.Popen(self.command(RECOGNISER, "--worker=" + self.path("worker")), env=self.env,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:

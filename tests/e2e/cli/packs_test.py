@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: sface
 # Build: release
 """biomatch packs, and the pack that init and the demo choose: with a hub on loopback that serves SFace, and with one that refuses it."""

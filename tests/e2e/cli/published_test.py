@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Pack: faceplugin
 """biomatch calibrate --new: recognisers as they are published, the verdict on them, and what checks their packs."""

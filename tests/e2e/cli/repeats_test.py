@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Command lines: an option that is given twice is never lost in silence, and outputs are checked before the work."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """`biomatch top` in a terminal beside a daemon at work."""
 import http.server
 import json

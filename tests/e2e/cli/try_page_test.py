@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: browser, node
 # Build: release
 """The page of `biomatch try` in Chromium with a fake camera. This makes the pictures; try.mjs has the scenes.

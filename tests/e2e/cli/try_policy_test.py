@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """`biomatch try --policy` as a supplier's CI uses it, and the names of the shipped policies. pages_test.py has the guide's test."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """`biomatch try` without a browser: its start and end, who may use it, and the lines that it prints."""
 import contextlib
@@ -7,6 +7,7 @@ import io
 import os
 import shutil
 import signal
+import sys
 import unittest
 from pathlib import Path
 
@@ -173,7 +174,7 @@ class TryTest(Tried):
         self.assertRegex(self.command("sh", "-ec", self.about["clients"][0]["lines"]), r"\bMATCH")
 
     def test_the_lines_for_python(self):
-        self.assertEqual(self.command("/usr/bin/python3", "-B", self.save("Python", "compare.py"), PYTHONPATH=ROOT + "/clients/python"), "DECISION_MATCH\n")
+        self.assertEqual(self.command(sys.executable, "-B", self.save("Python", "compare.py"), PYTHONPATH=ROOT + "/clients/python"), "DECISION_MATCH\n")
 
     @needs("node", "release")
     def test_the_lines_for_node(self):

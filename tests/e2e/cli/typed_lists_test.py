@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A list means what was typed: damaged ids are refused, and 00:00 is a day only among days."""
 import calendar
 import csv

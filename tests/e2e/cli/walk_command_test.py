@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: ffmpeg
 # Build: release
 """`biomatch walk` between cameras, the real ffmpeg and a daemon."""

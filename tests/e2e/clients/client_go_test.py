@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: go
 # Build: release
 """The Go library as a supplier uses it: installed outside the checkout, with its README's sample, the lane and its own tests."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What the conformance suite cannot ask through a driver: the ways in which Python and JavaScript write a call."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: node
 # Build: release
 """The installed packages of Python and Node: mypy and tsc on users' programs, and Python with its newest dependencies."""
@@ -42,9 +42,9 @@ def programs(*patterns: str) -> list[str]:
 
 def environment(name: str) -> tuple[str, list[str]]:
     """Returns the Python of a new, empty environment, and the command that installs the wheel there."""
-    made("python3", "-m", "venv", "--without-pip", str(HOME / name))
+    made(sys.executable, "-m", "venv", "--without-pip", str(HOME / name))
     python = f"{HOME}/{name}/bin/python"
-    return python, ["python3", "-m", "pip", "--python", python, "install", "--quiet", "--no-compile", *map(str, HOME.glob("*.whl"))]
+    return python, [sys.executable, "-m", "pip", "--python", python, "install", "--quiet", "--no-compile", *map(str, HOME.glob("*.whl"))]
 
 
 def finds_the_mistakes(test: unittest.TestCase, wrong: str, *command: str) -> None:
@@ -61,11 +61,9 @@ def check_with_mypy(test: unittest.TestCase, python: str, *arguments: str) -> No
 
 class Offline(unittest.TestCase):
     def test_mypy_needs_no_other_stubs(self) -> None:
-        _, install = environment("bare")
-        # Debian's mypy cannot ask a later Python for its packages. So they go into an empty environment of Debian's Python.
-        made(sys.executable, "-m", "venv", "--without-pip", f"{HOME}/debian")
-        made(*install, "--no-index", "--no-deps", "--target", str(next(HOME.glob("debian/lib/*/site-packages"))))
-        check_with_mypy(self, sys.executable, "--python-executable", f"{HOME}/debian/bin/python")
+        python, install = environment("bare")
+        made(*install, "--no-index", "--no-deps")
+        check_with_mypy(self, sys.executable, "--python-executable", python)
 
     def test_tsc(self) -> None:
         package = HOME / "node_modules/biomatch"

@@ -1,4 +1,5 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
+# Needs: debian-python
 # Build: release
 """The C client, as it is installed, passes the conformance suite."""
 import os

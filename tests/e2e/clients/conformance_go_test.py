@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: go
+#!build/venv/bin/python3 -B
+# Needs: debian-python, go
 # Build: release
 """The Go library in the conformance suite."""
 import tempfile

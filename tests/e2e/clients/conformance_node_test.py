@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: node
+#!build/venv/bin/python3 -B
+# Needs: debian-python, node
 # Build: release
 """The Node client in the conformance suite."""
 import unittest

@@ -1,4 +1,5 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
+# Needs: debian-python
 # Build: release
 """The Python client in the conformance suite."""
 import sys

@@ -1,4 +1,5 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
+# Needs: debian-python
 # Build: release
 """The conformance suite itself: it finds the faults of a client, and it runs with installed programs."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The examples in C against the real daemon, built as their page says with the client library as it is installed."""
 import os

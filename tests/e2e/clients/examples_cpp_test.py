@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: grpc++
 # Build: release
 """The example in C++ against the real daemon, built as its page says with the gRPC of Debian."""

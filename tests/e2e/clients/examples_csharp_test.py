@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The example in C#, as far as it goes without .NET: its syntax, by Mono's compiler, and what it uses of the messages, held
 against what protoc generates."""

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: maven
+#!build/venv/bin/python3 -B
+# Needs: debian-python, maven
 # Build: release
 """The Java library and its examples against real daemons. All cases are in one file, so that the messages are compiled once."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: node
 # Build: release
 """The examples in Python and JavaScript against the real daemon, and what the guide names against the protos."""

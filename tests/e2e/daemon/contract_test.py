@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What callers may rely on beyond the main job: lifetimes, limits, repeats, overload, reloads, losses."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """The daemon as a process: its start, its signals, what it tells systemd, what it leaves."""
 import json

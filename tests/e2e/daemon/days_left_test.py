@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """The days of room that a daemon reports, while its clock is moved from day to day."""
 import json
 import os

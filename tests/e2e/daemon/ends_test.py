@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """The list of all that ends, in /status, the metrics, the alerts and the doctor."""
 import datetime
 import itertools

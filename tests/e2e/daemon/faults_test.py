@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A disk that fails under the daemon: what it says, what it keeps, what it still does."""
 import concurrent.futures
 import os

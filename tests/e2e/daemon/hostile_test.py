@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Peers with a good certificate that mean harm: each is gone in time, costs little, and nobody else notices."""
 import contextlib
 import os

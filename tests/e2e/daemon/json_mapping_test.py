@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The translation of src/net/protojson beside protobuf's own, and the OpenAPI file, on seeded messages of every unary method."""
 import ctypes

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: modules, node
+#!build/venv/bin/python3 -B
+# Needs: node
 """Calls in JSON at the real daemon: stock clients, the same rules as for gRPC, and the bounds."""
 import base64
 import contextlib
@@ -226,11 +226,10 @@ class SizeTest(Calls):
 class GzipTest(Calls):
     server = SizeTest.server
 
-    @needs("connect")
     def test_the_stock_client_for_python(self) -> None:
         self.lane.enrol("ada", picture(self.ada[0]))
         done = run(sys.executable, "-B", ROOT + "/tests/e2e/support/json_connect.py", self.url(), self.path("pki"), ROOT + "/build/gen/descriptor_set.pb",
-                   input=json.dumps({**ADA, "probe": image(self.ada[1])}), env={"PYTHONPATH": ROOT + "/build/connect"})
+                   input=json.dumps({**ADA, "probe": image(self.ada[1])}))
         self.assertEqual(re.findall("DECISION_MATCH|larger", done.stdout), ["DECISION_MATCH", "larger"] * 3, done.stdout + done.stderr)
 
     def test_limits_and_damage(self) -> None:

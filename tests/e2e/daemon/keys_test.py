@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 # Build: release
 """Keys as credentials and in a token, and the service under OpenSSL's FIPS provider and with a post-quantum key exchange."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """kill -9 at random moments under load: nothing acknowledged is lost, and what was not can be asked again."""
 import os

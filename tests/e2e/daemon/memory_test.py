@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """
 Allocations that fail: at the start, in each call, on the operators' port and on a reload.

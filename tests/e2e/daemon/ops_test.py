@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What the operators' port tells of a daemon at work."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: browser, node
 # Build: release
 """The live page in Chromium: what it shows of a daemon at work, wide and on a phone, light and dark."""

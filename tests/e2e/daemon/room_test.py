@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A store that fills up: enrolment ends first, decisions and deletions go on, and room is seen without a restart."""
 import json

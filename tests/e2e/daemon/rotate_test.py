@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A gallery moves to another key while it is used, through kills, and answers as before."""
 import concurrent.futures

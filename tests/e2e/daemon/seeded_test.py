@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: modules, postgres
+#!build/venv/bin/python3 -B
+# Needs: postgres
 # Build: release
 """Plays all features against a plain model, with two daemons: a leader with its standby, or two nodes of a shared log.
 

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """How the daemon ends while peers keep calling: after a start that failed, in a hurry, and told twice."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: softhsm
 # Build: release
 """A token that comes late, restarts, hangs or gets a wrong PIN: SoftHSM behind p11-kit's server."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Threads that hang: health says which, the watchdog hears nothing more, and nothing acknowledged is lost."""
 import contextlib

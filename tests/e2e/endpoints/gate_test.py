@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A gate of Walk opens only for the person who stands before it, and for everybody who is known there."""
 import json

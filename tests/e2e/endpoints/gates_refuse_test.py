@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A reload closes the gates of a leader and its standby, and every view says so. The steps share the two daemons."""
 import json

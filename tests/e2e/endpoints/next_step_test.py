@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Every answer names the next step, and an endpoint that only follows it always comes to an end."""
 import itertools
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The live page, top, the doctor, the alert and the report have the same travellers, and call no stopped site well."""
 import contextlib

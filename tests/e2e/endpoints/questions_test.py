@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """In a lane, work follows the open questions: distant people who have an answer are not read, and no gate opens for an unread face."""
 import os

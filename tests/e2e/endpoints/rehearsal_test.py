@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A purpose with rehearsal: any answer on demand, marked, and neither stored nor counted."""
 import os
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The table of expected, certified and connected endpoints: in the command, doctor, the metrics and the page, and across daemons."""
 import json

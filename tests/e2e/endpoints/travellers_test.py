@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Travellers at each kind of endpoint are counted once, with all their tries: in the metrics and in the month's report."""
 import csv

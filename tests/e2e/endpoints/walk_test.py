@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """Walk: people in the frames of several cameras get one answer each, and never somebody else's name."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What is held of a subject, on the command line: approved by one, exported by another, read by the recipient alone."""
 import json
 import os

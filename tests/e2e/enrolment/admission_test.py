@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """No write gets round a refusal, and a verdict completes the write that it is about."""
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What a subject gets: the newest capture wins, another person's face is noticed, and an id has one form."""
 import concurrent.futures

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Findings that free honest people: a new document, a wrong picture on file, and an officer's own correction."""
 import unittest
 from typing import Any

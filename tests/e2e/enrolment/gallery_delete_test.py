@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A gallery is deleted with its subjects by one command: alone, with a standby, and on a shared log."""
 import os

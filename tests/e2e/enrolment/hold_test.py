@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """Legal holds: nothing of a held subject is erased, by nobody and no clock, until the last hold is released."""
 import json

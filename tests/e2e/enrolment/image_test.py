@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Pictures that a purpose keeps: handed out under their own right alone, and gone with what they were enrolled with."""
 import json
 import os

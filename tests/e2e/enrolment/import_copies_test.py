@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """One photograph is one person, and a repeated import changes nothing: `biomatch enrol` under config/doors.yaml."""
 import io

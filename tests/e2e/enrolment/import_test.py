@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Lists and folders as offices have them, imported by the command line."""
 import calendar

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What the service offers a registrar's page: ids found by a part, the registrar's name in the log, and the register's address."""
 import unittest
 

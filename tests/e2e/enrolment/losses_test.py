@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Pack: faceplugin
 """Every step of a move to another pack names the protections that the move loses."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Everybody comes along: the shipped policies import all galleries, with the original expiry, poor pictures and earlier portraits."""
 import csv

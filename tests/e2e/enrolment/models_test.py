@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A model pack with another version keeps every template readable; a second model is staged beside the first while the
 service is used, killed and started again."""

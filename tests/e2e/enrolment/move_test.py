@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: data, postgres, sface
 # Build: release
 """Three nodes under config/hongkong.yaml move a register from faceplugin to SFace while travellers arrive."""

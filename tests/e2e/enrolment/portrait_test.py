@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A purpose keeps the head in place of the frame, on every path, and every stored format can be shown in a browser."""
 import io

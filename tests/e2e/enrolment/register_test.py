@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A register at work on the command line: encounters change, move and merge, and the audit log names all whom it concerns."""
 import json
 import os

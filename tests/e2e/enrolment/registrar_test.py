@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Needs: browser, node, user-namespaces
 """A registrar's day in Chromium, in an office that `init --policy=doors` has set up. registrar.mjs has the assertions about the page.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """1.4.0 leaves the face between Compare and Enrol in its logs. This build erases it."""
 import os
 import unittest

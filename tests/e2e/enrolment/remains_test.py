@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: modules, postgres
+#!build/venv/bin/python3 -B
+# Needs: postgres
 # Build: release
 """After everybody's erasure, the keys open only what docs/data.md lists, in each store and in PostgreSQL."""
 import re

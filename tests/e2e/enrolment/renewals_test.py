@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Worn references: `renew` in the answer, the register's list, and rates by the reference's age."""
 import csv
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What may no longer be kept is erased by the daemon itself, and the audit log says so."""
 import time
 import unittest

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: artemis, modules
+#!build/venv/bin/python3 -B
+# Needs: artemis
 # Build: release
 """The gateway with the broker that MOSIP's deployment installs, Apache ActiveMQ Artemis, set up as docs/gateways.md says."""
 from __future__ import annotations

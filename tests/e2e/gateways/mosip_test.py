@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: activemq, modules
+#!build/venv/bin/python3 -B
+# Needs: activemq
 # Build: release
 """MOSIP's ABIS interface as its registration processor sees it: the real gateway between a real broker and the real daemon."""
 import json

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Writes through OSIA that the service refers: what the client is told, and what the galleries have before and after the verdict."""
 import os
 import time

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: data, modules, node
+#!build/venv/bin/python3 -B
+# Needs: data, node
 # Build: release
 """The gateway against OSIA's own description of its interface, abis.yaml 1.6.0.
 

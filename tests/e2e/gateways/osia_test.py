@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """OSIA's ABIS interface as a client of HTTPS and JSON sees it: the real gateway before the real daemon."""
 import base64

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """The REST clients of docs/examples/rest against the real gateway."""
 import http.server

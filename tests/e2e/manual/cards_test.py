@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """docs/cards.md as it is printed, the example of a station under config/cards.yaml, and a gate that is added."""
 import io

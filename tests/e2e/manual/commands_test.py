@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """Every command line that a page prints is one that the programs take: its command, options, arguments and purpose exist."""

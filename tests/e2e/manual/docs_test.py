@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """The documents: links lead somewhere, and quoted messages are what the programs print."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """docs/doors.md as it is printed, with config/doors.yaml, and then with 2,000 people."""
 import json

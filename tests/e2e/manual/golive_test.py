@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Going live: docs/border.md as it is printed, the doctor's commands as they are pasted, and lists of officers."""
 import json

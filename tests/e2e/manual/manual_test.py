@@ -1,11 +1,10 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: mkdocs
 # Build: release
 """The manual as a site: it is complete, it can be searched without a network, and a broken link fails its build."""
 import os
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -17,7 +16,7 @@ from harness import ROOT, WAIT, needs, run
 
 
 def build(checkout: str | Path, site: Path) -> subprocess.CompletedProcess[str]:
-    return run(sys.executable, "-B", "scripts/generate/manual.py", str(site), cwd=checkout)
+    return run("/usr/bin/python3", "-B", "scripts/generate/manual.py", str(site), cwd=checkout)
 
 
 def table(name: str) -> dict[str, dict]:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """Who is this? The README's three commands and the door of docs/integrate.md, followed as they are printed."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """docs/recovery.md, followed as it is printed, on two machines. The disasters happen between its blocks."""
 import json

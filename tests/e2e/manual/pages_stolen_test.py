@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The steps after a theft, followed as they are printed. After each section, the test checks what a copy of the old key can still do."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: node
 # Build: release
 """Integrators' pages, followed as they are printed, with the service of `biomatch try`."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: data
 # Build: release
 """Labelled people through the real daemon: every pair of the deepface set, and the LFW pairs, where they are there.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Rules about age: a least age, and how old a reference may be by the age at which it was captured."""
 import csv

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """A camera's habits are not the traveller's fault: padding is no part of the scene, and torn or empty frames are skipped."""
 import itertools

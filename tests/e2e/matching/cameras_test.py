@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The one bad camera among its siblings, and what the person in front of a camera is told."""
 import concurrent.futures

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """Endpoints get their own liveness thresholds, as docs/border.md#commission-the-cameras says, and every node uses them."""
 import json

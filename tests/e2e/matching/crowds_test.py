@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What a pack takes off scores reaches every comparison, whichever call makes it."""
 import base64
 import pathlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Trust in passports as an agency keeps it: imported lists, a directory that is replaced, rules by country."""
 import glob
 import json

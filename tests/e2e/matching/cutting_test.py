@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: data, modules
+#!build/venv/bin/python3 -B
+# Needs: data
 # Build: release
 """Analyse cuts the photograph for a card out of a frame, and whatever stores a face obeys `portrait: true`.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """The face data group of a passport chip, and other records of a face, wherever a picture is accepted."""
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Which frames are read, and by whom: Verify stops at the first clear one, and idle workers share the needed ones."""
 import concurrent.futures
 import contextlib

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: data, modules
+#!build/venv/bin/python3 -B
+# Needs: data
 # Build: release
 """The three liveness networks: how a pack gets them, and that the colour of the light does not move their score."""
 import functools

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Probes of several frames: what is fused, what is left out, what is refused, and how strictly it is compared."""
 import math
 import os

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """Stored pictures are no captures where a purpose asks for it, and honest ways to use a capture pass."""
 import glob

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """A register that grows: the warnings before it outgrows its purposes, and the long search for duplicates."""
 import json
 import os

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: data, modules, sface
+#!build/venv/bin/python3 -B
+# Needs: data, sface
 # Build: release
 # Pack: sface
 """How many of London's 50 people each transaction of config/hongkong.yaml stops. Some miss their budget: see docs/accuracy.md."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """What a purpose asks of a picture: named components with minima, and answers that say what to mend."""
 import unittest
 

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """The morph check. Faces are drawn, and a morph is the sum of two; tests/accuracy/morphs.py measures with real ones."""
 import json

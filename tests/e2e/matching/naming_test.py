@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """Verify, Identify, lists and Walk give a name by the same rules. Ada's two pictures play twins."""
 import os

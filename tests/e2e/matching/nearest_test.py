@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Lists of the nearest people, for a second look by another matcher (config/packs/README.md)."""
 import csv
 import json

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """A purpose that sets only its targets holds them on the register's own people.
 

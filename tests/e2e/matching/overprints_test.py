@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
+# Needs: debian-python
 # Pack: faceplugin
 # Build: release
 """The second view of a face, and the measure of overprints: what faceplugin does with them, and learning it anew."""

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Liveness where a purpose asks for it: what passes, what is referred, what is rejected, and that nothing slips by."""
 import os
 import unittest

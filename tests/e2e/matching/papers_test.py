@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Real documents in VerifyDocument: mainland China's permits, and the date of birth in a chip."""
 import datetime
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """VerifyDocument and Enrol: passports of a made-up state, signed with OpenSSL, and what a forger would try."""
 import json
 import os

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Under `poor_pictures: compare`, a poor picture has to reach a higher score, and is referred only if it does not."""
 import itertools
 import unittest

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: data, modules
+#!build/venv/bin/python3 -B
+# Needs: data
 # Build: release
 """Portrait rules and hints on people of every skin and hair, who all sat in one light before one wall.
 

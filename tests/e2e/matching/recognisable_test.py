@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Strangers whose pictures share a fault never match, and none of them is enrolled as somebody's reference."""
 import importlib.machinery

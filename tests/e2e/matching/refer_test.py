@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """Scores between match and no match are referred, wherever two faces are compared."""
 import os

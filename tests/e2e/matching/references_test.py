@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Subjects with several references: which of them Verify takes, best or fused, and how strictly it then compares."""
 import math
 import unittest

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """All that stops a person is a referral that a senior can list and lift, and a finding can be about one face."""
 import unittest
 

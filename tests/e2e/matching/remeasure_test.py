@@ -1,6 +1,5 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
-# Needs: modules
 # Pack: faceplugin
 """The daemon measures a gallery again before its calibration ends, or tells a person why it has not."""
 from __future__ import annotations

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The report of a month: planted verifications are counted, survive a restart, and add up over nodes."""
 import json

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """A repeated request is one attempt, a dead end gets a case, and a senior undoes a faulty camera."""
 import json
 import time

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Under config/doors.yaml: bounded searches for one face, refusals in the history, and tries with a colleague's number."""
 import os
 import time

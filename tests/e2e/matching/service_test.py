@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """The service as Debian's grpcio sees it: real faces, real refusals, real losses."""
 import glob

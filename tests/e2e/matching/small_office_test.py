@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Under config/doors.yaml, with computed faces: the floor of a small office's searches, and folders that are no person."""
 import json
 import os

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """A clear attack, used-up attempts and an adverse finding refer a subject everywhere, and a verdict clears the holder."""
 import math

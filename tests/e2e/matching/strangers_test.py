@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Crowds, strangers and their pictures: who has no place here gets none, and takes nobody else's."""
 import contextlib
 import glob

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: data
 # Build: release
 """biomatch calibrate --gallery, on real faces: what it says of a gallery, and that searches go by it.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """A gallery's measurement names the pairs that set its thresholds, and its advice lowers them. The people are drawn."""
 import json
 import re

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 """Neither an erasure nor a merge is a way round a refusal: the galleries' options erase_rank and reserve_ids."""
 import time
 import unittest

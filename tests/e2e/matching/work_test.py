@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Counts the work that calls order from face workers: each model reads a picture once, and computes only what is used."""
 import itertools
 import pathlib

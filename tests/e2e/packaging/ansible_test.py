@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: ansible
 # Build: release
 """The Ansible role loads a policy into a real daemon, and reports what has become of it.
@@ -12,7 +12,6 @@ import re
 import shutil
 import signal
 import socket
-import sys
 import unittest
 from pathlib import Path
 
@@ -91,7 +90,7 @@ class Role(Place):
     def play(self, text, *words, status=0, **variables):
         self.write("wanted.yaml", text)
         variables = {"biomatchd_policy": self.path("wanted.yaml"), "biomatchd_packages": self.path("packages"), "biomatchd_names": ["localhost"],
-                     "ansible_python_interpreter": sys.executable, **variables}
+                     "ansible_python_interpreter": "/usr/bin/python3", **variables}
         done = run("ansible-playbook", "--inventory=localhost,", "--extra-vars", json.dumps(variables), *words, "play.yml", cwd=self.dir, input="", env={
             "PATH": self.path("bin") + ":" + os.environ["PATH"], "HOME": self.dir, "LC_ALL": "C.UTF-8", "ANSIBLE_CONFIG": self.path("ansible.cfg"),
             "PLACE": self.dir, "JOURNAL": self.journal, "BIOMATCH_TARGET": "127.0.0.1:%d" % self.port, "BIOMATCH_CA": self.path("pki/ca.pem"),

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/venv/bin/python3 -B
 # Needs: root
 # Build: release
 """The pod of the Kubernetes manifest starts on volumes that are laid out as the kubelet does it."""

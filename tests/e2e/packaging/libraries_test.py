@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """The build finds its libraries by pkg-config, and refuses a missing or old one in one line."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Chains of backups by the command line and by the timer's script, a backup that is stopped, and who learns of failures."""
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Backups that clients take as a stream: who may, what comes of them, and what a client that does not read holds up."""
 import os
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """Backups of a store in use, what is made of them, and what fsck says of good and bad stores."""
 import os

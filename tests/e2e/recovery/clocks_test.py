@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A wrong clock erases and releases nobody, at a single daemon, a standby or a node. An ordinary stop needs nobody."""
 import json

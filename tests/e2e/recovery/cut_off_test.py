@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """A node without its shared log, and a standby without its leader (docs/machines.md#an-outage)."""

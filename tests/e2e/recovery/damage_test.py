@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A damaged record in a daemon's file: everybody else is served and expired, and the commands that mend it."""
 import os

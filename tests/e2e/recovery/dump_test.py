@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Tier: quick
 """A store that is dumped and loaded under another key answers as before; the format is read here as docs/formats.md#dumps says it."""
 import hashlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres, sshd
 # Build: release
 """A fire takes three nodes and their PostgreSQL. docs/recovery.md#all-nodes-are-lost brings the register back, without the erased people."""

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 # Pack: faceplugin
 """A released store with pages of 16 or 32 KiB, as on some arm64 kernels, is converted, searched, backed up and restored."""

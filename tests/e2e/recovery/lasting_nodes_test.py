@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """Refusals hold at every node of a shared log, and gates get their answers while PostgreSQL is away."""

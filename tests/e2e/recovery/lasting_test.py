@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A waiting write, a bar, a suspicion and a comparison's note last through what can happen to a store."""
 from __future__ import annotations

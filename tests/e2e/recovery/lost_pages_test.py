@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Damage as disks do it: the daemon serves everybody else, every message names the table, and its advice works."""
 import hashlib

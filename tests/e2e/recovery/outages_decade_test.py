@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres, sshd
 # Build: release
 """The years of a contract, with default lifetimes, the shipped timers, and an operator who is two weeks late.

@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: activemq, modules
+#!build/venv/bin/python3 -B
+# Needs: activemq
 # Build: release
 """What happens around the gateways for MOSIP and OSIA, as their clients and operators see it."""
 from __future__ import annotations

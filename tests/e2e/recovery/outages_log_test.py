@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """What happens to the PostgreSQL that daemons share a log in, as the gates and operators of one of them see it."""

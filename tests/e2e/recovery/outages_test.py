@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Ten years of one machine: whatever ends or breaks is seen by gates or by operators, and heals without a person once its cause is gone."""
 from __future__ import annotations

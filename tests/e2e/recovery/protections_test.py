@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Protections outlast a restore and a dump, the replay lists what it does not repeat, and it acts on no changed line."""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Life after a restore: the fork of the audit log, repeated erasures, lost holds, and damaged entries."""
 import gzip
 import json

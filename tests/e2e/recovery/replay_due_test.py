@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """After a restore or a load, no stored face decides anything until the erasures are replayed, or the operator closes the matter."""
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: sface
 """A replacement, a standby and a pod use the pack of their store's model, or say how to get it."""
 import os

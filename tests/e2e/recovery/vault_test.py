@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres, sshd
 # Build: release
 """The shipped copy against a real sshd. No accident on the service's machine costs the vault a good backup."""

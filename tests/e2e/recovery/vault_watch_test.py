@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres, sshd
 # Build: release
 """No night goes wrong unnoticed: the age of the vault's backup, lost and ordinary vaults, and what --fetch checks."""

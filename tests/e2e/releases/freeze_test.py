@@ -1,5 +1,5 @@
-#!/usr/bin/python3 -B
-# Needs: activemq, modules, node, postgres, sface
+#!build/venv/bin/python3 -B
+# Needs: activemq, node, postgres, sface
 # Build: release
 # Pack: faceplugin
 """This build can be frozen as a release, and the tests of stored data open what it leaves."""

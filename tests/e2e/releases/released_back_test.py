@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: former
 # Build: release
 """The previous release opens the stores, backups and dumps of this build, and follows it during an update."""

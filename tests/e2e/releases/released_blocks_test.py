@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """1.3.0 derives blocks from its cases. They become referrals with the same scope and end, and a lifted one stays away."""
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: node
 # Build: release
 """A name of the previous release may go only if the newest section of the changelog names it, and never from stored messages."""

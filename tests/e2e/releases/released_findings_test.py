@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Findings, referrals, portraits, liveness thresholds, revocations and ended sign-ins keep their effect after an upgrade."""
 from __future__ import annotations

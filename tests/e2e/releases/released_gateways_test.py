@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-# Needs: modules
+#!build/venv/bin/python3 -B
 # Build: release
 """OSIA and MOSIP clients of the previous release get the same answers from the gateways, and the tasks of every release are kept."""
 from __future__ import annotations

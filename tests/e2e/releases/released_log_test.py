@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """A log that daemons of earlier releases shared in PostgreSQL is followed and continued by those of today."""

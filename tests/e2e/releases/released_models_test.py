@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Pack: faceplugin
 """A second model that is staged and a gallery's calibration, as earlier releases left them, are still in use."""

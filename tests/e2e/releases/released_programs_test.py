@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: node
 # Build: release
 """Users' programs: the examples of the previous release, built as they were then, against the daemon and the packages of today."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """A released version of the store gets no new kind of record. Its release would open the store and ignore the record."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A gallery that a release rotated after its oldest subject was deleted is whole after the upgrade.
 

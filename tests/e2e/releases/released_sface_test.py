@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: sface
 # Build: release
 """A store of SFace that a release left opens whole: sealed segments, pictures, cases, a chain of backups and an audit archive."""

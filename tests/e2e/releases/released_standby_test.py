@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A leader and its standby keep their roles and their places in the change log after an upgrade."""
 from __future__ import annotations

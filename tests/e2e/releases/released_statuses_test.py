@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Scripts, units and configurations written for the previous release meet the same exit statuses, or the changelog says so."""
 from __future__ import annotations

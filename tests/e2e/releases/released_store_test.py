@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What users stored and exported with earlier releases opens whole: each has left a place, and what was seen there."""
 from __future__ import annotations

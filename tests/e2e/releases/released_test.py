@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What users built on the previous release is still there, unless the changelog gives the upgrade step: names, metrics and configuration.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Needs: former
 """A pair and a cluster are upgraded from the previous release, as docs/machines.md and docs/machines.md say, while endpoints keep working."""

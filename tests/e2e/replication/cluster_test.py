@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """Several real daemons on one log in a real PostgreSQL: what one has acknowledged all have, once, whatever is killed."""

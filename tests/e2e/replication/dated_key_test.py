@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 """No shared log begins without a dated key, and one that has none continues."""
 import os

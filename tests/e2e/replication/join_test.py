@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 """Nodes are added and rebuilt, by --join or from any node's backup, and each keeps an audit log of its own."""
 import os

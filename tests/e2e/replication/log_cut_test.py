@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """The shared log is cut behind confirmed backups, and the register outlasts the loss of all nodes, or of PostgreSQL."""

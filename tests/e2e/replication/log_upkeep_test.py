@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 """The schema of a shared log changes under running nodes, and upkeep that fails or hangs stops no write."""
 import unittest

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: patroni, postgres, root
 # Build: release
 """Clients on three machines that share a log, while machines, networks and processes fail: the history must hold.

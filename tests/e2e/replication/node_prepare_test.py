@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What `biomatch node prepare` gives a new node, and what it refuses. fire_test.py starts such nodes."""
 from __future__ import annotations

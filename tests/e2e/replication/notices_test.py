@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres, former, browser, node
 # Build: release
 # Pack: faceplugin

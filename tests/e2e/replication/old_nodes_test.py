@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """No node before the previous release runs beside this build, whichever comes first. A stopped one blocks nothing.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """No changes pass between this daemon and a peer from before the previous release. They still agree on who leads."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
 """The same seeded traffic goes to a single daemon, and is spread over three nodes. Every reading RPC must then answer alike.

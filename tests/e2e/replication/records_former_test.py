@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """Followers that were away under the released 1.0.0 have diverged. They find that out after the upgrade, and the manual heals them."""
 import os

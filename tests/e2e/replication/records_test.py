@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Cases, look-alikes, lists and renewals belong to a person: beside merges, expiry, erasure, holds, exports and dumps."""
 import os
 import unittest

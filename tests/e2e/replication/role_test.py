@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """The roles of a pair: who accepts writes, when a standby may be promoted, and what a cut line leaves."""
 import contextlib

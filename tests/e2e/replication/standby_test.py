@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A leader and its warm standby, both real: following under load and kills, promotion, and what becomes of the old leader."""
 import contextlib
@@ -15,7 +15,6 @@ import unittest
 import grpc
 
 import support  # noqa: F401
-from channel import Channel
 from daemons import Site, follow
 from examples import ADA, start_gate
 from harness import BUILD, ROOT, WAIT, needs, own_port, run, wait_for
@@ -467,7 +466,7 @@ class SlowTest(StreamTest):
 
     def narrow_channel(self):
         """One that takes 64 KiB ahead of its reader."""
-        channel = Channel("localhost:%d" % self.a.port, grpc.ssl_channel_credentials(
+        channel = grpc.secure_channel("localhost:%d" % self.a.port, grpc.ssl_channel_credentials(
             *(read(self.path("pki/" + name)) for name in ("ca.pem", "standby.key", "standby.pem"))), options=[
                 ("grpc.http2.bdp_probe", 0), ("grpc.http2.lookahead_bytes", 65536), ("grpc.use_local_subchannel_pool", 1)])
         self.addCleanup(channel.close)

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """A store that went back, by a restore or as a copied file, neither leads by itself nor deposes the working leader."""
 import json

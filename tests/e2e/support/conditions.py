@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """conditions.py BUILD_DIR [NUMBER...]: removes 40 random conditions of the service, one at a time, and names those that no related test notices.
 
 A condition is that of an `if`, or an operand of && or || in an `if` or a `return`. Most checks of errors and allocations are left out.

@@ -6,7 +6,6 @@ import os
 import select
 import socketserver
 import subprocess
-import sys
 import threading
 import unittest
 import urllib.parse
@@ -31,7 +30,7 @@ def film(path: str, frames: Iterable[bytes], quality: str = "-crf 12", rate: int
 
 
 def rtsp_camera(case: unittest.TestCase, port: int, path: str, password: str = PASSWORD, rate: int = 10) -> "subprocess.Popen[bytes]":
-    server = spawn(case, sys.executable, "-B", os.path.join(os.path.dirname(__file__), "rtsp_server.py"), str(port), password, path, str(rate),
+    server = spawn(case, "/usr/bin/python3", "-B", os.path.join(os.path.dirname(__file__), "rtsp_server.py"), str(port), password, path, str(rate),
                    stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert server.stdout and server.stdout.readline() == b"ready\n"
     return server

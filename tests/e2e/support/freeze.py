@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Pack: faceplugin
 """freeze.py BUILD RELEASE: keeps in tests/released what a build offers, for later versions to be held against.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """keycloak.py BUILD: the example of docs/operate.md#add-officers with a real Keycloak on loopback. Needs Java and Maven."""
 import html
 import json

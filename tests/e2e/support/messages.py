@@ -1,7 +1,8 @@
 """The service's messages in Python, from the descriptors that the build makes of the .proto files."""
 import os
 
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from google.protobuf import descriptor_pb2, descriptor_pool
+from google.protobuf.message_factory import GetMessageClass
 
 from harness import ROOT
 
@@ -21,9 +22,8 @@ class _Module:
 
     def __init__(self, name):
         file = _pool.FindFileByName(name)
-        factory = message_factory.MessageFactory(_pool)
         for message in file.message_types_by_name.values():
-            setattr(self, message.name, factory.GetPrototype(message))
+            setattr(self, message.name, GetMessageClass(message))
         for enum in file.enum_types_by_name.values():
             for value in enum.values:
                 setattr(self, value.name, value.number)
@@ -43,10 +43,9 @@ node = _Module("biomatch/node/v1/node_service.proto")
 
 def methods(*more):
     """The path, the request and the response of each RPC of biomatch.v1, by its name. `more` names further files, as "v1/liveness_service"."""
-    factory = message_factory.MessageFactory(_pool)
     files = [_pool.FindFileByName(name) for name in (*_FILES, "biomatch/v1/lane_service.proto") if name.startswith("biomatch/")]
     files += [_pool.FindFileByName("biomatch/%s.proto" % name) for name in more]
-    return {method.name: ("/%s/%s" % (service.full_name, method.name), *map(factory.GetPrototype, (method.input_type, method.output_type)))
+    return {method.name: ("/%s/%s" % (service.full_name, method.name), *map(GetMessageClass, (method.input_type, method.output_type)))
             for file in files for service in file.services_by_name.values() for method in service.methods}
 
 

@@ -19,7 +19,6 @@ from typing import Any
 import grpc
 
 import dumps
-from channel import Channel
 from harness import BUILD, FACEPLUGIN, Daemon, Place, run, wait_for
 from messages import dump
 from releases import Interface, released, soon_after, upgraded
@@ -139,7 +138,7 @@ class ReleasedPlace(Place):
 
     def serve(self) -> None:
         self.daemon = self.start(build=self.installed, environment=self.environment)
-        self.channels: dict[str, Channel] = {}
+        self.channels: dict[str, grpc.Channel] = {}
 
     def serve_restored(self) -> None:
         """Nobody was erased after these backups and dumps, so there is nothing to replay."""
@@ -154,7 +153,7 @@ class ReleasedPlace(Place):
 
     def call(self, service: str, method: str, who: str = "lane", **fields: Any) -> Answer:
         if who not in self.channels:
-            self.channels[who] = Channel("127.0.0.1:%d" % self.daemon.port, grpc.ssl_channel_credentials(
+            self.channels[who] = grpc.secure_channel("127.0.0.1:%d" % self.daemon.port, grpc.ssl_channel_credentials(
                 read(self.path("pki/ca.pem")), read(self.path("pki/%s.key" % who)), read(self.path("pki/%s.pem" % who))))
         return self.interface.call(self.channels[who], service, method, fields)
 

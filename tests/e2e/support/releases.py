@@ -8,10 +8,10 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+import grpc
 import yaml
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
-from channel import Channel
 from harness import WAIT, moved_clock
 from previous import PREVIOUS, RELEASED, RELEASES, UNNAMED, Changelog  # noqa: F401 tests get PREVIOUS from here
 
@@ -141,10 +141,9 @@ class Interface:
         return "/biomatch.v1.%sService/%s" % (service, method) in self.methods
 
     def message(self, name: str) -> Any:
-        factory: Any = message_factory.MessageFactory(self.pool)
-        return factory.GetPrototype(self.pool.FindMessageTypeByName(name))
+        return message_factory.GetMessageClass(self.pool.FindMessageTypeByName(name))
 
-    def call(self, channel: Channel, service: str, method: str, fields: dict[str, Any]) -> dict[str, Any]:
+    def call(self, channel: grpc.Channel, service: str, method: str, fields: dict[str, Any]) -> dict[str, Any]:
         """The answer as JSON, without what a later release has added."""
         path = "/biomatch.v1.%sService/%s" % (service, method)
         asks, answers = (self.message(name) for name in self.methods[path])

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """tests/e2e/support/runtimes.py BUILD [WORD...]: installs and runs each client as its users do.
 
 The client is installed by the commands of its page. The page's program then gets an answer from the service

@@ -7,7 +7,6 @@ import zlib
 
 import grpc
 
-from channel import Channel
 from harness import PACK, ROOT, WAIT, Place, link_networks, wait_for
 from messages import admin, analysis, common, enrolment, matching, rpc_status
 
@@ -137,7 +136,10 @@ class Client:
 
     def __init__(self, place, port, name, ca="ca", patient=False, host="localhost"):
         keys = grpc.ssl_channel_credentials(*(read(place.path("pki/" + file)) for file in ("ca.pem", name + ".key", name + ".pem")))
-        self.channel = Channel("%s:%d" % (host, port), keys, [("grpc.max_send_message_length", 64 << 20), ("grpc.max_reconnect_backoff_ms", 1000)], patient)
+        options = [("grpc.max_send_message_length", 64 << 20), ("grpc.max_reconnect_backoff_ms", 1000)]
+        if patient:  # Each call waits until there is a connection.
+            options.append(("grpc.service_config", '{"methodConfig": [{"name": [{}], "waitForReady": true}]}'))
+        self.channel = grpc.secure_channel("%s:%d" % (host, port), keys, options)
         place.addCleanup(self.channel.close)
 
     def method(self, path, reply):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """stage_large.py BUILD NETWORK: makes a pack of a large recogniser, and moves a service to it while two lanes verify.
 
 `make test-stage` runs it with an IR-100 whose weights are drawn. That recognises a picture and not a person, so

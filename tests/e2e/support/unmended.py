@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """unmended.py BUILD_DIR [FAULT...]: takes mends out of the daemon, one by one, and plays seeded games until the fault shows."""
 import os
 import re

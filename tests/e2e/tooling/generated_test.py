@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """Generated files follow their sources: a difference is found, a change reaches all of them, and a mistake is named."""
 import pathlib
 import shutil

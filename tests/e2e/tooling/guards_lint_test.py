@@ -1,8 +1,9 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 """tests/lint/guards names a new RPC that forgets a guard."""
 import pathlib
 import re
 import shutil
+import sys
 import tempfile
 import unittest
 
@@ -18,7 +19,7 @@ class LintTest(unittest.TestCase):
                  "refers": "out->decision = DECISION(REFER); /* GALLERY_PUT */", "asks": "naming_decide(call); out->decision = judged;"}
         for name, code in files.items():
             (root / f"src/service/enrolment/register/{name}.c").write_text(code, encoding="utf-8")
-        done = run(ROOT + "/tests/lint/guards", cwd=root)
+        done = run(sys.executable, "-B", ROOT + "/tests/lint/guards", cwd=root)
         self.assertEqual((done.returncode, re.findall(r"(\w+)\.c:", done.stderr)), (1, ["matches", "stores"]))
 
 

@@ -1,43 +1,17 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 """What the harness does against failures by chance, and its idle face worker."""
 import calendar
 import os
-import sys
 import unittest
 from unittest import mock
 
 import grpc
 
 import support  # noqa: F401
-from harness import IDLE_WORKER, ROOT, WAIT, preloaded, run, this_month
+from harness import IDLE_WORKER, WAIT, run, this_month
 from messages import common
 from served import Served, picture
-
-FAILING_CONNECT = """#include <errno.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-int connect(int fd, const void *address, unsigned len)
-{
-    static int calls;
-    if (calls++ % 2)
-        return syscall(SYS_connect, fd, address, len);
-    errno = EINVAL;
-    return -1;
-}
-"""
-CALLS = """import sys, grpc
-from channel import Channel, is_own_failure
-keys = grpc.ssl_channel_credentials(*(open(name, "rb").read() for name in sys.argv[2:]))
-def new(kind=Channel):
-    return kind("ipv4:127.0.0.1:" + sys.argv[1], keys, [("grpc.use_local_subchannel_pool", 1)])
-check, watch = "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch"
-new().unary_unary(check)(b"")
-new().unary_unary(check).future(b"").result()
-next(new().unary_stream(watch)(b""))
-next(new().stream_stream(watch)(iter([b""])))
-assert is_own_failure(new(grpc.secure_channel).unary_unary(check).future(b"").exception())
-"""
 
 
 class MonthTest(unittest.TestCase):
@@ -53,14 +27,6 @@ class MonthTest(unittest.TestCase):
 
 class DaemonTest(Served):
     idle_workers = True
-
-    def test_every_kind_of_call_survives_einval(self):
-        self.write("connect.c", FAILING_CONNECT)
-        done = run("cc", "-shared", "-fPIC", "connect.c", "-o", "connect.so", cwd=self.dir)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        done = run(sys.executable, "-Bc", CALLS, str(self.daemon.port), *(self.path("pki/" + name) for name in ("ca.pem", "lane.key", "lane.pem")),
-                   cwd=ROOT + "/tests/e2e/support", env=os.environ | preloaded(self.path("connect.so")))
-        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_a_daemon_that_has_ended_still_fails_calls(self):
         self.daemon.stop()

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """The benchmarks give a peer's network the fastest precision that is exact enough, also on processors that are not at hand."""

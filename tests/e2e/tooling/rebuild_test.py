@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Needs: analysers
 # Build: release
 """After a change of a proto or a header, make compiles and analyses what depends on it, and nothing else."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
 """tests/run and tests/skips, in a checkout of small tests of each language."""
@@ -8,6 +8,7 @@ import pathlib
 import re
 import runpy
 import shutil
+import sys
 import tempfile
 import unittest
 
@@ -188,7 +189,7 @@ class RunnerTest(unittest.TestCase):
         self.assertRegex(self.run_tests("quick"), r"Left out: 2 tests.*\n  take longer: slow\n  need browser: page\n1 passed, 0 failed, 0 skipped\n$")
 
     def test_processor_time_includes_orphans(self):
-        self.write("tests/e2e/area/some_test.sh", """orphan=$(/usr/bin/python3 -c 'import time\nwhile time.process_time() < 0.4: pass' & echo $!)
+        self.write("tests/e2e/area/some_test.sh", """orphan=$(python3 -c 'import time\nwhile time.process_time() < 0.4: pass' & echo $!)
             tail --pid=$orphan -s 0.1 -f /dev/null""")
         self.assertGreaterEqual(float(re.search(r"(\S+) s CPU", self.run_tests())[1]), 0.3)
 
@@ -233,7 +234,7 @@ class RunnerTest(unittest.TestCase):
     def test_choice_of_the_pack(self):
         def chosen(name, declared="", **variables):
             self.write("tests/e2e/area/" + name, declared + "import support, harness\nprint(harness.MODEL)\n")
-            done = run("/usr/bin/python3", "-B", "tests/e2e/area/" + name, cwd=self.dir, env={**os.environ, "TEST_PACK": "", **variables})
+            done = run(sys.executable, "-B", "tests/e2e/area/" + name, cwd=self.dir, env={**os.environ, "TEST_PACK": "", **variables})
             return done.returncode, (done.stdout + done.stderr).strip()
 
         sface, faceplugin = (0, "sface/1.0.0"), (0, "faceplugin/0.0.1")

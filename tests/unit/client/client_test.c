@@ -22,7 +22,7 @@
 #include "net/wire/wire.h"
 #include "tempdir.h"
 
-#define PYTHON        "/usr/bin/python3"
+#define PYTHON        "build/venv/bin/python3"
 #define SERVER_SCRIPT "tests/unit/client/server.py"
 #define TYPE          (&biomatch__v1__verify_request__descriptor)
 

@@ -10,7 +10,6 @@ import subprocess
 
 import grpc
 
-from channel import Channel
 from daemons import Site
 from harness import BUILD, WAIT, Daemon, samples
 from messages import methods
@@ -106,7 +105,7 @@ class Player(Site):
 
     def connect(self, who):
         keys = grpc.ssl_channel_credentials(*(read(self.path("pki/" + name)) for name in ("ca.pem", who + ".key", who + ".pem")))
-        return Channel("127.0.0.1:%d" % self.port, keys, [("grpc.use_local_subchannel_pool", 1)])
+        return grpc.secure_channel("127.0.0.1:%d" % self.port, keys, [("grpc.use_local_subchannel_pool", 1)])
 
     def send(self, name, /, who="admin", **fields):
         """Begins a call. The function that is returned gives its response, or the reason of its failure."""
