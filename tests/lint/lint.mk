@@ -85,6 +85,7 @@ lint-c: layers check-format
 
 lint: lint-c $(GEN)/descriptor_set.pb
 	$(GENERATE) --check
+	tests/lint/headings
 	tests/lint/scripts
 	scripts/client-go lint
 	scripts/client-java lint
