@@ -359,13 +359,11 @@ class StandbyTest(Pair):
         self.assertEqual(self.a.role(), "standby")
 
 
-class StreamTest(StandbyTest):
+class StreamTest(Pair):
     """The stream itself, asked as a standby asks it."""
 
-    entries = 8
-
     def more(self):
-        return "changes:\n  entries: %d\n" % self.entries
+        return "changes:\n  entries: 8\n"
 
     def stream(self, name="standby", purpose="standby", **request):
         client = Client(self, self.a.port, name)
@@ -441,17 +439,14 @@ class StreamTest(StandbyTest):
             stream.cancel()
         wait_for(lambda: self.a.daemon.metrics()["biomatch_followers"] == 1, "the standby alone")
 
-    # Once is enough.
-    test_follows_and_refuses = test_reads_have_an_age = test_killed_under_load_then_promoted = None
-    test_old_leader_is_fenced = test_writes_of_two_leaders_are_not_mixed = test_an_endpoint_finds_who_serves = None
-    test_behind_a_balancer = test_exchange_of_roles = test_a_renewed_certificate_is_read = test_what_goes_along = None
 
-
-class SlowTest(StreamTest):
+class SlowTest(Pair):
     """Those who ask and do not read."""
 
-    entries = 100000
     changes, streams = 1500, 8
+
+    def more(self):
+        return "changes:\n  entries: 100000\n"
 
     def fill(self):
         def enrol(seed):
@@ -495,9 +490,6 @@ class SlowTest(StreamTest):
                 break
         self.assertEqual(got, list(range(1, len(got) + 1)))
         print("%d readers that do not read hold %.1f MB of %.1f MB" % (self.streams, most / 1e6, whole * self.streams / 1e6))
-
-    test_stream = test_stream_ends_with_the_daemon = test_second_message_ends_a_stream = None
-    test_streams_are_limited_and_end_when_left = None
 
 
 class PageTest(Served):
