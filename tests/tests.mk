@@ -84,14 +84,14 @@ $B/biomatch-face-quick: private LDFLAGS += $B/obj/tests/e2e/support/quick_worker
 $B/biomatch-face-quick-opencv: | $B/biomatch-face-opencv
 	$(Q)ln -sf biomatch-face-opencv $@
 
-$B/biomatch-face-idle: tests/e2e/support/idle_worker.c src/face/worker/faceworker.h | $B/biomatch-face-quick
+$B/biomatch-face-replay: tests/e2e/support/replay_worker.c $(wildcard src/face/*.h src/face/*/*.h) | $B/biomatch-face-quick
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) $< -o $@ -lxxhash
 
 include tests/e2e/support/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so $B/tests/e2e/leaps.so $B/tests/e2e/uptime.so \
-                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-idle \
+                 $B/tests/e2e/large_pages.so $B/tests/e2e/orders.so $B/tests/e2e/unreadable.so $B/biomatch-face-replay \
                  $B/biomatch-face-quick $B/tests/e2e/slow_close.so $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
@@ -143,7 +143,7 @@ THREADED := loopback $(addprefix unit/,alerts base/ batch client console db/db_t
             e2e/evidence_test e2e/notices_test e2e/log_upkeep_test e2e/log_cut_test e2e/remeasure_test e2e/join_test \
             e2e/cert_renew_test e2e/door_command_test
 test-threads:
-	SEARCH_GALLERIES=5 $(MAKE) --no-print-directory MODE=tsan check T="$(THREADED)"
+	SEARCH_GALLERIES=5 TEST_WORKERS=real $(MAKE) --no-print-directory MODE=tsan check T="$(THREADED)"
 
 test-crash: $B/tests/crash/powercut_test
 	CRASH_IMAGES=100000 $<

@@ -28,8 +28,6 @@ TRIES, PEOPLE, CROWDS = 12, 30, 10
 
 
 class Measure(Served):
-    idle_workers = True
-
     def send(self, site: str, photographs: list[str]) -> None:
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + site), "biomatch://example/%s/lane/1" % site)
         gate = Client(self, self.daemon.port, site)

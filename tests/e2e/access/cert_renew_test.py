@@ -38,7 +38,6 @@ class Estate(Place):
     """Certificates are issued 270 days ago, so that they are due without a change of the daemon's clock."""
 
     policy = POLICY + STANDBY + ESTATE
-    idle_workers = True
     issuer = BUILD
 
     def command(self, *words: str, status: int = 0, days: int = 0, build: str = BUILD) -> str:

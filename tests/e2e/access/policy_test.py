@@ -27,7 +27,6 @@ DENIED, REFUSED = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.FAILED_PREC
 
 
 class PolicyTest(Served):
-    idle_workers = True
     workers = 1
     policy = POLICY + RIGHTS
 

@@ -80,7 +80,6 @@ def refusal(site: Site, files: Path, ca: str | Path) -> str:
 
 class ReplaceTest(Place):
     policy = POLICY + '  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n'
-    idle_workers = True
 
     def configuration(self, more: str = "") -> str:
         return super().configuration(more).replace("ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % own_port(self))

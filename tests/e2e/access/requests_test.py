@@ -32,7 +32,6 @@ KINDS = {
 
 
 class RequestsTest(Office):
-    idle_workers = True
     policy = POLICY
 
     def setUp(self) -> None:

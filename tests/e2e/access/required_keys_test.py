@@ -31,7 +31,6 @@ SERVICES = {"Admin": admin, "Case": cases, "Enrolment": enrolment, "Matching": m
 class Required(Served):
     policy = "version: test\ndeployment: example\npurposes:\n" + "".join(
         "  - {name: %s, legal_basis: test, classes: [lane, admin], galleries: [people], %s}\n" % one for one in PURPOSES.items())
-    idle_workers = True
 
     def call(self, method, purpose, at=None, **fields):
         service, module = next(one for one in SERVICES.items() if hasattr(one[1], method + "Request"))

@@ -43,7 +43,6 @@ def findings(text: str) -> list[str]:
 
 
 class ReviewTest(Place):
-    idle_workers = True
     policy = BLIND
 
     def check(self, policy: str, status: int, *more: str) -> "subprocess.CompletedProcess[str]":

@@ -77,8 +77,6 @@ class Machines(Office):
 
 
 class SharedTest(Machines):
-    idle_workers = True
-
     def test_pair_and_restore(self) -> None:
         leader, standby = self.pair()
         self.revoke_at(leader, "first", standby)
@@ -140,8 +138,6 @@ class SharedTest(Machines):
 
 class ReleasedTest(Left, Machines):
     """A daemon of 1.6.0 has stored a list that revokes `first`. One of 1.0.0 has carried it without applying it, and applies it now."""
-
-    idle_workers = True
 
     def check(self, *machines: Site) -> None:
         self.assertNotIn("ca.crl", os.listdir(self.path("pki")))

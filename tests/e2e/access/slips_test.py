@@ -32,7 +32,6 @@ REFUSED = 4
 
 
 class Slips(Place):
-    idle_workers = True
     policy = POLICY
 
     def serve(self, options: str = "") -> None:

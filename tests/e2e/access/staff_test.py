@@ -37,7 +37,6 @@ SENIOR = provider.account("Given Family", "Senior Immigration Officer")
 
 
 class Staff(Desks):
-    idle_workers = True
     policy = Desks.policy.replace("ranks: {", REGISTRY + STANDBY + "ranks: {staff/U1@example.org: 4, ")
     claim = "    id_claim: staff\n"
 

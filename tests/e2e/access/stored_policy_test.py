@@ -33,7 +33,6 @@ EX_CONFIG = 78
 
 class Stored(Served):
     policy, pack = FIRST, FACEPLUGIN
-    idle_workers = True
 
     def configuration(self, more: str = "") -> str:
         return super().configuration(more + TWO_PERSONS)

@@ -26,7 +26,6 @@ class CountersTest(Refusals):
     policy = (Refusals.policy + "".join(PURPOSE % one for one in PURPOSES.items())
               + PURPOSE.replace("priority: lane", "priority: bulk") % ("back", PURPOSES["unstated"])
               + PURPOSE.replace("priority: lane", "priority: bulk") % ("postal", DESK % "refer]"))
-    idle_workers = True
 
     def setUp(self) -> None:
         super().setUp()

@@ -563,7 +563,6 @@ galleries:
 
 class PortTest(OfficersTest):
     """What comes from elsewhere than the page."""
-    idle_workers = True
 
     def curl(self, path, *more, who="admin"):
         return run("curl", "-si", "--cacert", self.path("pki/ca.pem"), *(["--cert", self.path("pki/%s.pem" % who), "--key",

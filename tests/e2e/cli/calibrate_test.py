@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """biomatch calibrate: on the sample photographs, and on drawn templates whose rates are counted here."""
 import base64
 import glob

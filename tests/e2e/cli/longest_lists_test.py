@@ -41,8 +41,6 @@ def together(work: Callable[[Any], Any], items: Iterable[Any]) -> list[Any]:
 
 
 class Listing(Served):
-    idle_workers = True
-
     def call(self, client: Client, method: str, purpose: str, **fields: Any) -> Any:
         path, request, reply = METHODS[method]
         if "request_id" in request.DESCRIPTOR.fields_by_name:
@@ -170,8 +168,6 @@ class PoliciesTest(Listing):
 
 
 class RestoresTest(Restored):
-    idle_workers = True
-
     def test_a_replay_after_many_restores(self) -> None:
         """The command reads a full page of restores, and still repeats the erasure."""
         self.enrol("ada/1 bea/1")

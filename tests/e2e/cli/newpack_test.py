@@ -2,6 +2,7 @@
 # Needs: debian-python
 # Build: release
 # Pack: faceplugin
+# Workers: real
 """biomatch calibrate --new: from a file, a folder and a hub on loopback to a pack that a daemon decides with."""
 import hashlib
 import http.server

@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: sface
 # Build: release
+# Workers: real
 """biomatch packs, and the pack that init and the demo choose: with a hub on loopback that serves SFace, and with one that refuses it."""
 import http.server
 import json

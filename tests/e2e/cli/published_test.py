@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Build: release
 # Pack: faceplugin
+# Workers: real
 """biomatch calibrate --new: recognisers as they are published, the verdict on them, and what checks their packs."""
 import base64
 import http.server

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """What callers may rely on beyond the main job: lifetimes, limits, repeats, overload, reloads, losses."""
 import json
 import os

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Tier: quick
+# Workers: real
 """The daemon as a process: its start, its signals, what it tells systemd, what it leaves."""
 import json
 import os

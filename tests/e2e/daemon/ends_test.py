@@ -25,7 +25,6 @@ ESTATE = f"""estate:
 
 class EndsTest(Outages):
     policy = POLICY + ESTATE
-    idle_workers = True
 
     def setUp(self):
         super().setUp()

@@ -100,7 +100,6 @@ class MemoryTest(Served):
 
 
 class StartTest(MemoryTest):
-    idle_workers = True  # Only the daemon's allocations fail.
     workers = 1
 
     def try_start(self, mode, after=0, share=SHARE):

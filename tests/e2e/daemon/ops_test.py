@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """What the operators' port tells of a daemon at work."""
 import json
 import os

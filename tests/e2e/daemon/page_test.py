@@ -154,7 +154,6 @@ class PageTest(Served):
 
 class NewServiceTest(Place):
     """The shipped estate, in which nothing is set up yet."""
-    idle_workers = True
     policy = read(ROOT + "/config/hongkong.yaml").decode().replace("deployment: hongkong", "deployment: example")
 
     def test_it_says_what_to_do_next(self):

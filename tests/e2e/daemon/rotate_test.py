@@ -22,7 +22,6 @@ SAME = 2e-6
 
 
 class RotateTest(Served):
-    idle_workers = True
     workers = 1
 
     def setUp(self):

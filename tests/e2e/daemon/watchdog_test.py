@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """Threads that hang: health says which, the watchdog hears nothing more, and nothing acknowledged is lost."""
 import contextlib
 import json

@@ -42,7 +42,6 @@ def alerts(daemon):
 
 
 class Estate(Place):
-    idle_workers = True
     policy = POLICY
 
     def certify(self, endpoint):

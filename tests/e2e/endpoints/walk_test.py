@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Tier: quick
+# Workers: real
 """Walk: people in the frames of several cameras get one answer each, and never somebody else's name."""
 import os
 import signal

@@ -53,8 +53,6 @@ class Deleting(Served):
 
 
 class GalleryDeleteTest(Deleting):
-    idle_workers = True
-
     def test_guards_and_a_kill(self):
         alone = Site(self, "alone")
         alone.serve(BUILD)
@@ -81,8 +79,6 @@ class GalleryDeleteTest(Deleting):
 
 
 class ReplicasTest(Deleting):
-    idle_workers = True
-
     def test_standby(self):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
         leader = Site(self, "leader")

@@ -51,7 +51,6 @@ def as_png(data: bytes) -> bytes:
 
 class Copies(Doorway):
     policy = policy()
-    idle_workers = True
 
     def fill(self, files: dict[str, Any]) -> None:
         """The folder gets only these pictures and computed faces. Each template is sealed anew, so no two files are identical."""

@@ -19,7 +19,6 @@ REGISTRAR = """  - {name: registrar, legal_basis: test, classes: [admin], operat
 
 class ListingTest(Served):
     policy = POLICY + REGISTRAR
-    idle_workers = True
 
     def fill(self, client, gallery, ids):
         seal, enrol = Seal(self.path("store.key")), client.method(ENROLMENT + "Enrol", enrolment.EnrolResponse)

@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Build: release
 # Pack: faceplugin
+# Workers: real
 """Every step of a move to another pack names the protections that the move loses."""
 import json
 import os

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """A model pack with another version keeps every template readable; a second model is staged beside the first while the
 service is used, killed and started again."""
 import contextlib

@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: data, postgres, sface
 # Build: release
+# Workers: real
 """Three nodes under config/hongkong.yaml move a register from faceplugin to SFace while travellers arrive."""
 import contextlib
 import glob

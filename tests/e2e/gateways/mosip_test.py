@@ -197,8 +197,6 @@ class AdmissionTest(Mosip):
 
 
 class CountTest(Mosip):
-    idle_workers = True
-
     def open_service(self):
         load_people(self, ["s%d" % n for n in range(1001)], ["e%d" % n for n in range(16)])
 

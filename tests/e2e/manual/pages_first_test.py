@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Build: release
 # Tier: quick
+# Workers: real
 """Who is this? The README's three commands and the door of docs/integrate.md, followed as they are printed."""
 import os
 import re

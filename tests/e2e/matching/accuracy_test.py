@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: data
 # Build: release
+# Workers: real
 """Labelled people through the real daemon: every pair of the deepface set, and the LFW pairs, where they are there.
 
 The data is looked for in BIOMATCH_DATA, by default shared/data beside the repository.

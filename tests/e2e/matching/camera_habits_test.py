@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """A camera's habits are not the traveller's fault: padding is no part of the scene, and torn or empty frames are skipped."""
 import itertools
 import math

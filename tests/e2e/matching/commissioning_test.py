@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """Endpoints get their own liveness thresholds, as docs/border.md#commission-the-cameras says, and every node uses them."""
 import json
 import math
@@ -47,8 +48,6 @@ def odds(score):
 
 class Commissioning(Pair):
     """The pack takes ada's first picture for live (0.97), and june's for presented (0.05)."""
-
-    idle_workers = False
 
     def setUp(self):
         super().setUp()

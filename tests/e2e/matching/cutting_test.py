@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: data
 # Build: release
+# Workers: real
 """Analyse cuts the photograph for a card out of a frame, and whatever stores a face obeys `portrait: true`.
 
 The faces are looked for in BIOMATCH_DATA, by default shared/data beside the repository.

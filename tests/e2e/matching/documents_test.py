@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Tier: quick
+# Workers: real
 """The face data group of a passport chip, and other records of a face, wherever a picture is accepted."""
 import base64
 import json

@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """Which frames are read, and by whom: Verify stops at the first clear one, and idle workers share the needed ones."""
 import concurrent.futures
 import contextlib

@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: data
 # Build: release
+# Workers: real
 """The three liveness networks: how a pack gets them, and that the colour of the light does not move their score."""
 import functools
 import glob

@@ -2,6 +2,7 @@
 # Needs: data, sface
 # Build: release
 # Pack: sface
+# Workers: real
 """How many of London's 50 people each transaction of config/hongkong.yaml stops. Some miss their budget: see docs/accuracy.md."""
 import collections
 import glob

@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """One rule says whose face is meant, in every call: people behind do not count, a region may name the place, and equals are referred."""
 import itertools
 import unittest

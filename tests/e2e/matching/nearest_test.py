@@ -40,7 +40,6 @@ DENIED, INVALID = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.INVALID_ARG
 
 class Lists(Served):
     policy = PURPOSES + LISTS + STANDING
-    idle_workers = True
 
     def setUp(self) -> None:
         super().setUp()

@@ -2,6 +2,7 @@
 # Needs: debian-python
 # Pack: faceplugin
 # Build: release
+# Workers: real
 """The second view of a face, and the measure of overprints: what faceplugin does with them, and learning it anew."""
 import base64
 import glob

@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """Liveness where a purpose asks for it: what passes, what is referred, what is rejected, and that nothing slips by."""
 import os
 import unittest

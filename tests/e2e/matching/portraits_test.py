@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: data
 # Build: release
+# Workers: real
 """Portrait rules and hints on people of every skin and hair, who all sat in one light before one wall.
 
 The faces are looked for in BIOMATCH_DATA, by default shared/data beside the repository.

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """Strangers whose pictures share a fault never match, and none of them is enrolled as somebody's reference."""
 import importlib.machinery
 import importlib.util

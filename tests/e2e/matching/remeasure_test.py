@@ -37,7 +37,6 @@ RENEWED = ["renewed"]
 class Measured(Place):
     """A gallery consists of pairs with one cosine, so that cosine is its threshold."""
 
-    idle_workers = True
     policy = POLICY + STANDBY + PURPOSES
     site_class = Site
 

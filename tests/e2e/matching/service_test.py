@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Tier: quick
+# Workers: real
 """The service as Debian's grpcio sees it: real faces, real refusals, real losses."""
 import glob
 import os

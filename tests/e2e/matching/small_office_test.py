@@ -32,7 +32,6 @@ def policy() -> str:
 
 class SmallOffice(Doorway):
     policy = policy()
-    idle_workers = True
 
     def put(self, path: str, face: Any) -> None:
         os.makedirs(os.path.dirname(self.path(path)), exist_ok=True)

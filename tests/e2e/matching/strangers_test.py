@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """Crowds, strangers and their pictures: who has no place here gets none, and takes nobody else's."""
 import contextlib
 import glob
@@ -220,7 +221,6 @@ class Pictures(Hostile):
     """Every picture that the fuzzers ever found worth keeping, and some that lie in other ways."""
 
     workers = 2
-    idle_workers = False
     limits = ""
 
     def test_pictures(self):

@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """Counts the work that calls order from face workers: each model reads a picture once, and computes only what is used."""
 import itertools
 import pathlib

@@ -51,7 +51,6 @@ def policy(version, administrator="admin", fmr="0.001"):
 
 class Role(Place):
     policy = policy("first")
-    idle_workers = True
 
     def setUp(self):
         super().setUp()

@@ -28,7 +28,6 @@ PORTRAITS = """  - name: portraits
 
 
 class BackupChainTest(Served):
-    idle_workers = True
     workers = 1
     policy = POLICY + PORTRAITS
 

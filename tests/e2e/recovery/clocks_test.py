@@ -33,7 +33,6 @@ def days_left(site, subject):
 
 
 class Clocks(Lasting):
-    idle_workers = True
     policy = LASTING.replace("name: desk,", "name: desk, retention: 7d,").replace("target_fpir: 0.1,", "target_fpir: 0.005,")
     policy = policy.replace("hold, cases,", "hold, list, cases,")
 
@@ -251,7 +250,6 @@ class Clocks(Lasting):
 
 
 class UpgradedClocks(Left, Lasting):
-    idle_workers = True
     policy = Clocks.policy
 
     def test_an_upgrade_of_an_idle_daemon_raises_no_doubt(self):

@@ -67,7 +67,6 @@ def total(site: Site, name: str, label: str = "") -> float:
 class CutOff(Lasting):
     """`far` reaches its log or its leader through a line that a test can cut. `near` always accepts writes."""
 
-    idle_workers = True
     policy = LASTING + COUNTER + BORDER + ELSEWHERE
     near: Site
     far: Site

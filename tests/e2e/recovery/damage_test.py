@@ -17,7 +17,6 @@ MARK = b"the-damaged-visit"
 
 
 class Damage(Served):
-    idle_workers = True
     workers = 1
     policy = RECORDS_POLICY.replace("keep: 1d", "keep: 6s")
 

@@ -33,8 +33,6 @@ def hanging(*processes: int) -> Iterator[None]:
 
 
 class Nodes(Lasting):
-    idle_workers = True
-
     def setUp(self) -> None:
         super().setUp()
         self.postgres = Postgres(self)

@@ -18,8 +18,6 @@ from turned import make_pack
 
 
 class Store(Lasting):
-    idle_workers = True
-
     def setUp(self) -> None:
         super().setUp()
         self.site = self.begin(Site(self, "site"))

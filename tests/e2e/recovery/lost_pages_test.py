@@ -23,7 +23,6 @@ ADVICE = "table %s has a damaged page; promote the peer or restore a backup"
 
 
 class LostPages(Served):
-    idle_workers = True
     workers = 1
     policy = RECORDS_POLICY
 

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """Ten years of one machine: whatever ends or breaks is seen by gates or by operators, and heals without a person once its cause is gone."""
 from __future__ import annotations
 

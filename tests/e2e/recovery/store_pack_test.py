@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Needs: sface
+# Workers: real
 """A replacement, a standby and a pod use the pack of their store's model, or say how to get it."""
 import os
 import shutil

@@ -21,7 +21,6 @@ def text_of(receipt):
 
 
 class AuditPlace(Place):
-    idle_workers = True
     policy = POLICY + AUDITORS
 
     def configuration(self, more=""):

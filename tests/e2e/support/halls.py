@@ -31,7 +31,6 @@ galleries:
 
 
 class Halls(Served):
-    idle_workers = True
     policy = POLICY
     workers = 1
     position = 0

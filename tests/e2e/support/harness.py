@@ -24,21 +24,26 @@ from needs import DATA, missing  # noqa: E402
 BUILD = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else "build/release")
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 FACEPLUGIN, SFACE = (os.path.join(os.path.dirname(BUILD), path) for path in ("packs/faceplugin-0.0.1", "test-packs/sface-1.0.0"))
-WORKER, QUICK_WORKER, IDLE_WORKER = (BUILD + "/biomatch-face" + kind for kind in ("", "-quick", "-idle"))  # `make all` builds only the first
+WORKER, QUICK_WORKER, REPLAY_WORKER = (BUILD + "/biomatch-face" + kind for kind in ("", "-quick", "-replay"))  # `make all` builds only the first
 MINIVISION = DATA + "/models/minivision"
 IS_TEST = sys.argv[0].endswith(("_test.py", "daemon_for.py"))
+
+
+def declared(name):
+    """What the running test says in a line such as "# Pack: faceplugin", or None."""
+    if not os.path.isfile(sys.argv[0]):
+        return None
+    with open(sys.argv[0], encoding="utf-8") as file:
+        found = re.search(r"^# %s: (.*)$" % name, file.read(), re.M)
+    return found and found[1]
 
 
 def choose_pack():
     """A test that is about one pack says so, as in "# Pack: faceplugin". Otherwise TEST_PACK names the pack.
 
     Without both, tests use SFace if it was fetched. Benchmarks and measurements use faceplugin, so that their figures are repeatable."""
-    declared = None
-    if os.path.isfile(sys.argv[0]):
-        with open(sys.argv[0], encoding="utf-8") as file:
-            declared = re.search(r"^# Pack: (.*)$", file.read(), re.M)
     usual = "sface" if IS_TEST and not missing(["sface"], BUILD) else "faceplugin"
-    name = declared[1] if declared else os.environ.get("TEST_PACK") or usual
+    name = declared("Pack") or os.environ.get("TEST_PACK") or usual
     if name not in ("faceplugin", "sface"):
         sys.exit("no pack is called %s; name sface or faceplugin" % name)
     if name == "sface" and (reason := missing(["sface"], BUILD)):
@@ -91,16 +96,22 @@ def install_pack(folder, weights):
 
 
 @functools.cache
+def shared_folder():
+    """A folder for what is made once in a run of tests."""
+    shared = os.environ.get("TEST_SHARED")
+    if not shared:
+        shared = tempfile.mkdtemp(prefix="biomatch-run-")
+        atexit.register(shutil.rmtree, shared)
+        os.chmod(shared, 0o755)  # some tests run the daemon as another user
+    return shared
+
+
+@functools.cache
 def new_pack(weights=MINIVISION):
     """The chosen pack as `biomatch packs` installs it, from a folder with Minivision's weights. FETCHED has the liveness of earlier versions.
 
     The tests of a run share it, so none may change it."""
-    shared = os.environ.get("TEST_SHARED")
-    if not shared:
-        shared = tempfile.mkdtemp(prefix="biomatch-pack-")
-        atexit.register(shutil.rmtree, shared)
-        os.chmod(shared, 0o755)  # some tests run the daemon as another user
-    folder = "%s/pack-%x" % (shared, zlib.crc32(repr((BUILD, FETCHED, weights)).encode()))
+    folder = "%s/pack-%x" % (shared_folder(), zlib.crc32(repr((BUILD, FETCHED, weights)).encode()))
     with open(folder + ".path", "a+", encoding="utf-8") as note:
         fcntl.flock(note, fcntl.LOCK_EX)
         if not note.seek(0, os.SEEK_END):
@@ -117,10 +128,33 @@ def new_pack(weights=MINIVISION):
 PACK = new_pack(MINIVISION if os.path.isdir(DATA) else None) if IS_TEST and FETCHED == SFACE else FETCHED
 
 
-def worker_for(pack, idle=False):
-    """The face worker that starts soonest in a test. Benchmarks get the shipped one."""
-    wanted = IDLE_WORKER if idle else QUICK_WORKER if os.path.exists("%s.checked" % pack) else WORKER
-    return wanted if IS_TEST and os.path.exists(wanted) else WORKER
+@functools.cache
+def replay_worker():
+    """A link to the worker that replays answers. It stores them in the link's folder."""
+    link = "%s/answers-%x/biomatch-face-replay" % (shared_folder(), zlib.crc32(BUILD.encode()))
+    os.makedirs(os.path.dirname(link), exist_ok=True)
+    os.chmod(os.path.dirname(link), 0o777)  # some tests run the daemon as another user
+    with contextlib.suppress(FileExistsError):
+        os.symlink(REPLAY_WORKER, link)
+    return link
+
+
+@functools.cache
+def has_real_workers():
+    """A test of the workers themselves says "# Workers: real". TEST_WORKERS=real says that for all tests."""
+    wanted = {declared("Workers"), os.environ.get("TEST_WORKERS") or None} - {None}
+    if wanted - {"real"}:
+        sys.exit("the only choice of workers is real, and not %s" % min(wanted - {"real"}))
+    return bool(wanted)
+
+
+def worker_for(pack):
+    """The cheapest face worker that a test may have. Benchmarks get the shipped one."""
+    if not IS_TEST or not os.path.exists(REPLAY_WORKER):
+        return WORKER
+    if not has_real_workers():
+        return replay_worker()
+    return QUICK_WORKER if os.path.exists("%s.checked" % pack) else WORKER
 
 
 def link_networks(to, pack=PACK):
@@ -214,7 +248,7 @@ def in_memory(process, *secrets):
                 data = os.pread(memory.fileno(), int(high, 16) - int(low, 16), int(low, 16))
                 if any(secret in data for secret in secrets):
                     return True
-    return False
+    return bool(wanted)
 
 
 def own_port(case):
@@ -386,7 +420,6 @@ class Place(Folder, unittest.TestCase):
     policy = ""
     pack = PACK
     shipped_worker = False  # If True, each worker hashes even the pack that all tests share (quick_worker.c).
-    idle_workers = False  # If True, a daemon loads its networks only for its first picture (idle_worker.c).
 
     def cert(self, *arguments):
         done = run(BUILD + "/biomatch", "cert", *arguments)
@@ -412,7 +445,7 @@ class Place(Folder, unittest.TestCase):
         self.write("biomatchd.yaml", self.configuration())
 
     def face_program(self):
-        return WORKER if self.shipped_worker or self.installed != BUILD else worker_for(self.pack, self.idle_workers)
+        return WORKER if self.shipped_worker or self.installed != BUILD else worker_for(self.pack)
 
     def configuration(self, more=""):
         return ("server:\n  listen: 127.0.0.1:0\n  drain: 5s\n  wait: 1m\nops:\n  listen: 127.0.0.1:0\nstore:\n  path: store\n  map_size: 64MiB\n"

@@ -24,7 +24,6 @@ TIMES = "  handshake: 1s\n  idle: 4s\n  request: 1s\n  stall: 1s\n"
 class Hostile(Served):
     """An honest client calls all the while; it must never fail."""
 
-    idle_workers = True
     limits = TIMES
 
     def configuration(self, more=""):

@@ -60,7 +60,6 @@ def peers(nodes):
 class Replicated(Served):
     """A case that starts daemons in sites. The place's own daemon only makes templates, once for all cases of a class."""
 
-    idle_workers = True
     workers = 1
     extracted = {}
 

@@ -1,6 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
-"""What the harness does against failures by chance, and its idle face worker."""
+"""What the harness does against failures by chance, and the face worker that replays answers."""
 import calendar
 import os
 import unittest
@@ -9,9 +9,9 @@ from unittest import mock
 import grpc
 
 import support  # noqa: F401
-from harness import IDLE_WORKER, WAIT, run, this_month
-from messages import common
-from served import Served, picture
+from harness import PACK, WAIT, WORKER, link_networks, replay_worker, run, this_month
+from messages import common, enrolment
+from served import ENROLMENT, POLICY, Served, picture, read, retaken, told
 
 
 class MonthTest(unittest.TestCase):
@@ -26,8 +26,6 @@ class MonthTest(unittest.TestCase):
 
 
 class DaemonTest(Served):
-    idle_workers = True
-
     def test_a_daemon_that_has_ended_still_fails_calls(self):
         self.daemon.stop()
         check = self.lane.channel.unary_unary("/grpc.health.v1.Health/Check")
@@ -35,17 +33,57 @@ class DaemonTest(Served):
             check(b"", timeout=WAIT)
         self.assertEqual({caught.exception.code(), check.future(b"", timeout=WAIT).code()}, {grpc.StatusCode.UNAVAILABLE})
 
-    @unittest.skipUnless(os.path.exists(IDLE_WORKER), "needs the idle worker; run: make tests")
-    def test_the_first_picture_starts_the_real_worker(self):
-        def has_real_worker():
-            return bool(run("pgrep", "--full", "--pgroup=%d" % idle, "biomatch-face-quick").stdout)
 
-        (idle,) = self.daemon.workers()
-        self.assertFalse(has_real_worker())
-        self.lane.enrol("ada", picture(self.ada[0]))
-        self.assertTrue(has_real_worker())
-        self.assertEqual(self.lane.verify("ada", picture(self.ada[1])).decision, common.DECISION_MATCH)
+class ReplayTest(Served):
+    """The pack's manifest is this test's own, so that no other test has stored an answer for it."""
+
+    policy = POLICY.replace("raw_scores: true", "raw_scores: true\n    keep_image: portrait").replace("extract]", "extract, image]")
+    program = replay_worker()
+
+    def face_program(self):
+        return self.program
+
+    def configuration(self, more=""):
+        self.pack = self.path("pack")
+        if not os.path.exists(self.pack):
+            link_networks(self.pack)
+            self.write("pack/manifest.yaml", read(PACK + "/manifest.yaml").decode() + "# %s\n" % self.dir)
+        return super().configuration(more)
+
+    def start_anew(self, program):
         self.assertEqual((self.daemon.stop(), self.daemon.events("face_worker_lost")), (0, 0))
+        self.program = program
+        self.empty_store()
+        self.write("biomatchd.yaml", self.configuration())
+        self.open_service()
+
+    def has_real_worker(self):
+        return bool(run("pgrep", "--full", "--pgroup=%d" % self.daemon.workers()[0], "biomatch-face-quick").stdout)
+
+    def observe(self):
+        """A score, a drawn portrait and a refusal."""
+        self.lane.enrol("ada", picture(retaken(self.ada[0])), encounter_id="one")
+        portrait = self.lane.call(ENROLMENT + "GetImage", enrolment.GetImageRequest(
+            purpose="gate", gallery="people", subject_id="ada", encounter_id="one"), enrolment.GetImageResponse)
+        answer = self.lane.verify("ada", picture(retaken(self.ada[1])))
+        self.assertEqual(answer.decision, common.DECISION_MATCH)
+        with self.assertRaises(grpc.RpcError) as caught:
+            self.lane.verify("ada", picture(b"no picture"))
+        return answer.raw, portrait.data, told(caught.exception)
+
+    def test_answers_are_those_of_the_real_worker(self):
+        self.assertFalse(self.has_real_worker())
+        first = self.observe()
+        self.assertTrue(self.has_real_worker())
+
+        self.start_anew(replay_worker())
+        self.assertEqual(self.observe(), first)
+        self.assertFalse(self.has_real_worker())
+        self.assertEqual(self.lane.verify("ada", picture(self.strangers[0])).decision, common.DECISION_NO_MATCH)
+        self.assertTrue(self.has_real_worker())
+
+        self.start_anew(WORKER)
+        self.assertEqual(self.observe(), first)
 
 
 if __name__ == "__main__":
