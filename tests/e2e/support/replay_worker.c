@@ -3,11 +3,12 @@
  * photographs again and again, and loading and running the networks is half of their time.
  *
  * harness.py links this program into a folder that lasts for one run of the tests. Each answer of a
- * real worker is stored there, under a hash of the manifest, the arguments and all that the daemon
+ * real worker is stored there, under a hash of the pack, the arguments and all that the daemon
  * sent. The real worker, biomatch-face-quick, starts only when an answer is missing.
  */
 #include <err.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <libgen.h>
 #include <limits.h>
 #include <linux/sched.h>
@@ -36,7 +37,7 @@ struct text {
 struct replay {
 	char **argv;
 	const char *folder; /* of the stored answers */
-	XXH128_hash_t seed; /* of the manifest and the arguments */
+	XXH128_hash_t seed; /* of the pack and the arguments */
 	int worker;         /* the socket to the real worker; -1 until that has started */
 	pid_t reader;       /* its process for the current picture; 0 for none */
 	int reader_socket;
@@ -278,18 +279,24 @@ static void replay_serve(struct replay *replay, int picture, struct dialogue *di
 	(void)replay_answer(replay, picture, dialogue, true);
 }
 
-/* The manifest has the SHA-256 of each network. */
+/* A pack's manifest, and the files that add to it, have the SHA-256 of each network. */
 static XXH128_hash_t replay_hash_arguments(char **argv)
 {
 	XXH128_hash_t hash = {0};
-	struct text manifest = {0};
-	char path[PATH_MAX];
+	struct text descriptions = {0};
+	char pattern[PATH_MAX];
+	glob_t found;
 
-	snprintf(path, sizeof(path), "%s/manifest.yaml", argv[1]);
-	if (!replay_read_file(path, &manifest))
-		err(1, "%s", path);
-	hash = replay_hash(hash, manifest.data, manifest.len);
-	free(manifest.data);
+	snprintf(pattern, sizeof(pattern), "%s/*.yaml", argv[1]);
+	if (glob(pattern, 0, NULL, &found))
+		errx(1, "%s has no manifest", argv[1]);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		if (!replay_read_file(found.gl_pathv[i], &descriptions))
+			err(1, "%s", found.gl_pathv[i]);
+	}
+	hash = replay_hash(hash, descriptions.data, descriptions.len);
+	free(descriptions.data);
+	globfree(&found);
 	return replay_hash(replay_hash(hash, argv[2], strlen(argv[2])), argv[3], strlen(argv[3]));
 }
 
