@@ -34,8 +34,7 @@ _REPLACED_AT = {grpc.StatusCode.UNAVAILABLE: 0.2, grpc.StatusCode.DEADLINE_EXCEE
 class _Link:
     """A channel. Each running call is a user, and so is Channels until it replaces the channel.
 
-    A failed channel would recover too late: gRPC and TCP pause ever longer, and grpcio 1.51 advances a handshake only
-    every five seconds if no call waits for it.
+    A failed channel would recover too late, because gRPC and TCP pause ever longer.
     """
 
     def __init__(self, channel: grpc.Channel, pair: list[bytes]) -> None:

@@ -65,8 +65,7 @@ def _message(kind: Descriptor, fields: Mapping[str, Any], path: str) -> Message:
 
 
 def _field(field: FieldDescriptor, value: Any, path: str) -> Any:
-    # protobuf 7 has no label, and Debian 12's has no is_repeated.
-    if not (field.is_repeated if hasattr(field, "is_repeated") else field.label == field.LABEL_REPEATED):
+    if not field.is_repeated:
         return _element(field, value, path)
     if not isinstance(value, Iterable) or (isinstance(value, (str, bytes)) and value):  # protobuf would make a list of the letters
         raise TypeError(f"{path}: expected a list, got {type(value).__name__}")

@@ -91,7 +91,7 @@ def fill(rng: random.Random, message: Any) -> Any:
         message.seconds, message.nanos = rng.randint(-62135596800, 253402300799), rng.randrange(1000) * rng.choice([0, 1, 10**3, 10**6])
         return message
     for field in message.DESCRIPTOR.fields:
-        value, repeats = getattr(message, field.name), field.label == field.LABEL_REPEATED
+        value, repeats = getattr(message, field.name), field.is_repeated
         for _ in range(rng.randrange(4) if repeats else rng.random() < 0.7):
             if field.message_type:
                 fill(rng, value.add() if repeats else value)
@@ -124,7 +124,7 @@ class MappingTest(unittest.TestCase):
 
     def test_reads_what_protobuf_writes(self) -> None:
         for message in seeded():
-            other = json_format.MessageToDict(message, including_default_value_fields=True, preserving_proto_field_name=True, use_integers_for_enums=True)
+            other = json_format.MessageToDict(message, always_print_fields_with_no_presence=True, preserving_proto_field_name=True, use_integers_for_enums=True)
             for text in (json_format.MessageToJson(message), json.dumps(other, ensure_ascii=False, sort_keys=True).replace("/", "\\/")):
                 self.same(self.ours.read(type(message), text), message)
 

@@ -1,7 +1,7 @@
 #!build/venv/bin/python3 -B
 # Tier: quick
 # Workers: real
-"""The service as Debian's grpcio sees it: real faces, real refusals, real losses."""
+"""The service as grpcio sees it: real faces, real refusals, real losses."""
 import glob
 import os
 import signal

@@ -110,7 +110,7 @@ class Player(Site):
     def send(self, name, /, who="admin", **fields):
         """Begins a call. The function that is returned gives its response, or the reason of its failure."""
         path, request, response = METHODS[name]
-        if hasattr(request, "purpose"):
+        if "purpose" in request.DESCRIPTOR.fields_by_name:
             fields.setdefault("purpose", "plain")
         sent = self.transmit(who, path, request(**fields).SerializeToString())
 
