@@ -4,7 +4,7 @@
 
   <groupId>biomatch</groupId>
   <artifactId>biomatch-client</artifactId>
-  <version>2.0.0</version>
+  <version>2.1.0</version>
 
   <name>biomatch for Java</name>
   <description>Client of biomatchd, the face-matching service.</description>

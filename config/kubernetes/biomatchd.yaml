@@ -58,7 +58,7 @@ spec:
       containers:
         - name: biomatchd
           # Where make image put it for your cluster.
-          image: registry.example/biomatchd:2.0.0
+          image: registry.example/biomatchd:2.1.0
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false

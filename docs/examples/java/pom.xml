@@ -12,7 +12,7 @@
     <dependency>
       <groupId>biomatch</groupId>
       <artifactId>biomatch-client</artifactId>
-      <version>2.0.0</version>
+      <version>2.1.0</version>
     </dependency>
   </dependencies>
   <build>
