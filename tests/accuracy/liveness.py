@@ -3,7 +3,7 @@
 
 Usage: liveness.py BUILD_DIR FORMER CLONES [PART...]
 
-FORMER  is a built checkout of the previous release
+FORMER  is a built checkout of a release before 2.0.0
 CLONES  gets a clone of each repository of webcams.csv. Their videos need ffmpeg
 
 The parts are Transactions, Excuses, Padding and Packs. Every answer is a daemon's, under config/hongkong.yaml.
@@ -12,10 +12,12 @@ import collections
 import itertools
 import math
 import os
+import re
 import statistics
 import sys
 import unittest
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any
 
 import webcams
@@ -28,7 +30,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../
 
 from border import PROFILE, THROUGH, Border, may_try_again, prepared, reissued, word  # noqa: E402
 from harness import BUILD, DATA, FETCHED, new_pack  # noqa: E402
-from releases import former  # noqa: E402
+from releases import Purpose, in_galleries, in_purposes, without  # noqa: E402
 from served import picture, png  # noqa: E402
 from shots import decoded, encoded, mirrored, padded  # noqa: E402
 
@@ -149,6 +151,22 @@ class Judge(Border):
 
     def passes(self, pictures: Iterable[bytes]) -> str:
         return count([one.live for one in self.look(pictures)])
+
+
+def former(policy: str) -> str:
+    """Returns a policy of today in the language of FORMER, which states what is implied today."""
+    def state_guards(purpose: Purpose) -> str:
+        pictures = purpose.options.get("pictures", "files")
+        if pictures != "files":
+            purpose = Purpose(purpose.adding("fresh_captures", "true"))
+        if pictures == "unattended":
+            purpose = Purpose(purpose.adding("pad", "refer"))
+        if "cases" in purpose.operations:
+            purpose = Purpose(purpose.adding("officers", "authenticated"))
+        if purpose.operations & {"enrol", "update"} and "target_fmr" in purpose.options:
+            purpose = Purpose(purpose.adding("faces_differ", "refer"))
+        return without("pictures", without("identify_for", purpose.text))
+    return in_galleries(partial(re.sub, r"standing: [\w-]+", r"\g<0>, findings_about: face, wrong_pictures: true"))(in_purposes(state_guards)(policy))
 
 
 def start_judge(case: unittest.TestCase, pack: str, build: str = BUILD, policy: str = Judge.policy) -> Judge:

@@ -1,6 +1,5 @@
 #!build/venv/bin/python3 -B
 # Build: release
-# Needs: former
 """Under two persons, the file stands in for a stored version whose options this release refuses, and brings no old rights back."""
 from __future__ import annotations
 
@@ -14,21 +13,27 @@ import unittest
 import grpc
 
 import support  # noqa: F401
-from daemons import Site, follow
+from daemons import Site
+from dialect import dialect_build, from_dialect, in_dialect
 from harness import BUILD, FACEPLUGIN, needs, run, wait_for
 from messages import audit, common
 from postgres import Postgres
-from releases import PREVIOUS, RELEASES, former, upgraded
 from replicas import FOLLOW_POLICY
 from served import Served, pack_with, picture, read
-from two_persons import RIGHTS, TWO_PERSONS, approve, ask, awaits_approval, certify_second, does, in_force, prepared, printed, propose
+from two_persons import RIGHTS, TWO_PERSONS, approve, ask, awaits_approval, certify_second, does, in_force, printed, propose
 
 FIRST = FOLLOW_POLICY + RIGHTS
 # Two persons take the right to erase away from the gates.
 SECOND = FIRST.replace("version: test", "version: second").replace(" delete,", "")
 THIRD = SECOND.replace("version: second", "version: third").replace(" extract]", " template]")
 REFUSED = 'biomatch_reload_refused{what="policy"}'
+UNKNOWN = 'has no option "wanted_fmr"'
 EX_CONFIG = 78
+
+
+def prepared(site: Site) -> str:
+    """Returns the file that an operator makes for the upgrade."""
+    return from_dialect(printed(site))
 
 
 class Stored(Served):
@@ -39,14 +44,15 @@ class Stored(Served):
 
     def open_service(self) -> None:
         certify_second(self)
-        self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
 
     def begin(self, site: Site, *others: Site) -> Site:
-        """The previous release has one approved change. The files are still those of the first day."""
+        """A release with other options has one approved change. The files are still those of the first day."""
+        older = dialect_build(self)
         for one in site, *others:
-            one.serve(PREVIOUS)
+            one.write("policy.yaml", in_dialect(FIRST))
+            one.serve(older)
         site.desk.does("Admin.CreateGallery", purpose="office", name="people")
-        approve(site, propose(site, former(SECOND)), *others)
+        approve(site, propose(site, in_dialect(SECOND)), *others)
         return site
 
     def upgrade(self, site: Site) -> str:
@@ -80,9 +86,9 @@ class Stored(Served):
 class OneMachine(Stored):
     def test_the_file_of_the_first_day_is_refused(self) -> None:
         site = self.begin(Site(self, "site"))
-        self.assertEqual(printed(site), former(SECOND))
+        self.assertEqual(printed(site), in_dialect(SECOND))
         site.stop()
-        self.assertEqual(printed(site), former(SECOND))
+        self.assertEqual(printed(site), in_dialect(SECOND))
         site.install(BUILD).write("policy.yaml", FIRST)
         self.does_not_start(site, 'number 2, version "second", and policy.file has version "test"; print its text with biomatchd --print-policy')
         site.write("policy.yaml", prepared(site))
@@ -97,18 +103,18 @@ class OneMachine(Stored):
 
     def test_every_version_stays_readable(self) -> None:
         site = self.begin(Site(self, "site"))
-        propose(site, former(THIRD))
+        propose(site, in_dialect(THIRD))
         self.upgrade(site)
         self.assertEqual([(one["version"], one["state"]) for one in does(site, "list")["versions"]],
                          [("third", "POLICY_STATE_PROPOSED"), ("second", "POLICY_STATE_IN_FORCE"), ("test", "POLICY_STATE_REPLACED")])
         for number, text in enumerate((FIRST, SECOND, THIRD), 1):
             shown = does(site, "show", str(number))
-            self.assertEqual((shown["policy"], bool(shown.get("purposes"))), (former(text), number == 2))
-            self.assertIn("needs pictures", shown["faults"])
-        self.assertRegex(ask(site, "show").stdout, r"(?s)by second at .*Its text:\n  version: second\n.*needs pictures.*file stands in.*\ngate\n")
+            self.assertEqual((shown["policy"], bool(shown.get("purposes"))), (in_dialect(text), number == 2))
+            self.assertIn(UNKNOWN, shown["faults"])
+        self.assertRegex(ask(site, "show").stdout, r"(?s)by second at .*Its text:\n  version: second\n.*%s.*file stands in.*\ngate\n" % UNKNOWN)
         self.assertNotIn("file stands in", ask(site, "show", "1").stdout)
-        self.fails(site, "needs pictures", "rollback", "1")
-        self.fails(site, "needs pictures", "approve", "3", who="second")
+        self.fails(site, UNKNOWN, "rollback", "1")
+        self.fails(site, UNKNOWN, "approve", "3", who="second")
 
     def test_two_persons_approve_the_file(self) -> None:
         site = self.begin(Site(self, "site"))
@@ -136,10 +142,10 @@ class OneMachine(Stored):
 
     def test_a_scheduled_version(self) -> None:
         site = self.begin(Site(self, "site"))
-        later = propose(site, former(THIRD), "--from=" + time.strftime("%FT%TZ", time.gmtime(time.time() + 86400)))
+        later = propose(site, in_dialect(THIRD), "--from=" + time.strftime("%FT%TZ", time.gmtime(time.time() + 86400)))
         does(site, "approve", str(later["version"]["number"]), who="second")
         done = run(BUILD + "/biomatchd", "--config", site.path("biomatchd.yaml"), "--print-policy")
-        self.assertEqual((done.stdout, done.stderr), (former(SECOND), "warning: an approved version is scheduled to replace number 2\n"))
+        self.assertEqual((done.stdout, done.stderr), (in_dialect(SECOND), "warning: an approved version is scheduled to replace number 2\n"))
         text = self.upgrade(site)
         wait_for(lambda: site.daemon.metrics()[REFUSED], "the alert")
         approve(site, propose(site, text))
@@ -163,7 +169,7 @@ class OneMachine(Stored):
         self.assertIn("holds no version of the policy", done.stderr)
 
     def test_a_fire(self) -> None:
-        """Only a backup and an offline copy of the previous release are left. The copy has the file of the first day."""
+        """Only a backup and an offline copy of the older release are left. The copy has the file of the first day."""
         site, key = self.begin(Site(self, "site")), "--key=" + self.path("backup")
         site.lane.enrol("ada", picture(self.ada[0]))
         self.key_pair("backup")
@@ -179,7 +185,7 @@ class OneMachine(Stored):
             tar.extractall(new.dir)
         new.configure("")  # this machine has its programs and its port elsewhere
         new.offline("--restore=" + self.path("night"), key + ".key")
-        new.write("policy.yaml", upgraded(RELEASES[-1], read(new.path("policy.yaml")).decode()))
+        new.write("policy.yaml", from_dialect(read(new.path("policy.yaml")).decode()))
         self.does_not_start(new, "biomatchd --print-policy")
         new.write("policy.yaml", prepared(new))
         new.offline("--check-config")
@@ -190,33 +196,21 @@ class OneMachine(Stored):
         self.may_not_erase(new)
 
 
-class Peers(Stored):
+@needs("postgres")
+class Nodes(Stored):
     def nodes(self, *names: str) -> list[Site]:
         self.postgres = Postgres(self)
         nodes = [Site(self, name).share() for name in names]
-        nodes[0].install(PREVIOUS).offline("--log-init")
+        nodes[0].offline("--log-init")
         return nodes
 
-    def test_a_leader_waits_for_its_standby(self) -> None:
-        leader = self.begin(Site(self, "leader"))
-        standby = Site(self, "standby", follow(leader), PREVIOUS).copy_from(leader)
-        standby.serve(PREVIOUS)
-        text = self.upgrade(leader)
-        wait_for(lambda: leader.daemon.metrics()["biomatch_followers"], "the standby")
-        self.fails(leader, "the peer runs 1.6.0", "propose", leader.path("policy.yaml"))
-        self.assertFalse(awaits_approval(leader))
-        self.upgrade(standby)
-        wait_for(lambda: awaits_approval(leader), "the alert")
-        approve(leader, propose(leader, text), standby)
-
-    @needs("postgres")
-    def test_an_older_node_approves(self) -> None:
+    def test_a_refused_version_comes_into_force(self) -> None:
         new, old = self.nodes("new", "old")
         self.begin(new, old)
         self.upgrade(new)
         new.lane.enrol("ada", picture(self.ada[0]))
-        approve(old, propose(old, former(THIRD)))
-        wait_for(lambda: new.daemon.metrics()[REFUSED] and printed(new) == former(THIRD), "the alert")
+        approve(old, propose(old, in_dialect(THIRD)))
+        wait_for(lambda: new.daemon.metrics()[REFUSED] and printed(new) == in_dialect(THIRD), "the alert")
         self.assertTrue(new.ready())
         self.assertEqual(new.lane.verify("ada", picture(self.ada[1])).decision, common.DECISION_MATCH)
         for text in SECOND, FIRST:
@@ -229,11 +223,7 @@ class Peers(Stored):
         self.assertFalse(new.daemon.metrics()[REFUSED])
         self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", new.lane.extract, self.ada[0])
         self.is_recorded(new, "third", prepared(new))
-        # A node that has stopped would come back with its release.
-        old.stop()
-        self.fails(new, "node old runs 1.6.0", "propose", new.path("policy.yaml"))
 
-    @needs("postgres")
     def test_a_new_node_has_the_file_of_the_first_day(self) -> None:
         old, new = self.nodes("old", "new")
         self.begin(old)
@@ -245,19 +235,6 @@ class Peers(Stored):
         new.write("policy.yaml", text)
         new.serve(BUILD)
         self.is_recorded(new, "second", text)
-
-    @needs("postgres")
-    def test_the_first_version_waits(self) -> None:
-        old, new = self.nodes("old", "new")
-        old.write("biomatchd.yaml", read(old.path("biomatchd.yaml")).decode().replace("two_persons", "file"))
-        wait_for(old.start().ready, "the older node")
-        new.serve(BUILD)
-        self.fails(new, "node old runs 1.6.0", "propose", new.path("policy.yaml"))
-        new.stop()
-        new.serve(BUILD)
-        self.assertFalse(does(new, "list").get("versions"))
-        old.serve(BUILD)
-        wait_for(lambda: in_force(new) == 1, "the first version")
 
 
 if __name__ == "__main__":

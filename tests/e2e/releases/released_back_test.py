@@ -76,6 +76,7 @@ class Referrals(Served):
             site.empty_store()
             site.offline(option + self.path(name), key)
             site.serve(PREVIOUS)
+            self.close_replay(site.daemon)
             self.assertEqual(self.refers(site), name != "before", name)
             site.stop()
 
@@ -122,12 +123,11 @@ class WaitingWrites(Lasting):
         self.save(site, "--dump")
         dumped = records(unseal(read(self.path("saved")), read(self.path("backup.key"))))
         self.assertTrue([at for at, record in dumped if record.optional_items and not record.WhichOneof("kind")])
-        self.bring_back(site.install(PREVIOUS), "--load", close=False)
+        self.bring_back(site.install(PREVIOUS), "--load")
         self.assertEqual([site.desk.case(case)[1] for case in large], ["fay"] * len(large))
         self.assertEqual((gate(site, "fay"), gate(site, "bea")), ("MATCH", "EARLIER_FINDING"))
         site.offline("--fsck")
         site.serve(BUILD)
-        self.close_replay(site.daemon)
         self.assertEqual([site.desk.case(case)[1] for case in large], ["fay"] * len(large))
         self.find_all(site, has_note=False)
 

@@ -9,10 +9,11 @@ import shutil
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import support  # noqa: F401
 from harness import ROOT, run
-from releases import RELEASES, Changelog, upgraded
+from releases import RELEASES, STEPS, Changelog, upgraded
 from surface import unexplained
 
 EARLIER = "\n## [8.0.0] - 2030-01-01\n\n- `--jobs` of `biomatch enrol`, `old_event`, `face.max_resident`, `officer` of `ClaimCaseRequest`.\n"
@@ -48,6 +49,8 @@ class Changes(unittest.TestCase):
 
     def test_an_upgrade_step_is_in_the_changelog(self) -> None:
         text, silent = "face:\n  max_resident: 1GiB\n  workers: 1\n", Changelog(self.changelog())
+        self.assertEqual(upgraded("2.0.0+effc5ba", text, silent), text)
+        self.enterContext(mock.patch.dict(STEPS, {"9.0.0": STEPS["2.0.0"]}, clear=True))
         self.assertEqual(upgraded(RELEASES[-1], text, Changelog(self.changelog("`face.max_resident`"))), "face:\n  workers: 1\n")
         self.assertEqual(upgraded(RELEASES[0], text, silent), "face:\n  workers: 1\n")
         with self.assertRaisesRegex(AssertionError, "face.max_resident"):

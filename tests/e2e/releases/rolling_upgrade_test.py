@@ -1,7 +1,7 @@
 #!build/venv/bin/python3 -B
 # Build: release
 # Needs: former
-"""A pair and a cluster are upgraded from the previous release, as docs/machines.md and docs/machines.md say, while endpoints keep working."""
+"""A pair and a cluster are upgraded from the previous release, as docs/machines.md says, while endpoints keep working."""
 import contextlib
 import json
 import os
@@ -16,10 +16,9 @@ from daemons import Site, follow
 from harness import BUILD, ROOT, WAIT, digests, needs, run, wait_for
 from messages import common, enrolment
 from postgres import Postgres
-from releases import PREVIOUS, RELEASES, former, upgraded
+from releases import PREVIOUS
 from replicas import FOLLOW_POLICY, Replicated
-from served import read
-from two_persons import RIGHTS, TWO_PERSONS, approve, ask, awaits_approval, certify_second, does, prepared, propose
+from two_persons import RIGHTS, TWO_PERSONS, approve, awaits_approval, certify_second, in_force, propose
 
 sys.path.insert(0, ROOT + "/clients/python")
 import biomatch  # noqa: E402
@@ -117,16 +116,10 @@ class RollingUpgradeTest(Replicated):
                 before = hall.answers[method]
                 self.until(lambda: hall.answers[method] >= before + 2, "%s in hall %s" % (method, hall.name))
 
-    def prepare(self, site):
-        """Returns the new policy, which the operator makes while the previous release still runs."""
-        return upgraded(RELEASES[-1], read(site.path("policy.yaml")).decode())
-
     def upgrade(self, site, writers):
-        """The package's installation stops the daemon, puts the new files in place, and starts the new one."""
-        policy = self.prepare(site)
+        """The package's installation stops the daemon, and starts the new one with the same files."""
         site.stop()
         self.serve([writer for writer in writers if writer is not site])
-        site.install(BUILD).write("policy.yaml", policy)
         self.start_build(site, BUILD)
         self.serve(writers)
 
@@ -189,7 +182,7 @@ class RollingUpgradeTest(Replicated):
 
 
 class TwoPersonsTest(RollingUpgradeTest):
-    """Two persons have approved one change, so the running files are out of date. In the end they approve the new text."""
+    """Two persons have approved one change, so the running files are out of date. They approve another while both releases run."""
 
     policy = FOLLOW_POLICY + RIGHTS
 
@@ -198,25 +191,18 @@ class TwoPersonsTest(RollingUpgradeTest):
 
     def open_halls(self, *sites):
         certify_second(self)
-        approve(sites[0], propose(sites[0], former(self.policy.replace("version: test", "version: second"))), *sites[1:])
+        approve(sites[0], propose(sites[0], self.policy.replace("version: test", "version: second")), *sites[1:])
         super().open_halls(*sites)
 
-    def prepare(self, site):
-        return prepared(site)
-
-    def upgrade(self, site, writers):
-        super().upgrade(site, writers)
-        if any(other.installed == PREVIOUS for other in self.sites):
-            self.assertFalse(awaits_approval(site))
-            self.assertIn("PEER_TOO_OLD" if site in writers else "FOLLOWS_ANOTHER", ask(site, "propose", site.path("policy.yaml")).stderr)
-            self.assertEqual(len(does(site, "list")["versions"]), 2)
+    def cross_commands(self, old, new):
+        first, *others = self.sites
+        self.assertEqual((in_force(new), awaits_approval(new)), (2, False))
+        approve(first, propose(first, self.policy.replace("version: test", "version: third")), *others)
+        self.serve([first])
+        super().cross_commands(old, new)
 
     def close_halls(self):
-        first, *others = self.sites
-        self.until(lambda: all(map(awaits_approval, self.sites)), "the alerts")
-        approve(first, does(first, "propose", first.path("policy.yaml")), *others)
-        self.assertFalse(any(map(awaits_approval, self.sites)))
-        self.serve([first])
+        self.assertEqual({(in_force(site), awaits_approval(site)) for site in self.sites}, {(3, False)})
         super().close_halls()
 
 

@@ -1,8 +1,7 @@
 #!build/venv/bin/python3 -B
 # Build: release
-# Needs: former
 # Pack: faceplugin
-"""`biomatchd --check-upgrade` beside a daemon of the previous release, and the packages' scripts that rely on its record.
+"""`biomatchd --check-upgrade` beside a daemon of an earlier release, and the packages' scripts that rely on its record.
 
 Copies of the scripts have all their paths in the test's folder. `tests/booted upgrade` runs the real packages under systemd."""
 import os
@@ -12,10 +11,11 @@ import unittest
 from pathlib import Path
 
 import support  # noqa: F401
-from harness import BUILD, ROOT, WORKER, Place, run, wait_for
-from releases import PREVIOUS, RELEASES
+from dialect import dialect_build, from_dialect, in_dialect
+from harness import BUILD, ROOT, WORKER, Place, needs, run, wait_for
+from releases import PREVIOUS, released, upgraded
 
-FORMER = """deployment: example
+POLICY = """deployment: example
 version: first
 purposes:
   - {name: office, legal_basis: test, classes: [admin], galleries: ["*"],
@@ -26,21 +26,19 @@ purposes:
     operations: [verify]
     galleries: [people]
     target_fmr: 0.001
-    fresh_captures: true
+    pictures: attended
 """
+FORMER = in_dialect(POLICY)
 TWO_PERSONS = "policy: {activation: two_persons}\n"
-PREVIOUS_VERSION = RELEASES[-1].partition("+")[0]
-
-
-def edited(text):
-    return text.replace("fresh_captures: true", "pictures: attended")
+# The last release whose files this build refuses.
+OLD = "1.6.0+1a3e8d9"
 
 
 class Upgrade(Place):
     policy = FORMER
-    installed = PREVIOUS
 
     def setUp(self):
+        self.installed = dialect_build(self)
         super().setUp()
         self.version = run(BUILD + "/biomatchd", "--version").stdout.split()[1]
         program = 'exec %s/biomatchd --config %s "$@"' % (BUILD, self.path("biomatchd.yaml"))
@@ -60,14 +58,14 @@ class Upgrade(Place):
         return Path(self.path(name)).read_text()
 
     def configuration(self, more=""):
-        return super().configuration(more).replace(WORKER, PREVIOUS + "/biomatch-face")
+        return super().configuration(more).replace(WORKER, self.installed + "/biomatch-face")
 
-    def serve(self, more=""):
-        self.write("biomatchd.yaml", self.configuration(more))
-        self.daemon = self.start(build=PREVIOUS)
+    def serve(self, more="", server=""):
+        self.write("biomatchd.yaml", self.configuration(more).replace("server:\n", "server:\n" + server))
+        self.daemon = self.start(build=self.installed)
 
     def command(self, *words, who="admin"):
-        done = run(PREVIOUS + "/biomatch", *words, *self.client_options(self.daemon.port, who))
+        done = run(self.installed + "/biomatch", *words, *self.client_options(self.daemon.port, who))
         self.assertEqual(0, done.returncode, done)
         return done.stdout
 
@@ -86,7 +84,7 @@ class Upgrade(Place):
         self.assertEqual(not status, os.path.exists(self.path("biomatchd.yaml.checked")))
         return done.stdout + done.stderr
 
-    def preinst(self, status=0, installed="installed " + PREVIOUS_VERSION, action="upgrade"):
+    def preinst(self, status=0, installed="installed " + OLD, action="upgrade"):
         done = run(self.path("preinst"), action, installed.split()[-1], self.version, env={
             **os.environ, "PATH": self.path("bin") + ":" + os.environ["PATH"], "INSTALLED": installed, "DPKG_MAINTSCRIPT_PACKAGE": "biomatchd"})
         self.assertEqual(status, done.returncode, done)
@@ -97,15 +95,15 @@ class Upgrade(Place):
         self.assertEqual(status, done.returncode, done)
 
     def test_only_checked_files_are_put_in_place(self):
-        self.serve("policy: {confirm_doubts: true}\n")
+        self.serve(server="  top_connections: 100\n")
         self.assertIn("--check-upgrade", self.preinst(1))
-        self.assertRegex(self.check(78), "(?s)confirm_doubts.*fresh_captures")
+        self.assertRegex(self.check(78), "(?s)top_connections.*wanted_fmr")
         self.write("biomatchd.yaml.new", self.configuration())
-        self.assertRegex(self.check(78), r"(?s)fresh_captures.*pictures|pictures.*fresh_captures")
+        self.assertRegex(self.check(78), r'policy.yaml:\d+: a purpose has no option "wanted_fmr"')
         self.preinst(1)
-        self.write("policy.yaml.new", edited(FORMER))
+        self.write("policy.yaml.new", POLICY)
         os.chmod(self.path("policy.yaml"), 0o640)
-        self.assertEqual(["-policy: {confirm_doubts: true}", "-    fresh_captures: true", "+    pictures: attended"],
+        self.assertEqual(["-  top_connections: 100", "-    wanted_fmr: 0.001", "+    target_fmr: 0.001"],
                          re.findall(r"(?m)^[-+][^-+].*", self.check()))
         self.preinst()
 
@@ -123,27 +121,48 @@ class Upgrade(Place):
 
         for _ in "the installation", "a repeated one":
             self.place()
-            self.assertEqual((edited(FORMER), FORMER), (self.read("policy.yaml"), self.read("policy.yaml.old")))
+            self.assertEqual((POLICY, FORMER), (self.read("policy.yaml"), self.read("policy.yaml.old")))
         self.assertEqual(0o640, os.stat(self.path("policy.yaml")).st_mode & 0o777)
         self.assertEqual(0, self.daemon.stop())
-        self.write("biomatchd.yaml", self.read("biomatchd.yaml").replace(PREVIOUS + "/biomatch-face", WORKER))
+        self.write("biomatchd.yaml", self.read("biomatchd.yaml").replace(self.installed + "/biomatch-face", WORKER))
         self.assertEqual(0, self.ask(self.start(), "health"))
+
+    def test_the_shipped_policy_of_an_old_release_needs_preparation(self):
+        shipped = Path(released(OLD, "config/policy.yaml")).read_text()
+        self.write("policy.yaml", shipped)
+        self.assertIn("has not been checked", self.preinst(1))
+        self.assertIn("needs pictures", self.check(78))
+        self.preinst(1)
+        self.write("policy.yaml.new", upgraded(OLD, shipped))
+        self.check()
+        self.preinst()
+
+    @needs("former")
+    def test_the_previous_release_needs_no_preparation(self):
+        self.installed = PREVIOUS
+        self.write("policy.yaml", POLICY)
+        self.serve()
+        self.preinst(installed="installed " + run(PREVIOUS + "/biomatchd", "--version").stdout.split()[1])
+        self.place()
+        self.assertEqual(POLICY, self.read("policy.yaml"))
+        # Ansible and `make install` check every upgrade.
+        self.assertIn("The upgrade to %s is prepared.\n" % self.version, self.check())
 
     def test_who_needs_no_check(self):
         self.preinst(1)
         self.preinst(installed="installed " + self.version)
-        self.preinst(installed="config-files " + PREVIOUS_VERSION)
+        self.preinst(installed="config-files " + OLD)
         self.preinst(action="install")
-        self.write("policy.yaml.new", edited(FORMER))
+        self.write("policy.yaml.new", POLICY)
         self.place()
         self.assertEqual(FORMER, self.read("policy.yaml"))
         os.unlink(self.path("store.key"))
         self.preinst()
 
     def test_a_check_counts_for_its_own_version(self):
-        self.write("policy.yaml.new", edited(FORMER))
+        self.write("policy.yaml.new", POLICY)
         self.check()
-        self.write("policy.yaml.new", edited(FORMER) + "# later\n")
+        self.write("policy.yaml.new", POLICY + "# later\n")
         self.preinst(1, installed="installed " + self.version)
         self.check()
         self.write("biomatchd.yaml.checked", self.read("biomatchd.yaml.checked").replace(self.version, "0.1"))
@@ -155,16 +174,16 @@ class Upgrade(Place):
         second = FORMER.replace("first", "second").replace("0.001", "0.0005")
         self.serve(TWO_PERSONS)
         self.approve(2, second)
-        self.write("policy.yaml.new", edited(FORMER))
+        self.write("policy.yaml.new", POLICY)
         self.assertIn("-version: second\n+version: first\n", self.check(78))
-        self.write("policy.yaml.new", edited(second))
-        self.assertEqual(["-    fresh_captures: true", "+    pictures: attended"], re.findall(r"(?m)^[-+][^-+].*", self.check()))
+        self.write("policy.yaml.new", from_dialect(second))
+        self.assertEqual(["-    wanted_fmr: 0.0005", "+    target_fmr: 0.0005"], re.findall(r"(?m)^[-+][^-+].*", self.check()))
         self.preinst()
 
         third = second.replace("second", "third")
         self.approve(3, third)
         self.preinst(1)
-        self.write("policy.yaml.new", edited(third))
+        self.write("policy.yaml.new", from_dialect(third))
         self.check()
         self.approve(4, third.replace("third", "fourth"), time.strftime("--from=%FT%TZ", time.gmtime(time.time() + 86400)))
         self.assertIn("is scheduled", self.preinst(1))
@@ -172,7 +191,7 @@ class Upgrade(Place):
 
     def test_a_due_replay_fails_the_check(self):
         self.serve()
-        self.write("policy.yaml.new", edited(FORMER))
+        self.write("policy.yaml.new", POLICY)
         self.check()
         self.key_pair("backup")
         self.offline("--backup=" + self.path("copy"), "--key=" + self.path("backup.pub"))

@@ -6,8 +6,7 @@ import signal
 from harness import BUILD, FACEPLUGIN, WAIT, WORKER, Daemon, Folder, own_port, run, wait_for
 from messages import health
 from persons import Desk
-from releases import PREVIOUS, former
-from served import Client, read
+from served import Client
 
 
 def follow(leader, max_age=3600):
@@ -34,8 +33,6 @@ class Site(Folder):
         os.chmod(self.path("store"), 0o700)
         os.symlink(place.path("pki"), self.path("pki"))
         self.furnish()
-        self.policies = {}  # today's text of each policy that was written for the previous release
-        self.translate_policy(BUILD)
         self.configure(more)
 
     def furnish(self):
@@ -52,19 +49,9 @@ class Site(Folder):
         pack = FACEPLUGIN.replace(os.path.dirname(BUILD), os.path.dirname(self.installed))
         self.write("biomatchd.yaml", text.replace(BUILD, self.installed).replace(FACEPLUGIN, pack))
 
-    def translate_policy(self, before):
-        """A machine gets its policy in the language of each release that is installed."""
-        if (before == PREVIOUS) == (self.installed == PREVIOUS):
-            return
-        text = read(self.path("policy.yaml")).decode()
-        if self.installed == PREVIOUS:
-            self.policies[former(text)] = text
-        self.write("policy.yaml", former(text) if self.installed == PREVIOUS else self.policies.get(text, text))
-
     def install(self, build):
         """The next start and the next offline commands use this build."""
-        before, self.installed = self.installed, build
-        self.translate_policy(before)
+        self.installed = build
         self.configure(self.more)
         return self
 

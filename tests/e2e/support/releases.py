@@ -13,7 +13,7 @@ import yaml
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
 from harness import WAIT, moved_clock
-from previous import PREVIOUS, RELEASED, RELEASES, UNNAMED, Changelog  # noqa: F401 tests get PREVIOUS from here
+from previous import PREVIOUS, RELEASED, RELEASES, UNNAMED, Changelog, number_of  # noqa: F401 tests get PREVIOUS from here
 
 # The operations with which a purpose has to state `pictures`.
 CAPTURES = {"verify", "compare", "identify", "enrol", "analyse", "extract", "verify_document", "update", "walk", "nearest"}
@@ -69,8 +69,9 @@ def state_identify_for(purpose: Purpose) -> str:
         "identify_for: unstated", "identify_for: admission")
 
 
-# The upgrade steps for configurations and policies, in order, each with the name under which the changelog gives it.
-STEPS: tuple[tuple[str, Step], ...] = (
+# The upgrade steps for configurations and policies, by the release that has brought them. They are in order, and each has
+# the name under which the changelog gives it.
+STEPS: dict[str, tuple[tuple[str, Step], ...]] = {"2.0.0": (
     *((name, partial(without, name.partition(".")[2])) for name in ("face.max_resident", "policy.confirm_doubts", "server.confirm_lockouts")),
     ("pictures", in_purposes(state_pictures)),
     ("identify_for", in_purposes(state_identify_for)),
@@ -78,7 +79,7 @@ STEPS: tuple[tuple[str, Step], ...] = (
     *((key, partial(without, key)) for key in GONE),
     *((key, in_galleries(partial(without, key))) for key in GONE_FROM_GALLERIES),
     ("minutes", partial(re.sub, r"\b((?:retention|reserve_ids|list_retention|keep_audit|keep|refer_for): \d+)m\b", r"\1 minutes")),
-)
+)}
 
 
 def released(release: str, *names: str) -> str:
@@ -100,27 +101,12 @@ def upgraded(release: str, text: str, changelog: Changelog | None = None) -> str
     """Returns a release's configuration or policy after the upgrade steps.
 
     With a changelog, that has to give each step that the previous release's text needs. Earlier ones gave those for older releases."""
-    for name, step in STEPS:
+    due = [one for since, steps in STEPS.items() if number_of(release) < number_of(since) for one in steps]
+    for name, step in due:
         before, text = text, step(text)
         if changelog and text != before and release == RELEASES[-1]:
             assert changelog.has(name), "A file of %s needs a change. %s%s" % (release, UNNAMED, name)
     return text
-
-
-def former(policy: str) -> str:
-    """Returns a policy of today in the language of the previous release, which states what is implied today."""
-    def state_guards(purpose: Purpose) -> str:
-        pictures = purpose.options.get("pictures", "files")
-        if pictures != "files":
-            purpose = Purpose(purpose.adding("fresh_captures", "true"))
-        if pictures == "unattended":
-            purpose = Purpose(purpose.adding("pad", "refer"))
-        if "cases" in purpose.operations:
-            purpose = Purpose(purpose.adding("officers", "authenticated"))
-        if purpose.operations & {"enrol", "update"} and "target_fmr" in purpose.options:
-            purpose = Purpose(purpose.adding("faces_differ", "refer"))
-        return without("pictures", without("identify_for", purpose.text))
-    return in_galleries(partial(re.sub, r"standing: [\w-]+", r"\g<0>, findings_about: face, wrong_pictures: true"))(in_purposes(state_guards)(policy))
 
 
 class Interface:

@@ -1,4 +1,4 @@
-"""What two administrators and an operator do with a stored policy, under this build or the previous release."""
+"""What two administrators and an operator do with a stored policy, under this build or another release."""
 from __future__ import annotations
 
 import json
@@ -6,7 +6,6 @@ from typing import Any
 
 from daemons import Site
 from harness import BUILD, run, wait_for
-from releases import RELEASES, upgraded
 
 TWO_PERSONS = "policy:\n  activation: two_persons\n"
 RIGHTS = """  - name: policy
@@ -57,11 +56,6 @@ def printed(site: Site) -> str:
     done = run(BUILD + "/biomatchd", "--config", site.path("biomatchd.yaml"), "--print-policy")
     site.place.assertEqual(done.returncode, 0, done)
     return str(done.stdout)
-
-
-def prepared(site: Site) -> str:
-    """Returns the file that an operator makes for the upgrade."""
-    return upgraded(RELEASES[-1], printed(site))
 
 
 def awaits_approval(site: Site) -> bool:

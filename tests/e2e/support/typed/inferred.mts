@@ -1,9 +1,6 @@
 // A user's program that leaves its types to tsc, which has to accept it. It is not run.
 import type { Client, VerifyResponse } from 'biomatch';
 
-// The manual of 1.6.0 teaches this line. It has no effect.
-declare module 'biomatch' { interface TypeChecks { level: 'exact' } }
-
 declare const client: Client, stored: VerifyResponse, found: Awaited<ReturnType<Client['Identify']>>;
 export let answer = await client.Verify({}), hint = answer.hint;
 answer = stored;
