@@ -393,3 +393,28 @@ BEGIN
 END $$;
 UPDATE biomatch.step SET number = 4 WHERE number = 3;
 COMMIT;
+
+-- Step 5: no node before 2.0.0 joins a log that has a node of 2.1.0 or later. The refusal of step 4 stays.
+BEGIN;
+CREATE OR REPLACE FUNCTION biomatch.join_node(of_name text, of_version text, of_feature int) RETURNS int
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog AS $$
+DECLARE
+	refusal record;
+	joined int;
+BEGIN
+	-- Each row has a release and its oldest peer. Arrays of numbers compare like versions; 'retired' gives NULL.
+	SELECT n.version, r.oldest_peer INTO refusal
+		FROM biomatch.node n, (VALUES ('{2,0}'::numeric[], '1.6.0'), ('{2,1}', '2.0.0')) AS r(release, oldest_peer)
+		WHERE regexp_match(n.version, '^([0-9]+)[.]([0-9]+)')::numeric[] >= r.release
+			AND regexp_match(of_version, '^([0-9]+)[.]([0-9]+)[.]([0-9]+)')::numeric[] < string_to_array(r.oldest_peer, '.')::numeric[]
+		ORDER BY r.release DESC, n.version DESC LIMIT 1;
+	IF FOUND THEN
+		RAISE EXCEPTION 'node % runs %, but % needs % or later beside it; stop that daemon and upgrade it (docs/install.md#upgrade)',
+			of_name, of_version, refusal.version, refusal.oldest_peer;
+	END IF;
+	INSERT INTO biomatch.node (name, version, feature) VALUES (of_name, of_version, of_feature)
+		ON CONFLICT (name) DO UPDATE SET version = of_version, feature = of_feature, seen = now() RETURNING node INTO joined;
+	RETURN joined;
+END $$;
+UPDATE biomatch.step SET number = 5 WHERE number = 4;
+COMMIT;

@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 /* The previous release: the oldest that may run beside this one, as a standby, leader or node. */
-#define VERSION_OLDEST_PEER "1.6.0"
+#define VERSION_OLDEST_PEER "2.0.0"
 
 /* Ends each refusal of an older peer. */
 #define VERSION_PEER_STEP "stop that daemon and upgrade it (docs/install.md#upgrade)"

@@ -10,8 +10,6 @@
 
 #include <stdbool.h>
 
-#include "base/version.h"
-
 #define PEER_HISTORY_LEN 224
 
 struct service;
@@ -22,8 +20,7 @@ struct peer_state {
 	 * JSON needs no escape for it.
 	 */
 	char history[PEER_HISTORY_LEN];
-	char version[VERSION_SIZE]; /* as last heard since this daemon's start; "" if never */
-	bool is_leaderless;         /* this standby follows a daemon that does not lead */
+	bool is_leaderless; /* this standby follows a daemon that does not lead */
 };
 
 struct peer_state service_peer_state(struct service *service);

@@ -1,6 +1,6 @@
 /*
  * No node before VERSION_OLDEST_PEER may run beside this one. If the old node is there first, this
- * one does not join. If it comes later, step 4 of the schema refuses it. Without that step it can
+ * one does not join. If it comes later, step 5 of the schema refuses it. Without that step it can
  * only be reported, because the nodes that serve must go on.
  */
 #include <stdio.h>

@@ -8,7 +8,7 @@ const struct scrape_family scrape_families[SCRAPE_FAMILIES] = {
 	{{"process_cpu_seconds_total", "counter", "Processor time of the daemon, without its face workers.", {NULL}}, false},
 	{{"biomatch_reload_refused", "gauge", "1 while the newest file is refused and the former one is in use.", {"what"}}, true},
 	{{"biomatch_policy_doubts", "gauge", "Doubtful settings of the policy in force, unless they were confirmed since the start.", {NULL}}, false},
-	{{"biomatch_policy_unapproved", "gauge", "1 if the policy's file stands in for the version in force, and two persons can now approve it.", {NULL}}, false},
+	{{"biomatch_policy_unapproved", "gauge", "1 if the policy's file stands in for the version in force, so two persons have to approve it.", {NULL}}, false},
 	{{"biomatch_late_seconds", "gauge", "How late the slowest thread of a part is; from 5 on it hangs.", {"part"}}, true},
 	{{"biomatch_not_ready", "gauge", "1 for each reason that /readyz gives.", {"reason"}}, true},
 	{{"biomatch_pool_waiting", "gauge", "Calls waiting for a thread.", {"pool"}}, true},

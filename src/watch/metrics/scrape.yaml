@@ -22,7 +22,7 @@ biomatch_policy_doubts:
   help: Doubtful settings of the policy in force, unless they were confirmed since the start.
 biomatch_policy_unapproved:
   kind: gauge
-  help: 1 if the policy's file stands in for the version in force, and two persons can now approve it.
+  help: 1 if the policy's file stands in for the version in force, so two persons have to approve it.
 biomatch_late_seconds:
   kind: gauge
   labels: [part]

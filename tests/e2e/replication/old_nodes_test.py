@@ -19,7 +19,7 @@ from daemons import Site
 from harness import ROOT, wait_for
 from upkept import SCHEMA, Upkept
 
-OLD = "1.5.0+git20260101.120000.1234567"
+OLD = "1.6.0+git20260101.120000.1234567"
 OLDEST_PEER = re.findall('VERSION_OLDEST_PEER "(.*)"', Path(ROOT, "src/base/version.h").read_text(encoding="utf-8"))[0]
 JOIN = "SELECT biomatch.join_node('%s', '%s', 2)"
 BEAT = "DO $$ BEGIN PERFORM biomatch.beat(node, 0, 0, true, 0) FROM biomatch.node WHERE name = '%s'; END $$"
@@ -35,7 +35,7 @@ def refusal(name: str, version: str) -> str:
 class OldNodesTest(Upkept):
     def begin(self) -> Site:
         """The log has the schema of the previous release."""
-        self.psql(SCHEMA[:SCHEMA.index("\n-- Step 4:")])
+        self.psql(SCHEMA[:SCHEMA.index("\n-- Step 5:")])
         return Site(self, "new").share(conninfo=self.postgres.conninfo() + " application_name=new")
 
     @contextlib.contextmanager
@@ -89,16 +89,17 @@ class OldNodesTest(Upkept):
             self.psql(END_SESSIONS)
             wait_for(lambda: new.daemon.events("log_connected") > 1, "the next connection")
             self.enrol(new, "ada")
-        self.assertIn("now has step 4", new.offline("--log-upgrade"))
+        self.assertIn("now has step 5", new.offline("--log-upgrade"))
         for name, version in ("old", OLD), ("other", "0.2.0"), ("new", "1.0.0"):
             self.assertRegex(self.postgres.psql(JOIN % (name, version), "primary").stderr, refusal(name, version))
-        for version in OLDEST_PEER + "+git20260101.120000.1234567", "1.10.0", "10.0.0", "retired":
+        for version in OLDEST_PEER + "+git20260101.120000.1234567", "2.10.0", "10.0.0", "retired":
             self.psql(JOIN % ("old", version))
         self.enrol(new, "bea")
         # The step alone refuses nobody, so it may be applied while old nodes run.
         new.stop()
         self.psql(JOIN % ("new", OLDEST_PEER))
         self.psql(JOIN % ("other", OLD))
+        self.assertIn("but 2.0.0 needs 1.6.0 or later", self.postgres.psql(JOIN % ("other", "1.5.0"), "primary").stderr)
 
 
 if __name__ == "__main__":

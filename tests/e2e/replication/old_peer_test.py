@@ -8,9 +8,7 @@ import unittest
 
 import support  # noqa: F401
 from daemons import Site
-from harness import BUILD, ROOT, needs, run, wait_for
-from messages import audit
-from releases import PREVIOUS
+from harness import BUILD, ROOT, run, wait_for
 from replicas import FOLLOW_POLICY, Pair
 from served import read, told
 
@@ -22,23 +20,22 @@ def version_of(build: str) -> str:
 class OldPeerTest(Pair):
     policy = FOLLOW_POLICY
 
-    def age(self, site: Site, build: str = BUILD, *renamed: tuple[str, str]) -> str:
-        """Restarts the site with a copy of the build's daemon that calls itself 1.5.0. Returns that version."""
-        version, program = version_of(build), read(build + "/biomatchd")
-        old = "1.5.0" + version[len("1.5.0"):]
-        for name, other in (version + "\0", old + "\0"), *renamed:
-            self.assertIn(name.encode(), program)
-            program = program.replace(name.encode(), other.encode())
+    def age(self, site: Site, names_version: bool = True) -> str:
+        """Restarts the site with a copy of the daemon that calls itself 1.6.0, or has no version. Returns what its peer says of it."""
+        version, program = version_of(BUILD), read(BUILD + "/biomatchd")
+        old = "1.6.0" + version[len("1.6.0"):] if names_version else "\0" * len(version)
+        self.assertIn(version.encode() + b"\0", program)
+        program = program.replace(version.encode() + b"\0", old.encode() + b"\0")
         site.stop()
-        site.install(build).installed = site.path("old")
+        site.install(BUILD).installed = site.path("old")
         os.mkdir(site.installed)
         with open(os.open(site.installed + "/biomatchd", os.O_WRONLY | os.O_CREAT, 0o700), "wb") as file:
             file.write(program)
         site.start()
-        return old
+        return old if names_version else "1.6.0 or older"
 
     def refuses(self, site: Site, version: str) -> str:
-        message = "a daemon of %s needs a peer of 1.6.0 or later, but its peer runs %s; stop that daemon and upgrade it (docs/install.md#upgrade)" % (
+        message = "a daemon of %s needs a peer of 2.0.0 or later, but its peer runs %s; stop that daemon and upgrade it (docs/install.md#upgrade)" % (
             version_of(BUILD), version)
         wait_for(lambda: self.history(site) == message, "the status to show the refusal")
         self.logs(site, "peer_too_old", message)
@@ -75,17 +72,9 @@ class OldPeerTest(Pair):
         self.is_not_followed(self.age(self.a))
         self.recovers(self.a)
 
-    @needs("former")
-    def test_a_leader_that_names_no_version(self) -> None:
-        """The previous release is followed, and its audit log gets no denial. Without its newest method, it passes for 1.5.0."""
-        self.a.serve(PREVIOUS)
-        self.enrol(self.a, "second")
-        self.in_step()
-        entries = self.a.desk.does("Admin.QueryAudit", purpose="office", gallery="").entries
-        operations = {audit.AuditEntry.FromString(entry).operation.rpartition("/")[2] for entry in entries}
-        self.assertEqual(operations & {"StreamChanges", "PreviewReload"}, {"StreamChanges"})
-        self.age(self.a, PREVIOUS, ("/PreviewReload\0", "/AnotherMethod\0"))
-        self.is_not_followed("1.5.0 or older")
+    def test_a_leader_that_names_no_version_is_not_followed(self) -> None:
+        self.is_not_followed(self.age(self.a, names_version=False))
+        self.recovers(self.a)
 
     def promotion_supersedes(self, old: Site) -> None:
         self.in_step()

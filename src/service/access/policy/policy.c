@@ -28,15 +28,12 @@ struct decision {
 static int policy_prepare_change(struct service_call *call, const char *purpose,
 				 const char *request_id)
 {
-	char peer[OLDER_PEER_LEN];
 	int error = officer_check_named(call);
 
 	if (!error)
 		error = call_allow(call, purpose, NULL);
 	if (!error && !call->service->options.two_persons)
 		error = BM_EPOLICYFILE;
-	if (!error && older_peers_find(call->service, peer))
-		error = call_failf(call, BM_EPEEROLD, NULL, "%s", peer);
 	return error ? error : call_check_request_id(call, request_id);
 }
 

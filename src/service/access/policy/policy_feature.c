@@ -29,15 +29,12 @@ static void policy_write_metrics(struct service *service, struct scrape *out)
 {
 	struct policy_ref *ref = service_ref_policy(service);
 	struct policy_review review = {0};
-	char peer[OLDER_PEER_LEN];
 
 	if (atomic_load(&ref->is_confirmed) ||
 	    !service_review_under(service->options.store, ref->policy, NULL, &review))
 		metric_policy_doubts(out, (double)review.doubts);
 	free(review.text);
-	/* The file stands in for its version, and no peer keeps two persons from approving it. */
-	metric_policy_unapproved(out, versions_is_file(service, ref) &&
-					      !older_peers_find(service, peer));
+	metric_policy_unapproved(out, versions_is_file(service, ref));
 	policy_unref(ref);
 }
 

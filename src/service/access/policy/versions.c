@@ -24,7 +24,7 @@ struct policies {
 	/* The version in force and the next one, if they cannot be used here; else 0. */
 	_Atomic uint64_t refused[2];
 	_Atomic uint64_t of_file;      /* the last version for which the file has stood in; or 0 */
-	atomic_bool lacks_first;       /* the last tick has found no version, and no older peer */
+	atomic_bool lacks_first;       /* the last tick has found no version */
 	char lack[POLICY_MESSAGE_LEN]; /* see service_lacks_policy */
 	_Atomic uint64_t told;         /* the version whose entry the audit log has */
 	uint64_t telling;              /* the same of the step under way */
@@ -514,14 +514,6 @@ const struct job policy_entry_job = {
 	.done = versions_entry_written,
 };
 
-/* Until a daemon has settled its role, it has not heard which release its peer runs. */
-static bool versions_may_store_first(struct service *service)
-{
-	char peer[OLDER_PEER_LEN];
-
-	return !writer_is_unsettled(service->options.writer) && !older_peers_find(service, peer);
-}
-
 void versions_tick(struct service *service)
 {
 	const bool is_current = versions_are_current(service);
@@ -538,8 +530,7 @@ void versions_tick(struct service *service)
 		versions_follow(service, &txn, &arena, history, is_current);
 	db_abort(&txn);
 	if (!error)
-		atomic_store(&service->policies->lacks_first,
-			     !history->n_versions && versions_may_store_first(service));
+		atomic_store(&service->policies->lacks_first, !history->n_versions);
 	arena_deinit(&arena);
 }
 

@@ -51,8 +51,4 @@ bool versions_is_file(const struct service *service, const struct policy_ref *re
 /* Returns whether the loader refuses the options of a stored text, with any pack. */
 bool stored_policy_has_other_language(const char *text);
 
-/* Returns whether a peer may be unable to load a policy of this release, and then says which. */
-#define OLDER_PEER_LEN 256
-bool older_peers_find(struct service *service, char out[OLDER_PEER_LEN]);
-
 #endif

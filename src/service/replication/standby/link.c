@@ -124,7 +124,7 @@ void link_stream(struct link *link, const struct link_question *question)
 struct link_comparison {
 	struct db *db;
 	struct rank *rank;
-	bool is_done, has_version;
+	bool is_done;
 };
 
 /* Compares the own log with the peer's answer. Without an answer, it reads the own side. */
@@ -151,7 +151,6 @@ static int link_take_comparison(void *ctx, const ProtobufCMessage *message)
 	const int error = link_read_rank(comparison, from);
 
 	rank_set_version(comparison->rank, from->version);
-	comparison->has_version = *from->version;
 	comparison->is_done = !error;
 	return error || from->history ? error : BM_ECANCELLED;
 }
@@ -174,39 +173,10 @@ bool link_compare(struct link *link, uint32_t idle_ms, struct rank *out)
 	link_call(link, request,
 		  &(struct link_question){
 			  .idle_ms = idle_ms, .take = link_take_comparison, .ctx = &comparison});
-	link->knows_version = comparison.has_version;
-	/* A peer without the method is too old, which link_settle_version then reports. */
+	/* Only a peer that is too old names no version, or lacks the method. */
+	if (!*out->version)
+		snprintf(out->version, sizeof(out->version), "1.6.0 or older");
 	return comparison.is_done || link_ended_with(link, BM_EUNIMPL);
-}
-
-/*
- * Release 1.6.0 names no version, and answers a standby exactly as 1.5.0 does. But it is the first
- * to have PreviewReload. The request is malformed on purpose: the peer rejects it before it asks
- * its policy, so the call does nothing, and leaves no denial in the audit log.
- */
-bool link_settle_version(struct link *link, struct rank *rank)
-{
-	Biomatch__V1__PreviewReloadRequest request = BIOMATCH__V1__PREVIEW_RELOAD_REQUEST__INIT;
-	char no_utf8[] = "\xff";
-	struct biomatch_status status = {0};
-	ProtobufCMessage *reply = NULL;
-	int error;
-
-	if (link->knows_version)
-		return true;
-	request.purpose = no_utf8;
-	error = biomatch_client_call(link->client, "/biomatch.v1.AdminService/PreviewReload",
-				     &request.base,
-				     &biomatch__v1__preview_reload_response__descriptor,
-				     LINK_WAIT_MS, &link->arena, &reply, &status);
-	link_note_end(link, error, &status);
-	if (error)
-		return false;
-	if (status.code == GRPC_UNIMPLEMENTED)
-		snprintf(rank->version, sizeof(rank->version), "1.5.0 or older");
-	if (status.code == GRPC_INVALID_ARGUMENT)
-		rank_set_version(rank, VERSION_OLDEST_PEER);
-	return status.code == GRPC_UNIMPLEMENTED || status.code == GRPC_INVALID_ARGUMENT;
 }
 
 bool link_peer_is_passive(struct link *link)

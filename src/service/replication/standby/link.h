@@ -24,7 +24,6 @@ struct link {
 	struct biomatch_client *client;  /* NULL while it is closed */
 	struct arena arena;
 	struct link_end end;
-	bool knows_version; /* the peer has named it in the last comparison */
 };
 
 /* What StreamChanges is asked, and who gets its messages. */
@@ -45,11 +44,6 @@ void link_close(struct link *link);
  * link->end says why. The peer's epoch is 0 if it has answered without the end of its log.
  */
 bool link_compare(struct link *link, uint32_t idle_ms, struct rank *out);
-/*
- * Follows link_compare, and finds out whether a peer that has named no version is too old. Returns
- * false if the peer has not answered; link->end says why.
- */
-bool link_settle_version(struct link *link, struct rank *rank);
 /* One stream of changes; link->end says how it ended. */
 void link_stream(struct link *link, const struct link_question *question);
 /* True if the peer answers that it accepts no changes. This leaves no entry in its audit log. */

@@ -52,7 +52,6 @@ struct pair {
 
 	pthread_mutex_t lock; /* of the comparison */
 	struct rank compared; /* the last one; the peer's epoch is 0 if there is nothing to show */
-	char peer_version[VERSION_SIZE]; /* the last one that was heard */
 
 	/* The thread's own, but for the credentials and the descriptor that wakes it. */
 	struct link link;
@@ -119,8 +118,6 @@ static void pair_note(struct pair *pair, const struct rank *rank)
 	is_news = !pair->compared.peer.head.epoch || pair->compared.order != rank->order;
 	is_newly_refused = rank_is_refused(rank) && !rank_is_refused(&pair->compared);
 	pair->compared = *rank;
-	if (*rank->version)
-		memcpy(pair->peer_version, rank->version, VERSION_SIZE);
 	pthread_mutex_unlock(&pair->lock);
 	if (is_newly_refused) {
 		rank_describe_refusal(rank, text);
@@ -142,7 +139,6 @@ struct peer_state service_peer_state(struct service *service)
 
 	pthread_mutex_lock(&pair->lock);
 	rank = pair->compared;
-	memcpy(state.version, pair->peer_version, VERSION_SIZE);
 	pthread_mutex_unlock(&pair->lock);
 	if (follow.is_leaderless)
 		snprintf(state.history, sizeof(state.history),
@@ -328,8 +324,7 @@ static bool pair_stream(struct pair *pair)
 	struct rank rank;
 
 	follow_save(pair->follow);
-	if (!link_open(link) && link_compare(link, FOLLOW_IDLE_MS, &rank) &&
-	    link_settle_version(link, &rank)) {
+	if (!link_open(link) && link_compare(link, FOLLOW_IDLE_MS, &rank)) {
 		pair_note(pair, &rank);
 		was_connected = pair_take_changes(pair, &rank);
 	}
@@ -391,8 +386,6 @@ static bool pair_ask(struct pair *pair)
 
 	if (!link_compare(link, PAIR_ANSWER_MS, &rank))
 		return false;
-	/* Without an answer the logs are ranked all the same, or both daemons might lead. */
-	(void)link_settle_version(link, &rank);
 	pair_rank(pair, &rank);
 	if (rank.own.since_ms && !rank_yields(&rank))
 		return pair_claim(link, &rank);
