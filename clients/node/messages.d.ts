@@ -4877,7 +4877,7 @@ export interface StreamChangesResponse {
   sent_at: Timestamp | null;
   /** True if a restore may have brought erased people back into the sender's store, and so into the standby's. */
   awaits_replay: boolean;
-  /** In the answer to compare: the sender's version. Release 1.6.0 leaves it empty. */
+  /** In the answer to compare: the sender's version. Releases before 2.0.0 leave it empty. */
   version: string;
 }
 
@@ -5658,7 +5658,7 @@ export interface ListRestoresResponse {
   next: string;
   /** One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0. */
   has_receipts: Bytes;
-  /** True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
+  /** Always true: RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
   repeats_protections: boolean;
   /**
    * True if a restore may have brought erased people back. Calls that use stored faces then fail with REPLAY_DUE,

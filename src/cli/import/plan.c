@@ -26,9 +26,7 @@ void plan_ask(struct plan *plan, struct folder_worker *worker)
 	request.gallery = o->args[0];
 	a = folder_ask(worker, &plan_method, &request.base);
 	r = !a.error && a.status.code == GRPC_OK ? (const void *)a.reply : NULL;
-	if (!a.error && a.status.code == GRPC_UNIMPLEMENTED) {
-		plan->unexamined = "the service is older than this command";
-	} else if (r ? !r->examines : folder_answer_is(&a, BM_EDENIED)) {
+	if (r ? !r->examines : folder_answer_is(&a, BM_EDENIED)) {
 		plan->unexamined = "the purpose does not import files";
 	} else if (!r) {
 		folder_give_up(worker, &a);

@@ -128,8 +128,6 @@ static void doctor_copy(struct doctor *d, const struct reading *metrics)
 	const double dump_age = doctor_metric(metrics, "biomatch_vault_dump_age_seconds");
 	const bool is_old = age > BACKUP_OLD_SECONDS;
 
-	if (age < 0)
-		return; /* a daemon of 1.6.0 */
 	if (doctor_is_never(age))
 		doctor_say(d, DOCTOR_LACKS, "copy", doctor_fix_copy(d, metrics), "%s",
 			   doctor_metric(metrics, "biomatch_vault_copy_suspended") > 0

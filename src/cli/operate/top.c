@@ -27,7 +27,7 @@ enum colour { GOOD = 1, WARN, BAD };
 struct screen {
 	struct reading readings[KEPT];
 	size_t n;
-	json_t *status; /* the page /status; NULL where the daemon is too old to have one */
+	json_t *status; /* the page /status; NULL if it could not be fetched or read */
 	int error;      /* of the last attempt */
 	char host[PARSE_HOST_MAX + 1];
 	uint16_t port;

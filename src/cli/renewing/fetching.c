@@ -217,7 +217,8 @@ static bool fetching_is_from_own_ca(X509 *renewal, X509 *own, const char *ca, co
 
 /*
  * Writes a draft of the file with its renewal, or reports why not. Close the draft in any case.
- * Another CA's certificate is no fault, because daemons of 1.5.0 offer it at every call.
+ * Another CA's certificate is no fault: after a machine has moved to a new CA, its daemon still
+ * lists the last renewal of the former one.
  */
 static bool fetching_draft(struct fetching *run, const char *file, X509 *renewal, const char *ca,
 			   const char *offered, struct draft *out)

@@ -397,9 +397,8 @@ static int open_duplicate_case_prepare(struct service_call *call)
 }
 
 /*
- * The case gets the note of its blocks, but no block. The previous release takes it for a duplicate
- * whose block was lifted, and so stops nobody either. That release also counts a case as a waiting
- * traveller's if it is due just when it is erased, so this one is due a moment before.
+ * The case gets the note of its blocks, but no block, so it stops nobody. It is due a moment before
+ * it is erased, because urgency_is_office_work takes a case with equal times for a traveller's.
  */
 static int open_duplicate_case_write(struct service_call *call, struct db_txn *txn,
 				     struct pair_case *pair)

@@ -279,29 +279,11 @@ static void test_a_leap_changes_only_the_dates(void **state)
 	hall_close(&right);
 }
 
-static void test_a_peer_that_sends_no_results(void **state)
+static void test_a_damaged_message_is_refused(void **state)
 {
-	Biomatch__Node__V1__TrafficGroup group = BIOMATCH__NODE__V1__TRAFFIC_GROUP__INIT;
-	Biomatch__Node__V1__Traffic message = BIOMATCH__NODE__V1__TRAFFIC__INIT;
-	Biomatch__Node__V1__TrafficGroup *groups[] = {&group};
-	uint32_t passed[] = {3, 4}, stopped[] = {0, 2};
 	struct hall h = hall_open(1, 1, 1);
-	char site[] = "pier";
-	uint8_t data[128];
-	size_t len;
 
 	(void)state;
-	group.site = site;
-	group.minute = h.now_ms / MINUTE_MS;
-	group.passed = passed;
-	group.stopped = stopped;
-	group.n_passed = group.n_stopped = 2;
-	message.groups = groups;
-	message.n_groups = 1;
-	len = protobuf_c_message_pack(&message.base, data);
-	assert_int_equal(traffic_take(h.nodes[0], (struct bytes){data, len}, h.now_ms), 0);
-	assert_int_equal(look(&h, 0)->recent.passed, 7);
-	assert_int_equal(look(&h, 0)->classes->reasons->travellers, 2);
 	assert_int_equal(traffic_take(h.nodes[0], bytes_of_text("\x0a\x7f"), h.now_ms), BM_EPROTO);
 	hall_close(&h);
 }
@@ -382,7 +364,7 @@ int main(void)
 		cmocka_unit_test(test_the_beginning_and_its_reload),
 		cmocka_unit_test(test_every_site_is_watched),
 		cmocka_unit_test(test_a_leap_changes_only_the_dates),
-		cmocka_unit_test(test_a_peer_that_sends_no_results),
+		cmocka_unit_test(test_a_damaged_message_is_refused),
 		cmocka_unit_test(test_a_played_day_has_no_alarm),
 	};
 

@@ -3767,7 +3767,7 @@ type StreamChangesResponse struct {
 	SentAt *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
 	// True if a restore may have brought erased people back into the sender's store, and so into the standby's.
 	AwaitsReplay bool `protobuf:"varint,9,opt,name=awaits_replay,json=awaitsReplay,proto3" json:"awaits_replay,omitempty"`
-	// In the answer to compare: the sender's version. Release 1.6.0 leaves it empty.
+	// In the answer to compare: the sender's version. Releases before 2.0.0 leave it empty.
 	Version       string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

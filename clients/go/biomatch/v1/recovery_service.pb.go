@@ -294,7 +294,7 @@ type ListRestoresResponse struct {
 	Next uint64 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
 	// One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0.
 	HasReceipts []byte `protobuf:"bytes,3,opt,name=has_receipts,json=hasReceipts,proto3" json:"has_receipts,omitempty"`
-	// True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT.
+	// Always true: RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT.
 	RepeatsProtections bool `protobuf:"varint,4,opt,name=repeats_protections,json=repeatsProtections,proto3" json:"repeats_protections,omitempty"`
 	// True if a restore may have brought erased people back. Calls that use stored faces then fail with
 	// REPLAY_DUE, unless only the record of this state is damaged.

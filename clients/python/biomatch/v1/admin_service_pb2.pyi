@@ -1411,7 +1411,7 @@ class StreamChangesResponse(_protobuf.Message):
     awaits_replay: bool
     """True if a restore may have brought erased people back into the sender's store, and so into the standby's."""
     version: str
-    """In the answer to compare: the sender's version. Release 1.6.0 leaves it empty."""
+    """In the answer to compare: the sender's version. Releases before 2.0.0 leave it empty."""
     def __init__(
         self,
         *,

@@ -115,7 +115,7 @@ class ListRestoresResponse(_protobuf.Message):
     has_receipts: bytes
     """One byte for each of the request's receipts: 1 if the log has its entry, and otherwise 0."""
     repeats_protections: bool
-    """True if RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT."""
+    """Always true: RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT."""
     awaits_replay: bool
     """True if a restore may have brought erased people back. Calls that use stored faces then fail with
     REPLAY_DUE, unless only the record of this state is damaged."""

@@ -7,7 +7,7 @@
 #include "net/wire/wire.h"
 #include "traffic_state.h"
 
-/* The reason of travellers whom a peer of version 1.6.0 has stopped. */
+/* The reason of stopped travellers in the minutes that come without results. */
 #define TRAFFIC_NO_REASON "UNKNOWN"
 
 /* A group's message, with all that it points to but its results. */
@@ -172,7 +172,7 @@ int traffic_pack(struct traffic *traffic, int64_t now_ms, struct arena *arena, s
 	return error;
 }
 
-/* Older minutes, and all of version 1.6.0, come without results. */
+/* Only the newest minutes come with results. */
 static int traffic_read_cells(const Biomatch__Node__V1__TrafficGroup *from,
 			      struct traffic_cells *cells)
 {
@@ -188,8 +188,7 @@ static int traffic_read_cells(const Biomatch__Node__V1__TrafficGroup *from,
 			error = traffic_add_cell(cells, from->minute - one->ago, one->result,
 						 one->travellers);
 	}
-	for (size_t ago = from->n_results ? TRAFFIC_RECENT + 1 : 0; ago < minutes && !error;
-	     ago++) {
+	for (size_t ago = TRAFFIC_RECENT + 1; ago < minutes && !error; ago++) {
 		const int64_t minute = from->minute - (int64_t)ago;
 
 		error = traffic_add_cell(cells, minute, TRAVELLER_FIRST_TRY, from->passed[ago])
