@@ -187,8 +187,15 @@ $(ABI).made: $(addprefix proto/,$(PROTOS)) $(CLIENT_HEADERS)
 	@rm $(ABI).pb && $(call replace,$(ABI).new,$(ABI).h) && touch $@
 $(ABI).h: $(ABI).made ; +@:
 
+# The paths and types of the RPCs, for src/net/wire/typed.h. A new field does not change them.
+WIRE_NAMES := $(GEN)/wire_names
+$(WIRE_NAMES).made: scripts/wire-names.awk $(PROTOS:%.proto=$(GEN)/%.made)
+	$(Q)awk -f $< $(PROTOS:%.proto=$(GEN)/%.pb-c.c) >$(WIRE_NAMES).new
+	@$(call replace,$(WIRE_NAMES).new,$(WIRE_NAMES).h) && touch $@
+$(WIRE_NAMES).h: $(WIRE_NAMES).made ; +@:
+
 # All generated headers exist before the first object is compiled. From then on, an object's dependency file names its own.
-GEN_MADE := $(GEN_C:.pb-c.c=.made) $(ABI).made
+GEN_MADE := $(GEN_C:.pb-c.c=.made) $(ABI).made $(WIRE_NAMES).made
 $(GEN)/stamp: $(GEN_MADE) $(GEN)/descriptor_set.pb
 	@touch $@
 

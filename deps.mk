@@ -96,7 +96,7 @@ DEPS_net := base http1 protojson
 LIBS_net := -levent_core -lnghttp2 -lssl -lz
 
 DEPS_wire := base
-HEADERS_wire := wire.h metadata.h
+HEADERS_wire := wire.h metadata.h typed.h
 LIBS_wire := -lprotobuf-c
 
 DEPS_client := base wire

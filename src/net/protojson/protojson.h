@@ -41,8 +41,6 @@ int protojson_write_plain(const ProtobufCMessage *message, ProtobufCBinaryData *
 int protojson_write_error(enum grpc_status code, struct bytes message, struct bytes details,
 			  ProtobufCBinaryData *out) BM_MUST_CHECK;
 
-/* The services that have unary methods; NULL ends the list. */
-extern const ProtobufCServiceDescriptor *const protojson_services[];
 /* Returns the method for "/package.Service/Method", or NULL. */
 const ProtobufCMethodDescriptor *protojson_find_method(const char *path);
 
